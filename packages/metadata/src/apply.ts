@@ -81,17 +81,14 @@ export function applyHeld(state: StateWriter, command: Command): CommandResult {
     checkOperation(operation);
     const transaction = new Transaction(state);
     const session = openSessionOf(transaction, command.session);
-    const here = {
-      ...session,
-      transaction,
-      volume: presentTree(transaction, home),
-      isHolder: true,
-    };
+    const { ordinal, origin } = session;
+    const volume = presentTree(transaction, home);
+    const here = { ordinal, transaction, volume, isHolder: true };
     const where = volumeOf(here).isExclusive ? 'inside' : whereIs(here, operation);
     if (where !== 'inside') throw new HoldfastError('CONFLICT', undefined, { detail: { where } });
     if ('ino' in operation && isLeftToOthers(here, operation.ino))
       throw new HoldfastError('CONFLICT', 'the inode may be gone at any time');
-    return run(state, command, { ...session, isHolder: true });
+    return run(state, command, { ordinal, origin, isHolder: true });
   } catch (error) {
     return refusalOf(error);
   }
@@ -202,8 +199,18 @@ function run(
   const volume = isOfTree ? home : presentTree(transaction, home);
   const nowNs = command.timeNs;
   const { ordinal, origin, isHolder = false } = by;
-  const numbers = { sequence, ordinal, origin };
-  const context: Context = { transaction, volume, home, nowNs, session, ...numbers, isHolder };
+  const context: Context = {
+    transaction,
+    volume,
+    home,
+    nowNs,
+    session,
+    sequence,
+    ordinal,
+    origin,
+    isHolder,
+    isDone: false,
+  };
   try {
     checkDoor(context, operation);
     const answer =

@@ -45,6 +45,6 @@ export function volumeOf({ transaction, volume }: InVolume): ShardVolumeRecord {
 
 /** Changes fields of the volume's record. */
 export function changeVolume(context: InVolume, change: Partial<ShardVolumeRecord>): void {
-  const record = { ...volumeOf(context), ...change };
+  const record = Object.assign(VOLUME.normal(volumeOf(context)), change);
   context.transaction.write(VOLUME, volumeKey(context.volume), record);
 }

@@ -70,8 +70,9 @@ export class DecodedRecords {
     return changed.record === undefined ? null : changed.type.encode(changed.record);
   }
 
-  /** Gives the state all that was changed, and forgets everything. */
+  /** Gives the state all that was changed, and then forgets everything. */
   moveInto(state: Target): void {
+    if (this.#changed.size === 0) return;
     const changes = [...this.#changed.values()];
     this.forget();
     for (const { key, type, record } of changes) {

@@ -94,7 +94,9 @@ export function putHead<T extends HeadRecord>(
   const birth = preserve(transaction, type, head);
   // Snapshots since then see neither the old version nor the new one.
   if (head.death !== undefined && head.death < birth) whiteOut(transaction, type, head, birth);
-  transaction.write(type, head.key, { ...record, birth } as unknown as T);
+  const born: T & { birth: number } = type.normal(record as T);
+  born.birth = birth;
+  transaction.write(type, head.key, born);
 }
 
 /** Deletes a head record. */

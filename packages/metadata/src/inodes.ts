@@ -54,7 +54,7 @@ export function changeInode(
   ino: InodeNumber,
   change: Partial<Omit<InodeRecord, 'birth'>>,
 ): Inode {
-  putInode(context, ino, { ...inodeOf(context, ino).record, ...change });
+  putInode(context, ino, Object.assign(INODE.normal(inodeOf(context, ino).record), change));
   return inodeOf(context, ino);
 }
 

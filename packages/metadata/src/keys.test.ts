@@ -94,13 +94,13 @@ describe('keys', () => {
   });
 
   it('keep older versions of a name apart from those of longer names', () => {
-    const a = dentryKey(V, INO, 'a');
+    const a = Buffer.from(dentryKey(V, INO, 'a'));
     expect(headOfHistory(historyKey(a, 5))).toEqual({ head: a, death: 5 });
     expect(headOfDeath(deathKey(a, 5))).toEqual({ head: a, death: 5 });
     expect(headOfVersions(versionsKey(a))).toEqual(a);
     // A name that looks as if a death came after it.
     const longer = dentryKey(V, INO, 'a\x01\x01\x01\x01\x01\x01\x01');
-    expect(headOfHistory(historyKey(longer, 5))).toEqual({ head: longer, death: 5 });
+    expect(headOfHistory(historyKey(longer, 5))).toEqual({ head: Buffer.from(longer), death: 5 });
   });
 
   it('order versions by death, then by kind', () => {

@@ -9,6 +9,7 @@
  * | rest  | see the function that makes the key: ids of fixed width, a name comes last |
  */
 import type { ChunkId, InodeNumber, SessionId, VolumeNumber } from '@holdfast/protocol';
+import { type KeyPart, keyOf, numberIn, putNumber, remembered, WIDTH } from './key-parts.ts';
 
 /** Kinds of keys below a volume. */
 export const KIND = {
@@ -54,57 +55,26 @@ export const SHARD_KIND = {
 
 const SHARD = 0 as VolumeNumber;
 
-/** Widths in bytes of the numbers in keys. */
-const WIDTH = { volume: 3, inode: 5, region: 5, blob: 6, number: 7 } as const;
+const inode = (ino: number): KeyPart => [WIDTH.inode, ino];
+const number = (value: number): KeyPart => [WIDTH.number, value];
 
-function putNumber(key: Uint8Array, at: number, width: number, value: number): void {
-  let rest = value;
-  for (let index = at + width - 1; index >= at; index--) {
-    key[index] = rest % 256;
-    rest = Math.floor(rest / 256);
-  }
-}
-
-/** The number that `width` bytes from `at` hold. */
-export function numberIn(key: Uint8Array, at: number, width: number): number {
-  let value = 0;
-  for (let index = at; index < at + width; index++) value = value * 256 + (key[index] ?? 0);
-  return value;
-}
-
-/** Parts of a key: [width, value] of numbers, or bytes. */
-type Part = readonly [number, number] | Uint8Array;
-
-function keyOf(volume: VolumeNumber, kind: number, ...parts: readonly Part[]): Uint8Array {
-  let length = WIDTH.volume + 1;
-  for (const part of parts) length += part instanceof Uint8Array ? part.length : part[0];
-  const key = Buffer.allocUnsafe(length);
-  putNumber(key, 0, WIDTH.volume, volume);
-  key[WIDTH.volume] = kind;
-  let at = WIDTH.volume + 1;
-  for (const part of parts) {
-    if (part instanceof Uint8Array) {
-      key.set(part, at);
-      at += part.length;
-    } else {
-      putNumber(key, at, part[0], part[1]);
-      at += part[0];
-    }
-  }
-  return key;
-}
-
-const inode = (ino: number): Part => [WIDTH.inode, ino];
-const number = (value: number): Part => [WIDTH.number, value];
+const volumeKeys = remembered((volume) => keyOf(volume, KIND.volume));
+const inodeKeys = remembered((volume, ino: number) => keyOf(volume, KIND.inode, inode(ino)));
+const chunkKeys = remembered((volume, chunk: ChunkId) =>
+  keyOf(volume, KIND.chunk, Buffer.from(chunk, 'hex')),
+);
+const sessionKeys = remembered((volume, session: SessionId) =>
+  keyOf(volume, SHARD_KIND.session, Buffer.from(session, 'hex')),
+);
 
 /** The volume's own record. */
 export function volumeKey(volume: VolumeNumber): Uint8Array {
-  return keyOf(volume, KIND.volume);
+  return volumeKeys(volume, volume);
 }
 
 /** An inode. */
 export function inodeKey(volume: VolumeNumber, ino: InodeNumber): Uint8Array {
-  return keyOf(volume, KIND.inode, inode(ino));
+  return inodeKeys(volume, ino);
 }
 
 /** A name in a directory; the name is latin1 text, a byte a character. */
@@ -139,7 +109,7 @@ export function blobKey(
 
 /** Liveness of a chunk. */
 export function chunkKey(volume: VolumeNumber, chunk: ChunkId): Uint8Array {
-  return keyOf(volume, KIND.chunk, Buffer.from(chunk, 'hex'));
+  return chunkKeys(volume, chunk);
 }
 
 /** The chunk in a key of chunkKey. */
@@ -239,7 +209,7 @@ export function unpinnedKey(
   generation: number,
   reached: Uint8Array = new Uint8Array(),
 ): Uint8Array {
-  const parts: Part[] = [[WIDTH.volume, volume], inode(generation), reached];
+  const parts: KeyPart[] = [[WIDTH.volume, volume], inode(generation), reached];
   return keyOf(SHARD, SHARD_KIND.unpinned, ...parts);
 }
 
@@ -260,7 +230,7 @@ export function liveSessionsKey(): Uint8Array {
 
 /** A session, open or ended. */
 export function sessionKey(session: SessionId): Uint8Array {
-  return keyOf(SHARD, SHARD_KIND.session, Buffer.from(session, 'hex'));
+  return sessionKeys(SHARD, session);
 }
 
 /** The answer kept for a retry of a session's request. */
@@ -321,7 +291,7 @@ export function closedTreeReachedKey(
   newestPin: number,
   reached: Uint8Array = new Uint8Array(),
 ): Uint8Array {
-  const parts: Part[] = [[WIDTH.volume, tree], inode(newestPin), reached];
+  const parts: KeyPart[] = [[WIDTH.volume, tree], inode(newestPin), reached];
   return keyOf(SHARD, SHARD_KIND.closedTree, ...parts);
 }
 
@@ -386,7 +356,7 @@ export function keyAfter(key: Uint8Array): Uint8Array {
 
 /** All keys of a shard-wide kind; of one volume where the kind is by volume and one is given. */
 export function shardKindRange(kind: keyof typeof SHARD_KIND, volume?: VolumeNumber): KeyRange {
-  const parts: Part[] = volume === undefined ? [] : [[WIDTH.volume, volume]];
+  const parts: KeyPart[] = volume === undefined ? [] : [[WIDTH.volume, volume]];
   return rangeOf(keyOf(SHARD, SHARD_KIND[kind], ...parts));
 }
 

@@ -27,7 +27,7 @@ export class MemoryState implements StateWriter, StateScanner {
   put(key: Uint8Array, value: Uint8Array): void {
     const text = keyText(key);
     if (!this.#values.has(text)) this.#keys.insert(text);
-    this.#values.set(text, Uint8Array.from(value));
+    this.#values.set(text, new Uint8Array(value));
   }
 
   delete(key: Uint8Array): void {

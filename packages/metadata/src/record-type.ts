@@ -22,7 +22,7 @@ export type Fields<T> = { readonly [K in keyof T]-?: Field<T[K]> };
 export interface RecordType<T> {
   readonly name: string;
   readonly encode: (record: T) => Uint8Array;
-  /** The record as it comes back from its bytes: every field there, none besides. */
+  /** A copy of the record as it comes back from its bytes: every field there, none besides. */
   readonly normal: (record: T) => T;
   /** Throws CORRUPT when the bytes are not such a record, NEWER_FORMAT for a later version. */
   readonly decode: (bytes: Uint8Array) => T;
@@ -64,34 +64,43 @@ export function recordType<T extends object>(name: string, fields: Fields<T>): R
     const { short, absent, pack, unpack } = value as Omit<StoredField, 'name'>;
     return { name: field, short, absent, pack, unpack } satisfies StoredField;
   });
+  const stored = compiled<T, object>(
+    table,
+    `const to = { v: ${VERSION} }; ${table.map(storeField).join('')} return to;`,
+  );
+  const loaded = compiled<object, T>(table, `return { ${table.map(loadField).join()} };`);
   return {
     name,
-    encode(record) {
-      const stored: Record<string, unknown> = { v: VERSION };
-      for (const field of table) {
-        const value = (record as Record<string, unknown>)[field.name];
-        if (isAbsent(value, field.absent)) continue;
-        stored[field.short] = field.pack === undefined ? value : field.pack(value);
-      }
-      return encode(stored);
-    },
-    normal(record) {
-      const normal: Record<string, unknown> = {};
-      for (const { name: field, absent } of table) {
-        const value = (record as Record<string, unknown>)[field];
-        normal[field] = isAbsent(value, absent) ? absent : value;
-      }
-      return normal as T;
-    },
-    decode(bytes) {
-      const stored = parse(name, bytes);
-      const record: Record<string, unknown> = {};
-      for (const field of table) {
-        const value = stored[field.short];
-        if (value === undefined) record[field.name] = field.absent;
-        else record[field.name] = field.unpack === undefined ? value : field.unpack(value);
-      }
-      return record as T;
-    },
+    encode: (record) => encode(stored(record)),
+    normal: compiled<T, T>(table, `return { ${table.map(normalField).join()} };`),
+    decode: (bytes) => loaded(parse(name, bytes)),
   };
+}
+
+/**
+ * A function of `from`, with a line for each field. A loop over the table would do the same, but V8 keeps objects that
+ * are filled by a loop as hash tables, and copying those was a large part of each change. The text comes from the tables
+ * in the source alone.
+ */
+function compiled<From, To>(table: readonly StoredField[], body: string): (from: From) => To {
+  const fields = table.map((_, index) => `field${index}`);
+  // oxlint-disable-next-line typescript/no-implied-eval -- no byte from outside gets into the text
+  const make = new Function('isAbsent', ...fields, `return (from) => { ${body} };`);
+  return make(isAbsent, ...table);
+}
+
+function storeField({ name, short, pack }: StoredField, index: number): string {
+  const value = pack === undefined ? `from.${name}` : `field${index}.pack(from.${name})`;
+  return `if (!isAbsent(from.${name}, field${index}.absent)) to['${short}'] = ${value};`;
+}
+
+function loadField({ name, short, unpack }: StoredField, index: number): string {
+  const stored = `from['${short}']`;
+  const value = unpack === undefined ? stored : `field${index}.unpack(${stored})`;
+  return `${name}: ${stored} === undefined ? field${index}.absent : ${value}`;
+}
+
+function normalField({ name }: StoredField, index: number): string {
+  const [value, absent] = [`from.${name}`, `field${index}.absent`];
+  return `${name}: ${value} === undefined || ${value} === ${absent} ? ${absent} : ${value}`;
 }

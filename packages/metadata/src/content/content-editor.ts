@@ -17,6 +17,7 @@ import { countChunk, freeUnused, registerChunk } from './chunks.ts';
 import { cutOffIn } from './cuts.ts';
 import { markDead } from './dead-content.ts';
 import {
+  exchanged,
   holes,
   type Piece,
   type PieceSource,
@@ -47,7 +48,7 @@ interface OpenRegion {
   readonly newBlobs: Map<number, Uint8Array>;
   /** When what is stored came out of sight of later snapshots; none: with this change. */
   readonly death: { readonly death?: number };
-  pieces: Piece[];
+  pieces: readonly Piece[];
   nextBlob: number;
   modified: number;
   isChanged: boolean;
@@ -238,7 +239,7 @@ export class ContentEditor {
       isStored: record !== undefined,
       newBlobs: new Map(),
       death: firstDeath < Infinity ? { death: firstDeath } : {},
-      pieces: isDead ? [] : [...(record?.pieces ?? [])],
+      pieces: isDead ? [] : (record?.pieces ?? []),
       nextBlob: record?.nextBlob ?? 0,
       modified: record?.modified ?? 0,
       isChanged: isDead,
@@ -334,8 +335,9 @@ export class ContentEditor {
       const detail = { crowdedRegion: index };
       throw new HoldfastError('OVERLOADED', 'a part of the file is in too many pieces', { detail });
     }
-    const before = tallyOf(stored);
-    const after = tallyOf(pieces);
+    const { gone, added } = exchanged(stored, pieces);
+    const before = tallyOf(gone);
+    const after = tallyOf(added);
     this.#allocatedBytes += after.bytes - before.bytes;
     this.#inlineBytes += after.inlineBytes - before.inlineBytes;
     for (const [chunk, bytes] of before.chunks) {
@@ -357,13 +359,13 @@ export class ContentEditor {
   }
 
   #finishBlobs(
-    { index, newBlobs, death }: OpenRegion,
+    { index, newBlobs, death, pieces }: OpenRegion,
     before: ReadonlySet<number>,
     shown: ReadonlySet<number>,
   ): void {
     const { transaction, volume } = this.#context;
     for (const blob of before) {
-      if (shown.has(blob)) continue;
+      if (pieces.some(({ source }) => source.kind === 'blob' && source.blob === blob)) continue;
       const key = blobKey(volume, this.#content, index, blob);
       removeHead(transaction, BLOB, { volume, key, ...death });
     }

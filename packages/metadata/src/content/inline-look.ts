@@ -8,7 +8,8 @@ import {
   type InodeNumber,
   type VolumeNumber,
 } from '@holdfast/protocol';
-import { blobKey, inodeKey, numberIn, rangeOf } from '../keys.ts';
+import { numberIn } from '../key-parts.ts';
+import { blobKey, inodeKey, rangeOf } from '../keys.ts';
 import { BLOB, INODE, type InodeRecord } from '../records.ts';
 import { restsOnPart } from '../remote-bases.ts';
 import type { StateReader, StateSource } from '../state.ts';

@@ -161,6 +161,23 @@ export function differing(old: readonly Piece[], young: readonly Piece[]): [numb
   return found;
 }
 
+/** Two lists without the pieces that both have. A write changes a few pieces, of thousands perhaps. */
+export function exchanged(
+  old: readonly Piece[],
+  young: readonly Piece[],
+): { readonly gone: Piece[]; readonly added: Piece[] } {
+  const gone: Piece[] = [];
+  const added: Piece[] = [];
+  let next = 0;
+  for (const piece of old) {
+    while (next < young.length && (young[next] as Piece).at < piece.at)
+      added.push(young[next++] as Piece);
+    if (young[next] === piece) next++;
+    else gone.push(piece);
+  }
+  return { gone, added: added.concat(young.slice(next)) };
+}
+
 /** What pieces show, counted. */
 export interface Tally {
   /** Bytes that they cover. */

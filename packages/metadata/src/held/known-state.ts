@@ -3,7 +3,6 @@ import { HoldfastError, type KnownRecords } from '@holdfast/protocol';
 import { recordMissing } from '../ask-until-known.ts';
 import { DecodedRecords } from '../decoded-records.ts';
 import { keyFromText, keyText } from '../key-text.ts';
-import { keyAfter } from '../keys.ts';
 import { MemoryState } from '../memory-state.ts';
 import type { StateScanner, StateWriter } from '../state.ts';
 import { KeyRanges } from './key-ranges.ts';
@@ -28,6 +27,8 @@ export class KnownState implements StateWriter, StateScanner {
   readonly decoded = new DecodedRecords();
   readonly #records = new MemoryState();
   readonly #known = new KeyRanges();
+  /** Keys outside these ranges that were written here. */
+  readonly #written = new Set<string>();
   readonly #ask: AskRecords;
   #bytes = 0;
   #askedUpTo = '';
@@ -47,8 +48,12 @@ export class KnownState implements StateWriter, StateScanner {
     const text = keyText(key);
     const changed = this.decoded.bytesOf(text);
     if (changed !== undefined) return changed ?? undefined;
-    if (this.#known.endFrom(text) === undefined) throw recordMissing(key);
+    if (!this.#isKnown(text)) throw recordMissing(key);
     return this.#records.get(key);
+  }
+
+  #isKnown(text: string): boolean {
+    return this.#known.endFrom(text) !== undefined || this.#written.has(text);
   }
 
   put(key: Uint8Array, value: Uint8Array): void {
@@ -69,7 +74,9 @@ export class KnownState implements StateWriter, StateScanner {
   #change(key: Uint8Array): void {
     const text = keyText(key);
     this.decoded.outdated(text);
-    if (this.#known.endFrom(text) === undefined) this.#known.add(text, keyText(keyAfter(key)));
+    if (this.#isKnown(text)) return;
+    this.#written.add(text);
+    this.#bytes += key.length + RECORD_OVERHEAD_BYTES / 4;
   }
 
   /** To be called after a change, so that not too much is kept twice. */
@@ -91,7 +98,7 @@ export class KnownState implements StateWriter, StateScanner {
     if (finishedCuts !== this.#finishedCuts) return false;
     this.decoded.moveInto(this);
     for (const [key, value] of records) {
-      if (this.#known.endFrom(keyText(key)) === undefined) this.#put(key, value);
+      if (!this.#isKnown(keyText(key))) this.#put(key, value);
     }
     this.#askedUpTo = keyText(to);
     this.#known.add(first, this.#askedUpTo);

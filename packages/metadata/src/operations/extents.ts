@@ -27,14 +27,17 @@ function finished(
   change: Partial<Pick<InodeRecord, 'size' | 'mode'>>,
 ): OperationAnswer {
   const { nowNs } = context;
-  const inode = changeInode(context, ino, {
-    ...editor.finish(),
-    contentVersion: editor.version,
-    mtimeNs: nowNs,
-    ctimeNs: nowNs,
-    size: change.size ?? record.size,
-    mode: change.mode ?? record.mode,
-  });
+  const inode = changeInode(
+    context,
+    ino,
+    Object.assign(editor.finish(), {
+      contentVersion: editor.version,
+      mtimeNs: nowNs,
+      ctimeNs: nowNs,
+      size: change.size ?? record.size,
+      mode: change.mode ?? record.mode,
+    }),
+  );
   return { attributes: attributesOf(inode) };
 }
 

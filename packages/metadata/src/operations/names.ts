@@ -81,8 +81,7 @@ function newInode(
   const { record: directory } = of.directory;
   const inherits = (directory.mode & SET_GROUP_ID) !== 0;
   const isDirectory = kind === 'directory';
-  return {
-    ...freshInode(nowNs),
+  return Object.assign(freshInode(nowNs), {
     kind,
     mode: inherits && isDirectory ? mode | SET_GROUP_ID : mode,
     uid,
@@ -95,7 +94,7 @@ function newInode(
     target: kind === 'symlink' ? target : '',
     parent,
     content: kind === 'file' ? ino : 0,
-  };
+  });
 }
 
 /** What all inodes begin with. */
