@@ -1,12 +1,12 @@
 /** Opens, lists and deletes segment files. */
-import { execFile } from 'node:child_process';
+
 import { type FileHandle, open, readdir, rm, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
+import { DirectWriter } from '@holdfast/durable/direct-writer';
 import { dropCachedPages } from '@holdfast/durable/page-cache';
+import { setRoomAside } from '@holdfast/durable/set-room-aside';
 import { CHUNK_STORE_LIMITS } from './limits.ts';
 
-const run = promisify(execFile);
 const NAME = /^segment-(\d{8})$/;
 
 interface OpenSegment {
@@ -21,6 +21,7 @@ export class SegmentFiles {
   readonly #reserveBytes: number;
   /** In order of last use. */
   readonly #open = new Map<number, OpenSegment>();
+  readonly #direct = new DirectWriter();
 
   /** `reserveBytes`: what stays free on the disk when room for a segment is set aside. */
   constructor(directory: string, openMax: number, reserveBytes = 0) {
@@ -47,8 +48,7 @@ export class SegmentFiles {
   async create(segment: number, bytes: number): Promise<void> {
     const file = await open(this.path(segment), 'wx+', 0o600);
     try {
-      await file.close();
-      await this.#setAside(segment, bytes);
+      await this.#setAside(file, bytes).finally(() => file.close());
       await this.#syncNames();
     } catch (error) {
       await rm(this.path(segment), { force: true }); // or it would be in the way the next time
@@ -56,17 +56,17 @@ export class SegmentFiles {
     }
   }
 
-  /** Node has no fallocate; without the program, or without room for it, the file simply grows. */
-  async #setAside(segment: number, bytes: number): Promise<void> {
+  /** Where that cannot be done, the file simply grows. */
+  async #setAside(file: FileHandle, bytes: number): Promise<void> {
     const { bavail, bsize } = await statfs(this.#directory);
     if (bavail * bsize - bytes < this.#reserveBytes) return;
-    await run('fallocate', ['-l', String(bytes), this.path(segment)]).catch(() => undefined);
+    if (await setRoomAside(file, bytes)) await file.sync();
   }
 
   /** Cuts off what lies behind an offset; room is set aside anew, as when it was made. */
   async cut(segment: number, end: number, bytes: number): Promise<void> {
     await this.use(segment, (file) => file.truncate(end));
-    await this.#setAside(segment, bytes);
+    await this.use(segment, (file) => this.#setAside(file, bytes));
   }
 
   /**
@@ -77,6 +77,12 @@ export class SegmentFiles {
    */
   async forgetCached(segment: number): Promise<void> {
     await this.use(segment, dropCachedPages);
+  }
+
+  /** Writes records to a segment, one call at a time; resolves with the bytes written, which are not durable yet. */
+  async write(segment: number, parts: Uint8Array[], offset: number): Promise<number> {
+    const direct = await this.#direct.write(this.path(segment), parts, offset);
+    return direct ?? (await this.use(segment, (file) => file.writev(parts, offset))).bytesWritten;
   }
 
   /** Works with a segment's file, which stays open meanwhile. */
@@ -109,6 +115,7 @@ export class SegmentFiles {
   }
 
   async close(): Promise<void> {
+    await this.#direct.close();
     await Promise.all([...this.#open.keys()].map((segment) => this.#close(segment)));
   }
 

@@ -167,7 +167,7 @@ export class SegmentWriter {
     try {
       await this.#options.files.use(this.#segment, async (file) => {
         this.#isSoiled = true;
-        const { bytesWritten } = await file.writev(parts, this.#offset);
+        const bytesWritten = await this.#options.files.write(this.#segment, parts, this.#offset);
         if (bytesWritten !== total)
           throw new HoldfastError('ENOSPC', 'the disk of the chunk store is full');
         await this.#flush(file);

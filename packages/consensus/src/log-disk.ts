@@ -1,9 +1,8 @@
 /** The disk as the log needs it. Tests and the simulator have their own. */
-import { readSync } from 'node:fs';
+import { constants, readSync, write } from 'node:fs';
 import { type FileHandle, open, readdir, statfs, unlink } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { syncDirectory } from '@holdfast/durable';
-import { writeThrough } from '@holdfast/durable/write-through';
 
 /** An open file of the write-ahead log. Errors are those of node:fs, with their `code`. */
 export interface LogFile {
@@ -38,13 +37,28 @@ export interface LogDisk {
   remove(name: string): Promise<void>;
 }
 
-const ZERO_BYTES = new Uint8Array(1024 * 1024);
+/** Linux caches a file in pieces as large as its writes were, and goes through a whole piece at each later flush. */
+const ZERO_BYTES = new Uint8Array(128 * 1024);
 
 class DirectoryFile implements LogFile {
   readonly #handle: FileHandle;
 
-  constructor(handle: FileHandle) {
+  /** The same file with O_DSYNC: one thread is woken to write and flush. */
+  readonly #flushing: FileHandle;
+
+  private constructor(handle: FileHandle, flushing: FileHandle) {
     this.#handle = handle;
+    this.#flushing = flushing;
+  }
+
+  /** Takes over the open file at a path. */
+  static async of(path: string, handle: FileHandle): Promise<DirectoryFile> {
+    try {
+      return new DirectoryFile(handle, await open(path, constants.O_WRONLY | constants.O_DSYNC));
+    } catch (error) {
+      await handle.close();
+      throw error;
+    }
   }
 
   async write(parts: readonly Uint8Array[], position: number): Promise<void> {
@@ -96,8 +110,14 @@ class DirectoryFile implements LogFile {
   }
 
   async writeThrough(parts: readonly Uint8Array[], position: number): Promise<void> {
-    if (await writeThrough(this.#handle.fd, Buffer.concat(parts), position)) return;
-    // All of it once more: what is written again is flushed again, also when the kernel has told of a failure already.
+    const bytes = Buffer.concat(parts);
+    const isDone = await new Promise((done) => {
+      write(this.#flushing.fd, bytes, 0, bytes.length, position, (error, written) =>
+        done(error === null && written === bytes.length),
+      );
+    });
+    if (isDone) return;
+    // All of it once more, by two calls: their errors tell a full disk from a broken one.
     await this.write(parts, position);
     try {
       await this.sync();
@@ -111,7 +131,7 @@ class DirectoryFile implements LogFile {
   }
 
   async close(): Promise<void> {
-    await this.#handle.close();
+    await Promise.all([this.#handle.close(), this.#flushing.close()]);
   }
 }
 
@@ -158,15 +178,15 @@ export function directoryDisk(path: string): LogDisk {
         }
         await handle.sync();
         await syncDirectory(path);
+        return await DirectoryFile.of(join(path, name), handle);
       } catch (error) {
         await handle.close();
         await unlink(join(path, name));
         throw error;
       }
-      return new DirectoryFile(handle);
     },
     async open(name) {
-      return new DirectoryFile(await open(join(path, name), 'r+'));
+      return DirectoryFile.of(join(path, name), await open(join(path, name), 'r+'));
     },
     async remove(name) {
       await unlink(join(path, name));

@@ -1,0 +1,72 @@
+/** Writes past the kernel's page cache (O_DIRECT of open(2)), where the file system and the disk allow it. */
+import { constants } from 'node:fs';
+import { type FileHandle, open } from 'node:fs/promises';
+import koffi from 'koffi';
+
+/** What the address of the bytes is a multiple of: enough for any disk. */
+const PAGE_BYTES = 4096;
+
+/**
+ * Writes to one file after the other. Filling the page cache and writing it back costs the kernel up to ten times the
+ * processor time, and pushes out the pages of other programs. One write at a time.
+ */
+export class DirectWriter {
+  #file: { readonly path: string; readonly handle: FileHandle } | undefined;
+  #memory: Buffer = Buffer.alloc(0);
+  #isRefused = false;
+
+  /**
+   * Writes `parts` one behind the other; not durable before fdatasync. Position and length are multiples of 512 bytes.
+   * Resolves with the number of bytes written. Undefined, from then on: the file system has no direct I/O, or the disk has
+   * larger sectors, and nothing was written. Throws what node:fs does.
+   */
+  async write(
+    path: string,
+    parts: readonly Uint8Array[],
+    position: number,
+  ): Promise<number | undefined> {
+    if (this.#isRefused) return undefined;
+    try {
+      const file = await this.#opened(path);
+      const bytes = this.#joined(parts);
+      return (await file.write(bytes, 0, bytes.length, position)).bytesWritten;
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== 'EINVAL') throw error;
+      this.#isRefused = true;
+      await this.close();
+      return undefined;
+    }
+  }
+
+  async #opened(path: string): Promise<FileHandle> {
+    if (this.#file?.path === path) return this.#file.handle;
+    await this.close();
+    const handle = await open(path, constants.O_WRONLY | constants.O_DIRECT);
+    this.#file = { path, handle };
+    return handle;
+  }
+
+  #joined(parts: readonly Uint8Array[]): Buffer {
+    const length = parts.reduce((sum, part) => sum + part.length, 0);
+    if (length > this.#memory.length) this.#memory = alignedMemory(length);
+    let at = 0;
+    for (const part of parts) {
+      this.#memory.set(part, at);
+      at += part.length;
+    }
+    return this.#memory.subarray(0, length);
+  }
+
+  /** Closes the file that was written last. */
+  async close(): Promise<void> {
+    const file = this.#file;
+    this.#file = undefined;
+    await file?.handle.close();
+  }
+}
+
+/** At least so many bytes, from the beginning of a page on. */
+function alignedMemory(bytes: number): Buffer {
+  const memory = Buffer.allocUnsafeSlow(2 ** Math.ceil(Math.log2(bytes)) + PAGE_BYTES);
+  return memory.subarray(PAGE_BYTES - Number(koffi.address(memory) % BigInt(PAGE_BYTES)));
+}
