@@ -3,7 +3,7 @@ import type { BatchStep, ChunkId, Operation } from '@holdfast/protocol';
 import type { VolumeAddress } from '../session/session.ts';
 import type { Batch, ChangeLog } from './change-log.ts';
 import type { DirtyChunks } from './dirty-chunks.ts';
-import { packed, SmallWrites } from './small-writes.ts';
+import { BatchSize, packed } from './small-writes.ts';
 
 /** Milliseconds for which a chunk is good that no shard knows yet: peers free those that are a day old. */
 const PACKED_MS_MAX = 3_600_000;
@@ -33,10 +33,10 @@ export class NextBatch {
     const { log, contents, address } = this.#options;
     // One that was begun before is as large as it is: in the log there may be no room for it.
     this.#bytesMin = undefined;
-    const writes = new SmallWrites(contents.isShort ? Number.POSITIVE_INFINITY : undefined);
+    const size = new BatchSize(contents.isShort ? Number.POSITIVE_INFINITY : undefined);
     this.#batch = log.next(address.volume, (step) => {
-      this.#bytesMin = writes.bytesMin;
-      return writes.add(step);
+      this.#bytesMin = size.bytesMin;
+      return size.add(step);
     });
     return this.#batch;
   }

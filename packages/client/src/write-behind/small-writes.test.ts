@@ -1,9 +1,15 @@
-import type { BatchStep, ChunkId, InodeNumber, Operation } from '@holdfast/protocol';
+import {
+  type Attributes,
+  type BatchStep,
+  type ChunkId,
+  HoldfastError,
+  type InodeNumber,
+  type Operation,
+} from '@holdfast/protocol';
 import { describe, expect, it } from 'vitest';
 import type { LoggedStep } from './change-log.ts';
-import { packed, SmallWrites } from './small-writes.ts';
+import { BatchSize, packed } from './small-writes.ts';
 
-const CHUNK = '1'.repeat(32) as ChunkId;
 const PAGE = 8192;
 
 function step(operation: Operation, offset?: number): LoggedStep {
@@ -38,21 +44,35 @@ function write(ino: number, offset: number, fill: number, append = false): Logge
   return step(operation, append ? offset : undefined);
 }
 
-/** What each step writes, by the first byte, once the batch is there. */
-async function sent(steps: readonly LoggedStep[]): Promise<{ fills: unknown[]; chunks: Buffer[] }> {
+/** A new file of one page. */
+function newFile(ino: number): LoggedStep[] {
+  const answer = { created: true, attributes: { ino } as Attributes };
+  return [{ ...step({ op: 'create' } as Operation), answer }, write(ino, 0, ino)];
+}
+
+/** What each page is filled with that the batch writes, in order. `room`: chunks that the stores take. */
+async function sent(
+  steps: readonly LoggedStep[],
+  room = 99,
+): Promise<{ fills: unknown[]; chunks: Buffer[] }> {
   const chunks: Buffer[] = [];
   const store = async (bytes: Uint8Array): Promise<ChunkId> => {
-    chunks.push(Buffer.from(bytes));
-    return CHUNK;
+    if (chunks.length === room) throw new HoldfastError('ENOSPC');
+    return String(chunks.push(Buffer.from(bytes)) - 1) as ChunkId;
   };
-  const fillOf = ({ operation }: BatchStep): unknown => {
-    if (operation.op !== 'write-extents') return operation.op;
-    const source = operation.extents[0]?.source;
-    if (source?.kind !== 'chunk') return 'inline';
-    expect(source.chunkLength).toBe(chunks[0]?.length);
-    return chunks[0]?.[source.chunkOffset];
+  const fillsOf = ({ operation }: BatchStep): unknown[] => {
+    if (operation.op !== 'write-extents') return [];
+    return operation.extents.flatMap(({ source, length }): unknown[] => {
+      if (source.kind !== 'chunk') return ['inline'];
+      const chunk = chunks[Number(source.chunk)];
+      expect(source.chunkLength).toBe(chunk?.length);
+      return Array.from(
+        { length: length / PAGE },
+        (_, i) => chunk?.[source.chunkOffset + i * PAGE],
+      );
+    });
   };
-  return { fills: (await packed(steps, store)).map(fillOf), chunks };
+  return { fills: (await packed(steps, store)).flatMap(fillsOf), chunks };
 }
 
 describe('small writes of a batch', () => {
@@ -67,7 +87,7 @@ describe('small writes of a batch', () => {
   it('travel once when the same part is written again, appended or not', async () => {
     const log = Array.from({ length: 8 }, (_, i) => write(2, i * PAGE, i, true));
     const { fills, chunks } = await sent([...log, write(2, 3 * PAGE, 33)]);
-    expect(fills).toEqual([0, 1, 2, 33, 4, 5, 6, 7, 33]);
+    expect(fills).toEqual([0, 1, 2, 4, 5, 6, 7, 33]);
     expect(chunks[0]?.length).toBe(8 * PAGE);
   });
 
@@ -76,8 +96,21 @@ describe('small writes of a batch', () => {
     expect(chunks).toEqual([]);
   });
 
-  it('of many files stay in the log, as far as they have room in it', () => {
-    const writes = new SmallWrites();
+  it('of many new files share chunks, 16 files each, and stay in the log when the stores are full', async () => {
+    const inos = Array.from({ length: 18 }, (_, i) => i + 2);
+    const { fills, chunks } = await sent(inos.flatMap(newFile));
+    expect(fills).toEqual(inos);
+    expect(chunks.map(({ length }) => length / PAGE)).toEqual([16, 2]);
+    expect((await sent(inos.flatMap(newFile), 1)).fills).toEqual([
+      ...inos.slice(0, 16),
+      'inline',
+      'inline',
+    ]);
+    expect((await sent(newFile(2))).chunks).toEqual([]);
+  });
+
+  it('of many files are taken as far as the log has room for them', () => {
+    const writes = new BatchSize();
     let taken = 0;
     while (writes.add(write(taken + 2, 0, 1))) taken++;
     expect(taken).toBeGreaterThanOrEqual((512 * 1024) / PAGE - 1);
@@ -85,7 +118,7 @@ describe('small writes of a batch', () => {
   });
 
   it('of one file are taken up to half a chunk', () => {
-    const writes = new SmallWrites();
+    const writes = new BatchSize();
     let taken = 0;
     while (writes.add(write(2, taken * PAGE, 1))) taken++;
     expect(taken * PAGE).toBeGreaterThanOrEqual(2 * 2 ** 20);

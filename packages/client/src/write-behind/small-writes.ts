@@ -1,41 +1,43 @@
-/** Packs the bytes of many small writes into one chunk before they are sent. */
+/**
+ * Packs the bytes of many small writes into chunks before they are sent. So they do not go through the shard's log, from
+ * where they would move to chunks later. That is done for files that are written at length in small pieces, as databases
+ * do, and for many new files.
+ */
 import {
   type BatchStep,
   type ChunkId,
+  codeOf,
   type ExtentWrite,
   type InodeNumber,
   LIMITS,
 } from '@holdfast/protocol';
 import type { LoggedStep } from './change-log.ts';
+import { type AnsweredStep, netEffect } from './net-effect.ts';
+import { bytesOf, EXTENT_BYTES } from './steps.ts';
 
-/** Bytes of small writes to one file from which on they travel in a chunk. */
+/** Bytes of small writes to one file, or to all new files, from which on they travel in chunks. */
 const PACKED_BYTES_MIN = 64 * 1024;
 /** Files that share a chunk: it stays until the last of them is gone. */
 const FILES_MAX = 16;
-/** Bytes of a batch beside its chunk, and beyond its last step: within LIMITS.entryBytesMax. */
+/** Bytes of a batch beside its chunks, and beyond its last step: within LIMITS.entryBytesMax. */
 const LOG_BYTES_MAX = 512 * 1024;
 
-/** A part of a file that one small write fills. */
-interface SmallWrite {
-  readonly ino: InodeNumber;
-  /** The same for writes to the same part. */
-  readonly part: string;
-  readonly bytes: Uint8Array;
+type SmallWrite = ExtentWrite & { readonly source: { readonly kind: 'inline' } };
+
+/** The small writes that share a chunk. */
+interface Pack {
+  readonly writes: readonly SmallWrite[];
+  /** The batch has room for them, should the chunk stores have none. */
+  readonly fitsInLog: boolean;
 }
 
-/**
- * Counts the bytes of small writes in a batch. Those of files that are written at length in small pieces, as databases
- * do, travel to their replicas in one chunk, and not through the shard's log, from where they would move to a chunk later.
- */
-export class SmallWrites {
-  /** Bytes of small writes to one file from which on they travel in the chunk. */
+/** Says how many steps fit into a batch, once it is {@link packed}. */
+export class BatchSize {
+  /** Bytes of small writes from which on they travel in chunks. */
   readonly bytesMin: number;
-  readonly #parts = new Set<string>();
-  /** Bytes of each file, without those that are written again. */
   readonly #files = new Map<InodeNumber, number>();
-  readonly #packed = new Set<InodeNumber>();
   #count = 0;
-  #packedBytes = 0;
+  #smallBytes = 0;
   #logBytes = 0;
 
   constructor(bytesMin = PACKED_BYTES_MIN) {
@@ -44,85 +46,100 @@ export class SmallWrites {
 
   /** Counts the next step of a batch; false: it has to go with the next batch. */
   add(step: LoggedStep): boolean {
-    const writes = [...smallWrites(step)];
-    const isFull = this.#logBytes > LOG_BYTES_MAX || this.#packedBytes > LIMITS.chunkBytesMax / 2;
+    const isFull = this.#logBytes > LOG_BYTES_MAX || this.#smallBytes > LIMITS.chunkBytesMax / 2;
     if (isFull || this.#count === LIMITS.batchStepsMax) return false;
+    const { operation } = step;
     this.#count += 1;
     this.#logBytes += step.bytes;
-    for (const write of writes) this.#addWrite(write);
+    if (operation.op !== 'write-extents') return true;
+    const bytes = bytesOf(operation.extents.filter(isSmall));
+    const ofFile = (this.#files.get(operation.ino) ?? 0) + bytes;
+    this.#files.set(operation.ino, ofFile);
+    this.#smallBytes += bytes;
+    // Bytes beyond the bound are either packed or overwritten.
+    const beyond = Math.min(bytes, Math.max(0, ofFile - this.bytesMin));
+    this.#logBytes += operation.extents.length * EXTENT_BYTES - beyond;
     return true;
-  }
-
-  #addWrite({ ino, part, bytes: { length } }: SmallWrite): void {
-    const isNew = !this.#parts.has(part);
-    this.#parts.add(part);
-    const before = this.#files.get(ino) ?? 0;
-    const ofFile = before + (isNew ? length : 0);
-    this.#files.set(ino, ofFile);
-    if (this.#packed.has(ino)) {
-      this.#logBytes -= length;
-      this.#packedBytes += ofFile - before;
-    } else if (ofFile >= this.bytesMin && this.#packed.size < FILES_MAX) {
-      this.#packed.add(ino);
-      this.#logBytes -= ofFile;
-      this.#packedBytes += ofFile;
-    }
-  }
-
-  /** Whether the small writes to a file travel in the chunk. */
-  isPacked(ino: InodeNumber): boolean {
-    return this.#packed.has(ino);
   }
 }
 
-/**
- * The steps of a batch, with the bytes of many small writes in one chunk, which `store` makes durable. Of a part that
- * is written again in the same batch only the last bytes travel: a batch takes effect as a whole, and nobody ever sees
- * the others.
- */
+/** The net effect of a batch's steps, with the bytes of many small writes in chunks, which `store` makes durable. */
 export async function packed(
-  steps: readonly LoggedStep[],
+  logged: readonly AnsweredStep[],
   store: (bytes: Uint8Array) => Promise<ChunkId>,
-  bytesMin?: number,
+  bytesMin = PACKED_BYTES_MIN,
 ): Promise<readonly BatchStep[]> {
-  const writes = new SmallWrites(bytesMin);
-  for (const step of steps) writes.add(step);
-  const last = new Map<string, Uint8Array>();
-  for (const { ino, part, bytes } of steps.flatMap((step) => [...smallWrites(step)]))
-    if (writes.isPacked(ino)) last.set(part, bytes);
-  const body = Buffer.concat([...last.values()]);
-  if (body.length === 0) return steps.map(({ timeNs, operation }) => ({ timeNs, operation }));
-  const places = new Map<string, number>();
-  let end = 0;
-  for (const [part, { length }] of last) {
-    places.set(part, end);
-    end += length;
-  }
-  const chunk = await store(body);
-  return steps.map((step) => {
-    const { timeNs, operation } = step;
-    if (operation.op !== 'write-extents') return { timeNs, operation };
-    const extents = operation.extents.map((extent): ExtentWrite => {
-      const chunkOffset = places.get(partOf(step, extent));
-      if (extent.source.kind !== 'inline' || chunkOffset === undefined) return extent;
-      const source = { kind: 'chunk', chunk, chunkOffset, chunkLength: body.length } as const;
-      return { ...extent, source };
+  const steps = netEffect(logged);
+  const moved = new Map<ExtentWrite, ExtentWrite>();
+  const storing = packsOf(steps, bytesMin).map(async ({ writes, fitsInLog }) => {
+    const body = Buffer.concat(writes.map(({ source }) => source.bytes));
+    const chunk = await store(body).catch((error: unknown) => {
+      if (!fitsInLog || codeOf(error) !== 'ENOSPC') throw error;
     });
+    if (chunk === undefined) return;
+    let chunkOffset = 0;
+    for (const write of writes) {
+      const source = { kind: 'chunk', chunk, chunkOffset, chunkLength: body.length } as const;
+      moved.set(write, { offset: write.offset, length: write.length, source });
+      chunkOffset += write.length;
+    }
+  });
+  await Promise.all(storing);
+  return steps.map(({ timeNs, operation }) => {
+    if (operation.op !== 'write-extents' || moved.size === 0) return { timeNs, operation };
+    const extents = adjoined(operation.extents.map((extent) => moved.get(extent) ?? extent));
     return { timeNs, operation: { ...operation, extents } };
   });
 }
 
-function* smallWrites(step: LoggedStep): Generator<SmallWrite> {
-  const { operation } = step;
-  if (operation.op !== 'write-extents') return;
-  for (const extent of operation.extents) {
-    if (extent.source.kind !== 'inline') continue;
-    yield { ino: operation.ino, part: partOf(step, extent), bytes: extent.source.bytes };
+/** Small new files have chunks of their own: one that stays would keep pages that a database overwrites soon. */
+function packsOf(steps: readonly AnsweredStep[], bytesMin: number): Pack[] {
+  const created = new Set<InodeNumber | undefined>();
+  const files = new Map<InodeNumber, SmallWrite[]>();
+  for (const { operation, answer } of steps) {
+    if (answer.created === true) created.add(answer.attributes?.ino);
+    if (answer.orphan !== undefined) created.delete(answer.orphan);
+    if (operation.op !== 'write-extents') continue;
+    const writes = files.get(operation.ino) ?? [];
+    writes.push(...operation.extents.filter(isSmall));
+    if (writes.length > 0) files.set(operation.ino, writes);
   }
+  const long: SmallWrite[][] = [];
+  const small: SmallWrite[][] = [];
+  for (const [ino, writes] of files) {
+    if (bytesOf(writes) >= bytesMin) long.push(writes);
+    else if (created.has(ino)) small.push(writes);
+  }
+  const areMany = bytesOf(small.flat()) >= bytesMin;
+  return [...inPacks(long, false), ...inPacks(areMany ? small : [], true)];
 }
 
-/** What is appended lies where the answer said. */
-function partOf({ operation, answer }: LoggedStep, { offset, length }: ExtentWrite): string {
-  const base = 'append' in operation && operation.append ? (answer.offset ?? Number.NaN) : 0;
-  return `${'ino' in operation ? operation.ino : 0}/${base + offset}/${length}`;
+function* inPacks(files: readonly SmallWrite[][], fitsInLog: boolean): Generator<Pack> {
+  for (let at = 0; at < files.length; at += FILES_MAX)
+    yield { writes: files.slice(at, at + FILES_MAX).flat(), fitsInLog };
+}
+
+/** Extents that follow one another, in the file and in their chunk, become one. */
+function adjoined(extents: readonly ExtentWrite[]): ExtentWrite[] {
+  const fewer: ExtentWrite[] = [];
+  for (const extent of extents) {
+    const last = fewer.at(-1);
+    if (last === undefined || !goesOn(last, extent)) fewer.push(extent);
+    else fewer[fewer.length - 1] = { ...last, length: last.length + extent.length };
+  }
+  return fewer;
+}
+
+function goesOn({ offset, length, source }: ExtentWrite, next: ExtentWrite): boolean {
+  if (source.kind !== 'chunk' || next.source.kind !== 'chunk') return false;
+  const { chunk, chunkOffset } = next.source;
+  return (
+    chunk === source.chunk &&
+    chunkOffset === source.chunkOffset + length &&
+    next.offset === offset + length
+  );
+}
+
+function isSmall(extent: ExtentWrite): extent is SmallWrite {
+  return extent.source.kind === 'inline';
 }

@@ -1,5 +1,6 @@
 /** Which operations may be carried out here first and sent later. */
 import {
+  type ExtentWrite,
   type InodeNumber,
   LIMITS,
   mayBeSentLater,
@@ -10,7 +11,7 @@ import {
 /** Bytes above which an operation is not sent with others: with its answer it must fit into a batch. */
 const STEP_BYTES_MAX = 256 * 1024;
 /** Bytes of an extent beside what it holds, about. */
-const EXTENT_BYTES = 100;
+export const EXTENT_BYTES = 100;
 
 /** Whether an operation may be done here and sent later, with others. */
 export function isStep(operation: Operation): boolean {
@@ -33,4 +34,9 @@ export const OF_LOCKS: ReadonlySet<OperationName> = new Set<OperationName>([
 export function placeOf(operation: Operation): InodeNumber | undefined {
   if ('parent' in operation) return operation.parent;
   return 'ino' in operation ? operation.ino : undefined;
+}
+
+/** Bytes of a file that extents fill. */
+export function bytesOf(extents: readonly ExtentWrite[]): number {
+  return extents.reduce((sum, { length }) => sum + length, 0);
 }

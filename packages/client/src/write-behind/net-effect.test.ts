@@ -1,0 +1,71 @@
+/** What becomes of single cases. That the shard comes to the same files is checked at random by test/model/held.test.ts. */
+import {
+  type ChunkId,
+  type ExtentWrite,
+  type InodeNumber,
+  LIMITS,
+  type Operation,
+} from '@holdfast/protocol';
+import { expect, it } from 'vitest';
+import { netEffect } from './net-effect.ts';
+
+const ino = 2 as InodeNumber;
+
+function net(...operations: Operation[]): Operation[] {
+  const steps = operations.map((operation) => ({ timeNs: 1n, operation, answer: {} }));
+  return netEffect(steps).map(({ operation }) => operation);
+}
+
+function write(...extents: ExtentWrite[]): Extract<Operation, { op: 'write-extents' }> {
+  return { op: 'write-extents', ino, extents, append: false, killPrivileges: false };
+}
+
+function text(offset: number, bytes: string): ExtentWrite {
+  return { offset, length: bytes.length, source: { kind: 'inline', bytes: Buffer.from(bytes) } };
+}
+
+function lock(owner: string, type: 'write' | 'unlock', end = Number.MAX_SAFE_INTEGER): Operation {
+  return { op: 'set-lock', ino, lock: { family: 'posix', type, start: 0, end, owner, pid: 1 } };
+}
+
+it('joins writes, without those that are overwritten as a whole', () => {
+  const extents = [text(0, 'aa'), text(5, 'bb'), text(0, 'cc'), text(5, 'd')];
+  expect(net(...extents.map((extent) => write(extent)))).toEqual([write(...extents.slice(1))]);
+});
+
+it('puts what was appended where it went, at the time of the last write', () => {
+  const operation = { ...write(text(0, 'a')), append: true };
+  const steps = [7, 8].map((offset) => ({ timeNs: BigInt(offset), operation, answer: { offset } }));
+  expect(netEffect(steps)).toMatchObject([
+    { timeNs: 8n, operation: write(text(7, 'a'), text(8, 'a')) },
+  ]);
+});
+
+it('names a chunk that is overwritten, so that it is freed', () => {
+  const source = { kind: 'chunk', chunk: '1' as ChunkId, chunkOffset: 0, chunkLength: 1 } as const;
+  const chunk = { offset: 0, length: 1, source };
+  expect(net(write(chunk), write(text(0, 'a')))).toEqual([write(chunk, text(0, 'a'))]);
+});
+
+it.each<Operation>([
+  { op: 'set-attributes', ino, size: 0 },
+  { op: 'note-accesses', accesses: [{ ino, readNs: 1n }] },
+  { op: 'release-orphans', inos: [ino] },
+  { ...write(text(3, 'c')), keepSize: true },
+  { ...write(text(3, 'c')), killPrivileges: true },
+  write(...Array.from({ length: LIMITS.writeExtentsMax }, (_, at) => text(at, 'c'))),
+])('moves no write past $op (%#)', (between) => {
+  const operations = [write(text(0, 'a')), between, write(text(1, 'b'))];
+  expect(net(...operations)).toEqual(operations);
+});
+
+it('leaves out locks that were given up, and keeps those that are held', () => {
+  const [take, free] = [lock('a', 'write'), lock('a', 'unlock')];
+  const freePart = lock('a', 'unlock', 5);
+  expect(net(take, free, take, free, take, freePart)).toEqual([free, take, freePart]);
+});
+
+it('gives a lock of an earlier batch up before another owner takes it', () => {
+  const [other, free] = [lock('b', 'write', 5), lock('a', 'unlock')];
+  expect(net(lock('a', 'unlock', 5), other, free)).toEqual([free, other]);
+});

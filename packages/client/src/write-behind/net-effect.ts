@@ -1,0 +1,120 @@
+/**
+ * Makes the steps of a batch fewer. A batch takes effect as a whole, so nobody sees what was there between two of its
+ * steps, and each step that is left out is one that no replica has to apply.
+ */
+import { type ExtentWrite, type InodeNumber, LIMITS, type Operation } from '@holdfast/protocol';
+import type { LoggedStep } from './change-log.ts';
+import { bytesOf, OF_LOCKS } from './steps.ts';
+
+/** A step, and what came of it. */
+export type AnsweredStep = Pick<LoggedStep, 'timeNs' | 'operation' | 'answer'>;
+
+type Write = Extract<Operation, { op: 'write-extents' }>;
+
+/** Steps after which programs see the same files, times and locks as after `steps`. */
+export function netEffect(steps: readonly AnsweredStep[]): readonly AnsweredStep[] {
+  return withWritesJoined(withoutReleasedLocks(steps));
+}
+
+/** All that an owner did to its locks of a file, up to giving up all of them, becomes that alone. */
+function withoutReleasedLocks(steps: readonly AnsweredStep[]): readonly AnsweredStep[] {
+  const releases = new Map<string, { readonly at: number; step: AnsweredStep | undefined }>();
+  for (const [at, step] of steps.entries())
+    if (releasesAll(step.operation)) releases.set(ownerOf(step.operation), { at, step });
+  if (releases.size === 0) return steps;
+  return steps.flatMap((step, at) => {
+    const release = releases.get(ownerOf(step.operation));
+    if (release === undefined || at > release.at) return [step];
+    // In place of the first: other owners may take, in between, what this one had before the batch.
+    const instead = release.step ?? [];
+    release.step = undefined;
+    return instead;
+  });
+}
+
+function releasesAll(operation: Operation): boolean {
+  if (operation.op !== 'set-lock') return operation.op === 'release-locks';
+  const { type, start, end } = operation.lock;
+  return type === 'unlock' && start === 0 && end === Number.MAX_SAFE_INTEGER;
+}
+
+/** The file and the owner that a step about locks is about; empty for other steps. */
+function ownerOf(operation: Operation): string {
+  if (operation.op === 'set-lock') return `${operation.ino}/${operation.lock.owner}`;
+  return operation.op === 'release-locks' ? `${operation.ino}/${operation.owner}` : '';
+}
+
+/** Writes to one file between which nothing else was done to it. */
+interface Run {
+  /** The last of them, and its place among the steps. */
+  last: Write;
+  at: number;
+  bytes: number;
+  readonly extents: ExtentWrite[];
+}
+
+/** Each run of writes becomes one write, at the place and time of its last one. */
+function withWritesJoined(steps: readonly AnsweredStep[]): readonly AnsweredStep[] {
+  const joined: (AnsweredStep | undefined)[] = [...steps];
+  const runs: Run[] = [];
+  const open = new Map<InodeNumber | undefined, Run>();
+  for (const [at, step] of steps.entries()) {
+    const { operation, answer } = step;
+    if (!isPlainWrite(operation)) {
+      for (const ino of filesChangedBy(step)) open.delete(ino);
+      continue;
+    }
+    let run = open.get(operation.ino);
+    if (run === undefined || !fits(run, operation)) {
+      run = { last: operation, at, bytes: 0, extents: [] };
+      runs.push(run);
+      open.set(operation.ino, run);
+    }
+    joined[at] = undefined;
+    run.last = operation;
+    run.at = at;
+    run.bytes += bytesOf(operation.extents);
+    // What is appended lies where the answer said.
+    const base = answer.offset ?? 0;
+    for (const { offset, length, source } of operation.extents)
+      run.extents.push({ offset: base + offset, length, source });
+  }
+  for (const { last, at, extents } of runs) {
+    const operation = { ...last, append: false, extents: withoutOverwritten(extents) };
+    joined[at] = { timeNs: (steps[at] as AnsweredStep).timeNs, operation, answer: {} };
+  }
+  return joined.filter((step) => step !== undefined);
+}
+
+/** Not pages of a mapping, which end where the file ends at their moment, and not holes. */
+function isPlainWrite(operation: Operation): operation is Write {
+  if (operation.op !== 'write-extents' || operation.keepSize === true) return false;
+  const { extents } = operation;
+  return extents.length > 0 && extents.every(({ source }) => source.kind !== 'zero');
+}
+
+function filesChangedBy({ operation, answer }: AnsweredStep): readonly (InodeNumber | undefined)[] {
+  if (OF_LOCKS.has(operation.op)) return [];
+  if (operation.op === 'release-orphans') return operation.inos;
+  if (operation.op === 'note-accesses') return operation.accesses.map(({ ino }) => ino);
+  return 'ino' in operation ? [operation.ino] : [answer.attributes?.ino, answer.replaced?.ino];
+}
+
+function fits({ last, bytes, extents }: Run, write: Write): boolean {
+  return (
+    last.killPrivileges === write.killPrivileges &&
+    extents.length + write.extents.length <= LIMITS.writeExtentsMax &&
+    bytes + bytesOf(write.extents) <= LIMITS.allocateBytesMax
+  );
+}
+
+/** Without small writes to a place that is written again. Chunks stay: the shard has to hear of one to free it. */
+function withoutOverwritten(extents: readonly ExtentWrite[]): readonly ExtentWrite[] {
+  const lengthsAt = new Map<number, number>();
+  const kept = extents.toReversed().filter(({ offset, length, source }) => {
+    if (length <= (lengthsAt.get(offset) ?? 0)) return source.kind !== 'inline';
+    lengthsAt.set(offset, length);
+    return true;
+  });
+  return kept.reverse();
+}
