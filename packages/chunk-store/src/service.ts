@@ -151,7 +151,10 @@ function serveWrites(server: WireServer, store: ChunkStore, rules: ChunkRules): 
       underWay.add(write);
       await write.finally(() => underWay.delete(write));
       const { freeBytes } = await store.space();
-      return { header: { hasAmpleRoom: freeBytes >= CHUNK_STORE_LIMITS.ampleBytes } };
+      return {
+        header: { hasAmpleRoom: freeBytes >= CHUNK_STORE_LIMITS.ampleBytes },
+        isDoneWithBody: true,
+      };
     },
   );
   server.handle('chunk.digest', ['node'], DIGEST, async ({ header: since }) => {

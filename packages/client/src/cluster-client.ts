@@ -221,7 +221,13 @@ export class ClusterClient {
     this.#fileSystem = new ClusterFileSystem({
       session,
       volumes: this.volumes,
-      data: new FileData({ ...chunks, session, isCached, refresh }),
+      data: new FileData({
+        ...chunks,
+        session,
+        isCached,
+        refresh,
+        isHeld: (volume) => session.isWhole(volume),
+      }),
       clusterSpace: cachedFor(SPACE_VALID_MS, () => this.space()),
       close: () => this.close(),
       ...(this.#options.listAccess !== undefined && { listAccess: this.#options.listAccess }),

@@ -14,7 +14,7 @@ import {
 import { multiaddrHost, PORT_OFFSETS, splitAddress } from '@holdfast/rpc';
 import { authoritySecret, certificateDigest } from '@holdfast/rpc/certificates';
 import { withDeadline } from '@holdfast/waiting';
-import type { TlsMaterial } from '@holdfast/wire';
+import { localSocketOf, type TlsMaterial } from '@holdfast/wire';
 import { serveMembership } from './api/calls/membership-service.ts';
 import { serveRegistry } from './api/calls/registry-service.ts';
 import { listenProbes } from './api/http/probes.ts';
@@ -214,9 +214,7 @@ async function serve(core: Core): Promise<void> {
   teardown.add('grpc', () => rpc.close());
   await markStarted(config.dataDirectory);
   await openShards(core);
-  await wire.listen();
-  teardown.add('wire', () => wire.close());
-  map.onChange(() => wire.dropRevoked());
+  await listenWire(core);
   repair.start();
   const discovery = beginDiscovery(core);
   const heartbeat = beginHeartbeat(core, { liveness, discovery, store });
@@ -394,6 +392,17 @@ function adminOperations(
         diskFailure: o.store.failure?.message,
       }),
   };
+}
+
+async function listenWire({ wire, config, identity, self, map, teardown }: Core): Promise<void> {
+  await wire.listen();
+  teardown.add('wire', () => wire.close());
+  const local = localSocketOf(config.dataDirectory, {
+    clusterId: identity.clusterId,
+    number: self,
+  });
+  if (local !== undefined) await wire.listenLocally(local);
+  map.onChange(() => wire.dropRevoked());
 }
 
 /** The answer puts a renewed certificate in use. */

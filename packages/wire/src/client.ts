@@ -1,9 +1,11 @@
 /** The calling side of a connection, which reconnects by itself. */
+
 import { connect, type TLSSocket } from 'node:tls';
 import { HoldfastError, type PeerNumber } from '@holdfast/protocol';
 import { WireConnection } from './connection.ts';
 import { peerIdentity, type TlsMaterial } from './identity.ts';
 import { WIRE_LIMITS } from './limits.ts';
+import { connectLocally, type LocalSocket } from './local-socket.ts';
 
 /** Options of {@link WireClient}. */
 export interface WireClientOptions {
@@ -12,6 +14,8 @@ export interface WireClientOptions {
   readonly clusterId: string;
   /** host:port. */
   readonly address: string;
+  /** Tried before the address. */
+  readonly local?: LocalSocket | undefined;
   /** Only this peer's certificate is accepted. */
   readonly expectPeer?: PeerNumber;
   /**
@@ -64,7 +68,11 @@ export class WireClient {
     const deadlineMs = options.deadlineMs ?? CALL_MS_DEFAULT;
     const start = performance.now();
     const connectMs = Math.min(deadlineMs, options.connectMs ?? deadlineMs);
-    const connection = await within(this.#connected(), connectMs, method, options.signal);
+    const connected = this.#connected();
+    const isOpen = this.#state === 'open';
+    const connection = await (isOpen
+      ? connected
+      : within(connected, connectMs, method, options.signal));
     const left = Math.max(1, deadlineMs - (performance.now() - start));
     const answer = await connection.call(method, header, { ...options, deadlineMs: left });
     return answer as { header: T; body: Uint8Array };
@@ -116,7 +124,18 @@ export class WireClient {
     throw error;
   }
 
-  #connect(): Promise<WireConnection> {
+  async #connect(): Promise<WireConnection> {
+    const { local, onNotice } = this.#options;
+    if (local === undefined) return this.#connectByTls();
+    const socket = await connectLocally(local);
+    if (socket !== undefined)
+      return new WireConnection({ socket, peer: local.peer, ...(onNotice && { onNotice }) });
+    if (this.#state === 'closed')
+      throw new HoldfastError('UNREACHABLE', 'the connection was closed');
+    return this.#connectByTls();
+  }
+
+  #connectByTls(): Promise<WireConnection> {
     const { address, tls, connectTimeoutMs } = this.#options;
     const colon = address.lastIndexOf(':');
     const host = address.slice(0, colon);

@@ -1,5 +1,6 @@
 /** One established connection: matches answers to calls, and carries notices. */
-import type { TLSSocket } from 'node:tls';
+
+import type { Socket } from 'node:net';
 import {
   decode,
   encode,
@@ -8,6 +9,7 @@ import {
   toWireError,
   type WireError,
 } from '@holdfast/protocol';
+import { BodyBuffers } from './body-buffers.ts';
 import { FRAME, type FrameHead } from './frame.ts';
 import { FrameReader } from './frame-reader.ts';
 import type { PeerIdentity } from './identity.ts';
@@ -34,6 +36,8 @@ export interface WireAnswer {
   readonly body?: Uint8Array | readonly Uint8Array[];
   /** Called once when the body has been handed to the system, or will never be. */
   readonly onSent?: () => void;
+  /** Nobody reads the body of the request any more: its memory may serve the next one. */
+  readonly isDoneWithBody?: boolean;
 }
 
 /** A message whose body is still arriving. */
@@ -51,7 +55,7 @@ interface PendingCall {
 }
 
 interface Options {
-  readonly socket: TLSSocket;
+  readonly socket: Socket;
   readonly peer: PeerIdentity;
   /** Serves a request; absent on the calling side. */
   readonly serve?: (request: WireRequest) => Promise<WireAnswer>;
@@ -62,7 +66,7 @@ interface Options {
 export class WireConnection {
   readonly peer: PeerIdentity;
   readonly #options: Options;
-  readonly #socket: TLSSocket;
+  readonly #socket: Socket;
   readonly #outbox: Outbox;
   readonly #reader: FrameReader;
   readonly #calls = new Map<number, PendingCall>();
@@ -269,7 +273,7 @@ export class WireConnection {
 
   #message(head: FrameHead, payload: Buffer): void {
     if (head.bodyBytes === 0) {
-      this.#complete(head, payload, { body: Buffer.alloc(0), checksums: [] });
+      this.#complete(head, payload, { body: EMPTY, checksums: [] });
       return;
     }
     if (this.#arriving.has(head.id))
@@ -277,7 +281,10 @@ export class WireConnection {
     if (!this.#isWelcome(head)) return;
     if (this.#arriving.size >= WIRE_LIMITS.requestsMax)
       throw new HoldfastError('CORRUPT', 'too many bodies at once');
-    const body = Buffer.allocUnsafeSlow(head.bodyBytes);
+    const body =
+      head.type === FRAME.request
+        ? REQUEST_BODIES.take(head.bodyBytes)
+        : Buffer.allocUnsafeSlow(head.bodyBytes);
     this.#arriving.set(head.id, { head, payload, body, checksums: [], filled: 0 });
     if (head.type === FRAME.request) this.#hold(head.bodyBytes);
   }
@@ -358,6 +365,7 @@ export class WireConnection {
     } finally {
       if (this.#serving.get(id) === controller) this.#serving.delete(id);
       this.#release(body.length);
+      if (answer?.isDoneWithBody === true) REQUEST_BODIES.release(body);
       answer?.onSent?.();
     }
   }
@@ -414,7 +422,8 @@ export class WireConnection {
   }
 }
 
-const EMPTY = new Uint8Array(0);
+const REQUEST_BODIES = new BodyBuffers();
+const EMPTY = Buffer.alloc(0);
 /** Errors of a connection that the other host has ended, tcp(7). */
 const ENDED_THERE: ReadonlySet<string> = new Set(['ECONNRESET', 'EPIPE']);
 

@@ -1,7 +1,9 @@
 /** The pool of connections to peers: one for small messages and one for chunks each. */
+
 import type { PeerNumber } from '@holdfast/protocol';
 import { WireClient } from './client.ts';
 import type { TlsMaterial } from './identity.ts';
+import type { LocalSocket } from './local-socket.ts';
 
 /** A lane is a connection of its own, so that small requests never queue behind bulk. */
 export type Lane = 'meta' | 'bulk';
@@ -15,6 +17,8 @@ export interface ConnectionsOptions {
   readonly addressOf: (peer: PeerNumber) => string | undefined;
   readonly onNotice?: (method: string, header: unknown) => void;
   readonly connectTimeoutMs: number;
+  /** Of the peer on this host: chunks go there without being encrypted. */
+  readonly local?: LocalSocket | undefined;
 }
 
 /** One connection per peer and lane, made when first used and again after it broke. */
@@ -41,13 +45,14 @@ export class Connections {
       return known.client;
     }
     void known?.client.close();
-    const { tls, onNotice } = this.#options;
+    const { tls, onNotice, local } = this.#options;
     const client = new WireClient({
       get tls() {
         return tls();
       },
       clusterId: this.#options.clusterId,
       address,
+      local: lane === 'bulk' && peer === local?.peer.number ? local : undefined,
       connectTimeoutMs: this.#options.connectTimeoutMs,
       ...(onNotice !== undefined && { onNotice }),
       ...(peer === undefined ? {} : { expectPeer: peer }),

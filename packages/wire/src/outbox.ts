@@ -1,8 +1,12 @@
 /** Sends frames: small ones first, large ones in pieces. */
-import type { TLSSocket } from 'node:tls';
+
+import type { Socket } from 'node:net';
 import { encodeHead, FRAME, type FrameType } from './frame.ts';
 import { WIRE_LIMITS } from './limits.ts';
 import { bodyPassed } from './v8-garbage-collection.ts';
+
+/** Bytes up to which copying a payload behind its head is cheaper than writing the two. */
+const JOINED_BYTES_MAX = 16 * 1024;
 
 /** A body on its way: cut into segments, of which others' messages may pass in front. */
 interface Sending {
@@ -17,11 +21,11 @@ interface Sending {
 
 /** Writes frames to a socket: small messages at once, bodies in turn, a segment each. */
 export class Outbox {
-  readonly #socket: TLSSocket;
+  readonly #socket: Socket;
   readonly #bodies: Sending[] = [];
   #corked = false;
 
-  constructor(socket: TLSSocket) {
+  constructor(socket: Socket) {
     this.#socket = socket;
     socket.on('drain', () => this.#pump());
   }
@@ -97,7 +101,10 @@ export class Outbox {
         this.#socket.uncork();
       });
     }
-    this.#socket.write(head);
-    if (payload.length > 0) this.#socket.write(payload);
+    if (payload.length <= JOINED_BYTES_MAX) this.#socket.write(Buffer.concat([head, payload]));
+    else {
+      this.#socket.write(head);
+      this.#socket.write(payload);
+    }
   }
 }

@@ -1,10 +1,13 @@
 /** The serving side: accepts connections and hands calls to their handlers. */
-import type { Socket } from 'node:net';
+import { once } from 'node:events';
+import { rmSync } from 'node:fs';
+import { createServer as createPlainServer, type Socket } from 'node:net';
 import { createServer, type Server, type TLSSocket } from 'node:tls';
 import { HoldfastError } from '@holdfast/protocol';
 import { type WireAnswer, WireConnection, type WireRequest } from './connection.ts';
-import { type PeerRole, peerIdentity, type TlsMaterial } from './identity.ts';
+import { type PeerIdentity, type PeerRole, peerIdentity, type TlsMaterial } from './identity.ts';
 import { WIRE_LIMITS } from './limits.ts';
+import type { LocalSocket } from './local-socket.ts';
 import { Strangers } from './strangers.ts';
 
 /**
@@ -43,6 +46,7 @@ export class WireServer {
     lifeMsMax: WIRE_LIMITS.handshakeMsMax,
   });
   readonly #server: Server;
+  readonly #local = createPlainServer();
   #isClosing = false;
 
   constructor(options: WireServerOptions) {
@@ -111,6 +115,28 @@ export class WireServer {
     });
   }
 
+  /** Listens at a unix socket too, which only this user may open. When that fails, mounts come by TLS; `onProblem` is told. */
+  async listenLocally({ path, peer }: LocalSocket): Promise<void> {
+    const failed = (error: unknown): void =>
+      this.#options.onProblem?.('wire.error', { why: String(error) });
+    this.#local.maxConnections = WIRE_LIMITS.connectionsMax;
+    this.#local.on('connection', (socket) => this.#add(socket, peer));
+    try {
+      rmSync(path, { force: true }); // of a peer that was killed
+      // Not chmod afterwards: somebody could connect in between.
+      const umask = process.umask(0o077);
+      try {
+        this.#local.listen(path);
+      } finally {
+        process.umask(umask);
+      }
+      await once(this.#local, 'listening');
+      this.#local.on('error', failed);
+    } catch (error) {
+      failed(error);
+    }
+  }
+
   /** Names of the methods that are registered. */
   get methods(): Iterable<string> {
     return this.#methods.keys();
@@ -136,6 +162,7 @@ export class WireServer {
   /** Stops listening, lets requests under way end, ends all connections. */
   async close(): Promise<void> {
     this.#isClosing = true;
+    this.#local.close();
     const closed = new Promise<void>((resolve) => this.#server.close(() => resolve()));
     await Promise.all([...this.#connections].map((connection) => connection.close()));
     // Whoever shook hands meanwhile would otherwise keep the server open for as long as he likes.
@@ -153,18 +180,22 @@ export class WireServer {
       const peer = peerIdentity(socket, this.#options.clusterId);
       if (this.#options.isRevoked(peer.serial))
         throw new HoldfastError('FORBIDDEN', 'the certificate was revoked');
-      const connection = new WireConnection({
-        socket,
-        peer,
-        serve: (request) => this.#serve(request),
-      });
-      this.#connections.add(connection);
-      connection.onClose(() => this.#closed(connection));
+      this.#add(socket, peer);
     } catch (error) {
       const why = error instanceof Error ? error.message : String(error);
       this.#options.onProblem?.('wire.refused', { from: socket.remoteAddress, why });
       socket.destroy();
     }
+  }
+
+  #add(socket: Socket, peer: PeerIdentity): void {
+    const connection = new WireConnection({
+      socket,
+      peer,
+      serve: (request) => this.#serve(request),
+    });
+    this.#connections.add(connection);
+    connection.onClose(() => this.#closed(connection));
   }
 
   #closed(connection: WireConnection): void {

@@ -5,8 +5,12 @@ import { runInNewContext } from 'node:vm';
 /** Bytes of bodies after which what died young is collected: half of what makes V8 collect all. */
 const BYTES_BETWEEN = 8 * 2 ** 20;
 
+// Bodies that live longer count as the heap's own objects do. Else V8 marks the whole heap each time that some
+// dozen megabytes of them have come: a third of a mount's processor time for a large file.
+setFlagsFromString('--external-memory-accounted-in-global-limit');
+
 let bytes = 0;
-const counted = new WeakSet<ArrayBufferLike>();
+const counted = new WeakSet<Uint8Array>();
 let collect: (() => void) | undefined;
 
 /**
@@ -14,11 +18,11 @@ let collect: (() => void) | undefined;
  * bytes lie outside V8's heap: they never make it collect young objects, which takes a millisecond, but
  * after 32 MiB of them it marks the whole heap, which took two thirds of a peer's processor time.
  */
-export function bodyPassed({ buffer, length }: Uint8Array): void {
-  // The same bytes go to several peers, and some memory serves one body after the other.
-  if (counted.has(buffer)) return;
-  counted.add(buffer);
-  bytes += length;
+export function bodyPassed(body: Uint8Array): void {
+  // The same bytes go to several peers.
+  if (counted.has(body)) return;
+  counted.add(body);
+  bytes += body.length;
   if (bytes < BYTES_BETWEEN) return;
   bytes = 0;
   collect ??= collector();

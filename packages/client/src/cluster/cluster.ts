@@ -54,6 +54,7 @@ export class Cluster {
       tls: () => this.#tls,
       clusterId: options.identity.clusterId,
       connectTimeoutMs: CONNECT_MS_MAX,
+      local: options.identity.local,
       addressOf: (peer) => this.#map?.peers.find((record) => record.number === peer)?.wireAddress,
       onNotice: (method, header) => {
         if (method === 'map.epoch') this.#noticeEpoch((header as { epoch: number }).epoch);

@@ -7,7 +7,12 @@ import {
   HoldfastError,
   type PeerNumber,
 } from '@holdfast/protocol';
-import { checkTlsMaterial, type TlsMaterial } from '@holdfast/wire';
+import {
+  checkTlsMaterial,
+  type LocalSocket,
+  localSocketOf,
+  type TlsMaterial,
+} from '@holdfast/wire';
 
 /** Who we are in a cluster, and where peers were last seen. */
 export interface ClientIdentity {
@@ -16,6 +21,8 @@ export interface ClientIdentity {
   readonly role: 'node' | 'client' | 'admin';
   /** Number of the peer on this host, if there is one: its replicas are the nearest. */
   readonly number?: PeerNumber;
+  /** Where that peer listens without TLS. */
+  readonly local?: LocalSocket | undefined;
   readonly tls: TlsMaterial;
   /** host:port of the framed protocol, of peers that were members when last heard of. */
   readonly addresses: readonly string[];
@@ -25,7 +32,7 @@ interface IdentityFile {
   readonly clusterId: string;
   readonly name: string;
   readonly role: 'node' | 'client' | 'admin';
-  readonly number?: number;
+  readonly number?: PeerNumber;
   readonly addresses?: readonly string[];
 }
 
@@ -49,11 +56,15 @@ export async function loadIdentity(dataDirectory: string): Promise<ClientIdentit
   for (const peer of (await lastKnownMap(dataDirectory))?.peers ?? []) {
     if (peer.state !== 'out') addresses.add(peer.wireAddress);
   }
+  const { clusterId, number } = identity;
   return {
-    clusterId: identity.clusterId,
+    clusterId,
     name: identity.name,
     role: identity.role,
-    ...(identity.number === undefined ? {} : { number: identity.number as PeerNumber }),
+    ...(number !== undefined && {
+      number,
+      local: localSocketOf(dataDirectory, { clusterId, number }),
+    }),
     tls: { ca, cert, key },
     addresses: [...addresses],
   };

@@ -40,6 +40,8 @@ export interface FileDataOptions {
   readonly source: ChunkSource;
   /** Whether what was learned of a volume may be cached now without asking. */
   readonly isCached: (volume: VolumeNumber) => boolean;
+  /** Whether `session` answers questions about a volume by itself, without the shard. */
+  readonly isHeld?: (volume: VolumeNumber) => boolean;
   /** Where the bytes of a volume are has to be asked of the shard, whoever keeps it elsewhere. */
   readonly refresh?: (volume: VolumeNumber) => Promise<void>;
 }
@@ -53,6 +55,7 @@ export class FileData {
   readonly #sink: ChunkSink;
   readonly #source: ChunkSource;
   readonly #isCached: (volume: VolumeNumber) => boolean;
+  readonly #isHeld: FileDataOptions['isHeld'];
   readonly #refresh: FileDataOptions['refresh'];
   readonly #extents = new ExtentCache();
   readonly #readers = new Readers();
@@ -62,6 +65,7 @@ export class FileData {
     this.#sink = options.sink;
     this.#source = options.source;
     this.#isCached = options.isCached;
+    this.#isHeld = options.isHeld;
     this.#refresh = options.refresh;
   }
 
@@ -121,20 +125,24 @@ export class FileData {
     node: NodeReference,
     offset: number,
     length: number,
-    { signal }: RequestContext,
+    context: RequestContext,
   ): Promise<readonly Uint8Array[]> {
     const show = ({ size, extents }: ExtentWindow): Promise<readonly Uint8Array[]> =>
       bytesBetween(this.#source, extents, offset, Math.min(offset + length, size));
     const known = this.#extents.get(node, offset);
-    if (known === undefined) return show(await this.#fetchWindow(volume, node, offset, signal));
+    const isHeld = this.#isHeld?.(node.volume) === true;
+    const fetch = async () => show(await this.#fetchWindow(volume, node, offset, context.signal));
     try {
-      return await show(known);
+      if (known !== undefined) return await show(known);
+      // A database reads a page and writes another, and each write would cost a whole window.
+      if (isHeld) return await this.#readOnce(volume, node, offset, length, context);
+      return await fetch();
     } catch (error) {
-      if (!isUnreadable(error)) throw error;
+      if (!isUnreadable(error) || (known === undefined && !isHeld)) throw error;
       // The same bytes may be in another chunk by now, and the one that was learned of gone.
       this.#extents.outdate(node);
       await this.#refresh?.(node.volume);
-      return show(await this.#fetchWindow(volume, node, offset, signal));
+      return fetch();
     }
   }
 

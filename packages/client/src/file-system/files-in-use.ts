@@ -71,7 +71,7 @@ export class FilesInUse {
       this.#open.delete(key);
       this.#directories.delete(key);
     }
-    await this.#releaseUnused([key]);
+    if (this.#orphans.has(key)) await this.#releaseUnused([key]);
   }
 
   /**
@@ -104,7 +104,7 @@ export class FilesInUse {
     this.#foundBefore.delete(key);
     if (left > 0) this.#found.set(key, left);
     else this.#found.delete(key);
-    void this.#releaseUnused([key]);
+    if (this.#orphans.has(key)) void this.#releaseUnused([key]);
   }
 
   /** These inodes lost their last name: they are released as soon as they are not in use. */
@@ -138,7 +138,9 @@ export class FilesInUse {
       else if (this.#timesFound(key) > 0) this.#lookAgainLater();
       else {
         this.#orphans.delete(key);
-        unused.set(orphan.volume, [...(unused.get(orphan.volume) ?? []), orphan.ino]);
+        const inos = unused.get(orphan.volume) ?? [];
+        inos.push(orphan.ino);
+        unused.set(orphan.volume, inos);
       }
     }
     const { release } = this.#options;

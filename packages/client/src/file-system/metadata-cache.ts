@@ -1,4 +1,5 @@
 /** Caches names and attributes of one volume while its delegation is held. */
+
 import {
   type Attributes,
   type InodeNumber,
@@ -8,13 +9,20 @@ import {
   type View,
   type ViewAnswers,
 } from '@holdfast/protocol';
+import { LRUCache } from 'lru-cache';
 import { type Name, type WriteSet, writeSetOf } from './write-set.ts';
 
 /** Attributes, and names, that are kept of one volume; the longest unused is dropped first. */
 const KEPT_MAX = 131_072;
 
+/** By size and not by count, for which all memory would be taken at once. */
+const BOUND = { maxSize: KEPT_MAX, sizeCalculation: () => 1 };
+
 /** Entries of listings that are kept of one volume; with more of them all are dropped. */
 const LISTED_MAX = 8_192;
+
+/** In place of attributes that have changed. */
+const UNKNOWN = 'unknown';
 
 /** A question under way; its answer is not kept when what it asks about is changed meanwhile. */
 interface Look {
@@ -42,8 +50,13 @@ interface Entry {
  * announced here: from before a change until after it nothing is cached of what it touches.
  */
 export class MetadataCache {
-  readonly #attributes = new Map<InodeNumber, Attributes>();
-  readonly #names = new Map<string, Entry>();
+  readonly #attributes = new LRUCache<InodeNumber, Attributes | typeof UNKNOWN>(BOUND);
+  readonly #names = new LRUCache<string, Entry>({
+    ...BOUND,
+    dispose: ({ parent }, _key, why) => {
+      if (why === 'evict') this.#whole.delete(parent);
+    },
+  });
   /** Directories of which every name is known: made here, and followed since. */
   readonly #whole = new Set<InodeNumber>();
   /** Answers that hold until anything at all is changed, by what was asked; and the entries of their listings. */
@@ -67,8 +80,7 @@ export class MetadataCache {
   /** What is known of an inode. */
   attributes(ino: InodeNumber): Attributes | undefined {
     const found = this.#isBusy(inodeKey(ino)) ? undefined : this.#attributes.get(ino);
-    if (found !== undefined) keepLonger(this.#attributes, ino, found);
-    return found;
+    return found === UNKNOWN ? undefined : found;
   }
 
   /** The inode under a name; 0: it is known that there is none. */
@@ -81,7 +93,6 @@ export class MetadataCache {
       const isWhole = this.#whole.has(name.parent) && name.name.length <= LIMITS.nameBytesMax;
       return isWhole ? 0 : undefined;
     }
-    keepLonger(this.#names, key, entry);
     return entry.ino;
   }
 
@@ -154,7 +165,7 @@ export class MetadataCache {
   }
 
   #dropAnswers(): void {
-    this.#answers.clear();
+    if (this.#answers.size > 0) this.#answers.clear();
     this.#listed = 0;
   }
 
@@ -192,7 +203,8 @@ export class MetadataCache {
     const keys = [...writeSet.inos.map(inodeKey), ...writeSet.names.map(nameKey)];
     for (const ino of writeSet.inos) this.#begin(inodeKey(ino));
     for (const name of writeSet.names) this.#beginName(nameKey(name));
-    for (const ino of writeSet.inos) this.#attributes.delete(ino);
+    // Not deleted: a large Map gets slower each time that the same key is deleted and set again.
+    for (const ino of writeSet.inos) this.#attributes.set(ino, UNKNOWN);
     for (const name of writeSet.names) this.#names.delete(nameKey(name));
     if (operation.op === 'create') this.#creating += 1;
     if (this.#creating > 0) for (const ino of writeSet.inos) this.#changedMeanwhile.add(ino);
@@ -282,43 +294,24 @@ export class MetadataCache {
 
   #keepInode(attributes: Attributes): void {
     const { ino, kind, nlink } = attributes;
-    this.#attributes.delete(ino);
     if (kind === 'directory' && nlink === 0) this.#whole.delete(ino);
     this.#attributes.set(ino, attributes);
-    for (const oldest of this.#attributes.keys()) {
-      if (this.#attributes.size <= KEPT_MAX) break;
-      this.#attributes.delete(oldest);
-    }
   }
 
   #keepName(name: Name, ino: InodeNumber | 0): void {
-    const key = nameKey(name);
-    this.#names.delete(key);
-    this.#names.set(key, { parent: name.parent, ino });
-    for (const [oldest, { parent }] of this.#names) {
-      if (this.#names.size <= KEPT_MAX) break;
-      this.#names.delete(oldest);
-      this.#whole.delete(parent);
-    }
+    this.#names.set(nameKey(name), { parent: name.parent, ino });
   }
 
   /** Forgets everything, and what is being asked will not be kept either. */
   forget(): void {
-    this.#attributes.clear();
-    this.#names.clear();
+    if (this.#attributes.size > 0) this.#attributes.clear();
+    if (this.#names.size > 0) this.#names.clear();
     this.#whole.clear();
     this.#dropAnswers();
     for (const looks of this.#looks.values()) for (const look of looks) look.isStale = true;
     for (const busy of this.#busy.values()) busy.isAlone = false;
     this.#changes += 1;
   }
-}
-
-/** What was used goes to the end of the queue; while nothing is about to be dropped that is not worth its price. */
-function keepLonger<K, V>(kept: Map<K, V>, key: K, value: V): void {
-  if (kept.size < KEPT_MAX / 2) return;
-  kept.delete(key);
-  kept.set(key, value);
 }
 
 /** What the names of an operation that succeeded stand for now. */

@@ -20,6 +20,7 @@ export class MetadataCaches {
       metadataCache = new MetadataCache();
       this.#volumes.set(volume, metadataCache);
     }
+    if (this.#used.size === 1 && this.#used.has(volume)) return metadataCache;
     this.#used.delete(volume);
     this.#used.add(volume);
     for (const oldest of this.#used) {

@@ -1,25 +1,24 @@
 /** Stores chunks in the background, after their bytes were noted on this host. */
-import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+
 import type { ChunkWriter, CopyPolicy } from '@holdfast/chunks';
 import {
   type ChunkId,
   type ExtentWrite,
   HoldfastError,
-  isChunkId,
   type Operation,
   type VolumeNumber,
   type VolumeRecord,
 } from '@holdfast/protocol';
 import { Budget } from '@holdfast/waiting';
+import { BodyBuffers } from '@holdfast/wire';
 import type { ChunkSource } from '../file-system/extent-bytes.ts';
 import type { ChunkSink } from '../file-system/file-data.ts';
-import { ChunkBuffers } from './chunk-buffers.ts';
+import { ChunkFiles } from './chunk-files.ts';
 
 /** Bytes that may be dirty; then writers wait. */
 const DIRTY_BYTES_MAX = 32 * 2 ** 20;
-/** Chunks that are being stored at a time: enough that no peer waits for the next one. */
-const STORING_MAX = 4;
+/** Chunks that are being stored at a time: a peer receives the next ones while it flushes several together. */
+const STORING_MAX = 16;
 
 /** A chunk that programs were told is written. */
 interface DirtyChunk {
@@ -54,7 +53,8 @@ export interface DirtyChunksOptions {
 export class DirtyChunks implements ChunkSink, ChunkSource {
   readonly #options: DirtyChunksOptions;
   readonly #dirty = new Map<ChunkId, DirtyChunk>();
-  readonly #buffers = new ChunkBuffers();
+  readonly #files: ChunkFiles | undefined;
+  readonly #buffers = new BodyBuffers();
   readonly #storing = new Budget({ items: STORING_MAX, bytes: DIRTY_BYTES_MAX });
   #dirtyBytes = 0;
   #waiting: PromiseWithResolvers<void>[] = [];
@@ -63,18 +63,10 @@ export class DirtyChunks implements ChunkSink, ChunkSource {
   constructor(options: DirtyChunksOptions) {
     this.#options = options;
     const { directory } = options;
-    if (directory === undefined) return;
-    mkdirSync(directory, { recursive: true, mode: 0o700 });
-    for (const name of readdirSync(directory)) {
-      const [chunk, replicas, minReplicas, length] = name.split('.');
-      const bytes = bytesAt(join(directory, name));
-      // What the end of the process has cut short no program was told of.
-      if (chunk === undefined || !isChunkId(chunk) || bytes?.length !== Number(length))
-        rmSync(join(directory, name), { force: true });
-      else {
-        this.#dirtyBytes += bytes.length;
-        this.#add(chunk, bytes, { replicas: Number(replicas), minReplicas: Number(minReplicas) });
-      }
+    this.#files = directory === undefined ? undefined : new ChunkFiles(directory);
+    for (const { chunk, bytes, policy } of this.#files?.found() ?? []) {
+      this.#dirtyBytes += bytes.length;
+      this.#add(chunk, bytes, policy);
     }
   }
 
@@ -89,17 +81,17 @@ export class DirtyChunks implements ChunkSink, ChunkSource {
     volume: VolumeRecord,
     signal?: AbortSignal,
   ): Promise<{ chunk: ChunkId; chunkLength: number }> {
-    const { directory, writer, isBehind, policyOf } = this.#options;
+    const { writer, isBehind, policyOf } = this.#options;
     const { policy } = volume;
     // For the next writes: somebody may have asked for more copies since.
     policyOf(volume.number).catch(() => {});
-    if (directory === undefined || !isBehind(volume) || !writer.hasAmpleRoom(policy))
+    if (this.#files === undefined || !isBehind(volume) || !writer.hasAmpleRoom(policy))
       return writer.write(bytes, policy, signal);
     // Before anything is waited for: the caller may use its buffer again as soon as it has the promise.
     const own = this.#buffers.copyOf(bytes);
     const chunk = writer.newChunk(policy);
     await this.#room(own.length, signal);
-    const isNoted = noted(pathOf(directory, chunk, own, policy), own);
+    const isNoted = this.#files.add({ chunk, bytes: own, policy });
     const { stored } = this.#add(chunk, own, policy);
     if (isNoted) return { chunk, chunkLength: own.length };
     try {
@@ -201,9 +193,7 @@ export class DirtyChunks implements ChunkSink, ChunkSource {
     if (dirty === undefined) return;
     this.#dirty.delete(chunk);
     this.#dirtyBytes -= dirty.bytes.length;
-    const { directory } = this.#options;
-    if (directory !== undefined)
-      rmSync(pathOf(directory, chunk, dirty.bytes, dirty.policy), { force: true });
+    this.#files?.remove({ chunk, bytes: dirty.bytes, policy: dirty.policy });
     this.#unread(dirty);
     for (const { resolve } of this.#waiting.splice(0)) resolve();
   }
@@ -228,36 +218,6 @@ export class DirtyChunks implements ChunkSink, ChunkSource {
       }
     }
     this.#dirtyBytes += bytes;
-  }
-}
-
-/** All that a successor needs is in the name. */
-function pathOf(
-  directory: string,
-  chunk: ChunkId,
-  { length }: Uint8Array,
-  { replicas, minReplicas }: CopyPolicy,
-): string {
-  return join(directory, [chunk, replicas, minReplicas, length].join('.'));
-}
-
-/** False: there is no room. */
-function noted(path: string, bytes: Uint8Array): boolean {
-  try {
-    writeFileSync(path, bytes, { mode: 0o600 });
-    return true;
-  } catch {
-    rmSync(path, { force: true });
-    return false;
-  }
-}
-
-/** Undefined: it was stored and removed a moment ago. */
-function bytesAt(path: string): Uint8Array | undefined {
-  try {
-    return readFileSync(path);
-  } catch {
-    return undefined;
   }
 }
 

@@ -159,6 +159,11 @@ export class WriteBehind {
     return this.#volumes.get(volume)?.isBehind === true;
   }
 
+  /** Whether all of a volume is held exclusively. */
+  isWhole(volume: VolumeNumber): boolean {
+    return this.#volumes.get(volume)?.isWhole === true;
+  }
+
   /** Takes or gives back the delegation of a volume. */
   delegation(address: VolumeAddress, operation: Operation): Promise<OperationAnswer> {
     const { session } = this.#options;

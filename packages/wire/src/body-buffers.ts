@@ -1,32 +1,36 @@
-/** Memory for chunks that wait to be stored, used again and again. */
+/** Memory for chunks on their way to a disk, used again and again. */
 
 /** Bytes of a buffer: the largest write that the kernel hands over at once. */
 const BUFFER_BYTES = 2 ** 20;
 /** Smaller chunks have memory of their own. */
-const SHARED_BYTES_MIN = BUFFER_BYTES / 4;
+const SHARED_BYTES_MIN = BUFFER_BYTES / 2;
 /** Buffers that are kept for the next chunks: as many as may be dirty. */
 const KEPT_MAX = 32;
 /** Milliseconds after the last chunk until the buffers are freed. */
 const KEPT_MS = 10_000;
 
 /**
- * Copies of what programs write. With new memory for each chunk, V8 went through the mount's whole heap after
+ * Buffers for large bodies. With new memory for each chunk, V8 went through the whole heap after
  * every 8 MiB: a quarter of the processor time of large writes.
  */
-export class ChunkBuffers {
+export class BodyBuffers {
   #free: ArrayBuffer[] = [];
   #trim: NodeJS.Timeout | undefined;
 
+  /** Memory for so many bytes, with whatever was in it before. */
+  take(bytes: number): Buffer {
+    if (bytes < SHARED_BYTES_MIN || bytes > BUFFER_BYTES) return Buffer.allocUnsafeSlow(bytes);
+    return Buffer.from(this.#free.pop() ?? new ArrayBuffer(BUFFER_BYTES), 0, bytes);
+  }
+
   /** Bytes that stay as they are until {@link release}, whatever becomes of the original. */
   copyOf(bytes: Uint8Array): Uint8Array {
-    if (bytes.length < SHARED_BYTES_MIN || bytes.length > BUFFER_BYTES)
-      return Uint8Array.prototype.slice.call(bytes);
-    const copy = Buffer.from(this.#free.pop() ?? new ArrayBuffer(BUFFER_BYTES), 0, bytes.length);
+    const copy = this.take(bytes.length);
     copy.set(bytes);
     return copy;
   }
 
-  /** Takes the memory of a copy back. Nobody may read the copy any more. */
+  /** Takes memory back. Nobody may read it any more. */
   release({ buffer }: Uint8Array): void {
     if (buffer.byteLength !== BUFFER_BYTES || !(buffer instanceof ArrayBuffer)) return;
     if (this.#free.length < KEPT_MAX) this.#free.push(buffer);

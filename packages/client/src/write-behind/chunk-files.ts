@@ -1,0 +1,105 @@
+/** The files, on tmpfs, in which chunks wait until they are stored. The next mount daemon finds them when this one is killed. */
+import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { CopyPolicy } from '@holdfast/chunks';
+import { type ChunkId, isChunkId } from '@holdfast/protocol';
+
+/** Bytes of chunks whose files are used again: new pages cost the kernel more than filling them does. */
+const REUSED_BYTES_MIN = 2 ** 19;
+const REUSED_BYTES_MAX = 2 ** 20;
+/** Files that are kept for the next chunks, and milliseconds after the last chunk until they are removed. */
+const SPARES_MAX = 16;
+const SPARE_MS = 2_000;
+
+/** A chunk as its file has it. */
+export interface NotedChunk {
+  readonly chunk: ChunkId;
+  readonly bytes: Uint8Array;
+  readonly policy: CopyPolicy;
+}
+
+/** A file for each chunk. All that a successor needs beside the bytes is in its name. */
+export class ChunkFiles {
+  readonly #directory: string;
+  readonly #spares: string[] = [];
+  #trim: NodeJS.Timeout | undefined;
+
+  constructor(directory: string) {
+    this.#directory = directory;
+    mkdirSync(directory, { recursive: true, mode: 0o700 });
+  }
+
+  /** What an earlier process has left. All other files are removed. */
+  *found(): Generator<NotedChunk> {
+    for (const name of readdirSync(this.#directory)) {
+      const path = join(this.#directory, name);
+      const [chunk, replicas, minReplicas, length] = name.split('.');
+      // A file that was used before may be longer.
+      const bytes = bytesAt(path)?.subarray(0, Number(length));
+      const policy = { replicas: Number(replicas), minReplicas: Number(minReplicas) };
+      // What the end of the process has cut short no program was told of.
+      if (isChunkId(chunk) && bytes?.length === Number(length)) yield { chunk, bytes, policy };
+      else rmSync(path, { force: true });
+    }
+  }
+
+  /** True: on return a killed daemon's successor will find the chunk. False: there is no room. */
+  add(noted: NotedChunk): boolean {
+    const path = this.#pathOf(noted);
+    const spare = isReused(noted) ? this.#spares.pop() : undefined;
+    try {
+      // A spare gets its name last: until then it has bytes of another chunk.
+      writeFileSync(spare ?? path, noted.bytes, {
+        mode: 0o600,
+        flag: spare === undefined ? 'w' : 'r+',
+      });
+      if (spare !== undefined) renameSync(spare, path);
+      return true;
+    } catch {
+      rmSync(spare ?? path, { force: true });
+      return false;
+    }
+  }
+
+  /** The chunk is stored, or not needed any more. It need not have been added. */
+  remove(noted: NotedChunk): void {
+    const path = this.#pathOf(noted);
+    if (!isReused(noted) || !this.#isKept(path)) rmSync(path, { force: true });
+  }
+
+  #isKept(path: string): boolean {
+    if (this.#spares.length >= SPARES_MAX) return false;
+    const spare = join(this.#directory, `spare-${this.#spares.length}`);
+    try {
+      renameSync(path, spare);
+    } catch {
+      return false;
+    }
+    this.#spares.push(spare);
+    this.#trim ??= setTimeout(() => {
+      for (const unused of this.#spares.splice(0)) rmSync(unused, { force: true });
+    }, SPARE_MS).unref();
+    this.#trim.refresh();
+    return true;
+  }
+
+  #pathOf({ chunk, bytes, policy }: NotedChunk): string {
+    return join(
+      this.#directory,
+      [chunk, policy.replicas, policy.minReplicas, bytes.length].join('.'),
+    );
+  }
+}
+
+function isReused({ bytes: { length } }: NotedChunk): boolean {
+  return length >= REUSED_BYTES_MIN && length <= REUSED_BYTES_MAX;
+}
+
+/** Undefined: it was stored and removed a moment ago. */
+function bytesAt(path: string): Uint8Array | undefined {
+  try {
+    return readFileSync(path);
+  } catch {
+    return undefined;
+  }
+}

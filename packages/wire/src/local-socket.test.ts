@@ -1,0 +1,80 @@
+import { randomBytes } from 'node:crypto';
+import { mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import type { PeerNumber } from '@holdfast/protocol';
+import { expect, it, onTestFinished } from 'vitest';
+import { Connections, type Lane } from './connections.ts';
+import { type LocalSocket, localSocketOf } from './local-socket.ts';
+import { WireServer } from './server.ts';
+import { nothing } from './shape.ts';
+import { TestAuthority } from './testing/test-authority.ts';
+
+const PEER = { clusterId: 'c0ffee', number: 1 as PeerNumber };
+
+/** A peer, and a mount beside it. `listensAs`: whose socket the peer has. */
+async function begin(listensAs = PEER) {
+  const directory = mkdtempSync('/tmp/holdfast-local-');
+  const authority = new TestAuthority(PEER.clusterId);
+  const tls = authority.issue('node', '1');
+  const server = new WireServer({
+    ...PEER,
+    tls,
+    host: '127.0.0.1',
+    port: 0,
+    isRevoked: () => false,
+  });
+  server.handle('way', ['node'], nothing, async ({ peer }) => ({
+    header: peer.serial === '' ? 'socket' : 'TLS',
+  }));
+  const { port } = await server.listen();
+  const local = localSocketOf(directory, listensAs) as LocalSocket;
+  writeFileSync(local.path, ''); // in the way, as that of a killed peer is
+  await server.listenLocally(local);
+  const connections = new Connections({
+    ...PEER,
+    tls: () => tls,
+    addressOf: () => `127.0.0.1:${port}`,
+    connectTimeoutMs: 5_000,
+    local: localSocketOf(directory, PEER),
+  });
+  onTestFinished(async () => {
+    await connections.close();
+    await server.close();
+    authority.close();
+    rmSync(directory, { recursive: true });
+  });
+  const call = async (lane: Lane, method = 'way', body = new Uint8Array()): Promise<unknown> =>
+    (await connections.to(PEER.number, lane)?.call(method, {}, { body }))?.header;
+  return { server, local, call };
+}
+
+it('takes chunks to the peer of this host by a socket that nobody else may open', async () => {
+  const { local, call } = await begin();
+  expect([await call('bulk'), await call('meta')]).toEqual(['socket', 'TLS']);
+  expect(statSync(local.path).mode & 0o077).toBe(0);
+});
+
+it.each([{ clusterId: 'decaf' }, { number: 2 as PeerNumber }])(
+  'does not take the socket of %o for it',
+  async (other) => {
+    const { call } = await begin({ ...PEER, ...other });
+    expect(await call('bulk')).toBe('TLS');
+  },
+);
+
+it('has no socket where its path would be cut short', () => {
+  expect(localSocketOf(`/${'x'.repeat(100)}`, PEER)).toBeUndefined();
+});
+
+it('uses the memory of a body again only when its handler is done with it', async () => {
+  const { server, call } = await begin();
+  const bodies: Uint8Array[] = [];
+  server.handle('put', ['node'], nothing, async ({ body }) => ({
+    header: {},
+    isDoneWithBody: bodies.push(body) > 1,
+  }));
+  const kept = randomBytes(2 ** 20);
+  for (const body of [kept, randomBytes(2 ** 20), randomBytes(2 ** 20)])
+    await call('bulk', 'put', body);
+  expect(kept.equals(bodies[0] as Uint8Array)).toBe(true);
+  expect(bodies[2]?.buffer === bodies[1]?.buffer).toBe(true);
+});
