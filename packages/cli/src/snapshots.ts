@@ -1,9 +1,6 @@
 /** Lists the snapshots of a volume, with the space that each takes. */
-import { bytesText, HoldfastError } from '@holdfast/protocol';
+import { bytesText } from '@holdfast/protocol';
 import type { CommandContext } from './context.ts';
-
-/** Milliseconds between two lines of progress. */
-const PROGRESS_MS = 2_000;
 
 /** A snapshot as the admin API shows it. */
 export interface ShownSnapshot {
@@ -16,46 +13,30 @@ export interface ShownSnapshot {
   readonly clones: number;
   readonly usedBytes: number;
   readonly usedInodes: number;
-  /** Bytes that only it shows; absent when not asked for, or when it was removed meanwhile. */
+  /** Bytes that only it shows; absent when not asked for. */
   readonly chunkBytes?: number;
   readonly inlineBytes?: number;
   /** Whether these are exact; else it may be more, until what came free lately is gone through. */
   readonly isSettled?: boolean;
 }
 
-/** The snapshots of a volume, oldest first, measured one after the other if so wished. */
+/** The snapshots of a volume, oldest first, measured if so wished. */
 export async function listSnapshots(
   admin: CommandContext['admin'],
   volume: string,
   options: { readonly isMeasured: boolean; readonly onProgress: (line: string) => void },
 ): Promise<readonly ShownSnapshot[]> {
-  const path = `/v1/volumes/${encodeURIComponent(volume)}/snapshots`;
-  const { snapshots } = await admin<{ snapshots: ShownSnapshot[] }>('GET', path);
-  if (!options.isMeasured) return snapshots;
+  type Page = { snapshots: ShownSnapshot[]; left: number };
+  const path = `/v1/volumes/${encodeURIComponent(volume)}`;
+  if (!options.isMeasured)
+    return (await admin<Pick<Page, 'snapshots'>>('GET', `${path}/snapshots`)).snapshots;
   const measured: ShownSnapshot[] = [];
-  let nextMs = performance.now() + PROGRESS_MS;
-  for (const snapshot of snapshots) {
-    measured.push(await measure(admin, path, snapshot));
-    if (performance.now() < nextMs) continue;
-    nextMs = performance.now() + PROGRESS_MS;
-    options.onProgress(`${measured.length} of ${snapshots.length} snapshots measured`);
-  }
-  return measured;
-}
-
-async function measure(
-  admin: CommandContext['admin'],
-  path: string,
-  snapshot: ShownSnapshot,
-): Promise<ShownSnapshot> {
-  try {
-    const one = `${path}/${encodeURIComponent(snapshot.name)}`;
-    return (await admin<{ snapshot: ShownSnapshot }>('GET', one)).snapshot;
-  } catch (error) {
-    const isGone =
-      error instanceof HoldfastError && (error.code === 'NOT_FOUND' || error.code === 'ESTALE');
-    if (!isGone) throw error;
-    return snapshot; // removed since it was listed
+  for (;;) {
+    const after = measured.at(-1)?.generation ?? 0;
+    const { snapshots, left } = await admin<Page>('GET', `${path}/snapshot-sizes?after=${after}`);
+    measured.push(...snapshots);
+    if (left === 0) return measured;
+    options.onProgress(`${measured.length} of ${measured.length + left} snapshots measured`);
   }
 }
 

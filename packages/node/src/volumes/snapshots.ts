@@ -1,6 +1,7 @@
 /** Makes, lists and removes snapshots by the names of volume and snapshot, from any peer. */
 import { randomInt } from 'node:crypto';
 import {
+  codeOf,
   HoldfastError,
   type LockRequest,
   ROOT_INODE,
@@ -17,6 +18,9 @@ import { incompleteError, incompletenessOf, restoring, showsIncomplete } from '.
 
 /** Snapshots asked for at once. */
 const PAGE = 1_024;
+/** Snapshots that are measured side by side, and milliseconds after which the rest is left to the next call. */
+const MEASURED_AT_ONCE = 4;
+const MEASURE_MS = 2_000;
 
 /** What {@link VolumeSnapshots} works with. */
 export interface VolumeSnapshotsOptions {
@@ -151,7 +155,33 @@ export class VolumeSnapshots {
   /** One snapshot with what removing it would give back; costs the versions that died after it. NOT_FOUND. */
   async measure(volume: string, name: string): Promise<MeasuredSnapshot> {
     const record = await this.#volume(volume);
-    const snapshot = await this.#get(record, name);
+    return this.#measure(record, await this.#get(record, name));
+  }
+
+  /**
+   * The snapshots after a generation, oldest first, as {@link measure} gives them: as many as that takes some seconds for.
+   * `left`: how many come after these. NOT_FOUND.
+   */
+  async measureAfter(
+    volume: string,
+    after: number,
+  ): Promise<{ snapshots: MeasuredSnapshot[]; left: number }> {
+    const record = await this.#volume(volume);
+    const waiting = (await this.#list(record)).filter(({ generation }) => generation > after);
+    const snapshots: MeasuredSnapshot[] = [];
+    const endMs = performance.now() + MEASURE_MS;
+    while (waiting.length > 0 && performance.now() < endMs) {
+      const some = waiting.splice(0, MEASURED_AT_ONCE).map((one) => this.#measure(record, one));
+      for (const outcome of await Promise.allSettled(some)) {
+        if (outcome.status === 'fulfilled') snapshots.push(outcome.value);
+        // ESTALE: it was removed since it was listed.
+        else if (codeOf(outcome.reason) !== 'ESTALE') throw outcome.reason;
+      }
+    }
+    return { snapshots, left: waiting.length };
+  }
+
+  async #measure(record: VolumeRecord, snapshot: Snapshot): Promise<MeasuredSnapshot> {
     const view = { view: 'snapshot-space', at: snapshot.generation } as const;
     const space = await this.#options.look(record.shard, record.number, view);
     return { ...snapshot, ...space };

@@ -55,7 +55,7 @@ function makerOf(name: string): z.infer<typeof SNAPSHOT>['madeBy'] {
 }
 
 /** What the API shows of a snapshot. */
-function shown(snapshot: Snapshot): z.infer<typeof SNAPSHOT> {
+function shown<T extends Snapshot>(snapshot: T) {
   const { timeNs, ...facts } = snapshot;
   return {
     ...facts,
@@ -87,19 +87,7 @@ export function addSnapshots(api: Api, snapshots: VolumeSnapshots): void {
   api.post(all, { schema: create }, async ({ params, body }) => ({
     snapshot: shown(await snapshots.create(params.name, body.name)),
   }));
-  const measure = {
-    ...about,
-    summary: 'One snapshot, with what removing it would give back',
-    params: PATH,
-    response: answers(z.object({ snapshot: MEASURED })),
-  };
-  api.get(`${all}/:snapshot`, { schema: measure }, async ({ params }) => {
-    const { chunkBytes, inlineBytes, isSettled, ...rest } = await snapshots.measure(
-      params.name,
-      params.snapshot,
-    );
-    return { snapshot: { ...shown(rest), chunkBytes, inlineBytes, isSettled } };
-  });
+  addSizes(api, snapshots);
   const rollback = {
     ...about,
     summary: 'Show the volume as the snapshot again; answers the snapshot that keeps what it was',
@@ -119,5 +107,37 @@ export function addSnapshots(api: Api, snapshots: VolumeSnapshots): void {
   };
   api.delete(`${all}/:snapshot`, { schema: remove }, async ({ params }) => {
     return { snapshot: shown(await snapshots.remove(params.name, params.snapshot)) };
+  });
+}
+
+/** Adds the routes that tell what removing snapshots would give back. */
+function addSizes(api: Api, snapshots: VolumeSnapshots): void {
+  const one = {
+    tags: ['snapshots'],
+    summary: 'One snapshot, with what removing it would give back',
+    params: PATH,
+    querystring: NO_QUERY,
+    response: answers(z.object({ snapshot: MEASURED })),
+  };
+  api.get('/v1/volumes/:name/snapshots/:snapshot', { schema: one }, async ({ params }) => ({
+    snapshot: shown(await snapshots.measure(params.name, params.snapshot)),
+  }));
+  const after = z.coerce
+    .number()
+    .int()
+    .min(0)
+    .default(0)
+    .describe('generation of the last snapshot of the page before');
+  const left = COUNT.describe('snapshots that come after this page');
+  const many = {
+    tags: ['snapshots'],
+    summary: 'A page of snapshots, oldest first, each with what removing it would give back',
+    params: NAME,
+    querystring: z.strictObject({ after }),
+    response: answers(z.object({ snapshots: z.array(MEASURED), left })),
+  };
+  api.get('/v1/volumes/:name/snapshot-sizes', { schema: many }, async ({ params, query }) => {
+    const page = await snapshots.measureAfter(params.name, query.after);
+    return { ...page, snapshots: page.snapshots.map(shown) };
   });
 }
