@@ -29,6 +29,9 @@ describe('Invalidator', () => {
         notify: async (message) => {
           sent.push(message.toString('hex'));
         },
+        async notifyAll(messages) {
+          for (const message of messages) await this.notify(message);
+        },
         notifyNow: (message) => sent.push(`now ${message.toString('hex')}`) > 0,
       },
       isCached: () => isCached,

@@ -41,7 +41,7 @@ type Generation = Map<VolumeNumber, MetadataCache>;
  * cached, and nothing has to be counted or forgotten. What is in snapshots never changes.
  */
 export class Invalidator {
-  readonly #channel: Pick<Channel, 'notify' | 'notifyNow'>;
+  readonly #channel: Pick<Channel, 'notify' | 'notifyAll' | 'notifyNow'>;
   readonly #handles: OpenHandles;
   readonly #nowMs: () => number;
   /** Until then the kernel may cache answers of an earlier daemon. */
@@ -55,7 +55,7 @@ export class Invalidator {
 
   /** `isRestart`: an earlier daemon has answered on this connection. */
   constructor(options: {
-    readonly channel: Pick<Channel, 'notify' | 'notifyNow'>;
+    readonly channel: Pick<Channel, 'notify' | 'notifyAll' | 'notifyNow'>;
     readonly handles: OpenHandles;
     /** FileSystem.isCached. */
     readonly isCached: (volume: VolumeNumber) => boolean;
@@ -176,7 +176,7 @@ export class Invalidator {
       this.#acls.delete(key);
       if (!nodes.has(node.ino)) messages.push(encodeInvalidateInode(node, NO_PAGES));
     }
-    await Promise.all(messages.map((message) => this.#channel.notify(message)));
+    await this.#channel.notifyAll(messages);
     const waitMs = this.#unknownUntilMs - this.#nowMs();
     if (waitMs > 0) await new Promise((resolve) => setTimeout(resolve, waitMs));
   }

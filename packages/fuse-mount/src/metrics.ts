@@ -6,6 +6,8 @@ import type { MountObserver } from './dispatcher.ts';
 
 /** Seconds; a cached answer takes tens of microseconds, a synced write some milliseconds, an outage half a minute. */
 const BUCKETS_SECONDS = [0.0001, 0.0005, 0.002, 0.01, 0.05, 0.2, 1, 5, 30];
+/** Requests that are entered into the histogram together. */
+const UNOBSERVED_MAX = 256;
 
 /** What is counted elsewhere, and asked for at each scrape. */
 export interface MountFacts {
@@ -20,13 +22,16 @@ export interface MountFacts {
 export class MountMetrics implements MountObserver {
   /** Where they are registered. */
   readonly registry = new Registry();
-  readonly #requests = new Histogram({
+  readonly #requests: Histogram<'op'> = new Histogram({
     name: 'holdfast_mount_request_seconds',
     help: 'Time from reading a request of the kernel to its answer, by operation.',
     labelNames: ['op'] as const,
     buckets: BUCKETS_SECONDS,
     registers: [this.registry],
+    collect: () => this.#observe(),
   });
+  /** Requests that the histogram does not have yet: many in a row cost a fraction of what each costs by itself. */
+  readonly #unobserved: { readonly op: string; readonly seconds: number }[] = [];
   readonly #failures = new Counter({
     name: 'holdfast_mount_request_failures_total',
     help: 'Requests answered with an errno that is not an ordinary refusal (EIO, ETIMEDOUT), by operation.',
@@ -98,9 +103,14 @@ export class MountMetrics implements MountObserver {
   }
 
   onRequest(op: string, seconds: number, _errno = 0, bytes = 0): void {
-    this.#requests.observe({ op }, seconds);
+    if (this.#unobserved.push({ op, seconds }) >= UNOBSERVED_MAX) this.#observe();
     if (op === 'read') this.#readBytes += bytes;
     else if (op === 'write') this.#writtenBytes += bytes;
+  }
+
+  #observe(): void {
+    for (const { op, seconds } of this.#unobserved.splice(0))
+      this.#requests.observe({ op }, seconds);
   }
 
   onProblem(event: string, fields: Readonly<Record<string, unknown>>): void {

@@ -1,5 +1,7 @@
 /** Reads requests from /dev/fuse and writes the replies. */
+import { once } from 'node:events';
 import { write, writeSync, writevSync } from 'node:fs';
+import { Worker } from 'node:worker_threads';
 import { HoldfastError } from '@holdfast/protocol';
 import { REPLY_HEADER_BYTES, REQUEST_BYTES_MAX } from '../kernel/abi.ts';
 import { emptyReply, finishReply } from '../kernel/encode.ts';
@@ -11,6 +13,9 @@ import { type Readiness, watch } from './readiness.ts';
 const DRAIN_MAX = 32;
 /** Notifications under way: each holds a thread of the pool and may wait for requests we answer. */
 const NOTIFICATIONS_MAX = 2;
+/** Notifications from which on starting a thread for them is faster than waking one of the pool for each. */
+const MANY_NOTIFICATIONS = 4_096;
+const NOTIFIER = new URL('./notifier.main.ts', import.meta.url);
 
 /** A reply: encoded bytes with room for the header in front, or file data to follow a header. */
 export type Reply = Buffer | { readonly data: readonly Uint8Array[] };
@@ -138,6 +143,22 @@ export class Channel {
     });
     this.#notifications -= 1;
     this.#waitingNotifications.shift()?.();
+  }
+
+  /** As {@link notify}, for any number of notifications. */
+  async notifyAll(messages: readonly Buffer[]): Promise<void> {
+    if (messages.length >= MANY_NOTIFICATIONS && (await this.#isSentByThread(messages))) return;
+    await Promise.all(messages.map((message) => this.notify(message)));
+  }
+
+  async #isSentByThread(messages: readonly Buffer[]): Promise<boolean> {
+    const workerData = { descriptor: this.#descriptor, messages: Buffer.concat(messages) };
+    try {
+      const [status] = await once(new Worker(NOTIFIER, { workerData }), 'exit');
+      return status === 0;
+    } catch {
+      return false; // no thread or memory to be had
+    }
   }
 
   /** Sends a notification that cannot wait for us, at once: RESEND. False when the kernel does not know it. */

@@ -57,7 +57,8 @@ export function kindOf(mode: number): FileKind | undefined {
 
 /** A reply with room for the header and `bytes` zero bytes of body. */
 export function emptyReply(bytes: number): Buffer {
-  return Buffer.alloc(REPLY_HEADER_BYTES + bytes);
+  // From Node's pool: memory of its own for each reply costs several times as much.
+  return Buffer.allocUnsafe(REPLY_HEADER_BYTES + bytes).fill(0);
 }
 
 /**

@@ -1,6 +1,8 @@
 /** Notifications: messages to the kernel that answer no request (`fuse_notify_*_out`, unique 0). */
+
 import type { NodeReference } from '@holdfast/protocol';
 import { NOTIFY, REPLY_HEADER_BYTES } from './abi.ts';
+import { emptyReply } from './encode.ts';
 import { nodeIdHigh, nodeIdLow } from './node-id.ts';
 
 /**
@@ -35,7 +37,7 @@ export function encodeIncrementEpoch(): Buffer {
 }
 
 function notification(code: number, bodyBytes: number): Buffer {
-  const message = Buffer.alloc(REPLY_HEADER_BYTES + bodyBytes);
+  const message = emptyReply(bodyBytes);
   message.writeUInt32LE(message.length, 0);
   message.writeInt32LE(code, 4);
   return message;
