@@ -1,5 +1,12 @@
 /** Workloads of programs that people run on a volume. */
-import { appendFileSync, chownSync, existsSync, mkdirSync } from 'node:fs';
+import {
+  appendFileSync,
+  chownSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { latency, operationsPerSecond, timed } from '@holdfast/host/bench/figures';
@@ -10,16 +17,9 @@ import { command } from '../applications/processes.ts';
 import type { Scale } from './scale.ts';
 import { withSourceTree } from './source-tree.ts';
 
-/** Files of a source tree: more would take minutes on a slow file system. */
-const TREE_FILES_MAX = 1_000;
-
-function treeFiles({ smallFiles }: Scale): number {
-  return Math.min(TREE_FILES_MAX, smallFiles);
-}
-
 /** Extracts a tar of a source tree. */
-export function tar(directory: string, scale: Scale): Promise<Figures> {
-  return withSourceTree(treeFiles(scale), async (tree) => {
+export function tar(directory: string): Promise<Figures> {
+  return withSourceTree(async (tree, files) => {
     const archive = `${tree}.tar`;
     await command('tar', ['-C', tree, '-cf', archive, '.']);
     const target = join(directory, 'tar');
@@ -27,16 +27,16 @@ export function tar(directory: string, scale: Scale): Promise<Figures> {
     const ms = await timed(async () => {
       await command('tar', ['-C', target, '-xf', archive]);
     });
-    return { 'extract a tar, files': operationsPerSecond(treeFiles(scale), ms) };
+    return { 'extract a tar, files': operationsPerSecond(files, ms) };
   });
 }
 
 /** Clones a repository with one commit of a source tree, and looks for changes. */
-export function git(directory: string, scale: Scale): Promise<Figures> {
-  return withSourceTree(treeFiles(scale), async (tree) => {
+export function git(directory: string): Promise<Figures> {
+  return withSourceTree(async (tree, files) => {
     const run = (...args: string[]) => command('git', ['-C', tree, ...args]);
     await run('init', '-q');
-    await run('add', '.');
+    await run('add', '--force', '.');
     const author = ['-c', 'user.name=bench', '-c', 'user.email=bench@example.org'];
     await run(...author, 'commit', '-q', '-m', 'all');
     await run('gc', '-q');
@@ -49,9 +49,36 @@ export function git(directory: string, scale: Scale): Promise<Figures> {
       await command('git', ['-C', target, 'status', '--porcelain']);
     });
     return {
-      'git clone, files': operationsPerSecond(treeFiles(scale), cloneMs),
+      'git clone, files': operationsPerSecond(files, cloneMs),
       'git status': latency(statusMs),
     };
+  });
+}
+
+/** `npm ci` of the libraries in the source tree: from archives on the local disk, and without what they depend on. */
+export function npm(directory: string): Promise<Figures> {
+  return withSourceTree(async (tree, files) => {
+    const dependencies: Record<string, string> = {};
+    for (const name of readdirSync(tree)) {
+      writeFileSync(join(tree, name, 'package.json'), JSON.stringify({ name, version: '1.0.0' }));
+      await command('tar', ['-C', tree, '-czf', `${tree}-${name}.tgz`, name]);
+      dependencies[name] = `file:${tree}-${name}.tgz`;
+    }
+    const project = join(directory, 'npm');
+    mkdirSync(project);
+    writeFileSync(join(project, 'package.json'), JSON.stringify({ dependencies }));
+    const how = [
+      '--prefix',
+      project,
+      '--cache',
+      `${tree}-cache`,
+      '--offline',
+      '--no-audit',
+      '--no-update-notifier',
+    ];
+    await command('npm', ['install', '--package-lock-only', ...how]);
+    const ms = await timed(async () => void (await command('npm', ['ci', ...how])));
+    return { 'npm ci, files': operationsPerSecond(files, ms) };
   });
 }
 
@@ -80,11 +107,12 @@ export async function postgresql(directory: string, scale: Scale): Promise<Figur
     const initMs = await timed(() => server.initialise());
     appendFileSync(join(data, 'postgresql.conf'), 'log_min_messages = fatal\n');
     await server.start();
-    await server.pgbench(['-i', '-q', '-s', '1']);
+    const loadMs = await timed(async () => void (await server.pgbench(['-i', '-q', '-s', '1'])));
     const report = await server.pgbench(['-n', '-c', '2', '-T', String(scale.pgbenchSeconds)]);
     const perSecond = Number(/^tps = ([\d.]+)/m.exec(report)?.[1]);
     return {
       'PostgreSQL initdb': latency(initMs),
+      'PostgreSQL, load of pgbench at scale 1': latency(loadMs),
       'PostgreSQL transactions': operationsPerSecond(perSecond, 1_000),
     };
   } finally {

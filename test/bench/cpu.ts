@@ -38,9 +38,17 @@ const STEPS_PER_TURN = 50;
 const DEARER = 1.2;
 
 /** Milliseconds of processor time that a process has had. */
-export function cpuMs(pid: number): number {
+function cpuMs(pid: number): number {
   const fields = readFileSync(`/proc/${pid}/stat`, 'latin1').split(') ').at(-1)?.split(' ') ?? [];
   return (Number(fields[11]) + Number(fields[12])) * MS_PER_TICK;
+}
+
+/** The same of all peers and mount daemons together. */
+export async function cpuOfAll({ peers }: LocalCluster): Promise<number> {
+  const pids = await Promise.all(
+    peers.map(async (peer) => [await peer.mountDaemonPid(), peer.nodePid ?? 0]),
+  );
+  return pids.flat().reduce((sum, pid) => sum + cpuMs(pid), 0);
 }
 
 /** Each operation with how often it is done, by its number. */

@@ -4,16 +4,19 @@
  * `pnpm bench --cpu [--before FILE]` measures processor time for each operation and process instead, and
  * fails when one became a fifth dearer than in the output of an earlier run.
  * `pnpm bench --against cephfs,ext4 [--rounds N]` measures other file systems beside Holdfast.
- * JSON on standard output (a table in Markdown with --against), progress on standard error.
+ * JSON on standard output (a table in Markdown with --against and --growth), progress on standard error.
  */
+
 import { chmodSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { cpus, release, totalmem } from 'node:os';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import type { Figure } from '@holdfast/host/bench/figures';
-import { startLocalCluster, until } from '../demo/local-cluster.ts';
+import { startLocalCluster } from '../demo/local-cluster.ts';
 import { compareSystems, SYSTEMS } from './against/main.ts';
+import { withCluster } from './cluster.ts';
 import { type CpuRow, dearerThan, measureCpu } from './cpu.ts';
+import { CURVES } from './growth.ts';
 import { chosen, WrongUsage } from './names.ts';
 import { SCALES } from './scale.ts';
 import { measureTasks } from './tasks.ts';
@@ -36,6 +39,8 @@ const { values: options } = parseArgs({
     only: { type: 'string' },
     cpu: { type: 'boolean', default: false },
     tasks: { type: 'boolean', default: false },
+    growth: { type: 'boolean', default: false },
+    files: { type: 'string', default: '100000' },
     before: { type: 'string' },
     against: { type: 'string' },
     rounds: { type: 'string', default: '3' },
@@ -51,11 +56,15 @@ if (options.help) {
   console.log('pnpm bench --cpu [--before FILE]: processor time for each operation and process');
   console.log('pnpm bench --tasks: tasks on three hosts, each in a directory of its own');
   console.log(
+    `pnpm bench --growth [--files N] [--only NAME,...]: how costs grow. Names: ${Object.keys(CURVES).join(', ')}`,
+  );
+  console.log(
     `pnpm bench --against SYSTEM,... [--rounds N] [--quick] [--only NAME,...]: beside ${Object.keys(SYSTEMS).join(', ')}`,
   );
 } else {
   try {
     if (options.tasks) await mainTasks();
+    else if (options.growth) await mainGrowth();
     else await (options.cpu ? mainCpu() : options.against === undefined ? main() : mainAgainst());
   } catch (error) {
     if (!(error instanceof WrongUsage)) throw error;
@@ -76,36 +85,33 @@ async function mainAgainst(): Promise<void> {
   });
 }
 
+async function mainGrowth(): Promise<void> {
+  const files = Number(options.files);
+  if (!Number.isInteger(files) || files < 1000)
+    throw new WrongUsage(`--files must be 1000 or more, not '${options.files}'`);
+  for (const [name, curve] of chosen('curve', options.only, CURVES))
+    console.log(`${name}\n\n${await curve(files)}\n`);
+}
+
 async function mainTasks(): Promise<void> {
-  const cluster = await startLocalCluster({ peers: 3, discovery: true, report: console.error });
-  try {
-    await until('three copies everywhere', () => cluster.settled());
-    const rows = await measureTasks(cluster, 'bench');
-    console.log(JSON.stringify({ machine: machine(), rows }, null, 2));
-  } finally {
-    await cluster.close();
-  }
+  const rows = await withCluster(3, (cluster) => measureTasks(cluster, 'bench'));
+  console.log(JSON.stringify({ machine: machine(), rows }, null, 2));
 }
 
 async function mainCpu(): Promise<void> {
-  const cluster = await startLocalCluster({ peers: 3, discovery: true, report: console.error });
-  try {
-    await until('three copies everywhere', () => cluster.settled());
-    const rows = await measureCpu(cluster, await cluster.volume('bench'), (row) => {
-      const parts = Object.entries(row.ms).map(([name, ms]) => `${name} ${ms}`);
-      console.error(
-        `  ${row.operation}: ${row.total} ms (${parts.join(', ')}), ${row.perSecond}/s`,
-      );
-    });
-    console.log(JSON.stringify({ machine: machine(), rows }, null, 2));
-    if (options.before === undefined) return;
-    const before = JSON.parse(readFileSync(options.before, 'utf8')) as { rows: CpuRow[] };
-    const dearer = dearerThan(before.rows, rows);
-    for (const line of dearer) console.error(`dearer: ${line}`);
-    if (dearer.length > 0) process.exitCode = 1;
-  } finally {
-    await cluster.close();
-  }
+  const report = (row: CpuRow): void => {
+    const parts = Object.entries(row.ms).map(([name, ms]) => `${name} ${ms}`);
+    console.error(`  ${row.operation}: ${row.total} ms (${parts.join(', ')}), ${row.perSecond}/s`);
+  };
+  const rows = await withCluster(3, async (cluster) =>
+    measureCpu(cluster, await cluster.volume('bench'), report),
+  );
+  console.log(JSON.stringify({ machine: machine(), rows }, null, 2));
+  if (options.before === undefined) return;
+  const before = JSON.parse(readFileSync(options.before, 'utf8')) as { rows: CpuRow[] };
+  const dearer = dearerThan(before.rows, rows);
+  for (const line of dearer) console.error(`dearer: ${line}`);
+  if (dearer.length > 0) process.exitCode = 1;
 }
 
 async function main(): Promise<void> {

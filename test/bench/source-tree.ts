@@ -1,29 +1,23 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { randomBytes, randomFrom } from '@holdfast/host/bench/random-bytes';
+/** A real tree of source files that every checkout has without a network: some libraries that Holdfast uses. */
+import { cpSync, mkdtempSync, readdirSync, realpathSync, rmSync } from 'node:fs';
+import { basename, join } from 'node:path';
 
-const FILES_PER_FOLDER = 20;
-const FILE_BYTES_MAX = 32 * 1024;
+/** Some 900 files together. */
+const LIBRARIES = ['fastify', 'libp2p', 'pino', 'prom-client'];
+const INSTALLED = join(import.meta.dirname, '../../packages/node/node_modules');
 
-/**
- * Makes a synthetic source tree for as long as it is used: folders of 20 files of 0 … 31 KiB. What is put
- * beside it (`tree.tar`) is removed with it.
- */
+/** Makes the tree, a folder for each library, for as long as it is used. What is put beside it is removed with it. */
 export async function withSourceTree<T>(
-  files: number,
-  use: (tree: string) => Promise<T>,
+  use: (tree: string, files: number) => Promise<T>,
 ): Promise<T> {
   const scratch = mkdtempSync('/tmp/holdfast-bench-');
   try {
     const tree = join(scratch, 'tree');
-    const random = randomFrom(23);
-    const content = randomBytes(FILE_BYTES_MAX, 29);
-    for (let i = 0; i < files; i++) {
-      const folder = join(tree, `folder-${Math.floor(i / FILES_PER_FOLDER)}`);
-      mkdirSync(folder, { recursive: true });
-      writeFileSync(join(folder, `file-${i}`), content.subarray(0, random() % content.length));
-    }
-    return await use(tree);
+    const how = { recursive: true, filter: (path: string) => basename(path) !== 'node_modules' };
+    for (const name of LIBRARIES)
+      cpSync(realpathSync(join(INSTALLED, name)), join(tree, basename(name)), how);
+    const entries = readdirSync(tree, { recursive: true, withFileTypes: true });
+    return await use(tree, entries.filter((entry) => entry.isFile()).length);
   } finally {
     rmSync(scratch, { recursive: true });
   }

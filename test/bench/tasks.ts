@@ -3,7 +3,7 @@ import { mkdirSync } from 'node:fs';
 import { rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { LocalCluster } from '../demo/local-cluster.ts';
-import { cpuMs } from './cpu.ts';
+import { cpuOfAll } from './cpu.ts';
 
 /** Files of all tasks in a second, and milliseconds of processor time of all processes for each. */
 interface TasksRow {
@@ -28,10 +28,6 @@ export async function measureTasks(
 }
 
 async function measure(cluster: LocalCluster, name: string, tasks: number): Promise<TasksRow> {
-  const pids = await Promise.all(
-    cluster.peers.map(async (peer) => [await peer.mountDaemonPid(), peer.nodePid ?? 0]),
-  );
-  const spentMs = (): number => pids.flat().reduce((sum, pid) => sum + cpuMs(pid), 0);
   const counts = Array.from({ length: tasks }, () => 0);
   const state = { isOver: false };
   const work = Promise.all(
@@ -48,12 +44,12 @@ async function measure(cluster: LocalCluster, name: string, tasks: number): Prom
     }),
   );
   await new Promise((resolve) => setTimeout(resolve, SETTLE_MS));
-  const [before, beforeMs, beganAtMs] = [[...counts], spentMs(), performance.now()];
+  const [before, beforeMs, beganAtMs] = [[...counts], await cpuOfAll(cluster), performance.now()];
   await new Promise((resolve) => setTimeout(resolve, MEASURE_MS));
   const seconds = (performance.now() - beganAtMs) / 1000;
   const made = counts.map((count, task) => count - (before[task] ?? 0));
   const all = made.reduce((sum, count) => sum + count, 0);
-  const spent = spentMs() - beforeMs;
+  const spent = (await cpuOfAll(cluster)) - beforeMs;
   state.isOver = true;
   await work;
   return {

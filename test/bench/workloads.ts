@@ -1,5 +1,6 @@
 import { FILE_WORKLOADS, type Figures } from '@holdfast/host/bench/workloads';
-import { git, postgresql, sqlite, tar } from './applications.ts';
+import { git, npm, postgresql, sqlite, tar } from './applications.ts';
+import { manyFiles } from './many-files.ts';
 import { chosen } from './names.ts';
 import type { Scale } from './scale.ts';
 
@@ -9,9 +10,11 @@ export type Workload = (directory: string, scale: Scale) => Promise<Figures>;
 /** In the order they run. */
 export const WORKLOADS: Readonly<Record<string, Workload>> = {
   ...FILE_WORKLOADS,
+  'many-files': manyFiles,
   tar,
   sqlite,
   git,
+  npm,
   postgresql,
 };
 
