@@ -76,6 +76,16 @@ describe('what the kernel may cache', () => {
     }
   });
 
+  it('is dropped for a volume with so many names that a thread does it', async () => {
+    const parent = await volume();
+    for (let i = 0; i < 2_100; i++) await fs.symlink('f', mounted.path(`link-${i}`));
+    await fs.writeFile(mounted.path('last'), '');
+    await fs.stat(mounted.path('last'));
+    await mounted.fileSystem.unlink(parent, 'last', context());
+    await mounted.fileSystem.invalidate({ what: 'volume', volume: parent.volume });
+    await expect(fs.stat(mounted.path('last'))).rejects.toMatchObject({ code: 'ENOENT' });
+  });
+
   it('is dropped for a whole volume, open files too', async () => {
     const parent = await volume();
     const open = await fs.open(mounted.path('f'));

@@ -182,6 +182,7 @@ export class ClusterClient {
       host: host ?? this.cluster.identity.name,
       boot: readFileSync('/proc/sys/kernel/random/boot_id', 'latin1').trim(),
       onNotice: (_shard, notice) => this.#sessionNotice(notice),
+      onIntentPeers: (shard, peers) => this.#writeBehind?.intentsAreOn(shard, peers),
       volumesOf: async (shard) => {
         const volumes = await this.volumes.list();
         return volumes.filter((volume) => volume.shard === shard).map(({ number }) => number);

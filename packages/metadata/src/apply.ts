@@ -4,6 +4,7 @@ import {
   BESIDE_DELEGATION,
   type Command,
   type CommandResult,
+  fenceOf,
   HoldfastError,
   INTERNAL_SESSION,
   type InodeNumber,
@@ -102,7 +103,7 @@ function first(result: CommandResult): Outcome {
 function replayIntents(
   state: StateWriter,
   command: Command,
-  { of, turn, batches }: Extract<Operation, { op: 'replay-intents' }>,
+  { of, turn, batches, keepsHold }: Extract<Operation, { op: 'replay-intents' }>,
 ): Outcome {
   checkReplayed(new Transaction(state), of, turn);
   const steps: AppliedStep[] = [];
@@ -128,7 +129,10 @@ function replayIntents(
     if (!result.ok) break;
   }
   const back = { op: 'return-delegation', of, intents: turn } as const;
-  const result = run(state, { ...command, operation: back }, NOBODY);
+  const result: CommandResult =
+    keepsHold === true
+      ? { ok: true, answer: {} }
+      : run(state, { ...command, operation: back }, NOBODY);
   return { ...first(result), ...(steps.length > 0 && { steps }) };
 }
 
@@ -150,13 +154,16 @@ function applyOnce(state: StateWriter, command: Command, session: SessionRecord)
   }
   const answeredBelow = Math.max(session.answeredBelow, command.answeredBelow);
   const kept = session.kept.filter((other) => other >= answeredBelow);
-  if (kept.length >= LIMITS.sessionRequestsMax) {
+  // The oldest request always gets in: the answers of all others are kept until it has its own.
+  if (kept.length >= LIMITS.sessionRequestsMax && sequence > answeredBelow) {
     throw new HoldfastError('OVERLOADED', 'the session has too many requests without an answer');
   }
   const steps: AppliedStep[] = [];
   const result = run(state, command, session, steps);
   const book = new Transaction(state);
-  if (isFinal(result)) {
+  // A batch whose chunks were too old comes again with new ones. It keeps its number, by which intent logs know it.
+  const comesAgain = command.operation.op === 'batch' && !result.ok && fenceOf(result.detail) > 0;
+  if (isFinal(result) && !comesAgain) {
     kept.push(sequence);
     book.write(ANSWER, answerKey(command.session, sequence), { result });
   }

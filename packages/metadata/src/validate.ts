@@ -334,7 +334,12 @@ const OPERATIONS: {
   'note-absence': { of: session, isAway: flag },
   'expire-session': { expired: session, intents: optional(turn) },
   'keep-intents': { peers: list(peer, INTENT_PEERS_MAX), turn },
-  'replay-intents': { of: session, turn, batches: list(object(intended), BATCHES_MAX) },
+  'replay-intents': {
+    of: session,
+    turn,
+    batches: list(object(intended), BATCHES_MAX),
+    keepsHold: optional(flag),
+  },
   'acquire-delegation': { exclusive: optional(flag), around: optional(ino) },
   batch,
   'return-delegation': {

@@ -452,6 +452,8 @@ type IntentOperation =
       readonly of: SessionId;
       readonly turn: number;
       readonly batches: readonly IntendedBatch[];
+      /** Nothing is taken back: the session is about to be ended. */
+      readonly keepsHold?: boolean;
     };
 
 /** A batch, as far as it was synced. */

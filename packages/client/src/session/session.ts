@@ -10,6 +10,7 @@ import {
   LIMITS,
   type Operation,
   type OperationAnswer,
+  type PeerNumber,
   type RequestContext,
   ROOT_VOLUME,
   type SessionId,
@@ -58,6 +59,8 @@ export interface SessionOptions {
   /** Says when the host's kernel is another one than before. */
   readonly boot?: string;
   readonly onNotice: NoticeListener;
+  /** Told with each sign of life on which peers a shard would look for intent logs, if on any. */
+  readonly onIntentPeers?: (shard: ShardId, peers: readonly PeerNumber[]) => void;
   /** The volumes of a shard. Throws an outage. */
   readonly volumesOf: (shard: ShardId) => Promise<readonly VolumeNumber[]>;
   /**
@@ -363,15 +366,16 @@ export class Session {
     const sentAtMs = performance.now();
     try {
       const header = { shard, session: id, hasSuccessor: this.#options.journal.hasSuccessor };
-      const answer = await this.#options.cluster.callLeader<{ hasAmpleRoom?: boolean }>(
-        shard,
-        'meta.keepalive',
-        header,
-        signal,
-      );
+      const answer = await this.#options.cluster.callLeader<{
+        hasAmpleRoom?: boolean;
+        intentPeers?: readonly PeerNumber[];
+      }>(shard, 'meta.keepalive', header, signal);
       session.hasAmpleRoom = answer.header.hasAmpleRoom === true;
       // Counted from before the first try: the shard heard us then or later.
       if (!session.hasEnded) session.confirmedAtMs = sentAtMs;
+      const { intentPeers = [] } = answer.header;
+      if (intentPeers.length > 0 && !this.#closed)
+        this.#options.onIntentPeers?.(shard, intentPeers);
     } catch (error) {
       if (error instanceof HoldfastError && error.code === 'SESSION_EXPIRED')
         await this.#endedUnasked(session);

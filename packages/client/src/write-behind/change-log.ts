@@ -163,12 +163,17 @@ export class ChangeLog {
     if (steps.length === 0 || isTooMuch || !steps.every(fits)) return undefined;
     const request = this.nextRequest(volume);
     this.#note(['intended', volume, batch.length, request]);
-    return { request, steps };
+    return this.#isBroken ? undefined : { request, steps };
   }
 
   /** How many steps of a volume are on their way. */
   sending(volume: VolumeNumber): number {
     return this.#volumes.get(volume)?.sending ?? 0;
+  }
+
+  /** The request of the batch on its way. */
+  sendingRequest(volume: VolumeNumber): number | undefined {
+    return this.sending(volume) > 0 ? this.#volumes.get(volume)?.request : undefined;
   }
 
   /** The request of the batch that is sent after the one on its way. */
@@ -209,7 +214,9 @@ export class ChangeLog {
   sent(volume: VolumeNumber): void {
     if (this.#isClosed || !this.#volumes.has(volume)) return;
     this.#note(['sent', volume]);
-    if (this.#isBroken && this.#volumes.size === 0) {
+    if (this.#isBroken) {
+      // Until then the file says which sessions must not be continued.
+      if (this.#volumes.size > 0) return;
       this.#isBroken = false;
       ftruncateSync(this.#descriptor);
     }

@@ -72,22 +72,37 @@ export class IntentLog {
     if (this.#open !== undefined) {
       if (this.#isValid(this.#open)) return this.#hasRoom(this.#open);
       this.#open = undefined;
-      this.#retryAtMs = 0;
     }
-    if (this.#opening === undefined && performance.now() >= this.#retryAtMs)
-      this.#opening = this.#begin().finally(() => {
-        this.#opening = undefined;
-      });
+    this.#prepare();
     return false;
   }
 
-  /** Whether all of the peers still vote, and are a majority of those who do. */
+  /**
+   * Begins other logs when those that the shard knows, on `peers`, are no longer on a majority of its voters. Else it might
+   * not reach any of them when this host dies, and could give its volumes to nobody.
+   */
+  followVoters(peers: readonly PeerNumber[]): void {
+    if (this.#isMajority(this.#open?.peers ?? peers)) return;
+    this.#open = undefined;
+    this.#prepare();
+  }
+
+  #prepare(): void {
+    if (this.#opening !== undefined || performance.now() < this.#retryAtMs) return;
+    this.#opening = this.#begin().finally(() => {
+      this.#opening = undefined;
+    });
+  }
+
   #isValid({ id, peers }: OpenLog): boolean {
-    const { session, shard, voters } = this.#options;
-    const known = voters();
-    const isMajority =
-      peers.length > known.length / 2 && peers.every((peer) => known.includes(peer));
-    return isMajority && id.session === session.idWith(shard);
+    const { session, shard } = this.#options;
+    return this.#isMajority(peers) && id.session === session.idWith(shard);
+  }
+
+  /** Whether all of the peers still vote, and are a majority of those who do. */
+  #isMajority(peers: readonly PeerNumber[]): boolean {
+    const voters = this.#options.voters();
+    return peers.length > voters.length / 2 && peers.every((peer) => voters.includes(peer));
   }
 
   #hasRoom({ bytes, unsettled }: OpenLog): boolean {
@@ -112,6 +127,7 @@ export class IntentLog {
       const address = { shard, volume: ROOT_VOLUME };
       await session.execute(address, operation, session.internalContext());
       this.#turn = undefined;
+      this.#retryAtMs = 0;
       this.#open = { id, peers, next: 1, unsettled: new Map(), bytes: 0 };
     } catch (error) {
       if (!(error instanceof HoldfastError)) throw error;

@@ -10,6 +10,7 @@ import { expect, it } from 'vitest';
 import { netEffect } from './net-effect.ts';
 
 const ino = 2 as InodeNumber;
+const RELEASE = { op: 'release-locks', ino, family: 'posix', owner: 'a' };
 
 function net(...operations: Operation[]): Operation[] {
   const steps = operations.map((operation) => ({ timeNs: 1n, operation, answer: {} }));
@@ -62,10 +63,10 @@ it.each<Operation>([
 it('leaves out locks that were given up, and keeps those that are held', () => {
   const [take, free] = [lock('a', 'write'), lock('a', 'unlock')];
   const freePart = lock('a', 'unlock', 5);
-  expect(net(take, free, take, free, take, freePart)).toEqual([free, take, freePart]);
+  expect(net(take, free, take, free, take, freePart)).toEqual([RELEASE, take, freePart]);
 });
 
 it('gives a lock of an earlier batch up before another owner takes it', () => {
   const [other, free] = [lock('b', 'write', 5), lock('a', 'unlock')];
-  expect(net(lock('a', 'unlock', 5), other, free)).toEqual([free, other]);
+  expect(net(lock('a', 'unlock', 5), other, free)).toEqual([RELEASE, other]);
 });

@@ -9,6 +9,7 @@ import { bytesOf, OF_LOCKS } from './steps.ts';
 /** A step, and what came of it. */
 export type AnsweredStep = Pick<LoggedStep, 'timeNs' | 'operation' | 'answer'>;
 
+type Release = Extract<Operation, { op: 'release-locks' }>;
 type Write = Extract<Operation, { op: 'write-extents' }>;
 
 /** Steps after which programs see the same files, times and locks as after `steps`. */
@@ -18,17 +19,19 @@ export function netEffect(steps: readonly AnsweredStep[]): readonly AnsweredStep
 
 /** All that an owner did to its locks of a file, up to giving up all of them, becomes that alone. */
 function withoutReleasedLocks(steps: readonly AnsweredStep[]): readonly AnsweredStep[] {
-  const releases = new Map<string, { readonly at: number; step: AnsweredStep | undefined }>();
-  for (const [at, step] of steps.entries())
-    if (releasesAll(step.operation)) releases.set(ownerOf(step.operation), { at, step });
-  if (releases.size === 0) return steps;
+  const releasedAt = new Map<string, number>();
+  for (const [at, { operation }] of steps.entries())
+    if (releasesAll(operation)) releasedAt.set(keyOf(releaseFor(operation)), at);
+  if (releasedAt.size === 0) return steps;
+  const released = new Set<string>();
   return steps.flatMap((step, at) => {
-    const release = releases.get(ownerOf(step.operation));
-    if (release === undefined || at > release.at) return [step];
+    const operation = releaseFor(step.operation);
+    const key = keyOf(operation);
+    if (operation === undefined || at > (releasedAt.get(key) ?? -1)) return [step];
+    if (released.has(key)) return [];
+    released.add(key);
     // In place of the first: other owners may take, in between, what this one had before the batch.
-    const instead = release.step ?? [];
-    release.step = undefined;
-    return instead;
+    return [{ ...step, operation }];
   });
 }
 
@@ -38,10 +41,15 @@ function releasesAll(operation: Operation): boolean {
   return type === 'unlock' && start === 0 && end === Number.MAX_SAFE_INTEGER;
 }
 
-/** The file and the owner that a step about locks is about; empty for other steps. */
-function ownerOf(operation: Operation): string {
-  if (operation.op === 'set-lock') return `${operation.ino}/${operation.lock.owner}`;
-  return operation.op === 'release-locks' ? `${operation.ino}/${operation.owner}` : '';
+/** What gives up all locks of the file and the owner that a step is about; undefined: it is not about locks. */
+function releaseFor(operation: Operation): Release | undefined {
+  if (operation.op !== 'set-lock') return operation.op === 'release-locks' ? operation : undefined;
+  const { family, owner } = operation.lock;
+  return { op: 'release-locks', ino: operation.ino, family, owner };
+}
+
+function keyOf(release: Release | undefined): string {
+  return release === undefined ? '' : `${release.ino}/${release.owner}`;
 }
 
 /** Writes to one file between which nothing else was done to it. */

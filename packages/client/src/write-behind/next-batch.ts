@@ -1,5 +1,11 @@
 /** The batch that a volume's shard is to get next. */
-import type { BatchStep, ChunkId, Operation } from '@holdfast/protocol';
+import {
+  type BatchStep,
+  type ChunkId,
+  fenceOf,
+  HoldfastError,
+  type Operation,
+} from '@holdfast/protocol';
 import type { VolumeAddress } from '../session/session.ts';
 import type { Batch, ChangeLog } from './change-log.ts';
 import type { DirtyChunks } from './dirty-chunks.ts';
@@ -12,7 +18,7 @@ const PACKED_MS_MAX = 3_600_000;
 export interface NextBatchOptions {
   readonly address: VolumeAddress;
   readonly log: Pick<ChangeLog, 'next'>;
-  readonly contents: Pick<DirtyChunks, 'store' | 'isShort'>;
+  readonly contents: Pick<DirtyChunks, 'store' | 'isShort' | 'fenced'>;
 }
 
 /** Takes batches from the log, and packs each once: it may be sent again. */
@@ -41,8 +47,24 @@ export class NextBatch {
     return this.#batch;
   }
 
-  /** What was taken, as the shard gets it. Throws outages, and ENOSPC. */
-  async operation(): Promise<Extract<Operation, { op: 'batch' }>> {
+  /** Has `tell` send what was taken; resolves with it as the shard got it. Throws what `tell` does, outages, and ENOSPC. */
+  async send(tell: (operation: Operation) => Promise<unknown>): Promise<Operation> {
+    for (let fence = 0; ; ) {
+      const operation = await this.#operation();
+      try {
+        await tell(operation);
+        return operation;
+      } catch (error) {
+        // Its chunks seem too old, as when this host's clock is behind: they are written once more.
+        if (!(error instanceof HoldfastError) || fenceOf(error.detail) <= fence) throw error;
+        fence = fenceOf(error.detail);
+        this.#options.contents.fenced(fence);
+        this.#packed = undefined;
+      }
+    }
+  }
+
+  async #operation(): Promise<Extract<Operation, { op: 'batch' }>> {
     const { contents, address } = this.#options;
     const { request, steps } = this.#batch as Batch;
     const atMs = performance.now();

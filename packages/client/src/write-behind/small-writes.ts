@@ -6,8 +6,8 @@
 import {
   type BatchStep,
   type ChunkId,
-  codeOf,
   type ExtentWrite,
+  HoldfastError,
   type InodeNumber,
   LIMITS,
 } from '@holdfast/protocol';
@@ -65,16 +65,18 @@ export class BatchSize {
 
 /** The net effect of a batch's steps, with the bytes of many small writes in chunks, which `store` makes durable. */
 export async function packed(
-  logged: readonly AnsweredStep[],
+  logged: readonly LoggedStep[],
   store: (bytes: Uint8Array) => Promise<ChunkId>,
   bytesMin = PACKED_BYTES_MIN,
 ): Promise<readonly BatchStep[]> {
   const steps = netEffect(logged);
+  const allFits = logged.reduce((sum, { bytes }) => sum + bytes, 0) <= LOG_BYTES_MAX;
   const moved = new Map<ExtentWrite, ExtentWrite>();
   const storing = packsOf(steps, bytesMin).map(async ({ writes, fitsInLog }) => {
     const body = Buffer.concat(writes.map(({ source }) => source.bytes));
     const chunk = await store(body).catch((error: unknown) => {
-      if (!fitsInLog || codeOf(error) !== 'ENOSPC') throw error;
+      const isRefused = error instanceof HoldfastError && error.kind !== 'outage';
+      if (!isRefused || !(fitsInLog || allFits)) throw error;
     });
     if (chunk === undefined) return;
     let chunkOffset = 0;

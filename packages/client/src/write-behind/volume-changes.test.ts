@@ -80,6 +80,7 @@ describe('changes of a volume', () => {
         durable: (operation) => durable(operation),
         forget: () => {},
         isShort,
+        fenced: () => {},
         store: async () => '1'.repeat(32) as ChunkId,
       },
       isCached: () => true,

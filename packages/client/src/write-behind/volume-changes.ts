@@ -57,7 +57,7 @@ export interface VolumeChangesOptions {
   readonly log: ChangeLog;
   /** Makes small changes outlive this host before the shard has them. */
   readonly intents?: IntentLog | undefined;
-  readonly contents: Pick<DirtyChunks, 'durable' | 'forget' | 'store' | 'isShort'>;
+  readonly contents: Pick<DirtyChunks, 'durable' | 'forget' | 'store' | 'isShort' | 'fenced'>;
   /** Whether this session has a delegation of the volume, so that it is told when others want it. */
   readonly isCached: () => boolean;
   /** What programs were told of is lost: all that is open in the volume becomes void. */
@@ -457,8 +457,7 @@ export class VolumeChanges {
     const context = { uid: 0, gid: 0, pid: 0, requestId: request };
     const losses = this.#losses;
     try {
-      const operation = await this.#next.operation();
-      await this.#tell(operation, context, { moment });
+      const operation = await this.#next.send((one) => this.#tell(one, context, { moment }));
       contents.forget(operation);
     } catch (error) {
       // It goes on with the same number; what became of it is not known before.

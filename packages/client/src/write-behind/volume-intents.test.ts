@@ -9,7 +9,9 @@ import {
   HoldfastError,
   type InodeNumber,
   type Intent,
+  makeChunkId,
   type Operation,
+  type PartitionId,
   type PeerNumber,
   ROOT_INODE,
 } from '@holdfast/protocol';
@@ -30,7 +32,10 @@ describe('what a program syncs in a volume that its host has to itself', () => {
   let written: Map<PeerNumber, Intent[]>;
   let isDown: (peer: PeerNumber) => boolean;
   let voters: readonly PeerNumber[];
-  let isFull: boolean;
+  /** Bytes of the longest record that the log of changes has room for. */
+  let room: number;
+  /** The chunk stores, and the second in which this host makes chunks. */
+  let stores: { haveRoom: boolean; second: number };
   let behind: WriteBehind;
 
   beforeEach(async () => {
@@ -41,10 +46,9 @@ describe('what a program syncs in a volume that its host has to itself', () => {
     written = new Map(VOTERS.map((peer) => [peer, []]));
     isDown = () => false;
     voters = VOTERS;
-    isFull = false;
-    behind = start((descriptor, bytes) =>
-      isFull && bytes.length > 100 ? 0 : writeSync(descriptor, bytes),
-    );
+    room = Number.POSITIVE_INFINITY;
+    stores = { haveRoom: true, second: 1_000 };
+    behind = start((descriptor, bytes) => (bytes.length > room ? 0 : writeSync(descriptor, bytes)));
     await behind.execute(ADDRESS, create('first'), request(2));
     await behind.view(ADDRESS, { view: 'attributes', ino: ROOT_INODE });
     await change('second', 4);
@@ -80,7 +84,13 @@ describe('what a program syncs in a volume that its host has to itself', () => {
         durable: async (operation) => operation,
         forget: () => {},
         isShort: false,
-        store: async () => '1'.repeat(32) as ChunkId,
+        store: async () => {
+          if (!stores.haveRoom) throw new HoldfastError('ENOSPC');
+          return makeChunkId(1 as PartitionId, 'a'.repeat(12), 0, stores.second);
+        },
+        fenced: (before) => {
+          stores.second = before;
+        },
         dirtyBytes: 0,
       },
       isCached: () => true,
@@ -160,7 +170,7 @@ describe('what a program syncs in a volume that its host has to itself', () => {
     const [before] = shard.sessions;
     // The shard is away, and the log of changes full, when the mount daemon is killed.
     shard.before = () => new Promise(() => {});
-    isFull = true;
+    room = 100;
     void change('never answered', 8);
     await new Promise((resolve) => setImmediate(resolve));
     behind.abandon();
@@ -178,6 +188,62 @@ describe('what a program syncs in a volume that its host has to itself', () => {
     await behind.secure(volume);
     expect(operations()).toEqual(['batch']);
     expect(namesAt(1)).toEqual([]);
+  });
+
+  it('goes to the shard when there is no room to note that it is in intent logs', async () => {
+    await change('synced', 6);
+    room = 0;
+    await behind.secure(volume);
+    expect(operations()).toEqual(['batch']);
+  });
+
+  it.each([
+    ['its chunk seems too old', () => shard.internal({ op: 'fence-chunks', before: 2_000 })],
+    ['the chunk stores are full', () => Object.assign(stores, { haveRoom: false })],
+  ])('reaches the shard when %s', async (_, fault) => {
+    const ino = 2 as InodeNumber;
+    const source = { kind: 'inline', bytes: new Uint8Array(32_768) } as const;
+    for (const id of [6, 8]) {
+      const extents = [{ offset: 0, length: 32_768, source }];
+      await behind.execute(
+        ADDRESS,
+        { op: 'write-extents', ino, extents, append: true, killPrivileges: false },
+        request(id),
+      );
+      await behind.secure(volume);
+    }
+    expect(operations()).toEqual([]);
+    fault();
+    await behind.end(volume);
+    expect((await behind.view(ADDRESS, { view: 'attributes', ino })).attributes.size).toBe(65_536);
+  });
+
+  it.each([false, true])(
+    'has new logs when other peers vote, without another fsync (next daemon: %s)',
+    async (isNext) => {
+      if (isNext) {
+        behind.abandon();
+        behind = start();
+      }
+      voters = [1, 2, 3, 4, 5] as PeerNumber[];
+      behind.intentsAreOn(ADDRESS.shard, VOTERS.slice(0, 2));
+      await vi.waitUntil(() => operations().includes('keep-intents'));
+      expect(shard.commands.at(-1)?.operation).toMatchObject({ peers: [1, 2, 3] });
+    },
+  );
+
+  it('leaves no number open when it is lost after an outage', async () => {
+    await change('synced', 6);
+    await behind.secure(volume);
+    shard.before = () => Promise.reject(new HoldfastError('NO_QUORUM'));
+    await expect(behind.sync(volume)).rejects.toMatchObject({ code: 'NO_QUORUM' });
+    const chunk = { chunk: '1'.repeat(32) as ChunkId, chunkOffset: 0, chunkLength: 4 };
+    behind.lost(volume);
+    shard.before = async () => {};
+    behind.answered(2);
+    await behind.execute(ADDRESS, write({ kind: 'chunk', ...chunk }), request(8));
+    const last = shard.commands.findLast(({ operation }) => operation.op === 'write-extents');
+    expect(last?.answeredBelow).toBe(last?.sequence);
   });
 
   it('waits for what was on its way to the shard before', async () => {

@@ -10,7 +10,7 @@ export interface VolumeIntentsOptions {
   readonly session: Pick<Session, 'sequenceOf' | 'answered'>;
   readonly log: Pick<
     ChangeLog,
-    'intend' | 'intended' | 'intendedRequest' | 'nextRequest' | 'sending'
+    'intend' | 'intended' | 'intendedRequest' | 'nextRequest' | 'sending' | 'sendingRequest'
   >;
   /** Undefined: there are none. */
   readonly intents: Pick<IntentLog, 'isReady' | 'append' | 'settled' | 'end'> | undefined;
@@ -52,10 +52,13 @@ export class VolumeIntents {
   }
 
   async #add(): Promise<boolean> {
-    const { address, log, intents, sent } = this.#options;
+    const { address, log, intents, sent, session } = this.#options;
     const { volume } = address;
-    const sequence = this.#sequenceOf(log.nextRequest(volume));
+    const request = log.nextRequest(volume);
+    const sequence = this.#sequenceOf(request);
     const batch = sequence === undefined ? undefined : log.intend(volume, isSmall);
+    // A number that is set aside and never used makes the shard keep all later answers, until it refuses the session.
+    if (log.intendedRequest(volume) === undefined) session.answered(request);
     const last = batch?.steps.at(-1);
     if (sequence === undefined || batch === undefined || last === undefined) return false;
     const safe = sent() + log.intended(volume);
@@ -78,11 +81,12 @@ export class VolumeIntents {
 
   /** All that the shard does not have is void: to be called before the log forgets it. */
   lost(): void {
-    const { address, session, log, intents } = this.#options;
+    const { address, session, log, intents, arrival } = this.#options;
     // What is done from now on must not lie behind it in the same logs.
     intents?.end();
-    const request = log.intendedRequest(address.volume);
-    if (request !== undefined) session.answered(request);
+    const stuck = arrival() === undefined ? log.sendingRequest(address.volume) : undefined;
+    for (const request of [log.intendedRequest(address.volume), stuck])
+      if (request !== undefined) session.answered(request);
   }
 
   /** A batch has reached the shard, or is void. */

@@ -45,6 +45,7 @@ it('tells what only this host has', async () => {
       durable: async (operation) => operation,
       forget: () => {},
       isShort: false,
+      fenced: () => {},
       store: async () => '1'.repeat(32) as never,
       dirtyBytes: CONTENT_BYTES,
     },

@@ -31,7 +31,10 @@ export interface WriteBehindOptions {
     readonly votersOf: (shard: ShardId) => readonly PeerNumber[];
   };
   /** What files contain that were written; with `log`. */
-  readonly contents?: Pick<DirtyChunks, 'durable' | 'forget' | 'store' | 'isShort' | 'dirtyBytes'>;
+  readonly contents?: Pick<
+    DirtyChunks,
+    'durable' | 'forget' | 'store' | 'isShort' | 'fenced' | 'dirtyBytes'
+  >;
   /** Whether a delegation of the volume is held. */
   readonly isCached: (volume: VolumeNumber) => boolean;
   /** What programs were told of a volume is lost. */
@@ -109,6 +112,11 @@ export class WriteBehind {
     });
     this.#intents.set(shard, log);
     return log;
+  }
+
+  /** A shard says on which peers it would look for this session's intent logs. */
+  intentsAreOn(shard: ShardId, peers: readonly PeerNumber[]): void {
+    this.#intentsOf(shard)?.followVoters(peers);
   }
 
   /** As they are now. */

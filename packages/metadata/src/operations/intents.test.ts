@@ -1,5 +1,6 @@
 import {
   INTERNAL_SESSION,
+  LIMITS,
   type Operation,
   type PeerNumber,
   ROOT_INODE,
@@ -39,7 +40,7 @@ describe('intent logs of a session', () => {
 
   const steps = (...names: string[]) =>
     names.map((name, index) => ({ timeNs: BigInt(index), operation: create(name) }));
-  const replay = (count: number, turn = TURN): Operation => {
+  const replay = (count: number, turn = TURN): Extract<Operation, { op: 'replay-intents' }> => {
     const batch = { steps: steps(...['a', 'b', 'c'].slice(0, count)), nextInode: 2 + count };
     return { op: 'replay-intents', of: session, turn, batches: [{ sequence: SEQUENCE, ...batch }] };
   };
@@ -77,9 +78,10 @@ describe('intent logs of a session', () => {
     expect(await check(shard.state)).toEqual([]);
   });
 
-  it('leave the volume to others', () => {
+  it('leave the volume to others, but not while the session may live on', () => {
     const view = { view: 'attributes', ino: ROOT_INODE } as const;
     const request = { session: shard.session, volume: shard.volume, view };
+    shard.internal({ ...replay(1), keepsHold: true });
     expect(writerToAsk(shard.state, request)).toBe(session);
     shard.internal(replay(1));
     expect(writerToAsk(shard.state, request)).toBeUndefined();
@@ -92,6 +94,14 @@ describe('intent logs of a session', () => {
     shard.do(create('later'), { session, sequence: SEQUENCE + 2, answeredBelow: SEQUENCE + 1 });
     shard.internal(replay(1));
     expect(await names()).toEqual(['a', 'later']);
+  });
+
+  it('do not keep a batch out that has waited for as many other commands as there may be', async () => {
+    const waiting = { session, answeredBelow: SEQUENCE };
+    for (let i = 1; i <= LIMITS.sessionRequestsMax; i++)
+      shard.do({ op: 'release-orphans', inos: [] }, { ...waiting, sequence: SEQUENCE + i });
+    shard.do({ op: 'batch', steps: steps('a'), nextInode: 3 }, { ...waiting, sequence: SEQUENCE });
+    expect(await names()).toEqual(['a']);
   });
 
   it('end where the session does not hold the volume any more', async () => {

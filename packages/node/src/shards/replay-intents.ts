@@ -47,22 +47,29 @@ export interface ReplayOptions {
 }
 
 /**
- * Takes back what a silent session holds, after the shard has done what it had synced there: in one volume, or in all that
- * are in its intent logs. Answers the turn of these logs, 0 when there are none: then nothing was done. Throws outages: while
- * none of the peers can be asked, nobody knows what was synced.
+ * Has the shard do what a silent session had synced: in all volumes, or in a `wanted` one, which is taken back in the same step.
+ * Answers the turn of its intent logs, 0 when there are none: then nothing was done. Throws outages: while none of the peers
+ * can be asked, nobody knows what was synced.
  */
 export async function replayIntents(
   session: SessionId,
   { shard, state, take = nobody, propose }: ReplayOptions,
-  wanted?: VolumeNumber,
+  wanted?: { readonly volume: VolumeNumber; readonly isVacant: () => boolean },
 ): Promise<number> {
   const { peers, turn } = intentLogsOf(state, session);
   if (turn === 0) return 0;
   const synced = batchesIn(await taken(peers, { shard, session, turn }, take));
-  const volumes = wanted === undefined ? synced.keys() : [wanted];
+  // Its next process has come meanwhile, and counts on what the session holds.
+  if (wanted?.isVacant() === false) return turn;
+  const volumes = wanted === undefined ? synced.keys() : [wanted.volume];
+  // All volumes go with the session's end. Another leader may come before that, and let it live.
+  const keepsHold = wanted === undefined;
   for (const volume of volumes) {
     const batches = [...(synced.get(volume)?.values() ?? [])];
-    const result = await propose({ op: 'replay-intents', of: session, turn, batches }, volume);
+    const result = await propose(
+      { op: 'replay-intents', of: session, turn, batches, keepsHold },
+      volume,
+    );
     // The volume may be gone, and only the session itself can have written what makes no sense.
     if (!result.ok && ERROR_TABLE[result.code as ErrorCode].kind !== 'refusal')
       throw new HoldfastError(result.code as ErrorCode, result.message);

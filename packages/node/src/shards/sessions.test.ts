@@ -72,6 +72,8 @@ describe('session leases', () => {
     await leases.heard(A, channel(), ALONE);
     pass(2 * SWEEP_MS);
     expect(world.expired).toEqual([B]);
+    // Its end is on the way: it must not get another lease.
+    await expect(leases.heard(B, channel(), ALONE)).rejects.toMatchObject({ code: 'NO_QUORUM' });
   });
 
   it('are longer for a mount whose process ended on a host that lives, until its successor is heard', async () => {

@@ -118,7 +118,7 @@ export class SessionLeases {
   /**
    * A sign of life, to be answered only by a leader that has just been confirmed. Notices go to this
    * channel from now on. `hasSuccessor`: when its process ends, another one goes on with the session.
-   * Throws SESSION_EXPIRED, NOT_LEADER.
+   * Throws SESSION_EXPIRED, NOT_LEADER; NO_QUORUM while the session's end is being decided.
    */
   async heard(
     session: SessionId,
@@ -132,6 +132,8 @@ export class SessionLeases {
     lease.heardAt = this.#options.now();
     lease.hasSuccessor = hasSuccessor;
     lease.isAway = false;
+    // An answer would let it trust its caches beyond its end.
+    if (lease.isExpiring) throw new HoldfastError('NO_QUORUM', 'the session is being ended');
     if (lease.channel === channel) return;
     lease.channel = channel;
     await this.#announceOrphans(session);

@@ -6,6 +6,7 @@ import {
   exclusiveHolderOf,
   type FreedPlace,
   holdsInTheWay,
+  intentLogsOf,
   type LookAtBase,
   lockHolders,
   type PartialClonesParts,
@@ -395,7 +396,8 @@ export class VolumeService {
     const isWriter =
       directory !== undefined || exclusiveHolderOf(this.#shard.state, volume) === session;
     if (isWriter && !this.leases.isVacant(session, LIMITS.exclusiveReturnMs)) return;
-    if (isWriter && (await replayIntents(session, this.#replay, volume)) > 0) return;
+    const wanted = { volume, isVacant: () => this.leases.isVacant(session) };
+    if (isWriter && (await replayIntents(session, this.#replay, wanted)) > 0) return;
     const operation = { op: 'return-delegation', of: session } as const;
     await this.#propose(directory === undefined ? operation : { ...operation, directory }, volume);
   }
@@ -410,12 +412,13 @@ export class VolumeService {
     session: SessionId,
     channel: SessionChannel,
     o: { readonly hasSuccessor: boolean },
-  ): Promise<{ leaseMs: number }> {
+  ): Promise<{ leaseMs: number; intentPeers: readonly number[] }> {
     // A leader that was deposed while it stood still must not prolong what its successor has ended.
     await this.#options.host.readBarrier(this.#id);
     await this.#beginning;
     await this.leases.heard(session, channel, o);
-    return { leaseMs: this.#options.leaseMs ?? LIMITS.sessionLeaseMs };
+    const intentPeers = intentLogsOf(this.#shard.state, session).peers;
+    return { leaseMs: this.#options.leaseMs ?? LIMITS.sessionLeaseMs, intentPeers };
   }
 
   async #retryAfterRecall<T>(
