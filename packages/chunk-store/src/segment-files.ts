@@ -48,11 +48,13 @@ export class SegmentFiles {
   async create(segment: number, bytes: number): Promise<void> {
     const file = await open(this.path(segment), 'wx+', 0o600);
     try {
-      await this.#setAside(file, bytes).finally(() => file.close());
+      await this.#setAside(file, bytes);
       await this.#syncNames();
     } catch (error) {
       await rm(this.path(segment), { force: true }); // or it would be in the way the next time
       throw error;
+    } finally {
+      await file.close();
     }
   }
 

@@ -147,14 +147,17 @@ export class Mount {
   }
 }
 
-/** Sends each batch once more, under another number. */
+/** Sends each batch once more, under another number, after the next one: twice in a row, most would change nothing. */
 function twice({ callLeader }: Wire): Pick<Wire, 'callLeader'> {
+  let last: Command | undefined;
   return {
     callLeader: async (shard, method, header, signal) => {
       const answer = await callLeader(shard, method, header, signal);
       const { command } = header as { readonly command?: Command };
       if (command?.operation.op !== 'batch') return answer;
-      const again = { ...command, sequence: command.sequence + 1 };
+      const { operation } = last ?? command;
+      last = command;
+      const again = { ...command, operation, sequence: command.sequence + 1 };
       await callLeader(shard, method, { shard, command: again }, signal);
       return answer;
     },
