@@ -231,10 +231,10 @@ describe('Docker volumes on three hosts', () => {
     expect((await inContainer(host(3), 'cat /data/f', 'rolled')).stdout).toBe('then\n');
   });
 
-  it('tells, after a host was cut off, what is void in its containers', async () => {
+  it('ends the containers of a host that was cut off before they write again, and starts those with a policy', async () => {
     await host(1).docker(['volume', 'create', '-d', 'holdfast', 'taken']);
     const script =
-      'exec 3>>/data/f; flock 3; touch /tmp/open; until [ -e /tmp/go ]; do sleep 0.1; done; echo late >&3; exec sleep 600';
+      'exec 3>>/data/f; flock 3; touch /tmp/open; while sleep 0.01; do [ -e /tmp/go ] && echo late >>/data/f; done';
     const run = ['run', '-d', '--name', 'owner', '-v', 'taken:/data', BASE, 'sh', '-c', script];
     await host(3).docker(run);
     const inside = (...command: string[]): ReturnType<Host['docker']> =>
@@ -242,26 +242,22 @@ describe('Docker volumes on three hosts', () => {
     const isOpen = async (): Promise<boolean> =>
       (await inside('test', '-e', '/tmp/open')).status === 0;
     await waitFor('the lock', isOpen, 30_000);
+    const kept = ['--restart', 'always', '--name', 'kept', '-v', 'taken:/data', BASE];
+    await host(3).docker(['run', '-d', ...kept, 'sh', '-c', 'echo up; exec sleep 600']);
     await lab.partition(host(3));
     try {
       // Waits for the lock, which is free when the lease of the other host has ended.
       await inContainer(host(1), 'flock /data/f sh -c "echo successor >/data/f"', 'taken');
+      await inside('touch', '/tmp/go');
     } finally {
       await lab.heal();
     }
-    const told = async (): Promise<string> => {
-      const format = '{{with .Status.void}}{{.}}{{end}}';
-      return (await host(3).docker(['volume', 'inspect', '-f', format, 'taken'])).stdout.trim();
-    };
-    await waitFor('word of what is void', async () => (await told()) !== '', 60_000);
-    expect(await told()).toMatch(/^1 open file is void on this host.*restart the containers/);
-    await inside('touch', '/tmp/go');
-    const refused = async (): Promise<boolean> =>
-      /Stale file handle|I\/O error/.test((await host(3).docker(['logs', 'owner'])).stderr);
-    await waitFor('the refusal', refused, 30_000);
+    expect((await host(3).docker(['wait', 'owner'])).stdout).toBe('137\n');
+    const isBack = async (): Promise<boolean> =>
+      (await host(3).docker(['logs', 'kept'])).stdout === 'up\nup\n';
+    await waitFor('the second start', isBack, 60_000);
     expect((await inContainer(host(3), 'cat /data/f', 'taken')).stdout).toBe('successor\n');
-    await host(3).docker(['rm', '-f', 'owner']);
-    await waitFor('nothing void', async () => (await told()) === '', 30_000);
+    await host(3).docker(['rm', '-f', 'owner', 'kept']);
     await host(1).docker(['volume', 'rm', 'taken']);
   });
 

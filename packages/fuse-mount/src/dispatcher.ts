@@ -3,6 +3,7 @@ import { errnoOf, HoldfastError, type NodeReference } from '@holdfast/protocol';
 import { Admission, type Admitted } from './admission.ts';
 import type { Channel, ChannelListener, Reply } from './device/channel.ts';
 import { hasFatalSignal } from './device/fatal-signal.ts';
+import type { VolumeFences } from './fences.ts';
 import type { Handler, MountState } from './handlers/handler.ts';
 import { HANDLERS } from './handlers/table.ts';
 import { OPCODE } from './kernel/abi.ts';
@@ -47,6 +48,7 @@ export class Dispatcher implements ChannelListener {
   readonly #channel: Channel;
   readonly #state: () => MountState;
   readonly #observer: MountObserver;
+  readonly #fences: VolumeFences | undefined;
   readonly #dialect: () => Dialect | undefined;
   readonly #onInit: (body: InitRequest, header: RequestHeader) => Reply;
   readonly #onRead: (header: RequestHeader, oldest: number) => void;
@@ -61,6 +63,7 @@ export class Dispatcher implements ChannelListener {
     readonly channel: Channel;
     readonly state: () => MountState;
     readonly observer: MountObserver;
+    readonly fences?: VolumeFences | undefined;
     /** How requests are laid out, once that is agreed; asked for each. */
     readonly dialect: () => Dialect | undefined;
     /** Decides on INIT; throws to refuse the connection. */
@@ -74,6 +77,7 @@ export class Dispatcher implements ChannelListener {
     this.#channel = options.channel;
     this.#state = options.state;
     this.#observer = options.observer;
+    this.#fences = options.fences;
     this.#dialect = options.dialect;
     this.#onInit = options.onInit;
     this.#onRead = options.onRead;
@@ -216,6 +220,7 @@ export class Dispatcher implements ChannelListener {
       const handler = HANDLERS[body.op as keyof typeof HANDLERS] as Handler<RequestName>;
       const state = this.#state();
       refuseVoid(body, state);
+      this.#fences?.refuse(body.op, request.node.volume);
       const reply = await handler(body as never, request, state);
       // What it was for may have become void meanwhile: then it is not known of which file this is.
       refuseVoid(body, state);

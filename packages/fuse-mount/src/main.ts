@@ -11,6 +11,7 @@ import { type DaemonOptions, parseDaemonOptions } from './daemon-options.ts';
 import { setIoFlusher } from './device/native.ts';
 import { showVolumes } from './device/volumes-mount.ts';
 import type { MountObserver } from './dispatcher.ts';
+import { VolumeFences } from './fences.ts';
 import { MountMetrics } from './metrics.ts';
 import { serveMetrics } from './metrics-socket.ts';
 import { MountServer } from './mount-server.ts';
@@ -84,13 +85,17 @@ async function run(options: DaemonOptions): Promise<number> {
   });
   watchCertificate(client, options);
   const metrics = new MountMetrics(() => ({ openFiles: server.openFiles, ...client.holdings }));
+  const fences =
+    options.volumesPath === undefined ? undefined : new VolumeFences(options.volumesPath);
   const server = MountServer.start({
     descriptor: options.descriptor,
     fileSystem: client.fileSystem(),
     stateDirectory,
+    fences,
     wishes: { clusterLocks: true },
     observer: new LoggingObserver(metrics, log, () => voidVolumes.changed()),
   });
+  if (fences !== undefined) fenceLostVolumes(fences, server, client);
   if (options.volumesPath !== undefined) showForContainers(options.volumesPath, options);
   const voidVolumes = new VoidVolumes(server, client, options);
   voidVolumes.changed(); // those of an earlier daemon
@@ -134,6 +139,16 @@ function showForContainers(path: string, { mountpoint, stateDirectory }: DaemonO
     // The volume driver refuses every volume then, and says that nothing is mounted there.
     log.error({ event: 'volumes.failed', ...describe({ error }) });
   }
+}
+
+/** When a session ends: fences its volumes that had files open, and those for one host at a time. */
+function fenceLostVolumes(fences: VolumeFences, server: MountServer, client: ClusterClient): void {
+  // The server listens since before, so it has made the files void by now.
+  client.fileSystem().onInvalidate(async (what) => {
+    if (what.what !== 'handles' || what.why !== 'session-ended') return;
+    const isSingle = client.volumes.knownByNumber(what.volume)?.policy.access === 'single';
+    if (isSingle || server.voidFiles.has(what.volume)) fences.raise(what.volume);
+  });
 }
 
 /** Tells people of volumes in which programs have files open that are void. */

@@ -5,6 +5,7 @@ import { Channel, type Reply } from './device/channel.ts';
 import type { watch } from './device/readiness.ts';
 import { Dispatcher, type MountObserver } from './dispatcher.ts';
 import { EndedLocks } from './ended-locks.ts';
+import type { VolumeFences } from './fences.ts';
 import type { MountState } from './handlers/handler.ts';
 import { OpenHandles } from './handles.ts';
 import { Invalidator } from './invalidate.ts';
@@ -44,6 +45,8 @@ export interface MountServerOptions {
   readonly stateDirectory?: string;
   readonly wishes: MountWishes;
   readonly observer: MountObserver;
+  /** Of a mount that serves containers. */
+  readonly fences?: VolumeFences | undefined;
   /** How the device is watched; for tests. */
   readonly readiness?: typeof watch;
   /** INIT flags (INIT_FLAG) treated as if the kernel did not offer them; for tests of older kernels. */
@@ -109,6 +112,7 @@ export class MountServer {
       channel: this.#channel,
       state: () => this.#requireState(),
       observer: options.observer,
+      fences: options.fences,
       dialect: () => this.#dialect,
       onInit: (body, header) => this.#init(body, header),
       onRead: ({ requestId, isResent }, oldest) => {

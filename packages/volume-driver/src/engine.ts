@@ -11,6 +11,7 @@ const RETRY_MS_MAX = 2_000;
 const containersSchema = z.array(
   z.object({
     Id: z.string(),
+    State: z.string().optional(),
     Mounts: z
       .array(
         z.object({ Type: z.string(), Name: z.string().optional(), Driver: z.string().optional() }),
@@ -18,6 +19,10 @@ const containersSchema = z.array(
       .nullish(),
   }),
 );
+const containerSchema = z.object({
+  Name: z.string(),
+  HostConfig: z.object({ RestartPolicy: z.object({ Name: z.string() }) }),
+});
 const infoSchema = z.object({ LiveRestoreEnabled: z.boolean().optional() });
 
 /** What the reconciliation wants to know from the engine. */
@@ -60,6 +65,34 @@ export class EngineClient {
       hasLiveRestore: info.LiveRestoreEnabled ?? false,
       volumesInUse: new Set(own.flatMap(({ Name }) => (Name === undefined ? [] : [Name]))),
     };
+  }
+
+  /** Ids of the containers that have processes, and this volume. Throws as {@link view}. */
+  async usersOf(volume: string): Promise<string[]> {
+    return containersSchema
+      .parse(await this.#api.activeContainers())
+      .filter(({ State }) => State !== 'restarting')
+      .filter(({ Mounts }) =>
+        Mounts?.some(({ Name, Driver }) => Name === volume && isDriver(this.#driverName, Driver)),
+      )
+      .map(({ Id }) => Id);
+  }
+
+  /** Resolves when its processes have ended; the engine does not restart it. NOT_FOUND or CONFLICT: it had ended. */
+  async kill(id: string): Promise<{ name: string; hasRestartPolicy: boolean }> {
+    const { Name, HostConfig } = containerSchema.parse(
+      await this.#api.call('GET', `/containers/${id}/json`),
+    );
+    await this.#api.call('POST', `/containers/${id}/kill`);
+    return {
+      name: Name.slice(1),
+      hasRestartPolicy: !['', 'no'].includes(HostConfig.RestartPolicy.Name),
+    };
+  }
+
+  /** Starts a container; throws with the engine's words when it does not. */
+  async start(id: string): Promise<void> {
+    await this.#api.call('POST', `/containers/${id}/start`);
   }
 
   /**

@@ -106,8 +106,12 @@ export class MountRoot {
   async flush(volume: string, limitMs: number): Promise<void> {
     await this.#flushes.take(`flushing volume '${volume}'`, limitMs, async () => {
       const folder = await open(this.mountpointOf(volume), 'r').catch((cause: unknown) => {
+        // This host has lost the volume, and with it all that there was to store.
+        if (['ESTALE', 'EBUSY'].includes((cause as NodeJS.ErrnoException).code ?? ''))
+          return undefined;
         return refuse(this.mountpointOf(volume), cause);
       });
+      if (folder === undefined) return;
       try {
         await folder.sync();
       } finally {

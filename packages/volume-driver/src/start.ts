@@ -10,6 +10,7 @@ import { Catalogue } from './catalogue.ts';
 import { PATIENCE_MS, VolumeDriver } from './driver.ts';
 import { EngineClient, introduceToEngines } from './engine.ts';
 import { ENGINE_SOCKET, EngineApi } from './engine-api.ts';
+import { FencedContainers, type FencedContainersParts } from './fenced-containers.ts';
 import { GivenUpContainers } from './given-up-containers.ts';
 import { KeyedQueue } from './keyed-queue.ts';
 import { LocalVolumes } from './local-volumes.ts';
@@ -36,6 +37,8 @@ export interface VolumeDriverOptions {
   readonly engineSocket?: string;
   /** Where the engine finds a note while this driver is not there: /etc/docker/plugins. Default: none is left. */
   readonly notesDirectory?: string;
+  /** The volumes that the mount has fenced. Default: it fences none. */
+  readonly fenced?: FencedContainersParts['fenced'];
   /** Milliseconds that a container waits for the mount, and for a cluster that is starting; default 20,000. */
   readonly patienceMs?: number;
 }
@@ -63,12 +66,13 @@ export async function startVolumeDriver(
   await claimSocket(socketPath);
   const name = basename(socketPath, '.sock');
   const local = engineSocket === '' ? undefined : localEngine(engineSocket, name, options.log);
-  const { server, reconciliation } = assemble(options, local);
+  const { server, reconciliation, watches } = assemble(options, local);
   await listen(server, socketPath);
   if (options.notesDirectory !== undefined)
     leaveAbsenceNote(options.notesDirectory, name, options.log);
   const stop = new AbortController();
   reconciliation.request();
+  for (const watch of watches) watch.start();
   const introduction =
     local === undefined
       ? undefined
@@ -85,6 +89,7 @@ export async function startVolumeDriver(
         reconciliation.close(),
         local?.givenUp.close(),
         introduction,
+        ...watches.map((watch) => watch.close()),
       ]);
     });
   };
@@ -107,10 +112,13 @@ function localEngine(socketPath: string, driverName: string, log: DriverLog): Lo
   };
 }
 
-function assemble(
-  options: VolumeDriverOptions,
-  local: LocalEngine | undefined,
-): { server: ReturnType<typeof pluginServer>; reconciliation: Reconciliation } {
+interface Assembly {
+  readonly server: ReturnType<typeof pluginServer>;
+  readonly reconciliation: Reconciliation;
+  readonly watches: readonly { start(): void; close(): Promise<void> }[];
+}
+
+function assemble(options: VolumeDriverOptions, local: LocalEngine | undefined): Assembly {
   const { backend, host, stateDirectory, log } = options;
   const bootId = readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim();
   const mounts = new Mounts(join(stateDirectory, 'mounts.json'), bootId, log);
@@ -146,7 +154,9 @@ function assemble(
     reconciliation.request();
   };
   const server = pluginServer({ driver, metrics: new DriverMetrics(total), log, onActivate });
-  return { server, reconciliation };
+  const { fenced = async () => [] } = options;
+  const containers = new FencedContainers({ fenced, engine: local?.engine, mounts, log });
+  return { server, reconciliation, watches: [containers] };
 }
 
 /** Makes way for the socket: a file that nobody serves is the rest of a driver that was killed. */

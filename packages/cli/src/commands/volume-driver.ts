@@ -3,6 +3,7 @@ import { ClusterClient } from '@holdfast/client';
 import { voidFilesOf } from '@holdfast/fuse-mount/void-files';
 import { FillProcesses } from '@holdfast/host/fill-processes';
 import { watchLeftImports } from '@holdfast/host/left-imports';
+import { fencedVolumes } from '@holdfast/host/mounts/fenced-volumes';
 import { mountsDirectory } from '@holdfast/host/mounts/mount-target';
 import { endSoon, stopSignal } from '@holdfast/host/stop-signal';
 import type { VolumeNumber } from '@holdfast/protocol';
@@ -55,6 +56,7 @@ export function addVolumeDriver(program: Command): void {
         stateDirectory: join(dataDirectory, 'volume-driver'),
         log,
         mountRoot: options.mountPath,
+        fenced: fencedVolumes(options.mountPath, client),
         socketPath: options.socket,
         engineSocket: options.engine,
         ...(dirname(options.socket) === SOCKETS_DIRECTORY && { notesDirectory: NOTES_DIRECTORY }),
