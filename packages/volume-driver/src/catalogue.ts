@@ -1,9 +1,10 @@
 /** Remembers the volumes, so that Docker gets an answer while the cluster cannot be reached. */
 import { HoldfastError } from '@holdfast/protocol';
-import { withDeadline } from '@holdfast/waiting';
+import { Rounds } from '@holdfast/waiting';
 import { z } from 'zod';
 import type { VolumeBackend, VolumeInfo } from './backend.ts';
 import type { DriverLog } from './log.ts';
+import type { QuorumWatch } from './quorum-watch.ts';
 import { StateFile } from './state-file.ts';
 
 /** Milliseconds for a question about known volumes: the engine asks several for one container, and at its start one for each. */
@@ -14,6 +15,8 @@ const UNKNOWN_MS = 4_000;
 const LOOK_MS = 10_000;
 /** Milliseconds between two of them. */
 const LOOK_AGAIN_MS = 1_000;
+/** Milliseconds after which the volumes that other hosts have made are known here, though nobody asked for them. */
+const REFRESH_MS = 30_000;
 
 const volumeSchema = z.object({
   name: z.string(),
@@ -39,18 +42,34 @@ export class Catalogue {
   readonly #file: StateFile;
   readonly #known: Map<string, VolumeInfo>;
   readonly #log: DriverLog;
+  readonly #quorum: QuorumWatch;
+  readonly #rounds = new Rounds(async () => {
+    await this.#look();
+    return REFRESH_MS;
+  });
   #saved: string;
   /** The cluster did not answer the last time: known volumes are answered at once. */
   #isAway = false;
   #lookAgainAt = 0;
 
-  constructor(backend: VolumeBackend, path: string, log: DriverLog) {
+  constructor(backend: VolumeBackend, quorum: QuorumWatch, path: string, log: DriverLog) {
+    this.#quorum = quorum;
     this.#log = log;
     this.#backend = backend;
     this.#file = new StateFile(path, 1);
     const content = contentSchema.safeParse(this.#file.read(log)).data ?? [];
     this.#known = new Map(content.map((volume) => [volume.name, volume]));
     this.#saved = this.#identities();
+  }
+
+  /** Keeps what is known up to date. */
+  start(): void {
+    this.#rounds.start();
+  }
+
+  /** Resolves when the look under way has ended. */
+  async close(): Promise<void> {
+    await this.#rounds.stop();
   }
 
   /** All volumes; the last known ones when the cluster cannot be asked. */
@@ -100,7 +119,7 @@ export class Catalogue {
       return { value: known, isFresh: false };
     }
     try {
-      const value = await withDeadline(what, known === undefined ? UNKNOWN_MS : KNOWN_MS, ask);
+      const value = await this.#quorum.ask(what, known === undefined ? UNKNOWN_MS : KNOWN_MS, ask);
       this.#isAway = false;
       this.#save();
       return { value, isFresh: true };
@@ -118,7 +137,7 @@ export class Catalogue {
     if (performance.now() < this.#lookAgainAt) return;
     this.#lookAgainAt = Number.POSITIVE_INFINITY;
     try {
-      await withDeadline('the list of volumes', LOOK_MS, (signal) => this.#askForAll(signal));
+      await this.#quorum.ask('the list of volumes', LOOK_MS, (signal) => this.#askForAll(signal));
       this.#isAway = false;
       this.#save();
     } catch {

@@ -8,6 +8,7 @@ import { PATIENCE_MS, VolumeDriver } from './driver.ts';
 import { KeyedQueue } from './keyed-queue.ts';
 import { MountRoot } from './mount-root.ts';
 import { Mounts } from './mounts.ts';
+import { QuorumWatch } from './quorum-watch.ts';
 import { MemoryBackend } from './testing/memory-backend.ts';
 import { QuietLog } from './testing/quiet-log.ts';
 
@@ -42,9 +43,12 @@ describe('calls of the engine', () => {
     unsettled = 0;
     mounts = new Mounts(join(folder, 'mounts.json'), 'boot', log);
     queue = new KeyedQueue();
+    const quorum = new QuorumWatch(backend);
+    quorum.start();
     driver = new VolumeDriver({
+      quorum,
       backend,
-      catalogue: new Catalogue(backend, join(folder, 'volumes.json'), log),
+      catalogue: new Catalogue(backend, quorum, join(folder, 'volumes.json'), log),
       mounts,
       mountRoot: new SilentMount('/nowhere'),
       host: 'h1',
@@ -64,9 +68,16 @@ describe('calls of the engine', () => {
 
   it('say soon which hosts are missing, when the cluster can decide nothing', async () => {
     backend.missing = 'h2 and h3 cannot be reached';
-    for (const act of [() => driver.create('v', {}), () => driver.remove('v')]) {
+    await vi.advanceTimersByTimeAsync(2_000);
+    const acts = [
+      () => driver.get('v'),
+      () => driver.create('v', {}),
+      () => driver.mount('v', 'c1'),
+      () => driver.remove('v'),
+    ];
+    for (const act of acts) {
       const call = act().catch((error: unknown) => error);
-      await vi.advanceTimersByTimeAsync(2_000);
+      await vi.advanceTimersByTimeAsync(500);
       expect(await call).toMatchObject({
         code: 'NO_QUORUM',
         message: expect.stringContaining(backend.missing),
@@ -74,24 +85,12 @@ describe('calls of the engine', () => {
     }
   });
 
-  it('let a container wait while all hosts are starting, and later no longer than it takes to know', async () => {
+  it('succeed as soon as the cluster is back, whatever was known of it', async () => {
+    backend.missing = 'h2 cannot be reached';
+    await vi.advanceTimersByTimeAsync(2_000);
     backend.trouble = 'none';
     await driver.create('v', {});
-    await driver.create('w', {});
-    backend.trouble = 'silence';
-    backend.missing = 'h2 cannot be reached';
-    const mounted = driver.mount('v', 'c1');
-    await vi.advanceTimersByTimeAsync(5_000);
-    backend.trouble = 'none';
-    backend.missing = undefined;
-    await vi.advanceTimersByTimeAsync(12_000);
-    expect(await mounted).toBe('/nowhere/v');
-    await vi.advanceTimersByTimeAsync(120_000);
-    backend.trouble = 'silence';
-    backend.missing = 'h2 cannot be reached';
-    const refused = driver.mount('w', 'c2').catch((error: unknown) => error);
-    await vi.advanceTimersByTimeAsync(14_000);
-    expect(await refused).toMatchObject({ code: 'NO_QUORUM' });
+    expect(await driver.mount('v', 'c1')).toBe('/nowhere/v');
   });
 
   it.each([

@@ -1,6 +1,6 @@
 /** Answers the calls of Docker's volume protocol. */
 import { type BackupSource, HoldfastError, parseBackupSource } from '@holdfast/protocol';
-import { pause, withDeadline } from '@holdfast/waiting';
+import { withDeadline } from '@holdfast/waiting';
 import type { VolumeBackend, VolumeInfo } from './backend.ts';
 import type { Catalogue } from './catalogue.ts';
 import { DatabaseAdvice } from './databases.ts';
@@ -17,13 +17,12 @@ import {
   parseVolumeOptions,
   volumeSource,
 } from './options.ts';
+import type { QuorumWatch } from './quorum-watch.ts';
 
 /** Milliseconds for all that a call does: the engine gives up after 60,000, and tries again. */
 const CALL_MS = 50_000;
 /** Milliseconds of it for one question to the cluster. */
 const CLUSTER_DEADLINE_MS = 10_000;
-/** Milliseconds without an answer after which it is looked whether the cluster has a quorum: an election takes a second or two. */
-const QUORUM_LOOK_MS = 1_500;
 /** Milliseconds of it to store what was written. */
 const FLUSH_MS = 40_000;
 /** Milliseconds of a Mount that are left when it gives up waiting for a volume to be filled, or free. */
@@ -33,12 +32,7 @@ const AGAIN_MS = 500;
 /** Milliseconds for containers that use a volume on another host to end, when one host at a time may use it. */
 const ENDING_MS = 5_000;
 
-/**
- * Milliseconds after the start of this process in which a container waits for the cluster: the hosts may all be
- * starting after a power cut, and the engine starts a container only once then.
- */
-const STARTING_MS = 120_000;
-/** Milliseconds that it waits then, and at any time for the mount, which starts again by itself. */
+/** Milliseconds that a container waits for the mount, which starts again by itself. */
 export const PATIENCE_MS = 20_000;
 
 /** What a call has left of its time. */
@@ -69,6 +63,7 @@ export interface DockerVolume {
 export interface DriverParts {
   readonly backend: VolumeBackend;
   readonly catalogue: Catalogue;
+  readonly quorum: QuorumWatch;
   readonly mounts: Mounts;
   readonly mountRoot: MountRoot;
   /** Undefined: no engine is known. */
@@ -92,7 +87,6 @@ export interface DriverParts {
 export class VolumeDriver {
   readonly #parts: DriverParts;
   readonly #databases: DatabaseAdvice;
-  readonly #startedAtMs = performance.now();
 
   constructor(parts: DriverParts) {
     this.#parts = parts;
@@ -276,14 +270,12 @@ export class VolumeDriver {
         return;
       } catch (error) {
         const { restoring, usedBy, isSilent } = error instanceof HoldfastError ? error.detail : {};
-        const isStarting = performance.now() - this.#startedAtMs < STARTING_MS;
         if (restoring === true) await this.#lookAtIncomplete(name, time);
         else if (usedBy !== undefined) {
           // A host that is silent may have died: then its use ends by itself.
           if (time.atMost(CALL_MS) < (isSilent === true ? RESERVE_MS : CALL_MS - ENDING_MS))
             throw error;
-        } else if (!isOutage(error) || !isStarting || !time.isWithin(this.#parts.patienceMs))
-          throw error;
+        } else throw error;
       }
       await new Promise((resolve) => setTimeout(resolve, AGAIN_MS));
     }
@@ -352,32 +344,8 @@ export class VolumeDriver {
 
   /** Throws NO_QUORUM, with the hosts that are missing, as soon as that is known. */
   #cluster<T>(time: CallTime, what: string, ask: (signal: AbortSignal) => Promise<T>): Promise<T> {
-    return withDeadline(what, time.atMost(CLUSTER_DEADLINE_MS), async (signal) => {
-      const over = new AbortController();
-      try {
-        const until = AbortSignal.any([signal, over.signal]);
-        return await Promise.race([ask(until), this.#quorumLost(what, over.signal)]);
-      } finally {
-        over.abort();
-      }
-    });
+    return this.#parts.quorum.ask(what, time.atMost(CLUSTER_DEADLINE_MS), ask);
   }
-
-  /** Rejects when the cluster has no quorum; never resolves. */
-  async #quorumLost(what: string, over: AbortSignal): Promise<never> {
-    for (;;) {
-      await pause(QUORUM_LOOK_MS, over);
-      const missing = over.aborted
-        ? undefined
-        : await this.#parts.backend.missingPeers().catch(() => undefined);
-      if (missing !== undefined) throw new HoldfastError('NO_QUORUM', `${what}: ${missing}`);
-      if (over.aborted) return new Promise<never>(() => {});
-    }
-  }
-}
-
-function isOutage(error: unknown): boolean {
-  return error instanceof HoldfastError && error.kind === 'outage';
 }
 
 function inUse(name: string, users: readonly string[]): HoldfastError {

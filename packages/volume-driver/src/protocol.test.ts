@@ -11,6 +11,7 @@ import { DriverMetrics } from './metrics.ts';
 import { MountRoot } from './mount-root.ts';
 import { Mounts } from './mounts.ts';
 import { pluginServer } from './protocol.ts';
+import { QuorumWatch } from './quorum-watch.ts';
 import { MemoryBackend } from './testing/memory-backend.ts';
 import { QuietLog } from './testing/quiet-log.ts';
 
@@ -50,9 +51,11 @@ describe('the plugin protocol', () => {
     folder = mkdtempSync(join(tmpdir(), 'holdfast-protocol-'));
     const log = new QuietLog();
     const backend = new MemoryBackend();
+    const quorum = new QuorumWatch(backend);
     const driver = new VolumeDriver({
+      quorum,
       backend,
-      catalogue: new Catalogue(backend, join(folder, 'volumes.json'), log),
+      catalogue: new Catalogue(backend, quorum, join(folder, 'volumes.json'), log),
       mounts: new Mounts(join(folder, 'mounts.json'), 'boot', log),
       mountRoot: new OpenMount('/nowhere'),
       host: 'h1',

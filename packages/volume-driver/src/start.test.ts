@@ -130,7 +130,8 @@ describe('the volume driver on its socket', () => {
     await start('h1');
     await ask('h1', 'Create', { Name: 'v1' });
     // The look that follows every start must not be the one that settles this.
-    await vi.waitFor(() => expect(backend.calls).toContain('list'), 10_000);
+    const lists = (): string[] => backend.calls.filter((call) => call === 'list');
+    await vi.waitFor(() => expect(lists()).toHaveLength(2), 10_000); // the first is the catalogue's
     expect((await ask('h1', 'Mount', { Name: 'v1', ID: 'a' }))['Err']).toContain(
       'nothing is mounted at',
     );

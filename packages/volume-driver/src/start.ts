@@ -19,6 +19,7 @@ import { DriverMetrics } from './metrics.ts';
 import { MountRoot } from './mount-root.ts';
 import { Mounts } from './mounts.ts';
 import { pluginServer } from './protocol.ts';
+import { QuorumWatch } from './quorum-watch.ts';
 import { Reconciliation } from './reconcile.ts';
 
 /** Options of {@link startVolumeDriver}. */
@@ -39,7 +40,7 @@ export interface VolumeDriverOptions {
   readonly notesDirectory?: string;
   /** The volumes that the mount has fenced. Default: it fences none. */
   readonly fenced?: FencedContainersParts['fenced'];
-  /** Milliseconds that a container waits for the mount, and for a cluster that is starting; default 20,000. */
+  /** Milliseconds that a container waits for the mount; default 20,000. */
   readonly patienceMs?: number;
 }
 
@@ -122,7 +123,8 @@ function assemble(options: VolumeDriverOptions, local: LocalEngine | undefined):
   const { backend, host, stateDirectory, log } = options;
   const bootId = readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim();
   const mounts = new Mounts(join(stateDirectory, 'mounts.json'), bootId, log);
-  const catalogue = new Catalogue(backend, join(stateDirectory, 'volumes.json'), log);
+  const quorum = new QuorumWatch(backend);
+  const catalogue = new Catalogue(backend, quorum, join(stateDirectory, 'volumes.json'), log);
   const mountRoot = new MountRoot(options.mountRoot ?? '/mnt/cluster');
   const queue = new KeyedQueue();
   const reconciliation = new Reconciliation({
@@ -136,7 +138,7 @@ function assemble(options: VolumeDriverOptions, local: LocalEngine | undefined):
   });
   const onUnsettled = (): void => reconciliation.request();
   const { patienceMs = PATIENCE_MS } = options;
-  const shared = { backend, catalogue, mounts, mountRoot, host, queue, log };
+  const shared = { backend, catalogue, quorum, mounts, mountRoot, host, queue, log };
   const parts = {
     ...shared,
     patienceMs,
@@ -156,7 +158,7 @@ function assemble(options: VolumeDriverOptions, local: LocalEngine | undefined):
   const server = pluginServer({ driver, metrics: new DriverMetrics(total), log, onActivate });
   const { fenced = async () => [] } = options;
   const containers = new FencedContainers({ fenced, engine: local?.engine, mounts, log });
-  return { server, reconciliation, watches: [containers] };
+  return { server, reconciliation, watches: [quorum, catalogue, containers] };
 }
 
 /** Makes way for the socket: a file that nobody serves is the rest of a driver that was killed. */
