@@ -35,6 +35,12 @@ export class Supervisor {
     entry.ended = this.#keep(entry);
   }
 
+  /** Kills a part that no longer answers; it is started again like any that ends. */
+  replace(name: string): void {
+    this.#report('part.stuck', { part: name });
+    this.#running.find(({ part }) => part.name === name)?.child?.kill('SIGKILL');
+  }
+
   async #keep(entry: { part: Part; child: ChildProcess | undefined }): Promise<void> {
     let pauseMs = RESTART_MS_MIN;
     while (!this.#stop.signal.aborted) {

@@ -4,14 +4,12 @@ import { pause } from '@holdfast/waiting';
 import { z } from 'zod';
 import { isDriver } from './engine.ts';
 import type { EngineApi } from './engine-api.ts';
+import { STARTED_LATER } from './front/local-answers.ts';
 import type { DriverLog } from './log.ts';
 
 /** Milliseconds before a look, and between two while something is left to start: at first, and at most. */
 const LOOK_MS = 1_000;
 const LOOK_MS_MAX = 15_000;
-
-/** Part of the error of a failed Mount. The engine keeps it in its record of the container, where it is found again. */
-const PROMISE = 'a container with a restart policy is started again as soon as this works';
 
 const listSchema = z.array(
   z.object({
@@ -57,7 +55,7 @@ export class GivenUpContainers {
     if (!(error instanceof HoldfastError) || error.kind !== 'outage') return error;
     this.request();
     const { code, detail } = error;
-    return new HoldfastError(code, `${error.message}; ${PROMISE}`, { detail, cause: error });
+    return new HoldfastError(code, `${error.message}; ${STARTED_LATER}`, { detail, cause: error });
   }
 
   /** Ends the looks. */
@@ -117,7 +115,8 @@ export class GivenUpContainers {
   #isGivenUp({ State, HostConfig }: z.infer<typeof containerSchema>): boolean {
     const isKept = !['', 'no'].includes(HostConfig.RestartPolicy.Name);
     const isOurs =
-      State.Error.includes(PROMISE) || State.Error.includes(`volume plugin ${this.#driverName}:`);
+      State.Error.includes(STARTED_LATER) ||
+      State.Error.includes(`volume plugin ${this.#driverName}:`);
     return isKept && isOurs && !State.Running;
   }
 }

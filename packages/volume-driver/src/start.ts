@@ -1,16 +1,17 @@
 /** Puts the driver together and starts it. */
-import { chmodSync, existsSync, mkdirSync, readFileSync, rmSync, statSync } from 'node:fs';
-import { connect } from 'node:net';
-import { basename, dirname, join } from 'node:path';
+import { chmodSync, existsSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { basename, join } from 'node:path';
 import { HoldfastError } from '@holdfast/protocol';
 import { withDeadline } from '@holdfast/waiting';
 import { leaveAbsenceNote } from './absence-note.ts';
 import type { VolumeBackend } from './backend.ts';
 import { Catalogue } from './catalogue.ts';
+import { claimSocket } from './claim-socket.ts';
 import { PATIENCE_MS, VolumeDriver } from './driver.ts';
 import { EngineClient, introduceToEngines } from './engine.ts';
 import { ENGINE_SOCKET, EngineApi } from './engine-api.ts';
 import { FencedContainers, type FencedContainersParts } from './fenced-containers.ts';
+import { CATALOGUE_FILE } from './front/local-answers.ts';
 import { GivenUpContainers } from './given-up-containers.ts';
 import { KeyedQueue } from './keyed-queue.ts';
 import { LocalVolumes } from './local-volumes.ts';
@@ -124,7 +125,7 @@ function assemble(options: VolumeDriverOptions, local: LocalEngine | undefined):
   const bootId = readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim();
   const mounts = new Mounts(join(stateDirectory, 'mounts.json'), bootId, log);
   const quorum = new QuorumWatch(backend);
-  const catalogue = new Catalogue(backend, quorum, join(stateDirectory, 'volumes.json'), log);
+  const catalogue = new Catalogue(backend, quorum, join(stateDirectory, CATALOGUE_FILE), log);
   const mountRoot = new MountRoot(options.mountRoot ?? '/mnt/cluster');
   const queue = new KeyedQueue();
   const reconciliation = new Reconciliation({
@@ -159,37 +160,6 @@ function assemble(options: VolumeDriverOptions, local: LocalEngine | undefined):
   const { fenced = async () => [] } = options;
   const containers = new FencedContainers({ fenced, engine: local?.engine, mounts, log });
   return { server, reconciliation, watches: [quorum, catalogue, containers] };
-}
-
-/** Makes way for the socket: a file that nobody serves is the rest of a driver that was killed. */
-async function claimSocket(socketPath: string): Promise<void> {
-  // sun_path of unix(7) has 108 bytes with the final zero; node cuts longer ones off in silence.
-  if (Buffer.byteLength(socketPath) > 107) {
-    throw new HoldfastError(
-      'BAD_CONFIG',
-      `the socket's path has more than 107 bytes: ${socketPath}`,
-    );
-  }
-  mkdirSync(dirname(socketPath), { recursive: true });
-  if (!existsSync(socketPath)) return;
-  if (!statSync(socketPath).isSocket()) {
-    throw new HoldfastError('BAD_CONFIG', `${socketPath} is there and is not a socket: remove it`);
-  }
-  const isServed = await new Promise<boolean>((resolve) => {
-    const probe = connect(socketPath);
-    probe.once('connect', () => {
-      probe.destroy();
-      resolve(true);
-    });
-    probe.once('error', () => resolve(false));
-  });
-  if (isServed) {
-    throw new HoldfastError(
-      'PORT_IN_USE',
-      `another volume driver serves ${socketPath}: stop it first`,
-    );
-  }
-  rmSync(socketPath);
 }
 
 async function listen(server: ReturnType<typeof pluginServer>, path: string): Promise<void> {

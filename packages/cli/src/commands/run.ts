@@ -1,5 +1,6 @@
 import { loadIdentity } from '@holdfast/client';
 import { processUsing } from '@holdfast/host/data-directory';
+import { innerDriverSocket, openDriverFront } from '@holdfast/host/driver-sockets';
 import { LAUNCHER } from '@holdfast/host/launcher';
 import { mountPoint, volumesPath } from '@holdfast/host/mounts/mount-point';
 import { canonicalPath, prepareMountTarget } from '@holdfast/host/mounts/mount-target';
@@ -62,26 +63,40 @@ export function addRun(program: Command): void {
       await joinFromEnvironment(context.dataDirectory, command, options);
       await loadIdentity(context.dataDirectory);
       refuseSecond(context.dataDirectory);
-      const supervisor = new Supervisor((event, fields) =>
-        console.error(JSON.stringify({ event, ...fields })),
-      );
-      const part = (name: string, args: readonly string[]): void =>
-        supervisor.start({
-          name,
-          command: LAUNCHER,
-          args: ['--data', context.dataDirectory, ...args],
-        });
-      part('node', ['node', HOST_NOTE_FLAG]);
-      // A mount by others is served to containers as it is.
-      const volumes = options.mount
-        ? volumesPath(mountPoint(options.mountPath))
-        : options.mountPath;
-      if (options.mount) part('mount', ['mount', ...mountArguments(options, volumes)]);
-      if (options.driver) part('volume-driver', ['volume-driver', '--mount-path', volumes]);
-      if (options.backups) part('backup-worker', ['backup', 'worker']);
-      await stopSignal();
-      await supervisor.stop();
+      await runParts(context.dataDirectory, options);
     });
+}
+
+/** Until a signal says to stop. */
+async function runParts(dataDirectory: string, options: RunOptions): Promise<void> {
+  const supervisor = new Supervisor((event, fields) =>
+    console.error(JSON.stringify({ event, ...fields })),
+  );
+  const part = (name: string, args: readonly string[]): void =>
+    supervisor.start({
+      name,
+      command: LAUNCHER,
+      args: ['--data', dataDirectory, ...args],
+    });
+  const front = options.driver
+    ? await openDriverFront(dataDirectory, () => supervisor.replace('volume-driver'))
+    : undefined;
+  part('node', ['node', HOST_NOTE_FLAG]);
+  // A mount by others is served to containers as it is.
+  const volumes = options.mount ? volumesPath(mountPoint(options.mountPath)) : options.mountPath;
+  if (options.mount) part('mount', ['mount', ...mountArguments(options, volumes)]);
+  if (options.driver)
+    part('volume-driver', [
+      'volume-driver',
+      '--mount-path',
+      volumes,
+      '--socket',
+      innerDriverSocket(),
+    ]);
+  if (options.backups) part('backup-worker', ['backup', 'worker']);
+  await stopSignal();
+  await supervisor.stop();
+  front?.close();
 }
 
 /** Throws DIRECTORY_IN_USE; the parts would say so themselves, and be started again for ever. */

@@ -1,6 +1,11 @@
-import { dirname, join, resolve } from 'node:path';
+import { dirname, resolve } from 'node:path';
 import { ClusterClient } from '@holdfast/client';
 import { voidFilesOf } from '@holdfast/fuse-mount/void-files';
+import {
+  DRIVER_SOCKET,
+  driverStateDirectory,
+  innerDriverSocket,
+} from '@holdfast/host/driver-sockets';
 import { FillProcesses } from '@holdfast/host/fill-processes';
 import { watchLeftImports } from '@holdfast/host/left-imports';
 import { fencedVolumes } from '@holdfast/host/mounts/fenced-volumes';
@@ -12,8 +17,7 @@ import { ENGINE_SOCKET } from '@holdfast/volume-driver/engine-api';
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
 
-/** Where the engine looks for sockets of drivers, and for notes about those that have none there. */
-const SOCKETS_DIRECTORY = '/run/docker/plugins';
+/** Where the engine looks for notes about drivers that have no socket. */
 const NOTES_DIRECTORY = '/etc/docker/plugins';
 
 interface DriverOptions {
@@ -31,7 +35,7 @@ export function addVolumeDriver(program: Command): void {
     .option(
       '--socket <path>',
       "the plugin's socket; its base name is the driver's name",
-      '/run/docker/plugins/holdfast.sock',
+      DRIVER_SOCKET,
     )
     .option('--engine <path>', "the engine's socket, '' for none", ENGINE_SOCKET)
     .action(async (options: DriverOptions, command: Command) => {
@@ -50,16 +54,19 @@ export function addVolumeDriver(program: Command): void {
       const fills = new FillProcesses(dataDirectory, options.engine);
       const voidFiles = (volume: VolumeNumber): number =>
         voidFilesOf(mountsDirectory(), resolve(dataDirectory), volume);
+      const isForEngine =
+        dirname(options.socket) === dirname(DRIVER_SOCKET) ||
+        options.socket === innerDriverSocket();
       const driver = await startVolumeDriver({
         backend: new ClusterBackend(client, fills, voidFiles),
         host: client.cluster.identity.name,
-        stateDirectory: join(dataDirectory, 'volume-driver'),
+        stateDirectory: driverStateDirectory(dataDirectory),
         log,
         mountRoot: options.mountPath,
         fenced: fencedVolumes(options.mountPath, client),
         socketPath: options.socket,
         engineSocket: options.engine,
-        ...(dirname(options.socket) === SOCKETS_DIRECTORY && { notesDirectory: NOTES_DIRECTORY }),
+        ...(isForEngine && { notesDirectory: NOTES_DIRECTORY }),
       });
       const stopWatching = watchLeftImports(client, fills);
       await stopSignal();

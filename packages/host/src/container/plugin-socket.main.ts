@@ -1,6 +1,12 @@
-/** Started first in the managed plugin; docker/plugin/config.json names its socket. */
-import { servePluginSocket } from './plugin-socket.ts';
+/** Started first in the managed plugin, whose socket Docker needs before the host is in a cluster; docker/plugin/config.json names it. */
+import { rmSync } from 'node:fs';
+import { DriverFront } from '@holdfast/volume-driver/front';
 
 const FOLDER = '/run/docker/plugins';
 
-servePluginSocket(`${FOLDER}/first.sock`, `${FOLDER}/holdfast.sock`);
+const front = new DriverFront({
+  driverPath: `${FOLDER}/holdfast.sock`,
+  stateDirectory: '/var/lib/holdfast/volume-driver',
+});
+rmSync(`${FOLDER}/first.sock`, { force: true });
+await front.listen(`${FOLDER}/first.sock`);

@@ -52,6 +52,8 @@ function troubleWith(socketPath: string, limitMs: number): Promise<string | unde
 function judged(socketPath: string, status: number, text: string): string | undefined {
   const error = /^\{"Err":"((?:[^"\\]|\\.)+)"/.exec(text)?.[1];
   if (error !== undefined) return `it says: ${error}`;
+  if (text.includes('"driver":"does not answer'))
+    return `it is starting or stands still, and 'holdfast run' answers in its place; see the log`;
   if (status === 200 && text.startsWith('{"Volumes":')) return undefined;
   return `what answers at ${socketPath} is not a volume driver (status ${status}); stop it`;
 }

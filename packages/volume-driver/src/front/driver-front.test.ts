@@ -1,0 +1,81 @@
+import { once } from 'node:events';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { createServer } from 'node:http';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { type RunningVolumeDriver, startVolumeDriver } from '../start.ts';
+import { MemoryBackend } from '../testing/memory-backend.ts';
+import { callPlugin } from '../testing/plugin-client.ts';
+import { QuietLog } from '../testing/quiet-log.ts';
+import { DriverFront, type DriverFrontOptions } from './driver-front.ts';
+
+describe('the socket in front of the volume driver', () => {
+  let folder: string;
+  let driverPath: string;
+  let backend: MemoryBackend;
+  let log: QuietLog;
+  let front: DriverFront;
+  let driver: RunningVolumeDriver;
+
+  async function startDriver(): Promise<void> {
+    const places = { stateDirectory: folder, socketPath: driverPath, engineSocket: '' };
+    driver = await startVolumeDriver({ backend, host: 'h1', log, ...places });
+  }
+  async function startFront(options: Partial<DriverFrontOptions> = {}): Promise<void> {
+    front = new DriverFront({ driverPath, stateDirectory: folder, ...options });
+    await front.listen(join(folder, 'front.sock'));
+  }
+  const ask = async (call: string, document = {}): Promise<Record<string, unknown>> =>
+    (await callPlugin(join(folder, 'front.sock'), call, document)).body;
+
+  beforeEach(async () => {
+    folder = mkdtempSync(join(tmpdir(), 'holdfast-front-'));
+    driverPath = join(folder, 'driver.sock');
+    backend = new MemoryBackend();
+    log = new QuietLog();
+    await startDriver();
+    await callPlugin(driverPath, '/VolumeDriver.Create', { Name: 'old' });
+    await driver.close();
+  });
+  afterEach(async () => {
+    front.close();
+    await driver.close();
+    rmSync(folder, { recursive: true });
+  });
+
+  it('answers an engine that boots, and keeps for the driver what only that knows', async () => {
+    await startFront();
+    await backend.create('elsewhere', {});
+    expect(await ask('/Plugin.Activate')).toEqual({ Implements: ['VolumeDriver'] });
+    const unknown = ask('/VolumeDriver.Get', { Name: 'elsewhere' });
+    expect(await ask('/VolumeDriver.Get', { Name: 'old' })).toMatchObject({
+      Volume: { Name: 'old' },
+    });
+    await startDriver();
+    expect(await unknown).toMatchObject({ Volume: { Name: 'elsewhere' } });
+    expect(log.events).toContain('engine.activated');
+  });
+
+  it('answers for a driver that stands still, has it replaced, and gives its calls to the next', async () => {
+    const frozen = createServer().listen(driverPath);
+    await once(frozen, 'listening');
+    const stuck = Promise.withResolvers<void>();
+    await startFront({ probeMs: 10, onStuck: stuck.resolve });
+    const created = ask('/VolumeDriver.Create', { Name: 'new' });
+    expect(await ask('/VolumeDriver.List')).toMatchObject({ Volumes: [{ Name: 'old' }] });
+    await stuck.promise;
+    frozen.close().closeAllConnections();
+    await startDriver();
+    expect(await created).toEqual({});
+    expect(backend.volumes.has('new')).toBe(true);
+  });
+
+  it('refuses changes when the driver stays away, and still finds it later', async () => {
+    await startFront({ patienceMs: 0 });
+    const refused = await ask('/VolumeDriver.Mount', { Name: 'old', ID: 'a' });
+    expect(refused['Err']).toMatch(/has not started.*is started again as soon as/);
+    await startDriver();
+    expect(await ask('/VolumeDriver.Remove', { Name: 'old' })).toEqual({});
+  });
+});

@@ -1,0 +1,151 @@
+/**
+ * The socket that Docker talks to. It is there before the volume driver, outlives it, and hands each call on to it. While the
+ * driver is away or stands still, questions are answered from what it has noted, and changes wait for the next driver.
+ * This folder loads nothing but Node.js itself, since Docker waits for it.
+ */
+import { once } from 'node:events';
+import { chmodSync } from 'node:fs';
+import { createServer, type IncomingMessage, request } from 'node:http';
+import { text } from 'node:stream/consumers';
+import { setTimeout as delay } from 'node:timers/promises';
+import { localAnswer, refusal } from './local-answers.ts';
+
+/** Milliseconds that changes wait for a driver that starts; Docker gives them a minute. */
+const PATIENCE_MS = 20_000;
+/** Milliseconds between two tries to reach it. */
+const AGAIN_MS = 50;
+/** Milliseconds that a question waits for the driver, which itself waits 1,500 for the cluster; and for one that seems away. */
+const QUESTION_MS = 1_700;
+const CHANCE_MS = 100;
+/** Milliseconds between two probes of the driver, and for its answer. */
+const PROBE_MS = 1_000;
+/** Probes in a row without an answer after which it is stuck. They are counted, since the whole host may have stood still. */
+const STUCK_PROBES = 5;
+
+/** Options of {@link DriverFront}. */
+export interface DriverFrontOptions {
+  /** Where the driver listens. */
+  readonly driverPath: string;
+  /** The driver's; it is only read. */
+  readonly stateDirectory: string;
+  /** The driver takes connections and does not answer: it should be replaced. */
+  readonly onStuck?: () => void;
+  /** PATIENCE_MS and PROBE_MS, but for tests. */
+  readonly patienceMs?: number;
+  readonly probeMs?: number;
+}
+
+interface Call {
+  readonly method: string;
+  readonly path: string;
+  readonly body: string;
+}
+
+interface Reply {
+  readonly status: number;
+  readonly type: string;
+  readonly body: string;
+}
+
+const PROBE: Call = { method: 'GET', path: '/healthz', body: '' };
+
+/** Stands in front of one volume driver. */
+export class DriverFront {
+  readonly #options: DriverFrontOptions;
+  readonly #closed = new AbortController();
+  readonly #server = createServer((asked, response) => {
+    this.#answer(asked).then(
+      ({ status, type, body }) =>
+        response.writeHead(status, { 'content-type': type, connection: 'close' }).end(body),
+      () => response.destroy(), // the caller has gone
+    );
+  });
+  /** Since when the driver has not answered; undefined while it does. */
+  #awaySinceMs: number | undefined = performance.now();
+  /** The driver must hear of a new engine before that engine's Mounts, or it takes them for the old one's. */
+  #activation: Promise<unknown> = Promise.resolve();
+
+  constructor(options: DriverFrontOptions) {
+    this.#options = options;
+  }
+
+  /** Throws the system's error when there is a file at the path already. */
+  async listen(path: string): Promise<void> {
+    await once(this.#server.listen(path), 'listening');
+    chmodSync(path, 0o600); // whoever may talk to it may remove volumes
+    void this.#watch(); // until it is closed
+  }
+
+  /** Removes the socket, and refuses the calls that still wait. */
+  close(): void {
+    this.#closed.abort();
+    this.#server.close();
+  }
+
+  async #answer(asked: IncomingMessage): Promise<Reply> {
+    const call = { method: asked.method ?? '', path: asked.url ?? '', body: await text(asked) };
+    // Health and metrics are the driver's own.
+    if (call.method !== 'POST') return (await this.#send(call)) ?? json(refusal(call.path), 503);
+    const handed = this.#activation.then(() => this.#handOn(call));
+    if (call.path === '/Plugin.Activate') this.#activation = handed;
+    const waitMs = this.#awaySinceMs === undefined ? QUESTION_MS : CHANCE_MS;
+    const soon = await Promise.race([handed, delay(waitMs, undefined, { ref: false })]);
+    if (soon !== undefined) return soon;
+    const local = localAnswer(this.#options.stateDirectory, call.path, call.body);
+    if (local === undefined) return (await handed) ?? json(refusal(call.path));
+    this.#awaySinceMs ??= performance.now();
+    return json(local);
+  }
+
+  /** Every call may be repeated. Undefined: the driver has been away for so long that nobody waits for it any more. */
+  async #handOn(call: Call): Promise<Reply | undefined> {
+    const { patienceMs = PATIENCE_MS } = this.#options;
+    let sinceMs: number | undefined;
+    for (;;) {
+      const reply = await this.#send(call);
+      if (reply !== undefined || this.#closed.signal.aborted) return reply;
+      sinceMs ??= this.#awaySinceMs ?? performance.now();
+      if (performance.now() - sinceMs >= patienceMs) return undefined;
+      await delay(AGAIN_MS);
+    }
+  }
+
+  /** Undefined: nobody listens, or the driver ended before it had answered. */
+  async #send({ method, path, body }: Call, signal?: AbortSignal): Promise<Reply | undefined> {
+    try {
+      const response = await new Promise<IncomingMessage>((resolve, reject) => {
+        const options = {
+          socketPath: this.#options.driverPath,
+          method,
+          path,
+          agent: false,
+          signal,
+        };
+        request(options, resolve).on('error', reject).end(body);
+      });
+      const { statusCode: status = 500, headers } = response;
+      const reply = { status, type: headers['content-type'] ?? '', body: await text(response) };
+      this.#awaySinceMs = undefined;
+      return reply;
+    } catch {
+      this.#awaySinceMs ??= performance.now();
+      return undefined;
+    }
+  }
+
+  async #watch(): Promise<void> {
+    const { probeMs = PROBE_MS, onStuck } = this.#options;
+    if (onStuck === undefined) return;
+    for (let missed = 0; !this.#closed.signal.aborted; ) {
+      const late = AbortSignal.timeout(probeMs);
+      await this.#send(PROBE, late);
+      missed = late.aborted ? missed + 1 : 0;
+      if (missed === STUCK_PROBES) onStuck();
+      if (missed === 0) await delay(probeMs, undefined, { ref: false });
+    }
+  }
+}
+
+function json(document: object, status = 200): Reply {
+  return { status, type: 'application/json', body: JSON.stringify(document) };
+}

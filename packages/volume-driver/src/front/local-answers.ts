@@ -1,0 +1,63 @@
+/** What Docker can be told without the volume driver. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+
+/** The file of the driver's state directory in which it notes the volumes that it knows. */
+export const CATALOGUE_FILE = 'volumes.json';
+
+/** Part of the error of a failed Mount. The engine keeps it in its record of the container, where it is found again. */
+export const STARTED_LATER =
+  'a container with a restart policy is started again as soon as this works';
+
+/** The answer to a call of the plugin protocol; undefined when only the driver can give it. */
+export function localAnswer(
+  stateDirectory: string,
+  path: string,
+  body: string,
+): object | undefined {
+  switch (path) {
+    case '/Plugin.Activate':
+      return { Implements: ['VolumeDriver'] };
+    case '/VolumeDriver.Capabilities':
+      return { Capabilities: { Scope: 'global' } };
+    case '/VolumeDriver.Path':
+      return { Mountpoint: '' };
+    case '/VolumeDriver.List':
+      return { Volumes: knownVolumes(stateDirectory) };
+    case '/VolumeDriver.Get': {
+      // Never "no such volume": it may be new, and Docker would make an empty local one of that name.
+      const name = nameIn(body);
+      const Volume = knownVolumes(stateDirectory).find(({ Name }) => Name === name);
+      return Volume && { Volume };
+    }
+    default:
+      return undefined;
+  }
+}
+
+/** The answer when the driver has been away for too long. */
+export function refusal(path: string): object {
+  const later = path === '/VolumeDriver.Mount' ? `; ${STARTED_LATER}` : '';
+  return {
+    Err: `holdfast: the volume driver has not started on this host yet: try again in a few seconds, or see what 'holdfast status' says${later}`,
+  };
+}
+
+function knownVolumes(stateDirectory: string): { Name: string }[] {
+  const Status = { driver: 'does not answer at the moment: as last known' };
+  try {
+    const text = readFileSync(join(stateDirectory, CATALOGUE_FILE), 'utf8');
+    const { content } = JSON.parse(text) as { content: { name: string; createdAt: string }[] };
+    return content.map(({ name, createdAt }) => ({ Name: name, CreatedAt: createdAt, Status }));
+  } catch {
+    return []; // the driver has noted none yet, or will set the damaged file aside
+  }
+}
+
+function nameIn(body: string): unknown {
+  try {
+    return (JSON.parse(body) as { Name?: unknown }).Name;
+  } catch {
+    return undefined; // the driver says what is wrong with it
+  }
+}
