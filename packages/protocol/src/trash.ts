@@ -32,4 +32,6 @@ export interface RemovedVolume {
   readonly snapshots: number;
   /** ISO 8601: until when it can be brought back; absent when it is gone for good. */
   readonly until?: string;
+  /** ISO 8601, told by the admin API while space is short: it may be deleted from then on already. */
+  readonly atRiskFrom?: string;
 }

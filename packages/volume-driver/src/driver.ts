@@ -247,7 +247,8 @@ export class VolumeDriver {
       });
       if (removed?.until !== undefined) {
         const restore = `holdfast trash restore ${name}`;
-        this.#parts.log.info({ event: 'volume.removed', volume: name, ...removed, restore });
+        const note = "it is deleted earlier when space is short: 'holdfast status' warns of that";
+        this.#parts.log.info({ event: 'volume.removed', volume: name, ...removed, restore, note });
       }
       catalogue.forget(name);
       this.#databases.forget(name);

@@ -5,7 +5,7 @@ import { describe, expect, it, vi } from 'vitest';
 import type { LookInShard } from '../leaders/shard-calls.ts';
 import { createLog } from '../process/log.ts';
 import { TrashKeeper } from './trash-keeper.ts';
-import type { PeerRoom } from './trash-space.ts';
+import { type PeerRoom, withRisk } from './trash-space.ts';
 
 const GIB = 2 ** 30;
 const DAY_MS = 86_400_000;
@@ -109,6 +109,25 @@ describe('the trash', () => {
     world.day = 8;
     await world.look();
     expect(world.left).toEqual(['c']);
+  });
+
+  it('warns first, when a volume is removed while space is short already', async () => {
+    const world = new World(['a', 'b']);
+    world.rooms = Array.from({ length: 9 }, () => ({ totalBytes: 1_000 * GIB, freeBytes: 0 }));
+    world.day = 1; // 'b' has just been removed
+    await world.look();
+    expect(world.left).toEqual(['b']);
+    expect(world.keeper.status()).toMatchObject({ isSpaceLow: true });
+  });
+
+  it('promises its whole time only while there is room', () => {
+    const removed = { snapshots: 0, until: '1970-01-08T00:00:00.000Z' };
+    const rooms = (free: number): PeerRoom[] => [
+      { totalBytes: 1_000 * GIB, freeBytes: free * GIB },
+    ];
+    expect(withRisk(removed, rooms(500), 0)).toEqual(removed);
+    expect(withRisk(removed, rooms(15), 0).atRiskFrom).toBe('1970-01-01T00:10:00.000Z');
+    expect(withRisk({ snapshots: 0 }, rooms(15), 0)).toEqual({ snapshots: 0 });
   });
 
   it('makes room when a peer has little, the oldest first, and no more than is needed', async () => {

@@ -8,7 +8,13 @@ import type { Registry } from '../membership/registry.ts';
 import type { Log } from '../process/log.ts';
 import type { VolumeLifecycle } from '../volumes/volumes.ts';
 import { TrashMetrics, type TrashStatus } from './trash-metrics.ts';
-import { type EarlyDeletion, isSpaceLow, nextToMakeRoom, type PeerRoom } from './trash-space.ts';
+import {
+  type EarlyDeletion,
+  isSpaceLow,
+  KEPT_MS_MIN,
+  nextToMakeRoom,
+  type PeerRoom,
+} from './trash-space.ts';
 
 /** Milliseconds between two looks at what is in the trash, and how much room there is. */
 const LOOK_MS = 5_000;
@@ -132,7 +138,9 @@ export class TrashKeeper {
     const count = [...registry.applied().volumes].length;
     const surplus = Math.ceil(count - REGISTRY_LIMITS.volumesMax * CROWDED_SHARE);
     for (const volume of surplus > 0 ? trash.slice(-surplus) : []) await this.#deleteEarly(volume);
-    for (let left = trash; ; ) {
+    const hasHadItsTime = (volume: VolumeRecord): boolean =>
+      Math.abs(now() - Date.parse(volume.trash?.removedAt ?? '')) >= KEPT_MS_MIN;
+    for (let left = trash.filter(hasHadItsTime); ; ) {
       const next = nextToMakeRoom(left, known, this.#early);
       if (next === undefined || !registry.isLeader) return;
       await this.#deleteEarly(next);

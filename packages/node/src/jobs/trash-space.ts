@@ -1,5 +1,5 @@
 /** Decides when the trash has to make room early, and which volume goes first. */
-import type { VolumeRecord } from '@holdfast/protocol';
+import type { RemovedVolume, VolumeRecord } from '@holdfast/protocol';
 
 /** Bytes that a peer has for data. */
 export interface PeerRoom {
@@ -13,6 +13,9 @@ const FREE_BYTES_MIN = 10 * 2 ** 30;
 /** Below so many times that it is said that this will happen. */
 const WARNED_TIMES = 2;
 
+/** Milliseconds that a removed volume stays however short space is: time to read the warning, and to undo a mistake. */
+export const KEPT_MS_MIN = 600_000;
+
 /** Bytes that a peer lacks to what has to stay free; negative when there is more. */
 function lacking({ totalBytes, freeBytes }: PeerRoom, times = 1): number {
   return Math.min(totalBytes * FREE_SHARE_MIN, FREE_BYTES_MIN) * times - freeBytes;
@@ -21,6 +24,18 @@ function lacking({ totalBytes, freeBytes }: PeerRoom, times = 1): number {
 /** Whether the trash will soon have to make room. */
 export function isSpaceLow(rooms: readonly PeerRoom[]): boolean {
   return rooms.some((room) => lacking(room, WARNED_TIMES) > 0);
+}
+
+/** Adds to what is told of a volume that was removed just now that it may not get its whole time. */
+export function withRisk(
+  removed: RemovedVolume,
+  rooms: readonly PeerRoom[],
+  nowMs: number,
+): RemovedVolume {
+  const atRiskFrom = new Date(nowMs + KEPT_MS_MIN).toISOString();
+  return isSpaceLow(rooms) && atRiskFrom < (removed.until ?? '')
+    ? { ...removed, atRiskFrom }
+    : removed;
 }
 
 /** A volume that was deleted to make room; its bytes come back in the minutes after that. */

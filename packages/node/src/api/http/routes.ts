@@ -2,6 +2,7 @@
 
 import { type ClusterMap, HoldfastError, type PeerNumber, parseDuration } from '@holdfast/protocol';
 import { isSerial } from '@holdfast/rpc/certificates';
+import { withRisk } from '../../jobs/trash-space.ts';
 import type { Registry } from '../../membership/registry.ts';
 import type { CreateToken } from '../../membership/tokens.ts';
 import type { ClusterStatus } from '../../status/status.ts';
@@ -126,7 +127,7 @@ function addNodes(api: Api, { map, registry }: AdminOperations): void {
   );
 }
 
-function addVolumes(api: Api, { registry, volumes }: AdminOperations): void {
+function addVolumes(api: Api, { registry, volumes, status }: AdminOperations): void {
   const tags = ['volumes'];
   const querystring = schemas.NO_QUERY;
   const params = schemas.NAME;
@@ -178,9 +179,14 @@ function addVolumes(api: Api, { registry, volumes }: AdminOperations): void {
     querystring: schemas.FORCE,
     response: schemas.answers(schemas.REMOVED),
   };
-  api.delete('/v1/volumes/:name', { schema: remove }, ({ params: { name }, query: { force } }) =>
-    volumes.remove(name, force),
-  );
+  api.delete('/v1/volumes/:name', { schema: remove }, async (request) => {
+    const nowMs = Date.now();
+    const removed = await volumes.remove(request.params.name, request.query.force);
+    // It is removed, whether or not the peers tell their room.
+    const { nodes } = await status().catch(() => ({ nodes: [] }));
+    const rooms = nodes.flatMap(({ space }) => space ?? []);
+    return withRisk(removed, rooms, nowMs);
+  });
 }
 
 function addTokens(api: Api, { registry, createToken }: AdminOperations): void {

@@ -388,6 +388,10 @@ export const REMOVED = z.object({
     .string()
     .optional()
     .describe('ISO 8601: it can be brought back until then; absent when it is gone for good'),
+  atRiskFrom: z
+    .string()
+    .optional()
+    .describe('ISO 8601, while space is short: it may be deleted from then on already'),
 });
 
 const TOKEN = z
