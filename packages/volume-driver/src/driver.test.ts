@@ -85,6 +85,15 @@ describe('calls of the engine', () => {
     }
   });
 
+  it('name the host that has taken a volume over, though a mount of before is still counted', async () => {
+    mounts.add('v', 'old');
+    vi.spyOn(SilentMount.prototype, 'requireFolder').mockRejectedValueOnce(
+      new HoldfastError('EBUSY'),
+    );
+    backend.attach = () => Promise.reject(new HoldfastError('EBUSY', 'in use on h2'));
+    await expect(driver.mount('v', 'c1')).rejects.toThrow('in use on h2');
+  });
+
   it('succeed as soon as the cluster is back, whatever was known of it', async () => {
     backend.missing = 'h2 cannot be reached';
     await vi.advanceTimersByTimeAsync(2_000);

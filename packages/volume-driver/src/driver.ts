@@ -177,7 +177,12 @@ export class VolumeDriver {
       const isFirst = mounts.count(name) === 0;
       try {
         if (isFirst) await this.#attach(name, time);
-        const folder = await this.#folder(name, time);
+        const folder = await this.#folder(name, time).catch(async (error: unknown) => {
+          if (!(error instanceof HoldfastError) || error.code !== 'EBUSY') throw error;
+          // Another host has taken it over, whatever is still counted here. The cluster knows which.
+          await this.#attach(name, time);
+          return this.#folder(name, time);
+        });
         mounts.add(name, id);
         void this.#adviseOn(name); // the container does not wait for it
         return folder;

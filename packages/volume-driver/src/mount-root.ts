@@ -1,5 +1,6 @@
 /** Finds each volume's directory for containers, and checks that it is really mounted. */
 import { lstat, open, opendir, readFile, stat, statfs } from 'node:fs/promises';
+import { constants } from 'node:os';
 import { dirname, join } from 'node:path';
 import { HoldfastError, RECEIVING_NAME, STAGE_AMONG, STAGE_PREFIX } from '@holdfast/protocol';
 import { Turns } from './turns.ts';
@@ -107,8 +108,7 @@ export class MountRoot {
     await this.#flushes.take(`flushing volume '${volume}'`, limitMs, async () => {
       const folder = await open(this.mountpointOf(volume), 'r').catch((cause: unknown) => {
         // This host has lost the volume, and with it all that there was to store.
-        if (['ESTALE', 'EBUSY'].includes((cause as NodeJS.ErrnoException).code ?? ''))
-          return undefined;
+        if (isFenced(cause) || (cause as NodeJS.ErrnoException).code === 'EBUSY') return undefined;
         return refuse(this.mountpointOf(volume), cause);
       });
       if (folder === undefined) return;
@@ -171,10 +171,18 @@ async function refuseStage(volume: string, folder: string): Promise<void> {
   );
 }
 
+/** Node.js has no name for ESTALE. */
+function isFenced(cause: unknown): boolean {
+  return (cause as NodeJS.ErrnoException).errno === -constants.errno.ESTALE;
+}
+
 function refuse(path: string, cause: unknown): never {
   const code = (cause as NodeJS.ErrnoException).code ?? 'unknown error';
   if (code === 'ENOENT') throw new HoldfastError('ENOENT', `no ${path}`, { cause });
   if (code === 'EBUSY')
     throw new HoldfastError('EBUSY', `${path} has just come into use on another host`, { cause });
-  throw new HoldfastError('UNREACHABLE', `${path} does not answer: ${code}`, { cause });
+  const why = isFenced(cause)
+    ? 'is closed until the containers have ended that used it before this host was cut off'
+    : `does not answer: ${code}`;
+  throw new HoldfastError('UNREACHABLE', `${path} ${why}`, { cause });
 }
