@@ -29,12 +29,10 @@ async function baseImage(lab: Lab): Promise<void> {
   await Promise.all(lab.hosts.map((host) => host.docker(['tag', BASE, 'alpine'])));
 }
 
-/** Makes the archive, as its reader has; the hosts get what starts a unit there. */
+/** Makes the archive, as its reader has. */
 export async function makePackage(lab: Lab): Promise<void> {
   await baseImage(lab);
   await run(['npm', 'run', 'package'], { cwd: ROOT, timeoutMs: 280_000 });
-  const systemctl = join(ROOT, 'test/guides/systemctl');
-  for (const host of lab.hosts) await host.exec(['cp', systemctl, '/usr/local/bin/']);
 }
 
 /** What a container of PostgreSQL does before it starts the server, as `$as postgres`. For a shell. */

@@ -7,6 +7,9 @@ import { launch, type RunOptions, type RunResult, run, waitFor } from './process
 /** The client that belongs to the engine's package; another one in the path may have no engine here. */
 const CLIENT = existsSync('/usr/bin/docker') ? '/usr/bin/docker' : 'docker';
 
+/** systemd starts the engine after the units that ask to be before it. */
+const BY_SYSTEMD = 'until [ -S /run/systemd/private ]; do sleep 0.05; done; systemctl start docker';
+
 /** What a host's membership of the Swarm looks like from its own engine. */
 export interface SwarmState {
   readonly isActive: boolean;
@@ -41,16 +44,15 @@ export class Engine {
     const config = join(this.#dir, 'daemon.json');
     writeFileSync(config, JSON.stringify(this.#configuration()));
     const log = openSync(this.#log, 'a');
-    const child = launch(this.#host.command(['dockerd', '--config-file', config]), [
-      'ignore',
-      log,
-      log,
-    ]);
+    const hasSystemd = existsSync(join(this.#dir, 'with-systemd'));
+    const command = hasSystemd ? ['sh', '-c', BY_SYSTEMD] : ['dockerd', '--config-file', config];
+    const child = launch(this.#host.command(command), ['ignore', log, log]);
     child.unref();
     await waitFor(
       `the engine of ${this.#host.name} to answer`,
       async () => {
-        if (child.exitCode !== null) throw new LabError(`dockerd ended: ${this.log.slice(-2000)}`);
+        if ((child.exitCode ?? 0) !== 0)
+          throw new LabError(`dockerd ended: ${this.log.slice(-2000)}`);
         return (
           existsSync(this.socket) && (await this.client(['version'], { check: false })).status === 0
         );

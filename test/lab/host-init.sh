@@ -32,7 +32,8 @@ own_layer /opt
 own_layer /usr/local/bin
 own_folder /var/lib/docker
 own_folder /var/lib/holdfast
-mkdir -p /mnt/cluster /etc/holdfast
+[ -L /mnt/cluster ] || mkdir -p /mnt/cluster # the managed plugin makes it a link
+mkdir -p /etc/holdfast
 
 mount -t tmpfs -o mode=755 tmpfs /run
 mkdir -p /run/docker/plugins /run/holdfast /run/lock
@@ -59,6 +60,8 @@ echo 1 >/proc/sys/net/ipv4/ip_forward
 
 echo "$outer_pid" >"$dir/init.outer-pid.new"
 mv "$dir/init.outer-pid.new" "$dir/init.outer-pid"
+
+if [ -e "$dir/with-systemd" ]; then exec bash "${0%/*}/systemd-init.sh" "$dir"; fi
 
 # bash as process 1 buries the orphans of the host while it waits.
 while :; do

@@ -138,6 +138,11 @@ export class Host {
     return this.#cgroup.freeze(true);
   }
 
+  /** As {@link freeze}, for a host whose programs use a mount: those that cannot be stopped wait in the kernel and do nothing either. */
+  async stall(): Promise<void> {
+    await this.#cgroup.freeze(true, STALL_MS).catch(onlyLabErrors);
+  }
+
   thaw(): Promise<void> {
     return this.#cgroup.freeze(false);
   }
@@ -219,8 +224,7 @@ export class Host {
     const init = this.#init;
     if (init !== undefined && isAlive(init)) {
       // Frozen, nothing in the host sees its disk or its neighbours die one after the other.
-      // Those that cannot be stopped wait in the kernel and do nothing either.
-      await this.#cgroup.freeze(true, END_FREEZE_MS).catch(onlyLabErrors);
+      await this.stall();
       // A host that dies does not tell its neighbours that its connections have ended.
       await this.#switch.unplug(this.number);
       if (powerFails) {
@@ -247,8 +251,8 @@ export class Host {
   }
 }
 
-/** Milliseconds for a host that ends to stand still first. */
-const END_FREEZE_MS = 1_000;
+/** Milliseconds for a host to stand still. */
+const STALL_MS = 1_000;
 
 function onlyLabErrors(error: unknown): void {
   if (!(error instanceof LabError)) throw error;

@@ -29,6 +29,8 @@ export interface LabOptions {
   readonly kind?: LabKind;
   /** Swarm managers; default 3 of 3 or more hosts, else 1. */
   readonly managers?: number;
+  /** True: systemd is process 1 of each host, and starts its engine. Default false. */
+  readonly hasSystemd?: boolean;
   /** True: the lab outlives this process until someone calls `down`. Default false. */
   readonly keep?: boolean;
 }
@@ -77,7 +79,7 @@ export class Lab {
     writeFileSync(join(root, 'lab.json'), JSON.stringify(state));
     const lab = new Lab(root, state);
     try {
-      await lab.#start(managers);
+      await lab.#start(managers, options.hasSystemd === true);
       return lab;
     } catch (error) {
       await lab.down();
@@ -194,7 +196,7 @@ export class Lab {
     rmSync(this.root, { recursive: true, force: true });
   }
 
-  async #start(managers: number): Promise<void> {
+  async #start(managers: number, hasSystemd: boolean): Promise<void> {
     await this.switch.create();
     const names = this.hosts.map((host) => `${host.address} ${host.name}`);
     const hostsFile = `${['127.0.0.1 localhost', ...names].join('\n')}\n`;
@@ -202,6 +204,7 @@ export class Lab {
       this.hosts.map(async (host) => {
         mkdirSync(join(this.root, host.name));
         writeFileSync(join(this.root, host.name, 'hosts'), hostsFile);
+        if (hasSystemd) writeFileSync(join(this.root, host.name, 'with-systemd'), '');
         await host.create();
         await host.start();
       }),
