@@ -69,7 +69,11 @@ describe('calls of the engine', () => {
   it('say soon which hosts are missing, when the cluster can decide nothing', async () => {
     backend.missing = 'h2 and h3 cannot be reached';
     await vi.advanceTimersByTimeAsync(2_000);
+    mounts.add('used', 'c0');
+    vi.spyOn(SilentMount.prototype, 'requireFolder').mockReturnValueOnce(new Promise(() => {}));
     const acts = [
+      () => driver.mount('used', 'c1'),
+      () => driver.unmount('used', 'c0'),
       () => driver.get('v'),
       () => driver.create('v', {}),
       () => driver.mount('v', 'c1'),
@@ -77,7 +81,7 @@ describe('calls of the engine', () => {
     ];
     for (const act of acts) {
       const call = act().catch((error: unknown) => error);
-      await vi.advanceTimersByTimeAsync(500);
+      await vi.advanceTimersByTimeAsync(1_000);
       expect(await call).toMatchObject({
         code: 'NO_QUORUM',
         message: expect.stringContaining(backend.missing),

@@ -198,13 +198,16 @@ export class VolumeDriver {
    * what was written is stored first. An error tells that this could not be done; the count is gone.
    */
   async unmount(name: string, id: string): Promise<void> {
-    const { mounts, queue } = this.#parts;
+    const { mounts, mountRoot, queue, quorum } = this.#parts;
     const time = new CallTime();
     await queue.run(name, async () => {
       if (!mounts.release(name, id)) return;
       if (mounts.count(name) > 0) return;
       try {
-        await this.#parts.mountRoot.flush(name, time.atMost(FLUSH_MS));
+        // Without a quorum the mount goes on trying, and the engine does not wait for that.
+        await quorum.ask(`storing what was written to '${name}'`, CALL_MS, () =>
+          mountRoot.flush(name, time.atMost(FLUSH_MS)),
+        );
       } finally {
         await this.#detach(name, time).catch((error: unknown) => {
           // The record of use stays for now: it only keeps others from removing the volume.
@@ -289,9 +292,10 @@ export class VolumeDriver {
 
   /** Where the volume is mounted; waits for a mount that is starting. */
   async #folder(name: string, time: CallTime): Promise<string> {
+    const { mountRoot, quorum } = this.#parts;
     for (;;) {
       try {
-        return await this.#parts.mountRoot.requireFolder(name);
+        return await quorum.ask(`mounting '${name}'`, CALL_MS, () => mountRoot.requireFolder(name));
       } catch (error) {
         const isAbsent = error instanceof HoldfastError && error.code === 'UNREACHABLE';
         if (!isAbsent || !time.isWithin(this.#parts.patienceMs)) throw error;
