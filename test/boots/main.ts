@@ -1,15 +1,13 @@
 /**
- * `pnpm boots`: hosts boot in every order, with containers and a Swarm service that write to volumes. Each time they come
+ * `pnpm boots [WAY...]`: hosts boot in every order, with containers and a Swarm service that write to volumes. Each time they come
  * back by themselves with all that they had written, and nothing lies beneath a mount that was absent.
+ * In a container Holdfast starts after the engine, as a plugin with it, and by systemd before it.
  */
-import { join } from 'node:path';
-import { follow } from '../guides/follow.ts';
-import { buildImage } from '../guides/prepare.ts';
+import { install, onFreshHosts, WAYS, type Way } from '../guides/ways.ts';
 import type { Host } from '../lab/host.ts';
-import { Lab } from '../lab/lab.ts';
+import type { Lab } from '../lab/lab.ts';
 import { waitFor } from '../lab/processes.ts';
-
-const ROOT = new URL('../..', import.meta.url).pathname;
+import { showAnswers } from './answers.ts';
 
 /** Milliseconds until everything must run again. A busy machine is no failure. */
 const BACK_MS = 400_000;
@@ -19,9 +17,6 @@ const COUNTER =
   'n=$(tail -n 1 /data/log 2>/dev/null || echo 0); while :; do n=$((n+1)); echo $n >>/data/log && sync /data/log || exit 1; sleep 0.2; done';
 
 const VOLUMES = ['h1', 'h2', 'h3', 'service'];
-
-const lab = await Lab.up({ hosts: 3 });
-const [h1, h2, h3] = lab.hosts as [Host, Host, Host];
 
 /** The last number that a volume has, read where it is mounted; 0 when it cannot be read. */
 async function count(reader: Host, volume: string): Promise<number> {
@@ -38,13 +33,13 @@ async function requireWhole(reader: Host, volume: string): Promise<void> {
 /** What lies on the host's own disk where the mounts belong. */
 async function beneath(host: Host): Promise<string> {
   const look =
-    'd=$(mktemp -d); for p in /mnt /run; do mount --bind $p $d; find $d/cluster $d/holdfast/volumes -mindepth 1 -type f 2>/dev/null; umount $d; done; rmdir $d';
+    'd=$(mktemp -d); for p in /mnt /run; do mount --bind $p $d; find $d/cluster $d/holdfast/mnt $d/holdfast/volumes/mnt_cluster -mindepth 1 -type f 2>/dev/null; umount $d; done; rmdir $d';
   return (await host.exec(['unshare', '-m', 'sh', '-c', look])).stdout;
 }
 
-async function requireBack(what: string, volumes: readonly string[]): Promise<void> {
+async function requireBack(lab: Lab, what: string, volumes: readonly string[]): Promise<void> {
   const began = performance.now();
-  const reader = h1.isUp ? h1 : h2;
+  const reader = lab.host(1);
   const before = new Map<string, number>();
   for (const volume of volumes) {
     await waitFor(
@@ -75,9 +70,16 @@ async function cut(...hosts: readonly Host[]): Promise<void> {
   await Promise.all(hosts.map((host) => host.powercut()));
 }
 
-try {
-  await buildImage(lab);
-  await follow(lab, join(ROOT, 'docs/guides/first-cluster.md'));
+async function boot(...hosts: readonly Host[]): Promise<void> {
+  const began = performance.now();
+  await Promise.all(hosts.map((host) => host.start()));
+  const names = hosts.map(({ name }) => name).join(', ');
+  console.log(
+    `  Docker answers on ${names} ${((performance.now() - began) / 1000).toFixed(0)} s after the power is back`,
+  );
+}
+
+async function startWriters(lab: Lab): Promise<void> {
   for (const host of lab.hosts) {
     await host.docker(['volume', 'create', '-d', 'holdfast', host.name]);
     const options = ['-d', '--restart', 'always', '--name', 'counter', '-v', `${host.name}:/data`];
@@ -85,29 +87,24 @@ try {
   }
   const mount = 'type=volume,volume-driver=holdfast,source=service,target=/data';
   const service = ['-d', '--no-resolve-image', '--endpoint-mode', 'dnsrr', '--name', 'counter'];
-  await h1.docker([
-    'service',
-    'create',
-    ...service,
-    '--mount',
-    mount,
-    'alpine',
-    'sh',
-    '-c',
-    COUNTER,
-  ]);
-  await requireBack('the first start', VOLUMES);
+  await lab
+    .host(1)
+    .docker(['service', 'create', ...service, '--mount', mount, 'alpine', 'sh', '-c', COUNTER]);
+  await requireBack(lab, 'the first start', VOLUMES);
+}
 
+async function bootInEveryOrder(lab: Lab): Promise<void> {
+  const [h1, h2, h3] = lab.hosts as [Host, Host, Host];
   await cut(h3);
-  await h3.start();
-  await requireBack('one host lost its power', VOLUMES);
+  await boot(h3);
+  await requireBack(lab, 'one host lost its power', VOLUMES);
 
   await cut(h1, h2, h3);
-  await Promise.all([h1.start(), h2.start(), h3.start()]);
-  await requireBack('all hosts lost their power, and booted at once', VOLUMES);
+  await boot(h1, h2, h3);
+  await requireBack(lab, 'all hosts lost their power, and booted at once', VOLUMES);
 
   await cut(h1, h2, h3);
-  await h1.start();
+  await boot(h1);
   await waitFor(
     'the host that is alone to have tried',
     async () =>
@@ -118,10 +115,29 @@ try {
   );
   if ((await beneath(h1)) !== '')
     throw new Error('the host that is alone wrote beneath its mounts');
-  await h2.start();
-  await requireBack('one host was alone, until a second one came', ['h1', 'h2']);
-  await h3.start();
-  await requireBack('the third one came, too', VOLUMES);
-} finally {
-  await lab.down();
+  await boot(h2);
+  await requireBack(lab, 'one host was alone, until a second one came', ['h1', 'h2']);
+  await boot(h3);
+  await requireBack(lab, 'the third one came, too', VOLUMES);
+}
+
+const ways = process.argv.length > 2 ? process.argv.slice(2) : Object.keys(WAYS);
+const unknown = ways.find((way) => !(way in WAYS));
+if (unknown !== undefined) throw new Error(`no way '${unknown}': ${Object.keys(WAYS).join(', ')}`);
+
+for (const way of ways as Way[]) {
+  console.log(`== ${way}`);
+  await onFreshHosts(way, 3, async (lab) => {
+    await install(lab, way);
+    // The hosts of a stack join by themselves, each in its own time.
+    for (const host of lab.hosts) {
+      const hasMount = async (): Promise<boolean> =>
+        (await host.exec(['mountpoint', '/mnt/cluster/'], { check: false })).status === 0;
+      await waitFor(`the mount of ${host.name}`, hasMount, BACK_MS);
+      await host.exec(['holdfast', 'status', '--wait'], { timeoutMs: BACK_MS });
+    }
+    await showAnswers(lab);
+    await startWriters(lab);
+    await bootInEveryOrder(lab);
+  });
 }

@@ -1,0 +1,57 @@
+/** What Docker is told, and how soon, while a part of Holdfast is away. Times are printed, not judged. */
+import type { Host } from '../lab/host.ts';
+import type { Lab } from '../lab/lab.ts';
+
+const READ = ['run', '--rm', '--network', 'none', '-v', 'idle:/data', 'alpine', 'cat', '/data/f'];
+
+/** Runs a command of Docker, which must print this; returns its words and its time. */
+async function timed(host: Host, args: readonly string[], wanted: RegExp): Promise<string> {
+  const began = performance.now();
+  const { stdout, stderr } = await host.docker(args, { check: false });
+  const took = ((performance.now() - began) / 1000).toFixed(1);
+  if (!wanted.test(stdout + stderr))
+    throw new Error(`'docker ${args.join(' ')}' does not say ${wanted}:\n${stdout}${stderr}`);
+  return `${args === READ ? 'run' : args[1]} ${took} s`;
+}
+
+/** Signals the one process of a host whose command line is so. The host sees no processes but its own. */
+async function signal(host: Host, name: 'STOP' | 'KILL', line: RegExp): Promise<void> {
+  const { stdout } = await host.exec(['ps', '-eww', '-o', 'pid=,args=']);
+  const found = stdout.split('\n').filter((one) => /^ *\d+ \S*node /.test(one) && line.test(one));
+  if (found.length !== 1) throw new Error(`not one process is ${line}:\n${stdout}`);
+  await host.exec(['kill', `-${name}`, String(Number.parseInt(found.join(), 10))]);
+}
+
+/** Throws when an answer is wrong. The cluster is well again afterwards. */
+export async function showAnswers(lab: Lab): Promise<void> {
+  const host = lab.host(1);
+  await host.docker(['volume', 'create', '-d', 'holdfast', 'idle']);
+  await host.exec(['sh', '-c', 'echo kept >/mnt/cluster/idle/f']);
+  const questions = async (): Promise<string> => {
+    const list = await timed(host, ['volume', 'ls'], /holdfast\S* +idle/);
+    return `${list}, ${await timed(host, ['volume', 'inspect', 'idle'], /"Name": "idle"/)}`;
+  };
+  const read = (): Promise<string> => timed(host, READ, /^kept/);
+  console.log(`all is well: ${await questions()}, ${await read()}`);
+
+  await signal(host, 'STOP', / volume-driver /);
+  console.log(`the driver is frozen: ${await questions()}, ${await read()}`);
+
+  await signal(host, 'KILL', /fuse-mount\/src\/main/);
+  console.log(`the mount daemon was killed: ${await read()}`);
+
+  await lab.partition(host);
+  const missing = /no quorum: h[23], h[23] cannot be reached/;
+  const create = (): Promise<string> =>
+    timed(host, ['volume', 'create', '-d', 'holdfast', 'new'], missing);
+  console.log(`the quorum was lost this moment: ${await questions()}, ${await create()}`);
+  const refusals = [
+    await create(),
+    await timed(host, ['volume', 'rm', 'idle'], missing),
+    await timed(host, READ, missing),
+  ];
+  console.log(`no quorum: ${await questions()}, ${refusals.join(', ')}`);
+  await lab.heal();
+  await host.exec(['holdfast', 'status', '--wait'], { timeoutMs: 300_000 });
+  await lab.ready();
+}
