@@ -147,7 +147,12 @@ function fenceLostVolumes(fences: VolumeFences, server: MountServer, client: Clu
   client.fileSystem().onInvalidate(async (what) => {
     if (what.what !== 'handles' || what.why !== 'session-ended') return;
     const isSingle = client.volumes.knownByNumber(what.volume)?.policy.access === 'single';
-    if (isSingle || server.voidFiles.has(what.volume)) fences.raise(what.volume);
+    try {
+      if (isSingle || server.voidFiles.has(what.volume)) fences.raise(what.volume);
+    } catch (error) {
+      // /run is full. Open files are void all the same, and the next daemon would fare no better.
+      log.error({ event: 'fence.failed', volume: what.volume, ...describe({ error }) });
+    }
   });
 }
 
