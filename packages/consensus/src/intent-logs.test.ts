@@ -52,6 +52,32 @@ describe('intent logs of a peer', () => {
     expect(await taken()).toEqual([3, 4, 5]);
   });
 
+  it.each([1, 2, 3, 4])(
+    'are whole after kills while old segments are given back, seed %i',
+    async (seed) => {
+      let state = seed;
+      const roll = (sides: number): number => {
+        state = (state * 48_271) % 2_147_483_647;
+        return state % sides;
+      };
+      const one = { id: ID, index: 0, settled: 1 };
+      const other = { ...one, id: { ...ID, shard: 4 as ShardId } };
+      await logs.begin(other.id);
+      for (let step = 0; step < 400; step += 1) {
+        const log = roll(2) === 0 ? one : other;
+        log.index += 1;
+        await logs.append(log.id, { ...log, intent: new Uint8Array(5_000) });
+        log.settled = Math.max(log.settled, log.index - roll(4));
+        logs.settle(log.id, log.settled);
+        if (roll(10) > 0) continue;
+        await wal.abandon();
+        await open();
+      }
+      for (const { id, index, settled } of [one, other])
+        expect(await logs.take(id, settled)).toHaveLength(index - settled + 1);
+    },
+  );
+
   it('know a log again of which all has reached the shard', async () => {
     await add(1);
     await add(2, 2);

@@ -139,6 +139,13 @@ export class WalQueue {
     return isLast ? [...batch, ...this.takeLazy((bytesMax - bytes) / LAZY_BYTES)] : batch;
   }
 
+  /** All that waits now, lazy values too, in batches. */
+  takeAll(bytesMax: number): QueuedRecord[][] {
+    const batches: QueuedRecord[][] = [];
+    while (this.length > 0 || this.hasLazy) batches.push(this.take(bytesMax));
+    return batches;
+  }
+
   clear(): void {
     this.#records = [];
   }

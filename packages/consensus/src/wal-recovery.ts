@@ -1,7 +1,7 @@
 /** Reads the segments of the log at a start. */
 
 import { HoldfastError } from '@holdfast/protocol';
-import { decodeMembership, type Entry } from '@holdfast/raft';
+import { decodeMembership, type Entry, type SnapshotMeta } from '@holdfast/raft';
 import { GroupLog, type ReadBack } from './group-log.ts';
 import type { LogDisk, LogFile } from './log-disk.ts';
 import { acknowledgedBefore, forgetFailure } from './wal-failure.ts';
@@ -183,8 +183,12 @@ function refuseUnlessTorn(bytes: Buffer, segment: Segment, end: number, isLast: 
 class Replay {
   readonly groups = new Map<number, GroupLog>();
   readonly #readBack: ReadBack;
-  /** Groups whose first records here are not the first of their log: a mark must still come. */
+  /** Groups whose first records here are not the first of their log: a mark that reaches up to them must still come. */
   readonly #unanchored = new Set<number>();
+  /** Groups of which a reset or an entry was read: no later entry of theirs can have gone with an old segment. */
+  readonly #begun = new Set<number>();
+  /** The highest mark that was read of each group. */
+  readonly #marks = new Map<number, SnapshotMeta>();
   #segment = 0;
   nextBatch = 1;
   /** Where the last batch of the segment begins; 0, its header, when it has none. */
@@ -227,6 +231,8 @@ class Replay {
     const { group } = record;
     if (record.type === RECORD.reset) {
       this.groups.delete(group);
+      this.#marks.delete(group);
+      this.#begun.add(group);
       this.#unanchored.delete(group);
       return;
     }
@@ -243,20 +249,29 @@ class Replay {
       if (mark.index > log.lastIndex()) log.restart(mark);
       else log.compact(mark);
       log.markPlace = place;
-      this.#unanchored.delete(group);
+      if (mark.index >= (this.#marks.get(group)?.index ?? 0)) this.#marks.set(group, mark);
+      if (log.snapshot() === mark) this.#unanchored.delete(group);
     } else throw corrupt('a record of a type not known', { type: record.type, offset });
   }
 
   #entry(log: GroupLog, record: WalRecord, offset: number): void {
     const entry = entryOf(record);
-    if (log.lastIndex() === 0 && entry.index > 1) {
-      // Earlier entries were compacted away with their segment; the mark comes with a later record.
-      log.restart({ ...log.snapshot(), index: entry.index - 1 });
-      this.#unanchored.add(log.group);
-    }
-    const isInReach = entry.index <= log.lastIndex() + 1 && entry.index >= log.firstIndex();
-    if (!isInReach) {
-      throw corrupt('entries have a gap', { group: log.group, index: entry.index, offset });
+    const { group } = log;
+    const { index } = entry;
+    const isAhead = index > log.lastIndex() + 1;
+    if (isAhead && this.#begun.has(group))
+      throw corrupt('entries have a gap', { group, index, offset });
+    this.#begun.add(group);
+    const mark = this.#marks.get(group);
+    if (mark !== undefined && index <= mark.index + 1) {
+      log.restart(mark);
+      this.#unanchored.delete(group);
+      // The mark was written while this entry still waited for its turn.
+      if (index <= mark.index) return;
+    } else if (isAhead || index < log.firstIndex()) {
+      // Earlier entries were compacted away with their segment; their mark comes with a later record.
+      log.restart({ ...log.snapshot(), index: index - 1 });
+      this.#unanchored.add(group);
     }
     log.append([entry], { segment: this.#segment, offset });
   }

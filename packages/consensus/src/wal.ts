@@ -252,14 +252,17 @@ export class Wal {
     return this.#tail;
   }
 
+  get #batchBytesMax(): number {
+    return Math.min(this.#options.batchBytesMax, this.entryBytesMax);
+  }
+
   async #run(): Promise<void> {
     // What all groups ask for in this turn belongs to the first flush.
     await Promise.resolve();
-    const bytesMax = Math.min(this.#options.batchBytesMax, this.entryBytesMax);
     try {
       while (this.#queue.length > 0 && !this.#failure) {
         const segment = this.#segments.current?.header.number;
-        await this.#writeBatch(this.#queue.take(bytesMax));
+        await this.#writeBatch(this.#queue.take(this.#batchBytesMax));
         if (this.#segments.current?.header.number !== segment) await this.#clean();
       }
     } catch (error) {
@@ -333,6 +336,9 @@ export class Wal {
         }
         await this.#writeBatch(batch);
       }
+      // The marks and resets by which nobody needs the segment may still wait.
+      for (const batch of this.#queue.takeAll(this.#batchBytesMax)) await this.#writeBatch(batch);
+      if (this.#isClosed) return;
       await this.#segments.removeOldest();
       oldest = this.#segments.oldest!;
     }
