@@ -107,6 +107,8 @@ describe('failures under a writer that notes what was acknowledged', () => {
     for (let at = 0; at < bytes.length; at += 4096) {
       bytes.fill(`${at},`, at, at + 4096);
       writeSync(file, bytes, at, 4096, at);
+      // Another host's look has them sent, before they are enough to travel in a chunk.
+      if (at % 32_768 === 0) closeSync(openSync(on(1, 'pieces'), 'r'));
     }
     closeSync(file);
     const leader = await cluster.leaderOf('v');

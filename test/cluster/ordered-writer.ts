@@ -35,7 +35,8 @@ for (let i = 1; ; i++) {
   put('new', `${i}`.repeat(1000));
   renameSync(join(directory, 'new'), join(directory, 'renamed'));
   if (other !== undefined) {
-    writeSync(seen, readFileSync(join(other, 'first')), 0, 12, 0);
+    // Empty until the other writer has begun.
+    writeSync(seen, readFileSync(join(other, 'first'), 'latin1'), 0);
     fsyncSync(seen);
   }
   writeSync(1, `${i}\n`);
