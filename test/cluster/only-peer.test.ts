@@ -1,8 +1,10 @@
 /** A cluster of one host has nobody to ask when its disk returns something wrong. */
+
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { rmSync } from 'node:fs';
+import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { DamagedCluster } from '../damage/damaged-cluster.ts';
@@ -17,7 +19,8 @@ describe('the only peer of a cluster', () => {
   let cluster: LocalCluster;
   beforeAll(async () => {
     cluster = await startLocalCluster({ peers: 1 });
-    await cluster.volume('v');
+    // The mount has read the identity when it answers.
+    await stat(await cluster.volume('v'));
   });
   afterAll(() => cluster.close());
 
