@@ -1,14 +1,21 @@
 /** The `holdfast` command: parses the line, runs the command, and reports its failure. */
+import { flushCompileCache } from 'node:module';
 import { describeFailure, HoldfastError } from '@holdfast/protocol';
 import { type Command, CommanderError } from 'commander';
 import { asKnown, EXIT, exitStatusOf, failureAsJson } from './failures.ts';
 import { makeProgram } from './program.ts';
+
+/** Milliseconds after which a service has loaded the rest of its modules. */
+const LOADED_MS = 10_000;
 
 const json = process.argv.includes('--json');
 let program: Command | undefined;
 
 try {
   program = await makeProgram(process.argv.slice(2));
+  // Node.js saves compiled modules only at an orderly exit, and it is after a kill or a power cut that a quick start matters.
+  flushCompileCache();
+  setTimeout(flushCompileCache, LOADED_MS).unref();
   await program.parseAsync(process.argv);
 } catch (error) {
   if (error instanceof CommanderError && isHelp(error)) {

@@ -2,7 +2,9 @@
  * The mount daemon: serves /dev/fuse, which the keeper passes as a descriptor, with the cluster's
  * namespace. Exit status: 0 after an unmount, 75 to be started again, 78 when that is useless.
  */
+
 import { mkdirSync } from 'node:fs';
+import { flushCompileCache } from 'node:module';
 import { join } from 'node:path';
 import { ClusterClient } from '@holdfast/client';
 import { HoldfastError, type VolumeNumber } from '@holdfast/protocol';
@@ -75,6 +77,7 @@ async function run(options: DaemonOptions): Promise<number> {
   if (loadInit(stateDirectory) === undefined) clearState(stateDirectory);
   const journalDirectory = join(stateDirectory, STATE_FILE.session);
   mkdirSync(journalDirectory, { recursive: true, mode: 0o700 });
+  flushCompileCache(); // for a quick start of the next daemon, should this one be killed
   setIoFlusher();
   const client = await ClusterClient.create({
     dataDirectory: options.dataDirectory,
