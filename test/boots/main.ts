@@ -73,9 +73,10 @@ async function cut(...hosts: readonly Host[]): Promise<void> {
 async function boot(...hosts: readonly Host[]): Promise<void> {
   const began = performance.now();
   await Promise.all(hosts.map((host) => host.start()));
-  const names = hosts.map(({ name }) => name).join(', ');
+  const seconds = ((performance.now() - began) / 1000).toFixed(0);
+  const starts = hosts.map(({ name, engine }) => `${name} ${(engine.startMs / 1000).toFixed(1)} s`);
   console.log(
-    `  Docker answers on ${names} ${((performance.now() - began) / 1000).toFixed(0)} s after the power is back`,
+    `  Docker answers ${seconds} s after the power is back; its start without the Swarm: ${starts.join(', ')}`,
   );
 }
 

@@ -81,6 +81,16 @@ export class Engine {
     return existsSync(this.#log) ? readFileSync(this.#log, 'utf8') : '';
   }
 
+  /** Milliseconds that its last start took for plugins, volumes and containers; then it waits for its Swarm. */
+  get startMs(): number {
+    const lines = this.log.split('\n');
+    const timeOf = (message: string): number =>
+      Date.parse(
+        /time="([^"]+)"/.exec(lines.findLast((line) => line.includes(message)) ?? '')?.[1] ?? '',
+      );
+    return timeOf('Loading containers: done') - timeOf('msg="Starting up"');
+  }
+
   async swarmState(): Promise<SwarmState> {
     const format = '{{.Swarm.LocalNodeState}} {{.Swarm.ControlAvailable}} {{.Swarm.Error}}';
     const { stdout } = await this.client(['info', '--format', format], { check: false });

@@ -73,10 +73,13 @@ export async function waitFor(
   timeoutMs: number,
 ): Promise<void> {
   const deadline = performance.now() + timeoutMs;
-  while (!(await probe())) {
-    if (performance.now() > deadline)
-      throw new LabError(`waited ${timeoutMs} ms in vain for ${what}`);
-    await delay(20);
+  for (;;) {
+    const askedMs = performance.now();
+    if (await probe()) return;
+    const nowMs = performance.now();
+    if (nowMs > deadline) throw new LabError(`waited ${timeoutMs} ms in vain for ${what}`);
+    // Probes that start a program would take the processor from what is waited for.
+    await delay(Math.min(20 + 4 * (nowMs - askedMs), 400));
   }
 }
 

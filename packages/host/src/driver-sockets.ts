@@ -1,6 +1,8 @@
 /** Where Docker finds the volume driver of `holdfast run`. */
+
 import { join } from 'node:path';
 import { claimSocket } from '@holdfast/volume-driver/claim-socket';
+import { ENGINE_SOCKET } from '@holdfast/volume-driver/engine-api';
 import { DriverFront } from '@holdfast/volume-driver/front';
 import { runtimeDirectory } from './mounts/mount-target.ts';
 
@@ -24,7 +26,12 @@ export async function openDriverFront(
 ): Promise<DriverFront> {
   await claimSocket(DRIVER_SOCKET);
   const stateDirectory = driverStateDirectory(dataDirectory);
-  const front = new DriverFront({ driverPath: innerDriverSocket(), stateDirectory, onStuck });
+  const front = new DriverFront({
+    driverPath: innerDriverSocket(),
+    engineSocket: ENGINE_SOCKET,
+    stateDirectory,
+    onStuck,
+  });
   await front.listen(DRIVER_SOCKET);
   return front;
 }

@@ -1,14 +1,20 @@
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
-import { createServer } from 'node:http';
+import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { type RunningVolumeDriver, startVolumeDriver } from '../start.ts';
 import { MemoryBackend } from '../testing/memory-backend.ts';
 import { callPlugin } from '../testing/plugin-client.ts';
 import { QuietLog } from '../testing/quiet-log.ts';
 import { DriverFront, type DriverFrontOptions } from './driver-front.ts';
+
+async function nextCall(server: Server) {
+  const [asked, response] = (await once(server, 'request')) as [IncomingMessage, ServerResponse];
+  return { path: asked.url, body: await text(asked), response };
+}
 
 describe('the socket in front of the volume driver', () => {
   let folder: string;
@@ -69,6 +75,31 @@ describe('the socket in front of the volume driver', () => {
     await startDriver();
     expect(await created).toEqual({});
     expect(backend.volumes.has('new')).toBe(true);
+  });
+
+  it('does not hold up an engine that boots, and takes back what the driver grants too late', async () => {
+    const engineSocket = join(folder, 'engine.sock');
+    await using booting = createServer().listen(engineSocket);
+    await using slow = createServer().listen(driverPath);
+    await Promise.all([once(booting, 'listening'), once(slow, 'listening')]);
+    const ping = nextCall(booting);
+    await startFront({ engineSocket });
+    const mount = nextCall(slow);
+    const refused = await ask('/VolumeDriver.Mount', { Name: 'old', ID: 'a' });
+    expect(refused['Err']).toMatch(/Docker has started before.*is started again as soon as/);
+    (await mount).response.end('{"Mountpoint":"/mnt/cluster/old"}');
+    const { response, ...undone } = await nextCall(slow);
+    response.end('{}');
+    expect(undone).toEqual({ path: '/VolumeDriver.Unmount', body: '{"Name":"old","ID":"a"}' });
+
+    // Once the engine has booted, a container waits for longer than a question does.
+    (await ping).response.end('OK');
+    const waiting = ask('/VolumeDriver.Mount', { Name: 'old', ID: 'b' });
+    const second = await nextCall(slow);
+    const [list] = await Promise.all([nextCall(slow), ask('/VolumeDriver.List')]);
+    list.response.end('{}');
+    second.response.end('{"Mountpoint":"/mnt/cluster/old"}');
+    expect(await waiting).toEqual({ Mountpoint: '/mnt/cluster/old' });
   });
 
   it('refuses changes when the driver stays away, and still finds it later', async () => {

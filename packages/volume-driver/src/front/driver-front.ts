@@ -1,6 +1,7 @@
 /**
  * The socket that Docker talks to. It is there before the volume driver, outlives it, and hands each call on to it. While the
  * driver is away or stands still, questions are answered from what it has noted, and changes wait for the next driver.
+ * An engine that boots never waits: its containers are started later (given-up-containers.ts).
  * This folder loads nothing but Node.js itself, since Docker waits for it.
  */
 import { once } from 'node:events';
@@ -8,7 +9,8 @@ import { chmodSync } from 'node:fs';
 import { createServer, type IncomingMessage, request } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { setTimeout as delay } from 'node:timers/promises';
-import { localAnswer, refusal } from './local-answers.ts';
+import { EngineBoot } from './engine-boot.ts';
+import { localAnswer, MOUNT, refusal, refusalAtBoot } from './local-answers.ts';
 
 /** Milliseconds that changes wait for a driver that starts; Docker gives them a minute. */
 const PATIENCE_MS = 20_000;
@@ -28,6 +30,8 @@ export interface DriverFrontOptions {
   readonly driverPath: string;
   /** The driver's; it is only read. */
   readonly stateDirectory: string;
+  /** The engine's API socket. Default: an engine that boots waits like any other. */
+  readonly engineSocket?: string;
   /** The driver takes connections and does not answer: it should be replaced. */
   readonly onStuck?: () => void;
   /** PATIENCE_MS and PROBE_MS, but for tests. */
@@ -52,6 +56,7 @@ const PROBE: Call = { method: 'GET', path: '/healthz', body: '' };
 /** Stands in front of one volume driver. */
 export class DriverFront {
   readonly #options: DriverFrontOptions;
+  readonly #boot: EngineBoot;
   readonly #closed = new AbortController();
   readonly #server = createServer((asked, response) => {
     this.#answer(asked).then(
@@ -67,12 +72,14 @@ export class DriverFront {
 
   constructor(options: DriverFrontOptions) {
     this.#options = options;
+    this.#boot = new EngineBoot(options.engineSocket);
   }
 
   /** Throws the system's error when there is a file at the path already. */
   async listen(path: string): Promise<void> {
     await once(this.#server.listen(path), 'listening');
     chmodSync(path, 0o600); // whoever may talk to it may remove volumes
+    this.#boot.ask(this.#closed.signal); // a managed plugin starts with its engine, and is not activated
     void this.#watch(); // until it is closed
   }
 
@@ -86,28 +93,45 @@ export class DriverFront {
     const call = { method: asked.method ?? '', path: asked.url ?? '', body: await text(asked) };
     // Health and metrics are the driver's own.
     if (call.method !== 'POST') return (await this.#send(call)) ?? json(refusal(call.path), 503);
-    const handed = this.#activation.then(() => this.#handOn(call));
-    if (call.path === '/Plugin.Activate') this.#activation = handed;
+    const refused = new AbortController();
+    const handed = this.#activation.then(() => this.#handOn(call, refused.signal));
+    if (call.path === '/Plugin.Activate') {
+      this.#activation = handed;
+      this.#boot.ask(this.#closed.signal);
+    }
     const waitMs = this.#awaySinceMs === undefined ? QUESTION_MS : CHANCE_MS;
     const soon = await Promise.race([handed, delay(waitMs, undefined, { ref: false })]);
     if (soon !== undefined) return soon;
     const local = localAnswer(this.#options.stateDirectory, call.path, call.body);
-    if (local === undefined) return (await handed) ?? json(refusal(call.path));
-    this.#awaySinceMs ??= performance.now();
-    return json(local);
+    if (local !== undefined) {
+      this.#awaySinceMs ??= performance.now();
+      return json(local);
+    }
+    if (!this.#boot.isUnderWay) return (await handed) ?? json(refusal(call.path));
+    refused.abort();
+    if (call.path === MOUNT) void this.#takeBack(call, handed); // the engine does not wait for it
+    return json(refusalAtBoot(call.path));
+  }
+
+  /** The driver may still grant a Mount that the engine was refused, and for that the engine sends no Unmount. */
+  async #takeBack(mount: Call, handed: Promise<Reply | undefined>): Promise<void> {
+    const reply = await handed;
+    if (reply?.body.includes('"Mountpoint":') === true)
+      await this.#send({ ...mount, path: '/VolumeDriver.Unmount' });
   }
 
   /** Every call may be repeated. Undefined: the driver has been away for so long that nobody waits for it any more. */
-  async #handOn(call: Call): Promise<Reply | undefined> {
+  async #handOn(call: Call, refused: AbortSignal): Promise<Reply | undefined> {
     const { patienceMs = PATIENCE_MS } = this.#options;
     let sinceMs: number | undefined;
-    for (;;) {
+    while (!refused.aborted) {
       const reply = await this.#send(call);
       if (reply !== undefined || this.#closed.signal.aborted) return reply;
       sinceMs ??= this.#awaySinceMs ?? performance.now();
       if (performance.now() - sinceMs >= patienceMs) return undefined;
       await delay(AGAIN_MS);
     }
+    return undefined;
   }
 
   /** Undefined: nobody listens, or the driver ended before it had answered. */

@@ -9,6 +9,9 @@ export const CATALOGUE_FILE = 'volumes.json';
 export const STARTED_LATER =
   'a container with a restart policy is started again as soon as this works';
 
+/** The call by which a container gets its volume. */
+export const MOUNT = '/VolumeDriver.Mount';
+
 /** The answer to a call of the plugin protocol; undefined when only the driver can give it. */
 export function localAnswer(
   stateDirectory: string,
@@ -37,9 +40,18 @@ export function localAnswer(
 
 /** The answer when the driver has been away for too long. */
 export function refusal(path: string): object {
-  const later = path === '/VolumeDriver.Mount' ? `; ${STARTED_LATER}` : '';
+  return failure(path, 'the volume driver has not started on this host yet');
+}
+
+/** The answer to an engine that boots, when the driver has none yet. */
+export function refusalAtBoot(path: string): object {
+  return failure(path, 'Docker has started before the volume was ready on this host');
+}
+
+function failure(path: string, cause: string): object {
+  const later = path === MOUNT ? `; ${STARTED_LATER}` : '';
   return {
-    Err: `holdfast: the volume driver has not started on this host yet: try again in a few seconds, or see what 'holdfast status' says${later}`,
+    Err: `holdfast: ${cause}: try again in a few seconds, or see what 'holdfast status' says${later}`,
   };
 }
 
