@@ -58,7 +58,7 @@ describe('crowding', () => {
     expect(crowding.take()).toMatchObject([{ region: 1 }]);
   });
 
-  it('counts neither chunks nor other operations', () => {
+  it('counts neither zeros nor other operations', () => {
     const { crowding } = crowdingOf(1);
     crowding.applied(write([{ ...inline(0), source: { kind: 'zero', allocated: true } }]), OK);
     crowding.applied(commandOf({ op: 'return-delegation' }), OK);

@@ -1,6 +1,6 @@
 /** Notices files that gather very many small writes, so that these are moved at once. */
 import { type InodeOfShard, REGION_BYTES } from '@holdfast/metadata';
-import type { Command, OperationAnswer } from '@holdfast/protocol';
+import { type Command, LIMITS, type OperationAnswer } from '@holdfast/protocol';
 
 /** One region of a file. */
 export interface RegionOfFile {
@@ -9,7 +9,9 @@ export interface RegionOfFile {
 }
 
 /** Regions that are counted at a time; when there are more, counting begins anew. */
-const REGIONS_COUNTED_MAX = 4_096;
+const REGIONS_COUNTED_MAX = 65_536;
+/** What a small write counts that came in a chunk with others: no other look finds these, and each may keep a chunk. */
+const PACKED_WRITE = 2;
 
 /**
  * Counts small writes as they are applied, so that a region which gathers many is looked at at once
@@ -31,10 +33,10 @@ export class Crowding {
     if (operation.op !== 'write-extents') return;
     const { ino, extents, append } = operation;
     const base = append ? (answer.offset ?? 0) : 0;
-    for (const { offset, source } of extents) {
-      if (source.kind !== 'inline') continue;
+    for (const { offset, length, source } of extents) {
+      if (source.kind === 'zero' || length > LIMITS.inlineBytesMax) continue;
       const region = Math.floor((base + offset) / REGION_BYTES);
-      this.#count({ file: { volume, ino }, region }, 1);
+      this.#count({ file: { volume, ino }, region }, source.kind === 'inline' ? 1 : PACKED_WRITE);
     }
   }
 

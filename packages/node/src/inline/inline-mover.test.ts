@@ -238,6 +238,16 @@ describe('inline mover', () => {
     );
   });
 
+  it('releases the many chunks of small writes that were never inline', async () => {
+    world = new InlineWorld({ scatteredChunks: 4, crowdingWrites: 8 });
+    const ino = world.file('a');
+    world.mover.start();
+    const chunks = [0, 1, 2, 3].map((at) => world.writeChunk(ino, at, Buffer.from(String(at))));
+    await world.until(() => world.pieces(ino) === 1);
+    expect((await freedChunks(world.state, 0, 10)).map(({ chunk }) => chunk)).toEqual(chunks);
+    expect((await world.read(ino)).text).toBe('0123');
+  });
+
   it('moves at least the inline bytes of a crowded region whose chunks cannot be read', async () => {
     world = new InlineWorld({ crowdedPieces: 8, crowdingWrites: 6, settleMs: 1e9 });
     const ino = world.file('a');

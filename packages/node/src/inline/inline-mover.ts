@@ -177,6 +177,7 @@ export class InlineMover {
     }
   }
 
+  /** `settled`: inline bytes up to this content version move; 0 for a region that has gathered many writes. */
   async #moveRegion(
     { file, region }: RegionOfFile,
     settled: number,
@@ -189,7 +190,7 @@ export class InlineMover {
     const isCrowded = look.pieceCount >= crowdedPieces;
     const isScattered = look.chunkCount >= scatteredChunks;
     const chosen = this.#chosen(file, look, isCrowded ? Number.POSITIVE_INFINITY : settled);
-    const isWhole = isCrowded || (isScattered && chosen.length > 0);
+    const isWhole = isCrowded || (isScattered && (settled === 0 || chosen.length > 0));
     const whole = isWhole ? this.#wholeRegion({ file, region }, isScattered, signal) : undefined;
     for (const seen of (await whole) ?? chosen) {
       if (this.#pack?.volume !== file.volume) await this.#flush(signal);

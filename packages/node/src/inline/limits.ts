@@ -9,7 +9,7 @@ export const INLINE_LIMITS = {
    * overwritten is space that nobody uses, and they stay until the last region has released them.
    */
   scatteredChunks: 64,
-  /** Inline writes to a region since it was last looked at after which it is looked at without delay. */
+  /** Small writes to a region since it was last looked at after which it is looked at without delay. */
   crowdingWrites: 512,
   /** Bytes a second that are moved, and what a command adds to them: clients come first. */
   bytesPerSecond: 32 * 2 ** 20,
