@@ -35,8 +35,12 @@ export async function listEntries(
     wanted,
   )) {
     if (++found > wanted) return { entries, end: false };
+    const keyOfInode = inodeKey(volume, entryIno);
+    // Else the listing would begin anew for each inode that is missing.
+    const fetching = state.fetch?.(keyOfInode);
+    if (fetching !== undefined) await fetching;
     const now = transaction.fresh();
-    const inode = now.read(INODE, inodeKey(volume, entryIno));
+    const inode = now.read(INODE, keyOfInode);
     const isThere = context.at !== undefined || now.read(LISTING, key) !== undefined;
     if (inode === undefined || !isThere) continue;
     const attributes = attributesOf({ ino: entryIno, record: inode });

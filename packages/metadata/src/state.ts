@@ -29,6 +29,8 @@ export interface StateScanner {
     toExclusive: Uint8Array,
     limit: number,
   ): AsyncIterable<[Uint8Array, Uint8Array]>;
+  /** Of a state that is known in part: asks for a record that is about to be read. Undefined: it is known. */
+  fetch?(key: Uint8Array): Promise<unknown> | undefined;
 }
 
 /** What views and background planners need. */

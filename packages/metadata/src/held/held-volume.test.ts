@@ -8,10 +8,11 @@ import {
   type View,
   type ViewAnswers,
 } from '@holdfast/protocol';
-import { beforeEach, describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it, vi } from 'vitest';
 import { freedChunks } from '../background.ts';
 import { chunkExtent, inlineExtent, TestShard } from '../test-shard.ts';
 import { HeldVolume } from './held-volume.ts';
+import { KnownState } from './known-state.ts';
 
 const MiB = 2 ** 20;
 
@@ -74,6 +75,15 @@ describe('a held volume', () => {
     const moved = [chunkExtent(0, 5, 2)];
     shard.internal({ op: 'move-inline', ino, contentVersion: 1, extents: moved });
     expect(await extents(ino)).toMatchObject([{ length: 5, source: moved[0]?.source }]);
+  });
+
+  it('lists a directory in one pass, though it has to ask for each file', async () => {
+    for (let file = 0; file < 50; file++) shard.create(`f${file}`);
+    hold();
+    const wanted = { view: 'read-directory', ino: ROOT_INODE, after: 0, count: 100 } as const;
+    using scan = vi.spyOn(KnownState.prototype, 'scan');
+    expect(await held.view(wanted)).toEqual(await shard.view(wanted));
+    expect(scan).toHaveBeenCalledTimes(1);
   });
 
   it('sends steps that show a chunk again which nothing showed in between', async () => {

@@ -105,6 +105,11 @@ export class KnownState implements StateWriter, StateScanner {
     return true;
   }
 
+  fetch(key: Uint8Array): Promise<unknown> | undefined {
+    const text = keyText(key);
+    return this.decoded.find(text) !== undefined || this.#isKnown(text) ? undefined : this.ask(key);
+  }
+
   async *scan(
     from: Uint8Array,
     toExclusive: Uint8Array,
