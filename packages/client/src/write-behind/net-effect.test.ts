@@ -1,10 +1,13 @@
 /** What becomes of single cases. That the shard comes to the same files is checked at random by test/model/held.test.ts. */
 import {
+  type Attributes,
   type ChunkId,
   type ExtentWrite,
   type InodeNumber,
   LIMITS,
   type Operation,
+  type OperationAnswer,
+  ROOT_INODE,
 } from '@holdfast/protocol';
 import { expect, it } from 'vitest';
 import { netEffect } from './net-effect.ts';
@@ -69,4 +72,38 @@ it('leaves out locks that were given up, and keeps those that are held', () => {
 it('gives a lock of an earlier batch up before another owner takes it', () => {
   const [other, free] = [lock('b', 'write', 5), lock('a', 'unlock')];
   expect(net(lock('a', 'unlock', 5), other, free)).toEqual([RELEASE, other]);
+});
+
+it('leaves out what was written to a file only if it was made, removed and closed', () => {
+  const step = (operation: Operation, answer: OperationAnswer = {}) => ({
+    timeNs: 1n,
+    operation,
+    answer,
+  });
+  const name = { parent: ROOT_INODE, name: 'journal' };
+  const file = {
+    kind: 'file',
+    mode: 0o600,
+    uid: 0,
+    gid: 0,
+    rdev: 0,
+    target: '',
+    exclusive: true,
+  } as const;
+  const made = step(
+    { op: 'create', ...name, ...file },
+    { created: true, attributes: { ino } as Attributes },
+  );
+  const written = step(write(text(0, 'a')));
+  const emptied = step({ op: 'set-attributes', ino, size: 0 });
+  const removed = step({ op: 'unlink', ...name }, { orphan: ino });
+  const closed = step({ op: 'release-orphans', inos: [ino] });
+  expect(netEffect([made, written, removed, closed])).toEqual([made, removed, closed]);
+  for (const steps of [
+    [written, removed, closed],
+    [made, written, removed],
+    [made, written, closed, removed],
+    [made, written, emptied, removed, closed],
+  ])
+    expect(netEffect(steps)).toEqual(steps);
 });

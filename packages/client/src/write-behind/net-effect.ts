@@ -14,7 +14,37 @@ type Write = Extract<Operation, { op: 'write-extents' }>;
 
 /** Steps after which programs see the same files, times and locks as after `steps`. */
 export function netEffect(steps: readonly AnsweredStep[]): readonly AnsweredStep[] {
-  return withWritesJoined(withoutReleasedLocks(steps));
+  return withWritesJoined(withoutReleasedLocks(withoutWritesToTemporaries(steps)));
+}
+
+/** Nobody can read a file any more that was made, removed and closed: such as the journal of each commit of SQLite. */
+function withoutWritesToTemporaries(steps: readonly AnsweredStep[]): readonly AnsweredStep[] {
+  const created = new Set<InodeNumber | undefined>();
+  const removed = new Set<InodeNumber | undefined>();
+  const gone = new Set<InodeNumber>();
+  for (const { operation, answer } of steps) {
+    if (answer.created === true) created.add(answer.attributes?.ino);
+    if (created.has(answer.orphan)) removed.add(answer.orphan);
+    if (operation.op !== 'release-orphans') continue;
+    for (const ino of operation.inos) if (removed.has(ino)) gone.add(ino);
+  }
+  // Emptying a large file takes a number, as a new inode does: the shard must come to the same numbers.
+  for (const { operation } of steps) {
+    if ('ino' in operation && mayEmpty(operation)) gone.delete(operation.ino);
+  }
+  return steps.filter(
+    ({ operation }) =>
+      operation.op !== 'write-extents' ||
+      !gone.has(operation.ino) ||
+      // The shard has to hear of a chunk to free it.
+      operation.extents.some(({ source }) => source.kind === 'chunk'),
+  );
+}
+
+function mayEmpty(operation: Operation): boolean {
+  if (operation.op === 'set-attributes') return operation.size !== undefined;
+  if (operation.op === 'write-extents') return !isPlainWrite(operation);
+  return operation.op === 'fallocate';
 }
 
 /** All that an owner did to its locks of a file, up to giving up all of them, becomes that alone. */
