@@ -1,6 +1,10 @@
-import { loadIdentity } from '@holdfast/client';
+import { existsSync } from 'node:fs';
 import { processUsing } from '@holdfast/host/data-directory';
-import { innerDriverSocket, openDriverFront } from '@holdfast/host/driver-sockets';
+import {
+  driverStateDirectory,
+  innerDriverSocket,
+  openDriverFront,
+} from '@holdfast/host/driver-sockets';
 import { LAUNCHER } from '@holdfast/host/launcher';
 import { mountPoint, volumesPath } from '@holdfast/host/mounts/mount-point';
 import { canonicalPath, prepareMountTarget } from '@holdfast/host/mounts/mount-target';
@@ -10,7 +14,6 @@ import { HoldfastError } from '@holdfast/protocol';
 import { type Command, Option } from 'commander';
 import { contextOf } from '../context.ts';
 import { parseUsers } from '../mount-users.ts';
-import { joinFromEnvironment } from './join-from-environment.ts';
 import { HOST_NOTE_FLAG } from './node.ts';
 
 interface RunOptions {
@@ -58,29 +61,51 @@ export function addRun(program: Command): void {
           throw new HoldfastError('EPERM', 'mounting needs root; run it with sudo, or --no-mount');
         prepareMountTarget(canonicalPath(options.mountPath), context.dataDirectory);
       }
-      const { mendIdentity } = await import('@holdfast/node');
-      await mendIdentity(context.dataDirectory);
-      await joinFromEnvironment(context.dataDirectory, command, options);
-      await loadIdentity(context.dataDirectory);
-      refuseSecond(context.dataDirectory);
-      await runParts(context.dataDirectory, options);
+      await runHost(context.dataDirectory, command, options);
     });
 }
 
 /** Until a signal says to stop. */
-async function runParts(dataDirectory: string, options: RunOptions): Promise<void> {
+async function runHost(
+  dataDirectory: string,
+  command: Command,
+  options: RunOptions,
+): Promise<void> {
   const supervisor = new Supervisor((event, fields) =>
     console.error(JSON.stringify({ event, ...fields })),
   );
+  const openFront = async () => {
+    refuseSecond(dataDirectory);
+    if (!options.driver) return undefined;
+    return openDriverFront(dataDirectory, () => supervisor.replace('volume-driver'));
+  };
+  // Before the larger modules are loaded: when the host boots, Docker waits for this socket.
+  let front = existsSync(driverStateDirectory(dataDirectory)) ? await openFront() : undefined;
+  try {
+    const [{ mendIdentity }, { loadIdentity }, { joinFromEnvironment }] = await Promise.all([
+      import('@holdfast/node'),
+      import('@holdfast/client'),
+      import('./join-from-environment.ts'),
+    ]);
+    await mendIdentity(dataDirectory);
+    await joinFromEnvironment(dataDirectory, command, options);
+    await loadIdentity(dataDirectory);
+    front ??= await openFront();
+    startParts(supervisor, dataDirectory, options);
+    await stopSignal();
+    await supervisor.stop();
+  } finally {
+    front?.close();
+  }
+}
+
+function startParts(supervisor: Supervisor, dataDirectory: string, options: RunOptions): void {
   const part = (name: string, args: readonly string[]): void =>
     supervisor.start({
       name,
       command: LAUNCHER,
       args: ['--data', dataDirectory, ...args],
     });
-  const front = options.driver
-    ? await openDriverFront(dataDirectory, () => supervisor.replace('volume-driver'))
-    : undefined;
   part('node', ['node', HOST_NOTE_FLAG]);
   // A mount by others is served to containers as it is.
   const volumes = options.mount ? volumesPath(mountPoint(options.mountPath)) : options.mountPath;
@@ -94,9 +119,6 @@ async function runParts(dataDirectory: string, options: RunOptions): Promise<voi
       innerDriverSocket(),
     ]);
   if (options.backups) part('backup-worker', ['backup', 'worker']);
-  await stopSignal();
-  await supervisor.stop();
-  front?.close();
 }
 
 /** Throws DIRECTORY_IN_USE; the parts would say so themselves, and be started again for ever. */

@@ -1,5 +1,7 @@
 /** Started first in the managed plugin, whose socket Docker needs before the host is in a cluster; docker/plugin/config.json names it. */
+
 import { rmSync } from 'node:fs';
+import { flushCompileCache } from 'node:module';
 import { DriverFront } from '@holdfast/volume-driver/front';
 
 const FOLDER = '/run/docker/plugins';
@@ -11,3 +13,4 @@ const front = new DriverFront({
 });
 rmSync(`${FOLDER}/first.sock`, { force: true });
 await front.listen(`${FOLDER}/first.sock`);
+flushCompileCache(); // this process never ends in order, which is when Node.js would do it
