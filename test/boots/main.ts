@@ -21,7 +21,7 @@ const VOLUMES = ['h1', 'h2', 'h3', 'service'];
 /** The last number that a volume has, read where it is mounted; 0 when it cannot be read. */
 async function count(reader: Host, volume: string): Promise<number> {
   const read = ['timeout', '5', 'tail', '-n', '1', `/mnt/cluster/${volume}/log`];
-  return Number((await reader.exec(read, { check: false })).stdout);
+  return Number((await reader.exec(read, { check: false, timeoutMs: BACK_MS })).stdout);
 }
 
 /** Each line is one more than the one before it: nothing was lost, and no second writer began anew. */

@@ -256,7 +256,10 @@ export class ClusterClient {
 
   /** See {@link missingPeers}. */
   missingPeers(): Promise<string | undefined> {
-    return missingPeers(this.cluster);
+    return missingPeers(this.cluster).catch((error: unknown) => {
+      void this.cluster.refresh(); // so that the next look has a map
+      throw error;
+    });
   }
 
   /** Bytes that files may use on the present peers when kept in three copies (or as many as there are peers). */

@@ -64,6 +64,6 @@ export interface VolumeBackend {
    */
   attach(name: string, host: string, signal?: AbortSignal): Promise<void>;
   detach(name: string, host: string, signal?: AbortSignal): Promise<void>;
-  /** Which hosts are missing for any decision, for people; undefined when enough of them answer. Takes seconds. */
+  /** Which hosts are missing for any decision, for people; undefined when enough of them answer. Takes seconds. UNREACHABLE: none has ever answered. */
   missingPeers(): Promise<string | undefined>;
 }

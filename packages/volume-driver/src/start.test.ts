@@ -226,7 +226,9 @@ describe('the volume driver on its socket', () => {
       Mountpoint: mountpoint('v2'),
     });
     expect((await ask('h1', 'List', {}))['Volumes']).toHaveLength(2);
-    expect((await slow)['Err']).toContain("no answer within 10 s: attaching 'v1'");
+    expect((await slow)['Err']).toContain(
+      "attaching 'v1' takes more than 10 s: enough hosts answer",
+    );
   });
 
   it('serves health and metrics beside the protocol', async () => {

@@ -65,10 +65,13 @@ export class Cluster {
 
   /** The newest map known. Throws UNREACHABLE before {@link ready} has resolved once. */
   get map(): ClusterMap {
-    if (this.#map === undefined) {
-      throw new HoldfastError('UNREACHABLE', 'no peer of the cluster has been reached yet');
-    }
+    if (this.#map === undefined) throw this.#nobodyAnswers();
     return this.#map;
+  }
+
+  #nobodyAnswers(): HoldfastError {
+    const tried = this.identity.addresses.join(', ') || 'none known';
+    return new HoldfastError('UNREACHABLE', `no peer of the cluster answers (tried: ${tried})`);
   }
 
   /** Uses this certificate for connections to come; those that are open stay. */
@@ -86,10 +89,7 @@ export class Cluster {
       await this.refresh();
       if (this.#map === undefined) {
         if (this.#versionRefusal !== undefined) throw this.#versionRefusal;
-        const tried = this.identity.addresses.join(', ') || 'none known';
-        await wait.pause(
-          new HoldfastError('UNREACHABLE', `no peer of the cluster answers (tried: ${tried})`),
-        );
+        await wait.pause(this.#nobodyAnswers());
       }
     }
   }
