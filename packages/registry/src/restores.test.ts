@@ -144,6 +144,9 @@ describe('a volume that is made from a backup', () => {
     expect(bench.claim('y')).toMatchObject(refused('CONFLICT', /not being restored/));
     expect(bench.create(undefined)).toMatchObject(refused('CONFLICT', /made from r:v/));
     expect(bench.create({ ...SOURCE, backup: 'then' })).toMatchObject(refused('CONFLICT'));
+    expect(bench.create(SOURCE, { quotaBytes: 1024 })).toMatchObject(
+      refused('CONFLICT', /size is none, not 1 KiB/),
+    );
     expect(bench.create(SOURCE)).toMatchObject({ ok: true });
     expect(bench.restore).toMatchObject({ state: 'restoring' });
     expect(bench.restore?.trouble).toBeUndefined();

@@ -140,16 +140,16 @@ function createAgain(
     const is = restore === undefined ? 'no backup' : backupSourceText(restore.source);
     return refuse('CONFLICT', `volume '${name}' exists, made from ${is}`);
   }
-  const again = restoreAgain(existing.record, time);
-  if (again !== undefined) {
-    records.putVolume({ record: again });
-    return done({ volume: again });
-  }
   const differing = differingFields(present, policy);
-  if (differing.length === 0) return unchanged({ volume: existing.record });
-  const differences = differing.map((key) => differenceText(key, present, policy)).join('; ');
-  const message = `volume '${name}' exists with other options: ${differences}; see 'holdfast volume set'`;
-  return refuse('CONFLICT', message, { policy: present });
+  if (differing.length > 0) {
+    const differences = differing.map((key) => differenceText(key, present, policy)).join('; ');
+    const message = `volume '${name}' exists with other options: ${differences}; see 'holdfast volume set'`;
+    return refuse('CONFLICT', message, { policy: present });
+  }
+  const again = restoreAgain(existing.record, time);
+  if (again === undefined) return unchanged({ volume: existing.record });
+  records.putVolume({ record: again });
+  return done({ volume: again });
 }
 
 function differenceText(key: PolicyKey, present: VolumePolicy, asked: VolumePolicy): string {
