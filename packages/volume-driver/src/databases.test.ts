@@ -51,6 +51,8 @@ describe('advice on databases', () => {
     await advice.look(volume('single'));
     expect(log.events).toEqual([]);
     await advice.look(volume('many'));
+    // Removed on another host, and made again.
+    expect(advice.of({ ...volume('many'), createdAt: 'later' })).toBeUndefined();
     advice.forget('v');
     expect(advice.of(volume('many'))).toBeUndefined();
   });

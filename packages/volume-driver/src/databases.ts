@@ -12,8 +12,8 @@ const FILES = { PG_VERSION: 'PostgreSQL', 'mysql.ibd': 'MySQL', ibdata1: 'MySQL 
 export class DatabaseAdvice {
   readonly #mountRoot: Pick<MountRoot, 'firstOf'>;
   readonly #log: DriverLog;
-  /** Names of the servers, by volume. */
-  readonly #found = new Map<string, string>();
+  /** Names of the servers, by volume. A volume that was made at another time is another one. */
+  readonly #found = new Map<string, { readonly server: string; readonly createdAt: string }>();
 
   constructor(mountRoot: Pick<MountRoot, 'firstOf'>, log: DriverLog) {
     this.#mountRoot = mountRoot;
@@ -21,21 +21,21 @@ export class DatabaseAdvice {
   }
 
   /** What people are told of a volume, as far as it is known; undefined when all is well. */
-  of({ name, status }: VolumeInfo): string | undefined {
-    const server = this.#found.get(name);
-    if (server === undefined || status['access'] === 'single') return undefined;
-    return `${server} keeps its data here, and two hosts could open it at once: run 'holdfast volume set ${name} access=single'`;
+  of({ name, createdAt, status }: VolumeInfo): string | undefined {
+    const found = this.#found.get(name);
+    if (found?.createdAt !== createdAt || status['access'] === 'single') return undefined;
+    return `${found.server} keeps its data here, and two hosts could open it at once: run 'holdfast volume set ${name} access=single'`;
   }
 
   /** Looks whether a database is on a volume that is mounted here. Never throws: nothing depends on it. */
   async look(volume: VolumeInfo): Promise<void> {
-    const { name, status } = volume;
-    if (status['access'] === 'single' || this.#found.has(name)) return;
+    const { name, createdAt, status } = volume;
+    if (status['access'] === 'single' || this.of(volume) !== undefined) return;
     const paths = FOLDERS.flatMap((folder) => Object.keys(FILES).map((file) => folder + file));
     const path = await this.#mountRoot.firstOf(name, paths).catch(() => undefined);
     const file = Object.entries(FILES).find(([known]) => path?.endsWith(known) === true);
     if (file === undefined) return;
-    this.#found.set(name, file[1]);
+    this.#found.set(name, { server: file[1], createdAt });
     this.#log.warn({ event: 'volume.database', volume: name, message: this.of(volume) });
   }
 

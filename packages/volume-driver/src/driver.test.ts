@@ -66,6 +66,22 @@ describe('calls of the engine', () => {
     rmSync(folder, { recursive: true });
   });
 
+  it.each(['goes on', 'ends soon'])('notice a new database whose container %s', async (how) => {
+    backend.trouble = 'none';
+    const look = vi.spyOn(SilentMount.prototype, 'firstOf').mockResolvedValue(undefined);
+    await driver.create('db', {});
+    await driver.mount('db', 'c');
+    await vi.advanceTimersByTimeAsync(1_000);
+    look.mockResolvedValue('PG_VERSION');
+    if (how === 'ends soon') {
+      vi.spyOn(SilentMount.prototype, 'flush').mockResolvedValueOnce();
+      await driver.unmount('db', 'c');
+    }
+    await vi.advanceTimersByTimeAsync(ENGINE_MS);
+    look.mockRestore();
+    expect(log.events).toContain('volume.database');
+  });
+
   it('say soon which hosts are missing, when the cluster can decide nothing', async () => {
     backend.missing = 'h2 and h3 cannot be reached';
     await vi.advanceTimersByTimeAsync(2_000);

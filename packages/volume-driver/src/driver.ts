@@ -31,6 +31,8 @@ const RESERVE_MS = 10_000;
 const AGAIN_MS = 500;
 /** Milliseconds for containers that use a volume on another host to end, when one host at a time may use it. */
 const ENDING_MS = 5_000;
+/** Milliseconds after a Mount at which a database is looked for again: a new one has no files at first. */
+const ADVICE_AFTER_MS = [5_000, 60_000];
 
 /** Milliseconds that a container waits for the mount, which starts again by itself. */
 export const PATIENCE_MS = 20_000;
@@ -185,6 +187,7 @@ export class VolumeDriver {
         });
         mounts.add(name, id);
         void this.#adviseOn(name); // the container does not wait for it
+        if (isFirst) this.#adviseLater(name);
         return folder;
       } catch (error) {
         if (isFirst) this.#parts.onUnsettled(); // the attach may have happened all the same
@@ -208,6 +211,7 @@ export class VolumeDriver {
         await quorum.ask(`storing what was written to '${name}'`, CALL_MS, () =>
           mountRoot.flush(name, time.atMost(FLUSH_MS)),
         );
+        void this.#adviseOn(name); // Docker does not wait for it
       } finally {
         await this.#detach(name, time).catch((error: unknown) => {
           // The record of use stays for now: it only keeps others from removing the volume.
@@ -261,6 +265,13 @@ export class VolumeDriver {
       catalogue.forget(name);
       this.#databases.forget(name);
     });
+  }
+
+  #adviseLater(name: string): void {
+    const look = (): void => {
+      if (this.#parts.mounts.count(name) > 0) void this.#adviseOn(name); // never throws
+    };
+    for (const ms of ADVICE_AFTER_MS) setTimeout(look, ms).unref();
   }
 
   async #adviseOn(name: string): Promise<void> {
