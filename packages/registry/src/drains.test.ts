@@ -114,7 +114,7 @@ describe('a peer that is drained', () => {
   });
 
   it('is not forgotten while it has the only copies of a volume', () => {
-    const bench = withPeers(3);
+    const bench = withPeers(4);
     bench.do({ op: 'create-volume', name: 'thin', policy: { replicas: 1 } });
     bench.do({ op: 'set-peer-state', peer: numberOf(2), state: 'down' });
     const remove = { op: 'remove-peer', peer: numberOf(2) } as const;
@@ -125,6 +125,25 @@ describe('a peer that is drained', () => {
     bench.do({ op: 'set-peer-state', peer: numberOf(2), state: 'out' });
     settle(bench);
     expect(bench.try({ ...remove, force: false })).toMatchObject({ code: 'CONFLICT' });
+    // It would count as empty at once.
+    expect(bench.try(drain(2))).toMatchObject({
+      message: expect.stringMatching(/'thin' has one copy only/),
+    });
     bench.do({ ...remove, force: true });
+  });
+
+  it('is not forgotten or replaced while the peers with the other copies are away, too', () => {
+    const bench = withPeers(5);
+    bench.do({ op: 'create-volume', name: 'pair', policy: { replicas: 2 } });
+    const which = { peer: numberOf(2), force: false };
+    const refusal = { message: expect.stringMatching(/'pair' has 2 copies.*'b', 'c'/) };
+    for (const state of ['down', 'out'] as const) {
+      for (const peer of [2, 3]) bench.do({ op: 'set-peer-state', peer: numberOf(peer), state });
+      expect(bench.try({ op: 'remove-peer', ...which })).toMatchObject(refusal);
+    }
+    const join = { op: 'register-peer', peer: facts('n'), serial: 'n1', replaces: which } as const;
+    expect(bench.try(join)).toMatchObject(refusal);
+    bench.do({ op: 'set-peer-state', peer: numberOf(3), state: 'up' });
+    bench.do({ op: 'remove-peer', ...which });
   });
 });

@@ -1,5 +1,11 @@
 /** Peers that an administrator has emptied, before they are stopped for long or leave for good. */
-import { holdingsOf, holdingsText, isEmpty, type PeerRecord } from '@holdfast/protocol';
+import {
+  holdingsOf,
+  holdingsText,
+  isEmpty,
+  type PeerRecord,
+  type VolumeRecord,
+} from '@holdfast/protocol';
 import type { ChangeOf, RegistryResult } from './commands.ts';
 import type { RegistryRecords } from './records.ts';
 import { done, refuse, unchanged } from './results.ts';
@@ -7,20 +13,38 @@ import { done, refuse, unchanged } from './results.ts';
 /** Peers that keep copies and metadata, below which the loss of one more could stop the cluster. */
 const KEEPERS_MIN = 3;
 
+/** Others stopped waiting for the data of one that is out, unless it is drained: it may still have all of it. */
+function isGivenUp({ state, isDrained }: PeerRecord): boolean {
+  return state === 'out' && isDrained !== true;
+}
+
+function mayHaveData(records: RegistryRecords, peer: PeerRecord): boolean {
+  return isGivenUp(peer) || holdingsOf(peer.number, records.partitions, []).partitions > 0;
+}
+
 /** What would be lost with a peer, as a sentence; undefined: nothing that others do not have. */
-export function whyNeeded(
-  records: RegistryRecords,
-  { number, name, state, isDrained }: PeerRecord,
-): string | undefined {
+export function whyNeeded(records: RegistryRecords, peer: PeerRecord): string | undefined {
+  const { number, name, state } = peer;
   const held = holdingsOf(number, records.partitions, records.shards.values());
-  // Others stopped waiting for the data of one that is out, unless it is drained: it may still have all of it.
-  const isGivenUp = state === 'out' && isDrained !== true;
-  if (isEmpty(held) && !isGivenUp) return undefined;
-  if (state === 'draining')
+  if (state === 'draining' && !isEmpty(held))
     return `peer '${name}' is not empty yet: ${holdingsText(held)} are on their way to others; wait, or force it (--force)`;
-  const single = records.volumes.values().find(({ record }) => record.policy.replicas === 1);
-  if (single === undefined || (held.partitions === 0 && !isGivenUp)) return undefined;
-  return `volume '${single.record.name}' has one copy only, and '${name}' may have a part of it; start that peer and empty it ('holdfast node drain'), or force it (--force)`;
+  if (!mayHaveData(records, peer)) return undefined;
+  const away = [...records.peers.values()]
+    .map(({ record }) => record)
+    .filter((one) => one.number === number || one.state === 'down' || one.state === 'out')
+    .filter((one) => mayHaveData(records, one));
+  const thin = records.volumes.values().find(({ record }) => record.policy.replicas <= away.length);
+  if (thin === undefined) return undefined;
+  const { replicas } = thin.record.policy;
+  if (replicas === 1)
+    return `${volumeText(thin.record)} has one copy only, and '${name}' may have a part of it; start that peer and empty it ('holdfast node drain'), or force it (--force)`;
+  const names = away.map((one) => `'${one.name}'`).join(', ');
+  return `${volumeText(thin.record)} has ${replicas} copies, and all copies of a part of it may be on ${names}, which are away: start one of them first, or force it (--force)`;
+}
+
+/** One that was removed is not in the list of volumes, so this says where it is. */
+function volumeText({ name, state }: VolumeRecord): string {
+  return `volume '${name}'${state === 'trashed' ? ' in the trash' : ''}`;
 }
 
 /** See the change's own description; likewise below. */
@@ -43,27 +67,31 @@ export function drainPeer(
 
 function whyDangerous(
   records: RegistryRecords,
-  { number, name }: PeerRecord,
+  peer: PeerRecord,
   force: boolean,
 ): string | undefined {
+  const { number, name } = peer;
   const others = [...records.peers.values()]
     .map(({ record }) => record)
     .filter((other) => other.number !== number && other.isDrained !== true);
   const keepers = others.filter(({ state }) => state === 'up');
   if (keepers.length === 0) return `no other peer is up to take the data of '${name}'`;
   if (force) return undefined;
+  // It would count as empty at once, though nobody has fetched anything from it.
+  const needed = isGivenUp(peer) ? whyNeeded(records, peer) : undefined;
+  if (needed !== undefined) return needed;
   const down = others.filter(({ state }) => state === 'down').map((other) => `'${other.name}'`);
   if (down.length > 0)
     return `${down.join(', ')} is down, and '${name}' may have the only other copies of its data: start it first, or force it (--force)`;
   const [widest] = [...records.volumes.values()]
     .filter(({ record }) => record.state !== 'removing')
-    .map(({ record }) => ({ volume: record.name, replicas: record.policy.replicas }))
+    .map(({ record }) => ({ volume: volumeText(record), replicas: record.policy.replicas }))
     .sort((a, b) => b.replicas - a.replicas);
   const wanted = Math.max(KEEPERS_MIN, widest?.replicas ?? 0);
   if (keepers.length >= wanted) return undefined;
   const why =
     widest !== undefined && widest.replicas > keepers.length
-      ? `volume '${widest.volume}' is to have ${widest.replicas} copies`
+      ? `${widest.volume} is to have ${widest.replicas} copies`
       : 'the loss of one more could stop the cluster';
   return `without '${name}' only ${keepers.length} of at least ${wanted} peers would keep data, and ${why}: add a peer first, or force it (--force)`;
 }
