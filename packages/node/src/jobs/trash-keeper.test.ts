@@ -3,7 +3,6 @@ import { RegistryState, trashedVolumes } from '@holdfast/registry';
 import { Registry as MetricsRegistry } from 'prom-client';
 import { describe, expect, it, vi } from 'vitest';
 import type { LookInShard } from '../leaders/shard-calls.ts';
-import { createLog } from '../process/log.ts';
 import { TrashKeeper } from './trash-keeper.ts';
 import { type PeerRoom, withRisk } from './trash-space.ts';
 
@@ -27,6 +26,7 @@ class World {
   rooms: readonly PeerRoom[] = [{ totalBytes: 1_000 * GIB, freeBytes: 500 * GIB }];
   /** How often the keeper has asked for room. */
   looks = 0;
+  readonly warn = vi.fn<(fields: object) => void>();
   readonly keeper: TrashKeeper;
   #commands = 0;
 
@@ -47,7 +47,7 @@ class World {
       },
       now: () => this.day * DAY_MS,
       metrics,
-      log: createLog('silent'),
+      log: { debug() {}, info() {}, warn: this.warn, error() {} },
       lookMs: 1,
     });
     this.do({
@@ -94,6 +94,13 @@ class World {
     await vi.waitUntil(() => this.looks > before + 1);
     await this.keeper.close();
   }
+
+  /** Lets it look now, and two minutes later. */
+  async lookForLong(): Promise<void> {
+    await this.look();
+    this.day += 120_000 / DAY_MS;
+    await this.look();
+  }
 }
 
 describe('the trash', () => {
@@ -115,9 +122,21 @@ describe('the trash', () => {
     const world = new World(['a', 'b']);
     world.rooms = Array.from({ length: 9 }, () => ({ totalBytes: 1_000 * GIB, freeBytes: 0 }));
     world.day = 1; // 'b' has just been removed
-    await world.look();
+    await world.lookForLong();
     expect(world.left).toEqual(['b']);
     expect(world.keeper.status()).toMatchObject({ isSpaceLow: true });
+  });
+
+  it('warns first, in the log too, when space gets short all at once', async () => {
+    const world = new World(['a', 'b']);
+    world.rooms = [{ totalBytes: 1_000 * GIB, freeBytes: GIB }];
+    await world.look();
+    expect(world.left).toEqual(['b', 'a']);
+    await world.lookForLong();
+    expect(world.warn.mock.calls).toMatchObject([
+      [{ event: 'trash.space-low', oldest: 'a' }],
+      [{ event: 'trash.deleted-early', volume: 'a' }],
+    ]);
   });
 
   it('promises its whole time only while there is room', () => {
@@ -134,7 +153,7 @@ describe('the trash', () => {
     const world = new World(['a', 'b', 'c', 'd'], 'a');
     await world.look();
     world.rooms = [{ totalBytes: 1_000 * GIB, freeBytes: 15 * GIB }];
-    await world.look();
+    await world.lookForLong();
     expect(world.keeper.status()).toMatchObject({ isSpaceLow: true, volumes: 4 });
     world.rooms = [{ totalBytes: 1_000 * GIB, freeBytes: 5 * GIB }];
     await world.look();

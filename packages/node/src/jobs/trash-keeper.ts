@@ -20,6 +20,8 @@ import {
 const LOOK_MS = 5_000;
 /** Milliseconds in which the space of a deleted volume comes back. */
 const RETURN_MS = 600_000;
+/** Milliseconds from the warning to the first deletion, at least. Short, because programs may lack room meanwhile. */
+const WARNED_MS_MIN = 60_000;
 /** Share of all volumes that there can be above which the oldest in the trash make way for new ones. */
 const CROWDED_SHARE = 0.9;
 
@@ -45,7 +47,8 @@ export class TrashKeeper {
   readonly #metrics: TrashMetrics;
   /** Deletions for the sake of room, of which the space may still be coming back. */
   #early: readonly (EarlyDeletion & { readonly atMs: number })[] = [];
-  #isSpaceLow = false;
+  /** Since when this peer warns that space is short, in milliseconds since the epoch. */
+  #warnedAtMs: number | undefined;
 
   constructor(options: TrashKeeperOptions) {
     this.#options = options;
@@ -73,7 +76,7 @@ export class TrashKeeper {
       ...(oldest?.trash !== undefined && {
         oldest: { volume: oldest.name, until: oldest.trash.until },
       }),
-      isSpaceLow: this.#isSpaceLow && all.length > 0,
+      isSpaceLow: this.#warnedAtMs !== undefined && all.length > 0,
     };
   }
 
@@ -81,7 +84,10 @@ export class TrashKeeper {
     const { registry, log, lookMs = LOOK_MS } = this.#options;
     try {
       if (registry.isLeader) await this.#look(signal);
-      else this.#early = [];
+      else {
+        this.#early = [];
+        this.#warnedAtMs = undefined;
+      }
     } catch (error) {
       // Lost leadership or quorum: the next round, or the next leader, does it.
       log.debug({ event: 'trash.round.failed', error });
@@ -91,7 +97,10 @@ export class TrashKeeper {
 
   async #look(signal: AbortSignal): Promise<void> {
     const { registry, now } = this.#options;
-    if (this.#trash().length === 0) return;
+    if (this.#trash().length === 0) {
+      this.#warnedAtMs = undefined;
+      return;
+    }
     const nowText = new Date(now()).toISOString();
     await this.#measureAll(signal);
     for (const volume of this.#deletable()) {
@@ -133,11 +142,12 @@ export class TrashKeeper {
   async #makeRoom(trash: readonly VolumeRecord[]): Promise<void> {
     const { registry, rooms, now } = this.#options;
     const known = await rooms();
-    this.#isSpaceLow = isSpaceLow(known);
+    this.#warnOf(known);
     this.#early = this.#early.filter(({ atMs }) => Math.abs(now() - atMs) < RETURN_MS);
     const count = [...registry.applied().volumes].length;
     const surplus = Math.ceil(count - REGISTRY_LIMITS.volumesMax * CROWDED_SHARE);
     for (const volume of surplus > 0 ? trash.slice(-surplus) : []) await this.#deleteEarly(volume);
+    if (Math.abs(now() - (this.#warnedAtMs ?? now())) < WARNED_MS_MIN) return;
     const hasHadItsTime = (volume: VolumeRecord): boolean =>
       Math.abs(now() - Date.parse(volume.trash?.removedAt ?? '')) >= KEPT_MS_MIN;
     for (let left = trash.filter(hasHadItsTime); ; ) {
@@ -145,6 +155,17 @@ export class TrashKeeper {
       if (next === undefined || !registry.isLeader) return;
       await this.#deleteEarly(next);
       left = left.filter((volume) => volume !== next);
+    }
+  }
+
+  #warnOf(rooms: readonly PeerRoom[]): void {
+    const { log, now } = this.#options;
+    if (!isSpaceLow(rooms)) this.#warnedAtMs = undefined;
+    else if (this.#warnedAtMs === undefined) {
+      this.#warnedAtMs = now();
+      const message =
+        "removed volumes may soon be deleted before their time: see 'holdfast status'";
+      log.warn({ event: 'trash.space-low', oldest: this.#trash().at(-1)?.name, message });
     }
   }
 
