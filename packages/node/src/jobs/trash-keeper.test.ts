@@ -64,12 +64,16 @@ class World {
       this.do({ op: 'volume-ready', volume: number });
       const from = { volume: number, snapshot: 's', generation: 1 };
       if (name === cloned) this.do({ op: 'create-volume', name: 'clone', policy: {}, from });
-      const remove = { op: 'begin-remove', name, force: true } as const;
-      const { turn = 0 } = this.do(remove).removal ?? {};
-      const until = new Date((this.day + 7) * DAY_MS).toISOString();
-      this.do({ op: 'volume-trashed', volume: number, turn, snapshots: 0, until });
-      this.day += 1;
+      this.remove(name, number);
     }
+  }
+
+  /** Puts a volume into the trash; then a day passes. */
+  remove(name: string, volume: VolumeNumber): void {
+    const { turn = 0 } = this.do({ op: 'begin-remove', name, force: true }).removal ?? {};
+    const until = new Date((this.day + 7) * DAY_MS).toISOString();
+    this.do({ op: 'volume-trashed', volume, turn, snapshots: 0, until });
+    this.day += 1;
   }
 
   do(change: Parameters<RegistryState['apply']>[0]['change']) {
@@ -80,7 +84,10 @@ class World {
   }
 
   #delete(volume: VolumeNumber, { isDue = false } = {}): boolean {
-    return this.do({ op: 'delete-trash', volume, isDue }).removal !== undefined;
+    if (this.do({ op: 'delete-trash', volume, isDue }).removal === undefined) return false;
+    this.do({ op: 'volume-destroyed', volume });
+    this.do({ op: 'finish-remove', volume });
+    return true;
   }
 
   get left(): readonly string[] {
@@ -137,6 +144,18 @@ describe('the trash', () => {
       [{ event: 'trash.space-low', oldest: 'a' }],
       [{ event: 'trash.deleted-early', volume: 'a' }],
     ]);
+  });
+
+  it('makes room of a volume whose clone is removed, too, and has no data of its own', async () => {
+    const world = new World(['a', 'b'], 'a');
+    const clone = 2 as VolumeNumber;
+    world.do({ op: 'volume-ready', volume: clone });
+    world.remove('clone', clone);
+    for (const volume of [clone, 3 as VolumeNumber])
+      world.do({ op: 'measure-trash', volume, bytes: 0 });
+    world.rooms = [{ totalBytes: 1_000 * GIB, freeBytes: 0 }];
+    await world.lookForLong();
+    expect(world.left).toEqual(['b']);
   });
 
   it('promises its whole time only while there is room', () => {

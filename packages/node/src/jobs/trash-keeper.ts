@@ -144,16 +144,18 @@ export class TrashKeeper {
     const known = await rooms();
     this.#warnOf(known);
     this.#early = this.#early.filter(({ atMs }) => Math.abs(now() - atMs) < RETURN_MS);
-    const count = [...registry.applied().volumes].length;
-    const surplus = Math.ceil(count - REGISTRY_LIMITS.volumesMax * CROWDED_SHARE);
+    const all = [...registry.applied().volumes].map(({ record }) => record);
+    const surplus = Math.ceil(all.length - REGISTRY_LIMITS.volumesMax * CROWDED_SHARE);
     for (const volume of surplus > 0 ? trash.slice(-surplus) : []) await this.#deleteEarly(volume);
     if (Math.abs(now() - (this.#warnedAtMs ?? now())) < WARNED_MS_MIN) return;
     const hasHadItsTime = (volume: VolumeRecord): boolean =>
       Math.abs(now() - Date.parse(volume.trash?.removedAt ?? '')) >= KEPT_MS_MIN;
     for (let left = trash.filter(hasHadItsTime); ; ) {
-      const next = nextToMakeRoom(left, known, this.#early);
+      const next = nextToMakeRoom(left, known, this.#early, all);
       if (next === undefined || !registry.isLeader) return;
       await this.#deleteEarly(next);
+      // The volume that it comes from may be the oldest now: the next round sees that.
+      if (this.#deletable().some(({ number }) => number === next.from?.volume)) return;
       left = left.filter((volume) => volume !== next);
     }
   }

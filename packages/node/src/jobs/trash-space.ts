@@ -47,11 +47,13 @@ export interface EarlyDeletion {
 /**
  * The volume that has to be deleted next, before its time, since a peer lacks room: the one that was removed first.
  * Undefined: none has to. `trash`: those removed last first. `underWay`: deletions whose space is coming back.
+ * `all`: every volume of the cluster.
  */
 export function nextToMakeRoom(
   trash: readonly VolumeRecord[],
   rooms: readonly PeerRoom[],
   underWay: readonly EarlyDeletion[],
+  all: readonly VolumeRecord[],
 ): VolumeRecord | undefined {
   const comingBack = underWay
     // Each peer has its share of every volume.
@@ -59,5 +61,14 @@ export function nextToMakeRoom(
     .reduce((sum, bytes) => sum + bytes, 0);
   if (!rooms.some((room) => lacking(room) > comingBack)) return undefined;
   // One that gives nothing back, or of which that is not known yet, can stay.
-  return trash.findLast(({ trash: record }) => (record?.bytes ?? 0) > 0);
+  return trash.findLast((volume) => givesRoom(volume, all));
+}
+
+/** By its own data, or as a clone: the volume that it comes from can go when all its clones have gone. */
+function givesRoom({ trash, from }: VolumeRecord, all: readonly VolumeRecord[]): boolean {
+  if ((trash?.bytes ?? 0) > 0) return true;
+  const origin = from && all.find(({ number }) => number === from.volume);
+  if (origin?.state !== 'trashed') return false;
+  const isUsed = all.some((one) => one.from?.volume === origin.number && one.state !== 'trashed');
+  return !isUsed && givesRoom(origin, all);
 }
