@@ -158,6 +158,17 @@ describe('the trash', () => {
     expect(world.left).toEqual(['b']);
   });
 
+  it('makes room again soon, when that of a small volume is used up', async () => {
+    const world = new World(['a', 'b', 'c']);
+    world.do({ op: 'measure-trash', volume: 1 as VolumeNumber, bytes: GIB / 8 });
+    world.rooms = [{ totalBytes: GIB, freeBytes: 0 }];
+    await world.lookForLong();
+    expect(world.left).toEqual(['c', 'b']);
+    world.day += 180_000 / DAY_MS;
+    await world.look();
+    expect(world.left).toEqual(['c']);
+  });
+
   it('promises its whole time only while there is room', () => {
     const removed = { snapshots: 0, until: '1970-01-08T00:00:00.000Z' };
     const rooms = (free: number): PeerRoom[] => [

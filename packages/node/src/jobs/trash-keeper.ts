@@ -14,12 +14,11 @@ import {
   KEPT_MS_MIN,
   nextToMakeRoom,
   type PeerRoom,
+  returnMs,
 } from './trash-space.ts';
 
 /** Milliseconds between two looks at what is in the trash, and how much room there is. */
 const LOOK_MS = 5_000;
-/** Milliseconds in which the space of a deleted volume comes back. */
-const RETURN_MS = 600_000;
 /** Milliseconds from the warning to the first deletion, at least. Short, because programs may lack room meanwhile. */
 const WARNED_MS_MIN = 60_000;
 /** Share of all volumes that there can be above which the oldest in the trash make way for new ones. */
@@ -143,7 +142,7 @@ export class TrashKeeper {
     const { registry, rooms, now } = this.#options;
     const known = await rooms();
     this.#warnOf(known);
-    this.#early = this.#early.filter(({ atMs }) => Math.abs(now() - atMs) < RETURN_MS);
+    this.#early = this.#early.filter(({ atMs, bytes }) => Math.abs(now() - atMs) < returnMs(bytes));
     const all = [...registry.applied().volumes].map(({ record }) => record);
     const surplus = Math.ceil(all.length - REGISTRY_LIMITS.volumesMax * CROWDED_SHARE);
     for (const volume of surplus > 0 ? trash.slice(-surplus) : []) await this.#deleteEarly(volume);

@@ -38,6 +38,16 @@ export function withRisk(
     : removed;
 }
 
+/** Milliseconds in which the space of a deleted volume comes back, at least and at most; and how fast it comes. */
+const RETURN_MS_MIN = 120_000;
+const RETURN_MS_MAX = 600_000;
+const RETURN_BYTES_PER_MS = 10_000;
+
+/** Milliseconds for which so many deleted bytes count as coming back. After that, they are back and may be used up. */
+export function returnMs(bytes: number): number {
+  return Math.min(RETURN_MS_MIN + bytes / RETURN_BYTES_PER_MS, RETURN_MS_MAX);
+}
+
 /** A volume that was deleted to make room; its bytes come back in the minutes after that. */
 export interface EarlyDeletion {
   readonly bytes: number;
