@@ -1,6 +1,6 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import {
   POLICY_KEYS,
@@ -9,8 +9,10 @@ import {
   type VolumePolicy,
   type VolumeRecord,
 } from '@holdfast/protocol';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { callPlugin } from '../../packages/volume-driver/src/testing/plugin-client.ts';
+import { restoreClaimed } from '../../packages/volume-jobs/src/restore/volume-restorer.ts';
+import { connectToCluster } from '../../packages/volume-jobs/src/this-host.ts';
 import { type LocalCluster, startLocalCluster, until } from '../demo/local-cluster.ts';
 import { LAUNCHER } from './command-line.ts';
 
@@ -85,5 +87,23 @@ describe('the options of a volume', () => {
     expect(Object.keys(policy).sort()).toEqual([...POLICY_KEYS].sort());
     expect(await policyOf('docker')).toEqual(policy);
     expect(await policyOf('changed')).toEqual(policy);
+  });
+
+  it('leave nothing of an import that does not fit, and say why', async () => {
+    const { dataDirectory, mountPath, name: host } = cluster.peer(0);
+    const local = join(cluster.root, 'local');
+    mkdirSync(local);
+    writeFileSync(join(local, 'f'), Buffer.alloc(3 << 20, 1));
+    const client = await connectToCluster(dataDirectory);
+    onTestFinished(() => client.close());
+    const restore = {
+      source: { repository: '', volume: 'old', backup: '', host },
+      withPolicy: false,
+    };
+    await client.volumes.createRestored('tight', restore, { quotaBytes: 2 << 20 });
+    const { signal } = new AbortController();
+    await restoreClaimed(client, 'tight', { report() {}, localVolume: async () => local, signal });
+    expect.soft(readdirSync(join(mountPath, 'tight'))).toEqual([]);
+    expect((await client.volumes.get('tight'))?.restore?.trouble).toMatch(/the volume is full/);
   });
 });

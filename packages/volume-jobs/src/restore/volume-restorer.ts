@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Repository, RestoreCounts } from '@holdfast/backup';
 import type { ClusterClient } from '@holdfast/client';
 import {
+  describeFailure,
   HoldfastError,
   type RepositoryAccess,
   type RestoreProgress,
@@ -54,10 +55,6 @@ function isPassing(error: unknown): boolean {
     error instanceof HoldfastError &&
     (error.kind === 'outage' || error.code === 'EBUSY' || isBeingFilled(error))
   );
-}
-
-function said(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }
 
 /** Where a volume's content comes from, opened. */
@@ -162,7 +159,7 @@ class Restorer {
         return 'done';
       } catch (error) {
         if (signal.aborted) return 'left';
-        this.#trouble = said(error);
+        this.#trouble = describeFailure(error);
         this.#report('restore.trouble', { volume: this.#volume.name, reason: this.#trouble });
         if (!isPassing(error)) return 'failed';
         if (performance.now() - this.#movedAtMs > PATIENCE_MS) return 'left';
@@ -182,7 +179,13 @@ class Restorer {
     const { isResumable, write } = await open(this, restore, signal);
     const stage = await this.#stage(fileSystem, root, { isComplete, isResumable, signal });
     if (stage === undefined) return;
-    await write(stage.sink, signal);
+    try {
+      await write(stage.sink, signal);
+    } catch (error) {
+      const isUseless = !isResumable && !isPassing(error) && !signal.aborted;
+      if (isUseless) await stage.discard().catch(() => {}); // else the next attempt removes it
+      throw error;
+    }
     signal.throwIfAborted();
     await this.#client.volumes.noteRestore(number, { by: this.#by, isComplete: true });
     await stage.publish();
@@ -244,7 +247,7 @@ class Restorer {
     },
   ): Promise<VolumeStage | undefined> {
     const onAttributeProblem = (entry: string, what: string, error: unknown): void =>
-      this.#report('restore.attribute', { entry, what, reason: said(error) });
+      this.#report('restore.attribute', { entry, what, reason: describeFailure(error) });
     try {
       const options = { id: STAGE_ID, signal, onAttributeProblem };
       return isResumable
