@@ -90,6 +90,7 @@ describe('a host that is taken out for maintenance', () => {
     await old.holdfast('volume', 'create', 'thin', '--replicas', '1');
     await expect(old.holdfast('node', 'replace', 'h2')).rejects.toThrow(/'thin' has one copy only/);
     await old.holdfast('volume', 'rm', 'thin', '--force');
+    await expect(old.holdfast('node', 'rm', 'h2')).rejects.toThrow(/'thin' in the trash has one/);
     await old.holdfast('trash', 'empty');
 
     const port = await freePorts();

@@ -89,6 +89,18 @@ describe('a volume that is to have another number of copies', () => {
       const left = followers.flatMap((follower) => follower.progress());
       expect(left.filter((one) => one.missingBytes + one.surplusBytes > 0)).toEqual([]);
     });
+
+    // Its only copy is on a peer that is out, and that the map does not name any more.
+    chunks = [cluster.chunkIn(1)];
+    const fetches = wanted(chunks[0] as ChunkId, 3).map((number) =>
+      vi.spyOn(cluster.peer(number).repair.transfer, 'fetch'),
+    );
+    setReplicas('v', 3);
+    await until(() => {
+      for (const fetch of fetches) expect(fetch).toHaveResolvedWith('gone');
+    });
+    const left = followers.flatMap((follower) => follower.progress());
+    expect(left.filter(({ missingBytes }) => missingBytes > 0)).toHaveLength(3);
   });
 
   it('keeps a copy that is too many while one that is to stay is bad', async () => {

@@ -174,7 +174,8 @@ export class ChangedCopies {
     const holders = [...new Set(named)].filter((peer) => peer !== self);
     const outcome = await transfer.fetch(listed, holders, 'missing');
     if (outcome === 'stored') await store.wantedCopies.set([listed.chunk], copies);
-    return outcome !== 'failed';
+    // One that no holder has is still missing: a peer that is out may have it. If it was deleted, the next look shows that.
+    return outcome === 'stored';
   }
 
   async #through(goal: CopyGoal, take: (chunks: readonly Chunk[]) => Promise<void>): Promise<void> {

@@ -1,7 +1,7 @@
 import type { PeerNumber } from '@holdfast/protocol';
 import { describe, expect, it } from 'vitest';
 import type { ClusterStatus } from '../../status/status.ts';
-import { refuseWithoutRoom } from './drain-routes.ts';
+import { refuseWhileCopying, refuseWithoutRoom } from './drain-routes.ts';
 
 /** Peer 1 has 6 bytes, and peer 2 room for 4. */
 function statusOf(drained: { readonly isDrained?: true }): ClusterStatus {
@@ -17,5 +17,22 @@ describe('the room that others need to empty a peer', () => {
     const one = 1 as PeerNumber;
     expect(() => refuseWithoutRoom(statusOf({}), one)).toThrow(/others together have room for 4/);
     expect(() => refuseWithoutRoom(statusOf({ isDrained: true }), one)).not.toThrow();
+  });
+});
+
+describe('a peer that is away while a volume gets more copies', () => {
+  const giveUp = (missingBytes: number, uncounted: readonly string[]) => (): void => {
+    const nodes = [
+      { number: 1, name: 'a', state: 'down' },
+      { number: 2, name: 'b', state: 'up' },
+    ];
+    const status = { nodes, copyChanges: [{ volume: 'v', missingBytes, uncounted }] };
+    refuseWhileCopying(status as unknown as ClusterStatus, 1 as PeerNumber);
+  };
+
+  it('is needed until the others have counted, and lack nothing', () => {
+    expect(giveUp(0, ['a', 'b'])).toThrow(/'a' may have the only copy/);
+    expect(giveUp(5, ['a'])).toThrow(/'a' may have the only copy/);
+    expect(giveUp(0, ['a'])).not.toThrow();
   });
 });

@@ -1,6 +1,6 @@
 /** Routes of the admin API that empty a peer, give it data again, and have a new one take its place. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { bytesText, HoldfastError, type PeerNumber } from '@holdfast/protocol';
+import { bytesText, HoldfastError, isEmpty, type PeerNumber } from '@holdfast/protocol';
 import { z } from 'zod';
 import type { Registry } from '../../membership/registry.ts';
 import type { CreateToken } from '../../membership/tokens.ts';
@@ -46,7 +46,11 @@ export function addDrains(
   api.post('/v1/nodes/:number/drain', { schema: drain, config }, async ({ params, body }) => {
     const peer = params.number as PeerNumber;
     const { force } = body;
-    if (!force) refuseWithoutRoom(await statusOfAll(status, peer), peer);
+    if (!force) {
+      const known = await statusOfAll(status, peer);
+      refuseWithoutRoom(known, peer);
+      refuseWhileCopying(known, peer);
+    }
     await registry.execute({ op: 'drain-peer', peer, force });
     return {};
   });
@@ -69,7 +73,7 @@ export function addDrains(
   api.post('/v1/nodes/:number/replace', { schema: replace, config }, async ({ params, body }) => {
     const peer = params.number as PeerNumber;
     const { force } = body;
-    if (!force) await statusOfAll(status, peer);
+    if (!force) refuseWhileCopying(await statusOfAll(status, peer), peer);
     const expiresAt = new Date(Date.now() + REPLACE_MS).toISOString();
     const { token, record } = await createToken('node', expiresAt, { peer, force });
     return { token, id: record.id, role: record.role, expiresAt };
@@ -80,7 +84,7 @@ export function addDrains(
  * The status when each peer but this one has answered, or is known to be down: one that died a moment ago still counts
  * as up, and would be relied on. Throws CONFLICT when a peer stays silent.
  */
-async function statusOfAll(
+export async function statusOfAll(
   status: () => Promise<ClusterStatus>,
   but: PeerNumber,
 ): Promise<ClusterStatus> {
@@ -113,5 +117,27 @@ export function refuseWithoutRoom({ nodes }: ClusterStatus, number: PeerNumber):
   throw new HoldfastError(
     'CONFLICT',
     `the peer has ${bytesText(usedBytes)}, and all others together have room for ${bytesText(freeBytes)}: add a peer or a disk first, or force it (--force)`,
+  );
+}
+
+/**
+ * Throws CONFLICT when a peer is away, and a volume does not have its new number of copies yet. The registry knows only
+ * the number that is wanted, and would take the peer's copies for spare ones.
+ */
+export function refuseWhileCopying(
+  { nodes, copyChanges }: ClusterStatus,
+  number: PeerNumber,
+): void {
+  const peer = nodes.find((node) => node.number === number);
+  if (peer?.state !== 'down' && peer?.state !== 'out') return;
+  if (peer.left !== undefined && isEmpty(peer.left)) return;
+  const up = new Set(nodes.filter(({ state }) => state === 'up').map(({ name }) => name));
+  const change = copyChanges.find(
+    ({ missingBytes, uncounted }) => missingBytes > 0 || uncounted.some((name) => up.has(name)),
+  );
+  if (change === undefined) return;
+  throw new HoldfastError(
+    'CONFLICT',
+    `volume '${change.volume}' does not have its new number of copies yet, and '${peer.name}' may have the only copy of a part of it: wait ('holdfast volume inspect' shows what is left), start that peer, or force it (--force)`,
   );
 }

@@ -10,7 +10,7 @@ import type { VolumeSnapshots } from '../../volumes/snapshots.ts';
 import type { VolumeLifecycle } from '../../volumes/volumes.ts';
 import type { Api } from './api.ts';
 import { addAttachments } from './attachment-routes.ts';
-import { addDrains } from './drain-routes.ts';
+import { addDrains, refuseWhileCopying, statusOfAll } from './drain-routes.ts';
 import { addProbes, type ProbeOperations } from './probes.ts';
 import { addRepositories } from './repository-routes.ts';
 import * as schemas from './schemas.ts';
@@ -65,7 +65,7 @@ function addCluster(api: Api, operations: AdminOperations): void {
   api.get('/v1/openapi.json', hidden, () => (api as unknown as { swagger(): object }).swagger());
 }
 
-function addNodes(api: Api, { map, registry }: AdminOperations): void {
+function addNodes(api: Api, { map, registry, status }: AdminOperations): void {
   const tags = ['nodes'];
   const querystring = schemas.NO_QUERY;
   const list = {
@@ -100,7 +100,9 @@ function addNodes(api: Api, { map, registry }: AdminOperations): void {
     { schema: remove, config: { roles: ADMINS } },
     async (request) => {
       const peer = request.params.number as PeerNumber;
-      await registry.execute({ op: 'remove-peer', peer, force: request.query.force });
+      const { force } = request.query;
+      if (!force) refuseWhileCopying(await statusOfAll(status, peer), peer);
+      await registry.execute({ op: 'remove-peer', peer, force });
       return {};
     },
   );
