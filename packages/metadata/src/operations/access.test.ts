@@ -186,6 +186,15 @@ describe("a volume with access 'single'", () => {
     expect(shard.run(TOUCH, other)).toMatchObject({ detail: { usedBy: 'host-2' } });
   });
 
+  it('stays with the host that has it mounted, also when that one keeps nothing in memory', () => {
+    const shard = new TestShard();
+    const other = { session: shard.session };
+    shard.open(2);
+    shard.internal({ op: 'set-access', access: 'single', attached: ['host-2'] });
+    expect(() => shard.internal({ op: 'attach-volume', host: 'host-1' })).toThrow('DELEGATED');
+    expect(shard.run(TOUCH, other)).toMatchObject({ detail: { usedBy: 'host-2' } });
+  });
+
   it('stays with the host that holds it exclusively, and that one is not interrupted', () => {
     const shard = new TestShard();
     const [user, other] = [{ session: shard.open(2) }, { session: shard.session }];

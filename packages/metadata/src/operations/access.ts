@@ -1,8 +1,11 @@
 /** Operations on who may use a volume: see single-host.ts. */
+
 import { HoldfastError, type Operation, type OperationAnswer } from '@holdfast/protocol';
 import { type Context, changeVolume, volumeOf } from '../context.ts';
 import { returnDirectories } from '../held/held-directories.ts';
+import { liveSessionsKey } from '../keys.ts';
 import { FOR_MANY_HOSTS } from '../records.ts';
+import { LIVE_SESSIONS } from '../shard-records.ts';
 import {
   enter,
   hostOf,
@@ -38,10 +41,20 @@ export function setAccess(
 function usersLeft(context: Context, attached: readonly string[]): number[] {
   const holders = openAmong(context.transaction, volumeOf(context).holders);
   const user = attached[0] ?? holders[0]?.host;
+  // Then nothing tells which of its sessions serves the containers.
+  if (holders.length === 0 && user !== undefined) return sessionsOf(context, user);
   const others = holders.filter(({ host }) => host !== user);
   if (others.length === 0) return holders.map(({ ordinal }) => ordinal);
   const sessions = others.map(({ session }) => session);
   throw new HoldfastError('DELEGATED', undefined, { detail: { sessions } });
+}
+
+/** Ordinals of all open sessions of a host. */
+function sessionsOf({ transaction }: Context, host: string): number[] {
+  const all = transaction.read(LIVE_SESSIONS, liveSessionsKey())?.ordinals ?? [];
+  return openAmong(transaction, all)
+    .filter((open) => open.host === host)
+    .map(({ ordinal }) => ordinal);
 }
 
 export function attachVolume(context: Context, { host }: Of<'attach-volume'>): OperationAnswer {
