@@ -18,7 +18,8 @@ mount -o loop,noatime "$dir/disk.img" "$disk"
 # Folders of the machine that this host may change: copy on write, the changes on the host's disk.
 own_layer() {
   mkdir -p "$disk/layers$1" "$disk/layer-work$1"
-  mount -t overlay -o "lowerdir=$1,upperdir=$disk/layers$1,workdir=$disk/layer-work$1" overlay "$1"
+  # xino: else a directory gets another inode number when the kernel has forgotten it, which tar takes for a rename.
+  mount -t overlay -o "xino=on,lowerdir=$1,upperdir=$disk/layers$1,workdir=$disk/layer-work$1" overlay "$1"
 }
 # Folders that are the host's alone, plain ext4 of its disk.
 own_folder() {
