@@ -1,4 +1,5 @@
 /** Starts the parts of a peer in order, and stops them in reverse order. */
+
 import { setMaxListeners } from 'node:events';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
@@ -27,6 +28,7 @@ import { BackupJobs } from './jobs/backup-jobs.ts';
 import { BackupWatch } from './jobs/overdue-backups.ts';
 import { SnapshotSchedules } from './jobs/snapshot-schedules.ts';
 import { TrashKeeper } from './jobs/trash-keeper.ts';
+import { roomsOf } from './jobs/trash-space.ts';
 import { serveShards } from './leaders/shard-calls.ts';
 import { DATA_NAMES, inspectDirectory, lockDirectory } from './membership/data-directory.ts';
 import { type Discovery, EventualDiscovery, LAST_KNOWN_ADDRESSES } from './membership/discovery.ts';
@@ -206,7 +208,7 @@ async function serve(core: Core): Promise<void> {
   const trash = new TrashKeeper({
     ...core,
     now: Date.now,
-    rooms: async () => (await status()).nodes.flatMap(({ space }) => space ?? []),
+    rooms: async () => roomsOf((await status()).nodes),
   });
   serveShards(rpc, core.shardCalls, () => answerHere(core, source));
   serveRegistry(wire, { registry, map, volumes, snapshots: core.snapshots, jobs, status });

@@ -1,10 +1,10 @@
 import { HoldfastError, type VolumeNumber } from '@holdfast/protocol';
-import { RegistryState, trashedVolumes } from '@holdfast/registry';
+import { REGISTRY_LIMITS, RegistryState, trashedVolumes } from '@holdfast/registry';
 import { Registry as MetricsRegistry } from 'prom-client';
 import { describe, expect, it, vi } from 'vitest';
 import type { LookInShard } from '../leaders/shard-calls.ts';
 import { TrashKeeper } from './trash-keeper.ts';
-import { type PeerRoom, withRisk } from './trash-space.ts';
+import { type PeerRoom, roomsOf, withRisk } from './trash-space.ts';
 
 const GIB = 2 ** 30;
 const DAY_MS = 86_400_000;
@@ -123,6 +123,21 @@ describe('the trash', () => {
     world.day = 8;
     await world.look();
     expect(world.left).toEqual(['c']);
+  });
+
+  it('warns first, and keeps what was just removed, when there are too many volumes', async () => {
+    const world = new World(['a', 'b']);
+    using _limit = vi.spyOn(REGISTRY_LIMITS, 'volumesMax', 'get').mockReturnValue(0 as never);
+    world.day = 1;
+    await world.look();
+    expect(world.keeper.status()).toMatchObject({ volumes: 2, isSpaceLow: true });
+    await world.lookForLong();
+    expect(world.left).toEqual(['b']);
+  });
+
+  it('makes no room on a peer that is drained', () => {
+    const space = { totalBytes: GIB, freeBytes: 0 };
+    expect(roomsOf([{ space, isDrained: true }, { space }, {}])).toEqual([space]);
   });
 
   it('warns first, when a volume is removed while space is short already', async () => {

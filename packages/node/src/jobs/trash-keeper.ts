@@ -141,15 +141,16 @@ export class TrashKeeper {
   async #makeRoom(trash: readonly VolumeRecord[]): Promise<void> {
     const { registry, rooms, now } = this.#options;
     const known = await rooms();
-    this.#warnOf(known);
     this.#early = this.#early.filter(({ atMs, bytes }) => Math.abs(now() - atMs) < returnMs(bytes));
     const all = [...registry.applied().volumes].map(({ record }) => record);
     const surplus = Math.ceil(all.length - REGISTRY_LIMITS.volumesMax * CROWDED_SHARE);
-    for (const volume of surplus > 0 ? trash.slice(-surplus) : []) await this.#deleteEarly(volume);
+    this.#warnIf(surplus > 0 || isSpaceLow(known));
     if (Math.abs(now() - (this.#warnedAtMs ?? now())) < WARNED_MS_MIN) return;
     const hasHadItsTime = (volume: VolumeRecord): boolean =>
       Math.abs(now() - Date.parse(volume.trash?.removedAt ?? '')) >= KEPT_MS_MIN;
-    for (let left = trash.filter(hasHadItsTime); ; ) {
+    let left = trash.filter(hasHadItsTime);
+    for (const volume of surplus > 0 ? left.splice(-surplus) : []) await this.#deleteEarly(volume);
+    for (;;) {
       const next = nextToMakeRoom(left, known, this.#early, all);
       if (next === undefined || !registry.isLeader) return;
       await this.#deleteEarly(next);
@@ -159,9 +160,9 @@ export class TrashKeeper {
     }
   }
 
-  #warnOf(rooms: readonly PeerRoom[]): void {
+  #warnIf(isShort: boolean): void {
     const { log, now } = this.#options;
-    if (!isSpaceLow(rooms)) this.#warnedAtMs = undefined;
+    if (!isShort) this.#warnedAtMs = undefined;
     else if (this.#warnedAtMs === undefined) {
       this.#warnedAtMs = now();
       const message =

@@ -26,6 +26,16 @@ export function isSpaceLow(rooms: readonly PeerRoom[]): boolean {
   return rooms.some((room) => lacking(room, WARNED_TIMES) > 0);
 }
 
+/** Of the peers that say it and take data: a drained one gains nothing by what is deleted. */
+export function roomsOf(
+  peers: readonly {
+    readonly space?: PeerRoom | undefined;
+    readonly isDrained?: boolean | undefined;
+  }[],
+): readonly PeerRoom[] {
+  return peers.filter(({ isDrained }) => isDrained !== true).flatMap(({ space }) => space ?? []);
+}
+
 /** Adds to what is told of a volume that was removed just now that it may not get its whole time. */
 export function withRisk(
   removed: RemovedVolume,

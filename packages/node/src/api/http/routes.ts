@@ -2,7 +2,7 @@
 
 import { type ClusterMap, HoldfastError, type PeerNumber, parseDuration } from '@holdfast/protocol';
 import { isSerial } from '@holdfast/rpc/certificates';
-import { withRisk } from '../../jobs/trash-space.ts';
+import { roomsOf, withRisk } from '../../jobs/trash-space.ts';
 import type { Registry } from '../../membership/registry.ts';
 import type { CreateToken } from '../../membership/tokens.ts';
 import type { ClusterStatus } from '../../status/status.ts';
@@ -186,8 +186,7 @@ function addVolumes(api: Api, { registry, volumes, status }: AdminOperations): v
     const removed = await volumes.remove(request.params.name, request.query.force);
     // It is removed, whether or not the peers tell their room.
     const { nodes } = await status().catch(() => ({ nodes: [] }));
-    const rooms = nodes.flatMap(({ space }) => space ?? []);
-    return withRisk(removed, rooms, nowMs);
+    return withRisk(removed, roomsOf(nodes), nowMs);
   });
 }
 
