@@ -39,8 +39,13 @@ export function completePolicy(
 
 function durableCopies(asked: Asked, base: VolumePolicy): number | string {
   const replicas = asked.replicas ?? base.replicas;
-  const kept = asked.replicas === undefined ? base.minReplicas : undefined;
-  const wanted = asked.minReplicas ?? kept ?? Math.floor(replicas / 2) + 1;
+  const majorityOf = (copies: number): number => Math.floor(copies / 2) + 1;
+  // Who has asked for more than a majority does not get less by changing the number of copies.
+  const least =
+    base.minReplicas > majorityOf(base.replicas) ? Math.min(base.minReplicas, replicas) : 0;
+  const kept =
+    replicas === base.replicas ? base.minReplicas : Math.max(least, majorityOf(replicas));
+  const wanted = asked.minReplicas ?? kept;
   if (wanted <= replicas) return wanted;
   return `min-replicas is a whole number from 1 to ${replicas}, the number of replicas, not ${wanted}`;
 }
