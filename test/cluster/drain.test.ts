@@ -53,6 +53,10 @@ describe('a host that is taken out for maintenance', () => {
     await expect(first?.holdfast('node', 'drain', 'h1')).rejects.toThrow(
       /only 2 of at least 3 peers.*add a peer first/,
     );
+    expect(await first?.holdfast('node', 'drain', 'h3', '--force')).toMatch(
+      /no peer can take its shards: add a peer/,
+    );
+    await first?.holdfast('node', 'activate', 'h3');
     await cluster.addPeer();
     await until('all is in its place', () => cluster.settled());
     const volume = await cluster.volume('v', 3);

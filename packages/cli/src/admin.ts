@@ -159,7 +159,7 @@ function silence(where: string, cause: NodeJS.ErrnoException): string {
     if (peer !== undefined)
       return `the peer of this host (process ${peer}) does not answer yet; it is starting or stopping, try again in a few seconds`;
   }
-  return `no peer answers at ${where} (${cause.code ?? cause.message}); start it with 'holdfast run', or name another with --host`;
+  return `no peer answers at ${where} (${cause.code ?? cause.message}); it may still be starting; if not, start its container or service, or 'holdfast run', or name another with --host`;
 }
 
 function parse(text: string, { host }: AdminTarget): unknown {

@@ -39,3 +39,14 @@ export function holdingsText({ partitions, shards }: PeerHoldings): string {
   ];
   return parts.length === 0 ? 'nothing' : parts.join(' and ');
 }
+
+/** Whether a drained peer has given away all that it can: below three usable peers, shards keep their members (decision 0002). */
+export function isLeftVoting(
+  left: PeerHoldings,
+  peers: readonly { readonly state: string }[],
+  shards: readonly { readonly members: readonly unknown[] }[],
+): boolean {
+  const usable = peers.filter(({ state }) => state === 'up' || state === 'down');
+  const hasGrown = shards.every(({ members }) => members.length > 1);
+  return left.partitions === 0 && left.shards > 0 && usable.length < 3 && hasGrown;
+}

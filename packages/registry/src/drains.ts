@@ -27,7 +27,7 @@ export function whyNeeded(records: RegistryRecords, peer: PeerRecord): string | 
   const { number, name, state } = peer;
   const held = holdingsOf(number, records.partitions, records.shards.values());
   if (state === 'draining' && !isEmpty(held))
-    return `peer '${name}' is not empty yet: ${holdingsText(held)} are on their way to others; wait, or force it (--force)`;
+    return `peer '${name}' is not empty yet: ${holdingsText(held)} are left; 'holdfast status' says whether to wait or to add a peer, or force it (--force)`;
   if (!mayHaveData(records, peer)) return undefined;
   const away = [...records.peers.values()]
     .map(({ record }) => record)

@@ -52,6 +52,12 @@ describe('a local Docker volume', () => {
     await expect(volumes.directoryOf('other')).rejects.toMatchObject({ code: 'NOT_FOUND' });
   });
 
+  it("hides the cluster's volume of the same name", async () => {
+    expect([await volumes.hides('old'), await volumes.hides('other')]).toEqual([true, false]);
+    volume = { Driver: 'holdfast', Mountpoint: '' };
+    expect(await volumes.hides('old')).toBe(false);
+  });
+
   it('is refused while a container may write to it, by its name or by its directory', async () => {
     const web = { Id: 'a'.repeat(64), Names: ['/web'] };
     containers = [{ ...web, Mounts: [{ Name: 'old', Source: mountpoint, RW: false }] }];

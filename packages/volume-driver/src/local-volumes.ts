@@ -71,6 +71,11 @@ export class LocalVolumes {
     );
   }
 
+  /** Whether the engine has a local volume of this name, which containers get in place of the cluster's. False without an engine. */
+  async hides(name: string): Promise<boolean> {
+    return (await this.#volume(name).catch(() => undefined))?.Driver === 'local';
+  }
+
   /** Whether a directory of the host is seen here. A container may have another one of the name that somebody chose. */
   async #isSeen(directory: string, isChosen: boolean): Promise<boolean> {
     try {

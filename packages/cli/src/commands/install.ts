@@ -1,7 +1,9 @@
+import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { CONTAINER_NAME, startContainer } from '@holdfast/host/container/holdfast-container';
 import { PLUGIN_NAME, startPlugin } from '@holdfast/host/container/managed-plugin';
 import { stopSignal } from '@holdfast/host/stop-signal';
+import { HoldfastError } from '@holdfast/protocol';
 import { ENGINE_SOCKET, EngineApi } from '@holdfast/volume-driver/engine-api';
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
@@ -36,6 +38,11 @@ export function addInstall(program: Command): void {
     )
     .action(async (options: InstallOptions, command: Command) => {
       const { output } = contextOf(command);
+      if (!existsSync(options.engine))
+        throw new HoldfastError(
+          'UNREACHABLE',
+          `there is no engine at ${options.engine}: add '-v /run/docker.sock:${options.engine}' to 'docker run'`,
+        );
       const api = new EngineApi(options.engine);
       const token =
         options.tokenFile === undefined ? '' : (await readFile(options.tokenFile, 'utf8')).trim();

@@ -1,5 +1,5 @@
 import type { ClusterStatus, PeerStatus } from '@holdfast/node';
-import { HoldfastError, holdingsText, isEmpty } from '@holdfast/protocol';
+import { HoldfastError, holdingsText, isEmpty, isLeftVoting } from '@holdfast/protocol';
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
 import { Countdown } from '../countdown.ts';
@@ -25,11 +25,15 @@ export function addDrain(node: Command): void {
       const { admin, output } = context;
       const { number, name } = await findPeer(context, peer);
       await admin('POST', `/v1/nodes/${number}/drain`, { force: options.force === true });
-      const isDone = options.wait && (await untilEmpty(context, number));
-      output.result({ peer: name, number, isEmpty: isDone }, () => [
-        isDone
-          ? `peer ${name} is empty: stop it, or have it forgotten with 'holdfast node rm ${name}'`
-          : `peer ${name} is being emptied; 'holdfast node ls' shows what is left`,
+      const outcome = options.wait ? await untilEmpty(context, number) : 'under-way';
+      const said = {
+        empty: `is empty: stop it, or have it forgotten with 'holdfast node rm ${name}'`,
+        voting: `has given its data away, but no peer can take its shards: add a peer, or undo this with 'holdfast node activate ${name}'`,
+        'under-way': "is being emptied; 'holdfast node ls' shows what is left",
+        activated: 'was activated meanwhile, and gets data again',
+      }[outcome];
+      output.result({ peer: name, number, isEmpty: outcome === 'empty' }, () => [
+        `peer ${name} ${said}`,
       ]);
     });
   node
@@ -63,17 +67,21 @@ function waitsFor(nodes: readonly PeerStatus[]): string {
   return down.length === 0 ? '' : `; waits for ${down.join(', ')}, which is down: start it`;
 }
 
-/** Tells how far it is until the peer is empty; false when somebody has activated it. */
-async function untilEmpty(context: Context, number: number): Promise<boolean> {
+/** Tells how far it is until the peer is as empty as it can get, or somebody has activated it. */
+async function untilEmpty(
+  context: Context,
+  number: number,
+): Promise<'empty' | 'voting' | 'activated' | 'under-way'> {
   const sinceMs = performance.now();
   const countdown = new Countdown();
   let isHeard = false;
   let told = '';
   for (;;) {
-    const { nodes } = await context.admin<ClusterStatus>('GET', '/v1/status');
+    const { nodes, shards } = await context.admin<ClusterStatus>('GET', '/v1/status');
     const { left, name, state, isDrained } = peerIn(nodes, String(number));
     if (isDrained === true && left !== undefined) {
-      if (isEmpty(left)) return true;
+      if (isEmpty(left)) return 'empty';
+      if (isLeftVoting(left, nodes, shards)) return 'voting';
       isHeard = true;
       const time = countdown.text(left.partitions);
       const hint =
@@ -81,7 +89,8 @@ async function untilEmpty(context: Context, number: number): Promise<boolean> {
       const line = `${name}: ${holdingsText(left)} left${hint}${waitsFor(nodes)}`;
       if (line !== told) context.output.progress(line);
       told = line;
-    } else if (isHeard || performance.now() - sinceMs > HEARD_MS) return false;
+    } else if (isHeard || performance.now() - sinceMs > HEARD_MS)
+      return isHeard ? 'activated' : 'under-way';
     await new Promise((resolve) => setTimeout(resolve, LOOK_MS));
   }
 }

@@ -5,6 +5,8 @@ import {
   type TrashRecord,
   type VolumeRecord,
 } from '@holdfast/protocol';
+import { ENGINE_SOCKET, EngineApi } from '@holdfast/volume-driver/engine-api';
+import { LocalVolumes } from '@holdfast/volume-driver/local-volumes';
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
 import { table } from '../output.ts';
@@ -62,6 +64,11 @@ function addRestore(trash: Command): void {
       output.result(volume, () => [
         `volume ${volume.name} is back${withSnapshots(chosen.snapshots)}, as it was at ${chosen.removedAt}`,
       ]);
+      // `docker run -v NAME:…` has made one, if it came while the volume was in the trash.
+      if (await new LocalVolumes(new EngineApi(ENGINE_SOCKET)).hides(volume.name))
+        output.progress(
+          `containers of this host get a local Docker volume of the same name instead: save what is in that, then 'docker volume rm ${volume.name}'`,
+        );
     });
 }
 

@@ -1,3 +1,4 @@
+import type { ClusterStatus } from '@holdfast/node';
 import {
   HoldfastError,
   POLICY_KEYS,
@@ -28,6 +29,11 @@ export function addVolumeSet(volume: Command): void {
             `${name}: ${policyField(key).option} is ${valueText(key, changed.policy[key])} now`,
         ),
       );
+      if (asked.replicas === undefined) return;
+      const { nodes } = await admin<ClusterStatus>('GET', '/v1/status');
+      const peers = nodes.filter(({ isDrained }) => isDrained !== true).length;
+      if (peers < asked.replicas)
+        output.progress(`each copy needs a peer of its own: it has ${peers} until more peers join`);
     });
 }
 

@@ -47,7 +47,7 @@ export async function createTakenOver(
     });
     line.end();
     output.result({ name, from: localVolume, warnings: warnings.count }, () => [
-      `volume ${name} is ready, with all that the local volume ${localVolume} has; that is still there ('docker volume rm ${localVolume}' removes it)`,
+      `volume ${name} is ready, with all that the local volume ${localVolume} has; that is still there${name === localVolume ? ', and containers of this host get it in place of the new one' : ''} ('docker volume rm ${localVolume}' removes it)`,
     ]);
   } finally {
     line.end();

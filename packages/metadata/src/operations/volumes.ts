@@ -110,7 +110,7 @@ export function refuseContent(context: Context, snapshots: number): void {
   if (inodeOf(context, ROOT_INODE).record.children > 0)
     throw new HoldfastError(
       'ENOTEMPTY',
-      'the volume is not empty; empty it first, or force it (--force)',
+      'the volume is not empty; --force removes it with its files, to the trash unless that is switched off',
     );
 }
 

@@ -6,6 +6,7 @@ import {
   holdingsOf,
   holdingsText,
   isEmpty,
+  isLeftVoting,
   type PeerHoldings,
   type PeerNumber,
   type PeerRecord,
@@ -99,7 +100,7 @@ export function describeCluster(input: StatusInput): ClusterStatus {
   const moving = map.partitions.filter((partition) => partition.previous !== undefined).length;
   const errors = leaderless(shards);
   const warnings = [
-    ...absent(peers),
+    ...absent(peers, shards),
     ...growing(map, shards),
     ...movingReasons(moving),
     ...thin(map),
@@ -146,13 +147,18 @@ function leaderless(shards: readonly ShardStatus[]): StatusReason[] {
     }));
 }
 
-function absent(peers: readonly PeerStatus[]): StatusReason[] {
+function absent(peers: readonly PeerStatus[], shards: readonly ShardStatus[]): StatusReason[] {
   return peers
     .filter((peer) => peer.state !== 'up')
     .map((peer) => ({
       code: `peer.${peer.state}`,
       message: `peer ${peer.number} '${peer.name}' is ${peer.state}${leftText(peer)}`,
-      fix: wayOut(peer),
+      fix:
+        peer.state === 'draining' &&
+        peer.left !== undefined &&
+        isLeftVoting(peer.left, peers, shards)
+          ? `add a peer, which takes its shards, or give it data again with 'holdfast node activate ${peer.name}'`
+          : wayOut(peer),
     }));
 }
 
@@ -165,7 +171,7 @@ function wayOut({ name, state, isDrained, left }: PeerStatus): string {
   if (isDrained === true && left !== undefined && isEmpty(left))
     return `stop it, or have it forgotten with 'holdfast node rm ${name}'; 'holdfast node activate ${name}' gives it data again`;
   if (state === 'draining') return 'nothing: its data is being copied to others';
-  const start = `start it with 'holdfast run' on ${name}`;
+  const start = `start ${name}, or Holdfast there (its container, its service, or 'holdfast run')`;
   return isDrained === true
     ? `${start}, and others get the rest; if it will not come back, 'holdfast node rm ${name}'`
     : `${start}; if it will not come back, 'holdfast node replace ${name}'`;
