@@ -1,5 +1,6 @@
 import { FILE_WORKLOADS, type Figures } from '@holdfast/host/bench/workloads';
 import { git, npm, postgresql, sqlite, tar } from './applications.ts';
+import { inMemory } from './in-memory.ts';
 import { manyFiles } from './many-files.ts';
 import { chosen } from './names.ts';
 import type { Scale } from './scale.ts';
@@ -10,6 +11,7 @@ export type Workload = (directory: string, scale: Scale) => Promise<Figures>;
 /** In the order they run. */
 export const WORKLOADS: Readonly<Record<string, Workload>> = {
   ...FILE_WORKLOADS,
+  'random-in-memory': inMemory,
   'many-files': manyFiles,
   tar,
   sqlite,
