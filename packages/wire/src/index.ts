@@ -8,3 +8,4 @@ export { type LocalSocket, localSocketOf } from './local-socket.ts';
 export { type ShapeOf, type WireHandler, WireServer, type WireServerOptions } from './server.ts';
 export { type StrangerLimits, Strangers } from './strangers.ts';
 export { checkKey, checkTlsMaterial } from './tls-material.ts';
+export { cachedBytesDropped } from './v8-garbage-collection.ts';

@@ -1,15 +1,18 @@
 /** Has V8 free the memory of sent bodies early. */
 import { setFlagsFromString } from 'node:v8';
-import { runInNewContext } from 'node:vm';
+import { measureMemory, runInNewContext } from 'node:vm';
 
 /** Bytes of bodies after which what died young is collected: half of what makes V8 collect all. */
 const BYTES_BETWEEN = 8 * 2 ** 20;
+/** Bytes that caches may have dropped before their memory is freed. */
+const DROPPED_BYTES_MAX = 128 * 2 ** 20;
 
 // Bodies that live longer count as the heap's own objects do. Else V8 marks the whole heap each time that some
 // dozen megabytes of them have come: a third of a mount's processor time for a large file.
 setFlagsFromString('--external-memory-accounted-in-global-limit');
 
 let bytes = 0;
+let droppedBytes = 0;
 const counted = new WeakSet<Uint8Array>();
 let collect: (() => void) | undefined;
 
@@ -27,6 +30,18 @@ export function bodyPassed(body: Uint8Array): void {
   bytes = 0;
   collect ??= collector();
   setImmediate(collect);
+}
+
+/**
+ * Counts bytes that a cache has dropped, and has V8 go through its whole heap for them, in steps. By itself it waits until
+ * the garbage is larger than the cache.
+ */
+export function cachedBytesDropped(count: number): void {
+  droppedBytes += count;
+  if (droppedBytes < DROPPED_BYTES_MAX) return;
+  droppedBytes = 0;
+  // The only call of Node.js that starts a collection without stopping the process for it.
+  measureMemory({ execution: 'eager' }).catch(() => {});
 }
 
 /** V8's own function, which it shows only to contexts that are made while the flag is set. */

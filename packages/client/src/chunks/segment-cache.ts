@@ -1,5 +1,7 @@
 /** Keeps pieces of chunks in memory. */
+
 import type { ChunkId } from '@holdfast/protocol';
+import { cachedBytesDropped } from '@holdfast/wire';
 
 /** Bytes that are read and kept together: several checksum blocks, and little beside a 4 KiB read. */
 const SEGMENT_BYTES = 256 * 1024;
@@ -107,6 +109,7 @@ export class SegmentCache {
   #drop(key: string, { length }: Segment): void {
     this.#segments.delete(key);
     this.#bytes -= length;
+    cachedBytesDropped(length);
   }
 }
 
