@@ -61,6 +61,21 @@ describe('one truth on every host', () => {
     }
   });
 
+  it('keeps what is mounted inside a volume, when another host changes it and when the daemon is killed', async () => {
+    const here = await cluster.volume('nested');
+    const there = join(cluster.peer(1).mountPath, 'nested');
+    // In a name space of its own, as in a container. After some changes the volume is cached.
+    const script = `
+      for i in 1 2 3 4 5 6 7 8 9; do mkdir "$0/$i"; done
+      mkdir -p "$0/a/b" && mount -t tmpfs none "$0/a/b" && touch "$0/a/b/inner"
+      touch "$1/other"; ls "$0/a/b"
+      kill -KILL $2; touch "$0/back" "$1/again"; ls "$0/a/b"`;
+    const daemon = String(await cluster.peer(0).mountDaemonPid());
+    const { stdout } = await run('unshare', ['-m', 'sh', '-ec', script, here, there, daemon]);
+    await cluster.peer(0).holdfast('volume', 'rm', 'nested', '--force');
+    expect(stdout).toBe('inner\ninner\n');
+  });
+
   it('shows that a file was read, on this host at once and on others when the mount has ended', async () => {
     writeFileSync(on(0, 'read'), 'x');
     utimesSync(on(0, 'read'), 1, 1);

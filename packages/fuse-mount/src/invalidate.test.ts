@@ -6,7 +6,7 @@ import {
 } from '@holdfast/protocol';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { OpenHandles } from './handles.ts';
-import { Invalidator } from './invalidate.ts';
+import { Invalidator, TAKEN_IN_MS } from './invalidate.ts';
 import { VALID_MS_MAX } from './kernel/encode.ts';
 import { encodeInvalidateEntry, encodeInvalidateInode } from './kernel/notify.ts';
 
@@ -66,6 +66,20 @@ describe('Invalidator', () => {
     );
   });
 
+  it.each([0, TAKEN_IN_MS])(
+    'drops a name only when its answer of %i ms ago was taken in',
+    async (agoMs) => {
+      const invalidator = make();
+      const [name] = hex([encodeInvalidateEntry(node(1), 'a')]);
+      invalidator.nameAnswered(node(1), 'a', answer(5, 1000));
+      nowMs += agoMs;
+      void invalidator.invalidate(volume);
+      expect(sent.some((one) => one === name)).toBe(agoMs > 0);
+      await invalidator.invalidate(volume);
+      expect(sent).toContain(name);
+    },
+  );
+
   it('drops the name of a volume, and one in its root that is the same', async () => {
     const invalidator = make();
     invalidator.nameAnswered(node(1, 0), 'v', answer(1, 1000));
@@ -85,9 +99,9 @@ describe('Invalidator', () => {
     await invalidator.invalidate(volume);
     expect(sent).toEqual(
       hex([
-        encodeInvalidateEntry(node(1), 'a'),
         encodeInvalidateInode(node(5), 0),
         encodeInvalidateInode(node(8), 0),
+        encodeInvalidateEntry(node(1), 'a'),
       ]),
     );
     sent = [];

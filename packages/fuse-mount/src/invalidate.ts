@@ -1,4 +1,5 @@
 /** Has the kernel drop names, attributes and pages that another host has changed. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import {
   type Invalidation,
   type NodeAnswer,
@@ -21,10 +22,23 @@ interface AnsweredNode {
   readonly mode: number;
 }
 
+/** A name that the kernel may have, and when it was last told of it. */
+interface AnsweredName {
+  readonly parent: NodeReference;
+  readonly name: string;
+  readonly atMs: number;
+}
+
+/**
+ * Milliseconds in which a program that was woken by an answer takes it in. Until then, that may make a name valid again which
+ * the kernel was told to ask for: docs/decisions/0013-names-expire.md.
+ */
+export const TAKEN_IN_MS = 250;
+
 /** What the kernel may cache of one volume. */
 interface MetadataCache {
   readonly nodes: Map<number, AnsweredNode>;
-  readonly names: Map<string, { readonly parent: NodeReference; readonly name: string }>;
+  readonly names: Map<string, AnsweredName>;
 }
 
 /** Set-user-id and set-group-id. */
@@ -49,6 +63,8 @@ export class Invalidator {
   #current: Generation = new Map();
   #previous: Generation = new Map();
   #rotatedAtMs: number;
+  /** Volumes that are being dropped: who comes second finds nothing left to drop, and has to wait all the same. */
+  readonly #dropping = new Map<VolumeNumber, Promise<unknown>>();
   /** Inodes of which the kernel may keep ACLs: these have no time. By volume and inode. */
   readonly #acls = new Map<string, NodeReference>();
   readonly #isCached: (volume: VolumeNumber) => boolean;
@@ -95,7 +111,11 @@ export class Invalidator {
   nameAnswered(parent: NodeReference, name: string, answer: NodeAnswer): void {
     if (!canChange(answer)) return;
     this.attributesAnswered(answer);
-    this.#metadataCache(answer.node.volume).names.set(keyOf(parent, name), { parent, name });
+    this.#metadataCache(answer.node.volume).names.set(keyOf(parent, name), {
+      parent,
+      name,
+      atMs: this.#nowMs(),
+    });
   }
 
   /**
@@ -106,7 +126,11 @@ export class Invalidator {
     ...names: readonly { readonly parent: NodeReference; readonly name: string }[]
   ): void {
     for (const { parent, name } of names)
-      this.#metadataCache(parent.volume).names.set(keyOf(parent, name), { parent, name });
+      this.#metadataCache(parent.volume).names.set(keyOf(parent, name), {
+        parent,
+        name,
+        atMs: this.#nowMs(),
+      });
   }
 
   /**
@@ -145,7 +169,11 @@ export class Invalidator {
     if (what.what === 'entry') {
       return this.#channel.notify(encodeInvalidateEntry(what.parent, what.name));
     }
-    await this.#invalidateVolume(what.volume);
+    const { volume } = what;
+    const dropping = Promise.all([this.#dropping.get(volume), this.#invalidateVolume(volume)]);
+    this.#dropping.set(volume, dropping);
+    await dropping;
+    if (this.#dropping.get(volume) === dropping) this.#dropping.delete(volume);
   }
 
   /** Resolves when the kernel has written back and dropped its pages of a part of a file. */
@@ -156,29 +184,36 @@ export class Invalidator {
 
   async #invalidateVolume(volume: VolumeNumber): Promise<void> {
     const nodes = new Map<number, NodeReference>();
-    const messages: Buffer[] = [];
+    const names = new Map<string, AnsweredName>();
     for (const generation of [this.#previous, this.#current]) {
       const metadataCache = generation.get(volume);
       if (metadataCache === undefined) continue;
       for (const [ino, { node }] of metadataCache.nodes) nodes.set(ino, node);
-      for (const { parent, name } of metadataCache.names.values()) {
-        messages.push(encodeInvalidateEntry(parent, name));
-      }
+      for (const [key, name] of metadataCache.names) names.set(key, name);
       generation.delete(volume);
     }
     // Pages of mapped files stay however long ago they were read.
     for (const [, { node }] of this.#handles.entries()) {
       if (node.volume === volume) nodes.set(node.ino, node);
     }
-    for (const node of nodes.values()) messages.push(encodeInvalidateInode(node, 0));
+    const messages = [...nodes.values()].map((node) => encodeInvalidateInode(node, 0));
     for (const [key, node] of this.#acls) {
       if (node.volume !== volume) continue;
       this.#acls.delete(key);
       if (!nodes.has(node.ino)) messages.push(encodeInvalidateInode(node, NO_PAGES));
     }
-    await this.#channel.notifyAll(messages);
+    await Promise.all([this.#channel.notifyAll(messages), this.#expire([...names.values()])]);
     const waitMs = this.#unknownUntilMs - this.#nowMs();
-    if (waitMs > 0) await new Promise((resolve) => setTimeout(resolve, waitMs));
+    if (waitMs > 0) await sleep(waitMs);
+  }
+
+  async #expire(names: readonly AnsweredName[]): Promise<void> {
+    const lastMs = names.reduce((last, { atMs }) => Math.max(last, atMs), Number.NEGATIVE_INFINITY);
+    const waitMs = lastMs + TAKEN_IN_MS - this.#nowMs();
+    if (waitMs > 0) await sleep(waitMs);
+    await this.#channel.notifyAll(
+      names.map(({ parent, name }) => encodeInvalidateEntry(parent, name)),
+    );
   }
 
   #metadataCache(volume: VolumeNumber): MetadataCache {

@@ -16,13 +16,12 @@ import {
   encodeAgreement,
   hasAcls,
   hasDirectIo,
-  hasEpoch,
   hasExtendedXattrs,
   hasResend,
   type MountWishes,
   negotiate,
 } from './kernel/negotiate.ts';
-import { encodeIncrementEpoch, encodeResend } from './kernel/notify.ts';
+import { encodeResend } from './kernel/notify.ts';
 import type { InitRequest, RequestHeader } from './kernel/requests.ts';
 import { MOUNT_LIMITS } from './limits.ts';
 import { LockOwners } from './lock-owners.ts';
@@ -214,7 +213,6 @@ export class MountServer {
     // It may have died between writing INIT's outcome down and answering.
     this.#channel.reply({ requestId, isResent: false }, encodeAgreement(agreement));
     if (hasResend(agreement)) this.#channel.notifyNow(encodeResend());
-    if (hasEpoch(agreement)) void this.#channel.notify(encodeIncrementEpoch());
   }
 
   /** RESEND puts requests before all others: the first that is not sent again ends them. */

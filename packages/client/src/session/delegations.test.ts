@@ -59,6 +59,13 @@ describe('delegations', () => {
     expect(world.forgotten).toBe(LIMITS.sessionTrustMs);
   });
 
+  it('reckon with what an earlier process has told the kernel', () => {
+    const { delegations, world } = bench();
+    world.now += 100;
+    delegations.recalled(VOLUME);
+    expect(world.forgotten).toBe(LIMITS.sessionTrustMs - 100);
+  });
+
   it('are given back only after everything was forgotten, and used no longer from the recall on', async () => {
     const { delegations, events, settle, forgotten } = bench();
     delegations.used(VOLUME);

@@ -52,9 +52,12 @@ export class Delegations {
   readonly #options: DelegationsOptions;
   readonly #holds = new Map<VolumeNumber, Hold>();
   #grants = 0;
+  /** Until then the kernel may have what an earlier process told it. */
+  readonly #inheritedUntilMs: number;
 
   constructor(options: DelegationsOptions) {
     this.#options = options;
+    this.#inheritedUntilMs = options.nowMs() + VALID_MS_MAX;
   }
 
   /**
@@ -96,6 +99,11 @@ export class Delegations {
     return this.#isCalm(hold) ? VALID_MS_MAX : VALID_MS_MIN;
   }
 
+  #forget(volume: VolumeNumber, hold: Hold): Promise<void> {
+    const inheritedMs = this.#inheritedUntilMs - this.#options.nowMs();
+    return this.#options.forget(volume, Math.max(this.#longestMs(hold), inheritedMs));
+  }
+
   /** Another session is about to change the volume. */
   recalled(volume: VolumeNumber): void {
     const hold = this.#of(volume);
@@ -110,7 +118,7 @@ export class Delegations {
     const hold = this.#of(volume);
     hold.state = 'returning';
     try {
-      await this.#options.forget(volume, this.#longestMs(hold));
+      await this.#forget(volume, hold);
       return isUsed() || (await this.#options.leave(volume));
     } finally {
       hold.state = 'none';
@@ -142,7 +150,7 @@ export class Delegations {
   /** An outage on the way is left to the next recall, which the shard repeats. */
   async #giveBack(volume: VolumeNumber, hold: Hold): Promise<void> {
     try {
-      await this.#options.forget(volume, this.#longestMs(hold));
+      await this.#forget(volume, hold);
       await this.#options.giveBack(volume);
     } catch (error) {
       if (!(error instanceof HoldfastError)) throw error;

@@ -75,12 +75,7 @@ export const NOTIFY = {
   delete: 6,
   /** Linux 6.9: everything read and not answered is sent again, its id marked. */
   resend: 7,
-  /** Linux 6.16: every name and attribute that the kernel caches is asked for again. */
-  incrementEpoch: 8,
 } as const;
-
-/** First minor version that knows NOTIFY_INC_EPOCH (Linux 6.16). */
-export const INCREMENT_EPOCH_MINOR = 44;
 
 /** Bytes of `fuse_attr`. */
 export const ATTRIBUTES_BYTES = 88;

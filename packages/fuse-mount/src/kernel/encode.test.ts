@@ -206,12 +206,11 @@ describe('notifications', () => {
 
   it('drop a name', () => {
     expect(notify.encodeInvalidateEntry(node, 'a\xff').toString('hex')).toBe(
-      `2300000003000000${'00'.repeat(8)}${NODE_ID}020000000000000061ff00`,
+      `2300000003000000${'00'.repeat(8)}${NODE_ID}020000000100000061ff00`,
     );
   });
 
-  it('ask for unanswered requests and drop all names', () => {
+  it('ask for unanswered requests', () => {
     expect(notify.encodeResend().toString('hex')).toBe(`1000000007000000${'00'.repeat(8)}`);
-    expect(notify.encodeIncrementEpoch().toString('hex')).toBe(`1000000008000000${'00'.repeat(8)}`);
   });
 });

@@ -4,7 +4,6 @@ import {
   encodeAgreement,
   hasAcls,
   hasDirectIo,
-  hasEpoch,
   hasExtendedXattrs,
   hasResend,
   negotiate,
@@ -25,21 +24,13 @@ describe('negotiate', () => {
     const agreement = negotiate(LINUX_5_10, LOCKS);
     expect(agreement.minor).toBe(32);
     expect(agreement.flags & ~LINUX_5_10.flags).toBe(0n);
-    expect([hasDirectIo(agreement), hasResend(agreement), hasEpoch(agreement)]).toEqual([
-      false,
-      false,
-      false,
-    ]);
+    expect([hasDirectIo(agreement), hasResend(agreement)]).toEqual([false, false]);
   });
 
   it('takes from Linux 6.18 only what it knows', () => {
     const agreement = negotiate({ ...LINUX_6_18, minor: 99 }, LOCKS);
     expect(agreement.minor).toBe(45);
-    expect([hasDirectIo(agreement), hasResend(agreement), hasEpoch(agreement)]).toEqual([
-      true,
-      true,
-      true,
-    ]);
+    expect([hasDirectIo(agreement), hasResend(agreement)]).toEqual([true, true]);
     const writebackCache = 1n << 16n;
     const passthrough = 1n << 37n;
     expect(agreement.flags & (writebackCache | passthrough)).toBe(0n);

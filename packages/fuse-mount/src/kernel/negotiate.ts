@@ -4,7 +4,6 @@
  */
 import { HoldfastError } from '@holdfast/protocol';
 import {
-  INCREMENT_EPOCH_MINOR,
   PAGES_MAX,
   PROTOCOL_MAJOR,
   PROTOCOL_MINOR_MAX,
@@ -115,9 +114,4 @@ export function hasExtendedXattrs(agreement: Agreement): boolean {
 /** Whether the kernel can send unanswered requests again (Linux 6.9). */
 export function hasResend(agreement: Agreement): boolean {
   return (agreement.flags & INIT_FLAG.resend) !== 0n;
-}
-
-/** Whether one notification makes the kernel forget every name (Linux 6.16). */
-export function hasEpoch(agreement: Agreement): boolean {
-  return agreement.minor >= INCREMENT_EPOCH_MINOR;
 }

@@ -17,11 +17,15 @@ export function encodeInvalidateInode(node: NodeReference, offset: number, lengt
   return message;
 }
 
-/** Drops what the kernel caches of one name, a latin1 text. */
+/** FUSE_EXPIRE_ONLY, Linux 6.2; older ones pass it over. Without it the kernel unmounts what is mounted on the name, or below it. */
+const EXPIRE_ONLY = 1;
+
+/** Has the kernel ask again for one name, a latin1 text, before it uses it. */
 export function encodeInvalidateEntry(parent: NodeReference, name: string): Buffer {
   const message = notification(NOTIFY.invalidateEntry, 16 + name.length + 1);
   writeNode(message, REPLY_HEADER_BYTES, parent);
   message.writeUInt32LE(name.length, REPLY_HEADER_BYTES + 8);
+  message.writeUInt32LE(EXPIRE_ONLY, REPLY_HEADER_BYTES + 12);
   message.write(name, REPLY_HEADER_BYTES + 16, 'latin1');
   return message;
 }
@@ -29,11 +33,6 @@ export function encodeInvalidateEntry(parent: NodeReference, name: string): Buff
 /** Asks the kernel to send every unanswered request again (INIT flag `resend`). */
 export function encodeResend(): Buffer {
   return notification(NOTIFY.resend, 0);
-}
-
-/** Makes the kernel ask again for every name it knows (minor 44). */
-export function encodeIncrementEpoch(): Buffer {
-  return notification(NOTIFY.incrementEpoch, 0);
 }
 
 function notification(code: number, bodyBytes: number): Buffer {
