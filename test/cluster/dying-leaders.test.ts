@@ -351,9 +351,9 @@ describe('commands whose leaders die in the middle', { timeout: 600_000 * ROUNDS
     for (const { args, repeat = args, status, stderr } of failed) {
       const told = `${args.join(' ')}: ${status} ${stderr}`;
       // Who stood still for longer than a lease, or in the middle of a question for longer than an answer
-      // is waited for, says so, and has to be run again.
+      // is waited for, says so, and has to be run again. It learns of its session's end in a change, or between two.
       expect(told).toMatch(
-        /^(snapshot cp|volume receive) .*: (1 .*the session was fenced|3 .*no leader that can be reached)/s,
+        /^(snapshot cp|volume receive) .*: (1 .*(the session was fenced|ended its session)|3 .*no leader that can be reached)/s,
       );
       await done(...repeat);
     }
