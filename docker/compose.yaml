@@ -16,10 +16,13 @@ services:
     restart: unless-stopped
     # Peers reach each other by the host's own addresses, and the peer takes the host's name.
     network_mode: host
+    # The mount looks at the programs that use it: whether they are being killed, have woken up from an answer,
+    # or rename a file. The last needs SYS_PTRACE.
+    pid: host
     init: true
-    # Mounting needs these three; nothing else of the host is opened. With LINUX_IMMUTABLE nobody can write
+    # Mounting needs these three. With LINUX_IMMUTABLE nobody can write
     # into /mnt/cluster while it is not mounted.
-    cap_add: [SYS_ADMIN, LINUX_IMMUTABLE]
+    cap_add: [SYS_ADMIN, LINUX_IMMUTABLE, SYS_PTRACE]
     devices: ["/dev/fuse:/dev/fuse"]
     security_opt: ["apparmor:unconfined"]
     stop_grace_period: 90s

@@ -1,3 +1,5 @@
+import { execFileSync, spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { constants } from 'node:fs';
 import * as fs from 'node:fs/promises';
 import type { RequestContext } from '@holdfast/protocol';
@@ -8,6 +10,16 @@ import { Probe } from './support/probe.ts';
 /** Longer than a test: what is seen anew was invalidated, and did not expire. */
 const VALID_MS = 6_000;
 const BYTE = Buffer.from('x');
+
+/** Leaves a process one processor, and has a real-time program take that for 0.7 s. Where that is forbidden, it only competes. */
+async function starve(pid: number): Promise<void> {
+  const status = await fs.readFile('/proc/self/status', 'latin1');
+  const [, processor = '0'] = /Cpus_allowed_list:\s*(\d+)/.exec(status) ?? [];
+  execFileSync('taskset', ['-pc', processor, String(pid)]);
+  const script = `chrt -f -p 1 $$; echo; now() { now=$(tr -d ., <<<$EPOCHREALTIME); }
+    now; end=$((now + 700000)); while ((now < end)); do now; done`;
+  await once(spawn('taskset', ['-c', processor, 'bash', '-c', script]).stdout, 'data');
+}
 
 describe('what the kernel may cache', () => {
   let mounted: Mounted;
@@ -71,6 +83,33 @@ describe('what the kernel may cache', () => {
       await mounted.fileSystem.unlink(parent, 'moved', context());
       await mounted.fileSystem.invalidate({ what: 'volume', volume: parent.volume });
       await expect(fs.access(mounted.path('moved'))).rejects.toMatchObject({ code: 'ENOENT' });
+    } finally {
+      await probe.close();
+    }
+  });
+
+  it('is dropped for a name whose caller wakes up late from the answer', async () => {
+    const { fileSystem } = mounted;
+    const parent = await volume();
+    const lookup = fileSystem.lookup.bind(fileSystem);
+    const probe = new Probe();
+    try {
+      await probe.call('open', mounted.path('f'), constants.O_RDONLY);
+      await fileSystem.invalidate({ what: 'entry', parent, name: 'f' });
+      const answered = Promise.withResolvers<void>();
+      fileSystem.lookup = async (place, name) => {
+        if (name !== 'f') return lookup(place, name);
+        fileSystem.lookup = lookup;
+        await starve(probe.child.pid ?? 0);
+        setImmediate(answered.resolve);
+        return lookup(place, name);
+      };
+      const opened = probe.call('open', mounted.path('f'), constants.O_RDONLY);
+      await answered.promise;
+      await fileSystem.invalidate({ what: 'volume', volume: parent.volume });
+      await fileSystem.rename({ parent, name: 'f' }, { parent, name: 'h' }, 'replace', context());
+      await opened;
+      await expect(size()).rejects.toMatchObject({ code: 'ENOENT' });
     } finally {
       await probe.close();
     }

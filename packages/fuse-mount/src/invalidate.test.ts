@@ -6,7 +6,7 @@ import {
 } from '@holdfast/protocol';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { OpenHandles } from './handles.ts';
-import { Invalidator, TAKEN_IN_MS } from './invalidate.ts';
+import { Invalidator } from './invalidate.ts';
 import { VALID_MS_MAX } from './kernel/encode.ts';
 import { encodeInvalidateEntry, encodeInvalidateInode } from './kernel/notify.ts';
 
@@ -16,6 +16,7 @@ const answer = (ino: number, validMs: number): NodeAnswer => ({
   attributes: {} as never,
   validMs,
 });
+const asked = (ino: number, volume = 1) => ({ node: node(ino, volume), pid: 7 });
 const volume = { what: 'volume', volume: 1 as never } as const;
 
 describe('Invalidator', () => {
@@ -23,7 +24,7 @@ describe('Invalidator', () => {
   let handles: OpenHandles;
   let nowMs: number;
   let isCached: boolean;
-  const make = (isRestart = false) =>
+  const make = (isRestart = false, runnableTicksOf = (): number | undefined => undefined) =>
     new Invalidator({
       channel: {
         notify: async (message) => {
@@ -37,6 +38,7 @@ describe('Invalidator', () => {
       isCached: () => isCached,
       handles,
       isRestart,
+      runnableTicksOf,
       nowMs: () => nowMs,
     });
   const hex = (messages: readonly Buffer[]) => messages.map((message) => message.toString('hex'));
@@ -66,24 +68,26 @@ describe('Invalidator', () => {
     );
   });
 
-  it.each([0, TAKEN_IN_MS])(
-    'drops a name only when its answer of %i ms ago was taken in',
-    async (agoMs) => {
-      const invalidator = make();
-      const [name] = hex([encodeInvalidateEntry(node(1), 'a')]);
-      invalidator.nameAnswered(node(1), 'a', answer(5, 1000));
-      nowMs += agoMs;
-      void invalidator.invalidate(volume);
-      expect(sent.some((one) => one === name)).toBe(agoMs > 0);
-      await invalidator.invalidate(volume);
-      expect(sent).toContain(name);
-    },
-  );
+  it('drops a name only when its caller has taken it in', async () => {
+    const waiting = [40, 40];
+    const invalidator = make(false, () => {
+      sent.push('look');
+      return waiting.pop();
+    });
+    const [inode, name] = hex([
+      encodeInvalidateInode(node(5), 0),
+      encodeInvalidateEntry(node(1), 'a'),
+    ]);
+    invalidator.nameAnswered(asked(1), 'a', answer(5, 1000));
+    void invalidator.invalidate(volume);
+    await invalidator.invalidate(volume);
+    expect(sent).toEqual([inode, 'look', 'look', 'look', name]);
+  });
 
   it('drops the name of a volume, and one in its root that is the same', async () => {
     const invalidator = make();
-    invalidator.nameAnswered(node(1, 0), 'v', answer(1, 1000));
-    invalidator.nameAnswered(node(1), 'v', answer(5, 1000));
+    invalidator.nameAnswered(asked(1, 0), 'v', answer(1, 1000));
+    invalidator.nameAnswered(asked(1), 'v', answer(5, 1000));
     await invalidator.invalidate(volume);
     const names = [encodeInvalidateEntry(node(1, 0), 'v'), encodeInvalidateEntry(node(1), 'v')];
     expect(sent).toEqual(expect.arrayContaining(hex(names)));
@@ -91,9 +95,9 @@ describe('Invalidator', () => {
 
   it('drops of a volume what was answered with a time and what is open', async () => {
     const invalidator = make();
-    invalidator.nameAnswered(node(1), 'a', answer(5, 1000));
+    invalidator.nameAnswered(asked(1), 'a', answer(5, 1000));
     invalidator.attributesAnswered(answer(6, 0));
-    invalidator.nameAnswered(node(1), 'b', answer(7, 0));
+    invalidator.nameAnswered(asked(1), 'b', answer(7, 0));
     handles.opened(2, { node: node(8), write: true, isPaged: false, age: 0 });
     handles.opened(4, { node: node(9, 2), write: true, isPaged: false, age: 0 });
     await invalidator.invalidate(volume);
@@ -114,7 +118,7 @@ describe('Invalidator', () => {
     const snapshot = SNAPSHOT_NUMBERS_FROM as VolumeNumber;
     const inside = { ...answer(5, 1000), node: node(5, snapshot) };
     invalidator.attributesAnswered(inside);
-    invalidator.nameAnswered(node(1, snapshot), 'a', inside);
+    invalidator.nameAnswered(asked(1, snapshot), 'a', inside);
     await invalidator.invalidate({ what: 'volume', volume: snapshot });
     expect(sent).toEqual([]);
   });

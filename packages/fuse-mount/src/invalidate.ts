@@ -1,4 +1,5 @@
 /** Has the kernel drop names, attributes and pages that another host has changed. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
   type Invalidation,
@@ -11,6 +12,7 @@ import type { Channel } from './device/channel.ts';
 import type { OpenHandles } from './handles.ts';
 import { VALID_MS_MAX } from './kernel/encode.ts';
 import { encodeInvalidateEntry, encodeInvalidateInode } from './kernel/notify.ts';
+import { type CallerWatch, takenIn } from './woken-callers.ts';
 import { type ByteSpan, WHOLE_FILE } from './write-order.ts';
 
 /** Offset of a notice that leaves the pages of a file alone. */
@@ -22,23 +24,18 @@ interface AnsweredNode {
   readonly mode: number;
 }
 
-/** A name that the kernel may have, and when it was last told of it. */
+/** A name that the kernel may have. */
 interface AnsweredName {
   readonly parent: NodeReference;
   readonly name: string;
-  readonly atMs: number;
 }
-
-/**
- * Milliseconds in which a program that was woken by an answer takes it in. Until then, that may make a name valid again which
- * the kernel was told to ask for: docs/decisions/0013-names-expire.md.
- */
-export const TAKEN_IN_MS = 250;
 
 /** What the kernel may cache of one volume. */
 interface MetadataCache {
   readonly nodes: Map<number, AnsweredNode>;
   readonly names: Map<string, AnsweredName>;
+  /** When each thread (pid) was last answered a name. */
+  readonly callers: Map<number, number>;
 }
 
 /** Set-user-id and set-group-id. */
@@ -58,6 +55,7 @@ export class Invalidator {
   readonly #channel: Pick<Channel, 'notify' | 'notifyAll' | 'notifyNow'>;
   readonly #handles: OpenHandles;
   readonly #nowMs: () => number;
+  readonly #watch: CallerWatch;
   /** Until then the kernel may cache answers of an earlier daemon. */
   readonly #unknownUntilMs: number;
   #current: Generation = new Map();
@@ -70,19 +68,20 @@ export class Invalidator {
   readonly #isCached: (volume: VolumeNumber) => boolean;
 
   /** `isRestart`: an earlier daemon has answered on this connection. */
-  constructor(options: {
-    readonly channel: Pick<Channel, 'notify' | 'notifyAll' | 'notifyNow'>;
-    readonly handles: OpenHandles;
-    /** FileSystem.isCached. */
-    readonly isCached: (volume: VolumeNumber) => boolean;
-    readonly isRestart: boolean;
-    /** Milliseconds of a clock that never goes back. */
-    readonly nowMs: () => number;
-  }) {
+  constructor(
+    options: CallerWatch & {
+      readonly channel: Pick<Channel, 'notify' | 'notifyAll' | 'notifyNow'>;
+      readonly handles: OpenHandles;
+      /** FileSystem.isCached. */
+      readonly isCached: (volume: VolumeNumber) => boolean;
+      readonly isRestart: boolean;
+    },
+  ) {
     this.#channel = options.channel;
     this.#handles = options.handles;
     this.#isCached = options.isCached;
     this.#nowMs = options.nowMs;
+    this.#watch = options;
     this.#rotatedAtMs = options.nowMs();
     this.#unknownUntilMs = options.isRestart ? this.#rotatedAtMs + VALID_MS_MAX : 0;
   }
@@ -108,14 +107,16 @@ export class Invalidator {
   }
 
   /** Remembers a name that is about to be answered. */
-  nameAnswered(parent: NodeReference, name: string, answer: NodeAnswer): void {
+  nameAnswered(
+    { node: parent, pid }: { readonly node: NodeReference; readonly pid: number },
+    name: string,
+    answer: NodeAnswer,
+  ): void {
     if (!canChange(answer)) return;
     this.attributesAnswered(answer);
-    this.#metadataCache(answer.node.volume).names.set(keyOf(parent, name), {
-      parent,
-      name,
-      atMs: this.#nowMs(),
-    });
+    const { names, callers } = this.#metadataCache(answer.node.volume);
+    names.set(keyOf(parent, name), { parent, name });
+    callers.set(pid, this.#nowMs());
   }
 
   /**
@@ -126,11 +127,7 @@ export class Invalidator {
     ...names: readonly { readonly parent: NodeReference; readonly name: string }[]
   ): void {
     for (const { parent, name } of names)
-      this.#metadataCache(parent.volume).names.set(keyOf(parent, name), {
-        parent,
-        name,
-        atMs: this.#nowMs(),
-      });
+      this.#metadataCache(parent.volume).names.set(keyOf(parent, name), { parent, name });
   }
 
   /**
@@ -185,11 +182,13 @@ export class Invalidator {
   async #invalidateVolume(volume: VolumeNumber): Promise<void> {
     const nodes = new Map<number, NodeReference>();
     const names = new Map<string, AnsweredName>();
+    const callers = new Map<number, number>();
     for (const generation of [this.#previous, this.#current]) {
       const metadataCache = generation.get(volume);
       if (metadataCache === undefined) continue;
       for (const [ino, { node }] of metadataCache.nodes) nodes.set(ino, node);
       for (const [key, name] of metadataCache.names) names.set(key, name);
+      for (const [pid, atMs] of metadataCache.callers) callers.set(pid, atMs);
       generation.delete(volume);
     }
     // Pages of mapped files stay however long ago they were read.
@@ -202,18 +201,14 @@ export class Invalidator {
       this.#acls.delete(key);
       if (!nodes.has(node.ino)) messages.push(encodeInvalidateInode(node, NO_PAGES));
     }
-    await Promise.all([this.#channel.notifyAll(messages), this.#expire([...names.values()])]);
+    // First, because a caller that takes its answer in may sleep on the same pages, and would seem to have gone on.
+    await this.#channel.notifyAll(messages);
+    await Promise.all([...callers].map(([pid, atMs]) => takenIn(pid, atMs, this.#watch)));
+    await this.#channel.notifyAll(
+      [...names.values()].map(({ parent, name }) => encodeInvalidateEntry(parent, name)),
+    );
     const waitMs = this.#unknownUntilMs - this.#nowMs();
     if (waitMs > 0) await sleep(waitMs);
-  }
-
-  async #expire(names: readonly AnsweredName[]): Promise<void> {
-    const lastMs = names.reduce((last, { atMs }) => Math.max(last, atMs), Number.NEGATIVE_INFINITY);
-    const waitMs = lastMs + TAKEN_IN_MS - this.#nowMs();
-    if (waitMs > 0) await sleep(waitMs);
-    await this.#channel.notifyAll(
-      names.map(({ parent, name }) => encodeInvalidateEntry(parent, name)),
-    );
   }
 
   #metadataCache(volume: VolumeNumber): MetadataCache {
@@ -224,7 +219,7 @@ export class Invalidator {
     }
     let metadataCache = this.#current.get(volume);
     if (metadataCache === undefined) {
-      metadataCache = { nodes: new Map(), names: new Map() };
+      metadataCache = { nodes: new Map(), names: new Map(), callers: new Map() };
       this.#current.set(volume, metadataCache);
     }
     return metadataCache;

@@ -1,8 +1,10 @@
 /** Serves one mount: puts together device, dispatcher, handlers and the caches around them. */
+
 import { join } from 'node:path';
 import { type FileSystem, HoldfastError, type VolumeNumber } from '@holdfast/protocol';
 import { Channel, type Reply } from './device/channel.ts';
 import type { watch } from './device/readiness.ts';
+import { runnableTicksOf } from './device/thread-state.ts';
 import { Dispatcher, type MountObserver } from './dispatcher.ts';
 import { EndedLocks } from './ended-locks.ts';
 import type { VolumeFences } from './fences.ts';
@@ -95,6 +97,7 @@ export class MountServer {
       handles: this.#handles,
       isCached: (volume) => options.fileSystem.isCached(volume),
       isRestart: saved !== undefined,
+      runnableTicksOf,
       nowMs: () => performance.now(),
     });
     this.#mappedPages = new MappedPages({

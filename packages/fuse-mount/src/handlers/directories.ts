@@ -1,5 +1,5 @@
 /** Operations on open directories. */
-import type { ListedEntry, NodeReference } from '@holdfast/protocol';
+import type { NodeReference } from '@holdfast/protocol';
 import type { Reply } from '../device/channel.ts';
 import { encodeOpen } from '../kernel/encode.ts';
 import { cookieOf, Listing, OFFSET_PARENT, OFFSET_SELF } from '../kernel/listing.ts';
@@ -62,7 +62,7 @@ async function list(
     return listing.finish();
   for (const entry of entries) {
     if (!listing.add(kept(entry, state), handles.generation(entry.node))) break;
-    if (plus) remember(entry, request, invalidator);
+    if (plus) invalidator.nameAnswered(request, entry.name, entry);
   }
   return listing.finish();
 }
@@ -73,12 +73,4 @@ function addDots(
 ): boolean {
   if (at.offset < OFFSET_SELF && !listing.addDot('.', at.self)) return false;
   return at.parent === undefined || listing.addDot('..', at.parent);
-}
-
-function remember(
-  entry: ListedEntry,
-  request: PendingRequest,
-  invalidator: MountState['invalidator'],
-): void {
-  invalidator.nameAnswered(request.node, entry.name, entry);
 }

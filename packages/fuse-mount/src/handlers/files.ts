@@ -53,7 +53,7 @@ export const FILE_HANDLERS: HandlerTable<Files> = {
       const isPaged = await open(answer.node, options, request.secondStep(), state);
       handles.opened(handle, { node: answer.node, write, isPaged, age });
     }
-    invalidator.nameAnswered(request.node, name, answer);
+    invalidator.nameAnswered(request, name, answer);
     const generation = handles.generation(answer.node);
     const file = { generation, handle, openFlags: replyFlagsOf(handle, state) };
     return encodeCreated(kept(answer, state), file);

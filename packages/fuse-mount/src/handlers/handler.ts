@@ -65,7 +65,7 @@ export function entryReply(
   request: PendingRequest,
   state: MountState,
 ): Reply {
-  state.invalidator.nameAnswered(request.node, name, answer);
+  state.invalidator.nameAnswered(request, name, answer);
   return encodeEntry(kept(answer, state), state.handles.generation(answer.node));
 }
 

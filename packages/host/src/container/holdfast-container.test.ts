@@ -10,6 +10,7 @@ it('uses of the host what docker/compose.yaml does', () => {
   const { Binds, CapAdd, SecurityOpt, Devices } = CONTAINER_HOST_CONFIG;
   expect(binds.sort()).toEqual([...Binds].sort());
   expect(compose).toContain(`container_name: ${CONTAINER_NAME}\n`);
+  expect(compose).toContain(`pid: ${CONTAINER_HOST_CONFIG.PidMode}\n`);
   expect(compose).toContain(`cap_add: [${CapAdd.join(', ')}]\n`);
   expect(compose).toContain(`security_opt: ["${SecurityOpt.join('", "')}"]\n`);
   expect(compose).toContain(

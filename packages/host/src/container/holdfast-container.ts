@@ -16,9 +16,10 @@ const HANDED_ON = /^HOLDFAST_/;
 /** What of the host the container uses; docker/compose.yaml says why. */
 export const CONTAINER_HOST_CONFIG = {
   NetworkMode: 'host',
+  PidMode: 'host',
   Init: true,
   RestartPolicy: { Name: 'unless-stopped' },
-  CapAdd: ['SYS_ADMIN', 'LINUX_IMMUTABLE'],
+  CapAdd: ['SYS_ADMIN', 'LINUX_IMMUTABLE', 'SYS_PTRACE'],
   SecurityOpt: ['apparmor:unconfined'],
   Devices: [{ PathOnHost: '/dev/fuse', PathInContainer: '/dev/fuse', CgroupPermissions: 'rwm' }],
   Binds: [

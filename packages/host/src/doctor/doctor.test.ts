@@ -1,9 +1,10 @@
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { copyFileSync, mkdirSync, mkdtempSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { checkCertificate } from './certificate-check.ts';
 import { checkDriver } from './driver-check.ts';
 import { checkMount, probeBy } from './mount-check.ts';
@@ -21,9 +22,20 @@ describe('the doctor on the mount', () => {
     checkMount({ path: '/mnt/x', stateDirectory: folder }, probe, isMounted);
   const write = (name: string, text: string | number): void =>
     writeFileSync(join(folder, name), `${text}\n`);
+  const startKeeper = async (): Promise<void> => {
+    const keeper = spawn('sh', ['-c', 'echo; read -r _', folder]);
+    onTestFinished(() => void keeper.kill());
+    write('keeper.pid', keeper.pid ?? 0);
+    await once(keeper.stdout, 'data');
+  };
+
+  it('does not take another process for a keeper that was killed', async () => {
+    write('keeper.pid', process.pid);
+    expect(await look(well)).toMatchObject([{ ok: true, check: 'mount' }]);
+  });
 
   it('is content with one that answers', async () => {
-    write('keeper.pid', process.pid);
+    await startKeeper();
     expect(await look(well)).toMatchObject([{ ok: true }, { ok: true, check: 'mount daemon' }]);
   });
 
@@ -44,7 +56,7 @@ describe('the doctor on the mount', () => {
   });
 
   it('tells of a daemon that was started again just now, and forgives after a while', async () => {
-    write('keeper.pid', process.pid);
+    await startKeeper();
     write('daemon.pid', 1);
     write('restarts', 3);
     expect((await look(well))[1]).toMatchObject({

@@ -124,5 +124,11 @@ export function keeperPid(mount: MountPoint): number | undefined {
   const path = join(mount.stateDirectory, 'keeper.pid');
   if (!existsSync(path)) return undefined;
   const pid = Number(readFileSync(path, 'utf8').trim());
-  return Number.isInteger(pid) && pid > 0 && existsSync(`/proc/${pid}`) ? pid : undefined;
+  try {
+    // A keeper that was killed leaves its number behind, and another process may have it now.
+    const words = readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0');
+    return words.includes(mount.stateDirectory) ? pid : undefined;
+  } catch {
+    return undefined;
+  }
 }
