@@ -115,6 +115,15 @@ describe('Docker volumes on three hosts', () => {
     expect(Number(df.stdout)).toBe(1024 * 1024);
   });
 
+  it('warns on every host of a database that one of them has seen', async () => {
+    await inContainer(host(1), 'touch /data/PG_VERSION');
+    const advice = /PostgreSQL keeps .* set data access=single/;
+    const inspect = ['volume', 'inspect', 'data'];
+    await expect.poll(async () => (await host(2).docker(inspect)).stdout).toMatch(advice);
+    expect((await host(3).exec(['holdfast', ...inspect])).stdout).toMatch(advice);
+    await host(1).exec(['rm', '/mnt/cluster/data/PG_VERSION']);
+  });
+
   it('is a global driver and refuses options that it does not know', async () => {
     const scope = await host(2).docker([
       'volume',

@@ -1,4 +1,5 @@
 /** Creates, lists and removes volumes, and notes which hosts use them. */
+import type { Database } from '@holdfast/protocol';
 import {
   type BackupSource,
   HoldfastError,
@@ -209,6 +210,11 @@ export class Volumes {
       signal,
     );
     return answer.volume;
+  }
+
+  /** Notes that the files of a database were seen in the volume. NOT_FOUND. */
+  async noteDatabase(name: string, database: Database, signal?: AbortSignal): Promise<void> {
+    await this.#call('registry.database-note', { name, database }, signal);
   }
 
   /** Notes a backup of the volume that has succeeded. */

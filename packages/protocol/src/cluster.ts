@@ -1,5 +1,6 @@
 /** What the registry holds: peers, shards, volumes, tokens, and the map made of them. */
 
+import type { Database } from './databases.ts';
 import type { Epoch, PartitionId, PeerNumber, ShardId, VolumeNumber } from './ids.ts';
 import type { JobRuns } from './job-runs.ts';
 import type { LastVerification } from './repositories.ts';
@@ -154,6 +155,8 @@ export interface VolumeRecord {
   readonly restore?: VolumeRestore;
   /** Present once its number of copies, or that of a clone, was changed: see CopyGoal. */
   readonly copiesTurn?: number;
+  /** Present once a volume driver has seen the files of one there. */
+  readonly database?: Database;
   /** Present once a backup has succeeded. */
   readonly lastBackup?: LastBackup;
   /** Present once its repository has been verified since. */

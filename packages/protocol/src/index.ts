@@ -5,6 +5,7 @@ export * from './cluster.ts';
 export { decode, encode } from './codec.ts';
 export type { CopyGoal, CopyProgress } from './copy-goal.ts';
 export type { CopyOnDisk } from './copy-on-disk.ts';
+export * from './databases.ts';
 export * from './errors.ts';
 export * from './file-system.ts';
 export { parseHostPort } from './host-port.ts';

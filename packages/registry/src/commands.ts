@@ -1,6 +1,7 @@
 /** The commands of the registry: every change of the cluster goes through one of them. */
 import type {
   BackupSource,
+  Database,
   Epoch,
   ErrorCode,
   JobName,
@@ -218,6 +219,8 @@ export type RegistryChange =
     }
   /** A backup of the volume has succeeded. No change when one of a later moment is known. */
   | { readonly op: 'note-backup'; readonly volume: VolumeNumber; readonly backup: LastBackup }
+  /** A volume driver has seen the files of a database in the volume. */
+  | { readonly op: 'note-database'; readonly name: string; readonly database: Database }
   /** A repository was looked through: noted at every volume whose last backup it has. */
   | {
       readonly op: 'note-verification';

@@ -20,6 +20,7 @@ import {
   type RegistryCommand,
   type RegistryResult,
 } from './commands.ts';
+import { noteDatabase } from './databases.ts';
 import { activatePeer, drainPeer } from './drains.ts';
 import { moveTo } from './partition-moves.ts';
 import * as peers from './peers.ts';
@@ -308,6 +309,8 @@ function changeBackups(
       return endRestore(records, change, time);
     case 'note-backup':
       return noteBackup(records, change);
+    case 'note-database':
+      return noteDatabase(records, change);
     case 'note-verification':
       return noteVerification(records, change);
     case 'put-repository':

@@ -29,6 +29,16 @@ function remove(bench: RegistryBench, name: string): VolumeRecord | undefined {
 }
 
 describe('the trash', () => {
+  it('tells clones the name under which their origin came back', () => {
+    const { bench } = withVolume();
+    const from = { volume: v, snapshot: 's', generation: 1 };
+    bench.do({ op: 'create-volume', name: 'clone', policy: {}, from });
+    bench.do({ op: 'volume-ready', volume: 2 as VolumeNumber });
+    remove(bench, 'v');
+    bench.do({ op: 'restore-trash', volume: v, name: 'old' });
+    expect(bench.state.volumeNamed('clone')?.record).toMatchObject({ from: { volumeName: 'old' } });
+  });
+
   it('has a removed volume, with all that is known of it, until its time is over', () => {
     const { bench, clock } = withVolume();
     const before = bench.state.volume(v);

@@ -92,7 +92,20 @@ function restoreTrash(
     ...(trash !== undefined && { trash: { ...trash, turn } }),
   };
   records.putVolume({ ...volume, record });
+  renameInClones(records, record);
   return done({ volume: record });
+}
+
+/** Clones say by name what they come from, and the old name may be another volume's now. */
+function renameInClones(records: RegistryRecords, { number, name }: VolumeRecord): void {
+  for (const clone of records.volumes.values().toArray()) {
+    const { from } = clone.record;
+    if (from?.volume !== number || from.volumeName === name) continue;
+    records.putVolume({
+      ...clone,
+      record: { ...clone.record, from: { ...from, volumeName: name } },
+    });
+  }
 }
 
 function deleteTrash(

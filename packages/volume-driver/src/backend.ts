@@ -1,5 +1,5 @@
 /** The cluster as the volume driver needs it. Tests have one in memory. */
-import type { BackupSource, RemovedVolume, VolumePolicy } from '@holdfast/protocol';
+import type { BackupSource, Database, RemovedVolume, VolumePolicy } from '@holdfast/protocol';
 
 /** A volume as the driver shows it. */
 export interface VolumeInfo {
@@ -64,6 +64,8 @@ export interface VolumeBackend {
    */
   attach(name: string, host: string, signal?: AbortSignal): Promise<void>;
   detach(name: string, host: string, signal?: AbortSignal): Promise<void>;
+  /** Has the volume's status name the database, on every host. */
+  noteDatabase(name: string, database: Database, signal?: AbortSignal): Promise<void>;
   /** Which hosts are missing for any decision, for people; undefined when enough of them answer. Takes seconds. UNREACHABLE: none has ever answered. */
   missingPeers(): Promise<string | undefined>;
 }

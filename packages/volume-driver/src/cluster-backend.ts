@@ -4,6 +4,7 @@ import { voidFilesText } from '@holdfast/fuse-mount/void-files';
 import {
   type BackupSource,
   backupSourceText,
+  type Database,
   HoldfastError,
   type RemovedVolume,
   restoreText,
@@ -11,6 +12,7 @@ import {
   type VolumePolicy,
   type VolumeRecord,
   type VolumeRestore,
+  valueText,
 } from '@holdfast/protocol';
 import type { IncompleteVolume, VolumeBackend, VolumeInfo } from './backend.ts';
 
@@ -107,6 +109,10 @@ export class ClusterBackend implements VolumeBackend {
     }
   }
 
+  noteDatabase(name: string, database: Database, signal?: AbortSignal): Promise<void> {
+    return this.#client.volumes.noteDatabase(name, database, signal);
+  }
+
   missingPeers(): Promise<string | undefined> {
     return this.#client.missingPeers();
   }
@@ -142,6 +148,8 @@ function describe(volume: VolumeRecord): VolumeInfo {
     status: {
       shard: volume.shard,
       ...policy,
+      mode: valueText('mode', policy.mode),
+      ...(volume.database !== undefined && { database: volume.database }),
       access: policy.access ?? 'many',
       ...(policy.snapshotSchedule !== undefined && {
         lastSnapshot: volume.snapshotRuns?.made ?? '',

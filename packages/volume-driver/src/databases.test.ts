@@ -17,10 +17,15 @@ describe('advice on databases', () => {
   let root: string;
   let log: QuietLog;
   let advice: DatabaseAdvice;
+  let noted: string[];
   beforeEach(() => {
+    noted = [];
+    const noteDatabase = async (name: string, server: string): Promise<void> => {
+      noted.push(`${name} ${server}`);
+    };
     root = mkdtempSync(join(tmpdir(), 'holdfast-databases-'));
     log = new QuietLog();
-    advice = new DatabaseAdvice(new MountRoot(root), log);
+    advice = new DatabaseAdvice(new MountRoot(root), { noteDatabase }, log);
   });
   afterEach(() => rmSync(root, { recursive: true }));
   const put = (path: string): void => {
@@ -41,6 +46,14 @@ describe('advice on databases', () => {
     );
     expect(log.events).toEqual(['volume.database']);
     expect(advice.of(volume('single'))).toBeUndefined();
+  });
+
+  it('tells the cluster until it knows, and goes by what other hosts have seen', async () => {
+    const known = { ...volume('many'), status: { access: 'many', database: 'PostgreSQL' } };
+    expect(advice.of(known)).toMatch(/^PostgreSQL keeps/);
+    put('PG_VERSION');
+    for (const one of [volume('many'), volume('many'), known]) await advice.look(one);
+    expect(noted).toEqual(['v PostgreSQL', 'v PostgreSQL']);
   });
 
   it('says nothing of other files, of what cannot be seen, and of volumes that are right', async () => {

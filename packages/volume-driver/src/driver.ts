@@ -92,7 +92,7 @@ export class VolumeDriver {
 
   constructor(parts: DriverParts) {
     this.#parts = parts;
-    this.#databases = new DatabaseAdvice(parts.mountRoot, parts.log);
+    this.#databases = new DatabaseAdvice(parts.mountRoot, parts.backend, parts.log);
   }
 
   /**

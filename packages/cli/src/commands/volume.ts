@@ -6,6 +6,7 @@ import {
   backupSourceText,
   bytesText,
   countText,
+  databaseAdvice,
   HoldfastError,
   POLICY_KEYS,
   parseBackupSource,
@@ -209,7 +210,8 @@ function originText({ volumeName, snapshot, shard }: VolumeOrigin): string {
 }
 
 function describe(volume: VolumeRecord): string[] {
-  const { name, number, shard, createdAt, attachedTo, policy, from } = volume;
+  const { name, number, shard, createdAt, attachedTo, policy, from, database } = volume;
+  const isAtRisk = database !== undefined && policy.access !== 'single';
   const facts = {
     name,
     number: String(number),
@@ -219,6 +221,7 @@ function describe(volume: VolumeRecord): string[] {
     ...(volume.restore !== undefined && { 'made from': backupSourceText(volume.restore.source) }),
     ...(volume.restore?.trouble !== undefined && { trouble: volume.restore.trouble }),
     ...(from !== undefined && { 'clone of': originText(from) }),
+    ...(isAtRisk && { advice: databaseAdvice(name, database) }),
     'used on': attachedTo.join(', ') || 'no host',
     snapshots: scheduleText(volume),
     backups: backupText(volume),

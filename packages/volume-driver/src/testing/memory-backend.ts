@@ -103,6 +103,10 @@ export class MemoryBackend implements VolumeBackend {
     this.#volume(name).users.delete(host);
   }
 
+  async noteDatabase(name: string): Promise<void> {
+    await this.#enter(`database ${name}`);
+  }
+
   async #enter(call: string): Promise<void> {
     this.calls.push(call);
     if (this.trouble === 'outage') throw new HoldfastError('NO_QUORUM');

@@ -3,6 +3,7 @@
 import {
   type ClusterMap,
   checkVolumeName,
+  DATABASES,
   HoldfastError,
   type JobName,
   type RunReport,
@@ -52,6 +53,7 @@ const CREATE = NAMED.extend({
   restore: RESTORE.optional(),
   shard: z.number().optional(),
 });
+const DATABASE = NAMED.extend({ database: z.enum(DATABASES) });
 const REMOVE = z.object({
   name: z.string(),
   force: z.boolean(),
@@ -198,6 +200,11 @@ function serveBackups(on: RegisterMethod, registry: Registry): void {
   on('registry.backup-note', BACKUP, async ({ volume, backup }) => {
     registry.assertLeader();
     await registry.execute({ op: 'note-backup', volume: volume as VolumeNumber, backup });
+    return {};
+  });
+  on('registry.database-note', DATABASE, async ({ name, database }) => {
+    registry.assertLeader();
+    await registry.execute({ op: 'note-database', name, database });
     return {};
   });
   on('registry.repositories', z.unknown(), () => registry.viewHere({ view: 'repositories' }));

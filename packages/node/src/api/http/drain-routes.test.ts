@@ -1,7 +1,7 @@
 import type { PeerNumber } from '@holdfast/protocol';
 import { describe, expect, it } from 'vitest';
 import type { ClusterStatus } from '../../status/status.ts';
-import { refuseWhileCopying, refuseWithoutRoom } from './drain-routes.ts';
+import { refuseOverfilling, refuseWhileCopying, refuseWithoutRoom } from './drain-routes.ts';
 
 /** Peer 1 has 6 bytes, and peer 2 room for 4. */
 function statusOf(drained: { readonly isDrained?: true }): ClusterStatus {
@@ -17,6 +17,18 @@ describe('the room that others need to empty a peer', () => {
     const one = 1 as PeerNumber;
     expect(() => refuseWithoutRoom(statusOf({}), one)).toThrow(/others together have room for 4/);
     expect(() => refuseWithoutRoom(statusOf({ isDrained: true }), one)).not.toThrow();
+  });
+
+  it('is needed on each of them: of three peers that keep three copies, the smallest gets all', () => {
+    const drain = (freeBytes: number, copies: number) => (): void => {
+      const large = { state: 'up', weight: 10, space: { usedBytes: 290, freeBytes: 900 } };
+      const small = { name: 'small', state: 'up', weight: 1, space: { usedBytes: 30, freeBytes } };
+      const nodes = [small, large, large, large].map((node, at) => ({ ...node, number: at + 1 }));
+      refuseOverfilling({ nodes } as unknown as ClusterStatus, 4 as PeerNumber, copies);
+    };
+    expect(drain(269, 3)).toThrow(/'small' would get about 270 B more, and has room for 269/);
+    expect(drain(270, 3)).not.toThrow();
+    expect(drain(20, 2)).not.toThrow();
   });
 });
 

@@ -49,6 +49,9 @@ export function addDrains(
     if (!force) {
       const known = await statusOfAll(status, peer);
       refuseWithoutRoom(known, peer);
+      const { volumes } = await registry.view({ view: 'volumes' });
+      const copies = volumes.reduce((most, { policy }) => Math.max(most, policy.replicas), 1);
+      refuseOverfilling(known, peer, copies);
       refuseWhileCopying(known, peer);
     }
     await registry.execute({ op: 'drain-peer', peer, force });
@@ -118,6 +121,37 @@ export function refuseWithoutRoom({ nodes }: ClusterStatus, number: PeerNumber):
     'CONFLICT',
     `the peer has ${bytesText(usedBytes)}, and all others together have room for ${bytesText(freeBytes)}: add a peer or a disk first, or force it (--force)`,
   );
+}
+
+/**
+ * Throws CONFLICT when one of the other peers has no room for its part. Data is shared out by weight, but no peer gets two
+ * of the `copies` of a chunk: so a small peer may get far more than its weight says.
+ */
+export function refuseOverfilling(
+  { nodes }: ClusterStatus,
+  number: PeerNumber,
+  copies: number,
+): void {
+  const peer = nodes.find((node) => node.number === number);
+  if (peer?.space === undefined || peer.isDrained === true) return;
+  const keepers = nodes
+    .filter((node) => node !== peer && node.state === 'up')
+    .sort((a, b) => b.weight - a.weight);
+  const leavingBytes = peer.space.usedBytes;
+  let bytes = keepers.reduce((sum, { space }) => sum + (space?.usedBytes ?? 0), leavingBytes);
+  let weights = keepers.reduce((sum, { weight }) => sum + weight, 0);
+  const oneCopyBytes = bytes / Math.min(copies, keepers.length + 1);
+  for (const { name, weight, space } of keepers) {
+    const shareBytes = Math.min(oneCopyBytes, (bytes * weight) / weights);
+    bytes -= shareBytes;
+    weights -= weight;
+    const moreBytes = Math.round(Math.min(leavingBytes, shareBytes - (space?.usedBytes ?? 0)));
+    if (space !== undefined && moreBytes > space.freeBytes)
+      throw new HoldfastError(
+        'CONFLICT',
+        `peer '${name}' would get about ${bytesText(moreBytes)} more, and has room for ${bytesText(space.freeBytes)}: add a peer or a disk first, or force it (--force)`,
+      );
+  }
 }
 
 /**

@@ -145,7 +145,7 @@ function addVolumes(api: Api, { registry, volumes, status }: AdminOperations): v
   api.get('/v1/volumes/:name', { schema: one }, async (request) => {
     const { name } = request.params;
     const { volume } = await registry.view({ view: 'volume', name });
-    if (volume === undefined) throw new HoldfastError('NOT_FOUND', `there is no volume '${name}'`);
+    if (volume === undefined) throw await noSuchVolume(registry, name);
     return { volume };
   });
   const create = {
@@ -246,4 +246,12 @@ function defined<T extends object>(values: T): { [K in keyof T]?: Exclude<T[K], 
   return Object.fromEntries(
     Object.entries(values).filter(([, value]) => value !== undefined),
   ) as never;
+}
+
+async function noSuchVolume(registry: Registry, name: string): Promise<HoldfastError> {
+  const { volumes } = await registry.view({ view: 'trash' });
+  const hint = volumes.some((removed) => removed.name === name)
+    ? `; a removed one is in the trash: 'holdfast trash restore ${name}' brings it back`
+    : '';
+  return new HoldfastError('NOT_FOUND', `there is no volume '${name}'${hint}`);
 }

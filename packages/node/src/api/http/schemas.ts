@@ -1,4 +1,5 @@
 /** Schemas of the admin API. They check requests, and its documentation is made of them. */
+import { DATABASES } from '@holdfast/protocol';
 import { z } from 'zod';
 import { ASKED_POLICY, POLICY } from '../policy-schema.ts';
 
@@ -372,6 +373,7 @@ const VOLUME = z
       .optional()
       .describe('of a clone'),
     restore: RESTORE.optional().describe('of one that was made from a backup'),
+    database: z.enum(DATABASES).optional().describe('whose files a volume driver has seen there'),
     lastBackup: LAST_BACKUP.optional(),
     lastVerification: LAST_VERIFICATION.optional(),
   })

@@ -128,6 +128,7 @@ export function wireSamples(volume: number): readonly Sample[] {
       volume: 1,
       backup: { ...BACKUP, bytesRead: 1, bytesSent: 1, tookMs: 1 },
     }),
+    on('registry.database-note', { name: 'v', database: 'MySQL' }),
     on('registry.repositories', {}),
     on('registry.verification-note', {
       repository: 'r',
