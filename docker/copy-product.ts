@@ -70,9 +70,11 @@ function isProduct(path: string): boolean {
   );
 }
 
-/** False for what only editors and debuggers read, and for the headers and manuals of Node itself. */
+/** False for what only people, their tools or other systems read, and for the headers and manuals of Node itself. */
 function isRun(path: string): boolean {
-  if (/\.(d\.[cm]?ts|map)$/.test(path)) return false;
+  if (/\.([cm]?ts|map)$|\/(README|CHANGELOG|HISTORY)\.md$/i.test(path)) return false;
+  if (/\/prebuilds\/(darwin|win32|android)|\/node_modules\/[^/@]+\/(test|docs|deps)$/.test(path))
+    return false;
   return !/\/node-linux-\w+\/(include|share|lib|.*\.md)$/.test(path);
 }
 
@@ -125,6 +127,16 @@ function addNode(): void {
   symlinkSync(`../node_modules/${name}/bin/node`, link);
 }
 
+/** Spares each host the compiling at its first start. Node.js uses it on the same kind of processor only. */
+function fillCompileCache(): void {
+  const tree = realpathSync(target ?? '');
+  const env = {
+    NODE_COMPILE_CACHE: join(tree, 'node_modules/.cache/compile'),
+    NODE_COMPILE_CACHE_PORTABLE: '1',
+  };
+  execFileSync(join(tree, 'bin/node'), [join(root, 'docker/load-modules.ts'), tree], { env });
+}
+
 const OF_IMAGE = ['entrypoint', 'healthcheck.ts', 'host-command', 'plugin', 'stack.yaml'].map(
   (name) => `docker/${name}`,
 );
@@ -133,3 +145,4 @@ for (const path of ['bin', 'LICENSE', 'package.json', ...OF_IMAGE]) {
 }
 copyPackage(join(root, 'packages/cli'));
 addNode();
+fillCompileCache();

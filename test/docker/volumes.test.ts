@@ -125,13 +125,8 @@ describe('Docker volumes on three hosts', () => {
   });
 
   it('is a global driver and refuses options that it does not know', async () => {
-    const scope = await host(2).docker([
-      'volume',
-      'inspect',
-      '-f',
-      '{{.Scope}} {{.Driver}}',
-      'data',
-    ]);
+    const format = '{{.Scope}} {{.Driver}}';
+    const scope = await host(2).docker(['volume', 'inspect', '-f', format, 'data']);
     expect(scope.stdout.trim()).toBe('global holdfast');
     const refused = await host(2).docker(
       ['volume', 'create', '-d', 'holdfast', '-o', 'sise=1G', 'other'],

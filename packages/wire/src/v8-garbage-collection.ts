@@ -7,10 +7,6 @@ const BYTES_BETWEEN = 8 * 2 ** 20;
 /** Bytes that caches may have dropped before their memory is freed. */
 const DROPPED_BYTES_MAX = 128 * 2 ** 20;
 
-// Bodies that live longer count as the heap's own objects do. Else V8 marks the whole heap each time that some
-// dozen megabytes of them have come: a third of a mount's processor time for a large file.
-setFlagsFromString('--external-memory-accounted-in-global-limit');
-
 let bytes = 0;
 let droppedBytes = 0;
 const counted = new WeakSet<Uint8Array>();
@@ -28,7 +24,13 @@ export function bodyPassed(body: Uint8Array): void {
   bytes += body.length;
   if (bytes < BYTES_BETWEEN) return;
   bytes = 0;
-  collect ??= collector();
+  if (collect === undefined) {
+    // Bodies that live longer count as the heap's own objects do. Else V8 marks the whole heap each time that some
+    // dozen megabytes of them have come: a third of a mount's processor time for a large file.
+    // Not at the start: with another flag V8 refuses the compile cache, and all modules after this one are compiled anew.
+    setFlagsFromString('--external-memory-accounted-in-global-limit');
+    collect = collector();
+  }
   setImmediate(collect);
 }
 
