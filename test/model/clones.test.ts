@@ -41,6 +41,9 @@ async function take(
   { kind, volume, step }: FamilyStep,
 ): Promise<void> {
   const one = family[volume % family.length] as Comparison;
+  // Sessions are of all volumes, and the model loses nothing when one ends.
+  if (step.action === 'session' || kind === 'remote clone' || kind === 'destroy')
+    for (const { real } of family) await real.recall();
   if (kind === 'step') return one.step(step);
   if (kind === 'copy') return one.real.copySome(step.a, 1 + (step.b % 5));
   if (kind === 'clone' || kind === 'remote clone') {
@@ -67,6 +70,7 @@ async function compareFamilies(
     while (family.length > 0) {
       const last = family.pop() as Comparison;
       await last.finish();
+      for (const { real } of family) await real.recall();
       if (family.length > 0) await last.destroy();
     }
   });
@@ -102,5 +106,25 @@ describe('clones in another shard equal copies of the model', { timeout: TIMEOUT
   it('when much is cut off while snapshots and clones are made', async () => {
     const options = { ...OPTIONS, isFar: true, reclaimKeys: 1 };
     await compareFamilies(options, { step: stepsOnContent(), isRemote: true, runs: REMOTE_RUNS });
+  });
+});
+
+describe('clones and rolled back volumes that are held exclusively equal the model', {
+  timeout: TIMEOUT_MS,
+}, () => {
+  // Delegations come and go by themselves here.
+  const step = stepsWithSnapshots().filter(({ action }) => action !== 'delegation');
+  const held = { ...OPTIONS, isHeld: true };
+
+  it('while the volumes that they come from change', async () => {
+    await compareFamilies(held, { step });
+  });
+
+  it('when much is cut off', async () => {
+    await compareFamilies({ ...held, isFar: true, reclaimKeys: 1 }, { step: stepsOnContent() });
+  });
+
+  it('in another shard', async () => {
+    await compareFamilies(held, { step, isRemote: true, runs: REMOTE_RUNS });
   });
 });

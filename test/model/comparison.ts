@@ -143,7 +143,7 @@ export class Comparison {
     this.real.release();
     await this.real.reclaimAll(this.#options.reclaimKeys);
     const freed = await this.#freedChunks();
-    await this.real.internal({ op: 'chunks-collected', places: freed.map(({ place }) => place) });
+    await this.real.collectChunks();
     for (const chunk of freed) expect(this.#interpreter.isOwn(chunk.chunk)).toBe(true);
     expect(this.real.keyCount()).toBe(0);
   }
@@ -476,7 +476,7 @@ export class Comparison {
     for (const chunk of live) expect(known.has(chunk)).toBe(true);
     // Of a tree that went as a whole only the list of freed chunks knows them.
     expect(known.union(given).size).toBe(live.size + freed.length);
-    await this.real.internal({ op: 'chunks-collected', places: freed.map(({ place }) => place) });
+    await this.real.collectChunks();
     expect(await this.#freedChunks()).toEqual([]);
     expect(await this.real.problems()).toEqual([]);
   }

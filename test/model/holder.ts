@@ -66,7 +66,8 @@ export class Holder {
   /** Does an operation without the shard; undefined: the shard has to do it. */
   async execute(session: TestSession, operation: Operation): Promise<CommandResult | undefined> {
     if (this.#held !== undefined && this.#held.session !== session) await this.release();
-    if (operation.op === 'close-session') await this.release();
+    if (operation.op === 'close-session' || operation.op === 'rollback-volume')
+      await this.release();
     if (!mayBeSentLater(operation)) {
       await this.#send();
       if (!BESIDE.has(operation.op)) this.#held?.volume.forget();

@@ -3,6 +3,7 @@ import {
   BaseMemory,
   check,
   type FreedChunk,
+  freedChunks,
   type MemoryState,
   partialRemoteBases,
   planAdoption,
@@ -198,6 +199,18 @@ export class RealShard {
     const made = this.#apply(operation);
     if (!made.ok) throw new Error(`${operation.op} was refused: ${made.code} ${made.message}`);
     return made.answer;
+  }
+
+  /** Collects the volume's freed chunks, also those of packed writes, which the model does not know. */
+  async collectChunks(): Promise<void> {
+    const all = await freedChunks(this.state, 0, 100_000);
+    const own = all.filter(({ volume }) => this.trees.includes(volume));
+    await this.internal({ op: 'chunks-collected', places: own.map(({ place }) => place) });
+  }
+
+  /** Whoever holds the volume sends what was done, and gives it back. */
+  async recall(): Promise<void> {
+    await this.#holder?.release();
   }
 
   /** A command of the leader itself. */

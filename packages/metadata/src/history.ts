@@ -78,9 +78,9 @@ function whiteOut<T extends HeadRecord>(
   present: number,
 ): void {
   if (transaction.read(VOLUME, volumeKey(volume))?.baseVolume === 0) return;
+  if (transaction.takenOver(type, key) === undefined) return;
   const mark = whiteoutKey(key);
   if (transaction.read(WHITEOUT, mark) !== undefined) return;
-  if (transaction.takenOver(type, key) === undefined) return;
   transaction.write(WHITEOUT, mark, { birth: death ?? present });
 }
 

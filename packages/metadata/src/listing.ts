@@ -56,8 +56,8 @@ async function* placesIn(
   wanted: number,
 ): AsyncGenerator<[Uint8Array, ListingRecord]> {
   const { at } = context;
-  const isClone = volumeOf(context).baseVolume !== 0;
-  if (at !== undefined || isClone) {
+  const isOnBase = state.isFlat !== true && volumeOf(context).baseVolume !== 0;
+  if (at !== undefined || isOnBase) {
     yield* recordsAt(state, LISTING, range, at ?? Number.MAX_SAFE_INTEGER, wanted + 1);
     return;
   }

@@ -9,6 +9,8 @@ import type { DecodedRecords } from './decoded-records.ts';
 export interface StateReader {
   /** Where a state keeps records as values for a while; `get` and scans know of them. */
   readonly decoded?: DecodedRecords;
+  /** A clone has under its own keys what it takes over from its snapshot, too. */
+  readonly isFlat?: boolean;
   /** The value of a key, staged changes included. The caller must not change the bytes. */
   get(key: Uint8Array): Uint8Array | undefined;
 }

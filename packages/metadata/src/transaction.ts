@@ -1,8 +1,11 @@
 /** The records that one command has read and changed. They are written all together or not at all. */
+
+import type { VolumeNumber } from '@holdfast/protocol';
 import { keyText } from './key-text.ts';
 import { isHeadKey, volumeIn, volumeKey } from './keys.ts';
 import type { RecordType } from './record-type.ts';
 import { type HeadRecord, VOLUME } from './records.ts';
+import { restsOnPart } from './remote-bases.ts';
 import type { StateReader, StateWriter } from './state.ts';
 import { takenOver } from './versions.ts';
 
@@ -99,12 +102,17 @@ export class Transaction {
 
   /** What a clone has of its snapshot, whatever it wrote itself; undefined for all but head keys of clones. */
   takenOver<T>(type: RecordType<T>, key: Uint8Array): T | undefined {
-    if (!isHeadKey(key)) return undefined;
+    if (this.#state.isFlat === true || !isHeadKey(key)) return undefined;
     const volume = this.read(VOLUME, volumeKey(volumeIn(key)));
     if (volume === undefined || volume.baseVolume === 0) return undefined;
     const head = type as unknown as RecordType<HeadRecord>;
     const generation = Number.MAX_SAFE_INTEGER;
     return takenOver(this.#state, head, key, { volume, generation }) as T | undefined;
+  }
+
+  /** Whether some of what a clone takes over is still in another shard. */
+  restsOnPart(volume: VolumeNumber): boolean {
+    return restsOnPart(this.#state, volume);
   }
 
   #stage<T>(type: RecordType<T>, key: Uint8Array, record: T | undefined): void {

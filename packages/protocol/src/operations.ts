@@ -269,7 +269,8 @@ export type Operation =
       readonly op: 'acquire-delegation';
       /**
        * The right to change the volume without telling at once: see 'batch'. Granted to who is alone, and
-       * not for clones. Whatever another session asks of the volume waits until it was given back. False:
+       * not while a clone is copied from another shard.
+       * Whatever another session asks of the volume waits until it was given back. False:
        * gives this right back, and keeps the delegation.
        */
       readonly exclusive?: boolean;

@@ -1,4 +1,5 @@
 /** A volume that one session holds exclusively: the session applies its changes here, with the shard's own code. */
+
 import {
   type BatchStep,
   type Command,
@@ -17,6 +18,7 @@ import { askUntilKnown } from '../ask-until-known.ts';
 import { volumeOf } from '../context.ts';
 import { openSessionOf } from '../operations/sessions.ts';
 import { Transaction } from '../transaction.ts';
+import { presentTree } from '../trees.ts';
 import { view } from '../views.ts';
 import { whereIsSeen } from './held-directories.ts';
 import { type AskRecords, KnownState } from './known-state.ts';
@@ -97,7 +99,7 @@ export class HeldVolume {
     const { session, volume } = this.#options;
     const transaction = new Transaction(state);
     const { ordinal } = openSessionOf(transaction, session);
-    return { transaction, volume, ordinal, isHolder: true };
+    return { transaction, volume: presentTree(transaction, volume), ordinal, isHolder: true };
   }
 
   /** Forgets what is known. Only when all that was done has been sent, and applied. */

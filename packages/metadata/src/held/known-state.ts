@@ -25,6 +25,7 @@ const VALUES_MAX = 1024;
  */
 export class KnownState implements StateWriter, StateScanner {
   readonly decoded = new DecodedRecords();
+  readonly isFlat = true;
   readonly #records = new MemoryState();
   readonly #known = new KeyRanges();
   /** Keys outside these ranges that were written here. */

@@ -1,14 +1,16 @@
 /** Gives a session records of a volume that it holds. */
+
 import { HoldfastError, type KnownRecords, type View } from '@holdfast/protocol';
 import { type Context, volumeOf } from '../context.ts';
-import { neighboursOf, volumeIn } from '../keys.ts';
+import { isHeadKey, neighboursOf, volumeIn, volumeKey } from '../keys.ts';
 import { exclusiveHolder } from '../operations/volumes.ts';
+import { VOLUME } from '../records.ts';
 import type { StateSource } from '../state.ts';
 import { Transaction } from '../transaction.ts';
 import { ownHold } from './own-hold.ts';
+import { basesOf, flatPage, storedPage } from './record-pages.ts';
 
-/** Bytes of one answer, beyond its last record. */
-const BYTES_MAX = 256 * 1024;
+/** Records of one answer. */
 const COUNT_MAX = 1024;
 
 /** Answers the view 'records'. */
@@ -17,14 +19,13 @@ export async function recordsFrom(
   context: Context,
   { from, count }: Extract<View, { view: 'records' }>,
 ): Promise<KnownRecords> {
-  const volume = volumeIn(from);
-  const isOwn = volume === 0 || volume === context.volume;
   const isHolder = exclusiveHolder(context) === context.session || ownHold(context) !== undefined;
-  if (!isOwn || !isHolder)
+  if (!isHolder || !mayBeTold(context, from))
     throw new HoldfastError('CONFLICT', 'the volume is not held exclusively by this session');
+  const pageOf = isHeadKey(from) && volumeOf(context).baseVolume !== 0 ? flatPage : storedPage;
   for (;;) {
     const finishedCuts = finishedCutsIn(state, context);
-    const page = await pageFrom(state, from, count);
+    const page = await pageOf(state, neighboursOf(from), Math.min(count, COUNT_MAX));
     if (finishedCuts === finishedCutsIn(state, context)) return { ...page, finishedCuts };
   }
 }
@@ -34,19 +35,13 @@ function finishedCutsIn(state: StateSource, { volume }: Context): number {
   return volumeOf({ transaction: new Transaction(state), volume }).finishedCuts;
 }
 
-async function pageFrom(
-  state: StateSource,
-  from: Uint8Array,
-  count: number,
-): Promise<Omit<KnownRecords, 'finishedCuts'>> {
-  const { to } = neighboursOf(from);
-  const records: [Uint8Array, Uint8Array][] = [];
-  const most = Math.min(count, COUNT_MAX);
-  let bytes = 0;
-  for await (const [key, value] of state.scan(from, to, most + 1)) {
-    if (records.length === most || bytes > BYTES_MAX) return { records, to: Uint8Array.from(key) };
-    records.push([Uint8Array.from(key), Uint8Array.from(value)]);
-    bytes += key.length + value.length;
-  }
-  return { records, to: Uint8Array.from(to) };
+/** Records of the shard and of the held tree; of the trees below and before it, all but names and contents. */
+function mayBeTold({ transaction, volume, home }: Context, key: Uint8Array): boolean {
+  const tree = volumeIn(key);
+  if (tree === 0 || tree === volume) return true;
+  if (isHeadKey(key)) return false;
+  // A tree from before a rollback goes with its last snapshot, and the session may not know yet.
+  const record = transaction.read(VOLUME, volumeKey(tree));
+  if (record === undefined || record.home === home || tree === home) return true;
+  return basesOf(transaction, volume).includes(tree);
 }

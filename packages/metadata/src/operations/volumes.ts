@@ -156,11 +156,11 @@ export function acquireDelegation(
   const { ordinal } = context;
   if (ordinal === 0) throw new HoldfastError('FORBIDDEN', 'only a session holds a delegation');
   if (!mayCache(context)) return { delegation: { granted: false } };
-  const { holders: held, isExclusive, baseVolume } = volumeOf(context);
+  const { holders: held, isExclusive } = volumeOf(context);
   const others = held.filter((other) => other !== ordinal && isOpen(context, other));
   if (exclusive === true) {
-    // What clones take over from their snapshots is not the session's to ask for.
-    if (baseVolume !== 0) return { delegation: { granted: false } };
+    // A batch must not wait for another shard.
+    if (context.transaction.restsOnPart(context.volume)) return { delegation: { granted: false } };
     if (around === undefined) {
       const granted = others.length === 0 && !isHeldByOthers(context);
       if (granted)
