@@ -173,6 +173,16 @@ export class ClusterClient {
     return this.#browsable;
   }
 
+  /**
+   * Does work whose changes of a volume return before they are committed, and are sent many together, as those of a mount are.
+   * Resolves when all are committed. After a failure any of them may be missing: it is for work that is thrown away then.
+   * One at a time for each volume. Throws what the work throws, outages, and SESSION_EXPIRED.
+   */
+  inBulk<T>(volume: VolumeNumber, work: () => Promise<T>): Promise<T> {
+    this.fileSystem();
+    return this.#writeBehind?.inBulk(volume, work) ?? work();
+  }
+
   #beginSession(): Session {
     const { journalDirectory, host } = this.#options;
     this.#session ??= new Session({
@@ -207,7 +217,8 @@ export class ClusterClient {
     const isCached = (volume: VolumeNumber): boolean => this.#fileSystem?.isCached(volume) === true;
     const session = new WriteBehind({
       session: this.#beginSession(),
-      log: journalDirectory === undefined ? undefined : new ChangeLog(journalDirectory),
+      log: new ChangeLog(journalDirectory),
+      isForBulkOnly: journalDirectory === undefined,
       intents: {
         call: (peer, method, header) => callPeer(this.cluster, peer, { method, header }),
         votersOf: (shard) => this.#votersOf(shard),

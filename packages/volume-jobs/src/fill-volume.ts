@@ -54,7 +54,9 @@ export async function fillVolume<T>(
       VolumeStage.begin(fileSystem, root, { id, ...sinkOptions(report) }),
     );
     try {
-      return await fillStage(stage, report, write);
+      return await fillStage(stage, report, (sink) =>
+        client.inBulk(root.volume, () => write(sink)),
+      );
     } catch (error) {
       await stage.discard().catch(() => {}); // what cannot be removed now, the next one removes
       throw error;

@@ -2,6 +2,7 @@
  * The log, on tmpfs, of changes that were answered here and are not sent yet. The next mount daemon sends them when
  * this one is killed.
  */
+
 import {
   closeSync,
   ftruncateSync,
@@ -11,6 +12,7 @@ import {
   rmSync,
   writeSync,
 } from 'node:fs';
+import { devNull } from 'node:os';
 import { join } from 'node:path';
 import {
   type BatchStep,
@@ -104,10 +106,10 @@ export class ChangeLog {
   /** Of requests whose answers may not have reached the kernel. */
   readonly #answers = new Map<number, OperationAnswer>();
 
-  /** Opens or makes `<directory>/changes`. Throws CORRUPT when it is something else. */
-  constructor(directory: string, writeTo: WriteTo = writeSync) {
+  /** Opens or makes `<directory>/changes`. Without a directory nothing is kept for a successor. Throws CORRUPT when it is something else. */
+  constructor(directory: string | undefined, writeTo: WriteTo = writeSync) {
     this.#writeTo = writeTo;
-    this.#path = join(directory, 'changes');
+    this.#path = directory === undefined ? devNull : join(directory, 'changes');
     this.#descriptor = openSync(this.#path, 'a+', 0o600);
     this.#load(readFileSync(this.#path));
     this.#rewrite();
@@ -256,6 +258,7 @@ export class ChangeLog {
   }
 
   close(): void {
+    if (this.#isClosed) return;
     this.#isClosed = true;
     closeSync(this.#descriptor);
   }
@@ -353,6 +356,7 @@ export class ChangeLog {
 
   /** Writes down what is of use only, in place of all. */
   #rewrite(): void {
+    if (this.#path === devNull) return;
     const next = `${this.#path}.new`;
     rmSync(next, { force: true });
     const old = this.#descriptor;

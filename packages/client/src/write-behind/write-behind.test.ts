@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ROOT_INODE } from '@holdfast/protocol';
-import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { FileJournal } from '../session/journal.ts';
 import { Session } from '../session/session.ts';
 import { ADDRESS, create, request, SessionShard } from '../session/test-shard.ts';
@@ -23,7 +23,7 @@ afterEach(() => {
   rmSync(directory, { recursive: true });
 });
 
-it('tells what only this host has', async () => {
+function begin(isForBulkOnly: boolean): WriteBehind {
   const shard = new SessionShard();
   const session = new Session({
     cluster: {
@@ -40,7 +40,8 @@ it('tells what only this host has', async () => {
   });
   const behind = new WriteBehind({
     session,
-    log: new ChangeLog(directory),
+    log: new ChangeLog(isForBulkOnly ? undefined : directory),
+    isForBulkOnly,
     contents: {
       durable: async (operation) => operation,
       forget: () => {},
@@ -53,10 +54,54 @@ it('tells what only this host has', async () => {
     onLost: () => {},
     nowNs: () => 1n,
   });
+  onTestFinished(() => {
+    behind.abandon();
+    session.abandon();
+  });
+  return behind;
+}
+
+async function makeThreeFiles(behind: WriteBehind): Promise<void> {
   await behind.execute(ADDRESS, create('sent at once'), request(2));
   expect(behind.holdings).toMatchObject({ unsentChanges: 0, dirtyBytes: CONTENT_BYTES });
   await behind.view(ADDRESS, { view: 'attributes', ino: ROOT_INODE });
   for (const id of [4, 6]) await behind.execute(ADDRESS, create(`f${id}`), request(id));
+}
+
+it('holds nothing for a process without a successor', async () => {
+  const behind = begin(true);
+  await makeThreeFiles(behind);
+  expect(behind.holdings).toMatchObject({ heldVolumes: 0, unsentChanges: 0 });
+});
+
+it('sends work in bulk at its end, and what follows it at once', async () => {
+  const behind = begin(true);
+  await behind.inBulk(ADDRESS.volume, async () => {
+    await makeThreeFiles(behind);
+    expect(behind.holdings.unsentChanges).toBe(2);
+  });
+  expect(behind.holdings.unsentChanges).toBe(0);
+  await behind.execute(ADDRESS, create('after'), request(8));
+  expect(behind.holdings.unsentChanges).toBe(0);
+});
+
+it('stops work in bulk of which something is lost, also when that hides the error', async () => {
+  const behind = begin(true);
+  let next: unknown;
+  const work = behind.inBulk(ADDRESS.volume, async () => {
+    await makeThreeFiles(behind);
+    behind.lost(ADDRESS.volume);
+    next = await behind
+      .execute(ADDRESS, create('next'), request(8))
+      .catch((error: unknown) => error);
+  });
+  await expect(work).rejects.toMatchObject({ code: 'SESSION_EXPIRED' });
+  expect(next).toMatchObject({ code: 'SESSION_EXPIRED' });
+});
+
+it('tells what only this host has', async () => {
+  const behind = begin(false);
+  await makeThreeFiles(behind);
   const { heldVolumes, unsentChanges, dirtyBytes } = behind.holdings;
   expect({ heldVolumes, unsentChanges }).toEqual({ heldVolumes: 1, unsentChanges: 2 });
   expect(dirtyBytes).toBeGreaterThan(CONTENT_BYTES);
@@ -66,6 +111,4 @@ it('tells what only this host has', async () => {
     unsentChanges: 0,
     dirtyBytes: CONTENT_BYTES,
   });
-  behind.abandon();
-  session.abandon();
 });

@@ -26,6 +26,8 @@ export interface WriteBehindOptions {
   readonly session: Session;
   /** Where changes are noted before programs are told; without one, each is sent at once. */
   readonly log?: ChangeLog | undefined;
+  /** The log ends with this process: so each change is waited for, except {@link WriteBehind.inBulk}. */
+  readonly isForBulkOnly?: boolean;
   /** How peers are reached that keep intent logs, and which vote in a shard; without it there are no intent logs. */
   readonly intents?: Pick<IntentLogOptions, 'call'> & {
     readonly votersOf: (shard: ShardId) => readonly PeerNumber[];
@@ -61,6 +63,8 @@ export class WriteBehind {
   readonly #options: WriteBehindOptions;
   readonly #volumes = new Map<VolumeNumber, VolumeChanges>();
   readonly #intents = new Map<ShardId, IntentLog>();
+  /** Volumes that are being written {@link inBulk}, and whether something of that is lost. */
+  readonly #bulks = new Map<VolumeNumber, { isLost: boolean }>();
 
   constructor(options: WriteBehindOptions) {
     this.#options = options;
@@ -77,7 +81,7 @@ export class WriteBehind {
     const { volume } = address;
     if (log === undefined || contents === undefined || volume === 0) return undefined;
     let changes = this.#volumes.get(volume);
-    if (changes === undefined) {
+    if (changes === undefined && !this.#isWaitedFor(volume)) {
       changes = new VolumeChanges({
         address,
         session,
@@ -85,7 +89,10 @@ export class WriteBehind {
         intents: this.#intentsOf(address.shard),
         contents,
         isCached: () => isCached(volume),
-        onLost: () => onLost(volume),
+        onLost: () => {
+          this.#loseBulk(volume);
+          onLost(volume);
+        },
         nowNs,
       });
       this.#volumes.set(volume, changes);
@@ -94,7 +101,8 @@ export class WriteBehind {
   }
 
   #intentsOf(shard: ShardId): IntentLog | undefined {
-    const { session, intents, nowNs } = this.#options;
+    const { session, intents, nowNs, isForBulkOnly } = this.#options;
+    if (isForBulkOnly === true) return undefined;
     const known = this.#intents.get(shard);
     if (known !== undefined || intents === undefined) return known;
     const log = new IntentLog({
@@ -157,9 +165,39 @@ export class WriteBehind {
     options: ExecuteOptions = {},
   ): Promise<OperationAnswer> {
     const to = this.#of(address);
-    return to === undefined
-      ? this.#options.session.execute(address, operation, context, options)
-      : to.execute(operation, context, options);
+    if (to === undefined)
+      return this.#options.session.execute(address, operation, context, options);
+    // The numbers of its inodes may be those of others now.
+    if (this.#bulks.get(address.volume)?.isLost === true)
+      return Promise.reject(new HoldfastError('SESSION_EXPIRED'));
+    const done = to.execute(operation, context, options);
+    if (!this.#isWaitedFor(address.volume)) return done;
+    return done.then((answer) => to.sync().then(() => answer));
+  }
+
+  /** See ClusterClient.inBulk. */
+  async inBulk<T>(volume: VolumeNumber, work: () => Promise<T>): Promise<T> {
+    const bulk = { isLost: false };
+    this.#bulks.set(volume, bulk);
+    try {
+      const result = await work();
+      await this.sync(volume);
+      if (!bulk.isLost) return result;
+    } catch (error) {
+      if (!bulk.isLost) throw error;
+    } finally {
+      this.#bulks.delete(volume);
+    }
+    throw new HoldfastError('SESSION_EXPIRED');
+  }
+
+  #isWaitedFor(volume: VolumeNumber): boolean {
+    return this.#options.isForBulkOnly === true && !this.#bulks.has(volume);
+  }
+
+  #loseBulk(volume: VolumeNumber): void {
+    const bulk = this.#bulks.get(volume);
+    if (bulk !== undefined) bulk.isLost = true;
   }
 
   /** Whether a change of the volume that comes now will most likely be sent later. */
@@ -242,6 +280,7 @@ export class WriteBehind {
 
   /** What was not sent of a volume is void. */
   lost(volume: VolumeNumber): void {
+    if (this.#options.log?.unsent(volume).count !== 0) this.#loseBulk(volume);
     this.#volumes.get(volume)?.lost();
   }
 

@@ -180,7 +180,8 @@ class Restorer {
     const stage = await this.#stage(fileSystem, root, { isComplete, isResumable, signal });
     if (stage === undefined) return;
     try {
-      await write(stage.sink, signal);
+      const fill = (): Promise<void> => write(stage.sink, signal);
+      await (isResumable ? fill() : this.#client.inBulk(number, fill));
     } catch (error) {
       const isUseless = !isResumable && !isPassing(error) && !signal.aborted;
       if (isUseless) await stage.discard().catch(() => {}); // else the next attempt removes it
