@@ -15,6 +15,7 @@ import { FrameReader } from './frame-reader.ts';
 import type { PeerIdentity } from './identity.ts';
 import { WIRE_LIMITS } from './limits.ts';
 import { Outbox } from './outbox.ts';
+import { readInPlace } from './read-in-place.ts';
 import { bodyPassed } from './v8-garbage-collection.ts';
 
 /** One call as the serving side sees it. */
@@ -93,7 +94,7 @@ export class WireConnection {
       filled: (head) => this.#filled(head),
     });
     this.#socket.setNoDelay(true);
-    this.#socket.on('data', (part: Buffer) => this.#data(part));
+    readInPlace(this.#socket, (part) => this.#data(part));
     this.#socket.on('error', (cause: NodeJS.ErrnoException) => {
       this.#wasEndedThere ||= this.isOpen && ENDED_THERE.has(cause.code ?? '');
       this.#fail('UNREACHABLE', cause.message, cause);

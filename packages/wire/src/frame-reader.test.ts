@@ -67,7 +67,9 @@ describe('the frame reader', () => {
         const record = new Record();
         let at = 0;
         for (const size of sizes) {
-          record.push(STREAM.subarray(at, at + size));
+          const part = Buffer.from(STREAM.subarray(at, at + size));
+          record.push(part);
+          part.fill(0); // the next read goes there
           at += size;
         }
         record.push(STREAM.subarray(at));

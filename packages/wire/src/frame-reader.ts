@@ -4,7 +4,7 @@ import { checkCrc, decodeHead, FRAME, FRAME_BYTES, type FrameHead } from './fram
 
 /** Takes what a {@link FrameReader} finds. */
 export interface FrameSink {
-  /** A whole, checked frame of any type but segment. The payload may be a view of what arrived. */
+  /** A whole, checked frame of any type but segment. The payload may be kept. */
   frame(head: FrameHead, payload: Buffer): void;
   /**
    * Where the bytes of a segment belong: exactly `head.payloadBytes` of them; undefined when nobody
@@ -35,11 +35,13 @@ export class FrameReader {
     this.#sink = sink;
   }
 
-  /** Takes what arrived. Throws CORRUPT or OTHER_VERSION at a bad frame: the stream is then useless. */
+  /** Takes what arrived, whose memory is free again afterwards. Throws CORRUPT or OTHER_VERSION at a bad frame: the stream is then useless. */
   push(part: Buffer): void {
     this.#parts.push(part);
     this.#bytes += part.length;
     while (this.#step());
+    const rest = this.#parts.pop();
+    if (rest !== undefined) this.#parts.push(Buffer.from(rest));
   }
 
   /** One step further; false when more bytes are needed. */
@@ -79,13 +81,8 @@ export class FrameReader {
     return true;
   }
 
-  /** The first `count` bytes; a view when they lie in one part, else joined. */
+  /** A copy of the first `count` bytes. */
   #take(count: number): Buffer {
-    const first = this.#parts[0] ?? Buffer.alloc(0);
-    if (first.length >= count) {
-      this.#drop(first, count);
-      return first.subarray(0, count);
-    }
     const whole = Buffer.allocUnsafe(count);
     for (let at = 0; at < count; ) {
       const part = this.#parts[0] as Buffer;
