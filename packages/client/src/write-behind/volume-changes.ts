@@ -61,7 +61,9 @@ export interface VolumeChangesOptions {
   /** Whether this session has a delegation of the volume, so that it is told when others want it. */
   readonly isCached: () => boolean;
   /** What programs were told of is lost: all that is open in the volume becomes void. */
-  readonly onLost: () => void;
+  readonly onLost: (reason: unknown) => void;
+  /** A batch that meets an outage is lost, and not tried again: its work is thrown away then. */
+  readonly isForBulkOnly?: boolean | undefined;
   /** Nanoseconds since the epoch. */
   readonly nowNs: () => bigint;
 }
@@ -447,7 +449,7 @@ export class VolumeChanges {
 
   /** One batch. */
   async #send(): Promise<void> {
-    const { session, address, log, contents } = this.#options;
+    const { session, address, log, contents, isForBulkOnly } = this.#options;
     clearTimeout(this.#timer);
     this.#timer = undefined;
     const batch = this.#next.take();
@@ -461,14 +463,14 @@ export class VolumeChanges {
       contents.forget(operation);
     } catch (error) {
       // It goes on with the same number; what became of it is not known before.
-      if (isOutage(error) && losses === this.#losses) {
+      if (isOutage(error) && isForBulkOnly !== true && losses === this.#losses) {
         this.#isStuck = true;
         throw error;
       }
       session.answered(request);
       if (losses === this.#losses) {
         this.lost();
-        this.#options.onLost();
+        this.#options.onLost(error);
       }
       throw error;
     }
@@ -491,7 +493,7 @@ export class VolumeChanges {
         await this.sync();
       } catch (error) {
         if (!(error instanceof HoldfastError)) throw error;
-        if (isOutage(error)) await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
+        if (this.#isStuck) await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
       }
     }
   }

@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { ROOT_INODE } from '@holdfast/protocol';
+import { HoldfastError, ROOT_INODE } from '@holdfast/protocol';
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { FileJournal } from '../session/journal.ts';
 import { Session } from '../session/session.ts';
@@ -23,7 +23,7 @@ afterEach(() => {
   rmSync(directory, { recursive: true });
 });
 
-function begin(isForBulkOnly: boolean): WriteBehind {
+function begin(isForBulkOnly: boolean, failureOfBatches?: HoldfastError): WriteBehind {
   const shard = new SessionShard();
   const session = new Session({
     cluster: {
@@ -43,7 +43,10 @@ function begin(isForBulkOnly: boolean): WriteBehind {
     log: new ChangeLog(isForBulkOnly ? undefined : directory),
     isForBulkOnly,
     contents: {
-      durable: async (operation) => operation,
+      durable: async (operation) => {
+        if (operation.op === 'batch' && failureOfBatches !== undefined) throw failureOfBatches;
+        return operation;
+      },
       forget: () => {},
       isShort: false,
       fenced: () => {},
@@ -97,6 +100,32 @@ it('stops work in bulk of which something is lost, also when that hides the erro
   });
   await expect(work).rejects.toMatchObject({ code: 'SESSION_EXPIRED' });
   expect(next).toMatchObject({ code: 'SESSION_EXPIRED' });
+});
+
+it.each(['NO_QUORUM', 'ENOSPC'] as const)(
+  'ends work in bulk with %s, also while another host waits for the volume',
+  async (code) => {
+    const behind = begin(true, new HoldfastError(code));
+    const work = behind.inBulk(ADDRESS.volume, async () => {
+      await makeThreeFiles(behind);
+      behind.share(ADDRESS.volume);
+      await behind.execute(ADDRESS, create('next'), request(8));
+    });
+    await expect(work).rejects.toMatchObject({ code });
+  },
+);
+
+it('lets work in bulk be removed for which there was no room', async () => {
+  const behind = begin(true, new HoldfastError('ENOSPC'));
+  const work = behind.inBulk(ADDRESS.volume, () => makeThreeFiles(behind));
+  await expect(work).rejects.toMatchObject({ code: 'ENOSPC' });
+  await behind.execute(
+    ADDRESS,
+    { op: 'unlink', parent: ROOT_INODE, name: 'sent at once' },
+    request(8),
+  );
+  const listing = { view: 'read-directory', ino: ROOT_INODE, after: 0, count: 9 } as const;
+  expect(await behind.view(ADDRESS, listing)).toMatchObject({ entries: [] });
 });
 
 it('tells what only this host has', async () => {

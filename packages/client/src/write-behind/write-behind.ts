@@ -19,6 +19,7 @@ import type { ExecuteOptions, Session, VolumeAddress } from '../session/session.
 import type { ChangeLog } from './change-log.ts';
 import type { DirtyChunks } from './dirty-chunks.ts';
 import { IntentLog, type IntentLogOptions } from './intent-log.ts';
+import { isOutage } from './outcomes.ts';
 import { VolumeChanges } from './volume-changes.ts';
 
 /** What {@link WriteBehind} works with. */
@@ -63,8 +64,8 @@ export class WriteBehind {
   readonly #options: WriteBehindOptions;
   readonly #volumes = new Map<VolumeNumber, VolumeChanges>();
   readonly #intents = new Map<ShardId, IntentLog>();
-  /** Volumes that are being written {@link inBulk}, and whether something of that is lost. */
-  readonly #bulks = new Map<VolumeNumber, { isLost: boolean }>();
+  /** Volumes that are being written {@link inBulk}, and why something of that is lost. */
+  readonly #bulks = new Map<VolumeNumber, { loss?: unknown }>();
 
   constructor(options: WriteBehindOptions) {
     this.#options = options;
@@ -77,7 +78,7 @@ export class WriteBehind {
   }
 
   #of(address: VolumeAddress): VolumeChanges | undefined {
-    const { session, log, contents, isCached, onLost, nowNs } = this.#options;
+    const { session, log, contents, isCached, onLost, nowNs, isForBulkOnly } = this.#options;
     const { volume } = address;
     if (log === undefined || contents === undefined || volume === 0) return undefined;
     let changes = this.#volumes.get(volume);
@@ -89,8 +90,9 @@ export class WriteBehind {
         intents: this.#intentsOf(address.shard),
         contents,
         isCached: () => isCached(volume),
-        onLost: () => {
-          this.#loseBulk(volume);
+        isForBulkOnly,
+        onLost: (reason) => {
+          this.#loseBulk(volume, reason);
           onLost(volume);
         },
         nowNs,
@@ -168,7 +170,7 @@ export class WriteBehind {
     if (to === undefined)
       return this.#options.session.execute(address, operation, context, options);
     // The numbers of its inodes may be those of others now.
-    if (this.#bulks.get(address.volume)?.isLost === true)
+    if (this.#bulks.get(address.volume)?.loss !== undefined)
       return Promise.reject(new HoldfastError('SESSION_EXPIRED'));
     const done = to.execute(operation, context, options);
     if (!this.#isWaitedFor(address.volume)) return done;
@@ -177,27 +179,28 @@ export class WriteBehind {
 
   /** See ClusterClient.inBulk. */
   async inBulk<T>(volume: VolumeNumber, work: () => Promise<T>): Promise<T> {
-    const bulk = { isLost: false };
+    const bulk: { loss?: unknown } = {};
     this.#bulks.set(volume, bulk);
     try {
       const result = await work();
       await this.sync(volume);
-      if (!bulk.isLost) return result;
+      if (bulk.loss === undefined) return result;
     } catch (error) {
-      if (!bulk.isLost) throw error;
+      if (bulk.loss === undefined) throw error;
     } finally {
       this.#bulks.delete(volume);
     }
-    throw new HoldfastError('SESSION_EXPIRED');
+    throw bulk.loss;
   }
 
   #isWaitedFor(volume: VolumeNumber): boolean {
     return this.#options.isForBulkOnly === true && !this.#bulks.has(volume);
   }
 
-  #loseBulk(volume: VolumeNumber): void {
+  #loseBulk(volume: VolumeNumber, reason?: unknown): void {
     const bulk = this.#bulks.get(volume);
-    if (bulk !== undefined) bulk.isLost = true;
+    if (bulk !== undefined)
+      bulk.loss ??= isOutage(reason) ? reason : new HoldfastError('SESSION_EXPIRED');
   }
 
   /** Whether a change of the volume that comes now will most likely be sent later. */
