@@ -79,12 +79,18 @@ describe('writing', () => {
     const volume = { ...VOLUME, policy: { replicas: 3, minReplicas: 2 } } as VolumeRecord;
     const pieces = [{ offset: 7, bytes: Buffer.alloc(length, 'x') }];
     await data.write(volume, NODE, pieces, how, CONTEXT);
+    for (const { bytes } of pieces) bytes.fill('used again');
     return { chunks, told, commits };
   }
   const freed = (fencedBefore?: number) =>
     new HoldfastError('CHUNK_FREED', undefined, {
       detail: fencedBefore === undefined ? {} : { fencedBefore },
     });
+
+  it('keeps a small write as it was when the caller uses its buffer again: it may be sent later', async () => {
+    const { commits } = await write(3, []);
+    expect(commits).toMatchObject([{ extents: [{ source: { bytes: Buffer.from('xxx') } }] }]);
+  });
 
   it('puts the bytes into other chunks while theirs may not be named any more, and says why', async () => {
     const { chunks, told, commits } = await write(40_000, [freed(12), freed(), freed(13)]);

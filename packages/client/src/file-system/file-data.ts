@@ -219,7 +219,9 @@ export class FileData {
     context: RequestContext,
   ): Promise<ExtentWrite[]> {
     if (bytes.length <= LIMITS.inlineBytesMax) {
-      return [{ offset, length: bytes.length, source: { kind: 'inline', bytes } }];
+      // A copy: it may be sent when the caller has its buffer back.
+      const source = { kind: 'inline', bytes: Buffer.from(bytes) } as const;
+      return [{ offset, length: bytes.length, source }];
     }
     const parts: Promise<ExtentWrite>[] = [];
     for (let at = 0; at < bytes.length; at += LIMITS.chunkBytesMax) {
