@@ -86,6 +86,19 @@ describe('a held volume', () => {
     expect(scan).toHaveBeenCalledTimes(1);
   });
 
+  it('asks once for the records of neighbouring files that are wanted at the same time', async () => {
+    const inos = Array.from({ length: 50 }, (_, file) => shard.create(`f${file}`).ino);
+    for (const ino of inos) shard.write(ino, inlineExtent(0, 'bytes'));
+    hold();
+    count = 64;
+    await look({ view: 'attributes', ino: ROOT_INODE });
+    using asked = vi.spyOn(shard, 'view');
+    for (const found of await Promise.all(inos.map(extents)))
+      expect(found).toMatchObject([{ length: 5 }]);
+    // For regions, and for inline bytes.
+    expect(asked).toHaveBeenCalledTimes(2);
+  });
+
   it('sends steps that show a chunk again which nothing showed in between', async () => {
     const [{ ino }, { ino: other }] = [shard.create('first'), shard.create('other')];
     hold();

@@ -3,6 +3,7 @@ import { HoldfastError, type KnownRecords } from '@holdfast/protocol';
 import { recordMissing } from '../ask-until-known.ts';
 import { DecodedRecords } from '../decoded-records.ts';
 import { keyFromText, keyText } from '../key-text.ts';
+import { isHeadKey, parseKey } from '../keys.ts';
 import { MemoryState } from '../memory-state.ts';
 import type { StateScanner, StateWriter } from '../state.ts';
 import { KeyRanges } from './key-ranges.ts';
@@ -31,6 +32,8 @@ export class KnownState implements StateWriter, StateScanner {
   /** Keys outside these ranges that were written here. */
   readonly #written = new Set<string>();
   readonly #ask: AskRecords;
+  /** Questions on their way. */
+  readonly #asking = new Set<{ readonly from: Uint8Array; readonly told: Promise<boolean> }>();
   #bytes = 0;
   #askedUpTo = '';
   #askedCount = ASKED_MIN;
@@ -90,6 +93,24 @@ export class KnownState implements StateWriter, StateScanner {
    * False: they do not go with what is known. Nothing is kept, and it is time for a new state.
    */
   async ask(from: Uint8Array): Promise<boolean> {
+    while (this.#known.endFrom(keyText(from)) === undefined) {
+      // Deleted files are released side by side: each would ask for nearly the same records.
+      const near = this.#asking.values().find((other) => isCloseBehind(from, other.from));
+      if (near === undefined) {
+        const question = { from, told: this.#learn(from) };
+        this.#asking.add(question);
+        try {
+          return await question.told;
+        } finally {
+          this.#asking.delete(question);
+        }
+      }
+      if (!(await near.told)) return false;
+    }
+    return true;
+  }
+
+  async #learn(from: Uint8Array): Promise<boolean> {
     const first = keyText(from);
     const isNext = first === this.#askedUpTo;
     this.#askedCount = isNext ? Math.min(ASKED_MAX, this.#askedCount * 2) : ASKED_MIN;
@@ -134,4 +155,12 @@ export class KnownState implements StateWriter, StateScanner {
       yield* page;
     }
   }
+}
+
+/** Whether a key is of one of the next files, so that the records from `first` on will most likely have it. */
+function isCloseBehind(key: Uint8Array, first: Uint8Array): boolean {
+  if (!isHeadKey(key) || !isHeadKey(first)) return false;
+  const [wanted, asked] = [parseKey(key), parseKey(first)];
+  const distance = wanted.ino - asked.ino;
+  return wanted.kind === asked.kind && distance > 0 && distance < ASKED_MIN;
 }
