@@ -180,7 +180,7 @@ class Restorer {
     const stage = await this.#stage(fileSystem, root, { isComplete, isResumable, signal });
     if (stage === undefined) return;
     try {
-      const fill = (): Promise<void> => write(stage.sink, signal);
+      const fill = (): Promise<unknown> => write(stage.sink, signal);
       await (isResumable ? fill() : this.#client.inBulk(number, fill));
     } catch (error) {
       const isUseless = !isResumable && !isPassing(error) && !signal.aborted;
