@@ -12,7 +12,7 @@ describe('the gate through which all changes of a volume go', () => {
         seen.push(`${name} ends`);
       });
     const change = async (): Promise<void> => {
-      while (gate.closed !== undefined) await gate.closed;
+      while (gate.isClosed) await gate.opened();
       await gate.run('here', async () => {
         seen.push('change begins');
         await Promise.resolve();

@@ -291,6 +291,29 @@ describe('changes of a volume', () => {
     expect(await names(daemon)).toEqual(['first']);
   });
 
+  it('that must all be sent first keep nobody waiting through a long outage', async () => {
+    const daemon = await holding();
+    const { changes } = daemon;
+    await changes.execute(create('f'), request(4));
+    const clock = vi.spyOn(performance, 'now');
+    durable = async () => {
+      clock.mockReturnValue(performance.now() + 30_000);
+      throw new HoldfastError('NO_QUORUM');
+    };
+    const recalled = changes.end();
+    const calls = [
+      changes.view({ view: 'attributes', ino: ROOT_INODE }),
+      changes.execute(create('g'), request(6)),
+    ];
+    const refused = { reason: { code: 'NO_QUORUM' } };
+    expect(await Promise.allSettled(calls)).toMatchObject([refused, refused]);
+    clock.mockRestore();
+    durable = async (operation) => operation;
+    await vi.advanceTimersByTimeAsync(1_000);
+    await recalled;
+    expect(await names(daemon)).toEqual(['first', 'f']);
+  });
+
   it('that met an outage are sent again, and keep others waiting', async () => {
     const daemon = await holding();
     const { changes } = daemon;

@@ -1,4 +1,5 @@
 /** Changes of one volume: made here and sent later while it is held exclusively, else sent at once. */
+
 import { type HeldVolume, isLookHere } from '@holdfast/metadata';
 import {
   type CommandResult,
@@ -20,14 +21,13 @@ import type { IntentLog } from './intent-log.ts';
 import { LostFiles } from './lost-files.ts';
 import { NextBatch } from './next-batch.ts';
 import { answerOf, isConflict, isOutage, leaveRefusal } from './outcomes.ts';
+import { RETRY_MS, sendAll } from './send-all.ts';
 import { isStep, OF_LOCKS, placeOf } from './steps.ts';
 import { type AttributesView, VolumeHold } from './volume-hold.ts';
 import { VolumeIntents } from './volume-intents.ts';
 
 /** Milliseconds after which a change is sent that nobody waits for. */
 const BEHIND_MS = 300;
-/** Milliseconds after an outage until the next try, when nobody waits. */
-const RETRY_MS = 1_000;
 /** Unsent bytes that are sent without delay. */
 const SEND_BYTES_MIN = 2 * 2 ** 20;
 /** The same when some are in intent logs, where a batch may not become too large. */
@@ -138,7 +138,7 @@ export class VolumeChanges {
     const known = this.#options.log.answerOf(context.requestId);
     if (known !== undefined) return known;
     if (this.#hold.known !== undefined) await this.#room();
-    while (this.#gate.closed !== undefined) await this.#gate.closed;
+    while (this.#gate.isClosed) await this.#gate.opened();
     const result =
       this.isBehind && isStep(operation)
         ? await this.#gate.run('here', () => this.#here(operation, context, options))
@@ -200,7 +200,7 @@ export class VolumeChanges {
     context: RequestContext,
     options: ExecuteOptions,
   ): Promise<OperationAnswer> {
-    while (this.#gate.closed !== undefined) await this.#gate.closed;
+    while (this.#gate.isClosed) await this.#gate.opened();
     if (this.#hold.known === undefined) return this.#inShard(operation, context, options);
     const send = (): Promise<OperationAnswer> => this.#tell(operation, context, options);
     if (OF_LOCKS.has(operation.op) && !mayBeSentLater(operation)) {
@@ -209,6 +209,7 @@ export class VolumeChanges {
     }
     if (!this.#hold.isWhole) {
       // Other hosts may hold some of what it is about, and wait for what is held here.
+      await this.sync();
       await this.giveBack();
       return this.#elsewhere(operation, context, options);
     }
@@ -228,7 +229,7 @@ export class VolumeChanges {
   ): Promise<OperationAnswer> {
     const { turn } = this.#hold;
     await this.sync();
-    while (this.#gate.closed !== undefined) await this.#gate.closed;
+    while (this.#gate.isClosed) await this.#gate.opened();
     // It may be about what has come to be held meanwhile.
     if (turn !== this.#hold.turn) return this.execute(operation, context, options);
     return this.#inShard(operation, context, options);
@@ -277,7 +278,7 @@ export class VolumeChanges {
   async #view<V extends View>(view: V, signal?: AbortSignal): Promise<ViewAnswers[V['view']]> {
     const { session, address } = this.#options;
     if (view.at === undefined) {
-      while (this.#gate.closed !== undefined) await this.#gate.closed;
+      while (this.#gate.isClosed) await this.#gate.opened();
       const held = this.#hold.known;
       if (held !== undefined && this.#isTrusted && isLookHere(view)) {
         const { turn } = this.#hold;
@@ -335,7 +336,7 @@ export class VolumeChanges {
    * that are held by themselves are asked for by themselves.
    */
   async end(): Promise<void> {
-    if (!this.#hold.isWhole && this.#gate.closed === undefined) return;
+    if (!this.#hold.isWhole && !this.#gate.isClosed) return;
     await this.#gate.alone(async () => {
       if (!this.#hold.isWhole) return;
       await this.#sendAll();
@@ -412,6 +413,7 @@ export class VolumeChanges {
   async #room(): Promise<void> {
     const { session, log, address } = this.#options;
     if (!session.hasAmpleRoom(address.shard)) {
+      await this.sync(); // this gives up in an outage
       await (this.#hold.isWhole ? this.end() : this.giveBack());
       return;
     }
@@ -430,7 +432,7 @@ export class VolumeChanges {
   #wish(operation: Operation): void {
     const { session, address } = this.#options;
     const around = placeOf(operation);
-    if (around === undefined || this.#gate.closed !== undefined || !this.#hold.isDue) return;
+    if (around === undefined || this.#gate.isClosed || !this.#hold.isDue) return;
     if (!session.hasAmpleRoom(address.shard)) return;
     const acquire = async (): Promise<void> => {
       await this.sync();
@@ -486,15 +488,11 @@ export class VolumeChanges {
       this.#timer ??= setTimeout(() => this.#sendUnasked(), BEHIND_MS).unref();
   }
 
-  /** However long it takes; or until all is lost. */
-  async #sendAll(): Promise<void> {
-    while (this.#sent < this.#done) {
-      try {
-        await this.sync();
-      } catch (error) {
-        if (!(error instanceof HoldfastError)) throw error;
-        if (this.#isStuck) await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
-      }
-    }
+  #sendAll(): Promise<void> {
+    return sendAll({
+      isLeft: () => this.#sent < this.#done,
+      send: () => this.sync(),
+      onLongOutage: (error) => this.#gate.turnAway(error),
+    });
   }
 }
