@@ -47,6 +47,7 @@ export async function fillVolume<T>(
 ): Promise<T> {
   const { name } = request;
   const isNew = await makeToFill(client, request);
+  let isLeft = false;
   try {
     const { fileSystem, root } = await placeToFill(client, name);
     const id = randomBytes(6).toString('hex');
@@ -58,12 +59,20 @@ export async function fillVolume<T>(
         client.inBulk(root.volume, () => write(sink)),
       );
     } catch (error) {
-      await stage.discard().catch(() => {}); // what cannot be removed now, the next one removes
+      isLeft = await stage.discard().then(
+        () => false,
+        () => true,
+      );
       throw error;
     }
   } catch (error) {
     // Refused when somebody has put something into it meanwhile: then it is not ours any more.
     if (isNew) await client.volumes.remove(name, { force: false, forGood: true }).catch(() => {});
+    if (isLeft && report.signal.aborted)
+      throw new HoldfastError(
+        'EINTR',
+        `stopped; what was written to '${name}' could not be removed, and is hidden there: the next import removes it`,
+      );
     throw whyStopped(error, report.signal);
   }
 }

@@ -20,15 +20,22 @@ describe('the room that others need to empty a peer', () => {
   });
 
   it('is needed on each of them: of three peers that keep three copies, the smallest gets all', () => {
-    const drain = (freeBytes: number, copies: number) => (): void => {
-      const large = { state: 'up', weight: 10, space: { usedBytes: 290, freeBytes: 900 } };
-      const small = { name: 'small', state: 'up', weight: 1, space: { usedBytes: 30, freeBytes } };
-      const nodes = [small, large, large, large].map((node, at) => ({ ...node, number: at + 1 }));
-      refuseOverfilling({ nodes } as unknown as ClusterStatus, 4 as PeerNumber, copies);
-    };
+    const drain =
+      (freeBytes: number, ...copies: number[]) =>
+      (): void => {
+        const large = { state: 'up', weight: 10, space: { usedBytes: 290, freeBytes: 900 } };
+        const small = {
+          name: 'small',
+          state: 'up',
+          weight: 1,
+          space: { usedBytes: 30, freeBytes },
+        };
+        const nodes = [small, large, large, large].map((node, at) => ({ ...node, number: at + 1 }));
+        refuseOverfilling({ nodes } as unknown as ClusterStatus, 4 as PeerNumber, copies);
+      };
     expect(drain(269, 3)).toThrow(/'small' would get about 270 B more, and has room for 269/);
     expect(drain(270, 3)).not.toThrow();
-    expect(drain(20, 2)).not.toThrow();
+    expect(drain(20, 3, 2)).not.toThrow();
   });
 });
 

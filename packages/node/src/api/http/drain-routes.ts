@@ -50,8 +50,7 @@ export function addDrains(
       const known = await statusOfAll(status, peer);
       refuseWithoutRoom(known, peer);
       const { volumes } = await registry.view({ view: 'volumes' });
-      const copies = volumes.reduce((most, { policy }) => Math.max(most, policy.replicas), 1);
-      refuseOverfilling(known, peer, copies);
+      refuseOverfilling(known, peer, new Set(volumes.map(({ policy }) => policy.replicas)));
       refuseWhileCopying(known, peer);
     }
     await registry.execute({ op: 'drain-peer', peer, force });
@@ -124,16 +123,30 @@ export function refuseWithoutRoom({ nodes }: ClusterStatus, number: PeerNumber):
 }
 
 /**
- * Throws CONFLICT when one of the other peers has no room for its part. Data is shared out by weight, but no peer gets two
- * of the `copies` of a chunk: so a small peer may get far more than its weight says.
+ * Throws CONFLICT when one of the other peers has no room for its part. `copies`: the numbers of copies that volumes have. It
+ * is not known how much data has which, so it is refused only when it would be for each of them.
  */
 export function refuseOverfilling(
+  status: ClusterStatus,
+  number: PeerNumber,
+  copies: Iterable<number>,
+): void {
+  const reasons = [...copies].map((count) => whyOverfilled(status, number, count));
+  if (reasons.length > 0 && !reasons.includes(undefined))
+    throw new HoldfastError(
+      'CONFLICT',
+      `${reasons[0]}: add a peer or a disk first, or force it (--force)`,
+    );
+}
+
+/** Data is shared out by weight, but no peer gets two copies of a chunk: so a small peer may get far more than its weight says. */
+function whyOverfilled(
   { nodes }: ClusterStatus,
   number: PeerNumber,
   copies: number,
-): void {
+): string | undefined {
   const peer = nodes.find((node) => node.number === number);
-  if (peer?.space === undefined || peer.isDrained === true) return;
+  if (peer?.space === undefined || peer.isDrained === true) return undefined;
   const keepers = nodes
     .filter((node) => node !== peer && node.state === 'up')
     .sort((a, b) => b.weight - a.weight);
@@ -147,11 +160,9 @@ export function refuseOverfilling(
     weights -= weight;
     const moreBytes = Math.round(Math.min(leavingBytes, shareBytes - (space?.usedBytes ?? 0)));
     if (space !== undefined && moreBytes > space.freeBytes)
-      throw new HoldfastError(
-        'CONFLICT',
-        `peer '${name}' would get about ${bytesText(moreBytes)} more, and has room for ${bytesText(space.freeBytes)}: add a peer or a disk first, or force it (--force)`,
-      );
+      return `peer '${name}' would get about ${bytesText(moreBytes)} more, and has room for ${bytesText(space.freeBytes)}`;
   }
+  return undefined;
 }
 
 /**
