@@ -377,8 +377,10 @@ export class Comparison {
     const bytes = node.content.read(offset, to);
     for (const extent of extents) {
       if (extent.source.kind === 'zero') continue;
-      const tag: RunTag =
-        extent.source.kind === 'inline' ? 'inline' : { chunk: extent.source.chunk };
+      const { source } = extent;
+      // The model knows nothing of packed writes, and would take a chunk of the clone's base for its own.
+      const isInline = source.kind === 'inline' || this.real.packed.has(source.chunk);
+      const tag: RunTag = isInline ? 'inline' : { chunk: source.chunk };
       const from = extent.offset - offset;
       const part = bytes.slice(from, from + extent.length);
       node.content.put(extent.offset, extent.offset + extent.length, tag, part);

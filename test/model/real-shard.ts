@@ -83,7 +83,7 @@ export class RealShard {
   store: (bytes: Uint8Array) => ChunkId = () => {
     throw new Error('nobody writes chunks');
   };
-  readonly packed = new Set<string>();
+  readonly packed: Set<string>;
   /** Sessions do things by themselves and tell the shard later. */
   readonly #holder: Holder | undefined;
 
@@ -91,6 +91,7 @@ export class RealShard {
   constructor(quotaBytes: number, quotaInodes: number, base?: CloneBase, isHeld = false) {
     const bounds = { quotaBytes, quotaInodes };
     this.pair = base?.real.pair ?? new ShardPair();
+    this.packed = base?.real.packed ?? new Set();
     this.volume = (FIRST_VOLUME + this.pair.volumes++) as VolumeNumber;
     this.trees.push(this.volume);
     if (isHeld) {

@@ -53,6 +53,11 @@ describe('a directory that one session holds', () => {
   const inTheWay = (view: View): unknown =>
     holdsInTheWay(shard.state, { session: other, volume: shard.volume, view });
 
+  it('gets no inode with a number from before a snapshot, which backups would miss', async () => {
+    shard.do({ op: 'create-snapshot', name: 's' });
+    expect(await execute(create(mine, 'a'))).toBeUndefined();
+  });
+
   it('is changed without the shard, which comes to the same later', async () => {
     const made = await execute(create(mine, 'a'));
     // Others make files meanwhile: the numbers do not get mixed up.

@@ -49,7 +49,9 @@ export function createSnapshot(
   });
   transaction.write(SNAPSHOT_NAME, snapshotNameKey(volume, name), { generation });
   transaction.write(PINS, pinsKey(volume), { generations: [...pins, generation] });
-  changeVolume(context, { generation: generation + 1, newestPin: generation });
+  // Differences know a new inode by its number: none that was handed out before may be used from now on.
+  const heldDirectories = record.heldDirectories.map((held) => ({ ...held, next: held.end }));
+  changeVolume(context, { generation: generation + 1, newestPin: generation, heldDirectories });
   return { snapshot: snapshotOf(transaction, volume, generation) };
 }
 
