@@ -66,6 +66,20 @@ describe('a held volume', () => {
     killPrivileges: false,
   });
 
+  it('keeps to its bound when it is only looked at', async () => {
+    const files = Array.from({ length: 50 }, (_, at) => shard.create(`f${at}`).ino);
+    const ask = (from: Uint8Array) => shard.view({ view: 'records', from, count });
+    held = new HeldVolume({ session: shard.session, volume: shard.volume, ask, bytesMax: 3_000 });
+    hold();
+    const fills: boolean[] = [];
+    for (const ino of files) {
+      expect(await look({ view: 'attributes', ino })).toMatchObject({ attributes: { ino } });
+      fills.push(held.isFull);
+    }
+    expect(fills).toContain(true);
+    expect(fills.join()).not.toContain('true,true');
+  });
+
   it('shows a file whose inline bytes were moved into a chunk meanwhile', async () => {
     const { ino } = shard.create('small');
     shard.write(ino, inlineExtent(0, 'bytes'));

@@ -64,6 +64,8 @@ export interface HeldVolumeOptions {
   readonly session: SessionId;
   readonly volume: VolumeNumber;
   readonly ask: AskRecords;
+  /** BYTES_MAX, but for tests. */
+  readonly bytesMax?: number;
 }
 
 /**
@@ -82,7 +84,7 @@ export class HeldVolume {
 
   /** So much is known that it is time to {@link forget}. */
   get isFull(): boolean {
-    return this.#state.bytes > BYTES_MAX;
+    return this.#state.bytes > (this.#options.bytesMax ?? BYTES_MAX);
   }
 
   /** The numbers for new inodes are nearly used up. */
@@ -176,6 +178,7 @@ export class HeldVolume {
     wanted: V,
   ): Promise<ViewAnswers[V['view']] | 'outside' | 'across' | undefined> {
     const { session, volume } = this.#options;
+    if (this.isFull) return undefined;
     return this.#untilKnown(async (state) => {
       try {
         const visitor = this.#visitor(state);
