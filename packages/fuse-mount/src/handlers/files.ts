@@ -93,9 +93,12 @@ export const FILE_HANDLERS: HandlerTable<Files> = {
     return encodeLength(bytes.length);
   },
 
-  flush: async ({ lockOwner }, request, { fileSystem, lockOwners }) => {
+  flush: async ({ handle, lockOwner }, request, { fileSystem, handles, lockOwners }) => {
     const hasLocks = lockOwners.mayHold(request.node, lockOwner);
-    await fileSystem.flush(request.node, hasLocks ? lockOwner : NO_LOCKS, request);
+    // Lost writes are told once: a reader must not take that from the writer.
+    if (handles.get(handle)?.write !== false)
+      await fileSystem.flush(request.node, hasLocks ? lockOwner : NO_LOCKS, request);
+    else if (hasLocks) await fileSystem.releaseLocks(request.node, 'posix', lockOwner);
     if (hasLocks) lockOwners.released(request.node, lockOwner);
     return done();
   },
