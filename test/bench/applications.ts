@@ -9,7 +9,13 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
-import { latency, operationsPerSecond, timed } from '@holdfast/host/bench/figures';
+import {
+  bytesPerSecond,
+  type Figure,
+  latency,
+  operationsPerSecond,
+  timed,
+} from '@holdfast/host/bench/figures';
 import { repeat } from '@holdfast/host/bench/repeat';
 import type { Figures } from '@holdfast/host/bench/workloads';
 import { Postgres } from '../applications/postgres.ts';
@@ -82,17 +88,36 @@ export function npm(directory: string): Promise<Figures> {
   });
 }
 
-/** Commits of one row each with synchronous=FULL, rollback journal, as SQLite does by default. */
+/** Commits of one row each with synchronous=FULL: with a rollback journal, as SQLite does by default, and with WAL. */
 export async function sqlite(directory: string, scale: Scale): Promise<Figures> {
-  const database = new DatabaseSync(join(directory, 'commits.db'));
-  try {
-    database.exec('PRAGMA synchronous=FULL; CREATE TABLE t (id INTEGER PRIMARY KEY, text TEXT)');
-    const insert = database.prepare('INSERT INTO t (text) VALUES (?)');
-    const { times, ms } = await repeat(scale.sqliteCommits, scale, (i) => insert.run(`row ${i}`));
-    return { 'SQLite commits': operationsPerSecond(times, ms) };
-  } finally {
-    database.close();
-  }
+  const commits = async (journal: 'DELETE' | 'WAL'): Promise<Figure> => {
+    const database = new DatabaseSync(join(directory, `commits-${journal}.db`));
+    try {
+      database.exec(`PRAGMA journal_mode=${journal}; PRAGMA synchronous=FULL`);
+      database.exec('CREATE TABLE t (id INTEGER PRIMARY KEY, text TEXT)');
+      const insert = database.prepare('INSERT INTO t (text) VALUES (?)');
+      const { times, ms } = await repeat(scale.sqliteCommits, scale, (i) => insert.run(`row ${i}`));
+      return operationsPerSecond(times, ms);
+    } finally {
+      database.close();
+    }
+  };
+  return {
+    'SQLite commits, journal,': await commits('DELETE'),
+    'SQLite commits, WAL,': await commits('WAL'),
+  };
+}
+
+/** Four clients replay what a file server was asked; nothing where dbench is not installed. */
+export async function dbench(directory: string, scale: Scale): Promise<Figures> {
+  if (!existsSync('/usr/share/dbench/client.txt')) return {};
+  const target = join(directory, 'dbench');
+  mkdirSync(target);
+  const seconds = String(scale.runSeconds);
+  const report = await command('dbench', ['-D', target, '-t', seconds, '--skip-cleanup', '4']);
+  const megabytes = /^Throughput ([\d.]+) MB\/sec/m.exec(report)?.[1];
+  if (megabytes === undefined) throw new Error(`dbench names no throughput: ${report}`);
+  return { 'dbench, 4 clients': bytesPerSecond(Number(megabytes) * 1e6, 1_000) };
 }
 
 /** Makes a database cluster, then has two clients of pgbench use it; nothing where PostgreSQL is not installed. */
@@ -107,13 +132,13 @@ export async function postgresql(directory: string, scale: Scale): Promise<Figur
     const initMs = await timed(() => server.initialise());
     appendFileSync(join(data, 'postgresql.conf'), 'log_min_messages = fatal\n');
     await server.start();
-    const loadMs = await timed(async () => void (await server.pgbench(['-i', '-q', '-s', '1'])));
-    const report = await server.pgbench(['-n', '-c', '2', '-T', String(scale.pgbenchSeconds)]);
+    const loadMs = await timed(async () => void (await server.pgbench(['-i', '-q', '-s', '5'])));
+    const report = await server.pgbench(['-n', '-c', '2', '-T', String(scale.runSeconds)]);
     const perSecond = Number(/^tps = ([\d.]+)/m.exec(report)?.[1]);
     return {
       'PostgreSQL initdb': latency(initMs),
-      'PostgreSQL, load of pgbench at scale 1': latency(loadMs),
-      'PostgreSQL transactions': operationsPerSecond(perSecond, 1_000),
+      'PostgreSQL, load of pgbench at scale 5': latency(loadMs),
+      'PostgreSQL transactions, 2 clients,': operationsPerSecond(perSecond, 1_000),
     };
   } finally {
     await server.stop();

@@ -43,7 +43,7 @@ const { values: options } = parseArgs({
     files: { type: 'string', default: '100000' },
     before: { type: 'string' },
     against: { type: 'string' },
-    rounds: { type: 'string', default: '3' },
+    rounds: { type: 'string', default: '5' },
     help: { type: 'boolean', default: false },
   },
 });

@@ -4,7 +4,13 @@ import type { Plan } from '@holdfast/host/bench/workloads';
 /** How much each workload does. */
 export interface Scale extends Plan {
   readonly sqliteCommits: number;
-  readonly pgbenchSeconds: number;
+  /** For pgbench and dbench, which run for a time. */
+  readonly runSeconds: number;
+  /** Beside other systems: milliseconds for each part of a workload on files. A slow system does less of it. */
+  readonly comparedPartMsMax: number;
+  /** Milliseconds that another system gets for all rounds of a workload. A slow one does fewer, and one at least. */
+  readonly roundsMsMax: number;
+  readonly dropCaches: () => boolean;
 }
 
 export const SCALES: Readonly<Record<'full' | 'quick', Scale>> = {
@@ -13,7 +19,9 @@ export const SCALES: Readonly<Record<'full' | 'quick', Scale>> = {
     randomOperations: 2_000,
     smallFiles: 5_000,
     sqliteCommits: 500,
-    pgbenchSeconds: 10,
+    runSeconds: 10,
+    comparedPartMsMax: 5_000,
+    roundsMsMax: 600_000,
     dropCaches,
   },
   quick: {
@@ -21,15 +29,17 @@ export const SCALES: Readonly<Record<'full' | 'quick', Scale>> = {
     randomOperations: 200,
     smallFiles: 500,
     sqliteCommits: 50,
-    pgbenchSeconds: 3,
+    runSeconds: 3,
+    comparedPartMsMax: 500,
+    roundsMsMax: 12_000,
     dropCaches,
   },
 };
 
-/** Of all files, those of the peers included. */
+/** Pages, names and attributes of all files, those of the peers included. */
 function dropCaches(): boolean {
   try {
-    writeFileSync('/proc/sys/vm/drop_caches', '1');
+    writeFileSync('/proc/sys/vm/drop_caches', '3');
     return true;
   } catch {
     return false;

@@ -1,8 +1,8 @@
 import { FILE_WORKLOADS, type Figures } from '@holdfast/host/bench/workloads';
-import { git, npm, postgresql, sqlite, tar } from './applications.ts';
-import { inMemory } from './in-memory.ts';
+import { dbench, git, npm, postgresql, sqlite, tar } from './applications.ts';
 import { manyFiles } from './many-files.ts';
 import { chosen } from './names.ts';
+import { randomRates } from './random-rates.ts';
 import type { Scale } from './scale.ts';
 
 /** Works in a directory of its own. */
@@ -11,10 +11,11 @@ export type Workload = (directory: string, scale: Scale) => Promise<Figures>;
 /** In the order they run. */
 export const WORKLOADS: Readonly<Record<string, Workload>> = {
   ...FILE_WORKLOADS,
-  'random-in-memory': inMemory,
+  'random-rates': randomRates,
   'many-files': manyFiles,
   tar,
   sqlite,
+  dbench,
   git,
   npm,
   postgresql,

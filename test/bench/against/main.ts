@@ -2,7 +2,7 @@
 import { mkdirSync } from 'node:fs';
 import { cpus, loadavg, release, totalmem } from 'node:os';
 import { join } from 'node:path';
-import type { Figure } from '@holdfast/host/bench/figures';
+import { type Figure, timed } from '@holdfast/host/bench/figures';
 import { stopReason } from '@holdfast/host/stop-signal';
 import { installPrograms } from '../../../scripts/debian-packages.mjs';
 import { command } from '../../applications/processes.ts';
@@ -15,6 +15,7 @@ import { ext4 } from './ext4.ts';
 import { glusterfs } from './glusterfs.ts';
 import { moosefs } from './moosefs.ts';
 import { MeasuredPlace, type System } from './place.ts';
+import { RoundsTime } from './rounds-time.ts';
 import { markdownTable } from './table.ts';
 
 /** In the order of the columns. */
@@ -26,8 +27,11 @@ export const SYSTEMS: Readonly<Record<string, System>> = {
   ext4,
 };
 
-/** Milliseconds for each part of a workload on files: a slow system does less of it. */
-const PART_MS_MAX = 5_000;
+/** What workloads need of Debian's packages, each with a program that it brings. */
+const PROGRAMS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
+  dbench: { dbench: 'dbench' },
+  postgresql: { postgresql: '/usr/lib/postgresql/*/bin/initdb' },
+};
 
 /** What is compared, and how often. */
 interface Comparison {
@@ -42,6 +46,7 @@ interface Contender {
   readonly title: string;
   readonly directory: string | undefined;
   readonly figures: Record<string, Figure[]>;
+  readonly time: RoundsTime;
 }
 
 /** Ends what was started, in turn. */
@@ -52,19 +57,32 @@ export async function compareSystems(comparison: Comparison): Promise<void> {
   const { systems, workloads, rounds } = comparison;
   const stop = stopReason((signal) => `stopped by ${signal}; nothing is left behind`);
   stop.addEventListener('abort', () => console.error('bench: stopping and cleaning up'));
-  const scale = { ...comparison.scale, partMsMax: PART_MS_MAX, signal: stop };
+  const scale = {
+    ...comparison.scale,
+    partMsMax: comparison.scale.comparedPartMsMax,
+    signal: stop,
+  };
   const load = loadavg()[0]?.toFixed(1);
   const endings: Endings = [];
   try {
-    const contenders = await startAll(systems, stop, endings);
+    for (const [title] of workloads) install({ title, packages: PROGRAMS[title] ?? {} });
+    const contenders = await startAll(comparison, stop, endings);
     for (let round = 1; round <= rounds; round++) {
       for (const [name, workload] of workloads) {
         console.error(`bench: ${name}, round ${round} of ${rounds}`);
-        for (const contender of contenders)
-          await measure(contender, `round-${round}`, workload, scale);
+        for (const contender of contenders) {
+          if (!contender.time.allows(name)) continue;
+          const ms = await timed(() => measure(contender, `round-${round}`, workload, scale));
+          contender.time.spent(name, ms);
+          console.error(`  ${contender.title} took ${(ms / 1000).toFixed(1)} s`);
+        }
       }
     }
-    console.log(`${conditions(rounds)}, load ${load} before.\n\n${markdownTable(contenders)}\n`);
+    console.log(
+      `${conditions(rounds)}, load ${load} before.\n\n${markdownTable(contenders, rounds)}\n`,
+    );
+    if (rounds > 1)
+      console.log('In square brackets: the rounds of a system that had time for fewer.');
     for (const { remark } of systems) if (remark !== undefined) console.log(remark);
   } catch (error) {
     if (!stop.aborted) throw error;
@@ -77,7 +95,7 @@ export async function compareSystems(comparison: Comparison): Promise<void> {
 
 /** Starts Holdfast and the others, one after the other. */
 async function startAll(
-  systems: readonly System[],
+  { systems, scale }: Comparison,
   stop: AbortSignal,
   endings: Endings,
 ): Promise<Contender[]> {
@@ -92,19 +110,21 @@ async function startAll(
   });
   endings.push(() => cluster.close());
   await until('three copies everywhere', () => cluster.settled());
+  const endless = new RoundsTime(Number.POSITIVE_INFINITY);
   const contenders: Contender[] = [
-    { title: 'Holdfast', directory: await cluster.volume('bench'), figures: {} },
+    { title: 'Holdfast', directory: await cluster.volume('bench'), figures: {}, time: endless },
   ];
   for (const system of systems) {
     stop.throwIfAborted();
     const directory = installed.includes(system) ? await start(system, stop, endings) : undefined;
-    contenders.push({ title: system.title, directory, figures: {} });
+    const time = new RoundsTime(scale.roundsMsMax);
+    contenders.push({ title: system.title, directory, figures: {}, time });
   }
   return contenders;
 }
 
 /** Whether its packages are there, now at least. */
-function install({ title, packages }: System): boolean {
+function install({ title, packages }: Pick<System, 'title' | 'packages'>): boolean {
   try {
     installPrograms(packages, {
       why: `to measure ${title}`,
@@ -115,7 +135,7 @@ function install({ title, packages }: System): boolean {
     });
     return true;
   } catch (error) {
-    console.error(`bench: no column for ${title}, it cannot be installed: ${messageOf(error)}`);
+    console.error(`bench: no figures of ${title}, it cannot be installed: ${messageOf(error)}`);
     return false;
   }
 }

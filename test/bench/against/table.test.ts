@@ -11,10 +11,13 @@ describe('the table of systems side by side', () => {
       'git status': [latency(1.2345)],
     };
     const ext4 = { 'stat files': [rate(200_000)], 'git status': [latency(80)] };
-    const table = markdownTable([
-      { title: 'Holdfast', figures: holdfast },
-      { title: 'ext4', figures: ext4 },
-    ]);
+    const table = markdownTable(
+      [
+        { title: 'Holdfast', figures: holdfast },
+        { title: 'ext4', figures: ext4 },
+      ],
+      1,
+    );
     expect(table.split('\n')).toEqual([
       '| workload | Holdfast | ext4 |',
       '|---|--:|--:|',
@@ -24,10 +27,19 @@ describe('the table of systems side by side', () => {
   });
 
   it('leaves the column of a system empty that did not start', () => {
-    const table = markdownTable([
-      { title: 'CephFS', figures: {} },
-      { title: 'ext4', figures: { 'SQLite commits': [rate(100)] } },
-    ]);
+    const table = markdownTable(
+      [
+        { title: 'CephFS', figures: {} },
+        { title: 'ext4', figures: { 'SQLite commits': [rate(100)] } },
+      ],
+      1,
+    );
     expect(table).toContain('| SQLite commits per second |  | 100 |');
+  });
+
+  it('says of how many rounds a figure is, when they are fewer than asked for', () => {
+    const figures = { mkdir: [rate(1), rate(2), rate(3)], rename: [rate(7)] };
+    const table = markdownTable([{ title: 'CephFS', figures }], 3);
+    expect(table).toContain('| mkdir per second | 2 |\n| rename per second | 7 [1] |');
   });
 });

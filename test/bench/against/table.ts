@@ -7,15 +7,18 @@ export interface Column {
   readonly figures: Readonly<Record<string, readonly Figure[]>>;
 }
 
-/** A table in Markdown of the median of each figure; a cell is empty where nothing was measured. */
-export function markdownTable(columns: readonly Column[]): string {
+/**
+ * A table in Markdown of the median of each figure. A cell is empty where nothing was measured, and has the number of
+ * its rounds in square brackets where they are fewer than `rounds`.
+ */
+export function markdownTable(columns: readonly Column[], rounds = 1): string {
   const labels = new Map<string, string>();
   for (const { figures } of columns)
     for (const [name, [first]] of Object.entries(figures))
       if (first !== undefined) labels.set(name, labelOf(name, first));
   const rows = [...labels].map(([name, label]) => [
     label,
-    ...columns.map(({ figures }) => medianOf(figures[name] ?? [])),
+    ...columns.map(({ figures }) => medianOf(figures[name] ?? [], rounds)),
   ]);
   const head = ['workload', ...columns.map(({ title }) => title)];
   const rule = ['---', ...columns.map(() => '--:')];
@@ -26,10 +29,11 @@ function labelOf(name: string, { unit }: Figure): string {
   return unit === 'ops/s' ? `${name} per second` : `${name}, ${unit}`;
 }
 
-function medianOf(figures: readonly Figure[]): string {
+function medianOf(figures: readonly Figure[], rounds: number): string {
   if (figures.length === 0) return '';
   const values = figures.map(({ value }) => value);
-  return percentile(values, 0.5).toLocaleString('en', { maximumSignificantDigits: 3 });
+  const median = percentile(values, 0.5).toLocaleString('en', { maximumSignificantDigits: 3 });
+  return figures.length < rounds ? `${median} [${figures.length}]` : median;
 }
 
 function lineOf(cells: readonly string[]): string {
