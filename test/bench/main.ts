@@ -99,13 +99,14 @@ async function mainTasks(): Promise<void> {
 }
 
 async function mainCpu(): Promise<void> {
-  const report = (row: CpuRow): void => {
-    const parts = Object.entries(row.ms).map(([name, ms]) => `${name} ${ms}`);
-    console.error(`  ${row.operation}: ${row.total} ms (${parts.join(', ')}), ${row.perSecond}/s`);
-  };
   const rows = await withCluster(3, async (cluster) =>
-    measureCpu(cluster, await cluster.volume('bench'), report),
+    measureCpu(cluster, await cluster.volume('bench')),
   );
+  for (const { operation, total, ms, perSecond, firstPassTotal } of rows) {
+    const parts = Object.entries(ms).map(([name, part]) => `${name} ${part}`);
+    const warm = `${total} ms (${parts.join(', ')}), ${perSecond}/s`;
+    console.error(`  ${operation}: ${warm}; first pass ${firstPassTotal} ms`);
+  }
   console.log(JSON.stringify({ machine: machine(), rows }, null, 2));
   if (options.before === undefined) return;
   const before = JSON.parse(readFileSync(options.before, 'utf8')) as { rows: CpuRow[] };
