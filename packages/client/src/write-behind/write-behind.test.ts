@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { HoldfastError, ROOT_INODE } from '@holdfast/protocol';
+import { HoldfastError, ROOT_INODE, type VolumeNumber } from '@holdfast/protocol';
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { FileJournal } from '../session/journal.ts';
 import { Session } from '../session/session.ts';
@@ -23,8 +23,11 @@ afterEach(() => {
   rmSync(directory, { recursive: true });
 });
 
-function begin(isForBulkOnly: boolean, failureOfBatches?: HoldfastError): WriteBehind {
-  const shard = new SessionShard();
+function begin(
+  isForBulkOnly: boolean,
+  failureOfBatches?: HoldfastError,
+  shard = new SessionShard(),
+): WriteBehind {
   const session = new Session({
     cluster: {
       callLeader: async (of, method, header) =>
@@ -140,4 +143,23 @@ it('tells what only this host has', async () => {
     unsentChanges: 0,
     dirtyBytes: CONTENT_BYTES,
   });
+});
+
+it('syncs all other volumes before it tells that one has failed', async () => {
+  const shard = new SessionShard();
+  const other = { ...ADDRESS, volume: 2 as VolumeNumber };
+  const policy = { mode: 0o755, uid: 0, gid: 0, quotaBytes: 0, quotaInodes: 0 };
+  shard.internal({ op: 'init-volume', name: 'other', ...policy }, other.volume);
+  const behind = begin(false, undefined, shard);
+  await makeThreeFiles(behind);
+  await behind.execute(other, create('sent at once'), request(8));
+  await behind.view(other, { view: 'attributes', ino: ROOT_INODE });
+  await behind.execute(other, create('behind'), request(10));
+  expect(behind.holdings.unsentChanges).toBe(3);
+  shard.before = async ({ volume }) => {
+    if (volume === ADDRESS.volume) throw new HoldfastError('NO_QUORUM');
+    await new Promise(setImmediate);
+  };
+  await expect(behind.syncAll()).rejects.toMatchObject({ code: 'NO_QUORUM' });
+  expect(behind.holdings.unsentChanges).toBe(2);
 });

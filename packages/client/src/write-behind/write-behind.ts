@@ -248,9 +248,11 @@ export class WriteBehind {
     if (ino !== undefined) await changes?.syncOthers(ino);
   }
 
-  /** {@link sync} of all volumes. */
+  /** {@link sync} of all volumes. When one fails, it still waits for the others: sync(2) tells of no error. */
   async syncAll(): Promise<void> {
-    await Promise.all([...this.#volumes.values()].map((changes) => changes.sync()));
+    const syncs = [...this.#volumes.values()].map((changes) => changes.sync());
+    await Promise.allSettled(syncs);
+    await Promise.all(syncs);
   }
 
   /** Sends all, and asks the shard for everything from then on: others want the volume. */
