@@ -328,6 +328,7 @@ const CASES: readonly Case[] = [
     u64(2n ** 63n + 24n),
     { op: 'interrupt', requestId: 24 },
   ],
+  ['SYNCFS', OPCODE.syncfs, u64(0), { op: 'syncfs' }],
   ['DESTROY', OPCODE.destroy, '', { op: 'destroy' }],
   [
     'FALLOCATE',

@@ -137,6 +137,10 @@ const DECODERS: Readonly<Record<number, Decoder>> = {
   [OPCODE.destroy]: bare('destroy'),
   [OPCODE.fallocate]: decodeFallocate,
   [OPCODE.lseek]: decodeLseek,
+  [OPCODE.syncfs]: (reader) => {
+    reader.skip(8);
+    return { op: 'syncfs' };
+  },
 };
 
 function decodeBatchForget(reader: RequestReader): BodyOf<'batchForget'> {

@@ -29,6 +29,8 @@ export const INIT_FLAG = {
   resend: 1n << 39n,
   /** Linux 6.12: the kernel maps user and group ids for mounts that have others. */
   allowIdMaps: 1n << 40n,
+  /** FUSE 7.47: sync(2) and syncfs(2) are passed on. Offered only to who may administer the whole host. */
+  syncfs: 1n << 44n,
 } as const;
 
 /** Flags in the reply to OPEN, OPENDIR and CREATE. */

@@ -36,6 +36,12 @@ describe('negotiate', () => {
     expect(agreement.flags & (writebackCache | passthrough)).toBe(0n);
   });
 
+  it('asks for sync and syncfs where the kernel offers them', () => {
+    const hasSyncfs = 1n << 44n;
+    const offer = { ...LINUX_6_18, minor: 47, flags: LINUX_6_18.flags | hasSyncfs };
+    expect(negotiate(offer, LOCKS).flags).toBe(negotiate(LINUX_6_18, LOCKS).flags + hasSyncfs);
+  });
+
   it('serves ACLs with all that belongs to them or not at all', () => {
     const { posixAcls, setxattrExtended, dontMask } = INIT_FLAG;
     const all = posixAcls | setxattrExtended | dontMask;

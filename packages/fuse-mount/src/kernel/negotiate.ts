@@ -49,7 +49,8 @@ const WANTED =
   INIT_FLAG.initExtended |
   INIT_FLAG.directIoAllowMmap |
   INIT_FLAG.resend |
-  INIT_FLAG.allowIdMaps;
+  INIT_FLAG.allowIdMaps |
+  INIT_FLAG.syncfs;
 
 const CLUSTER_LOCKS = INIT_FLAG.posixLocks | INIT_FLAG.flockLocks;
 

@@ -74,7 +74,7 @@ export type RequestBody =
   | { readonly op: 'lookup' | 'unlink' | 'rmdir' | 'removexattr'; readonly name: string }
   | { readonly op: 'forget'; readonly times: number }
   | { readonly op: 'batchForget'; readonly nodes: readonly ForgottenNode[] }
-  | { readonly op: 'readlink' | 'statfs' | 'destroy' }
+  | { readonly op: 'readlink' | 'statfs' | 'syncfs' | 'destroy' }
   /** With a handle it is for a read of the page cache, or lseek(2) to the end. */
   | { readonly op: 'getattr'; readonly handle?: number }
   | { readonly op: 'symlink'; readonly name: string; readonly target: string }

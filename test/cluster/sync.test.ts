@@ -1,0 +1,125 @@
+import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import * as fs from 'node:fs';
+import { release } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { readMetrics } from '../../packages/fuse-mount/src/metrics-socket.ts';
+import { syncFileSystem } from '../../packages/tree/src/system-calls.ts';
+import { type LocalCluster, startLocalCluster, until } from '../demo/local-cluster.ts';
+
+const DAEMON = fileURLToPath(new URL('../../packages/fuse-mount/src/main.ts', import.meta.url));
+const MOUNT_OPTIONS = 'fd=3,rootmode=40000,user_id=0,group_id=0,default_permissions,allow_other';
+
+function isLinuxFrom(version: string): boolean {
+  return release().localeCompare(version, 'en', { numeric: true }) >= 0;
+}
+
+/**
+ * The mount of a host, without a keeper. Before Linux 7.4 it is made on a block device that nobody reads: those
+ * mounts get SYNCFS without asking for it, from Linux 6.18 on.
+ */
+class SyncedMount {
+  readonly path: string;
+  readonly #state: string;
+  readonly #daemon: ChildProcess;
+  readonly #ended: Promise<unknown>;
+
+  constructor(cluster: LocalCluster, options: readonly string[] = []) {
+    const place = fs.mkdtempSync(join(cluster.root, 'host-'));
+    this.path = join(place, 'mnt');
+    this.#state = join(place, 'state');
+    fs.mkdirSync(this.path);
+    fs.mkdirSync(this.#state);
+    const image = join(place, 'image');
+    fs.writeFileSync(image, Buffer.alloc(4096));
+    const how = isLinuxFrom('7.4')
+      ? ['-t', 'fuse.holdfast', '-o', MOUNT_OPTIONS, 'holdfast']
+      : ['-t', 'fuseblk.holdfast', '-o', `loop,${MOUNT_OPTIONS}`, image];
+    const device = fs.openSync('/dev/fuse', 'r+');
+    try {
+      execFileSync('mount', ['-i', ...how, this.path], { stdio: [0, 1, 2, device] });
+      const { dataDirectory } = cluster.peer(0);
+      const args = ['--mountpoint', this.path, '--state', this.#state, '--data', dataDirectory];
+      this.#daemon = spawn(process.execPath, [DAEMON, ...args, ...options], {
+        stdio: ['ignore', 'ignore', 'ignore', device],
+      });
+    } finally {
+      fs.closeSync(device);
+    }
+    this.#ended = once(this.#daemon, 'exit');
+    onTestFinished(async () => {
+      await this.losePower();
+      execFileSync('umount', ['-l', this.path]);
+    });
+  }
+
+  /** Opens a new file in each volume; resolves when changes of all of them are sent behind. */
+  async openBehind(volumes: readonly string[]): Promise<number[]> {
+    const files = volumes.map((volume) => fs.openSync(join(this.path, volume, 'file'), 'w'));
+    onTestFinished(async () => {
+      await this.losePower();
+      await Promise.all(files.map((file) => new Promise((closed) => fs.close(file, closed))));
+    });
+    const held = new RegExp(`^holdfast_mount_held_volumes\\S* ${volumes.length}$`, 'm');
+    await until('the volumes to be held', async () => {
+      for (const file of files) fs.writeSync(file, 'x', 0);
+      return held.test((await readMetrics(this.#state)) ?? '');
+    });
+    return files;
+  }
+
+  /** Nobody reads its state again. */
+  async losePower(): Promise<void> {
+    this.#daemon.kill('SIGKILL');
+    await this.#ended;
+  }
+}
+
+describe('sync and syncfs', () => {
+  const isTooOld = !isLinuxFrom('6.18');
+  const reason = 'before Linux 6.18 no mount of /dev/fuse hears of them';
+  let cluster: LocalCluster;
+
+  beforeAll(async () => {
+    cluster = await startLocalCluster({ peers: 3, mounts: false });
+    // A volume is kept for the next daemon of a killed one, and a new leader begins that time anew.
+    await cluster.peer(1).startMount('--wait', '240000');
+    await until('three copies everywhere', () => cluster.settled());
+    for (const name of ['a', 'b', 'c']) await cluster.volume(name);
+  });
+  afterAll(() => cluster?.close());
+
+  it('make what was done to all volumes outlive the host', async (context) => {
+    context.skip(isTooOld, reason);
+    const mount = new SyncedMount(cluster);
+    const volumes = ['a', 'b'];
+    const files = await mount.openBehind(volumes);
+    const bytes = randomBytes(2 ** 20 + 100);
+    for (const file of files) fs.writeSync(file, bytes, 0, bytes.length, 0);
+    await syncFileSystem(files[0]!);
+    await mount.losePower();
+    for (const volume of volumes) {
+      const found = await fs.promises.readFile(join(cluster.peer(1).mountPath, volume, 'file'));
+      expect([volume, found.length, found.equals(bytes)]).toEqual([volume, bytes.length, true]);
+    }
+  });
+
+  it('end without a quorum, and syncfs with an error', async (context) => {
+    context.skip(isTooOld, reason);
+    const mount = new SyncedMount(cluster, ['--wait', '3000']);
+    const [file] = await mount.openBehind(['c']);
+    const others = cluster.peers.slice(1).map(({ nodePid }) => nodePid!);
+    for (const pid of others) process.kill(pid, 'SIGSTOP');
+    try {
+      fs.writeSync(file!, 'not sent');
+      const whole = once(spawn('sync'), 'exit');
+      await expect(syncFileSystem(file!)).rejects.toMatchObject({ code: 'DISK_FAILED' });
+      expect(await whole).toEqual([0, null]);
+    } finally {
+      for (const pid of others) process.kill(pid, 'SIGCONT');
+    }
+  });
+});
