@@ -8,14 +8,14 @@ import { expect, it } from 'vitest';
 import type { ChunkCluster, ChunkConnection } from './cluster.ts';
 import { ChunkWriter } from './write.ts';
 
-it('says nothing of the room on disks before a peer was reached, and does not fail', () => {
+it('counts on no room on disks before a peer was reached, and does not fail', () => {
   const cluster = {
     get map(): never {
       throw new HoldfastError('UNREACHABLE', 'no peer of the cluster has been reached yet');
     },
   } as unknown as ChunkCluster;
   const writer = new ChunkWriter(cluster);
-  expect(writer.isShort).toBe(false);
+  expect(writer.isShort).toBe(true);
   expect(writer.hasAmpleRoom({ replicas: 3, minReplicas: 2 })).toBe(false);
 });
 
@@ -60,4 +60,27 @@ it('gives the memory back when all peers have the bytes, and not when one of the
     await new Promise(setImmediate);
     expect(taken).toBe(isLastWell ? 1 : 0);
   }
+});
+
+it.each([
+  ['has much room', true],
+  ['is full', false],
+  ['has not answered', false],
+])('counts on two peers beside one with little room when the third %s: %s', async (third, has) => {
+  const policy = { replicas: 3, minReplicas: 2 };
+  const answer = (hasAmpleRoom: boolean): Answer => ({
+    header: { hasAmpleRoom },
+    body: new Uint8Array(),
+  });
+  const { cluster, answers } = threePeers();
+  const writer = new ChunkWriter(cluster, () => 0);
+  const stored = writer.store(Buffer.from('bytes'), policy);
+  await new Promise(setImmediate);
+  answers[0]?.resolve(answer(true));
+  answers[1]?.resolve(answer(false));
+  if (third === 'has much room') answers[2]?.resolve(answer(true));
+  if (third === 'is full') answers[2]?.reject(new HoldfastError('ENOSPC'));
+  await stored;
+  await new Promise(setImmediate);
+  expect([writer.hasAmpleRoom(policy), writer.isShort]).toEqual([has, !has]);
 });

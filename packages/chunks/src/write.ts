@@ -69,10 +69,10 @@ export class ChunkWriter {
   #madeAt = 0;
   #partition = randomBytes(2).readUInt16LE() % PARTITION_COUNT;
   #unfinishedBytes = 0;
-  /** Peers that said with their last copy that their disk is getting full. */
-  readonly #short = new Set<PeerNumber>();
-  /** When the last chunk was stored, and its peers said how much room they have. */
-  #storedAtMs = Number.NEGATIVE_INFINITY;
+  /** Peers that said with their last copy that they have much room, and when. */
+  readonly #ampleAtMs = new Map<PeerNumber, number>();
+  /** The most durable copies that a chunk has needed. */
+  #neededMax = 1;
   #waiting: (() => void)[] = [];
 
   /** `nowMs`: milliseconds since the epoch. */
@@ -119,7 +119,6 @@ export class ChunkWriter {
       if (noRoom !== undefined && place.peers.some((peer) => full.has(peer))) throw noRoom;
       try {
         await this.#send(place, bytes, full, hasFailed ? undefined : onTaken);
-        this.#storedAtMs = this.#nowMs();
         return place.chunk;
       } catch (error) {
         hasFailed = true;
@@ -143,21 +142,25 @@ export class ChunkWriter {
     return this.#place(this.#cluster.map, policy, new Set()).chunk;
   }
 
-  /** Whether peers said with their last copies that fewer than two have much room. */
+  /** Whether the next chunk may be refused: too few peers said a moment ago that they have much room. */
   get isShort(): boolean {
-    // Before the first copy there may be no map to look at.
-    if (this.#short.size === 0) return false;
-    const up = this.#cluster.map.peers.filter(({ state }) => state === 'up');
-    return up.filter(({ number }) => !this.#short.has(number)).length < 2;
+    return this.#amplePeers() < this.#neededMax;
   }
 
   /** Whether enough peers had much room when they stored something a moment ago: a chunk may be stored later. */
   hasAmpleRoom({ minReplicas }: CopyPolicy): boolean {
-    const agoMs = this.#nowMs() - this.#storedAtMs;
-    if (agoMs < 0 || agoMs > ROOM_KNOWN_MS) return false;
-    const { peers } = this.#cluster.map;
-    const ample = peers.filter(({ state, number }) => state === 'up' && !this.#short.has(number));
-    return ample.length >= minReplicas;
+    return this.#amplePeers() >= minReplicas;
+  }
+
+  /** Only those that said so count: one that is full stores nothing, and so says nothing. */
+  #amplePeers(): number {
+    // Before the first copy there may be no map to look at.
+    if (this.#ampleAtMs.size === 0) return 0;
+    const nowMs = this.#nowMs();
+    return this.#cluster.map.peers.filter(({ state, number }) => {
+      const agoMs = nowMs - (this.#ampleAtMs.get(number) ?? Number.NEGATIVE_INFINITY);
+      return state === 'up' && agoMs >= 0 && agoMs <= ROOM_KNOWN_MS;
+    }).length;
   }
 
   /** A new chunk in the next partition whose replicas are all up and have room, if there is one nearby. */
@@ -223,6 +226,7 @@ export class ChunkWriter {
     onTaken: (() => void) | undefined,
   ): Promise<void> {
     const { chunk, peers, needed } = place;
+    this.#neededMax = Math.max(this.#neededMax, needed);
     this.#unfinishedBytes += bytes.length;
     const checked = { body: bytes, checksums: blockChecksums(bytes) };
     let durable = 0;
@@ -234,6 +238,7 @@ export class ChunkWriter {
             if (++durable === needed) resolve();
           },
           (error: unknown) => {
+            this.#ampleAtMs.delete(peer);
             if (codeOf(error) === 'ENOSPC') full.add(peer);
             if (codeOf(error) === 'STALE_MAP') void this.#cluster.refresh();
             if (failures.push(error) > peers.length - needed)
@@ -263,8 +268,8 @@ export class ChunkWriter {
       header,
       options,
     );
-    if (answer.header.hasAmpleRoom === true) this.#short.delete(peer);
-    else this.#short.add(peer);
+    if (answer.header.hasAmpleRoom === true) this.#ampleAtMs.set(peer, this.#nowMs());
+    else this.#ampleAtMs.delete(peer);
   }
 
   async #room(bytes: number): Promise<void> {

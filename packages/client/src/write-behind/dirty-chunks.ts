@@ -142,7 +142,7 @@ export class DirtyChunks implements ChunkSink, ChunkSource {
     return ids.size === 0 ? operation : renamed(operation, ids);
   }
 
-  /** Whether the disks of peers are nearly full: what a program was told of had better need no chunk. */
+  /** Whether the disks of peers may be nearly full: what a program was told of had better need no chunk. */
   get isShort(): boolean {
     return this.#options.writer.isShort;
   }

@@ -25,7 +25,6 @@ export interface NextBatchOptions {
 export class NextBatch {
   readonly #options: NextBatchOptions;
   #batch: Batch | undefined;
-  #bytesMin: number | undefined;
   #packed:
     | { readonly request: number; readonly steps: readonly BatchStep[]; readonly atMs: number }
     | undefined;
@@ -37,13 +36,9 @@ export class NextBatch {
   /** The one on its way, or the next one; undefined: all is sent. */
   take(): Batch | undefined {
     const { log, contents, address } = this.#options;
-    // One that was begun before is as large as it is: in the log there may be no room for it.
-    this.#bytesMin = undefined;
+    // When its chunks may be refused, it is so small that the shard's log can take their bytes.
     const size = new BatchSize(contents.isShort ? Number.POSITIVE_INFINITY : undefined);
-    this.#batch = log.next(address.volume, (step) => {
-      this.#bytesMin = size.bytesMin;
-      return size.add(step);
-    });
+    this.#batch = log.next(address.volume, (step) => size.add(step));
     return this.#batch;
   }
 
@@ -71,7 +66,7 @@ export class NextBatch {
     let known = this.#packed;
     if (known?.request !== request || atMs - known.atMs > PACKED_MS_MAX) {
       const store = (bytes: Uint8Array): Promise<ChunkId> => contents.store(bytes, address.volume);
-      known = { request, steps: await packed(steps, store, this.#bytesMin), atMs };
+      known = { request, steps: await packed(steps, store), atMs };
       this.#packed = known;
     }
     return { op: 'batch', steps: known.steps, nextInode: steps.at(-1)?.nextInode ?? 0 };

@@ -34,14 +34,14 @@ interface Pack {
 /** Says how many steps fit into a batch, once it is {@link packed}. */
 export class BatchSize {
   /** Bytes of small writes from which on they travel in chunks. */
-  readonly bytesMin: number;
+  readonly #bytesMin: number;
   readonly #files = new Map<InodeNumber, number>();
   #count = 0;
   #smallBytes = 0;
   #logBytes = 0;
 
   constructor(bytesMin = PACKED_BYTES_MIN) {
-    this.bytesMin = bytesMin;
+    this.#bytesMin = bytesMin;
   }
 
   /** Counts the next step of a batch; false: it has to go with the next batch. */
@@ -57,7 +57,7 @@ export class BatchSize {
     this.#files.set(operation.ino, ofFile);
     this.#smallBytes += bytes;
     // Bytes beyond the bound are either packed or overwritten.
-    const beyond = Math.min(bytes, Math.max(0, ofFile - this.bytesMin));
+    const beyond = Math.min(bytes, Math.max(0, ofFile - this.#bytesMin));
     this.#logBytes += operation.extents.length * EXTENT_BYTES - beyond;
     return true;
   }
@@ -70,13 +70,12 @@ export async function packed(
   bytesMin = PACKED_BYTES_MIN,
 ): Promise<readonly BatchStep[]> {
   const steps = netEffect(logged);
-  const allFits = logged.reduce((sum, { bytes }) => sum + bytes, 0) <= LOG_BYTES_MAX;
   const moved = new Map<ExtentWrite, ExtentWrite>();
   const storing = packsOf(steps, bytesMin).map(async ({ writes, fitsInLog }) => {
     const body = Buffer.concat(writes.map(({ source }) => source.bytes));
     const chunk = await store(body).catch((error: unknown) => {
       const isRefused = error instanceof HoldfastError && error.kind !== 'outage';
-      if (!isRefused || !(fitsInLog || allFits)) throw error;
+      if (!isRefused || !(fitsInLog || fitsUnpacked(logged))) throw error;
     });
     if (chunk === undefined) return;
     let chunkOffset = 0;
@@ -92,6 +91,13 @@ export async function packed(
     const extents = adjoined(operation.extents.map((extent) => moved.get(extent) ?? extent));
     return { timeNs, operation: { ...operation, extents } };
   });
+}
+
+/** Whether the shard's log can take a batch of which nothing is in chunks. */
+function fitsUnpacked(logged: readonly LoggedStep[]): boolean {
+  if (logged.reduce((sum, { bytes }) => sum + bytes, 0) <= LOG_BYTES_MAX) return true;
+  const size = new BatchSize(Number.POSITIVE_INFINITY);
+  return logged.every((step) => size.add(step));
 }
 
 /** Small new files have chunks of their own: one that stays would keep pages that a database overwrites soon. */

@@ -81,7 +81,10 @@ describe('changes of a volume', () => {
         forget: () => {},
         isShort,
         fenced: () => {},
-        store: async () => '1'.repeat(32) as ChunkId,
+        store: async () => {
+          if (isShort) throw new HoldfastError('ENOSPC');
+          return '1'.repeat(32) as ChunkId;
+        },
       },
       isCached: () => true,
       onLost: () => losses.push('lost'),
@@ -157,26 +160,20 @@ describe('changes of a volume', () => {
   it.each([
     ['chunk', false],
     ['inline', true],
-  ])(
-    'send small writes that fill a file as %s when peers are short of room: %s',
-    async (kind, of) => {
-      isShort = of;
-      const { session, changes } = await holding();
-      const ino = 2 as InodeNumber;
-      for (let page = 0; page < 10; page++) {
-        const source = { kind: 'inline', bytes: Buffer.alloc(8192, page) } as const;
-        const extents = [{ offset: page * 8192, length: 8192, source }];
-        const none = { append: false, killPrivileges: false };
-        await changes.execute(
-          { op: 'write-extents', ino, extents, ...none },
-          request(4 + 2 * page),
-        );
-      }
-      await changes.sync();
-      const shown = await session.view(ADDRESS, { view: 'extents', ino, offset: 0, length: 8192 });
-      expect(shown.extents).toMatchObject([{ length: 8192, source: { kind } }]);
-    },
-  );
+  ])('send small writes that fill a file as %s when peers have no room: %s', async (kind, of) => {
+    isShort = of;
+    const { session, changes } = await holding();
+    const ino = 2 as InodeNumber;
+    for (let page = 0; page < 100; page++) {
+      const source = { kind: 'inline', bytes: Buffer.alloc(8192, page) } as const;
+      const extents = [{ offset: page * 8192, length: 8192, source }];
+      const none = { append: false, killPrivileges: false };
+      await changes.execute({ op: 'write-extents', ino, extents, ...none }, request(4 + 2 * page));
+    }
+    await changes.sync();
+    const shown = await session.view(ADDRESS, { view: 'extents', ino, offset: 0, length: 8192 });
+    expect(shown.extents).toMatchObject([{ length: 8192, source: { kind } }]);
+  });
 
   it('are sent when what they name is durable', async () => {
     const { changes } = await holding();
