@@ -1,5 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
+import { mkdirSync } from 'node:fs';
 import { open, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -12,11 +13,15 @@ const BLOCK = randomBytes(2 ** 20);
 const SMALL_BYTES = 16 * 1024;
 
 /** Appends blocks to a file, with an fsync after each, while `goesOn` says so. */
-async function append(path: string, goesOn: (blocks: number) => boolean): Promise<void> {
+async function append(
+  path: string,
+  goesOn: (blocks: number) => boolean,
+  block = BLOCK,
+): Promise<void> {
   const file = await open(path, 'a');
   try {
     for (let blocks = 0; goesOn(blocks); blocks++) {
-      await file.write(BLOCK);
+      await file.write(block);
       await file.sync();
     }
   } finally {
@@ -75,5 +80,36 @@ describe('peers whose disks become full one after the other', () => {
     }
     const found = await readFile(join(cluster.peer(0).mountPath, 'small', 'file'));
     expect(found.equals(bytes)).toBe(true);
+  });
+});
+
+describe('a leader with much room, whose followers have little', () => {
+  let cluster: LocalCluster;
+  const disks: string[] = [];
+
+  beforeAll(async () => {
+    cluster = await startLocalCluster({ peers: 1, mounts: false });
+    for (const name of ['h2', 'h3']) {
+      const disk = join(cluster.root, name, 'data');
+      mkdirSync(disk, { recursive: true });
+      // Too small to be handed a shard.
+      execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=100m', 'tmpfs', disk]);
+      disks.push(disk);
+    }
+    await cluster.grow(3);
+    await until('three copies everywhere', () => cluster.settled());
+  });
+  afterAll(async () => {
+    await cluster?.stop();
+    for (const disk of disks) execFileSync('umount', [disk]);
+    await cluster?.close();
+  });
+
+  it('fails at the write when they are full, and not at a later fsync', async () => {
+    const path = join(await cluster.volume('v'), 'file');
+    expect(await cluster.leaderOf('v')).toBe(cluster.peer(0));
+    await cluster.peer(0).startMount('--wait', '5000');
+    const small = BLOCK.subarray(0, SMALL_BYTES);
+    await expect(append(path, () => true, small)).rejects.toMatchObject({ syscall: 'write' });
   });
 });

@@ -66,6 +66,8 @@ export class Controller {
   async #round(round: number): Promise<void> {
     const { registry, groups, leadership, liveness } = this.#options;
     await groups.reconcile();
+    // Not waited for: one of them may be silent.
+    void leadership.askFollowers(performance.now());
     await leadership.leaveFullDisk();
     if (round % SPREAD_ROUNDS === 0) await leadership.spread();
     const { isLeader } = registry;

@@ -225,7 +225,11 @@ async function openVolumeShards(
     registry,
     metrics,
     stateGuard,
-  }: Pick<Core, 'map' | 'book' | 'wal' | 'host' | 'registry' | 'metrics' | 'stateGuard'>,
+    leadership,
+  }: Pick<
+    Core,
+    'map' | 'book' | 'wal' | 'host' | 'registry' | 'metrics' | 'stateGuard' | 'leadership'
+  >,
   caller: Omit<ShardCallerOptions, 'here'>,
 ): Promise<VolumeShards> {
   const peers: ChunkPeersOptions = {
@@ -258,6 +262,7 @@ async function openVolumeShards(
       const question = { shard, chunks: [], freed };
       return freedByAll(await askReplicas(holder.ask as AskReplica, question, 'majority'));
     },
+    needsShortFollower: (shard) => leadership.needsShortFollower(shard),
     deleteChunks: (chunks) => collector.delete(chunks),
     inline,
   });

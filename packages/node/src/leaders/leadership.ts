@@ -3,10 +3,13 @@
 import type { ShardHost } from '@holdfast/consensus';
 import type { PeerNumber, ShardId } from '@holdfast/protocol';
 import type { Log } from '../process/log.ts';
+import { BEHIND_ROOM_BYTES } from '../shards/disk-room.ts';
 import type { LeaderRoom } from './leader-disk-space.ts';
 
 /** Bytes free on a peer that is given a shard for balance: below, chunks may soon take the rest. */
 const AMPLE_BYTES = 128 * 2 ** 20;
+/** Milliseconds between two questions to a follower how much room it has. */
+const ROOM_ASKED_MS = 10_000;
 
 /** What {@link Leadership} works with. */
 export interface LeadershipOptions {
@@ -28,6 +31,9 @@ export class Leadership {
   /** Shards led here though the disk is full, since no other voter has room. */
   readonly #stuck = new Set<ShardId>();
   #leaving: Promise<void> | undefined;
+  /** When followers were asked for their room, and those that had little the last time that they said. */
+  readonly #askedAtMs = new Map<PeerNumber, number>();
+  readonly #short = new Set<PeerNumber>();
 
   constructor(options: LeadershipOptions) {
     this.#options = options;
@@ -74,6 +80,28 @@ export class Leadership {
       this.#leaving = undefined;
     });
     return this.#leaving;
+  }
+
+  /** Asks the followers of what is led here for their room, those that were not asked lately. */
+  async askFollowers(nowMs: number): Promise<void> {
+    const followers = new Set(this.#led().flatMap((shard) => this.#others(shard)));
+    const due = [...followers].filter(
+      (peer) => nowMs - (this.#askedAtMs.get(peer) ?? Number.NEGATIVE_INFINITY) >= ROOM_ASKED_MS,
+    );
+    for (const peer of due) this.#askedAtMs.set(peer, nowMs);
+    for (const [peer, room] of await this.#roomsOf(new Set(due))) {
+      if (room === undefined) continue;
+      if (room.freeBytes < BEHIND_ROOM_BYTES) this.#short.add(peer);
+      else this.#short.delete(peer);
+    }
+  }
+
+  /** Whether a shard that is led here commits nothing without a follower whose disk is getting full. */
+  needsShortFollower(shard: ShardId): boolean {
+    const others = this.#others(shard);
+    const roomy = others.filter((peer) => !this.#short.has(peer)).length;
+    const voters = this.#options.host.status(shard)?.membership.voters.length ?? 0;
+    return roomy < others.length && 1 + roomy <= voters / 2;
   }
 
   async #leave(): Promise<void> {

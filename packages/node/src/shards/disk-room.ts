@@ -9,7 +9,7 @@ import { pause } from '@holdfast/waiting';
  */
 export const STATE_FLOOR_BYTES = 16 * 2 ** 20;
 /** Bytes free below which hosts send each change at once, so that a full disk refuses it before it is done. */
-const AMPLE_BYTES = 2 ** 30;
+export const BEHIND_ROOM_BYTES = 2 ** 30;
 /** Milliseconds between looks while there is no room. */
 const RETRY_MS = 500;
 
@@ -30,7 +30,7 @@ export class DiskRoom {
   /** Whether changes may be made before they are sent here; not of a disk that does not say. */
   async isAmple(): Promise<boolean> {
     const freeBytes = await this.#freeBytes().catch(() => 0);
-    return freeBytes >= AMPLE_BYTES;
+    return freeBytes >= BEHIND_ROOM_BYTES;
   }
 
   async #freeBytes(): Promise<number> {

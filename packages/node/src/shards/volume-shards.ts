@@ -39,6 +39,8 @@ export interface VolumeShardsOptions extends Omit<VolumeServiceOptions, 'host'>,
   readonly host: ShardHost;
   /** Intent logs on this peer. */
   readonly intents?: IntentLogs;
+  /** Whether a shard's quorum depends on another peer whose disk is getting full. */
+  readonly needsShortFollower?: (shard: ShardId) => boolean;
   /** Deletes chunks on all their replicas; answers those that are gone from every one. */
   readonly deleteChunks: (chunks: readonly ChunkId[]) => Promise<readonly ChunkId[]>;
 }
@@ -331,7 +333,8 @@ export class VolumeShards {
     this.#bound(connection);
     // It may have ended while its last sign of life was being heard.
     if (!connection.isOpen) this.#left(connection);
-    return { header: { ...answer, hasAmpleRoom: await this.#store.hasAmpleRoom() } };
+    const isShort = this.#options.needsShortFollower?.(shard) === true;
+    return { header: { ...answer, hasAmpleRoom: !isShort && (await this.#store.hasAmpleRoom()) } };
   }
 
   readonly #connections = new WeakSet<WireRequest['connection']>();

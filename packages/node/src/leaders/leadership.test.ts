@@ -1,0 +1,56 @@
+import type { PeerNumber, ShardId } from '@holdfast/protocol';
+import { describe, expect, it } from 'vitest';
+import { Leadership, type LeadershipOptions } from './leadership.ts';
+
+const SHARD = 1 as ShardId;
+type Follower = 'roomy' | 'short' | 'silent' | 'down';
+const FREE_BYTES = { roomy: 2 ** 31, short: 2 ** 29 };
+
+/** Peer 0 leads; the others are as the list says when they are asked. */
+function leaderOf(followers: readonly Follower[]): Leadership {
+  const voters = [0, ...followers.map((_, index) => index + 1)];
+  const host = {
+    shards: () => [SHARD],
+    isLeader: () => true,
+    leaderOf: () => 0,
+    status: () => ({ membership: { voters } }),
+  };
+  return new Leadership({
+    self: 0 as PeerNumber,
+    host,
+    isUp: (peer: number) => followers[peer - 1] !== 'down',
+    roomAt: async (peer: number) => {
+      const how = followers[peer - 1];
+      if (how !== 'roomy' && how !== 'short') return undefined;
+      return { isFull: false, freeBytes: FREE_BYTES[how] };
+    },
+  } as unknown as LeadershipOptions);
+}
+
+describe('a leader', () => {
+  it.each<[Follower[], boolean]>([
+    [[], false],
+    [['roomy', 'short'], false],
+    [['short', 'short'], true],
+    [['down', 'short'], true],
+    [['down', 'down'], false],
+    [['silent', 'silent'], false],
+    [['roomy', 'roomy', 'short', 'short'], false],
+    [['roomy', 'short', 'short', 'short'], true],
+  ])('with followers %j needs one that is short of room: %s', async (followers, needs) => {
+    const leadership = leaderOf(followers);
+    await leadership.askFollowers(0);
+    expect(leadership.needsShortFollower(SHARD)).toBe(needs);
+  });
+
+  it('asks again after ten seconds, and so hears of room that was made', async () => {
+    const followers: Follower[] = ['short', 'short'];
+    const leadership = leaderOf(followers);
+    await leadership.askFollowers(0);
+    followers[0] = 'roomy';
+    await leadership.askFollowers(9_999);
+    expect(leadership.needsShortFollower(SHARD)).toBe(true);
+    await leadership.askFollowers(10_000);
+    expect(leadership.needsShortFollower(SHARD)).toBe(false);
+  });
+});
