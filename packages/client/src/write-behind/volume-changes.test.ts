@@ -164,15 +164,15 @@ describe('changes of a volume', () => {
     isShort = of;
     const { session, changes } = await holding();
     const ino = 2 as InodeNumber;
-    for (let page = 0; page < 100; page++) {
-      const source = { kind: 'inline', bytes: Buffer.alloc(8192, page) } as const;
-      const extents = [{ offset: page * 8192, length: 8192, source }];
+    for (let page = 0; page < 20; page++) {
+      const source = { kind: 'inline', bytes: Buffer.alloc(32_768, page) } as const;
+      const extents = [{ offset: page * 32_768, length: 32_768, source }];
       const none = { append: false, killPrivileges: false };
       await changes.execute({ op: 'write-extents', ino, extents, ...none }, request(4 + 2 * page));
     }
     await changes.sync();
-    const shown = await session.view(ADDRESS, { view: 'extents', ino, offset: 0, length: 8192 });
-    expect(shown.extents).toMatchObject([{ length: 8192, source: { kind } }]);
+    const shown = await session.view(ADDRESS, { view: 'extents', ino, offset: 0, length: 32_768 });
+    expect(shown.extents).toMatchObject([{ length: 32_768, source: { kind } }]);
   });
 
   it('are sent when what they name is durable', async () => {
