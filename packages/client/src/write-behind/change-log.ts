@@ -52,6 +52,7 @@ interface VolumeLog {
   unsentBytes: number;
   /** How many of them, from the first on, are on their way; 0: none. */
   sending: number;
+  sendingBytes: number;
   request: number;
   /** How many behind these may be in intent logs already, as part of the next batch; 0: none, it has no number yet. */
   intended: number;
@@ -63,13 +64,15 @@ interface VolumeLog {
  * the file need not outlive the host.
  */
 type LogRecord =
-  | readonly ['step', ShardId, VolumeNumber, Omit<LoggedStep, 'bytes'>]
+  | StepRecord
   | readonly ['intended', VolumeNumber, count: number, request: number]
   | readonly ['sending', VolumeNumber, count: number, request: number]
   | readonly ['sent', VolumeNumber]
   | readonly ['lost', VolumeNumber]
   | readonly ['abandoned', ShardId, SessionId]
   | readonly ['answer', request: number, OperationAnswer];
+
+type StepRecord = readonly ['step', ShardId, VolumeNumber, Omit<LoggedStep, 'bytes'>];
 
 /** writeSync(2) as far as it is used. */
 type WriteTo = (descriptor: number, bytes: Uint8Array) => number;
@@ -157,14 +160,13 @@ export class ChangeLog {
     const log = this.#volumes.get(volume);
     // When this process is killed, its successor would not know of it.
     if (log === undefined || this.#isBroken) return undefined;
-    const before = log.sending + log.intended;
-    const steps = log.steps.slice(before);
-    const batch = log.steps.slice(log.sending);
-    const bytes = batch.reduce((sum, step) => sum + step.bytes, 0);
-    const isTooMuch = batch.length > LIMITS.batchStepsMax || bytes > INTENDED_BYTES_MAX;
+    const steps = log.steps.slice(log.sending + log.intended);
+    const count = log.steps.length - log.sending;
+    const isTooMuch =
+      count > LIMITS.batchStepsMax || log.unsentBytes - log.sendingBytes > INTENDED_BYTES_MAX;
     if (steps.length === 0 || isTooMuch || !steps.every(fits)) return undefined;
     const request = this.nextRequest(volume);
-    this.#note(['intended', volume, batch.length, request]);
+    this.#note(['intended', volume, count, request]);
     return this.#isBroken ? undefined : { request, steps };
   }
 
@@ -268,7 +270,7 @@ export class ChangeLog {
   }
 
   #write(record: LogRecord): number {
-    const bytes = framed(encode(record));
+    const bytes = framed(encode(record[0] === 'step' ? withShortAnswer(record) : record));
     if (!this.#isClosed && !this.#isBroken && !this.#isWritten(bytes)) {
       this.#isBroken = true;
       ftruncateSync(this.#descriptor);
@@ -307,6 +309,7 @@ export class ChangeLog {
         steps: [],
         unsentBytes: 0,
         sending: 0,
+        sendingBytes: 0,
         request: 0,
         intended: 0,
         nextRequest: 0,
@@ -328,11 +331,14 @@ export class ChangeLog {
       this.#nextBatch = Math.max(this.#nextBatch, log.nextRequest + 1);
     } else if (record[0] === 'sending') {
       [, , log.sending, log.request] = record;
+      log.sendingBytes = log.steps.slice(0, log.sending).reduce((sum, one) => sum + one.bytes, 0);
       log.intended = 0;
       this.#nextBatch = Math.max(this.#nextBatch, log.request + 1);
     } else if (record[0] === 'sent') {
-      for (const step of log.steps.splice(0, log.sending)) log.unsentBytes -= step.bytes;
+      log.steps.splice(0, log.sending);
+      log.unsentBytes -= log.sendingBytes;
       log.sending = 0;
+      log.sendingBytes = 0;
     }
     if (record[0] === 'lost' || log.steps.length === 0) this.#volumes.delete(record[1]);
   }
@@ -375,9 +381,23 @@ export class ChangeLog {
   }
 }
 
-/** A record as it lies in the file. */
+/** Without the attributes that only fill caches: they were most of what is written, and a successor asks anew. */
+function withShortAnswer([kind, shard, volume, step]: StepRecord): StepRecord {
+  const { directories, attributes, ...rest } = step.answer;
+  const isWrite = step.operation.op === 'write-extents';
+  if (!isWrite && directories === undefined) return [kind, shard, volume, step];
+  const answer = isWrite || attributes === undefined ? rest : { attributes, ...rest };
+  return [kind, shard, volume, { ...step, answer }];
+}
+
+/** For the record that is being written. */
+let frame = Buffer.alloc(0);
+
+/** A record as it lies in the file; until the next call. */
 function framed(body: Uint8Array): Uint8Array {
-  const bytes = Buffer.allocUnsafe(LENGTH_BYTES + body.length);
+  const length = LENGTH_BYTES + body.length;
+  if (length > frame.length) frame = Buffer.allocUnsafeSlow(2 * length);
+  const bytes = frame.subarray(0, length);
   bytes.writeUInt32LE(body.length);
   bytes.set(body, LENGTH_BYTES);
   return bytes;

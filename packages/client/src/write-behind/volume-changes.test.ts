@@ -205,9 +205,10 @@ describe('changes of a volume', () => {
 
   it('are sent by the successor of a killed process, which gives the same answers', async () => {
     const { changes } = await holding();
-    const answer = await changes.execute(create('f'), request(4));
+    const { attributes } = await changes.execute(create('f'), request(4));
     const second = start();
-    expect(await second.changes.execute(create('f'), request(4))).toEqual(answer);
+    const again = await second.changes.execute(create('f'), request(4));
+    expect(again).toEqual({ attributes, created: true });
     await second.changes.sync();
     expect(await names(second)).toEqual(['first', 'f']);
     expect(second.losses).toEqual([]);
