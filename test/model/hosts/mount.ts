@@ -112,7 +112,14 @@ export class Mount {
     this.#cluster = new ClusterFileSystem({
       session: this.writeBehind,
       volumes: volumes as never,
-      data: new FileData({ ...chunksHere, session: this.writeBehind, isCached, refresh }),
+      data: new FileData({
+        ...chunksHere,
+        session: this.writeBehind,
+        isCached,
+        refresh,
+        // At random: files here are so small that no write would get a chunk of its own otherwise.
+        isWrittenBehind: (volume) => contents.isWrittenBehind(volume) && random.chance(0.5),
+      }),
       clusterSpace: async () => ({ totalBytes: 2 ** 40, freeBytes: 2 ** 40 }),
       close: async () => {},
     });

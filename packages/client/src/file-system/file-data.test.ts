@@ -11,6 +11,7 @@ import {
   type VolumeRecord,
 } from '@holdfast/protocol';
 import { describe, expect, it } from 'vitest';
+import { isStep } from '../write-behind/steps.ts';
 import { FileData } from './file-data.ts';
 
 const NODE: NodeReference = { volume: 1 as VolumeNumber, ino: 2 as InodeNumber };
@@ -51,7 +52,7 @@ function fileIn(first: ChunkId) {
 
 describe('writing', () => {
   /** A file system whose shard refuses chunks by their ids; gives what was committed and told. */
-  async function write(length: number, refusals: readonly HoldfastError[]) {
+  async function write(length: number, refusals: readonly HoldfastError[], isBehind = false) {
     const left = [...refusals];
     const chunks: [ChunkId, string][] = [];
     const told: number[] = [];
@@ -68,6 +69,7 @@ describe('writing', () => {
       },
       source: { read: () => Promise.reject(new RangeError('not used')), ahead: () => {} },
       isCached: () => false,
+      isWrittenBehind: () => isBehind,
     });
     const commit = (operation: Operation) => {
       const refusal = left.shift();
@@ -90,6 +92,17 @@ describe('writing', () => {
   it('keeps a small write as it was when the caller uses its buffer again: it may be sent later', async () => {
     const { commits } = await write(3, []);
     expect(commits).toMatchObject([{ extents: [{ source: { bytes: Buffer.from('xxx') } }] }]);
+  });
+
+  it('gives no chunk of its own to a write of up to 256 KiB that is sent later', async () => {
+    const { chunks, commits } = await write(40_000, [], true);
+    expect(chunks).toEqual([]);
+    const part = (offset: number, length: number) => {
+      return { offset, length, source: { kind: 'inline', bytes: Buffer.alloc(length, 'x') } };
+    };
+    expect(commits).toMatchObject([{ extents: [part(7, 32_768), part(32_775, 7_232)] }]);
+    expect((await write(256 * 1024, [], true)).commits.map(isStep)).toEqual([true]);
+    expect((await write(256 * 1024 + 1, [], true)).chunks).toHaveLength(1);
   });
 
   it('puts the bytes into other chunks while theirs may not be named any more, and says why', async () => {

@@ -33,6 +33,12 @@ export interface ChunkSink {
 /** Times that bytes are written anew whose chunks were given up, and are not merely fenced. */
 const ANEW_MAX = 16;
 
+/**
+ * Bytes of a write up to which it shares a chunk with the writes that are sent with it. A chunk costs each replica as
+ * much as several hundred KiB of its bytes do, and most programs write 64 or 128 KiB at a time.
+ */
+const GATHERED_BYTES_MAX = 256 * 1024;
+
 /** What {@link FileData} works with. */
 export interface FileDataOptions {
   readonly session: Pick<Session, 'view'>;
@@ -42,6 +48,8 @@ export interface FileDataOptions {
   readonly isCached: (volume: VolumeNumber) => boolean;
   /** Whether `session` answers questions about a volume by itself, without the shard. */
   readonly isHeld?: (volume: VolumeNumber) => boolean;
+  /** Whether what is written to a volume now is sent later, and the peers have room for it. */
+  readonly isWrittenBehind?: (volume: VolumeRecord) => boolean;
   /** Where the bytes of a volume are has to be asked of the shard, whoever keeps it elsewhere. */
   readonly refresh?: (volume: VolumeNumber) => Promise<void>;
 }
@@ -56,6 +64,7 @@ export class FileData {
   readonly #source: ChunkSource;
   readonly #isCached: (volume: VolumeNumber) => boolean;
   readonly #isHeld: FileDataOptions['isHeld'];
+  readonly #isWrittenBehind: FileDataOptions['isWrittenBehind'];
   readonly #refresh: FileDataOptions['refresh'];
   readonly #extents = new ExtentCache();
   readonly #readers = new Readers();
@@ -66,6 +75,7 @@ export class FileData {
     this.#source = options.source;
     this.#isCached = options.isCached;
     this.#isHeld = options.isHeld;
+    this.#isWrittenBehind = options.isWrittenBehind;
     this.#refresh = options.refresh;
   }
 
@@ -198,8 +208,9 @@ export class FileData {
       throw new HoldfastError('EFBIG');
     const { commit, ...flags } = options;
     for (let anew = 0; ; anew++) {
-      const stored = pieces.map((piece) => this.#store(volume, piece, context));
-      const extents = (await Promise.all(stored)).flat();
+      const extents =
+        this.#withoutChunks(volume, pieces) ??
+        (await Promise.all(pieces.map((piece) => this.#store(volume, piece, context)))).flat();
       const operation = { op: 'write-extents', ino: node.ino, extents, ...flags } as const;
       try {
         return await this.#extents.changing(node, () => commit(operation));
@@ -213,16 +224,23 @@ export class FileData {
     }
   }
 
+  /** The extents of one piece that gets no chunk of its own. */
+  #withoutChunks(volume: VolumeRecord, pieces: readonly PlacedBytes[]): ExtentWrite[] | undefined {
+    const [piece] = pieces;
+    if (piece === undefined || pieces.length > 1) return undefined;
+    const { length } = piece.bytes;
+    const isSmall =
+      length <= LIMITS.inlineBytesMax ||
+      (length <= GATHERED_BYTES_MAX && this.#isWrittenBehind?.(volume) === true);
+    return isSmall ? inlineExtents(piece) : undefined;
+  }
+
   async #store(
     volume: VolumeRecord,
     { offset, bytes }: PlacedBytes,
     context: RequestContext,
   ): Promise<ExtentWrite[]> {
-    if (bytes.length <= LIMITS.inlineBytesMax) {
-      // A copy: it may be sent when the caller has its buffer back.
-      const source = { kind: 'inline', bytes: Buffer.from(bytes) } as const;
-      return [{ offset, length: bytes.length, source }];
-    }
+    if (bytes.length <= LIMITS.inlineBytesMax) return inlineExtents({ offset, bytes });
     const parts: Promise<ExtentWrite>[] = [];
     for (let at = 0; at < bytes.length; at += LIMITS.chunkBytesMax) {
       parts.push(
@@ -250,6 +268,21 @@ export class FileData {
       source: { kind: 'chunk', chunk, chunkOffset: 0, chunkLength },
     };
   }
+}
+
+/** Extents that have their bytes in them. */
+function inlineExtents({ offset, bytes }: PlacedBytes): ExtentWrite[] {
+  // A copy: it may be sent when the caller has its buffer back.
+  const own = Buffer.from(bytes);
+  const extents: ExtentWrite[] = [];
+  let at = 0;
+  do {
+    const part = own.subarray(at, at + LIMITS.inlineBytesMax);
+    const source = { kind: 'inline', bytes: part } as const;
+    extents.push({ offset: offset + at, length: part.length, source });
+    at += part.length;
+  } while (at < own.length);
+  return extents;
 }
 
 /** Whether bytes are not to be had where they were looked for. */

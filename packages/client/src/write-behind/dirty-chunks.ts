@@ -75,17 +75,23 @@ export class DirtyChunks implements ChunkSink, ChunkSource {
     return this.#dirtyBytes;
   }
 
+  /** Whether a program may be told now that bytes are written which no peer has yet. */
+  isWrittenBehind(volume: VolumeRecord): boolean {
+    const { writer, isBehind } = this.#options;
+    return this.#files !== undefined && isBehind(volume) && writer.hasAmpleRoom(volume.policy);
+  }
+
   /** As {@link ChunkSink.write}: but the bytes need only be noted here, while the volume's changes are sent later. */
   async write(
     bytes: Uint8Array,
     volume: VolumeRecord,
     signal?: AbortSignal,
   ): Promise<{ chunk: ChunkId; chunkLength: number }> {
-    const { writer, isBehind, policyOf } = this.#options;
+    const { writer, policyOf } = this.#options;
     const { policy } = volume;
     // For the next writes: somebody may have asked for more copies since.
     policyOf(volume.number).catch(() => {});
-    if (this.#files === undefined || !isBehind(volume) || !writer.hasAmpleRoom(policy))
+    if (this.#files === undefined || !this.isWrittenBehind(volume))
       return writer.write(bytes, policy, signal);
     // Before anything is waited for: the caller may use its buffer again as soon as it has the promise.
     const own = this.#buffers.copyOf(bytes);

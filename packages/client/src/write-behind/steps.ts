@@ -9,7 +9,7 @@ import {
 } from '@holdfast/protocol';
 
 /** Bytes above which an operation is not sent with others: with its answer it must fit into a batch. */
-const STEP_BYTES_MAX = 256 * 1024;
+const STEP_BYTES_MAX = 260 * 1024;
 /** Bytes of an extent beside what it holds, about. */
 export const EXTENT_BYTES = 100;
 
