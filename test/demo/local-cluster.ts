@@ -10,11 +10,11 @@ import {
   readFileSync,
   rmSync,
 } from 'node:fs';
-import { get } from 'node:http';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { freePorts, PORTS_PER_PEER } from '../../packages/rpc/src/testing/free-ports.ts';
+import { metricAt } from './metric.ts';
 
 const LAUNCHER = fileURLToPath(new URL('../../bin/holdfast', import.meta.url));
 const run = promisify(execFile);
@@ -171,16 +171,13 @@ export class LocalPeer {
   }
 
   /** Sum of the samples of a metric of the peer; 0 when there are none. */
-  async metric(name: string): Promise<number> {
-    const text = await new Promise<string>((resolve, reject) => {
-      const socketPath = join(this.dataDirectory, 'admin.sock');
-      get({ socketPath, path: '/metrics' }, (response) => {
-        response.setEncoding('utf8');
-        response.toArray().then((parts) => resolve(parts.join('')), reject);
-      }).on('error', reject);
-    });
-    const samples = text.split('\n').filter((line) => /^[^{ ]*/.exec(line)?.[0] === name);
-    return samples.reduce((sum, line) => sum + Number(line.slice(line.lastIndexOf(' '))), 0);
+  metric(name: string): Promise<number> {
+    return metricAt(join(this.dataDirectory, 'admin.sock'), name);
+  }
+
+  /** The same of the mount daemon. */
+  mountMetric(name: string): Promise<number> {
+    return metricAt(join(mountState(this.mountPath), 'metrics.sock'), name);
   }
 
   /** The last lines of a part's log. */

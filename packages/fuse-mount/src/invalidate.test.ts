@@ -50,6 +50,16 @@ describe('Invalidator', () => {
     isCached = true;
   });
 
+  it('expires names that were absent, and lets the kernel keep a bounded number of them', async () => {
+    const invalidator = make();
+    let kept = 0;
+    while (kept < 100_000 && invalidator.absenceAnswered(asked(1), `name ${kept}`)) kept += 1;
+    expect(kept).toBe(16_384);
+    await invalidator.invalidate(volume);
+    expect(sent).toHaveLength(kept);
+    expect(sent[0]).toBe(encodeInvalidateEntry(node(1), 'name 0').toString('hex'));
+  });
+
   it('drops one inode or one name', async () => {
     const invalidator = make();
     await invalidator.invalidate({ what: 'inode', node: node(5) });

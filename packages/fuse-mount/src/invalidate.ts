@@ -44,6 +44,9 @@ const SET_ID = 0o6000;
 /** Inodes whose ACLs the kernel may have kept; the longest unused is dropped first, there too. */
 const ACLS_MAX = 65_536;
 
+/** Names of a volume beyond which the kernel is not let remember absent ones: each lengthens a recall. */
+const NAMES_MAX = 16_384;
+
 type Generation = Map<VolumeNumber, MetadataCache>;
 
 /**
@@ -117,6 +120,18 @@ export class Invalidator {
     const { names, callers } = this.#metadataCache(answer.node.volume);
     names.set(keyOf(parent, name), { parent, name });
     callers.set(pid, this.#nowMs());
+  }
+
+  /** Remembers a name of which the kernel is about to hear that it is absent. False: it must not keep that. */
+  absenceAnswered(
+    { node: parent, pid }: { readonly node: NodeReference; readonly pid: number },
+    name: string,
+  ): boolean {
+    const { names, callers } = this.#metadataCache(parent.volume);
+    if (names.size >= NAMES_MAX) return false;
+    names.set(keyOf(parent, name), { parent, name });
+    callers.set(pid, this.#nowMs());
+    return true;
   }
 
   /**

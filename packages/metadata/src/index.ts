@@ -23,7 +23,7 @@ export {
 } from './content/inline-look.ts';
 export { DecodedRecords } from './decoded-records.ts';
 export type { DirectoryHold } from './held/held-directories.ts';
-export { HeldVolume, isLookHere } from './held/held-volume.ts';
+export { HeldVolume, isLookHere, type OwnUse } from './held/held-volume.ts';
 export { keyFromText, keyText } from './key-text.ts';
 export { MemoryState } from './memory-state.ts';
 export { hasEnded, intentLogsOf } from './open-sessions.ts';

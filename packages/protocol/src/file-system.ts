@@ -101,7 +101,10 @@ export interface Opened {
 }
 
 export interface FileSystem {
-  /** Resolves when the cluster has been reached once. */
+  /**
+   * What a name stands for. ENOENT when there is no such name; `validMs` in its detail, if it is there, says for how many
+   * milliseconds that may be cached, as {@link NodeAnswer.validMs} does.
+   */
   lookup(parent: NodeReference, name: string, context: RequestContext): Promise<NodeAnswer>;
   getAttributes(node: NodeReference, context: RequestContext): Promise<NodeAnswer>;
   setAttributes(

@@ -91,11 +91,9 @@ export class ClusterFileSystem implements FileSystem {
   async lookup(parent: NodeReference, name: string, context: RequestContext): Promise<NodeAnswer> {
     if (isRoot(parent)) return this.#list.lookup(name, context);
     const volume = await this.#metadata.volume(parent, context);
-    return this.#inUse.finding(context, async () => {
-      const found = await this.#metadata.lookUp(volume, { parent: parent.ino, name }, context);
-      if (found === undefined) throw new HoldfastError('ENOENT');
-      return found;
-    });
+    return this.#inUse.finding(context, () =>
+      this.#metadata.lookUp(volume, { parent: parent.ino, name }, context),
+    );
   }
 
   async getAttributes(node: NodeReference, context: RequestContext): Promise<NodeAnswer> {
@@ -261,6 +259,8 @@ export class ClusterFileSystem implements FileSystem {
     context: RequestContext,
   ): Promise<readonly Uint8Array[]> {
     const volume = await this.#metadata.volume(node, context);
+    // Most programs read until they get nothing.
+    if (offset >= (this.#metadata.known(node.volume, node.ino)?.size ?? Infinity)) return [];
     return this.#data.read(volume, node, offset, length, context);
   }
 
@@ -389,8 +389,7 @@ export class ClusterFileSystem implements FileSystem {
     const cluster = await this.#options.clusterSpace();
     if (isRoot(node)) return spaceOfCluster(cluster);
     const volume = await this.#metadata.volumeBeside(node, context);
-    const used = await this.#session.view(addressOf(volume), { view: 'space' }, context.signal);
-    return spaceOfVolume(used, cluster);
+    return spaceOfVolume(await this.#session.space(addressOf(volume), context.signal), cluster);
   }
 
   answered(requestId: number): void {

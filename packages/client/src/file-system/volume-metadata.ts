@@ -102,16 +102,12 @@ export class VolumeMetadata {
     return this.#volumes.byNumber(node.volume, context.signal);
   }
 
-  /** What a name stands for; undefined when there is no such name. */
-  async lookUp(
-    volume: VolumeRecord,
-    name: Name,
-    { signal }: RequestContext,
-  ): Promise<NodeAnswer | undefined> {
+  /** What a name stands for. ENOENT as FileSystem.lookup says. */
+  async lookUp(volume: VolumeRecord, name: Name, { signal }: RequestContext): Promise<NodeAnswer> {
     const { number } = volume;
     const ticket = this.ticket(number);
     const cached = this.#held(number)?.inodeAt(name);
-    if (cached === 0) return undefined;
+    if (cached === 0) throw this.#noSuchName(number, ticket);
     const known = cached === undefined ? undefined : this.#held(number)?.attributes(cached);
     const ask = async (): Promise<Attributes | undefined> => {
       try {
@@ -124,7 +120,13 @@ export class VolumeMetadata {
     };
     const found =
       known ?? (await this.#metadataCache.of(number).lookUp(name, ask, this.#mayKeep(number)));
-    return found === undefined ? undefined : this.answer(number, found, ticket);
+    if (found === undefined) throw this.#noSuchName(number, ticket);
+    return this.answer(number, found, ticket);
+  }
+
+  #noSuchName(volume: VolumeNumber, ticket: number): HoldfastError {
+    const validMs = this.#delegations.validMs(volume, ticket);
+    return new HoldfastError('ENOENT', undefined, { detail: { validMs } });
   }
 
   /** An inode's attributes. */

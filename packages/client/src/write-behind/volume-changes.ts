@@ -13,16 +13,15 @@ import {
   type View,
   type ViewAnswers,
 } from '@holdfast/protocol';
-import type { ExecuteOptions, Session, VolumeAddress } from '../session/session.ts';
+import type { ExecuteOptions, VolumeAddress } from '../session/session.ts';
 import { ChangeGate } from './change-gate.ts';
 import type { ChangeLog } from './change-log.ts';
-import type { DirtyChunks } from './dirty-chunks.ts';
-import type { IntentLog } from './intent-log.ts';
 import { LostFiles } from './lost-files.ts';
 import { NextBatch } from './next-batch.ts';
 import { answerOf, isConflict, isOutage, leaveRefusal } from './outcomes.ts';
 import { RETRY_MS, sendAll } from './send-all.ts';
 import { isStep, OF_LOCKS, placeOf } from './steps.ts';
+import type { VolumeChangesOptions } from './volume-changes-options.ts';
 import { type AttributesView, VolumeHold } from './volume-hold.ts';
 import { VolumeIntents } from './volume-intents.ts';
 
@@ -37,36 +36,6 @@ const UNSENT_COUNT_MAX = 8 * LIMITS.batchStepsMax;
 const UNSENT_BYTES_MAX = 16 * 2 ** 20;
 /** Milliseconds that changes may take which are under way when more is asked for; else there is another time. */
 const QUIET_MS_MAX = 300;
-
-/** What {@link VolumeChanges} works with. */
-export interface VolumeChangesOptions {
-  readonly address: VolumeAddress;
-  readonly session: Pick<
-    Session,
-    | 'execute'
-    | 'view'
-    | 'idWith'
-    | 'internalContext'
-    | 'answered'
-    | 'trustedUntilMs'
-    | 'moment'
-    | 'refuseVoid'
-    | 'hasAmpleRoom'
-    | 'sequenceOf'
-  >;
-  readonly log: ChangeLog;
-  /** Makes small changes outlive this host before the shard has them. */
-  readonly intents?: IntentLog | undefined;
-  readonly contents: Pick<DirtyChunks, 'durable' | 'forget' | 'store' | 'isShort' | 'fenced'>;
-  /** Whether this session has a delegation of the volume, so that it is told when others want it. */
-  readonly isCached: () => boolean;
-  /** What programs were told of is lost: all that is open in the volume becomes void. */
-  readonly onLost: (reason: unknown) => void;
-  /** A batch that meets an outage is lost, and not tried again: its work is thrown away then. */
-  readonly isForBulkOnly?: boolean | undefined;
-  /** Nanoseconds since the epoch. */
-  readonly nowNs: () => bigint;
-}
 
 /**
  * How changes of one volume reach its shard: each at once, or, while the volume is held exclusively, later and
@@ -129,7 +98,12 @@ export class VolumeChanges {
     return this.#hold.known !== undefined && this.#isTrusted;
   }
 
-  /** As {@link Session.execute}. */
+  /** The volume, while all of it is held and looks may be answered here. */
+  get whole(): HeldVolume | undefined {
+    return this.#hold.isWhole && this.#isTrusted ? this.#hold.known : undefined;
+  }
+
+  /** As Session.execute. */
   async execute(
     operation: Operation,
     context: RequestContext,
@@ -263,7 +237,7 @@ export class VolumeChanges {
     }
   }
 
-  /** As {@link Session.view}. */
+  /** As Session.view. */
   async view<V extends View>(view: V, signal?: AbortSignal): Promise<ViewAnswers[V['view']]> {
     if (view.view !== 'wait-for-lock') return this.#view(view, signal);
     // The shard tells when the lock is free: from now on it has to hear of that at once.

@@ -14,10 +14,12 @@ import {
   type View,
   type ViewAnswers,
   type VolumeNumber,
+  type VolumeSpace,
 } from '@holdfast/protocol';
 import type { ExecuteOptions, Session, VolumeAddress } from '../session/session.ts';
 import type { ChangeLog } from './change-log.ts';
 import type { DirtyChunks } from './dirty-chunks.ts';
+import { HeldSpace } from './held-space.ts';
 import { IntentLog, type IntentLogOptions } from './intent-log.ts';
 import { isOutage } from './outcomes.ts';
 import { VolumeChanges } from './volume-changes.ts';
@@ -63,6 +65,7 @@ export interface WriteBehindStatus {
 export class WriteBehind {
   readonly #options: WriteBehindOptions;
   readonly #volumes = new Map<VolumeNumber, VolumeChanges>();
+  readonly #spaces = new Map<VolumeNumber, HeldSpace>();
   readonly #intents = new Map<ShardId, IntentLog>();
   /** Volumes that are being written {@link inBulk}, and why something of that is lost. */
   readonly #bulks = new Map<VolumeNumber, { loss?: unknown }>();
@@ -229,6 +232,13 @@ export class WriteBehind {
     return to === undefined
       ? this.#options.session.view(address, view, signal)
       : to.view(view, signal);
+  }
+
+  /** What a volume uses and may use, with all that was done to it here. */
+  space(address: VolumeAddress, signal?: AbortSignal): Promise<VolumeSpace> {
+    const space = this.#spaces.get(address.volume) ?? new HeldSpace(() => performance.now());
+    this.#spaces.set(address.volume, space);
+    return space.of(this.#of(address)?.whole, () => this.view(address, { view: 'space' }, signal));
   }
 
   /**

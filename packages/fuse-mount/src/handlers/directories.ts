@@ -49,7 +49,6 @@ async function list(
 ): Promise<Reply> {
   const { fileSystem, handles, invalidator } = state;
   const plus = body.op === 'readdirplus';
-  const listing = new Listing(body.length, { plus });
   const count = Math.max(
     1,
     Math.floor(body.length / (plus ? PLUS_ENTRY_BYTES : PLAIN_ENTRY_BYTES)),
@@ -58,6 +57,7 @@ async function list(
     body.offset < OFFSET_PARENT ? fileSystem.parentOf(request.node, request) : undefined,
     fileSystem.readDirectory(request.node, cookieOf(body.offset), count, request),
   ]);
+  const listing = new Listing(body.length, { plus, entries: entries.length });
   if (!addDots(listing, { offset: body.offset, self: request.node, parent }))
     return listing.finish();
   for (const entry of entries) {

@@ -1,6 +1,6 @@
 /** Operations on names: lookup, make, link, rename, remove. */
-import { HoldfastError, type RenameFlag } from '@holdfast/protocol';
-import { encodeText, kindOf } from '../kernel/encode.ts';
+import { HoldfastError, type NodeAnswer, type RenameFlag } from '@holdfast/protocol';
+import { encodeAbsence, encodeText, kindOf } from '../kernel/encode.ts';
 import { RENAME_FLAG } from '../kernel/flags.ts';
 import type { PendingRequest } from '../pending-request.ts';
 import { done, entryReply, type HandlerTable, type MountState, modesOf } from './handler.ts';
@@ -21,7 +21,14 @@ const NEW = { rdev: 0, target: '', exclusive: true } as const;
 /** Handlers of the name space. */
 export const NAME_HANDLERS: HandlerTable<Names> = {
   lookup: async ({ name }, request, state) => {
-    const answer = await state.fileSystem.lookup(request.node, name, request);
+    let answer: NodeAnswer;
+    try {
+      answer = await state.fileSystem.lookup(request.node, name, request);
+    } catch (error) {
+      const validMs = absentForMs(error);
+      if (validMs === 0 || !state.invalidator.absenceAnswered(request, name)) throw error;
+      return encodeAbsence(request.node, validMs);
+    }
     await state.movedNames.found(name, answer, request);
     return entryReply(answer, name, request, state);
   },
@@ -83,6 +90,12 @@ export const NAME_HANDLERS: HandlerTable<Names> = {
     return done();
   },
 };
+
+/** Milliseconds for which the kernel may remember that a name is not there; 0 for all other errors. */
+function absentForMs(error: unknown): number {
+  if (!(error instanceof HoldfastError) || error.code !== 'ENOENT') return 0;
+  return Number(error.detail['validMs'] ?? 0);
+}
 
 /**
  * Whether a link failed because the file lost its name after the kernel had found it. Another one may

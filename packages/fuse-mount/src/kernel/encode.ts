@@ -84,6 +84,14 @@ export function encodeEntry(answer: NodeAnswer, generation: number): Buffer {
   return reply;
 }
 
+/** `fuse_entry_out` with node 0: a directory has no such name, and the kernel may remember that for `validMs`. */
+export function encodeAbsence(directory: NodeAnswer['node'], validMs: number): Buffer {
+  const reply = emptyReply(ENTRY_BYTES);
+  const at = REPLY_HEADER_BYTES;
+  writeValidity(reply, at + 16, at + 32, { node: directory, validMs });
+  return reply;
+}
+
 /** Reply to CREATE: the entry and the open file. */
 export function encodeCreated(
   answer: NodeAnswer,
@@ -210,7 +218,7 @@ function writeValidity(
   reply: Buffer,
   secondsAt: number,
   nanosAt: number,
-  { node, validMs }: NodeAnswer,
+  { node, validMs }: Pick<NodeAnswer, 'node' | 'validMs'>,
 ): void {
   const isSnapshot = node.volume >= SNAPSHOT_NUMBERS_FROM;
   const ms = Math.min(validMs, isSnapshot ? SNAPSHOT_VALID_MS_MAX : VALID_MS_MAX);

@@ -9,7 +9,7 @@
  * | 2      | `..`                  |
  * | n + 2  | the entry of cookie n |
  */
-import type { FileKind, ListedEntry, NodeReference } from '@holdfast/protocol';
+import { type FileKind, LIMITS, type ListedEntry, type NodeReference } from '@holdfast/protocol';
 import { DIRENT_HEADER_BYTES, ENTRY_BYTES, REPLY_HEADER_BYTES } from './abi.ts';
 import { emptyReply, typeBits, writeEntry } from './encode.ts';
 import { nodeIdHigh, nodeIdLow } from './node-id.ts';
@@ -18,6 +18,9 @@ import { nodeIdHigh, nodeIdLow } from './node-id.ts';
 export const OFFSET_SELF = 1n;
 /** Offset carried by `..`, to which cookies are added. */
 export const OFFSET_PARENT = 2n;
+
+/** Bytes of an entry with attributes and the longest name. */
+const RECORD_BYTES_MAX = ENTRY_BYTES + DIRENT_HEADER_BYTES + LIMITS.nameBytesMax + 1;
 
 /** One name to be packed. */
 interface Dirent {
@@ -38,9 +41,10 @@ export class Listing {
   readonly #isPlus: boolean;
   #at = REPLY_HEADER_BYTES;
 
-  /** `length`: bytes that the kernel has room for. */
-  constructor(length: number, options: { readonly plus: boolean }) {
-    this.#reply = emptyReply(length);
+  /** `length`: bytes that the kernel has room for. `entries`: how many are added at most, beside the dots. */
+  constructor(length: number, options: { readonly plus: boolean; readonly entries?: number }) {
+    const { entries = Infinity } = options;
+    this.#reply = emptyReply(Math.min(length, (entries + 2) * RECORD_BYTES_MAX));
     this.#isPlus = options.plus;
   }
 

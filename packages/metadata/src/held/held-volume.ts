@@ -12,9 +12,10 @@ import {
   type View,
   type ViewAnswers,
   type VolumeNumber,
+  type VolumeSpace,
 } from '@holdfast/protocol';
 import { applyHeld } from '../apply.ts';
-import { askUntilKnown } from '../ask-until-known.ts';
+import { askUntilKnown, missingIn } from '../ask-until-known.ts';
 import { volumeOf } from '../context.ts';
 import { openSessionOf } from '../operations/sessions.ts';
 import { Transaction } from '../transaction.ts';
@@ -68,6 +69,12 @@ export interface HeldVolumeOptions {
   readonly bytesMax?: number;
 }
 
+/** What a volume uses by its holder's count, which lacks what the shard has freed in the background. */
+export interface OwnUse extends Pick<VolumeSpace, 'usedBytes' | 'usedInodes'> {
+  /** The same for counts that differ by nothing but the holder's own changes. */
+  readonly basis: symbol;
+}
+
 /**
  * A volume as the session that holds it exclusively sees and changes it, without the shard: with the same
  * answers. What was done has to be sent, in order, as batches.
@@ -75,6 +82,7 @@ export interface HeldVolumeOptions {
 export class HeldVolume {
   readonly #options: HeldVolumeOptions;
   #state: KnownState;
+  #basis = Symbol();
   #isSpent = false;
 
   constructor(options: HeldVolumeOptions) {
@@ -97,6 +105,17 @@ export class HeldVolume {
     return nextNumberOf(this.#visitor(this.#state));
   }
 
+  /** Undefined while the volume's record is not known. */
+  get use(): OwnUse | undefined {
+    try {
+      const { usedBytes, usedInodes } = volumeOf(this.#visitor(this.#state));
+      return { usedBytes, usedInodes, basis: this.#basis };
+    } catch (error) {
+      if (missingIn(error) === undefined) throw error;
+      return undefined;
+    }
+  }
+
   #visitor(state: KnownState): Visitor {
     const { session, volume } = this.#options;
     const transaction = new Transaction(state);
@@ -106,6 +125,7 @@ export class HeldVolume {
 
   /** Forgets what is known. Only when all that was done has been sent, and applied. */
   forget(): void {
+    this.#basis = Symbol();
     this.#state = new KnownState(this.#options.ask);
   }
 

@@ -1,0 +1,35 @@
+/** What the changes of one volume need of the rest of the mount. */
+import type { Session, VolumeAddress } from '../session/session.ts';
+import type { ChangeLog } from './change-log.ts';
+import type { DirtyChunks } from './dirty-chunks.ts';
+import type { IntentLog } from './intent-log.ts';
+
+/** What VolumeChanges works with. */
+export interface VolumeChangesOptions {
+  readonly address: VolumeAddress;
+  readonly session: Pick<
+    Session,
+    | 'execute'
+    | 'view'
+    | 'idWith'
+    | 'internalContext'
+    | 'answered'
+    | 'trustedUntilMs'
+    | 'moment'
+    | 'refuseVoid'
+    | 'hasAmpleRoom'
+    | 'sequenceOf'
+  >;
+  readonly log: ChangeLog;
+  /** Makes small changes outlive this host before the shard has them. */
+  readonly intents?: IntentLog | undefined;
+  readonly contents: Pick<DirtyChunks, 'durable' | 'forget' | 'store' | 'isShort' | 'fenced'>;
+  /** Whether this session has a delegation of the volume, so that it is told when others want it. */
+  readonly isCached: () => boolean;
+  /** What programs were told of is lost: all that is open in the volume becomes void. */
+  readonly onLost: (reason: unknown) => void;
+  /** A batch that meets an outage is lost, and not tried again: its work is thrown away then. */
+  readonly isForBulkOnly?: boolean | undefined;
+  /** Nanoseconds since the epoch. */
+  readonly nowNs: () => bigint;
+}

@@ -1,0 +1,74 @@
+import { randomBytes } from 'node:crypto';
+import * as fs from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { type LocalCluster, startLocalCluster, until } from '../demo/local-cluster.ts';
+
+const KIB = 1024;
+
+// Synchronous calls are fine here: the mounts are served by other processes.
+describe('a volume that one host holds', () => {
+  let cluster: LocalCluster;
+  beforeAll(async () => {
+    cluster = await startLocalCluster({ peers: 3 });
+    await until('three copies everywhere', () => cluster.settled());
+  });
+  afterAll(async () => {
+    await cluster?.close();
+  });
+
+  /** Makes a volume and has the first host hold it; gives its paths there and on the second host. */
+  async function held(name: string): Promise<{ here: string; there: string }> {
+    const here = await cluster.volume(name);
+    const holds = (): Promise<number> => cluster.peer(0).mountMetric('holdfast_mount_held_volumes');
+    const before = await holds();
+    await until(`${name} is held`, async () => {
+      fs.writeFileSync(join(here, 'first'), 'x');
+      return (await holds()) > before;
+    });
+    return { here, there: join(cluster.peer(1).mountPath, name) };
+  }
+
+  it('counts in its space what was just written and removed', async () => {
+    const { here } = await held('space');
+    const files = (): number => fs.statfsSync(here).ffree;
+    const blocks = (): number => {
+      const { blocks, bfree } = fs.statfsSync(here);
+      return blocks - bfree;
+    };
+    const before = { files: files(), blocks: blocks() };
+    for (let i = 1; i <= 20; i++) {
+      fs.writeFileSync(join(here, `f${i}`), Buffer.alloc(8 * KIB));
+      expect(before.files - files()).toBe(i);
+      // Both figures are rounded down.
+      expect(Math.abs(blocks() - before.blocks - 2 * i)).toBeLessThanOrEqual(1);
+    }
+  });
+
+  it('has the kernel remember that a name is absent, until another host makes it', async () => {
+    const { here, there } = await held('absent');
+    const lookups = (): Promise<number> =>
+      cluster.peer(0).mountMetric('holdfast_mount_request_seconds_count{op="lookup"}');
+    const before = await lookups();
+    for (let i = 0; i < 1_000; i++) expect(fs.existsSync(join(here, 'wanted'))).toBe(false);
+    expect((await lookups()) - before).toBeLessThan(500);
+    expect(fs.existsSync(join(here, 'wanted'))).toBe(false);
+    fs.writeFileSync(join(there, 'wanted'), 'made');
+    expect(fs.readFileSync(join(here, 'wanted'), 'utf8')).toBe('made');
+  });
+
+  it('puts many writes of 64 KiB into one chunk, and loses none when the mount daemon is killed', async () => {
+    const { here, there } = await held('gathered');
+    const chunks = (): Promise<number> => cluster.peer(0).metric('holdfast_chunks_stored');
+    const before = await chunks();
+    const bytes = randomBytes(256 * 64 * KIB);
+    const daemon = await cluster.peer(0).mountDaemonPid();
+    const file = fs.openSync(join(here, 'log'), 'a');
+    for (let at = 0; at < bytes.length; at += 64 * KIB) fs.writeSync(file, bytes, at, 64 * KIB);
+    process.kill(daemon, 'SIGKILL');
+    fs.fsyncSync(file);
+    fs.closeSync(file);
+    expect(fs.readFileSync(join(there, 'log')).equals(bytes)).toBe(true);
+    expect((await chunks()) - before).toBeLessThan(128);
+  });
+});
