@@ -62,10 +62,13 @@ describe('certificates', () => {
     ]);
     const { request } = await createRequest();
     const cert = await issue(theirs, request, subject, { serial: newSerial(), now });
+    // Also when they were found good before, for another authority or at another time.
+    verifyCertificate(theirs.cert, cert, now);
     expect(() => verifyCertificate(ours.cert, cert, now)).toThrow(
       expect.objectContaining({ code: 'FORBIDDEN' }),
     );
     const own = await issue(ours, request, subject, { serial: newSerial(), now });
+    verifyCertificate(ours.cert, own, now);
     expect(() => verifyCertificate(ours.cert, own, now + CERTIFICATE_VALID_MS + 1000)).toThrow(
       /valid from/,
     );

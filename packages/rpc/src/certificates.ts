@@ -216,12 +216,7 @@ export function verifyCertificate(
   certificate: Buffer | string,
   now: number,
 ): PeerIdentity {
-  const authority = new X509Certificate(ca);
-  const own = parsed(certificate, 'FORBIDDEN');
-  if (!own.checkIssued(authority) || !own.verify(authority.publicKey)) {
-    throw new HoldfastError('FORBIDDEN', 'the certificate is not of this cluster');
-  }
-  const { identity, notBefore, notAfter } = describeCertificate(Buffer.from(own.raw));
+  const { identity, notBefore, notAfter } = signedBy(ca, certificate);
   if (now < notBefore.getTime() || now > notAfter.getTime()) {
     throw new HoldfastError(
       'FORBIDDEN',
@@ -229,6 +224,29 @@ export function verifyCertificate(
     );
   }
   return identity;
+}
+
+/** Certificates whose signature was found good, with their authority; with more of them all are forgotten. */
+const SIGNED_MAX = 1_024;
+const signed = new Map<string, ReturnType<typeof describeCertificate>>();
+
+/** What a certificate says, if the authority signed it. Each gRPC call asks, and parsing costs more than most calls. */
+function signedBy(
+  ca: string,
+  certificate: Buffer | string,
+): ReturnType<typeof describeCertificate> {
+  const key = `${ca}\0${typeof certificate}\0${certificate.toString('latin1')}`;
+  const known = signed.get(key);
+  if (known !== undefined) return known;
+  const authority = new X509Certificate(ca);
+  const own = parsed(certificate, 'FORBIDDEN');
+  if (!own.checkIssued(authority) || !own.verify(authority.publicKey)) {
+    throw new HoldfastError('FORBIDDEN', 'the certificate is not of this cluster');
+  }
+  const described = describeCertificate(Buffer.from(own.raw));
+  if (signed.size >= SIGNED_MAX) signed.clear();
+  signed.set(key, described);
+  return described;
 }
 
 function parsed(certificate: Buffer | string, code: 'BAD_REQUEST' | 'FORBIDDEN'): X509Certificate {
