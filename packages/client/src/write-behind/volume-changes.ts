@@ -190,7 +190,7 @@ export class VolumeChanges {
     return this.#gate.alone(async () => {
       await this.sync();
       const answer = await send();
-      this.#hold.known?.forget();
+      this.#hold.forget();
       return answer;
     });
   }
@@ -346,7 +346,7 @@ export class VolumeChanges {
     if (this.#hold.known === undefined) return;
     await this.#gate.alone(async () => {
       await this.sync();
-      this.#hold.known?.forget();
+      this.#hold.forget();
     });
   }
 

@@ -7,6 +7,7 @@ import type {
   View,
   ViewAnswers,
 } from '@holdfast/protocol';
+import { cachedBytesDropped } from '@holdfast/wire';
 import type { Session, VolumeAddress } from '../session/session.ts';
 
 /** Milliseconds until a volume is asked for again that others use too: at first, and at most. */
@@ -133,7 +134,7 @@ export class VolumeHold {
       this.#turn += 1;
       if (this.#directories.delete(directory) && this.#directories.size === 0) this.end();
       // Not before: the shard would have told that it is still held.
-      this.#known?.forget();
+      this.forget();
     }
   }
 
@@ -151,6 +152,12 @@ export class VolumeHold {
     const ino = 'attributes' in answer ? answer.attributes.ino : undefined;
     if (ino === undefined || !this.#directories.has(ino)) return answer;
     return { ...answer, ...(await lookHere({ view: 'attributes', ino })) };
+  }
+
+  /** Forgets what is known of the volume. Only when all that was done has been sent. */
+  forget(): void {
+    cachedBytesDropped(this.#known?.bytes ?? 0);
+    this.#known?.forget();
   }
 
   /** Nothing is held any more; the shard knows, or is about to be told. */

@@ -123,6 +123,11 @@ export class HeldVolume {
     return { transaction, volume: presentTree(transaction, volume), ordinal, isHolder: true };
   }
 
+  /** Bytes of memory that what is known takes, about. */
+  get bytes(): number {
+    return this.#state.bytes;
+  }
+
   /** Forgets what is known. Only when all that was done has been sent, and applied. */
   forget(): void {
     this.#basis = Symbol();
