@@ -294,6 +294,9 @@ importers:
       '@holdfast/protocol':
         specifier: workspace:*
         version: link:../protocol
+      '@holdfast/wire':
+        specifier: workspace:*
+        version: link:../wire
       koffi:
         specifier: 'catalog:'
         version: 3.3.4

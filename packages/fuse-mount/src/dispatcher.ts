@@ -1,5 +1,6 @@
 /** Hands each request to its handler, and makes sure that it gets exactly one reply. */
 import { errnoOf, HoldfastError, type NodeReference } from '@holdfast/protocol';
+import { BodyBuffers } from '@holdfast/wire';
 import { Admission, type Admitted } from './admission.ts';
 import type { Channel, ChannelListener, Reply } from './device/channel.ts';
 import { hasFatalSignal } from './device/fatal-signal.ts';
@@ -11,6 +12,7 @@ import { type Dialect, decodeRequest } from './kernel/decode.ts';
 import { WRITE_FLAG } from './kernel/flags.ts';
 import { MAX_BACKGROUND } from './kernel/negotiate.ts';
 import type {
+  BodyOf,
   ForgottenNode,
   InitRequest,
   RequestBody,
@@ -56,6 +58,8 @@ export class Dispatcher implements ChannelListener {
   readonly #onEnd: (error: HoldfastError | undefined) => void;
   readonly #inFlight = new Map<number, PendingRequest>();
   readonly #admission = new Admission((admitted) => this.#start(admitted));
+  readonly #payloads = new BodyBuffers();
+  readonly #copyOf = (bytes: Uint8Array): Uint8Array => this.#payloads.copyOf(bytes);
   #lockWaits = 0;
   #onIdle: (() => void) | undefined;
 
@@ -120,7 +124,7 @@ export class Dispatcher implements ChannelListener {
   }
 
   onRequest(bytes: Buffer): void {
-    const decoded = decodeRequest(bytes, this.#dialect());
+    const decoded = decodeRequest(bytes, this.#dialect(), this.#copyOf);
     if (decoded === undefined) {
       this.#observer.onProblem?.('request.unreadable', { bytes: bytes.length });
       return;
@@ -225,9 +229,10 @@ export class Dispatcher implements ChannelListener {
       // What it was for may have become void meanwhile: then it is not known of which file this is.
       refuseVoid(body, state);
       this.#answer(request, reply, fileBytes(body, reply));
+      if (body.op === 'write' && !isFromCache(body)) this.#payloads.release(body.bytes);
     } catch (error) {
       // Whoever stored it may have ended, and asks for the outcome with msync(2) or close(2) at best.
-      if (body.op === 'write' && (body.writeFlags & WRITE_FLAG.fromCache) !== 0) {
+      if (body.op === 'write' && isFromCache(body)) {
         const { volume, ino } = request.node;
         this.#observer.onProblem?.('pages.lost', { volume, ino, offset: body.offset, error });
       }
@@ -286,6 +291,11 @@ const BACKGROUND: ReadonlySet<RequestName> = new Set<RequestName>([
   'release',
   'releasedir',
 ]);
+
+/** Whether pages of a mapping are written back. */
+function isFromCache({ writeFlags }: BodyOf<'write'>): boolean {
+  return (writeFlags & WRITE_FLAG.fromCache) !== 0;
+}
 
 function isLockWait(body: RequestBody): boolean {
   return body.op === 'setlkw' && body.lock.type !== 'unlock';

@@ -25,6 +25,7 @@ export class BodyBuffers {
 
   /** Bytes that stay as they are until {@link release}, whatever becomes of the original. */
   copyOf(bytes: Uint8Array): Uint8Array {
+    if (bytes.length < SHARED_BYTES_MIN) return Buffer.from(bytes);
     const copy = this.take(bytes.length);
     copy.set(bytes);
     return copy;

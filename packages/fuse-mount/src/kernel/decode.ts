@@ -14,7 +14,7 @@ import {
   SETXATTR_KILL_SET_GROUP,
 } from './flags.ts';
 import { nodeOf } from './node-id.ts';
-import { RequestReader } from './reader.ts';
+import { type CopyOf, RequestReader } from './reader.ts';
 import type {
   BodyOf,
   ForgottenNode,
@@ -46,7 +46,11 @@ const NANOSECONDS = 1_000_000_000n;
  * Decodes what one read of /dev/fuse returned. Undefined when not even the header is whole: such
  * bytes cannot be answered. Nothing in the result refers to `bytes`. ENOSYS for operations without a decoder.
  */
-export function decodeRequest(bytes: Buffer, dialect: Dialect = OLDEST): Decoded | undefined {
+export function decodeRequest(
+  bytes: Buffer,
+  dialect: Dialect = OLDEST,
+  copyOf?: CopyOf,
+): Decoded | undefined {
   if (bytes.length < REQUEST_HEADER_BYTES) return undefined;
   const header = decodeHeader(bytes);
   if (header.length !== bytes.length) {
@@ -56,7 +60,8 @@ export function decodeRequest(bytes: Buffer, dialect: Dialect = OLDEST): Decoded
   const decoder = DECODERS[header.opcode];
   if (decoder === undefined) return { header, refusal: new HoldfastError('ENOSYS') };
   try {
-    return { header, body: decoder(new RequestReader(bytes, REQUEST_HEADER_BYTES), dialect) };
+    const reader = new RequestReader(bytes, REQUEST_HEADER_BYTES, copyOf);
+    return { header, body: decoder(reader, dialect) };
   } catch (error) {
     if (error instanceof HoldfastError) return { header, refusal: error };
     throw error;

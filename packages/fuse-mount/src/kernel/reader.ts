@@ -4,16 +4,21 @@ import { nodeOf } from './node-id.ts';
 const WORD = 2 ** 32;
 const SAFE_HIGH_WORD = 2 ** 21;
 
+/** Copies bytes into memory that stays as it is while their request is worked on. */
+export type CopyOf = (bytes: Uint8Array) => Uint8Array;
+
 /**
  * A cursor over one request's bytes. Every read is checked against the end: a request shorter than
  * its fields throws HoldfastError BAD_REQUEST, never a RangeError.
  */
 export class RequestReader {
   readonly #bytes: Buffer;
+  readonly #copyOf: CopyOf;
   #at: number;
 
-  /** Reads `bytes` from `start`; whatever is taken is a copy. */
-  constructor(bytes: Buffer, start: number) {
+  /** Reads `bytes` from `start`; whatever is taken is a copy, which `copyOf` makes of payloads. */
+  constructor(bytes: Buffer, start: number, copyOf: CopyOf = (part) => Buffer.from(part)) {
+    this.#copyOf = copyOf;
     this.#bytes = bytes;
     this.#at = start;
   }
@@ -80,7 +85,7 @@ export class RequestReader {
   /** The next `length` bytes, copied: the request's buffer is read into again before they are used. */
   payload(length: number): Uint8Array {
     const at = this.#take(length);
-    return Buffer.from(this.#bytes.subarray(at, at + length));
+    return this.#copyOf(this.#bytes.subarray(at, at + length));
   }
 
   #take(bytes: number): number {
