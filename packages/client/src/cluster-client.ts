@@ -86,7 +86,7 @@ async function callPeer(
   peer: PeerNumber,
   { method, header }: { readonly method: string; readonly header: object },
 ): Promise<void> {
-  const client = connections.to(peer, 'meta');
+  const client = connections.to(peer, 'intents');
   if (client === undefined) throw new HoldfastError('UNREACHABLE');
   await client.call(method, header, { deadlineMs: INTENT_MS_MAX });
 }

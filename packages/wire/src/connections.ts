@@ -5,8 +5,11 @@ import { WireClient } from './client.ts';
 import type { TlsMaterial } from './identity.ts';
 import type { LocalSocket } from './local-socket.ts';
 
-/** A lane is a connection of its own, so that small requests never queue behind bulk. */
-export type Lane = 'meta' | 'bulk';
+/**
+ * A lane is a connection of its own, so that small requests never queue behind bulk. 'intents' is 'meta', except to the peer
+ * of this host: there it goes without TLS, as 'bulk' does.
+ */
+export type Lane = 'meta' | 'bulk' | 'intents';
 
 /** What {@link Connections} needs to know. */
 export interface ConnectionsOptions {
@@ -17,7 +20,7 @@ export interface ConnectionsOptions {
   readonly addressOf: (peer: PeerNumber) => string | undefined;
   readonly onNotice?: (method: string, header: unknown) => void;
   readonly connectTimeoutMs: number;
-  /** Of the peer on this host: chunks go there without being encrypted. */
+  /** Of the peer on this host: chunks and intents go there without being encrypted. */
   readonly local?: LocalSocket | undefined;
 }
 
@@ -39,20 +42,21 @@ export class Connections {
 
   /** The connection to an address; with `peer` given, only that peer's certificate is accepted. */
   at(address: string, lane: Lane, peer?: PeerNumber): WireClient {
-    const key = `${peer ?? address}/${lane}`;
+    const { tls, onNotice, local } = this.#options;
+    const isLocal = lane !== 'meta' && peer !== undefined && peer === local?.peer.number;
+    const key = `${peer ?? address}/${lane === 'intents' && !isLocal ? 'meta' : lane}`;
     const known = this.#open.get(key);
     if (known !== undefined && known.address === address && known.client.state !== 'closed') {
       return known.client;
     }
     void known?.client.close();
-    const { tls, onNotice, local } = this.#options;
     const client = new WireClient({
       get tls() {
         return tls();
       },
       clusterId: this.#options.clusterId,
       address,
-      local: lane === 'bulk' && peer === local?.peer.number ? local : undefined,
+      local: isLocal ? local : undefined,
       connectTimeoutMs: this.#options.connectTimeoutMs,
       ...(onNotice !== undefined && { onNotice }),
       ...(peer === undefined ? {} : { expectPeer: peer }),

@@ -47,9 +47,10 @@ async function begin(listensAs = PEER) {
   return { server, local, call };
 }
 
-it('takes chunks to the peer of this host by a socket that nobody else may open', async () => {
+it('takes chunks and intents to the peer of this host by a socket that nobody else may open', async () => {
   const { local, call } = await begin();
   expect([await call('bulk'), await call('meta')]).toEqual(['socket', 'TLS']);
+  expect(await call('intents')).toBe('socket');
   expect(statSync(local.path).mode & 0o077).toBe(0);
 });
 

@@ -30,7 +30,7 @@ const BEHIND_MS = 300;
 /** Unsent bytes that are sent without delay. */
 const SEND_BYTES_MIN = 2 * 2 ** 20;
 /** The same when some are in intent logs, where a batch may not become too large. */
-const SYNCED_BYTES_MIN = 256 * 1024;
+const SYNCED_BYTES_MIN = 384 * 1024;
 /** Unsent changes above which programs wait. */
 const UNSENT_COUNT_MAX = 8 * LIMITS.batchStepsMax;
 const UNSENT_BYTES_MAX = 16 * 2 ** 20;
@@ -136,10 +136,10 @@ export class VolumeChanges {
         if (moment !== undefined) session.refuseVoid(moment, address);
         if (held !== this.#hold.known) throw new HoldfastError('SESSION_EXPIRED');
       },
-      done: (answer: OperationAnswer) => {
+      done: (answer: OperationAnswer, nextInode: number) => {
         if (answer.created === false) return;
         const request = Math.max(0, requestId);
-        const step = { timeNs, operation, answer, request, nextInode: held.nextInode };
+        const step = { timeNs, operation, answer, request, nextInode };
         isSafe = this.#note(step);
       },
     };

@@ -135,8 +135,8 @@ export class HeldVolume {
   }
 
   /**
-   * Does an operation. `check` may throw right before it takes effect, and `done` is called right after,
-   * before anything else can happen. Undefined: this is for the shard to judge, and what is known is to be
+   * Does an operation. `check` may throw right before it takes effect, and `done` is called right after, with
+   * the next number for an inode, before anything else can happen. Undefined: this is for the shard to judge, and what is known is to be
    * forgotten. 'outside': it is about nothing that is held, and what is known stays. Throws outages of questions.
    */
   async execute(
@@ -144,7 +144,10 @@ export class HeldVolume {
     {
       check,
       done,
-    }: { readonly check?: () => void; readonly done: (answer: OperationAnswer) => void },
+    }: {
+      readonly check?: () => void;
+      readonly done: (answer: OperationAnswer, nextInode: number) => void;
+    },
   ): Promise<CommandResult | 'outside' | undefined> {
     const command = this.#commandOf(step);
     const result = await this.#untilKnown((state) => {
@@ -152,9 +155,10 @@ export class HeldVolume {
       const outcome = applyIn(state, command);
       if (outcome?.ok !== true) return outcome;
       state.settle();
-      const own = ownHold(this.#visitor(state));
+      const visitor = this.#visitor(state);
+      const own = ownHold(visitor);
       this.#isSpent = own !== undefined && own.end - own.next < NUMBERS_MIN;
-      done(outcome.answer);
+      done(outcome.answer, nextNumberOf(visitor));
       return outcome;
     });
     if (result === undefined || result.ok || this.#isFinal(result)) return result;
