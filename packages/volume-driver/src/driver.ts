@@ -208,7 +208,7 @@ export class VolumeDriver {
       if (mounts.count(name) > 0) return;
       try {
         // Without a quorum the mount goes on trying, and the engine does not wait for that.
-        await quorum.ask(`storing what was written to '${name}'`, CALL_MS, () =>
+        await quorum.askForContainer(`storing what was written to '${name}'`, CALL_MS, () =>
           mountRoot.flush(name, time.atMost(FLUSH_MS)),
         );
         void this.#adviseOn(name); // Docker does not wait for it
@@ -284,7 +284,7 @@ export class VolumeDriver {
     const { backend, host } = this.#parts;
     for (;;) {
       try {
-        await this.#cluster(time, `attaching '${name}'`, (signal) =>
+        await this.#forContainer(time, `attaching '${name}'`, (signal) =>
           backend.attach(name, host, signal),
         );
         return;
@@ -306,7 +306,9 @@ export class VolumeDriver {
     const { mountRoot, quorum } = this.#parts;
     for (;;) {
       try {
-        return await quorum.ask(`mounting '${name}'`, CALL_MS, () => mountRoot.requireFolder(name));
+        return await quorum.askForContainer(`mounting '${name}'`, CALL_MS, () =>
+          mountRoot.requireFolder(name),
+        );
       } catch (error) {
         const isAbsent = error instanceof HoldfastError && error.code === 'UNREACHABLE';
         if (!isAbsent || !time.isWithin(this.#parts.patienceMs)) throw error;
@@ -318,7 +320,7 @@ export class VolumeDriver {
   /** Has somebody fill it. EBUSY when time is up, CONFLICT when it failed; both tell how far it is. */
   async #lookAtIncomplete(name: string, time: CallTime): Promise<void> {
     const { backend } = this.#parts;
-    const known = await this.#cluster(time, `volume '${name}'`, (signal) =>
+    const known = await this.#forContainer(time, `volume '${name}'`, (signal) =>
       backend.get(name, signal),
     );
     const { incomplete } = known ?? {};
@@ -366,6 +368,15 @@ export class VolumeDriver {
   /** Throws NO_QUORUM, with the hosts that are missing, as soon as that is known. */
   #cluster<T>(time: CallTime, what: string, ask: (signal: AbortSignal) => Promise<T>): Promise<T> {
     return this.#parts.quorum.ask(what, time.atMost(CLUSTER_DEADLINE_MS), ask);
+  }
+
+  /** The same for a container that starts, which has more patience. */
+  #forContainer<T>(
+    time: CallTime,
+    what: string,
+    ask: (signal: AbortSignal) => Promise<T>,
+  ): Promise<T> {
+    return this.#parts.quorum.askForContainer(what, time.atMost(CLUSTER_DEADLINE_MS), ask);
   }
 }
 

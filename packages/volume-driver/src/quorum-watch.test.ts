@@ -5,7 +5,7 @@ import { QuorumWatch } from './quorum-watch.ts';
 const never = (): Promise<never> => new Promise(() => {});
 const nobody = () => Promise.reject(new HoldfastError('UNREACHABLE', 'no peer answers'));
 
-function watch(missingPeers: () => Promise<undefined>, startingMs: number): QuorumWatch {
+function watch(missingPeers: () => Promise<string | undefined>, startingMs: number): QuorumWatch {
   const quorum = new QuorumWatch({ missingPeers }, startingMs);
   quorum.start();
   onTestFinished(() => quorum.close());
@@ -28,4 +28,18 @@ it('says what to do when a cluster that has a quorum is slow', async () => {
   await expect(watch(async () => undefined, 0).ask('asking', 1, never)).rejects.toThrow(
     /enough hosts answer.*holdfast status/,
   );
+});
+
+it('refuses a question after one look without a quorum, and lets a container wait for more', async () => {
+  const next = Promise.withResolvers<undefined>();
+  const looks = [Promise.resolve('h2 is missing')];
+  const quorum = watch(() => looks.shift() ?? next.promise, 0);
+  onTestFinished(() => next.resolve(undefined));
+  const answer = Promise.withResolvers<string>();
+  const mounted = quorum.askForContainer('mounting', 1e9, () => answer.promise);
+  // Each has had its chance when it is refused: together more than a container gets.
+  for (let asked = 0; asked < 6; asked++)
+    await expect(quorum.ask('asking', 1e9, never)).rejects.toThrow('asking: h2 is missing');
+  answer.resolve('mounted');
+  expect(await mounted).toBe('mounted');
 });

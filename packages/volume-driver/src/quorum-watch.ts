@@ -6,19 +6,35 @@ import type { VolumeBackend } from './backend.ts';
 /** Milliseconds between two looks at the peers: while there is a quorum, and while there is none. */
 const LOOK_MS = 2_000;
 const LOOK_AGAIN_MS = 200;
-/** Milliseconds that a question gets although there was no quorum at the last look. One command of Docker asks up to three. */
-const CHANCE_MS = 400;
+
+/** How long a question waits while there seems to be no quorum. */
+interface Patience {
+  /** Milliseconds that it gets whatever the last look has found. */
+  readonly chanceMs: number;
+  /** Looks in a row that have found none. */
+  readonly misses: number;
+}
+
+/** One command of Docker asks up to three questions, and somebody waits for it. */
+const OF_COMMAND: Patience = { chanceMs: 100, misses: 1 };
+/** A container is not to fail because the network has stumbled. */
+const OF_CONTAINER: Patience = { chanceMs: 400, misses: 3 };
+/** Milliseconds after which a question that waits learns what a look has found. */
+const HEAR_MS = 50;
 /** Milliseconds after its start for which it is no outage that nobody has answered: this host's peer starts with the driver. */
 const STARTING_MS = 15_000;
 
 const BUSY =
   "enough hosts answer, but they are starting, choosing a leader, or too busy. Try again, or see what 'holdfast status' says";
 
+type Question<T> = (signal: AbortSignal) => Promise<T>;
+
 /** Looks in the background which peers answer. */
 export class QuorumWatch {
   readonly #rounds: Rounds;
   /** Why nothing can be decided, and what to do. */
   #missing: string | undefined;
+  #misses = 0;
   #isStarting = false;
 
   constructor(backend: Pick<VolumeBackend, 'missingPeers'>, startingMs = STARTING_MS) {
@@ -31,6 +47,7 @@ export class QuorumWatch {
         this.#missing = `${(error as Error).message}. Start Holdfast there, or mend the network; then it goes on by itself`;
         this.#isStarting = performance.now() < startedAtMs;
       }
+      this.#misses = this.#missing === undefined ? 0 : this.#misses + 1;
       return this.#missing === undefined ? LOOK_MS : LOOK_AGAIN_MS;
     });
   }
@@ -45,13 +62,22 @@ export class QuorumWatch {
   }
 
   /** Asks the cluster. NO_QUORUM, with the hosts that are missing, as soon as that is known; DEADLINE after `limitMs`. */
-  ask<T>(what: string, limitMs: number, question: (signal: AbortSignal) => Promise<T>): Promise<T> {
+  ask<T>(what: string, limitMs: number, question: Question<T>): Promise<T> {
+    return this.#ask(what, limitMs, question, OF_COMMAND);
+  }
+
+  /** As {@link ask}, for a container that starts or ends: the peers get some 4 s to answer. */
+  askForContainer<T>(what: string, limitMs: number, question: Question<T>): Promise<T> {
+    return this.#ask(what, limitMs, question, OF_CONTAINER);
+  }
+
+  #ask<T>(what: string, limitMs: number, question: Question<T>, patience: Patience): Promise<T> {
     let isLate = true;
     return withDeadline(what, limitMs, async (signal) => {
       const over = new AbortController();
       const until = AbortSignal.any([signal, over.signal]);
       try {
-        return await Promise.race([question(until), this.#lost(what, until)]);
+        return await Promise.race([question(until), this.#lost(what, patience, until)]);
       } finally {
         isLate = signal.aborted;
         over.abort();
@@ -64,13 +90,14 @@ export class QuorumWatch {
   }
 
   /** Rejects when the cluster has no quorum; never resolves. */
-  async #lost(what: string, over: AbortSignal): Promise<never> {
-    for (;;) {
-      await pause(CHANCE_MS, over);
-      if (over.aborted) return new Promise<never>(() => {});
-      if (this.#missing !== undefined && !this.#isStarting)
+  async #lost(what: string, { chanceMs, misses }: Patience, over: AbortSignal): Promise<never> {
+    await pause(chanceMs, over);
+    for (let heard = 0; !over.aborted; heard++) {
+      if (this.#misses >= misses && !this.#isStarting)
         throw new HoldfastError('NO_QUORUM', `${what}: ${this.#missing}`);
-      this.#rounds.wake();
+      if (heard % (LOOK_AGAIN_MS / HEAR_MS) === 0) this.#rounds.wake();
+      await pause(HEAR_MS, over);
     }
+    return new Promise<never>(() => {});
   }
 }
