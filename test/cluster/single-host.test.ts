@@ -141,4 +141,17 @@ describe('a volume that one host at a time may use', () => {
     await open();
     expect(await fs.readFile(at(0, 'row'), 'utf8')).toBe('round 5');
   });
+
+  it('makes void for good what a host had open that loses it to the setting', async () => {
+    const stale = probe();
+    const fd = await stale.call('open', at(1, 'row'), O_RDWR);
+    const write = (): Promise<string> => codeOf(stale.call('write', fd, Buffer.from('stale'), 0));
+    expect(await call(0, 'Mount')).toEqual({ Mountpoint: at(0) });
+    await fs.writeFile(at(0, 'row'), 'winner');
+    await cluster.peer(0).holdfast('volume', 'set', 'db', 'access=single');
+    expect(await write()).not.toBe('done');
+    expect(await call(0, 'Unmount')).toEqual({});
+    expect(await write()).toMatch(/^(EIO|ESTALE|UNKNOWN|Unknown system error -116)$/);
+    expect(await fs.readFile(at(1, 'row'), 'utf8')).toBe('winner');
+  });
 });

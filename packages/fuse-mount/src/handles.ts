@@ -8,6 +8,7 @@ import {
   type InodeNumber,
   type NodeReference,
   type VolumeNumber,
+  type WhyVoid,
 } from '@holdfast/protocol';
 import { LineJournal } from './line-journal.ts';
 
@@ -119,7 +120,7 @@ export class OpenHandles {
   }
 
   /** All that is open in a volume becomes void; on return a killed daemon's successor will know it. */
-  voidAll(volume: VolumeNumber, why: 'rollback' | 'session-ended'): void {
+  voidAll(volume: VolumeNumber, why: WhyVoid): void {
     const age = this.age(volume);
     const open = [...this.#files.values()].filter((file) => {
       return file.node.volume === volume && file.age === age;

@@ -272,11 +272,13 @@ export type Invalidation =
   /** Everything the kernel knows of one volume. */
   | { readonly what: 'volume'; readonly volume: VolumeNumber }
   /**
-   * The volume was rolled back, or the session with its shard has ended: what was opened before is void, at
-   * once, when the listener returns.
+   * What was opened before in the volume is void, at once, when the listener returns.
    */
   | {
       readonly what: 'handles';
       readonly volume: VolumeNumber;
-      readonly why: 'rollback' | 'session-ended';
+      readonly why: WhyVoid;
     };
+
+/** The volume was rolled back, the session with its shard has ended, or another host has taken it (access 'single'). */
+export type WhyVoid = 'rollback' | 'session-ended' | 'taken';

@@ -20,6 +20,7 @@ import {
   ROOT_INODE,
   type SpaceAnswer,
   type VolumeNumber,
+  type WhyVoid,
   type XattrOptions,
 } from '@holdfast/protocol';
 import type { Volumes } from '../volumes.ts';
@@ -479,9 +480,9 @@ export class ClusterFileSystem implements FileSystem {
     this.#metadata.recalled(volume, directory);
   }
 
-  /** What is open in a volume is void, and nothing learned of it holds: it was rolled back, or the session ended. */
-  async voided(volume: VolumeNumber, why: 'rollback' | 'session-ended'): Promise<void> {
-    this.#inUse.forgetOrphans(volume);
+  /** What is open in a volume is void, and nothing learned of it holds: see {@link WhyVoid}. */
+  async voided(volume: VolumeNumber, why: WhyVoid): Promise<void> {
+    if (why !== 'taken') this.#inUse.forgetOrphans(volume);
     // At once: from now on no handle of before is good for anything.
     for (const listener of this.#listeners) void listener({ what: 'handles', volume, why });
     await this.#metadata.voided(volume);

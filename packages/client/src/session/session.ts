@@ -70,6 +70,8 @@ export interface SessionOptions {
   readonly onEnded: (volumes: readonly VolumeNumber[]) => Promise<void>;
   /** A volume was rolled back: makes void what is open there, drops what is cached of it. */
   readonly onRolledBack: (volume: VolumeNumber) => Promise<void>;
+  /** Something was refused since another host uses a volume that one host at a time may use. */
+  readonly onUsedElsewhere?: (volume: VolumeNumber) => void;
   /** Nanoseconds since the epoch. */
   readonly nowNs: () => bigint;
 }
@@ -177,6 +179,8 @@ export class Session {
         }
         journal.done(request); // it was kept out: the next session wants a number of its own
       }
+    } catch (error) {
+      throw this.#noted(error, address.volume);
     } finally {
       if (request < 0) journal.done(request);
     }
@@ -271,9 +275,16 @@ export class Session {
         // A look changes nothing: it may be had again, and shows what is there now.
         if (code === 'ROLLED_BACK') await this.#rolledBack(address, acknowledged);
         else if (code === 'SESSION_EXPIRED') await this.#ended(session);
-        else throw error;
+        else throw this.#noted(error, volume);
       }
     }
+  }
+
+  #noted(error: unknown, volume: VolumeNumber): unknown {
+    const { host, onUsedElsewhere } = this.#options;
+    const isBusy = error instanceof HoldfastError && error.code === 'EBUSY';
+    if (isBusy && (error.detail['usedBy'] ?? host) !== host) onUsedElsewhere?.(volume);
+    return error;
   }
 
   async #rolledBack({ shard, volume }: VolumeAddress, acknowledged: number): Promise<void> {
