@@ -189,6 +189,7 @@ export async function copyFromSnapshot(
   if (volume === undefined)
     throw new HoldfastError('NOT_FOUND', `there is no volume '${from.volume}'`);
   const fileSystem = client.fileSystem();
+  let leftBeside: string | undefined;
   try {
     return await withSnapshot(client, { volume, name: from.snapshot }, async (held) => {
       const source = new VolumeSource(fileSystem, held.root, { signal });
@@ -215,11 +216,18 @@ export async function copyFromSnapshot(
         await place.publish();
         return { to: shown, counts };
       } catch (error) {
-        await place.discard().catch(() => {}); // what cannot be removed now, the next one removes
+        await place.discard().catch(() => {
+          leftBeside = shown;
+        });
         throw error;
       }
     });
   } catch (error) {
+    if (leftBeside !== undefined && signal.aborted)
+      throw new HoldfastError(
+        'EINTR',
+        `stopped; what was copied could not be removed, and is hidden beside ${leftBeside}: the next copy into that directory removes it`,
+      );
     throw whyStopped(error, signal);
   }
 }

@@ -1,7 +1,7 @@
 /** Makes a volume with the content of a local Docker volume of this host, completely or not at all. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ClusterClient } from '@holdfast/client';
-import { HoldfastError, type VolumePolicy } from '@holdfast/protocol';
+import { codeOf, HoldfastError, type RemovedVolume, type VolumePolicy } from '@holdfast/protocol';
 import { DEAD_WAIT_MS } from '../fill-volume.ts';
 import { whyStopped } from '../why-stopped.ts';
 import { type RestorerOptions, restoreClaimed } from './volume-restorer.ts';
@@ -42,8 +42,22 @@ export async function takeOverVolume(
   const outcome = await whenFree(() => restoreClaimed(client, name, options), signal);
   if (outcome === 'done') return;
   const trouble = (await client.volumes.get(name))?.restore?.trouble ?? 'it did not go on';
-  await client.volumes.remove(name, { force: true, forGood: true });
-  throw whyStopped(new HoldfastError('CONFLICT', trouble), signal);
+  const { until } = await removeFailed(client, name);
+  if (until === undefined) throw whyStopped(new HoldfastError('CONFLICT', trouble), signal);
+  const left = `what was in '${name}' is in the trash`;
+  throw signal.aborted
+    ? new HoldfastError('EINTR', `stopped; ${left}`)
+    : new HoldfastError('CONFLICT', `${trouble}; ${left}`);
+}
+
+/** For good only when it is empty: somebody may have put files into it meanwhile. */
+async function removeFailed({ volumes }: ClusterClient, name: string): Promise<RemovedVolume> {
+  try {
+    return await volumes.remove(name, { force: false, forGood: true });
+  } catch (error) {
+    if (codeOf(error) !== 'ENOTEMPTY') throw error;
+    return volumes.remove(name, { force: true });
+  }
 }
 
 /** Waits while another process has claimed the volume: if it is dead, its claim ends. */

@@ -1,0 +1,98 @@
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { ClusterClient } from '@holdfast/client';
+import { HoldfastError } from '@holdfast/protocol';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { takeOverVolume } from '../../packages/volume-jobs/src/restore/take-over.ts';
+import {
+  copyFromSnapshot,
+  parseCopyDestination,
+  parseCopySource,
+} from '../../packages/volume-jobs/src/snapshot-copy.ts';
+import { type LocalCluster, startLocalCluster } from '../demo/local-cluster.ts';
+
+describe('work on a volume that is given up', () => {
+  let cluster: LocalCluster;
+  let client: ClusterClient;
+  let local: string;
+  const at = (...names: string[]): string => join(cluster.peer(0).mountPath, ...names);
+  const holdfast = (...args: string[]): Promise<string> => cluster.peer(0).holdfast(...args);
+  const connect = (operationWaitMs?: number): Promise<ClusterClient> =>
+    ClusterClient.connect({
+      dataDirectory: cluster.peer(0).dataDirectory,
+      ...(operationWaitMs !== undefined && { operationWaitMs }),
+    });
+
+  beforeAll(async () => {
+    cluster = await startLocalCluster({ peers: 1 });
+    client = await connect();
+    local = join(cluster.root, 'local');
+    mkdirSync(local);
+    writeFileSync(join(local, 'old'), 'old');
+  });
+  afterAll(async () => {
+    await client?.close();
+    await cluster?.close();
+  });
+
+  /** Takes the local volume over, which is found in use when all is copied. */
+  const failToTakeOver = (name: string, meanwhile = async () => {}): Promise<void> => {
+    let looks = 0;
+    const localVolume = async (): Promise<string> => {
+      if (++looks < 3) return local;
+      await meanwhile();
+      throw new HoldfastError('CONFLICT', 'a container uses it');
+    };
+    const options = { localVolume, report: () => {}, signal: new AbortController().signal };
+    return takeOverVolume(client, { name, localVolume: 'old', policy: {} }, options);
+  };
+
+  it('leaves nothing of an import that fails, not even in the trash', async () => {
+    await expect(failToTakeOver('failed')).rejects.toThrow('a container uses it');
+    expect(await client.volumes.get('failed')).toBeUndefined();
+    expect(await client.volumes.trash()).toEqual([]);
+  });
+
+  it('puts a failed import in the trash when somebody has written to it', async () => {
+    const failing = failToTakeOver('written', () => writeFile(at('written', 'mine'), 'mine'));
+    await expect(failing).rejects.toThrow('a container uses it');
+    await holdfast('trash', 'restore', 'written');
+    expect(readFileSync(at('written', 'mine'), 'utf8')).toBe('mine');
+  });
+
+  it('keeps the files of a failed import that is removed by hand', async () => {
+    await holdfast('volume', 'rm', 'written');
+    await holdfast('trash', 'restore', 'written');
+    expect(readFileSync(at('written', 'mine'), 'utf8')).toBe('mine');
+  });
+
+  it('says what is left of a copy that is stopped while the cluster is away', async () => {
+    await cluster.volume('from');
+    await cluster.volume('to');
+    writeFileSync(at('from', 'file'), 'content');
+    await holdfast('snapshot', 'create', 'from@one');
+    const impatient = await connect(5_000);
+    const stop = new AbortController();
+    const pid = cluster.peer(0).nodePid as number;
+    const onProgress = (): void => {
+      process.kill(pid, 'SIGSTOP');
+      stop.abort(new HoldfastError('EINTR', 'nothing is left behind'));
+    };
+    const request = {
+      from: parseCopySource('from@one'),
+      to: parseCopyDestination('to:/copy'),
+      overwrite: false,
+    };
+    const report = { onProgress, onExpected() {}, onWarning() {}, signal: stop.signal };
+    try {
+      await expect(copyFromSnapshot(impatient, request, report)).rejects.toThrow(
+        /could not be removed.*beside to:\/copy/,
+      );
+    } finally {
+      process.kill(pid, 'SIGCONT');
+      await impatient.close();
+    }
+    expect(readdirSync(at('to'))).toEqual([expect.stringMatching(/^\.holdfast-/)]);
+  });
+});
