@@ -1,4 +1,5 @@
 /** What Docker is told, and how soon, while a part of Holdfast is away. Times are printed, not judged. */
+import type { Way } from '../guides/ways.ts';
 import type { Host } from '../lab/host.ts';
 import type { Lab } from '../lab/lab.ts';
 
@@ -22,8 +23,38 @@ async function signal(host: Host, name: 'STOP' | 'KILL', line: RegExp): Promise<
   await host.exec(['kill', `-${name}`, String(Number.parseInt(found.join(), 10))]);
 }
 
+/** Commands that take all of Holdfast away from a host, and bring it back. Docker cannot pause a plugin, and asks none that is disabled. */
+function absences(way: Way): Readonly<Record<string, readonly [string, string]>> {
+  if (way === 'plugin') return {};
+  if (way !== 'systemd')
+    return {
+      paused: ['docker pause holdfast', 'docker unpause holdfast'],
+      stopped: ['docker stop holdfast', 'docker start holdfast'],
+    };
+  return {
+    paused: ['systemctl kill -s STOP holdfast', 'systemctl kill -s CONT holdfast'],
+    stopped: ['systemctl stop holdfast', 'systemctl start holdfast'],
+  };
+}
+
+async function showAbsences(host: Host, way: Way): Promise<void> {
+  const away = /Holdfast is stopped or paused/;
+  for (const [what, [leave, comeBack]] of Object.entries(absences(way))) {
+    await host.exec(['sh', '-c', leave], { timeoutMs: 300_000 });
+    const answers = [
+      await timed(host, ['volume', 'create', '-d', 'holdfast', 'new'], away),
+      await timed(host, ['volume', 'ls'], /holdfast\S* +idle/),
+      await timed(host, READ, away),
+    ];
+    console.log(`all of Holdfast is ${what}: ${answers.join(', ')}`);
+    await host.exec(['sh', '-c', comeBack]);
+    await host.exec(['holdfast', 'status', '--wait'], { timeoutMs: 300_000 });
+    console.log(`and back: ${await timed(host, READ, /^kept/)}`);
+  }
+}
+
 /** Throws when an answer is wrong. The cluster is well again afterwards. */
-export async function showAnswers(lab: Lab): Promise<void> {
+export async function showAnswers(lab: Lab, way: Way): Promise<void> {
   const host = lab.host(1);
   await host.docker(['volume', 'create', '-d', 'holdfast', 'idle']);
   await host.exec(['sh', '-c', 'echo kept >/mnt/cluster/idle/f']);
@@ -40,11 +71,13 @@ export async function showAnswers(lab: Lab): Promise<void> {
   await signal(host, 'KILL', /fuse-mount\/src\/main/);
   console.log(`the mount daemon was killed: ${await read()}`);
 
+  await showAbsences(host, way);
+
   await lab.partition(host);
   const missing = /no quorum: h[23], h[23] cannot be reached/;
   const create = (): Promise<string> =>
     timed(host, ['volume', 'create', '-d', 'holdfast', 'new'], missing);
-  console.log(`the quorum was lost this moment: ${await questions()}, ${await create()}`);
+  console.log(`the quorum was lost this moment: ${await create()}, ${await questions()}`);
   const refusals = [
     await create(),
     await timed(host, ['volume', 'rm', 'idle'], missing),

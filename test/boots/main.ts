@@ -137,7 +137,7 @@ for (const way of ways as Way[]) {
       await waitFor(`the mount of ${host.name}`, hasMount, BACK_MS);
       await host.exec(['holdfast', 'status', '--wait'], { timeoutMs: BACK_MS });
     }
-    await showAnswers(lab);
+    await showAnswers(lab, way);
     await startWriters(lab);
     await bootInEveryOrder(lab);
   });

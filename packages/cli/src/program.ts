@@ -45,6 +45,7 @@ const COMMANDS: Readonly<Record<string, () => Promise<Add>>> = {
   mount: async () => (await import('./commands/mount.ts')).addMount,
   umount: async () => (await import('./commands/mount.ts')).addMount,
   'volume-driver': async () => (await import('./commands/volume-driver.ts')).addVolumeDriver,
+  'docker-socket': async () => (await import('./commands/docker-socket.ts')).addDockerSocket,
   status: async () => (await import('./commands/status.ts')).addStatus,
   volume: async () => (await import('./commands/volume.ts')).addVolume,
   trash: async () => (await import('./commands/trash.ts')).addTrash,

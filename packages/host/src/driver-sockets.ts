@@ -1,13 +1,28 @@
 /** Where Docker finds the volume driver of `holdfast run`. */
 
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { claimSocket } from '@holdfast/volume-driver/claim-socket';
 import { ENGINE_SOCKET } from '@holdfast/volume-driver/engine-api';
 import { DriverFront } from '@holdfast/volume-driver/front';
+import { LastingSocket } from '@holdfast/volume-driver/lasting-socket';
+import { SocketName, type SocketPaths } from '@holdfast/volume-driver/socket-name';
 import { runtimeDirectory } from './mounts/mount-target.ts';
 
 /** Where the engine looks for the driver. */
 export const DRIVER_SOCKET = '/run/docker/plugins/holdfast.sock';
+
+/** The engine takes a folder for a plugin only when it has a socket of the folder's name. */
+const SOCKETS: SocketPaths = {
+  name: DRIVER_SOCKET,
+  lasting: '/run/docker/plugins/holdfast.d/lasting',
+  front: '/run/docker/plugins/holdfast.d/front',
+};
+
+/** One that the engine may be talking to. */
+export interface OpenSocket {
+  close(): void;
+}
 
 /** Where the driver listens while `holdfast run` stands in front of it. */
 export function innerDriverSocket(): string {
@@ -23,8 +38,8 @@ export function driverStateDirectory(dataDirectory: string): string {
 export async function openDriverFront(
   dataDirectory: string,
   onStuck: () => void,
-): Promise<DriverFront> {
-  await claimSocket(DRIVER_SOCKET);
+): Promise<OpenSocket> {
+  await claimSocket(SOCKETS.front);
   const stateDirectory = driverStateDirectory(dataDirectory);
   const front = new DriverFront({
     driverPath: innerDriverSocket(),
@@ -32,6 +47,36 @@ export async function openDriverFront(
     stateDirectory,
     onStuck,
   });
-  await front.listen(DRIVER_SOCKET);
-  return front;
+  await front.listen(SOCKETS.front);
+  const name = new SocketName(SOCKETS, 'front');
+  const socket = named(front, name);
+  try {
+    await name.take();
+  } catch (error) {
+    socket.close();
+    throw error;
+  }
+  name.keep();
+  return socket;
+}
+
+/** Stands between the engine and `holdfast run`, from when that has first had a driver. PORT_IN_USE when another one does. */
+export async function openLastingSocket(dataDirectory: string): Promise<OpenSocket> {
+  await claimSocket(SOCKETS.lasting);
+  const stateDirectory = driverStateDirectory(dataDirectory);
+  const lasting = new LastingSocket(SOCKETS.front, stateDirectory);
+  await lasting.listen(SOCKETS.lasting);
+  const name = new SocketName(SOCKETS, 'lasting');
+  // On a host that is just joining, the engine is to wait for the driver's first start.
+  name.keep(() => existsSync(stateDirectory));
+  return named(lasting, name);
+}
+
+function named(socket: OpenSocket, name: SocketName): OpenSocket {
+  return {
+    close() {
+      name.giveUp();
+      socket.close();
+    },
+  };
 }

@@ -18,7 +18,18 @@ export async function claimSocket(socketPath: string): Promise<void> {
   if (!statSync(socketPath).isSocket()) {
     throw new HoldfastError('BAD_CONFIG', `${socketPath} is there and is not a socket: remove it`);
   }
-  const isServed = await new Promise<boolean>((resolve) => {
+  if (await isServed(socketPath)) {
+    throw new HoldfastError(
+      'PORT_IN_USE',
+      `another volume driver serves ${socketPath}: stop it first`,
+    );
+  }
+  rmSync(socketPath);
+}
+
+/** Whether a process listens there; it need not answer. */
+export function isServed(socketPath: string): Promise<boolean> {
+  return new Promise<boolean>((resolve) => {
     const probe = connect(socketPath);
     probe.once('connect', () => {
       probe.destroy();
@@ -26,11 +37,4 @@ export async function claimSocket(socketPath: string): Promise<void> {
     });
     probe.once('error', () => resolve(false));
   });
-  if (isServed) {
-    throw new HoldfastError(
-      'PORT_IN_USE',
-      `another volume driver serves ${socketPath}: stop it first`,
-    );
-  }
-  rmSync(socketPath);
 }

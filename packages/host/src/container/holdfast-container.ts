@@ -7,6 +7,9 @@ import { z } from 'zod';
 /** By this name the `holdfast` command of the host finds it. */
 export const CONTAINER_NAME = 'holdfast';
 
+/** The container beside it that answers Docker while it is stopped or paused. */
+const SOCKET_CONTAINER = 'holdfast-socket';
+
 /** Seconds that it gets to store what was written, and to unmount. */
 const STOP_SECONDS = 90;
 
@@ -70,6 +73,7 @@ export async function startContainer(
       hasOtherImage: present.Image !== own.Image,
     };
   if (present === undefined) {
+    await renewSocketContainer(api, own.Config.Image);
     await api.call('POST', `/containers/create?name=${CONTAINER_NAME}`, {
       Image: own.Config.Image,
       Env: await hostSettings(api, environment),
@@ -79,6 +83,24 @@ export async function startContainer(
   }
   await api.call('POST', `/containers/${CONTAINER_NAME}/start`);
   return { state: 'started', hasOtherImage: false };
+}
+
+/** It keeps nothing, so one of before gives way: the two are always of one image. */
+async function renewSocketContainer(api: EngineApi, image: string): Promise<void> {
+  const path = `/containers/${SOCKET_CONTAINER}`;
+  if ((await inspect(api, SOCKET_CONTAINER)) !== undefined)
+    await api.call('DELETE', `${path}?force=true`);
+  await api.call('POST', `/containers/create?name=${SOCKET_CONTAINER}`, {
+    Image: image,
+    Cmd: ['docker-socket'],
+    Healthcheck: { Test: ['NONE'] },
+    HostConfig: {
+      NetworkMode: 'none',
+      RestartPolicy: { Name: 'unless-stopped' },
+      Binds: ['/run/docker/plugins:/run/docker/plugins', '/var/lib/holdfast:/var/lib/holdfast:ro'],
+    },
+  });
+  await api.call('POST', `${path}/start`);
 }
 
 async function inspect(

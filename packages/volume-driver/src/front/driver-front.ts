@@ -2,15 +2,22 @@
  * The socket that Docker talks to. It is there before the volume driver, outlives it, and hands each call on to it. While the
  * driver is away or stands still, questions are answered from what it has noted, and changes wait for the next driver.
  * An engine that boots never waits: its containers are started later (given-up-containers.ts).
- * This folder loads nothing but Node.js itself, since Docker waits for it.
+ * This folder loads next to nothing but Node.js itself, since Docker waits for it.
  */
 import { once } from 'node:events';
 import { chmodSync } from 'node:fs';
-import { createServer, type IncomingMessage, request } from 'node:http';
-import { text } from 'node:stream/consumers';
 import { setTimeout as delay } from 'node:timers/promises';
+import {
+  callServer,
+  isGranted,
+  json,
+  type PluginCall,
+  type PluginReply,
+  SIGN_OF_LIFE,
+  sendCall,
+} from './calls.ts';
 import { EngineBoot } from './engine-boot.ts';
-import { localAnswer, MOUNT, refusal, refusalAtBoot } from './local-answers.ts';
+import { ACTIVATE, localAnswer, MOUNT, refusal, refusalAtBoot, UNMOUNT } from './local-answers.ts';
 
 /** Milliseconds that changes wait for a driver that starts; Docker gives them a minute. */
 const PATIENCE_MS = 20_000;
@@ -39,32 +46,14 @@ export interface DriverFrontOptions {
   readonly probeMs?: number;
 }
 
-interface Call {
-  readonly method: string;
-  readonly path: string;
-  readonly body: string;
-}
-
-interface Reply {
-  readonly status: number;
-  readonly type: string;
-  readonly body: string;
-}
-
-const PROBE: Call = { method: 'GET', path: '/healthz', body: '' };
+const PROBE: PluginCall = { method: 'GET', path: '/healthz', body: '' };
 
 /** Stands in front of one volume driver. */
 export class DriverFront {
   readonly #options: DriverFrontOptions;
   readonly #boot: EngineBoot;
   readonly #closed = new AbortController();
-  readonly #server = createServer((asked, response) => {
-    this.#answer(asked).then(
-      ({ status, type, body }) =>
-        response.writeHead(status, { 'content-type': type, connection: 'close' }).end(body),
-      () => response.destroy(), // the caller has gone
-    );
-  });
+  readonly #server = callServer((call) => this.#answer(call));
   /** Since when the driver has not answered; undefined while it does. */
   #awaySinceMs: number | undefined = performance.now();
   /** The driver must hear of a new engine before that engine's Mounts, or it takes them for the old one's. */
@@ -89,13 +78,13 @@ export class DriverFront {
     this.#server.close();
   }
 
-  async #answer(asked: IncomingMessage): Promise<Reply> {
-    const call = { method: asked.method ?? '', path: asked.url ?? '', body: await text(asked) };
+  async #answer(call: PluginCall): Promise<PluginReply> {
+    if (call.path === SIGN_OF_LIFE.path) return json({});
     // Health and metrics are the driver's own.
     if (call.method !== 'POST') return (await this.#send(call)) ?? json(refusal(call.path), 503);
     const refused = new AbortController();
     const handed = this.#activation.then(() => this.#handOn(call, refused.signal));
-    if (call.path === '/Plugin.Activate') {
+    if (call.path === ACTIVATE) {
       this.#activation = handed;
       this.#boot.ask(this.#closed.signal);
     }
@@ -114,14 +103,12 @@ export class DriverFront {
   }
 
   /** The driver may still grant a Mount that the engine was refused, and for that the engine sends no Unmount. */
-  async #takeBack(mount: Call, handed: Promise<Reply | undefined>): Promise<void> {
-    const reply = await handed;
-    if (reply?.body.includes('"Mountpoint":') === true)
-      await this.#send({ ...mount, path: '/VolumeDriver.Unmount' });
+  async #takeBack(mount: PluginCall, handed: Promise<PluginReply | undefined>): Promise<void> {
+    if (isGranted(await handed)) await this.#send({ ...mount, path: UNMOUNT });
   }
 
   /** Every call may be repeated. Undefined: the driver has been away for so long that nobody waits for it any more. */
-  async #handOn(call: Call, refused: AbortSignal): Promise<Reply | undefined> {
+  async #handOn(call: PluginCall, refused: AbortSignal): Promise<PluginReply | undefined> {
     const { patienceMs = PATIENCE_MS } = this.#options;
     let sinceMs: number | undefined;
     while (!refused.aborted) {
@@ -135,26 +122,10 @@ export class DriverFront {
   }
 
   /** Undefined: nobody listens, or the driver ended before it had answered. */
-  async #send({ method, path, body }: Call, signal?: AbortSignal): Promise<Reply | undefined> {
-    try {
-      const response = await new Promise<IncomingMessage>((resolve, reject) => {
-        const options = {
-          socketPath: this.#options.driverPath,
-          method,
-          path,
-          agent: false,
-          signal,
-        };
-        request(options, resolve).on('error', reject).end(body);
-      });
-      const { statusCode: status = 500, headers } = response;
-      const reply = { status, type: headers['content-type'] ?? '', body: await text(response) };
-      this.#awaySinceMs = undefined;
-      return reply;
-    } catch {
-      this.#awaySinceMs ??= performance.now();
-      return undefined;
-    }
+  async #send(call: PluginCall, signal?: AbortSignal): Promise<PluginReply | undefined> {
+    const reply = await sendCall(this.#options.driverPath, call, signal);
+    this.#awaySinceMs = reply === undefined ? (this.#awaySinceMs ?? performance.now()) : undefined;
+    return reply;
   }
 
   async #watch(): Promise<void> {
@@ -168,8 +139,4 @@ export class DriverFront {
       if (missed === 0) await delay(probeMs, undefined, { ref: false });
     }
   }
-}
-
-function json(document: object, status = 200): Reply {
-  return { status, type: 'application/json', body: JSON.stringify(document) };
 }

@@ -11,6 +11,10 @@ export const STARTED_LATER =
 
 /** The call by which a container gets its volume. */
 export const MOUNT = '/VolumeDriver.Mount';
+/** The call by which it gives it back. */
+export const UNMOUNT = '/VolumeDriver.Unmount';
+/** The first call of an engine. */
+export const ACTIVATE = '/Plugin.Activate';
 
 /** The answer to a call of the plugin protocol; undefined when only the driver can give it. */
 export function localAnswer(
@@ -19,7 +23,7 @@ export function localAnswer(
   body: string,
 ): object | undefined {
   switch (path) {
-    case '/Plugin.Activate':
+    case ACTIVATE:
       return { Implements: ['VolumeDriver'] };
     case '/VolumeDriver.Capabilities':
       return { Capabilities: { Scope: 'global' } };
@@ -48,11 +52,20 @@ export function refusalAtBoot(path: string): object {
   return failure(path, 'Docker has started before the volume was ready on this host');
 }
 
-function failure(path: string, cause: string): object {
+/** The answer when all of `holdfast run` is away. */
+export function refusalWhileStopped(path: string): object {
+  const wayOut =
+    "start it ('systemctl start holdfast', or 'docker start holdfast'), or try again in a few seconds if it is starting";
+  return failure(path, 'Holdfast is stopped or paused on this host', wayOut);
+}
+
+function failure(
+  path: string,
+  cause: string,
+  wayOut = "try again in a few seconds, or see what 'holdfast status' says",
+): object {
   const later = path === MOUNT ? `; ${STARTED_LATER}` : '';
-  return {
-    Err: `holdfast: ${cause}: try again in a few seconds, or see what 'holdfast status' says${later}`,
-  };
+  return { Err: `holdfast: ${cause}: ${wayOut}${later}` };
 }
 
 function knownVolumes(stateDirectory: string): { Name: string }[] {

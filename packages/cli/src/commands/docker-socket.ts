@@ -1,0 +1,18 @@
+import { openLastingSocket } from '@holdfast/host/driver-sockets';
+import { stopSignal } from '@holdfast/host/stop-signal';
+import type { Command } from 'commander';
+import { contextOf } from '../context.ts';
+
+/** `holdfast docker-socket` */
+export function addDockerSocket(program: Command): void {
+  program
+    .command('docker-socket')
+    .description(
+      "answer Docker while 'holdfast run' is stopped or paused, so that it does not wait; 'holdfast install' and the unit of systemd start it",
+    )
+    .action(async (_options: object, command: Command) => {
+      const socket = await openLastingSocket(contextOf(command).dataDirectory);
+      await stopSignal();
+      socket.close();
+    });
+}
