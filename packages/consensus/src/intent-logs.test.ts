@@ -2,6 +2,7 @@ import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { IntentLogId, SessionId, ShardId } from '@holdfast/protocol';
+import { EMPTY_MEMBERSHIP } from '@holdfast/raft';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { IntentLogs } from './intent-logs.ts';
 import { Wal } from './wal.ts';
@@ -50,6 +51,17 @@ describe('intent logs of a peer', () => {
     await wal.close();
     await open();
     expect(await taken()).toEqual([3, 4, 5]);
+  });
+
+  it('have it after a restart beside a longer log of the system shard', async () => {
+    await wal.create(0, EMPTY_MEMBERSHIP);
+    const entry = { term: 1, kind: 'normal', data: intentOf(0) } as const;
+    const entries = [1, 2, 3].map((index) => ({ ...entry, index }));
+    await wal.append({ group: 0, entries, mustSync: true });
+    await add(1);
+    await wal.close();
+    await open();
+    expect(await taken()).toEqual([1]);
   });
 
   it.each([1, 2, 3, 4])(

@@ -76,7 +76,8 @@ export class IntentLogs {
       const [first] = entriesFrom(log, log.firstIndex(), 1);
       const known = first && this.#logs.get(nameOf(first));
       // One that was cut off while it was made, and was made again.
-      const isLonger = log.lastIndex() > (wal.groups.get(known?.group ?? 0)?.lastIndex() ?? 0);
+      const rival = known && wal.groups.get(known.group);
+      const isLonger = log.lastIndex() > (rival?.lastIndex() ?? 0);
       if (first === undefined || !isLonger) this.#forget(group);
       else {
         if (known !== undefined) this.#forget(known.group);
