@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { appendFileSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -85,10 +85,11 @@ describe('a power cut of all hosts at once', () => {
     for (const host of HOSTS) await run('umount', [disk(host)]);
   }
 
-  async function powerIsBack(): Promise<void> {
+  async function powerIsBack(mount = async (): Promise<void> => {}): Promise<void> {
     for (const host of HOSTS) await plugIn(image(host), disk(host));
     for (const peer of cluster.peers) peer.startNode();
     await Promise.all(cluster.peers.map((peer) => peer.ready()));
+    await mount();
     await until('the namespace', () =>
       run('ls', [join(cluster.peer(0).mountPath, 'v')]).then(
         () => true,
@@ -127,5 +128,27 @@ describe('a power cut of all hosts at once', () => {
     }
     // What was there in earlier rounds is there still, and nothing stands in the way of more.
     expect(readdirSync(on(0)).length).toBe(HOSTS.length * round);
+  });
+
+  it('loses no small synced write that only intent logs have, when the mount is gone too', async () => {
+    const path = join(await cluster.volume('small'), 'log');
+    const writer = cluster.peer(0);
+    const daemon = await writer.mountDaemonPid();
+    let synced = '';
+    const append = (): void => {
+      const line = `line at ${synced.length}\n`;
+      appendFileSync(path, line, { flush: true });
+      synced += line;
+    };
+    await until('a sync that the shard does not have yet', async () => {
+      append();
+      return (await writer.mountMetric('holdfast_mount_unsent_changes')) > 0;
+    });
+    append();
+    process.kill(daemon, 'SIGSTOP');
+    await cutPower();
+    await writer.loseMount();
+    await powerIsBack(() => writer.startMount());
+    expect(await run('cat', [path])).toMatchObject({ stdout: synced });
   });
 });

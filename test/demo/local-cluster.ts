@@ -144,6 +144,17 @@ export class LocalPeer {
     this.#mount = undefined;
   }
 
+  /** What a power cut does to the mount: its processes end, and all that they had noted is gone. */
+  async loseMount(): Promise<void> {
+    const daemon = await this.mountDaemonPid();
+    process.kill(this.keeperPid, 'SIGKILL');
+    process.kill(daemon, 'SIGKILL');
+    await end(this.#mount, 'SIGKILL');
+    this.#mount = undefined;
+    await run('umount', ['-l', this.mountPath]);
+    rmSync(mountState(this.mountPath), { recursive: true });
+  }
+
   /** Stops the storage peer in order. */
   async stopNode(): Promise<void> {
     await end(this.#node, 'SIGTERM');
