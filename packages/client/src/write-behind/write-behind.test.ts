@@ -1,10 +1,10 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { HoldfastError, ROOT_INODE, type VolumeNumber } from '@holdfast/protocol';
+import { HoldfastError, type InodeNumber, ROOT_INODE, type VolumeNumber } from '@holdfast/protocol';
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { FileJournal } from '../session/journal.ts';
-import { Session } from '../session/session.ts';
+import { Session, type VolumeAddress } from '../session/session.ts';
 import { ADDRESS, create, request, SessionShard } from '../session/test-shard.ts';
 import { ChangeLog } from './change-log.ts';
 import { WriteBehind } from './write-behind.ts';
@@ -41,6 +41,7 @@ function begin(
     onRolledBack: async () => {},
     nowNs: () => 1n,
   });
+  let chunks = 0;
   const behind = new WriteBehind({
     session,
     log: new ChangeLog(isForBulkOnly ? undefined : directory),
@@ -53,7 +54,7 @@ function begin(
       forget: () => {},
       isShort: false,
       fenced: () => {},
-      store: async () => '1'.repeat(32) as never,
+      store: async () => String(++chunks).padStart(32, '0') as never,
       dirtyBytes: CONTENT_BYTES,
     },
     isCached: () => true,
@@ -162,4 +163,47 @@ it('syncs all other volumes before it tells that one has failed', async () => {
   };
   await expect(behind.syncAll()).rejects.toMatchObject({ code: 'NO_QUORUM' });
   expect(behind.holdings.unsentChanges).toBe(2);
+});
+
+/** Makes a volume with one file, and holds it. Gives a way to write so many MiB more of the file. */
+async function heldFile(
+  behind: WriteBehind,
+  shard: SessionShard,
+  volume: number,
+): Promise<{ address: VolumeAddress; ino: InodeNumber; write: (mib: number) => Promise<void> }> {
+  const address = { ...ADDRESS, volume: volume as VolumeNumber };
+  const policy = { mode: 0o755, uid: 0, gid: 0, quotaBytes: 0, quotaInodes: 0 };
+  shard.internal({ op: 'init-volume', name: `v${volume}`, ...policy }, address.volume);
+  const made = await behind.execute(address, create('file'), behind.internalContext());
+  await behind.view(address, { view: 'attributes', ino: ROOT_INODE });
+  const ino = made.attributes?.ino as InodeNumber;
+  const source = { kind: 'inline', bytes: Buffer.alloc(2 ** 15) } as const;
+  const extents = [0, 1, 2, 3].map((i) => ({ offset: i * 2 ** 15, length: 2 ** 15, source }));
+  const operation = {
+    op: 'write-extents',
+    ino,
+    extents,
+    append: true,
+    killPrivileges: false,
+  } as const;
+  const write = async (mib: number): Promise<void> => {
+    for (let i = 0; i < 8 * mib; i++)
+      await behind.execute(address, operation, behind.internalContext());
+  };
+  return { address, ino, write };
+}
+
+it('does not keep what was written to many volumes in memory', async () => {
+  const shard = new SessionShard();
+  const behind = begin(false, undefined, shard);
+  const [first, second] = [await heldFile(behind, shard, 2), await heldFile(behind, shard, 3)];
+  const kindOfBytes = async (): Promise<unknown> => {
+    const view = { view: 'extents', ino: first.ino, offset: 0, length: 1 } as const;
+    return (await behind.view(first.address, view)).extents[0]?.source.kind;
+  };
+  await first.write(33);
+  await behind.sync(first.address.volume);
+  expect(await kindOfBytes()).toBe('inline');
+  await second.write(1);
+  expect(await kindOfBytes()).toBe('chunk');
 });

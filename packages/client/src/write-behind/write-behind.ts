@@ -19,6 +19,7 @@ import {
 import type { ExecuteOptions, Session, VolumeAddress } from '../session/session.ts';
 import type { ChangeLog } from './change-log.ts';
 import type { DirtyChunks } from './dirty-chunks.ts';
+import { HeldBytes } from './held-bytes.ts';
 import { HeldSpace } from './held-space.ts';
 import { IntentLog, type IntentLogOptions } from './intent-log.ts';
 import { isOutage } from './outcomes.ts';
@@ -66,6 +67,7 @@ export class WriteBehind {
   readonly #options: WriteBehindOptions;
   readonly #volumes = new Map<VolumeNumber, VolumeChanges>();
   readonly #spaces = new Map<VolumeNumber, HeldSpace>();
+  readonly #heldBytes = new HeldBytes((volume) => this.refresh(volume));
   readonly #intents = new Map<ShardId, IntentLog>();
   /** Volumes that are being written {@link inBulk}, and why something of that is lost. */
   readonly #bulks = new Map<VolumeNumber, { loss?: unknown }>();
@@ -175,6 +177,7 @@ export class WriteBehind {
     // The numbers of its inodes may be those of others now.
     if (this.#bulks.get(address.volume)?.loss !== undefined)
       return Promise.reject(new HoldfastError('SESSION_EXPIRED'));
+    if (to.isHeld) this.#heldBytes.count(address.volume, operation);
     const done = to.execute(operation, context, options);
     if (!this.#isWaitedFor(address.volume)) return done;
     return done.then((answer) => to.sync().then(() => answer));
