@@ -245,7 +245,7 @@ export class ClusterClient {
         isCached,
         refresh,
         isHeld: (volume) => session.isWhole(volume),
-        isWrittenBehind: (volume) => contents.isWrittenBehind(volume),
+        isWrittenBehind: (volume) => session.mayGather && contents.isWrittenBehind(volume),
       }),
       clusterSpace: cachedFor(SPACE_VALID_MS, () => this.space()),
       close: () => this.close(),

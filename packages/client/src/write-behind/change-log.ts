@@ -136,6 +136,11 @@ export class ChangeLog {
     return this.#answers.get(request);
   }
 
+  /** Bytes of the unsent steps of all volumes. */
+  get unsentBytes(): number {
+    return this.#volumes.values().reduce((sum, { unsentBytes }) => sum + unsentBytes, 0);
+  }
+
   /** Unsent steps of a volume, and their bytes. */
   unsent(volume: VolumeNumber): { readonly count: number; readonly bytes: number } {
     const log = this.#volumes.get(volume);
@@ -224,9 +229,7 @@ export class ChangeLog {
       this.#isBroken = false;
       ftruncateSync(this.#descriptor);
     }
-    const live = [...this.#volumes.values()];
-    const liveBytes = live.reduce((sum, { unsentBytes }) => sum + unsentBytes, 0);
-    if (this.#fileBytes > REWRITE_BYTES_MIN && this.#fileBytes > 4 * liveBytes) this.#rewrite();
+    if (this.#fileBytes > Math.max(REWRITE_BYTES_MIN, 4 * this.unsentBytes)) this.#rewrite();
   }
 
   /** The changes that were not sent are void: these. */

@@ -207,3 +207,18 @@ it('does not keep what was written to many volumes in memory', async () => {
   await second.write(1);
   expect(await kindOfBytes()).toBe('chunk');
 });
+
+it('gathers no more writes while many volumes together have much that is not sent', async () => {
+  const shard = new SessionShard();
+  const behind = begin(false, undefined, shard);
+  const [first, second] = [await heldFile(behind, shard, 2), await heldFile(behind, shard, 3)];
+  const slow = Promise.withResolvers<void>();
+  shard.before = () => slow.promise;
+  await first.write(15);
+  expect(behind.mayGather).toBe(true);
+  await second.write(6);
+  expect(behind.mayGather).toBe(false);
+  slow.resolve();
+  await behind.syncAll();
+  expect(behind.mayGather).toBe(true);
+});

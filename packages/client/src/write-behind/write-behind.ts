@@ -25,6 +25,9 @@ import { IntentLog, type IntentLogOptions } from './intent-log.ts';
 import { isOutage } from './outcomes.ts';
 import { VolumeChanges } from './volume-changes.ts';
 
+/** Unsent bytes of all volumes up to which writes are gathered: more than one volume may have. */
+const GATHERED_BYTES_MAX = 20 * 2 ** 20;
+
 /** What {@link WriteBehind} works with. */
 export interface WriteBehindOptions {
   readonly session: Session;
@@ -212,6 +215,11 @@ export class WriteBehind {
   /** Whether a change of the volume that comes now will most likely be sent later. */
   isBehind(volume: VolumeNumber): boolean {
     return this.#volumes.get(volume)?.isBehind === true;
+  }
+
+  /** Whether the log has room for bytes that could have a chunk of their own: those are bounded for all volumes together. */
+  get mayGather(): boolean {
+    return (this.#options.log?.unsentBytes ?? 0) < GATHERED_BYTES_MAX;
   }
 
   /** Whether all of a volume is held exclusively. */
