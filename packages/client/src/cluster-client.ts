@@ -245,7 +245,8 @@ export class ClusterClient {
         isCached,
         refresh,
         isHeld: (volume) => session.isWhole(volume),
-        isWrittenBehind: (volume) => session.mayGather && contents.isWrittenBehind(volume),
+        isWrittenBehind: (volume, node) =>
+          contents.isWrittenBehind(volume) && session.mayGather(node),
       }),
       clusterSpace: cachedFor(SPACE_VALID_MS, () => this.space()),
       close: () => this.close(),

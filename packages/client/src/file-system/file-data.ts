@@ -48,8 +48,8 @@ export interface FileDataOptions {
   readonly isCached: (volume: VolumeNumber) => boolean;
   /** Whether `session` answers questions about a volume by itself, without the shard. */
   readonly isHeld?: (volume: VolumeNumber) => boolean;
-  /** Whether what is written to a volume now is sent later, and the peers have room for it. */
-  readonly isWrittenBehind?: (volume: VolumeRecord) => boolean;
+  /** Whether what is written to a file now is sent later, and the peers have room for it. */
+  readonly isWrittenBehind?: (volume: VolumeRecord, node: NodeReference) => boolean;
   /** Where the bytes of a volume are has to be asked of the shard, whoever keeps it elsewhere. */
   readonly refresh?: (volume: VolumeNumber) => Promise<void>;
 }
@@ -209,7 +209,7 @@ export class FileData {
     const { commit, ...flags } = options;
     for (let anew = 0; ; anew++) {
       const extents =
-        this.#withoutChunks(volume, pieces) ??
+        this.#withoutChunks(volume, node, pieces) ??
         (await Promise.all(pieces.map((piece) => this.#store(volume, piece, context)))).flat();
       const operation = { op: 'write-extents', ino: node.ino, extents, ...flags } as const;
       try {
@@ -225,13 +225,17 @@ export class FileData {
   }
 
   /** The extents of one piece that gets no chunk of its own. */
-  #withoutChunks(volume: VolumeRecord, pieces: readonly PlacedBytes[]): ExtentWrite[] | undefined {
+  #withoutChunks(
+    volume: VolumeRecord,
+    node: NodeReference,
+    pieces: readonly PlacedBytes[],
+  ): ExtentWrite[] | undefined {
     const [piece] = pieces;
     if (piece === undefined || pieces.length > 1) return undefined;
     const { length } = piece.bytes;
     const isSmall =
       length <= LIMITS.inlineBytesMax ||
-      (length <= GATHERED_BYTES_MAX && this.#isWrittenBehind?.(volume) === true);
+      (length <= GATHERED_BYTES_MAX && this.#isWrittenBehind?.(volume, node) === true);
     return isSmall ? inlineExtents(piece) : undefined;
   }
 

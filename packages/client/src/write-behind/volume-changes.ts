@@ -98,6 +98,11 @@ export class VolumeChanges {
     return this.#hold.known !== undefined && this.#isTrusted;
   }
 
+  /** Whether an inode is known to lie in what is held. */
+  holds(ino: InodeNumber): boolean {
+    return this.#hold.isWhole || this.#hold.known?.isInDirectories(ino) === true;
+  }
+
   /** The volume, while all of it is held and looks may be answered here. */
   get whole(): HeldVolume | undefined {
     return this.#hold.isWhole && this.#isTrusted ? this.#hold.known : undefined;

@@ -1,7 +1,13 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { HoldfastError, type InodeNumber, ROOT_INODE, type VolumeNumber } from '@holdfast/protocol';
+import {
+  HoldfastError,
+  type InodeNumber,
+  type Operation,
+  ROOT_INODE,
+  type VolumeNumber,
+} from '@holdfast/protocol';
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { FileJournal } from '../session/journal.ts';
 import { Session, type VolumeAddress } from '../session/session.ts';
@@ -212,13 +218,34 @@ it('gathers no more writes while many volumes together have much that is not sen
   const shard = new SessionShard();
   const behind = begin(false, undefined, shard);
   const [first, second] = [await heldFile(behind, shard, 2), await heldFile(behind, shard, 3)];
+  const file = { volume: first.address.volume, ino: first.ino };
   const slow = Promise.withResolvers<void>();
   shard.before = () => slow.promise;
   await first.write(15);
-  expect(behind.mayGather).toBe(true);
+  expect(behind.mayGather(file)).toBe(true);
   await second.write(6);
-  expect(behind.mayGather).toBe(false);
+  expect(behind.mayGather(file)).toBe(false);
   slow.resolve();
   await behind.syncAll();
-  expect(behind.mayGather).toBe(true);
+  expect(behind.mayGather(file)).toBe(true);
+});
+
+it('gathers no writes to files beside the directories that it holds', async () => {
+  const shard = new SessionShard();
+  const behind = begin(false, undefined, shard);
+  const make = async (operation: Operation): Promise<InodeNumber> => {
+    const { attributes } = await behind.delegation(ADDRESS, operation);
+    return attributes?.ino as InodeNumber;
+  };
+  const beside = await make(create('beside'));
+  const parent = await make({ ...create('own'), kind: 'directory' } as Operation);
+  // As when others use the volume, too.
+  shard.before = async ({ operation }) => {
+    if (operation.op === 'acquire-delegation') Object.assign(operation, { around: parent });
+  };
+  const inside = { ...create('inside'), parent } as Operation;
+  const ino = (await behind.execute(ADDRESS, inside, request(2))).attributes?.ino as InodeNumber;
+  for (const one of [ino, beside]) await behind.view(ADDRESS, { view: 'attributes', ino: one });
+  expect(behind.mayGather({ volume: ADDRESS.volume, ino })).toBe(true);
+  expect(behind.mayGather({ volume: ADDRESS.volume, ino: beside })).toBe(false);
 });

@@ -217,8 +217,9 @@ export class WriteBehind {
     return this.#volumes.get(volume)?.isBehind === true;
   }
 
-  /** Whether the log has room for bytes that could have a chunk of their own: those are bounded for all volumes together. */
-  get mayGather(): boolean {
+  /** Whether bytes that could have a chunk of their own may wait for a batch: the file is held, and the log has room. */
+  mayGather({ volume, ino }: NodeReference): boolean {
+    if (this.#volumes.get(volume)?.holds(ino) !== true) return false;
     return (this.#options.log?.unsentBytes ?? 0) < GATHERED_BYTES_MAX;
   }
 

@@ -7,6 +7,7 @@ import {
   ERROR_TABLE,
   type ErrorCode,
   HoldfastError,
+  type InodeNumber,
   type OperationAnswer,
   type SessionId,
   type View,
@@ -113,6 +114,16 @@ export class HeldVolume {
     } catch (error) {
       if (missingIn(error) === undefined) throw error;
       return undefined;
+    }
+  }
+
+  /** Whether it is known, without asking, that an inode lies in a directory that is held by itself. */
+  isInDirectories(ino: InodeNumber): boolean {
+    try {
+      return whereIsSeen(this.#visitor(this.#state), { view: 'attributes', ino }) === 'inside';
+    } catch (error) {
+      if (missingIn(error) === undefined) throw error;
+      return false;
     }
   }
 
