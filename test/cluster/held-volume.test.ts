@@ -18,8 +18,12 @@ describe('a volume that one host holds', () => {
   });
 
   /** Makes a volume and has the first host hold it; gives its paths there and on the second host. */
-  async function held(name: string): Promise<{ here: string; there: string }> {
-    const here = await cluster.volume(name);
+  async function held(
+    name: string,
+    ...options: string[]
+  ): Promise<{ here: string; there: string }> {
+    await cluster.peer(0).holdfast('volume', 'create', name, ...options);
+    const here = join(cluster.peer(0).mountPath, name);
     const holds = (): Promise<number> => cluster.peer(0).mountMetric('holdfast_mount_held_volumes');
     const before = await holds();
     await until(`${name} is held`, async () => {
@@ -55,6 +59,15 @@ describe('a volume that one host holds', () => {
     expect(fs.existsSync(join(here, 'wanted'))).toBe(false);
     fs.writeFileSync(join(there, 'wanted'), 'made');
     expect(fs.readFileSync(join(here, 'wanted'), 'utf8')).toBe('made');
+  });
+
+  it('has a synced write of 64 KiB on all three peers when its policy asks for that', async () => {
+    const { here } = await held('strict', '--min-replicas', '3');
+    const chunks = (): Promise<number> => cluster.metric('holdfast_chunks_stored');
+    const before = await chunks();
+    for (let i = 0; i < 20; i++)
+      fs.appendFileSync(join(here, 'log'), randomBytes(64 * KIB), { flush: true });
+    expect((await chunks()) - before).toBeGreaterThanOrEqual(3 * 20);
   });
 
   it('puts many writes of 64 KiB into one chunk, and loses none when the mount daemon is killed', async () => {

@@ -246,7 +246,7 @@ export class ClusterClient {
         refresh,
         isHeld: (volume) => session.isWhole(volume),
         isWrittenBehind: (volume, node) =>
-          contents.isWrittenBehind(volume) && session.mayGather(node),
+          contents.isWrittenBehind(volume) && session.mayGather(node, volume.policy.minReplicas),
       }),
       clusterSpace: cachedFor(SPACE_VALID_MS, () => this.space()),
       close: () => this.close(),

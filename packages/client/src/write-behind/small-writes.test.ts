@@ -91,6 +91,13 @@ describe('small writes of a batch', () => {
     expect(chunks[0]?.length).toBe(8 * PAGE);
   });
 
+  it('of a large file share no chunk with those of smaller ones', async () => {
+    const file = (ino: number, pages: number): LoggedStep[] =>
+      Array.from({ length: pages }, (_, i) => write(ino, i * PAGE, ino));
+    const { chunks } = await sent([...file(2, 8), ...file(3, 32), ...file(4, 8)]);
+    expect(chunks.map(({ length }) => length / PAGE)).toEqual([32, 16]);
+  });
+
   it('of one page that is written all the time make no chunk', async () => {
     const { chunks } = await sent(Array.from({ length: 50 }, (_, i) => write(2, 0, i)));
     expect(chunks).toEqual([]);

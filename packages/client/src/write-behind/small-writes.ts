@@ -19,6 +19,8 @@ import { bytesOf, EXTENT_BYTES } from './steps.ts';
 const PACKED_BYTES_MIN = 64 * 1024;
 /** Files that share a chunk: it stays until the last of them is gone. */
 const FILES_MAX = 16;
+/** Bytes of a file from which on it shares no chunk: a small file that stays would keep them. */
+const ALONE_BYTES_MIN = 256 * 1024;
 /** Bytes of a batch beside its chunks, and beyond its last step: within LIMITS.entryBytesMax. */
 const LOG_BYTES_MAX = 512 * 1024;
 
@@ -112,14 +114,17 @@ function packsOf(steps: readonly AnsweredStep[], bytesMin: number): Pack[] {
     writes.push(...operation.extents.filter(isSmall));
     if (writes.length > 0) files.set(operation.ino, writes);
   }
+  const alone: Pack[] = [];
   const long: SmallWrite[][] = [];
   const small: SmallWrite[][] = [];
   for (const [ino, writes] of files) {
-    if (bytesOf(writes) >= bytesMin) long.push(writes);
+    const bytes = bytesOf(writes);
+    if (bytes >= Math.max(bytesMin, ALONE_BYTES_MIN)) alone.push({ writes, fitsInLog: false });
+    else if (bytes >= bytesMin) long.push(writes);
     else if (created.has(ino)) small.push(writes);
   }
   const areMany = bytesOf(small.flat()) >= bytesMin;
-  return [...inPacks(long, false), ...inPacks(areMany ? small : [], true)];
+  return [...alone, ...inPacks(long, false), ...inPacks(areMany ? small : [], true)];
 }
 
 function* inPacks(files: readonly SmallWrite[][], fitsInLog: boolean): Generator<Pack> {

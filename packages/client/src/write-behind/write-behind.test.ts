@@ -222,12 +222,12 @@ it('gathers no more writes while many volumes together have much that is not sen
   const slow = Promise.withResolvers<void>();
   shard.before = () => slow.promise;
   await first.write(15);
-  expect(behind.mayGather(file)).toBe(true);
+  expect(behind.mayGather(file, 1)).toBe(true);
   await second.write(6);
-  expect(behind.mayGather(file)).toBe(false);
+  expect(behind.mayGather(file, 1)).toBe(false);
   slow.resolve();
   await behind.syncAll();
-  expect(behind.mayGather(file)).toBe(true);
+  expect(behind.mayGather(file, 1)).toBe(true);
 });
 
 it('gathers no writes to files beside the directories that it holds', async () => {
@@ -246,6 +246,6 @@ it('gathers no writes to files beside the directories that it holds', async () =
   const inside = { ...create('inside'), parent } as Operation;
   const ino = (await behind.execute(ADDRESS, inside, request(2))).attributes?.ino as InodeNumber;
   for (const one of [ino, beside]) await behind.view(ADDRESS, { view: 'attributes', ino: one });
-  expect(behind.mayGather({ volume: ADDRESS.volume, ino })).toBe(true);
-  expect(behind.mayGather({ volume: ADDRESS.volume, ino: beside })).toBe(false);
+  expect(behind.mayGather({ volume: ADDRESS.volume, ino }, 1)).toBe(true);
+  expect(behind.mayGather({ volume: ADDRESS.volume, ino: beside }, 1)).toBe(false);
 });

@@ -217,10 +217,17 @@ export class WriteBehind {
     return this.#volumes.get(volume)?.isBehind === true;
   }
 
-  /** Whether bytes that could have a chunk of their own may wait for a batch: the file is held, and the log has room. */
-  mayGather({ volume, ino }: NodeReference): boolean {
-    if (this.#volumes.get(volume)?.holds(ino) !== true) return false;
-    return (this.#options.log?.unsentBytes ?? 0) < GATHERED_BYTES_MAX;
+  /**
+   * Whether bytes that could have a chunk of their own may wait for a batch: the file is held, and the log has room. And a
+   * majority of the shard's voters is as many peers as `fsync` promises, since it may leave the bytes with these alone.
+   */
+  mayGather({ volume, ino }: NodeReference, minReplicas: number): boolean {
+    const { log, intents } = this.#options;
+    const changes = this.#volumes.get(volume);
+    if (changes?.holds(ino) !== true) return false;
+    const voters = intents?.votersOf(changes.address.shard).length ?? 0;
+    const majority = Math.floor(voters / 2) + 1;
+    return minReplicas <= majority && (log?.unsentBytes ?? 0) < GATHERED_BYTES_MAX;
   }
 
   /** Whether all of a volume is held exclusively. */
