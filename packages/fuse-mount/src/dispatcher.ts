@@ -2,6 +2,7 @@
 import { errnoOf, HoldfastError, type NodeReference } from '@holdfast/protocol';
 import { BodyBuffers } from '@holdfast/wire';
 import { Admission, type Admitted } from './admission.ts';
+import { BusyWait } from './device/busy-wait.ts';
 import type { Channel, ChannelListener, Reply } from './device/channel.ts';
 import { hasFatalSignal } from './device/fatal-signal.ts';
 import type { VolumeFences } from './fences.ts';
@@ -60,6 +61,7 @@ export class Dispatcher implements ChannelListener {
   readonly #admission = new Admission((admitted) => this.#start(admitted));
   readonly #payloads = new BodyBuffers();
   readonly #copyOf = (bytes: Uint8Array): Uint8Array => this.#payloads.copyOf(bytes);
+  readonly #busyWait = new BusyWait({ nowMs: () => performance.now(), nextTurn: setImmediate });
   #lockWaits = 0;
   #onIdle: (() => void) | undefined;
 
@@ -124,6 +126,7 @@ export class Dispatcher implements ChannelListener {
   }
 
   onRequest(bytes: Buffer): void {
+    this.#busyWait.requested();
     const decoded = decodeRequest(bytes, this.#dialect(), this.#copyOf);
     if (decoded === undefined) {
       this.#observer.onProblem?.('request.unreadable', { bytes: bytes.length });
@@ -201,6 +204,7 @@ export class Dispatcher implements ChannelListener {
   #start(admitted: Admitted): void {
     void this.#work(admitted.request, admitted.body).then(() => {
       this.#admission.finished(admitted);
+      if (this.#admission.running === 0) this.#busyWait.answered();
       if (this.#onIdle !== undefined) {
         if (this.#admission.running === 0) this.#onIdle();
       } else if (this.#admission.hasRoom) this.#channel.resume();
