@@ -412,7 +412,8 @@ export class VolumeChanges {
     const { session, address } = this.#options;
     const around = placeOf(operation);
     if (around === undefined || this.#gate.isClosed || !this.#hold.isDue) return;
-    if (!session.hasAmpleRoom(address.shard)) return;
+    // The word that others may look could arrive later, and end what was granted.
+    if (this.#sharing !== undefined || !session.hasAmpleRoom(address.shard)) return;
     const acquire = async (): Promise<void> => {
       await this.sync();
       await this.#hold.acquire(around);

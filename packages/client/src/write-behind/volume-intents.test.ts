@@ -9,6 +9,7 @@ import {
   HoldfastError,
   type InodeNumber,
   type Intent,
+  LIMITS,
   makeChunkId,
   type Operation,
   type PartitionId,
@@ -59,6 +60,7 @@ describe('what a program syncs in a volume that its host has to itself', () => {
   });
   afterEach(() => {
     vi.useRealTimers();
+    vi.restoreAllMocks();
     rmSync(directory, { recursive: true });
   });
 
@@ -244,6 +246,26 @@ describe('what a program syncs in a volume that its host has to itself', () => {
     await behind.execute(ADDRESS, write({ kind: 'chunk', ...chunk }), request(8));
     const last = shard.commands.findLast(({ operation }) => operation.op === 'write-extents');
     expect(last?.answeredBelow).toBe(last?.sequence);
+  });
+
+  it('reaches the shard when the word that others may look was long on its way', async () => {
+    const arrival = Promise.withResolvers<void>();
+    shard.before = async ({ operation }) => {
+      if (operation.op === 'acquire-delegation' && !operation.exclusive) await arrival.promise;
+    };
+    behind.share(volume);
+    await vi.waitUntil(() => operations().includes('acquire-delegation'));
+    // It is time to ask for the volume again, and a sign of life is answered.
+    vi.spyOn(performance, 'now').mockReturnValue(performance.now() + 60_000);
+    await vi.advanceTimersByTimeAsync(LIMITS.sessionKeepaliveMs);
+    await change('meanwhile', 6);
+    await behind.view(ADDRESS, { view: 'attributes', ino: ROOT_INODE });
+    arrival.resolve();
+    await new Promise((resolve) => setImmediate(resolve));
+    await change('synced', 8);
+    await behind.secure(volume);
+    await behind.end(volume);
+    await behind.view(ADDRESS, { view: 'lookup', parent: ROOT_INODE, name: 'synced' });
   });
 
   it('waits for what was on its way to the shard before', async () => {
