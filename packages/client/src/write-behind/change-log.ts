@@ -115,6 +115,7 @@ export class ChangeLog {
     this.#path = directory === undefined ? devNull : join(directory, 'changes');
     this.#descriptor = openSync(this.#path, 'a+', 0o600);
     this.#load(readFileSync(this.#path));
+    if (this.#path !== devNull) ftruncateSync(this.#descriptor, this.#fileBytes);
     this.#rewrite();
   }
 
@@ -273,7 +274,7 @@ export class ChangeLog {
   }
 
   #write(record: LogRecord): number {
-    const bytes = framed(encode(record[0] === 'step' ? withShortAnswer(record) : record));
+    const bytes = framed(record);
     if (!this.#isClosed && !this.#isBroken && !this.#isWritten(bytes)) {
       this.#isBroken = true;
       ftruncateSync(this.#descriptor);
@@ -288,13 +289,13 @@ export class ChangeLog {
     for (const { shard, intended, sending } of this.#volumes.values()) {
       const session = this.sessionOf(shard);
       if (session !== undefined && intended + sending > 0)
-        this.#isWritten(framed(encode(['abandoned', shard, session])));
+        this.#isWritten(framed(['abandoned', shard, session]));
     }
   }
 
-  #isWritten(bytes: Uint8Array): boolean {
+  #isWritten(bytes: Uint8Array, descriptor = this.#descriptor): boolean {
     try {
-      return this.#writeTo(this.#descriptor, bytes) === bytes.length;
+      return this.#writeTo(descriptor, bytes) === bytes.length;
     } catch {
       return false;
     }
@@ -360,27 +361,40 @@ export class ChangeLog {
       }
       this.#apply(record, end - at);
       at = end;
+      this.#fileBytes = end;
     }
   }
 
-  /** Writes down what is of use only, in place of all. */
+  /** Writes down what is of use only, in place of all. Without room for that the file stays as it is. */
   #rewrite(): void {
     if (this.#path === devNull) return;
     const next = `${this.#path}.new`;
     rmSync(next, { force: true });
-    const old = this.#descriptor;
-    this.#descriptor = openSync(next, 'a', 0o600);
-    this.#fileBytes = 0;
-    for (const [shard, session] of this.#abandoned) this.#write(['abandoned', shard, session]);
-    for (const [request, answer] of this.#answers) this.#write(['answer', request, answer]);
-    for (const [volume, log] of this.#volumes) {
-      const { shard, steps, sending, request, intended, nextRequest } = log;
-      for (const { bytes: _, ...step } of steps) this.#write(['step', shard, volume, step]);
-      if (sending > 0) this.#write(['sending', volume, sending, request]);
-      if (intended > 0) this.#write(['intended', volume, intended, nextRequest]);
+    const descriptor = openSync(next, 'a', 0o600);
+    let fileBytes = 0;
+    for (const record of this.#ofUse()) {
+      const bytes = framed(record);
+      fileBytes += bytes.length;
+      if (this.#isWritten(bytes, descriptor)) continue;
+      closeSync(descriptor);
+      rmSync(next);
+      return;
     }
     renameSync(next, this.#path);
-    closeSync(old);
+    closeSync(this.#descriptor);
+    this.#descriptor = descriptor;
+    this.#fileBytes = fileBytes;
+  }
+
+  *#ofUse(): Generator<LogRecord> {
+    for (const [shard, session] of this.#abandoned) yield ['abandoned', shard, session];
+    for (const [request, answer] of this.#answers) yield ['answer', request, answer];
+    for (const [volume, log] of this.#volumes) {
+      const { shard, steps, sending, request, intended, nextRequest } = log;
+      for (const { bytes: _, ...step } of steps) yield ['step', shard, volume, step];
+      if (sending > 0) yield ['sending', volume, sending, request];
+      if (intended > 0) yield ['intended', volume, intended, nextRequest];
+    }
   }
 }
 
@@ -397,7 +411,8 @@ function withShortAnswer([kind, shard, volume, step]: StepRecord): StepRecord {
 let frame = Buffer.alloc(0);
 
 /** A record as it lies in the file; until the next call. */
-function framed(body: Uint8Array): Uint8Array {
+function framed(record: LogRecord): Uint8Array {
+  const body = encode(record[0] === 'step' ? withShortAnswer(record) : record);
   const length = LENGTH_BYTES + body.length;
   if (length > frame.length) frame = Buffer.allocUnsafeSlow(2 * length);
   const bytes = frame.subarray(0, length);

@@ -183,6 +183,16 @@ describe('what a program syncs in a volume that its host has to itself', () => {
     expect([...shard.sessions].at(-1)).not.toBe(before);
   });
 
+  it('is sent by the third mount daemon when the second one had no room', async () => {
+    await change('synced', 6);
+    await behind.secure(volume);
+    behind.abandon();
+    new ChangeLog(directory, () => 0).close();
+    behind = start();
+    behind.resumed(() => false);
+    await behind.view(ADDRESS, { view: 'lookup', parent: ROOT_INODE, name: 'synced' });
+  });
+
   it('goes to the shard when there is a chunk among it', async () => {
     const chunk = { chunk: '1'.repeat(32) as ChunkId, chunkOffset: 0, chunkLength: 4 };
     await behind.execute(ADDRESS, write({ kind: 'chunk', ...chunk }), request(6));
