@@ -44,6 +44,8 @@ interface ShardSession {
   timer: NodeJS.Timeout | undefined;
   /** When the last sign of life that was answered had been sent (performance.now). */
   confirmedAtMs: number;
+  /** See {@link Session.silences}. */
+  silences: number;
   /** The shard's disk is far from full. */
   hasAmpleRoom: boolean;
   /** The shard has ended it; what it had open may not be void yet. */
@@ -306,6 +308,7 @@ export class Session {
       opened: undefined,
       timer: undefined,
       confirmedAtMs: Number.NEGATIVE_INFINITY,
+      silences: 0,
       hasAmpleRoom: false,
       hasEnded: false,
       ending: undefined,
@@ -382,6 +385,7 @@ export class Session {
         intentPeers?: readonly PeerNumber[];
       }>(shard, 'meta.keepalive', header, signal);
       session.hasAmpleRoom = answer.header.hasAmpleRoom === true;
+      if (performance.now() - session.confirmedAtMs > LIMITS.sessionLeaseMs) session.silences += 1;
       // Counted from before the first try: the shard heard us then or later.
       if (!session.hasEnded) session.confirmedAtMs = sentAtMs;
       const { intentPeers = [] } = answer.header;
@@ -397,6 +401,11 @@ export class Session {
   trustedUntilMs(shard: ShardId): number {
     const confirmedAtMs = this.#sessions.get(shard)?.confirmedAtMs ?? Number.NEGATIVE_INFINITY;
     return confirmedAtMs + LIMITS.sessionTrustMs;
+  }
+
+  /** Grows when a shard is heard again after so long that it may have taken this process for ended, and its volumes back. */
+  silences(shard: ShardId): number {
+    return this.#sessions.get(shard)?.silences ?? 0;
   }
 
   /** Whether changes may be made before the shard is told: it said lately that it has room for them. */

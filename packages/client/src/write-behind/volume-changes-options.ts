@@ -15,6 +15,7 @@ export interface VolumeChangesOptions {
     | 'internalContext'
     | 'answered'
     | 'trustedUntilMs'
+    | 'silences'
     | 'moment'
     | 'refuseVoid'
     | 'hasAmpleRoom'

@@ -385,13 +385,13 @@ export class VolumeChanges {
 
   get #isTrusted(): boolean {
     const { session, address } = this.#options;
-    return session.trustedUntilMs(address.shard) > performance.now();
+    return session.trustedUntilMs(address.shard) > performance.now() && !this.#hold.isDoubtful;
   }
 
-  /** Before a change: waits while too much was not sent, and ends the hold when the shard's disk is nearly full. */
+  /** Before a change: waits while too much was not sent, and ends a hold that is doubtful, or whose shard's disk is nearly full. */
   async #room(): Promise<void> {
     const { session, log, address } = this.#options;
-    if (!session.hasAmpleRoom(address.shard)) {
+    if (!session.hasAmpleRoom(address.shard) || this.#hold.isDoubtful) {
       await this.sync(); // this gives up in an outage
       await (this.#hold.isWhole ? this.end() : this.giveBack());
       return;

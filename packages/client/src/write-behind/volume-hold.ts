@@ -22,7 +22,7 @@ const BESIDE_OTHERS_MS = 1_000;
 /** What {@link VolumeHold} works with. */
 export interface VolumeHoldOptions {
   readonly address: VolumeAddress;
-  readonly session: Pick<Session, 'execute' | 'view' | 'idWith' | 'internalContext'>;
+  readonly session: Pick<Session, 'execute' | 'view' | 'idWith' | 'internalContext' | 'silences'>;
   /** Whether this session has a delegation of the volume, so that it is told when others want it. */
   readonly isCached: () => boolean;
 }
@@ -45,6 +45,8 @@ export class VolumeHold {
   #besideOthersSinceMs: number | undefined;
   /** Grows whenever something else is held than before. */
   #turn = 0;
+  /** Of the session, when it asked for what is held. */
+  #silences = 0;
 
   constructor(options: VolumeHoldOptions) {
     this.#options = options;
@@ -63,6 +65,12 @@ export class VolumeHold {
   /** Whether all of the volume is held. */
   get isWhole(): boolean {
     return this.#known !== undefined && this.#directories.size === 0;
+  }
+
+  /** Whether the shard may have taken back what is held, without a word. */
+  get isDoubtful(): boolean {
+    const { session, address } = this.#options;
+    return this.#known !== undefined && session.silences(address.shard) !== this.#silences;
   }
 
   /** Whether it is worth asking for more. */
@@ -87,6 +95,7 @@ export class VolumeHold {
       const { delegation } = await session.execute(address, operation, context);
       return delegation?.granted === true ? delegation : undefined;
     };
+    const silences = session.silences(address.shard);
     let granted: Granted | undefined;
     try {
       granted = (isCached() ? await ask({}) : undefined) ?? (await ask({ around }));
@@ -101,6 +110,7 @@ export class VolumeHold {
     // Recalled meanwhile: it is about to be given back.
     if (granted.directories === undefined && !isCached()) return;
     this.#heldAtMs = performance.now();
+    this.#silences = silences;
     this.#known = new HeldVolume({
       session: session.idWith(address.shard),
       volume: address.volume,

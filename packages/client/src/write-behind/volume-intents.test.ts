@@ -1,6 +1,7 @@
 import { mkdtempSync, rmSync, writeSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { intentLogsOf } from '@holdfast/metadata';
 import {
   type ChunkId,
   type Command,
@@ -15,6 +16,7 @@ import {
   type PartitionId,
   type PeerNumber,
   ROOT_INODE,
+  type SessionId,
 } from '@holdfast/protocol';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { FileJournal } from '../session/journal.ts';
@@ -273,6 +275,19 @@ describe('what a program syncs in a volume that its host has to itself', () => {
     arrival.resolve();
     await new Promise((resolve) => setImmediate(resolve));
     await change('synced', 8);
+    await behind.secure(volume);
+    await behind.end(volume);
+    await behind.view(ADDRESS, { view: 'lookup', parent: ROOT_INODE, name: 'synced' });
+  });
+
+  it('is in the shard when that took the volume back during a long silence', async () => {
+    const [of] = [...shard.sessions] as [SessionId];
+    const { turn } = intentLogsOf(shard.state, of);
+    shard.internal({ op: 'replay-intents', of, turn, batches: [] }, volume);
+    // The peers take entries, as they do once an fsync in another volume has had new logs begun.
+    vi.spyOn(performance, 'now').mockReturnValue(performance.now() + LIMITS.exclusiveReturnMs);
+    await vi.advanceTimersByTimeAsync(LIMITS.sessionKeepaliveMs);
+    await change('synced', 6);
     await behind.secure(volume);
     await behind.end(volume);
     await behind.view(ADDRESS, { view: 'lookup', parent: ROOT_INODE, name: 'synced' });
