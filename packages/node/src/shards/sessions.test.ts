@@ -196,3 +196,12 @@ describe('session leases', () => {
     expect([first.notices.length, second.notices.length]).toEqual([0, 1]);
   });
 });
+
+it('tells a session to find the next leader, and not that it has ended, when leadership ends as it is heard', async () => {
+  const { leases, run } = leader();
+  run(A, OPEN);
+  leases.lead();
+  const heard = leases.heard(A, channel(), ALONE);
+  leases.resign();
+  await expect(heard).rejects.toMatchObject({ code: 'NOT_LEADER' });
+});

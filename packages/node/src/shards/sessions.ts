@@ -125,8 +125,9 @@ export class SessionLeases {
     channel: SessionChannel,
     { hasSuccessor }: { readonly hasSuccessor: boolean },
   ): Promise<void> {
-    if (this.#loading === undefined) throw new HoldfastError('NOT_LEADER');
-    await this.#loading;
+    const loading = this.#loading;
+    await loading;
+    if (loading === undefined || loading !== this.#loading) throw new HoldfastError('NOT_LEADER');
     const lease = this.#leases.get(session);
     if (lease === undefined) throw new HoldfastError('SESSION_EXPIRED');
     lease.heardAt = this.#options.now();
