@@ -64,6 +64,10 @@ export class VolumeMetadata {
         await this.#forget(volume, validMs);
       },
       trustedUntilMs: (volume) => this.#trustedUntilMs(volume),
+      silences: (volume) => {
+        const record = volumes.knownByNumber(volume);
+        return record === undefined ? 0 : session.silences(record.shard);
+      },
       nowMs: () => performance.now(),
     });
     this.alone = new VolumesAlone({

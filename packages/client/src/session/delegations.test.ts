@@ -7,7 +7,14 @@ const VOLUME = 5 as VolumeNumber;
 /** A cluster that grants, and a clock that is moved by hand. */
 function bench() {
   const events: string[] = [];
-  const world = { now: 1_000, trustedUntil: 10_000, grant: true, fail: false, forgotten: 0 };
+  const world = {
+    now: 1_000,
+    trustedUntil: 10_000,
+    grant: true,
+    fail: false,
+    forgotten: 0,
+    silences: 0,
+  };
   let release: (() => void) | undefined;
   const delegations = new Delegations({
     acquire: async () => {
@@ -25,6 +32,7 @@ function bench() {
     leave: async () => false,
     giveBack: async () => events.push('give back'),
     trustedUntilMs: () => world.trustedUntil,
+    silences: () => world.silences,
     nowMs: () => world.now,
   });
   const settle = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
@@ -46,6 +54,21 @@ describe('delegations', () => {
     expect(delegations.validMs(VOLUME)).toBe(300);
     world.now = world.trustedUntil + 5;
     expect(delegations.validMs(VOLUME)).toBe(0);
+  });
+
+  it('are not trusted again after a silence in which the shard may have taken them back', async () => {
+    const { delegations, world, events, settle, forgotten } = bench();
+    delegations.used(VOLUME);
+    await settle();
+    world.silences += 1;
+    expect(delegations.validMs(VOLUME)).toBe(0);
+    delegations.used(VOLUME);
+    await forgotten();
+    world.now += 5_000;
+    delegations.used(VOLUME);
+    await settle();
+    expect(events).toEqual(['acquire', 'forget', 'give back', 'acquire']);
+    expect(delegations.validMs(VOLUME)).toBe(1_000);
   });
 
   it('let the kernel cache for longer once they have been held for long', async () => {

@@ -22,6 +22,8 @@ interface Hold {
   heldAtMs: number;
   /** Different for each time that it was granted. */
   number: number;
+  /** Of the session, when it was asked for. */
+  silences: number;
 }
 
 /** What {@link Delegations} works with. */
@@ -37,6 +39,8 @@ export interface DelegationsOptions {
   readonly forget: (volume: VolumeNumber, validMs: number) => Promise<void>;
   /** Until when the session's lease may be trusted, on the clock of `nowMs`. */
   readonly trustedUntilMs: (volume: VolumeNumber) => number;
+  /** See Session.silences. */
+  readonly silences: (volume: VolumeNumber) => number;
   /** Milliseconds of a clock that never goes back. */
   readonly nowMs: () => number;
 }
@@ -66,6 +70,7 @@ export class Delegations {
    */
   used(volume: VolumeNumber, hasOwnDirectory = false): void {
     const hold = this.#of(volume);
+    if (hold.state === 'held' && this.#isDoubtful(volume, hold)) this.recalled(volume);
     const sooner = hasOwnDirectory ? hold.coolMs - COOL_MS_MIN : 0;
     if (hold.state !== 'none' || this.#options.nowMs() < hold.askAtMs - sooner) return;
     hold.state = 'acquiring';
@@ -86,8 +91,14 @@ export class Delegations {
   validMs(volume: VolumeNumber, ticket?: number): number {
     const hold = this.#holds.get(volume);
     if (hold?.state !== 'held' || (ticket !== undefined && ticket !== hold.number)) return 0;
+    if (this.#isDoubtful(volume, hold)) return 0;
     const leftMs = this.#options.trustedUntilMs(volume) - this.#options.nowMs();
     return Math.max(0, Math.min(this.#longestMs(hold), leftMs));
+  }
+
+  /** Whether the shard may have taken it back, without a word. */
+  #isDoubtful(volume: VolumeNumber, { silences }: Hold): boolean {
+    return silences !== this.#options.silences(volume);
   }
 
   #isCalm({ heldAtMs }: Hold): boolean {
@@ -132,6 +143,7 @@ export class Delegations {
   }
 
   async #acquire(volume: VolumeNumber, hold: Hold): Promise<void> {
+    hold.silences = this.#options.silences(volume);
     try {
       const { delegation } = await this.#options.acquire(volume);
       if (hold.state !== 'acquiring') return; // recalled before the answer came
@@ -163,7 +175,14 @@ export class Delegations {
   #of(volume: VolumeNumber): Hold {
     let hold = this.#holds.get(volume);
     if (hold === undefined) {
-      hold = { state: 'none', askAtMs: 0, coolMs: COOL_MS_MIN, heldAtMs: 0, number: 0 };
+      hold = {
+        state: 'none',
+        askAtMs: 0,
+        coolMs: COOL_MS_MIN,
+        heldAtMs: 0,
+        number: 0,
+        silences: 0,
+      };
       this.#holds.set(volume, hold);
     }
     return hold;

@@ -44,6 +44,7 @@ interface ShardSession {
   timer: NodeJS.Timeout | undefined;
   /** When the last sign of life that was answered had been sent (performance.now). */
   confirmedAtMs: number;
+  readonly begunAtMs: number;
   /** See {@link Session.silences}. */
   silences: number;
   /** The shard's disk is far from full. */
@@ -308,6 +309,7 @@ export class Session {
       opened: undefined,
       timer: undefined,
       confirmedAtMs: Number.NEGATIVE_INFINITY,
+      begunAtMs: performance.now(),
       silences: 0,
       hasAmpleRoom: false,
       hasEnded: false,
@@ -385,7 +387,8 @@ export class Session {
         intentPeers?: readonly PeerNumber[];
       }>(shard, 'meta.keepalive', header, signal);
       session.hasAmpleRoom = answer.header.hasAmpleRoom === true;
-      if (performance.now() - session.confirmedAtMs > LIMITS.sessionLeaseMs) session.silences += 1;
+      const silentMs = performance.now() - Math.max(session.confirmedAtMs, session.begunAtMs);
+      if (silentMs > LIMITS.sessionLeaseMs) session.silences += 1;
       // Counted from before the first try: the shard heard us then or later.
       if (!session.hasEnded) session.confirmedAtMs = sentAtMs;
       const { intentPeers = [] } = answer.header;

@@ -167,6 +167,11 @@ export class WriteBehind {
     return this.#options.session.trustedUntilMs(shard);
   }
 
+  /** As {@link Session.silences}. */
+  silences(shard: ShardId): number {
+    return this.#options.session.silences(shard);
+  }
+
   /** As {@link Session.execute}. */
   execute(
     address: VolumeAddress,
