@@ -12,7 +12,7 @@ beforeEach(() => {
   wait = new BusyWait({
     nowMs: () => nowMs,
     nextTurn: (call) => {
-      expect(next).toBeUndefined();
+      if (next !== undefined) throw new RangeError('two turns at once');
       next = call;
     },
   });
