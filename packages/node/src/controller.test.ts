@@ -18,7 +18,11 @@ describe('the leader of the system shard', () => {
       },
       liveness: { begin: () => {}, verdicts },
       groups: { reconcile: async () => {} },
-      leadership: { leaveFullDisk: async () => {}, spread: async () => {} },
+      leadership: {
+        askFollowers: async () => {},
+        leaveFullDisk: async () => {},
+        spread: async () => {},
+      },
       volumes: { rollForward },
       log: { info: () => {} },
     } as unknown as ControllerOptions);
