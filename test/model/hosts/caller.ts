@@ -101,7 +101,7 @@ export class Caller {
     const ino = Number(await this.#names({ op: 'lookup', ...this.#place() }));
     if (!known.isFile(ino)) return;
     // When it was removed in between, the kernel would look for the name once more.
-    if (!(await host.open(nodeOf(ino)).then(() => true, isGone))) return;
+    if (!(await host.open(nodeOf(ino)).catch(isGone))) return;
     this.#open.push(ino);
     // A new mount daemon does not know what its predecessor had found, and may have forgotten the file before it was open.
     if (host.restarts !== restarts) await this.close();

@@ -35,6 +35,8 @@ export class TestHost {
   #drops = 0;
   /** When it was first cut off, or its mount daemon killed, with the present session. */
   #cutAt: number | undefined;
+  /** Times that what was open became void. */
+  #age = 0;
   /** Mount daemons that were killed. */
   restarts = 0;
 
@@ -55,6 +57,7 @@ export class TestHost {
     if (this.#options.mistake !== 'keeps-in-kernel') this.#drop();
     if (what !== 'handles') return;
     this.#open.length = 0;
+    this.#age += 1;
     this.#options.onVoid(this.#cutAt ?? 0);
     this.#cutAt = undefined;
   }
@@ -151,11 +154,17 @@ export class TestHost {
     return answer;
   }
 
-  /** As open(2), of a node that was found a moment ago. */
-  async open(node: NodeReference): Promise<void> {
+  /** As open(2), of a node that was found a moment ago. False: it became void meanwhile, as the mount's handles do. */
+  async open(node: NodeReference): Promise<boolean> {
+    const age = this.#age;
     const how = { write: true, truncate: false };
     await this.request((fileSystem, context) => fileSystem.open(node, how, context));
-    this.#open.push(node);
+    if (age === this.#age) {
+      this.#open.push(node);
+      return true;
+    }
+    await this.request((fileSystem) => fileSystem.release(node, { write: true }));
+    return false;
   }
 
   /** As the last close(2) of a file: it gives up all locks of its process. */
