@@ -147,8 +147,9 @@ export class HeldVolume {
 
   /**
    * Does an operation. `check` may throw right before it takes effect, and `done` is called right after, with
-   * the next number for an inode, before anything else can happen. Undefined: this is for the shard to judge, and what is known is to be
-   * forgotten. 'outside': it is about nothing that is held, and what is known stays. Throws outages of questions.
+   * the next number for an inode, before anything else can happen. Undefined: this is for the shard to judge, and what
+   * is known is to be forgotten. 'outside': it is about nothing that is held, and what is known stays. Throws outages of
+   * questions.
    */
   async execute(
     step: BatchStep,
