@@ -1,7 +1,7 @@
-import { type Attributes, LIMITS, type View, type ViewAnswers } from '@holdfast/protocol';
+import { LIMITS, type View, type ViewAnswers } from '@holdfast/protocol';
 import { type Context, volumeOf } from './context.ts';
 import { attributesOf, directoryOf } from './inodes.ts';
-import { inodeKey, type KeyRange, listingKey, listingRange, parseKey } from './keys.ts';
+import { inodeKey, type KeyRange, listingKey, parseKey } from './keys.ts';
 import { recordsAt } from './past-scan.ts';
 import { INODE, LISTING, type ListingRecord } from './records.ts';
 import type { StateSource } from './state.ts';
@@ -9,44 +9,53 @@ import type { StateSource } from './state.ts';
 type ReadDirectory = Extract<View, { view: 'read-directory' }>;
 type Listing = ViewAnswers['read-directory'];
 
+/** A name and the key of its place in the listing. */
+type Placed = readonly [key: Uint8Array, entry: ListingRecord];
+
 /**
- * Entries of a directory in the order in which they were made. The scan may be older or newer than
- * the point reads beside it: an entry whose place is no longer there is passed over, as a concurrent
- * change may show or not (readdir(3)). At a snapshot nothing changes.
+ * Entries of a directory in the order in which they were made. One page shows the directory as it is at one moment: a file
+ * that is renamed meanwhile is there once, under one of its names. Between pages, changes may show or not (readdir(3)).
  */
 export async function listEntries(
   state: StateSource,
   context: Context,
   { ino, after, count }: ReadDirectory,
 ): Promise<Listing> {
-  const { volume, transaction } = context;
+  const { volume, at } = context;
   const { nextCookie } = directoryOf(context, ino).record;
   const wanted = Math.min(count, LIMITS.directoryEntriesMax);
   const from = listingKey(volume, ino, after + 1);
-  // What was entered after a snapshot lies behind its last cookie.
-  const to =
-    context.at === undefined ? listingRange(volume, ino).to : listingKey(volume, ino, nextCookie);
-  const entries: { name: string; cookie: number; attributes: Attributes }[] = [];
-  let found = 0;
-  for await (const [key, { name, ino: entryIno }] of placesIn(
-    state,
-    context,
-    { from, to },
-    wanted,
-  )) {
-    if (++found > wanted) return { entries, end: false };
-    const keyOfInode = inodeKey(volume, entryIno);
+  const range = { from, to: listingKey(volume, ino, nextCookie) };
+  const scanned: Placed[] = [];
+  for await (const placed of placesIn(state, context, range, wanted)) {
+    if (scanned.push(placed) > wanted) break;
     // Else the listing would begin anew for each inode that is missing.
-    const fetching = state.fetch?.(keyOfInode);
+    const fetching = state.fetch?.(inodeKey(volume, placed[1].ino));
     if (fetching !== undefined) await fetching;
-    const now = transaction.fresh();
-    const inode = now.read(INODE, keyOfInode);
-    const isThere = context.at !== undefined || now.read(LISTING, key) !== undefined;
-    if (inode === undefined || !isThere) continue;
-    const attributes = attributesOf({ ino: entryIno, record: inode });
-    entries.push({ name, cookie: parseKey(key).number, attributes });
   }
-  return { entries, end: true };
+  // The scan took time, and the rest of this takes none.
+  const now = { ...context, transaction: context.transaction.fresh() };
+  const page = scanned.slice(0, wanted);
+  const end = scanned.length <= wanted;
+  if (at !== undefined) return { entries: entriesOf(now, page), end };
+  const keys = page.map(([key]) => key);
+  const last = end ? directoryOf(now, ino).record.nextCookie : 0;
+  for (let cookie = Math.max(nextCookie, after + 1); cookie < last; cookie++)
+    keys.push(listingKey(volume, ino, cookie));
+  const present = keys.flatMap((key): Placed[] => {
+    const entry = now.transaction.read(LISTING, key);
+    return entry === undefined ? [] : [[key, entry]];
+  });
+  const entries = entriesOf(now, present.slice(0, wanted));
+  return { entries, end: end && present.length <= wanted };
+}
+
+function entriesOf({ transaction, volume }: Context, page: readonly Placed[]): Listing['entries'] {
+  return page.flatMap(([key, { name, ino }]) => {
+    const record = transaction.read(INODE, inodeKey(volume, ino));
+    if (record === undefined) return [];
+    return [{ name, cookie: parseKey(key).number, attributes: attributesOf({ ino, record }) }];
+  });
 }
 
 async function* placesIn(

@@ -64,6 +64,21 @@ describe('views', () => {
     expect(third.end).toBe(true);
   });
 
+  it('list a file once that is renamed, or replaces another, while the directory is scanned', async () => {
+    const shard = new TestShard();
+    const [a, b, c] = ['a', 'b', 'c'].map((name) => shard.create(name).ino);
+    const listing = shard.view({ view: 'read-directory', ino: ROOT_INODE, after: 0, count: 9 });
+    const inRoot = { parent: ROOT_INODE, newParent: ROOT_INODE };
+    shard.do({ op: 'rename', ...inRoot, name: 'b', newName: 'd', flag: 'replace' });
+    shard.do({ op: 'rename', ...inRoot, name: 'c', newName: 'a', flag: 'exchange' });
+    const { entries } = await listing;
+    expect(entries.map(({ name, attributes }) => [name, attributes.ino])).toEqual([
+      ['a', c],
+      ['c', a],
+      ['d', b],
+    ]);
+  });
+
   it('list attributes of all names in the same answer', async () => {
     const shard = new TestShard();
     const file = shard.create('f');
