@@ -33,8 +33,8 @@ async function measure(cluster: LocalCluster, name: string, tasks: number): Prom
   const work = Promise.all(
     counts.map(async (_, task) => {
       const host = task % cluster.peers.length;
-      const directory = join(cluster.peer(host).mountPath, name, `${tasks}-task-${task}`);
-      mkdirSync(directory);
+      const directory = join(cluster.peer(host).mountPath, name, `${tasks}-tasks`, `${task}`);
+      mkdirSync(directory, { recursive: true });
       for (let file = 0; !state.isOver; file += 1) {
         const path = join(directory, `f${file}`);
         await writeFile(`${path}.new`, PAGE);

@@ -61,6 +61,28 @@ describe('a volume that one host holds', () => {
     expect(fs.readFileSync(join(here, 'wanted'), 'utf8')).toBe('made');
   });
 
+  it('is held in parts by hosts that work side by side below one directory', async () => {
+    await cluster.peer(0).holdfast('volume', 'create', 'tasks');
+    const hosts = [cluster.peer(1), cluster.peer(2)];
+    const tasks = hosts.map(({ mountPath }, task) => join(mountPath, 'tasks', 'jobs', `${task}`));
+    for (const task of tasks) fs.mkdirSync(task, { recursive: true });
+    let files = 0;
+    let roundsHeld = 0;
+    await until('both hold their directory, and keep it', async () => {
+      files += 1;
+      for (const task of tasks) fs.writeFileSync(join(task, `f${files}`), `${files}`);
+      const holds = await Promise.all(
+        hosts.map((one) => one.mountMetric('holdfast_mount_held_volumes')),
+      );
+      roundsHeld = holds.every((count) => count > 0) ? roundsHeld + 1 : 0;
+      return roundsHeld === 3;
+    });
+    const top = join(cluster.peer(0).mountPath, 'tasks');
+    fs.renameSync(join(top, 'jobs'), join(top, 'done'));
+    for (const task of ['0', '1'])
+      expect(fs.readdirSync(join(top, 'done', task))).toHaveLength(files);
+  });
+
   it('has a synced write of 64 KiB on all three peers when its policy asks for that', async () => {
     const { here } = await held('strict', '--min-replicas', '3');
     const chunks = (): Promise<number> => cluster.metric('holdfast_chunks_stored');

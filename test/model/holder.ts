@@ -121,12 +121,15 @@ export class Holder {
     if (!OF_SHARD.has(op)) await this.release();
   }
 
-  /** Holds the volume, or only the directory at its top that an operation is about, if it is about one. */
+  /** Holds the volume, or only a directory that an operation is about, if it is about one. */
   async #hold(session: TestSession, operation: Operation): Promise<Held | undefined> {
     const { execute, view, volume, roll } = this.#options;
     const around = 'parent' in operation ? operation.parent : 'ino' in operation && operation.ino;
     const acquire = { op: 'acquire-delegation', exclusive: true } as const;
-    const wanted = around && roll(2) === 0 ? { ...acquire, around } : acquire;
+    const wanted =
+      around && roll(2) === 0
+        ? { ...acquire, around, shared: roll(2) === 0 ? [] : [around] }
+        : acquire;
     let acquired = await execute(session, wanted);
     if (acquired.ok && acquired.answer.delegation?.granted === false)
       acquired = await execute(session, acquire);

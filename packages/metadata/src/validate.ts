@@ -340,7 +340,11 @@ const OPERATIONS: {
     batches: list(object(intended), BATCHES_MAX),
     keepsHold: optional(flag),
   },
-  'acquire-delegation': { exclusive: optional(flag), around: optional(ino) },
+  'acquire-delegation': {
+    exclusive: optional(flag),
+    around: optional(ino),
+    shared: optional(list(ino, LIMITS.heldDirectoriesMax)),
+  },
   batch,
   'return-delegation': {
     of: optional(session),

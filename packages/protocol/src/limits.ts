@@ -61,6 +61,8 @@ export const LIMITS = {
   socketPathBytesMax: 107,
   /** Sessions that hold a delegation of one volume: a change by anyone has all of them recalled. */
   delegationHoldersMax: 64,
+  /** Directories of one volume that a session holds by themselves: all are in one record. */
+  heldDirectoriesMax: 16,
   /** Ended sessions that a shard remembers, so that a late command cannot revive one. */
   sessionsEndedMax: 65_536,
   /** Locks on one inode, of both families: they are one record. */

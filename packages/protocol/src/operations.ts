@@ -275,10 +275,12 @@ export type Operation =
        */
       readonly exclusive?: boolean;
       /**
-       * With `exclusive`: an inode. Only the directory at the volume's top in which it lies is held then, if nobody else
-       * holds it; `delegation.directories` are all that the session holds so. Others may use all else.
+       * With `exclusive`: an inode. Only a directory in which it lies is held then: the highest that has nothing in
+       * it of what others hold. `delegation.directories` are all that the session holds so. Others may use all else.
        */
       readonly around?: InodeNumber;
+      /** With `around`: directories that others are known to use, heldDirectoriesMax at most. One below them is preferred. */
+      readonly shared?: readonly InodeNumber[];
     }
   /**
    * What the session did to a volume that it holds exclusively, in order: all of it takes effect, or none. It

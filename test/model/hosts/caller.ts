@@ -20,6 +20,10 @@ const LETTERS_MAX = 8;
 const LOOKS = 8;
 const LOOK_AGAIN_MS = 200;
 
+/** Changes of a host that has moved in, and milliseconds in between: enough for all to hold their directories. */
+const WORK_CALLS = 24;
+const WORK_PAUSE_MS = 500;
+
 /** What {@link Caller} works with. */
 export interface CallerOptions {
   readonly number: number;
@@ -53,6 +57,30 @@ export class Caller {
     else if (lot < 0.6 || this.#open.length === 0) await this.#openOne();
     else if (lot < 0.9) await this.#content(random.pick(this.#open));
     else await this.#lock(random.pick(this.#open));
+  }
+
+  /** Makes a directory for its host in one that is for all, and works in it for a while, as a task of a service does. */
+  async moveIn(host: number): Promise<void> {
+    const { random } = this.#options;
+    const top = { parent: 1, name: 'a' };
+    await this.#names({ op: 'create', ...top, kind: 'directory' });
+    const all = Number(await this.#names({ op: 'lookup', ...top }));
+    if (Number.isNaN(all)) return;
+    const place = { parent: all, name: NAMES[host] as string };
+    const parent = Number(await this.#names({ op: 'create', ...place, kind: 'directory' }));
+    for (let call = 0; call < WORK_CALLS && !Number.isNaN(parent); call += 1) {
+      await pause(random.around(WORK_PAUSE_MS));
+      if (call >= WORK_CALLS - 4 && random.chance(0.3)) await this.#overlook(all);
+      const made = { parent, name: 'c' };
+      await this.#names(
+        call % 2 === 0 ? { op: 'create', ...made, kind: 'directory' } : { op: 'rmdir', ...made },
+      );
+    }
+  }
+
+  /** Lists the directory that is for all and looks at what it has. */
+  async #overlook(all: number): Promise<void> {
+    for (const [, ino] of await this.#list(all)) await this.#names({ op: 'links', ino });
   }
 
   /** As fsync(2): what the host did before is never lost again, if this says so. */

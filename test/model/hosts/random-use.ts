@@ -116,6 +116,8 @@ class World {
         this.#host = (this.#host + 1) % HOSTS;
       }),
     ]);
+    if (this.#random.chance(0.5))
+      await Promise.all(this.#callers.slice(0, HOSTS).map((caller, host) => caller.moveIn(host)));
     await Promise.all(this.#callers.map((caller, number) => this.#work(caller, number % HOSTS)));
     this.#isOver = true;
     await disturbing;

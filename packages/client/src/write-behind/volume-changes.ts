@@ -10,6 +10,7 @@ import {
   type Operation,
   type OperationAnswer,
   type RequestContext,
+  ROOT_INODE,
   type View,
   type ViewAnswers,
 } from '@holdfast/protocol';
@@ -323,8 +324,15 @@ export class VolumeChanges {
     });
   }
 
+  /** The delegation of the volume is recalled: as {@link end}. */
+  async recalled(): Promise<void> {
+    this.#hold.wanted(ROOT_INODE);
+    await this.end();
+  }
+
   /** Others want a directory that is held by itself; without one: all of these. Throws outages. */
   async giveBack(directory?: InodeNumber): Promise<void> {
+    if (directory !== undefined) this.#hold.wanted(directory);
     await this.#gate.alone(async () => {
       await this.#sendAll();
       await this.#hold.giveBack(directory === undefined ? undefined : [directory]);

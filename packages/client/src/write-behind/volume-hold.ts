@@ -1,14 +1,16 @@
-/** What this session holds exclusively of one volume: all of it, or directories at its top while others use the rest. */
+/** What this session holds exclusively of one volume: all of it, or some directories while others use the rest. */
 import { HeldVolume } from '@holdfast/metadata';
-import type {
-  InodeNumber,
-  Operation,
-  OperationAnswer,
-  View,
-  ViewAnswers,
+import {
+  type InodeNumber,
+  type Operation,
+  type OperationAnswer,
+  ROOT_INODE,
+  type View,
+  type ViewAnswers,
 } from '@holdfast/protocol';
 import { cachedBytesDropped } from '@holdfast/wire';
 import type { Session, VolumeAddress } from '../session/session.ts';
+import { SharedDirectories } from './shared-directories.ts';
 
 /** Milliseconds until a volume is asked for again that others use too: at first, and at most. */
 const ASK_AGAIN_MS = 2_000;
@@ -30,6 +32,7 @@ export interface VolumeHoldOptions {
 /** A look at an inode. */
 export type AttributesView = Extract<View, { view: 'attributes' }>;
 
+type Acquisition = Extract<Operation, { op: 'acquire-delegation' }>;
 type Granted = NonNullable<OperationAnswer['delegation']>;
 
 /** Asks for it, and gives it back. Who calls has sent all that was done, and does nothing meanwhile. */
@@ -38,6 +41,7 @@ export class VolumeHold {
   #known: HeldVolume | undefined;
   /** None while the whole volume is held. */
   readonly #directories = new Set<InodeNumber>();
+  readonly #shared = new SharedDirectories(() => performance.now());
   #askAtMs = 0;
   #pauseMs = ASK_AGAIN_MS;
   #heldAtMs = 0;
@@ -83,13 +87,15 @@ export class VolumeHold {
   }
 
   /**
-   * Asks for the whole volume, or else for the directory at its top in which an inode lies. Throws outages: then nobody can
+   * Asks for the whole volume, or else for a directory in which an inode lies. Throws outages: then nobody can
    * say what is held, and nothing is counted on.
    */
   async acquire(around: InodeNumber): Promise<void> {
     this.#askAtMs = performance.now() + ASK_AGAIN_MS;
     const { session, address, isCached } = this.#options;
-    const ask = async (where: { readonly around?: InodeNumber }): Promise<Granted | undefined> => {
+    const ask = async (
+      where: Pick<Acquisition, 'around' | 'shared'>,
+    ): Promise<Granted | undefined> => {
       const operation = { op: 'acquire-delegation', exclusive: true, ...where } as const;
       const context = session.internalContext();
       const { delegation } = await session.execute(address, operation, context);
@@ -98,7 +104,13 @@ export class VolumeHold {
     const silences = session.silences(address.shard);
     let granted: Granted | undefined;
     try {
-      granted = (isCached() ? await ask({}) : undefined) ?? (await ask({ around }));
+      const shared = this.#shared.all;
+      const whole = async () => (isCached() ? ask({}) : undefined);
+      const part = () => ask({ around, shared });
+      granted =
+        shared.length > 0
+          ? ((await part()) ?? (await whole()))
+          : ((await whole()) ?? (await part()));
     } catch (error) {
       this.end();
       throw error;
@@ -107,6 +119,7 @@ export class VolumeHold {
     this.lose();
     // An earlier process of the same session may have held some.
     for (const directory of granted.directories ?? []) this.#directories.add(directory);
+    this.#shared.held(granted.directories ?? [ROOT_INODE]);
     // Recalled meanwhile: it is about to be given back.
     if (granted.directories === undefined && !isCached()) return;
     this.#heldAtMs = performance.now();
@@ -124,6 +137,13 @@ export class VolumeHold {
     if (directory === undefined) return;
     await this.acquire(directory);
     if (this.#known?.isSpent === true) await this.giveBack();
+  }
+
+  /** Another host wants a directory, or (the root) to change the volume. Then one below it may be worth asking for soon. */
+  wanted(directory: InodeNumber): void {
+    if (!this.#shared.recalled(directory)) return;
+    this.#pauseMs = ASK_AGAIN_MS / 2;
+    this.#askAtMs = Math.min(this.#askAtMs, performance.now() + ASK_AGAIN_MS);
   }
 
   /**

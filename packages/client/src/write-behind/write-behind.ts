@@ -291,7 +291,7 @@ export class WriteBehind {
 
   /** Sends all, and asks the shard for everything from then on: others want the volume. */
   async end(volume: VolumeNumber): Promise<void> {
-    await this.#volumes.get(volume)?.end();
+    await this.#volumes.get(volume)?.recalled();
   }
 
   /**

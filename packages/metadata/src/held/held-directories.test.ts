@@ -139,6 +139,56 @@ describe('a directory that one session holds', () => {
     expect(inTheWay({ view: 'attributes', ino: mine })).toEqual([]);
   });
 
+  describe('below one that is for all', () => {
+    let [first, second, deep] = [ROOT_INODE, ROOT_INODE, ROOT_INODE];
+    const toRoot = { newParent: ROOT_INODE, newName: 'moved', flag: 'replace' } as const;
+
+    beforeEach(() => {
+      [first, second] = [shard.mkdir('1', theirs), shard.mkdir('2', theirs)];
+      deep = shard.mkdir('deep', first);
+      shard.do({ ...acquire(deep), shared: [theirs] } as Operation);
+    });
+
+    it('is the highest that no other session uses', async () => {
+      expect(await execute(create(first, 'a'))).toMatchObject({ ok: true });
+      expect(await execute(create(second, 'a'))).toBe('outside');
+      expect(send()).toBe('ok');
+      const { delegation } = shard.do(acquire(second), { session: other });
+      expect(delegation).toEqual({ granted: true, directories: [second] });
+    });
+
+    it('lets nobody else hold a directory above it or in it', () => {
+      for (const around of [theirs, deep]) {
+        const { delegation } = shard.do(acquire(around), { session: other });
+        expect(delegation).toEqual({ granted: false });
+      }
+    });
+
+    it('gives way to a higher one of the same session', () => {
+      expect(hold(second)).toEqual({ granted: true, directories: [mine, theirs] });
+    });
+
+    it('is in the way of a listing that names it, and of no other', () => {
+      const list = (ino: InodeNumber) =>
+        inTheWay({ view: 'read-directory', ino, after: 0, count: 9 });
+      expect(list(theirs)).toEqual([{ session: shard.session, directory: first }]);
+      expect(list(ROOT_INODE)).toEqual([{ session: shard.session, directory: mine }]);
+      expect(list(second)).toEqual([]);
+    });
+
+    it('is given back before a directory above it is moved', async () => {
+      const move = { op: 'rename', parent: ROOT_INODE, name: 'theirs', ...toRoot } as const;
+      expect(shard.code(move, { session: other })).toBe('DELEGATED');
+      expect(
+        await execute({ ...move, parent: theirs, name: '1', newParent: second }),
+      ).toBeUndefined();
+      shard.do({ ...move, newParent: mine });
+      expect(hold(mine)).toEqual({ granted: true, directories: [mine] });
+      shard.do({ op: 'return-delegation', directory: mine });
+      expect(inTheWay({ view: 'attributes', ino: deep })).toEqual([]);
+    });
+  });
+
   it('is given to nobody while others may have cached what is in it', () => {
     shard.do({ op: 'acquire-delegation' }, { session: other });
     expect(shard.code(acquire(theirs))).toBe('DELEGATED');

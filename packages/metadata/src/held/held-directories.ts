@@ -1,8 +1,8 @@
 /**
- * Directories at the top of a volume that one session each changes without telling at once, while other hosts use the
- * rest of the volume. What lies below one is told by the parents that inodes know. A file that has, or had, several
- * names knows none, and one that was removed may be gone for others: they belong to no directory here, and so only
- * the shard changes them.
+ * Directories that one session each changes without telling at once, while other hosts use the rest of the volume. None
+ * lies in another one. What lies below one is told by the parents that inodes know.
+ * A file that has, or had, several names knows none, and one that was removed may be gone for others: they belong to no
+ * directory here, and so only the shard changes them.
  */
 import {
   HoldfastError,
@@ -17,7 +17,7 @@ import { type Context, changeVolume, type InVolume, volumeOf } from '../context.
 import { findEntry, type Place } from '../dentries.ts';
 import { inodeKey, ordinalKey } from '../keys.ts';
 import { isOpen } from '../open-sessions.ts';
-import { INODE } from '../records.ts';
+import { INODE, type InodeRecord } from '../records.ts';
 import { SESSION_ID } from '../shard-records.ts';
 import type { HeldDirectories } from './held-record.ts';
 import { ownHold, type Visitor } from './own-hold.ts';
@@ -30,8 +30,6 @@ export interface DirectoryHold {
 
 /** Numbers for inodes and contents that a session gets at a time; what it does not use of them is not used at all. */
 const NUMBERS = 16_384;
-/** Directories that one session holds at most, of a volume: all are in one record. */
-const DIRECTORIES_MAX = 16;
 
 /** What open sessions hold of a volume. */
 function held(context: InVolume): readonly HeldDirectories[] {
@@ -39,16 +37,28 @@ function held(context: InVolume): readonly HeldDirectories[] {
   return heldDirectories.filter(({ holder }) => isOpen(context, holder));
 }
 
-/** The directory or file at the top of the volume below which an inode lies, or which it is. */
-function topOf({ transaction, volume }: InVolume, ino: InodeNumber): InodeNumber | undefined {
+/** An inode and the directories in which it lies, the nearest first, without the root. */
+function* wayUp({ transaction, volume }: InVolume, ino: InodeNumber): Generator<InodeNumber> {
   let at = ino;
   for (let depth = 0; at !== ROOT_INODE && depth <= LIMITS.directoryDepthMax; depth++) {
     const inode = transaction.read(INODE, inodeKey(volume, at));
-    if (inode === undefined || inode.nlink === 0 || inode.parent === 0) return undefined;
-    if (inode.parent === ROOT_INODE) return at;
+    if (inode === undefined || inode.nlink === 0 || inode.parent === 0) return;
+    yield at;
     at = inode.parent;
   }
-  return undefined;
+}
+
+/** Which of some directories an inode lies in, or is. */
+function oneAround(
+  context: InVolume,
+  ino: InodeNumber,
+  directories: readonly InodeNumber[],
+): InodeNumber | undefined {
+  return wayUp(context, ino).find((at) => directories.includes(at));
+}
+
+function recordOf({ transaction, volume }: InVolume, ino: InodeNumber): InodeRecord | undefined {
+  return transaction.read(INODE, inodeKey(volume, ino));
 }
 
 /** The names that an operation looks up, and the inodes that it is about besides; undefined: the whole volume. */
@@ -91,21 +101,35 @@ function* inodesOf(
  * way, when some of it lies in what others hold.
  */
 export function isInOwnHold(context: Visitor, operation: Operation): boolean {
-  const holds = held(context);
+  const holds = held(context).flatMap(placesOf);
   if (holds.length === 0) return false;
   const about = aboutOf(operation);
   if (about === undefined) {
-    refuse(context, holds.flatMap(placesOf).filter(isOfOthers(context)));
+    refuse(context, holds.filter(isOfOthers(context)));
     return false;
   }
-  const tops = [...inodesOf(context, about)].map((ino) => topOf(context, ino));
-  const touched = holds.flatMap(placesOf).filter(({ directory }) => tops.includes(directory));
-  refuse(context, touched.filter(isOfOthers(context)));
-  // Who moves or removes one gives it back before, or has forgotten that it holds it: somewhere else nobody would see that.
-  const named = about.places.map((place) => findEntry(context, place)?.ino);
-  for (const { holder, directory } of touched)
-    if (named.includes(directory)) returnDirectories(context, holder, directory);
-  return tops.every((top) => touched.some(({ directory }) => directory === top));
+  const directories = holds.map(({ directory }) => directory);
+  const around = [...inodesOf(context, about)].map((ino) => oneAround(context, ino, directories));
+  const touched = holds.filter(({ directory }) => around.includes(directory));
+  const moved = movedBy(context, operation, holds);
+  refuse(context, [...new Set([...touched, ...moved])].filter(isOfOthers(context)));
+  // Who moves or removes one gives it back before, or has forgotten that it holds it. It must not come to lie in another.
+  for (const { holder, directory } of moved) returnDirectories(context, holder, directory);
+  return around.every((directory) => directory !== undefined);
+}
+
+/** The held directories that an operation moves or removes, by themselves or with one in which they lie. */
+function movedBy(
+  context: InVolume,
+  operation: Operation,
+  holds: readonly HeldPlace[],
+): readonly HeldPlace[] {
+  if (operation.op !== 'rename' && operation.op !== 'rmdir') return [];
+  const named = (aboutOf(operation)?.places ?? [])
+    .flatMap((place) => findEntry(context, place)?.ino ?? [])
+    .filter((ino) => recordOf(context, ino)?.kind === 'directory');
+  if (named.length === 0) return [];
+  return holds.filter(({ directory }) => oneAround(context, directory, named) !== undefined);
 }
 
 interface HeldPlace {
@@ -148,9 +172,14 @@ export function checkHeldDirectories(context: Visitor): void {
 export function holdsToAsk(context: Visitor, wanted: View): readonly DirectoryHold[] {
   const places = held(context).flatMap(placesOf).filter(isOfOthers(context));
   if (places.length === 0) return [];
-  const seen = seenBy(context, wanted)?.map((ino) => topOf(context, ino));
+  const directories = places.map(({ directory }) => directory);
+  const seen = seenBy(context, wanted)?.map((ino) => oneAround(context, ino, directories));
+  // A listing has the attributes of all that it names.
+  const listed = wanted.view === 'read-directory' ? wanted.ino : undefined;
   const isSeen = ({ directory }: HeldPlace): boolean =>
-    seen === undefined || seen.includes(directory);
+    seen === undefined ||
+    seen.includes(directory) ||
+    (listed !== undefined && recordOf(context, directory)?.parent === listed);
   return holdsAt(context, places.filter(isSeen));
 }
 
@@ -160,35 +189,33 @@ function seenBy(context: Visitor, wanted: View): readonly InodeNumber[] | undefi
     const entry = findEntry(context, wanted);
     return entry === undefined ? [wanted.parent] : [wanted.parent, entry.ino];
   }
-  // The attributes of all that are at the top.
-  if (wanted.view === 'read-directory' && wanted.ino === ROOT_INODE) return undefined;
   return 'ino' in wanted ? [wanted.ino] : undefined;
 }
 
 /**
- * Gives a session the directory at the top of the volume in which an inode lies, or new numbers when it has it. Answers
+ * Gives a session a directory in which an inode lies, or new numbers when it has one. Answers
  * all that it holds then; undefined: nothing has changed. DELEGATED while others may have cached what they saw in it.
  */
 export function holdDirectory(
   context: Context,
-  ino: InodeNumber,
+  wish: HoldWish,
   checkCaches: () => void,
 ): readonly InodeNumber[] | undefined {
-  const { transaction, volume, ordinal } = context;
+  const { ordinal } = context;
   const { quotaBytes, quotaInodes, isSingle, nextInode } = volumeOf(context);
   // Bounds are judged by who sees all of the volume.
   if (quotaBytes > 0 || quotaInodes > 0 || isSingle) return undefined;
   // What sessions do not use of their numbers must not cost the volume all that it has.
   if (nextInode > LIMITS.inodesMax / 2) return undefined;
-  const top = topOf(context, ino);
-  if (top === undefined) return undefined;
-  if (transaction.read(INODE, inodeKey(volume, top))?.kind !== 'directory') return undefined;
+  const chosen = choose(context, wish);
+  if (chosen === undefined) return undefined;
   const others = held(context).filter(({ holder }) => holder !== ordinal);
-  if (others.some(({ directories }) => directories.includes(top))) return undefined;
-  const own = new Set(ownHold(context)?.directories);
-  const isNew = !own.has(top);
-  own.add(top);
-  if (own.size > DIRECTORIES_MAX || others.length >= LIMITS.delegationHoldersMax) return undefined;
+  const before = ownHold(context)?.directories ?? [];
+  const isNew = !before.includes(chosen);
+  const beside = before.filter((one) => oneAround(context, one, [chosen]) === undefined);
+  const own = new Set([...beside, chosen]);
+  if (own.size > LIMITS.heldDirectoriesMax || others.length >= LIMITS.delegationHoldersMax)
+    return undefined;
   if (isNew) checkCaches();
   const numbers = { next: nextInode, end: nextInode + NUMBERS };
   changeVolume(context, {
@@ -198,6 +225,34 @@ export function holdDirectory(
     heldDirectories: [...others, { holder: ordinal, directories: [...own], ...numbers }],
   });
   return [...own];
+}
+
+/** What a session says when it asks for a directory: see 'acquire-delegation'. */
+interface HoldWish {
+  readonly around: InodeNumber;
+  readonly shared: readonly InodeNumber[];
+}
+
+/**
+ * The highest directory around an inode that has nothing in it of what others hold or use. If they use even the nearest one,
+ * that is tried again.
+ */
+function choose(context: Visitor, { around, shared }: HoldWish): InodeNumber | undefined {
+  const way = [...wayUp(context, around)];
+  const holds = held(context).flatMap(placesOf);
+  const inside = holds.find(({ directory }) => way.includes(directory));
+  if (inside !== undefined) return inside.holder === context.ordinal ? inside.directory : undefined;
+  const ofOthers = holds.filter(isOfOthers(context)).map(({ directory }) => directory);
+  const aboveOthers = withAllAround(context, ofOthers);
+  const aboveShared = withAllAround(context, shared);
+  const free = way.filter(
+    (ino) => !aboveOthers.has(ino) && recordOf(context, ino)?.kind === 'directory',
+  );
+  return free.findLast((ino) => !aboveShared.has(ino)) ?? free[0];
+}
+
+function withAllAround(context: InVolume, inodes: readonly InodeNumber[]): Set<InodeNumber> {
+  return new Set(inodes.flatMap((ino) => [...wayUp(context, ino)]));
 }
 
 /** A session gives back a directory, or all. Without effect when it does not hold it. */
@@ -230,8 +285,11 @@ export function whereIs(context: Visitor, operation: Operation): Whereabouts {
   const { places, inodes } = about;
   const first = [...inodes, ...places.map(({ parent }) => parent)];
   const isInside = insideOf(context);
-  if (!first.some(isInside)) return first.includes(ROOT_INODE) ? 'across' : 'outside';
-  return [...inodesOf(context, about)].every(isInside) ? 'inside' : 'across';
+  if (first.some(isInside))
+    return [...inodesOf(context, about)].every(isInside) ? 'inside' : 'across';
+  // A name above what is held may lead to it.
+  const above = withAllAround(context, ownHold(context)?.directories ?? []).add(ROOT_INODE);
+  return first.some((ino) => above.has(ino)) ? 'across' : 'outside';
 }
 
 /**
@@ -246,8 +304,5 @@ export function whereIsSeen(context: Visitor, wanted: View): Whereabouts {
 
 function insideOf(context: Visitor): (ino: InodeNumber) => boolean {
   const { directories = [] } = ownHold(context) ?? {};
-  return (ino) => {
-    const top = topOf(context, ino);
-    return top !== undefined && directories.includes(top);
-  };
+  return (ino) => oneAround(context, ino, directories) !== undefined;
 }

@@ -1,7 +1,7 @@
 /** What a volume's record tells of directories that sessions hold. */
 import type { InodeNumber } from '@holdfast/protocol';
 
-/** The directories at the top of a volume that one session changes without telling at once: held-directories.ts. */
+/** The directories of a volume that one session changes without telling at once: held-directories.ts. */
 export interface HeldDirectories {
   /** Ordinal of the session; void once it has ended. */
   readonly holder: number;

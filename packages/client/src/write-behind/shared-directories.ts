@@ -1,0 +1,51 @@
+/** Finds out in which directories of a volume other hosts work too, so that one below them is asked for. */
+import { type InodeNumber, LIMITS } from '@holdfast/protocol';
+
+/** Milliseconds: who wants a directory so soon after it was granted may be at work there. */
+const AT_WORK_MS = 30_000;
+/** Milliseconds for which it is then avoided. They are few, because the other host may just have looked in once. */
+const AVOIDED_MS = 10_000;
+/** Milliseconds within which the same thing is no news. */
+const REMEMBERED_MS = 120_000;
+
+/** Tasks in `/jobs/1` and `/jobs/2` first take the volume from each other, then `/jobs`, and then each asks for its own. */
+export class SharedDirectories {
+  readonly #nowMs: () => number;
+  #grantedAtMs = new Map<InodeNumber, number>();
+  /** The one that was wanted longest ago first. */
+  readonly #wantedAtMs = new Map<InodeNumber, number>();
+
+  /** `nowMs`: milliseconds of a clock that never goes back. */
+  constructor(nowMs: () => number) {
+    this.#nowMs = nowMs;
+  }
+
+  /** LIMITS.heldDirectoriesMax at most. */
+  get all(): readonly InodeNumber[] {
+    const sinceMs = this.#nowMs() - AVOIDED_MS;
+    return [...this.#wantedAtMs].flatMap(([ino, atMs]) => (atMs > sinceMs ? [ino] : []));
+  }
+
+  /** These are all that the session holds now; the root stands for the whole volume. */
+  held(directories: Iterable<InodeNumber>): void {
+    const before = this.#grantedAtMs;
+    const nowMs = this.#nowMs();
+    this.#grantedAtMs = new Map([...directories].map((ino) => [ino, before.get(ino) ?? nowMs]));
+  }
+
+  /** Another host wants a directory. True: it counts as shared, and that is news. */
+  recalled(directory: InodeNumber): boolean {
+    const grantedAtMs = this.#grantedAtMs.get(directory);
+    this.#grantedAtMs.delete(directory);
+    if (grantedAtMs === undefined || this.#nowMs() - grantedAtMs > AT_WORK_MS) return false;
+    const wantedAtMs = this.#wantedAtMs.get(directory) ?? Number.NEGATIVE_INFINITY;
+    const isNew = this.#nowMs() - wantedAtMs > REMEMBERED_MS;
+    this.#wantedAtMs.delete(directory);
+    this.#wantedAtMs.set(directory, this.#nowMs());
+    for (const oldest of this.#wantedAtMs.keys()) {
+      if (this.#wantedAtMs.size <= LIMITS.heldDirectoriesMax) break;
+      this.#wantedAtMs.delete(oldest);
+    }
+    return isNew;
+  }
+}
