@@ -61,8 +61,8 @@ describe('a volume that one host holds', () => {
     expect(fs.readFileSync(join(here, 'wanted'), 'utf8')).toBe('made');
   });
 
-  it('is held in parts by hosts that work side by side below one directory', async () => {
-    await cluster.peer(0).holdfast('volume', 'create', 'tasks');
+  it('is held in parts by hosts that work side by side below one directory, up to its quota', async () => {
+    await cluster.peer(0).holdfast('volume', 'create', 'tasks', '--size', '16M');
     const hosts = [cluster.peer(1), cluster.peer(2)];
     const tasks = hosts.map(({ mountPath }, task) => join(mountPath, 'tasks', 'jobs', `${task}`));
     for (const task of tasks) fs.mkdirSync(task, { recursive: true });
@@ -78,6 +78,15 @@ describe('a volume that one host holds', () => {
       return roundsHeld === 3;
     });
     const top = join(cluster.peer(0).mountPath, 'tasks');
+    const large = tasks.map((task) => fs.openSync(join(task, 'f1'), 'a'));
+    expect(() => {
+      for (let turn = 0; turn < 256; turn++)
+        fs.writeSync(large[turn % 2] as number, Buffer.alloc(64 * KIB));
+    }).toThrow('ENOSPC');
+    for (const descriptor of large) fs.fsyncSync(descriptor);
+    const written = large.reduce((sum, descriptor) => sum + fs.fstatSync(descriptor).size, 0);
+    for (const descriptor of large) fs.closeSync(descriptor);
+    expect(Math.floor(written / (64 * KIB))).toBe(255);
     fs.renameSync(join(top, 'jobs'), join(top, 'done'));
     for (const task of ['0', '1'])
       expect(fs.readdirSync(join(top, 'done', task))).toHaveLength(files);

@@ -291,7 +291,13 @@ export class RealShard {
 
   /** Does something on behalf of a session. */
   async execute(session: TestSession, operation: Operation): Promise<CommandResult> {
-    return (await this.#holder?.execute(session, operation)) ?? this.#send(session, operation);
+    const here = await this.#holder?.execute(session, operation);
+    const result = here ?? (await this.#send(session, operation));
+    if (this.#holder === undefined || result.ok || result.code !== 'DELEGATED') return result;
+    // It needs the holder's share of the quota.
+    session.sent.pop();
+    await this.recall();
+    return this.#send(session, operation);
   }
 
   /** Sends a new request. */

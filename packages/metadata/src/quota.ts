@@ -1,19 +1,45 @@
-/** A volume's quota: how many bytes and inodes it may have. Only what would add to them is refused. */
+/**
+ * A volume's quota: how many bytes and inodes it may have. Only what would add to them is refused. A session that holds
+ * directories sees only a part of the volume: it has a share of what is left, and goes by that.
+ */
 import { HoldfastError } from '@holdfast/protocol';
-import { type Context, volumeOf } from './context.ts';
+import { type Context, changeVolume, volumeOf } from './context.ts';
+import { checkNothingHeld } from './held/held-directories.ts';
+import type { QuotaShare } from './held/held-record.ts';
+import { ownHold } from './held/own-hold.ts';
+import { leftOfQuota } from './held/quota-shares.ts';
 
-/** Throws EDQUOT when the volume would have too many bytes with so many more. */
-export function checkByteQuota(context: Context, addedBytes: number): void {
+/** Before the volume gets so many bytes more. EDQUOT; DELEGATED when that depends on what sessions hold. */
+export function takeQuotaBytes(context: Context, addedBytes: number): void {
   const { usedBytes, quotaBytes } = volumeOf(context);
-  const isWithin = addedBytes <= 0 || quotaBytes === 0 || usedBytes + addedBytes <= quotaBytes;
-  if (isWithin || context.isDone === true) return;
-  throw new HoldfastError('EDQUOT', undefined, { detail: { usedBytes, quotaBytes } });
+  if (addedBytes <= 0 || quotaBytes === 0) return;
+  if (!take(context, 'bytes', addedBytes))
+    throw new HoldfastError('EDQUOT', undefined, { detail: { usedBytes, quotaBytes } });
 }
 
-/** Throws EDQUOT when the volume would have too many inodes with one more. */
-export function checkInodeQuota(context: Context): void {
+/** The same before it gets one more inode. */
+export function takeQuotaInode(context: Context): void {
   const { usedInodes, quotaInodes } = volumeOf(context);
-  const isWithin = quotaInodes === 0 || usedInodes < quotaInodes;
-  if (isWithin || context.isDone === true) return;
-  throw new HoldfastError('EDQUOT', undefined, { detail: { usedInodes, quotaInodes } });
+  if (quotaInodes === 0) return;
+  if (!take(context, 'inodes', 1))
+    throw new HoldfastError('EDQUOT', undefined, { detail: { usedInodes, quotaInodes } });
+}
+
+/** False: there is not so much. */
+function take(context: Context, what: keyof QuotaShare, count: number): boolean {
+  const own = context.isHolder === true ? ownHold(context) : undefined;
+  if (own !== undefined) {
+    const left = (own.share?.[what] ?? 0) - count;
+    if (left < 0 && context.isDone !== true) return false;
+    const taken = { ...own, share: { ...own.share, [what]: Math.max(0, left) } };
+    const { heldDirectories } = volumeOf(context);
+    changeVolume(context, {
+      heldDirectories: heldDirectories.map((one) => (one === own ? taken : one)),
+    });
+    return true;
+  }
+  if (context.isDone === true || count <= (leftOfQuota(context)[what] ?? 0)) return true;
+  // Holders may not have used their shares, and may have removed files.
+  checkNothingHeld(context);
+  return false;
 }

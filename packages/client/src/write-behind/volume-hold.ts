@@ -131,7 +131,7 @@ export class VolumeHold {
     });
   }
 
-  /** Asks for more numbers for new inodes; without them nothing is held any more. */
+  /** Asks for more numbers for new inodes, and another share of the quota; without them nothing is held any more. */
   async renew(): Promise<void> {
     const [directory] = this.#directories;
     if (directory === undefined) return;

@@ -10,7 +10,7 @@ import { type Context, changeVolume, volumeOf } from '../context.ts';
 import { putHead, removeHead } from '../history.ts';
 import { outOfSight, takeNumber } from '../inodes.ts';
 import { blobKey, contentCutKey, perInodeKey, regionKey } from '../keys.ts';
-import { checkByteQuota } from '../quota.ts';
+import { takeQuotaBytes } from '../quota.ts';
 import { BLOB, type ContentCut, type InodeRecord, REGION } from '../records.ts';
 import { MARK } from '../shard-records.ts';
 import { countChunk, freeUnused, registerChunk } from './chunks.ts';
@@ -387,7 +387,7 @@ export class ContentEditor {
   #finishUse(isBeyondQuota: boolean): void {
     const { transaction, volume, nowNs } = this.#context;
     const delta = this.#allocatedBytes - this.#inode.allocatedBytes;
-    if (!isBeyondQuota) checkByteQuota(this.#context, delta);
+    if (!isBeyondQuota) takeQuotaBytes(this.#context, delta);
     if (delta !== 0) {
       const { usedBytes, orphanBytes } = volumeOf(this.#context);
       const ofOrphan = this.#inode.unlinked === 0 ? 0 : delta;

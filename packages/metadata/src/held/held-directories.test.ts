@@ -8,7 +8,7 @@ import {
   type View,
 } from '@holdfast/protocol';
 import { beforeEach, describe, expect, it } from 'vitest';
-import { TestShard } from '../test-shard.ts';
+import { inlineExtent, TestShard } from '../test-shard.ts';
 import { holdsInTheWay } from '../views.ts';
 import { HeldVolume } from './held-volume.ts';
 
@@ -196,9 +196,48 @@ describe('a directory that one session holds', () => {
     expect(shard.code(acquire(mine))).toBe('ok');
   });
 
-  it('is not held in a volume with a quota', () => {
-    const bounded = new TestShard({ quotaBytes: 1_000 });
-    const { delegation } = bounded.do(acquire(bounded.mkdir('d')));
-    expect(delegation).toEqual({ granted: false });
+  describe('in a volume with a quota', () => {
+    const quota = (quotaBytes: number, quotaInodes: number): void => {
+      shard.do({ op: 'set-quota', quotaBytes, quotaInodes });
+      hold(mine);
+    };
+    const fill = (ino: InodeNumber, length: number): Operation => {
+      const extents = [inlineExtent(0, 'x'.repeat(length))];
+      return { op: 'write-extents', ino, extents, append: true, killPrivileges: false };
+    };
+
+    it('grows by itself within a share, and asks for more in time', async () => {
+      const { ino } = shard.create('a', { parent: mine });
+      quota(4_000, 0);
+      expect(await execute(fill(ino, 100))).toMatchObject({ ok: true });
+      expect(held.isSpent).toBe(false);
+      expect(await execute(fill(ino, 900))).toMatchObject({ ok: true });
+      expect(held.isSpent).toBe(true);
+      expect(await execute(fill(ino, 1))).toBeUndefined();
+      expect(send()).toBe('ok');
+    });
+
+    it('leaves others all that is not in the share, and the rest when it was given back', () => {
+      const { ino } = shard.create('a', { parent: theirs });
+      quota(4_000, 0);
+      const by = { session: other };
+      expect(shard.code(fill(ino, 3_000), by)).toBe('ok');
+      expect(shard.code(fill(ino, 1), by)).toBe('DELEGATED');
+      expect(shard.code(fill(ino, 1))).toBe('DELEGATED');
+      shard.do({ op: 'return-delegation', directory: mine });
+      expect(shard.code(fill(ino, 1_000), by)).toBe('ok');
+      expect(shard.code(fill(ino, 1), by)).toBe('EDQUOT');
+      expect(hold(mine)).toEqual({ granted: false });
+    });
+
+    it('has a share of the inodes, too', async () => {
+      quota(0, 3 + 8);
+      for (const name of ['a', 'b']) expect(await execute(create(mine, name))).toBeDefined();
+      expect(await execute(create(mine, 'c'))).toBeUndefined();
+      const codes = Array.from({ length: 7 }, (_, n) =>
+        shard.code(create(theirs, `${n}`), { session: other }),
+      );
+      expect(codes.slice(5)).toEqual(['ok', 'DELEGATED']);
+    });
   });
 });

@@ -21,6 +21,7 @@ import { INODE, type InodeRecord } from '../records.ts';
 import { SESSION_ID } from '../shard-records.ts';
 import type { HeldDirectories } from './held-record.ts';
 import { ownHold, type Visitor } from './own-hold.ts';
+import { newShare } from './quota-shares.ts';
 
 /** A directory and the session that holds it. */
 export interface DirectoryHold {
@@ -168,6 +169,11 @@ export function checkHeldDirectories(context: Visitor): void {
   refuse(context, held(context).flatMap(placesOf).filter(isOfOthers(context)));
 }
 
+/** The same for those of the session itself, too. */
+export function checkNothingHeld(context: InVolume): void {
+  refuse(context, held(context).flatMap(placesOf));
+}
+
 /** What has to be given back before another session may see what a look asks for. */
 export function holdsToAsk(context: Visitor, wanted: View): readonly DirectoryHold[] {
   const places = held(context).flatMap(placesOf).filter(isOfOthers(context));
@@ -193,7 +199,7 @@ function seenBy(context: Visitor, wanted: View): readonly InodeNumber[] | undefi
 }
 
 /**
- * Gives a session a directory in which an inode lies, or new numbers when it has one. Answers
+ * Gives a session a directory in which an inode lies, or new numbers and a new share when it has one. Answers
  * all that it holds then; undefined: nothing has changed. DELEGATED while others may have cached what they saw in it.
  */
 export function holdDirectory(
@@ -202,9 +208,9 @@ export function holdDirectory(
   checkCaches: () => void,
 ): readonly InodeNumber[] | undefined {
   const { ordinal } = context;
-  const { quotaBytes, quotaInodes, isSingle, nextInode } = volumeOf(context);
-  // Bounds are judged by who sees all of the volume.
-  if (quotaBytes > 0 || quotaInodes > 0 || isSingle) return undefined;
+  const { isSingle, nextInode } = volumeOf(context);
+  const share = newShare(context, ordinal);
+  if (share === undefined || isSingle) return undefined;
   // What sessions do not use of their numbers must not cost the volume all that it has.
   if (nextInode > LIMITS.inodesMax / 2) return undefined;
   const chosen = choose(context, wish);
@@ -218,11 +224,12 @@ export function holdDirectory(
     return undefined;
   if (isNew) checkCaches();
   const numbers = { next: nextInode, end: nextInode + NUMBERS };
+  const bounds = Object.keys(share).length > 0 && { share };
   changeVolume(context, {
     // It had all of the volume, and does not know any more.
     isExclusive: false,
     nextInode: numbers.end,
-    heldDirectories: [...others, { holder: ordinal, directories: [...own], ...numbers }],
+    heldDirectories: [...others, { holder: ordinal, directories: [...own], ...numbers, ...bounds }],
   });
   return [...own];
 }

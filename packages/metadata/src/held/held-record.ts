@@ -9,4 +9,12 @@ export interface HeldDirectories {
   /** Numbers for inodes and contents that the session may give by itself: [next, end). */
   readonly next: number;
   readonly end: number;
+  /** Absent when the volume has no quota. */
+  readonly share?: QuotaShare;
+}
+
+/** What a session may still add to a volume without asking; each is absent when it has no bound. */
+export interface QuotaShare {
+  readonly bytes?: number;
+  readonly inodes?: number;
 }

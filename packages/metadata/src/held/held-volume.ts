@@ -23,8 +23,10 @@ import { Transaction } from '../transaction.ts';
 import { presentTree } from '../trees.ts';
 import { view } from '../views.ts';
 import { whereIsSeen } from './held-directories.ts';
+import type { QuotaShare } from './held-record.ts';
 import { type AskRecords, KnownState } from './known-state.ts';
 import { nextNumberOf, ownHold, type Visitor } from './own-hold.ts';
+import { isShareSpent } from './quota-shares.ts';
 
 /** Bytes that are kept of what is known; with more of them, {@link HeldVolume.isFull}. */
 const BYTES_MAX = 64 * 2 ** 20;
@@ -85,6 +87,8 @@ export class HeldVolume {
   #state: KnownState;
   #basis = Symbol();
   #isSpent = false;
+  /** The share of the quota, as it was after the first change. */
+  #firstShare: QuotaShare | undefined;
 
   constructor(options: HeldVolumeOptions) {
     this.#options = options;
@@ -96,7 +100,7 @@ export class HeldVolume {
     return this.#state.bytes > (this.#options.bytesMax ?? BYTES_MAX);
   }
 
-  /** The numbers for new inodes are nearly used up. */
+  /** The numbers for new inodes are nearly used up, or half of the share of the quota. */
   get isSpent(): boolean {
     return this.#isSpent;
   }
@@ -169,7 +173,10 @@ export class HeldVolume {
       state.settle();
       const visitor = this.#visitor(state);
       const own = ownHold(visitor);
-      this.#isSpent = own !== undefined && own.end - own.next < NUMBERS_MIN;
+      this.#firstShare ??= own?.share;
+      this.#isSpent =
+        own !== undefined &&
+        (own.end - own.next < NUMBERS_MIN || isShareSpent(this.#firstShare, own.share));
       done(outcome.answer, nextNumberOf(visitor));
       return outcome;
     });

@@ -19,7 +19,7 @@ import {
   takeNumber,
 } from '../inodes.ts';
 import { makeOrphan } from '../orphan-inodes.ts';
-import { checkInodeQuota } from '../quota.ts';
+import { takeQuotaInode } from '../quota.ts';
 import type { InodeRecord } from '../records.ts';
 import { putXattrs } from '../xattr-entries.ts';
 import { type Inheritance, inheritAcls } from './acls.ts';
@@ -61,7 +61,7 @@ function checkTarget({ kind, target }: Of<'create'>): void {
 }
 
 function takeInode(context: Context): void {
-  checkInodeQuota(context);
+  takeQuotaInode(context);
   changeVolume(context, { usedInodes: volumeOf(context).usedInodes + 1 });
 }
 
