@@ -40,13 +40,6 @@ interface Held {
   readonly steps: LoggedStep[];
 }
 
-/** The holder need not know of it: bytes that are moved in the background, and locks of flock(2). */
-const BESIDE: ReadonlySet<OperationName> = new Set<OperationName>([
-  'move-inline',
-  'set-lock',
-  'release-locks',
-]);
-
 /** What the shard does by itself, whoever holds the volume. */
 const OF_SHARD: ReadonlySet<OperationName> = new Set<OperationName>([
   'reclaim',
@@ -70,7 +63,8 @@ export class Holder {
       await this.release();
     if (!mayBeSentLater(operation)) {
       await this.#send();
-      if (!BESIDE.has(operation.op)) this.#held?.volume.forget();
+      // The holder need not know of bytes that are moved in the background.
+      if (operation.op !== 'move-inline') this.#held?.volume.forget();
       return undefined;
     }
     this.#held ??= await this.#hold(session, operation);

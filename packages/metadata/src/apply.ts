@@ -228,7 +228,10 @@ function run(
     return { ok: true, answer };
   } catch (error) {
     const refusal = refusalOf(error);
-    if (error instanceof CommittedRefusal) transaction.commit(state);
+    if (!(error instanceof CommittedRefusal)) return refusal;
+    // A batch has no steps that are refused.
+    if (isHolder) return { ok: false, code: 'CONFLICT', message: 'only the shard does this' };
+    transaction.commit(state);
     return refusal;
   }
 }

@@ -342,15 +342,12 @@ const HELD_OPERATIONS: ReadonlySet<OperationName> = new Set<OperationName>([
   'remove-xattr',
   'note-accesses',
   'release-orphans',
+  'set-lock',
+  'release-locks',
 ]);
 
-/**
- * Whether the exclusive holder of a volume may do an operation by itself, and send it later. A refused flock
- * may give up the lock held before: only the shard does that.
- */
+/** Whether the exclusive holder of a volume may do an operation by itself, and send it later. */
 export function mayBeSentLater(operation: Operation): boolean {
-  if (operation.op === 'set-lock') return operation.lock?.family === 'posix';
-  if (operation.op === 'release-locks') return operation.family === 'posix';
   return HELD_OPERATIONS.has(operation.op);
 }
 

@@ -69,6 +69,18 @@ it('leaves out locks that were given up, and keeps those that are held', () => {
   expect(net(take, free, take, free, take, freePart)).toEqual([RELEASE, take, freePart]);
 });
 
+it('keeps a flock whose owner has the name of one that gives up its other locks', () => {
+  const whole = {
+    type: 'write',
+    start: 0,
+    end: Number.MAX_SAFE_INTEGER,
+    owner: 'a',
+    pid: 1,
+  } as const;
+  const flock: Operation = { op: 'set-lock', ino, lock: { family: 'flock', ...whole } };
+  expect(net(flock, lock('a', 'unlock'))).toEqual([flock, RELEASE]);
+});
+
 it('gives a lock of an earlier batch up before another owner takes it', () => {
   const [other, free] = [lock('b', 'write', 5), lock('a', 'unlock')];
   expect(net(lock('a', 'unlock', 5), other, free)).toEqual([RELEASE, other]);

@@ -79,7 +79,7 @@ function releaseFor(operation: Operation): Release | undefined {
 }
 
 function keyOf(release: Release | undefined): string {
-  return release === undefined ? '' : `${release.ino}/${release.owner}`;
+  return release === undefined ? '' : `${release.ino}/${release.family}/${release.owner}`;
 }
 
 /** Writes to one file between which nothing else was done to it. */

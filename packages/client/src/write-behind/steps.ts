@@ -24,7 +24,7 @@ export function isStep(operation: Operation): boolean {
   return bytes <= STEP_BYTES_MAX;
 }
 
-/** They change nothing but locks; those of flock(2) are only kept by the shard. */
+/** They change nothing but locks. */
 export const OF_LOCKS: ReadonlySet<OperationName> = new Set<OperationName>([
   'set-lock',
   'release-locks',

@@ -182,11 +182,6 @@ export class VolumeChanges {
   ): Promise<OperationAnswer> {
     while (this.#gate.isClosed) await this.#gate.opened();
     if (this.#hold.known === undefined) return this.#inShard(operation, context, options);
-    const send = (): Promise<OperationAnswer> => this.#tell(operation, context, options);
-    if (OF_LOCKS.has(operation.op) && !mayBeSentLater(operation)) {
-      await this.sync();
-      return send();
-    }
     if (!this.#hold.isWhole) {
       // Other hosts may hold some of what it is about, and wait for what is held here.
       await this.sync();
@@ -195,9 +190,8 @@ export class VolumeChanges {
     }
     return this.#gate.alone(async () => {
       await this.sync();
-      const answer = await send();
-      this.#hold.forget();
-      return answer;
+      // Also after a refusal: that of a flock gives up the lock that was held before.
+      return this.#tell(operation, context, options).finally(() => this.#hold.forget());
     });
   }
 

@@ -87,6 +87,24 @@ it('holds nothing for a process without a successor', async () => {
   expect(behind.holdings).toMatchObject({ heldVolumes: 0, unsentChanges: 0 });
 });
 
+it('takes a flock by itself, and knows when a refused conversion has given it up', async () => {
+  const behind = begin(false);
+  await makeThreeFiles(behind);
+  let id = 8;
+  const flock = (owner: string, type: 'read' | 'write') => {
+    const lock = { family: 'flock', type, start: 0, end: 1, owner, pid: 1 } as const;
+    id += 2;
+    return behind.execute(ADDRESS, { op: 'set-lock', ino: ROOT_INODE, lock }, request(id));
+  };
+  await flock('a', 'read');
+  await flock('b', 'read');
+  expect(behind.holdings.unsentChanges).toBe(4);
+  await expect(flock('a', 'write')).rejects.toMatchObject({ code: 'EAGAIN' });
+  await flock('b', 'write');
+  expect(behind.holdings.unsentChanges).toBe(1);
+  await behind.syncAll();
+});
+
 it('sends work in bulk at its end, and what follows it at once', async () => {
   const behind = begin(true);
   await behind.inBulk(ADDRESS.volume, async () => {
