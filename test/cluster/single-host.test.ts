@@ -12,6 +12,7 @@ import { codeOf } from './error-code.ts';
 
 const LAUNCHER = fileURLToPath(new URL('../../bin/holdfast', import.meta.url));
 const { O_CREAT, O_RDONLY, O_RDWR } = constants;
+const VOID = /^(EIO|ESTALE|UNKNOWN|Unknown system error -116)$/;
 
 describe('a volume that one host at a time may use', () => {
   let cluster: LocalCluster;
@@ -98,10 +99,9 @@ describe('a volume that one host at a time may use', () => {
     } finally {
       process.kill(daemon, 'SIGCONT');
     }
-    const isVoid = /^(EIO|ESTALE|UNKNOWN|Unknown system error -116)$/;
     expect(await codeOf(late)).toMatch(/^EBUSY$|EIO|ESTALE|UNKNOWN|-116/);
-    expect(await codeOf(database.call('write', fd, Buffer.from('too late'), 0))).toMatch(isVoid);
-    expect(await codeOf(start())).toMatch(isVoid);
+    expect(await codeOf(database.call('write', fd, Buffer.from('too late'), 0))).toMatch(VOID);
+    expect(await codeOf(start())).toMatch(VOID);
     expect(await codeOf(fs.readFile(at(1, 'row')))).toBe('EBUSY');
     expect(await fs.readFile(at(0, 'row'), 'utf8')).toBe('successor');
     const told = async (): Promise<boolean> =>
@@ -151,7 +151,38 @@ describe('a volume that one host at a time may use', () => {
     await cluster.peer(0).holdfast('volume', 'set', 'db', 'access=single');
     expect(await write()).not.toBe('done');
     expect(await call(0, 'Unmount')).toEqual({});
-    expect(await write()).toMatch(/^(EIO|ESTALE|UNKNOWN|Unknown system error -116)$/);
+    expect(await write()).toMatch(VOID);
     expect(await fs.readFile(at(1, 'row'), 'utf8')).toBe('winner');
+    await stale.close();
   });
+
+  it.for([
+    ['and then wants it back', false, false],
+    ['until it is for many again', true, false],
+    ['and whose mount daemon is killed', false, true],
+  ] as const)(
+    'makes void what a host had open that is idle while another one takes it, %s',
+    async ([, isOpenedAgain, isKilled]) => {
+      const set = (access: string): Promise<string> =>
+        cluster.peer(0).holdfast('volume', 'set', 'db', `access=${access}`);
+      await set('many');
+      const idle = probe();
+      const writer = await idle.call('open', at(1, 'row'), O_RDWR);
+      const reader = await idle.call('open', at(1, 'row'), O_RDONLY);
+      await fs.writeFile(at(0, 'row'), 'before');
+      await set('single');
+      await fs.writeFile(at(0, 'row'), 'winner');
+      if (isKilled) process.kill(await cluster.peer(1).mountDaemonPid(), 'SIGKILL');
+      if (isOpenedAgain) await set('many');
+      const read = (): Promise<string> => codeOf(idle.call('read', reader, 0, 6));
+      const write = (): Promise<string> =>
+        codeOf(idle.call('write', writer, Buffer.from('stale'), 0));
+      // Either may be the first that the shard hears of this host.
+      expect(await (isOpenedAgain ? read() : write())).toMatch(VOID);
+      expect(await fs.readFile(at(1, 'row'), 'utf8')).toBe('winner');
+      expect(await write()).toMatch(VOID);
+      expect(await read()).toMatch(VOID);
+      await idle.close();
+    },
+  );
 });

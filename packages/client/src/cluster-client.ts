@@ -199,8 +199,7 @@ export class ClusterClient {
       },
       onEnded: async (volumes) => this.#fileSystem?.sessionEnded(volumes),
       onRolledBack: async (volume) => this.#fileSystem?.voided(volume, 'rollback'),
-      onUsedElsewhere: (volume) => {
-        // A host never leaves a volume in which files are open: these are from before it was for one host at a time.
+      onTaken: (volume) => {
         if (this.#fileSystem?.leaving.isOpen(volume) !== true) return;
         // They are void at once. The refusal does not wait for the kernel, which may be waiting for the refusal.
         this.#fileSystem.voided(volume, 'taken').catch(() => {});

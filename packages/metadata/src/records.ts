@@ -7,6 +7,7 @@ import { packPieces, unpackPieces } from './content/piece-codec.ts';
 import type { Piece } from './content/pieces.ts';
 import type { HeldDirectories } from './held/held-record.ts';
 import { recordType } from './record-type.ts';
+import { FOR_MANY_HOSTS, USE_FIELDS, type VolumeUse } from './use-record.ts';
 
 /** A record of which snapshots see older versions: history.ts. */
 export interface HeadRecord {
@@ -15,7 +16,7 @@ export interface HeadRecord {
 }
 
 /** A volume: bounds, use, generations. */
-export interface ShardVolumeRecord {
+export interface ShardVolumeRecord extends VolumeUse {
   readonly name: string;
   /** Counter of snapshots, >= 1: what changes now is born in this generation. */
   readonly generation: number;
@@ -57,14 +58,6 @@ export interface ShardVolumeRecord {
   readonly isClosed: boolean;
   /** A tree of a snapshot's records copied from another shard, on which a clone rests: remote-bases.ts. */
   readonly isRemoteBase: boolean;
-  /** One host at a time may use the volume: see operations/access.ts. */
-  readonly isSingle: boolean;
-  /** Then: ordinals of the sessions that use it, all of one host; void once a session has ended. */
-  readonly users: readonly number[];
-  /** Ordinal of the one of them that uses it alone; 0: none. Void once it has ended. */
-  readonly aloneUser: number;
-  /** And the hosts that have it mounted for containers, those that have lost it included. */
-  readonly attached: readonly string[];
   /** It is in the trash: nobody reaches it. */
   readonly isTrashed: boolean;
   /** Of its last way into the trash or out of it; 0: it was never there. */
@@ -73,9 +66,6 @@ export interface ShardVolumeRecord {
 
 /** A volume that was never in the trash. */
 const NEVER_TRASHED = { isTrashed: false, trashTurn: 0 } as const;
-
-/** A volume that any number of hosts may use. */
-export const FOR_MANY_HOSTS = { isSingle: false, users: [], aloneUser: 0, attached: [] } as const;
 
 /** What all volumes begin with that are neither clones nor trees of rollbacks. */
 export const NEW_VOLUME = {
@@ -96,6 +86,7 @@ export const NEW_VOLUME = {
   isRemoteBase: false,
   ...NEVER_TRASHED,
   ...FOR_MANY_HOSTS,
+  displaced: [],
 } as const;
 
 /** {@link ShardVolumeRecord} in bytes. */
@@ -121,10 +112,7 @@ export const VOLUME = recordType<ShardVolumeRecord>('volume', {
   home: { short: 'hm', absent: 0 as VolumeNumber },
   isClosed: { short: 'cl', absent: false },
   isRemoteBase: { short: 'sh', absent: false },
-  isSingle: { short: 'as', absent: false },
-  users: { short: 'us', absent: [] },
-  aloneUser: { short: 'al', absent: 0 },
-  attached: { short: 'at', absent: [] },
+  ...USE_FIELDS,
   isTrashed: { short: 'tr', absent: false },
   trashTurn: { short: 'tt', absent: 0 },
 });

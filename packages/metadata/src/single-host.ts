@@ -63,7 +63,10 @@ export function useVolume(context: Context, operation: Operation): void {
   const { op } = operation;
   // Bytes of the root stand for snapshots: backups lock them, on whichever host.
   const isBeside = BESIDE_USE.has(op) || (op === 'set-lock' && operation.ino === ROOT_INODE);
-  if (isBeside || context.session === INTERNAL_SESSION || !volumeOf(context).isSingle) return;
+  if (context.session === INTERNAL_SESSION) return;
+  // With a delegation, its mount would answer for the files of before by itself.
+  if (!isBeside || op === 'acquire-delegation') refuseDisplaced(context);
+  if (isBeside || !volumeOf(context).isSingle) return;
   if (isOutside(context)) enter(context, context.session);
   if (!BESIDE_DELEGATION.has(op)) refuseBesideAlone(context);
 }
@@ -91,17 +94,57 @@ export function enter(context: Context, session: SessionId): void {
   refuseBesideOthers(context, record.host);
   const users = openAmong(context.transaction, volumeOf(context).users);
   changeVolume(context, { users: [...users.map(({ ordinal }) => ordinal), record.ordinal] });
+  displaceOthers(context, record);
+}
+
+/** A session has got the volume: what other hosts still have open, from when it was for many, is void. */
+export function displaceOthers(context: Context, user: Omit<HostSession, 'session'>): void {
+  const { transaction } = context;
+  const before = volumeOf(context);
+  if (before.earlier.length === 0) return;
+  const others = openAmong(transaction, before.earlier).filter(
+    ({ ordinal }) => ordinal !== user.ordinal,
+  );
+  const earlier = others.filter(({ host }) => host === user.host).map(({ ordinal }) => ordinal);
+  const lost = others.filter(({ host }) => host !== user.host).map(({ ordinal }) => ordinal);
+  const still = before.displaced.filter(
+    ({ ordinal }) => !lost.includes(ordinal) && openAmong(transaction, [ordinal]).length > 0,
+  );
+  const displaced = [...still, ...lost.map((ordinal) => ({ ordinal, knownAt: 0 }))];
+  changeVolume(context, { earlier, displaced });
+}
+
+/**
+ * Refuses what a displaced session sent, or sends, in ignorance of that, however long it was idle and whoever may use the
+ * volume by now. As after a rollback: ROLLED_BACK, here with `isTaken` in its detail.
+ */
+export function refuseDisplaced(context: Context): void {
+  const own = volumeOf(context).displaced.find(({ ordinal }) => ordinal === context.ordinal);
+  if (own === undefined || (own.knownAt > 0 && context.sequence >= own.knownAt)) return;
+  const message = `volume '${volumeOf(context).name}' was given to another host since; what was open before has to be opened again`;
+  throw new HoldfastError('ROLLED_BACK', message, {
+    detail: { volume: context.home, isTaken: true },
+  });
+}
+
+/** The session has made void what it had open. */
+export function acknowledgeDisplacement(context: Context): void {
+  const { ordinal, sequence } = context;
+  const { displaced } = volumeOf(context);
+  const at = displaced.findIndex((one) => one.ordinal === ordinal && one.knownAt === 0);
+  if (at >= 0)
+    changeVolume(context, { displaced: displaced.with(at, { ordinal, knownAt: sequence }) });
 }
 
 /** A session that has not ended. */
-interface OpenSession {
+export interface HostSession {
   readonly ordinal: number;
   readonly session: SessionId;
   readonly host: string;
 }
 
 /** Those of some sessions that have not ended. */
-export function openAmong(transaction: Transaction, ordinals: readonly number[]): OpenSession[] {
+export function openAmong(transaction: Transaction, ordinals: readonly number[]): HostSession[] {
   return ordinals.flatMap((ordinal) => {
     const open = transaction.read(SESSION_ID, ordinalKey(ordinal));
     if (open === undefined) return [];
@@ -115,7 +158,7 @@ export function hostOf(transaction: Transaction, session: SessionId): string {
 }
 
 /** Whether a session is of the same host as the sender, from before it was started again: its kernel is gone. */
-export function isFromBeforeBoot({ transaction, session }: Context, user: OpenSession): boolean {
+export function isFromBeforeBoot({ transaction, session }: Context, user: HostSession): boolean {
   const [sender, other] = [session, user.session].map((one) =>
     transaction.read(SESSION, sessionKey(one)),
   );
@@ -125,8 +168,10 @@ export function isFromBeforeBoot({ transaction, session }: Context, user: OpenSe
 
 /** The host that uses the volume, if it is another one. */
 function otherUser(context: InVolume, host: string): UsedBy | undefined {
-  const { users, attached } = volumeOf(context);
-  const open = openAmong(context.transaction, users);
+  const { users, earlier, attached } = volumeOf(context);
+  // Any of those may serve containers that have been idle since the volume was for many hosts.
+  const idle = openAmong(context.transaction, earlier).filter((one) => attached.includes(one.host));
+  const open = [...openAmong(context.transaction, users), ...idle];
   const usedBy = open[0]?.host;
   if (usedBy === undefined || usedBy === host) return undefined;
   const sessions = open.map(({ session }) => session);

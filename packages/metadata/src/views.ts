@@ -27,7 +27,7 @@ import { exclusiveHolder } from './operations/volumes.ts';
 import { PastReader } from './past.ts';
 import { VOLUME } from './records.ts';
 import { SESSION } from './shard-records.ts';
-import { isOutside, isSeenOutside } from './single-host.ts';
+import { isOutside, isSeenOutside, refuseDisplaced } from './single-host.ts';
 import { snapshotSpace } from './snapshot-space.ts';
 import { listSnapshots, snapshotRecordOf } from './snapshots.ts';
 import type { StateReader, StateSource } from './state.ts';
@@ -162,6 +162,7 @@ function contextOf(
   if (!isInternal) {
     checkReachable({ transaction, volume: presentTree(transaction, home) });
     checkFence(context);
+    if (at === undefined) refuseDisplaced(context);
   }
   if (!isSeenOutside(wanted) && isOutside(context)) throw new HoldfastError('DELEGATED');
   if (isOfBase(wanted) && !isInternal) {

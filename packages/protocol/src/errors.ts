@@ -132,7 +132,7 @@ export const ERROR_TABLE = {
     409,
     9,
     'never',
-    'the volume was rolled back since; what was open before has to be opened again',
+    'the volume was rolled back since, or given to another host; what was open before has to be opened again',
   ),
   SESSION_EXPIRED: row(
     'refusal',

@@ -101,8 +101,8 @@ export type Operation =
       readonly keep: string;
     }
   /**
-   * The session has heard that the volume was rolled back, and given up what it had open there: what it
-   * sends from now on is of the time after. What it sent before (by sequence) is refused for ever.
+   * The session has heard that the volume was rolled back, or given to another host, and given up what it had open there:
+   * what it sends from now on is of the time after. What it sent before (by sequence) is refused for ever.
    */
   | { readonly op: 'acknowledge-rollback' }
   /**

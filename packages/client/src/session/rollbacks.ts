@@ -11,7 +11,7 @@ interface Known {
 /** What {@link Rollbacks} works with. */
 export interface RollbacksOptions {
   /** Makes void what was opened before, and drops what is cached of the volume. */
-  readonly forget: (volume: VolumeNumber) => Promise<void>;
+  readonly forget: (volume: VolumeNumber, isTaken: boolean) => Promise<void>;
   /** Tells the shard. */
   readonly acknowledge: (volume: VolumeNumber) => Promise<unknown>;
 }
@@ -36,20 +36,21 @@ export class Rollbacks {
 
   /**
    * What was sent after `acknowledged` was refused with ROLLED_BACK. Resolves when the rollback is
-   * acknowledged: what is sent from then on is heard. An outage on the way is thrown.
+   * acknowledged: what is sent from then on is heard. An outage on the way is thrown. `isTaken`: it was no rollback,
+   * but another host has had the volume to itself.
    */
-  async refused(volume: VolumeNumber, acknowledged: number): Promise<void> {
+  async refused(volume: VolumeNumber, acknowledged: number, isTaken: boolean): Promise<void> {
     const known = this.#of(volume);
     // It was sent before the acknowledgement, which has told everything there is to tell.
     if (known.acknowledged > acknowledged) return;
-    known.pending ??= this.#pass(volume, known).finally(() => {
+    known.pending ??= this.#pass(volume, known, isTaken).finally(() => {
       known.pending = undefined;
     });
     await known.pending;
   }
 
-  async #pass(volume: VolumeNumber, known: Known): Promise<void> {
-    await this.#options.forget(volume);
+  async #pass(volume: VolumeNumber, known: Known, isTaken: boolean): Promise<void> {
+    await this.#options.forget(volume, isTaken);
     await this.#options.acknowledge(volume);
     known.acknowledged += 1;
   }

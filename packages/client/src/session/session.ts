@@ -73,8 +73,8 @@ export interface SessionOptions {
   readonly onEnded: (volumes: readonly VolumeNumber[]) => Promise<void>;
   /** A volume was rolled back: makes void what is open there, drops what is cached of it. */
   readonly onRolledBack: (volume: VolumeNumber) => Promise<void>;
-  /** Something was refused since another host uses a volume that one host at a time may use. */
-  readonly onUsedElsewhere?: (volume: VolumeNumber) => void;
+  /** Another host has had a volume to itself since it was set to access 'single': makes void, at once, the files open there. */
+  readonly onTaken?: (volume: VolumeNumber) => void;
   /** Nanoseconds since the epoch. */
   readonly nowNs: () => bigint;
 }
@@ -110,9 +110,10 @@ export class Session {
     this.#first = options.journal.session ?? newSessionId();
     if (options.journal.session === undefined) options.journal.begin(this.#first);
     this.#rollbacks = new Rollbacks({
-      forget: async (volume) => {
+      forget: async (volume, isTaken) => {
         this.#voids.rolledBack(volume);
-        await options.onRolledBack(volume);
+        if (isTaken) options.onTaken?.(volume);
+        else await options.onRolledBack(volume);
       },
       acknowledge: async (volume) => {
         const shard = this.#shards.get(volume) as ShardId;
@@ -182,8 +183,6 @@ export class Session {
         }
         journal.done(request); // it was kept out: the next session wants a number of its own
       }
-    } catch (error) {
-      throw this.#noted(error, address.volume);
     } finally {
       if (request < 0) journal.done(request);
     }
@@ -248,7 +247,7 @@ export class Session {
     if (header.ok) return { answer: header.answer };
     const { code, message = code, detail } = header;
     const refusal = fromWireError({ code, message, ...(detail === undefined ? {} : { detail }) });
-    if (refusal.code === 'ROLLED_BACK') await this.#rolledBack(address, acknowledged);
+    if (refusal.code === 'ROLLED_BACK') await this.#rolledBack(address, acknowledged, refusal);
     if (refusal.code !== 'SESSION_EXPIRED') throw refusal;
     await this.#ended(session);
     return { isUnknown: retried };
@@ -274,25 +273,22 @@ export class Session {
         );
         return header;
       } catch (error) {
-        const code = error instanceof HoldfastError ? error.code : undefined;
+        if (!(error instanceof HoldfastError)) throw error;
         // A look changes nothing: it may be had again, and shows what is there now.
-        if (code === 'ROLLED_BACK') await this.#rolledBack(address, acknowledged);
-        else if (code === 'SESSION_EXPIRED') await this.#ended(session);
-        else throw this.#noted(error, volume);
+        if (error.code === 'ROLLED_BACK') await this.#rolledBack(address, acknowledged, error);
+        else if (error.code === 'SESSION_EXPIRED') await this.#ended(session);
+        else throw error;
       }
     }
   }
 
-  #noted(error: unknown, volume: VolumeNumber): unknown {
-    const { host, onUsedElsewhere } = this.#options;
-    const isBusy = error instanceof HoldfastError && error.code === 'EBUSY';
-    if (isBusy && (error.detail['usedBy'] ?? host) !== host) onUsedElsewhere?.(volume);
-    return error;
-  }
-
-  async #rolledBack({ shard, volume }: VolumeAddress, acknowledged: number): Promise<void> {
+  async #rolledBack(
+    { shard, volume }: VolumeAddress,
+    acknowledged: number,
+    { detail }: HoldfastError,
+  ): Promise<void> {
     this.#shards.set(volume, shard);
-    await this.#rollbacks.refused(volume, acknowledged);
+    await this.#rollbacks.refused(volume, acknowledged, detail['isTaken'] === true);
   }
 
   #with(shard: ShardId): ShardSession {

@@ -4,6 +4,7 @@ import { sessionId, TestShard } from '../test-shard.ts';
 
 const TOUCH: Operation = { op: 'set-attributes', ino: ROOT_INODE, mtime: 'now' };
 const LEAVE: Operation = { op: 'leave-volume' };
+const KNOWN: Operation = { op: 'acknowledge-rollback' };
 const ALONE: Operation = { op: 'use-alone' };
 
 /** Sessions 1 and 2, of different hosts, in a volume for one host at a time. */
@@ -44,6 +45,7 @@ describe("a volume with access 'single'", () => {
   it('is taken over when the sessions of its host have ended, and never before', () => {
     const { shard, one, two, refusal } = single(['host-1']);
     shard.do(TOUCH, one);
+    shard.do(KNOWN, two);
     expect(refusal(two)).toMatchObject({ usedBy: 'host-1', isAttached: true });
     shard.internal({ op: 'expire-session', expired: shard.session });
     expect(refusal(two)).toBeUndefined();
@@ -183,6 +185,7 @@ describe("a volume with access 'single'", () => {
     expect(() => shard.internal(change)).toThrow('DELEGATED');
     shard.do({ op: 'return-delegation' }, other);
     shard.internal(change);
+    shard.do(KNOWN, other);
     expect(shard.run(TOUCH, other)).toMatchObject({ detail: { usedBy: 'host-2' } });
   });
 
@@ -191,6 +194,7 @@ describe("a volume with access 'single'", () => {
     const other = { session: shard.session };
     shard.open(2);
     shard.internal({ op: 'set-access', access: 'single', attached: ['host-2'] });
+    shard.do(KNOWN, other);
     expect(() => shard.internal({ op: 'attach-volume', host: 'host-1' })).toThrow('DELEGATED');
     expect(shard.run(TOUCH, other)).toMatchObject({ detail: { usedBy: 'host-2' } });
   });
@@ -203,5 +207,67 @@ describe("a volume with access 'single'", () => {
     expect(shard.run(TOUCH, other)).toMatchObject({ detail: { usedBy: 'host-2' } });
     const steps = [{ timeNs: shard.nowNs, operation: TOUCH }];
     shard.do({ op: 'batch', steps, nextInode: 2 }, user);
+  });
+});
+
+describe("sessions that were there before a volume got access 'single'", () => {
+  function earlier() {
+    const shard = new TestShard();
+    const { ino } = shard.create('file');
+    const [idle, other] = [{ session: shard.session }, { session: shard.open(2) }];
+    const set = (access: 'single' | 'many', ...attached: string[]): unknown =>
+      shard.internal({ op: 'set-access', access, attached });
+    return { shard, ino, idle, other, set };
+  }
+
+  it('are refused all once another host has had it, also when it is for many again', async () => {
+    const { shard, ino, idle, other, set } = earlier();
+    const { snapshot } = shard.internal({ op: 'create-snapshot', name: 's' });
+    set('single');
+    shard.do(TOUCH, other);
+    set('many');
+    const taken = { code: 'ROLLED_BACK', detail: { isTaken: true } };
+    expect(shard.run(TOUCH, idle)).toMatchObject(taken);
+    expect(shard.run({ op: 'acquire-delegation' }, idle)).toMatchObject(taken);
+    await expect(shard.view({ view: 'attributes', ino })).rejects.toMatchObject(taken);
+    await shard.view({ view: 'attributes', ino, at: snapshot!.generation });
+    shard.do(KNOWN, idle);
+    shard.do(TOUCH, idle);
+    shard.do(TOUCH, other);
+  });
+
+  it('are refused for ever what they sent before they knew', () => {
+    const { shard, idle, set } = earlier();
+    set('single', 'host-2');
+    set('many');
+    const { sequence } = shard.command(TOUCH, idle);
+    shard.do(KNOWN, { ...idle, answeredBelow: sequence });
+    const late = { ...idle, sequence, answeredBelow: sequence };
+    expect(shard.code(TOUCH, late)).toBe('ROLLED_BACK');
+  });
+
+  it('lose nothing when their host is the first to use it, nor when they have left it since', () => {
+    const { shard, idle, other, set } = earlier();
+    set('single');
+    shard.do(TOUCH, idle);
+    shard.do(LEAVE, idle);
+    shard.do(KNOWN, other);
+    shard.do(TOUCH, other);
+    shard.do(LEAVE, other);
+    expect(shard.code(TOUCH, idle)).toBe('ok');
+  });
+
+  it('keep it for idle containers, when a command of their host has used it and ended', () => {
+    const { shard, idle, other, set } = earlier();
+    const command = { session: sessionId(3) };
+    shard.do({ op: 'open-session', host: 'host-1' }, command);
+    shard.do({ op: 'acquire-delegation' }, command);
+    set('single', 'host-1');
+    shard.do({ op: 'close-session' }, command);
+    shard.do(KNOWN, other);
+    expect(shard.run(TOUCH, other)).toMatchObject({
+      detail: { usedBy: 'host-1', isAttached: true },
+    });
+    expect(shard.code(TOUCH, idle)).toBe('ok');
   });
 });

@@ -4,16 +4,18 @@ import { HoldfastError, type Operation, type OperationAnswer } from '@holdfast/p
 import { type Context, changeVolume, volumeOf } from '../context.ts';
 import { returnDirectories } from '../held/held-directories.ts';
 import { liveSessionsKey } from '../keys.ts';
-import { FOR_MANY_HOSTS } from '../records.ts';
 import { LIVE_SESSIONS } from '../shard-records.ts';
 import {
+  displaceOthers,
   enter,
+  type HostSession,
   hostOf,
   isFromBeforeBoot,
   openAmong,
   refuseBesideAlone,
   refuseBesideOthers,
 } from '../single-host.ts';
+import { FOR_MANY_HOSTS } from '../use-record.ts';
 import { returnDelegation } from './volumes.ts';
 
 type Of<Name extends Operation['op']> = Extract<Operation, { op: Name }>;
@@ -25,11 +27,20 @@ export function setAccess(
 ): OperationAnswer {
   const isSingle = access === 'single';
   if (volumeOf(context).isSingle === isSingle) return {};
-  if (isSingle) changeVolume(context, { isSingle, users: usersLeft(context, attached), attached });
-  else {
+  if (!isSingle) {
     refuseBesideAlone(context);
     changeVolume(context, FOR_MANY_HOSTS);
+    return {};
   }
+  const users = usersLeft(context, attached);
+  // The shard does not know who has files open. Nobody has in a volume that has none, such as a new one.
+  const isUnused = volumeOf(context).usedInodes === 1 && attached.length === 0;
+  const earlier = (isUnused ? [] : allSessions(context))
+    .map(({ ordinal }) => ordinal)
+    .filter((ordinal) => !users.includes(ordinal));
+  changeVolume(context, { isSingle, users, attached, earlier });
+  const [user] = openAmong(context.transaction, users);
+  if (user !== undefined) displaceOthers(context, user);
   return {};
 }
 
@@ -50,11 +61,14 @@ function usersLeft(context: Context, attached: readonly string[]): number[] {
 }
 
 /** Ordinals of all open sessions of a host. */
-function sessionsOf({ transaction }: Context, host: string): number[] {
-  const all = transaction.read(LIVE_SESSIONS, liveSessionsKey())?.ordinals ?? [];
-  return openAmong(transaction, all)
+function sessionsOf(context: Context, host: string): number[] {
+  return allSessions(context)
     .filter((open) => open.host === host)
     .map(({ ordinal }) => ordinal);
+}
+
+function allSessions({ transaction }: Context): HostSession[] {
+  return openAmong(transaction, transaction.read(LIVE_SESSIONS, liveSessionsKey())?.ordinals ?? []);
 }
 
 export function attachVolume(context: Context, { host }: Of<'attach-volume'>): OperationAnswer {

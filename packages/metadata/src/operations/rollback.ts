@@ -19,8 +19,10 @@ import { perInodeKey, snapshotKey, snapshotNameKey, treesKey, volumeKey } from '
 import { pinsOf } from '../pins.ts';
 import { SNAPSHOT, SNAPSHOT_NAME, VOLUME } from '../records.ts';
 import { LOCKS, TREES, type TreesRecord } from '../shard-records.ts';
+import { acknowledgeDisplacement } from '../single-host.ts';
 import { snapshotOf } from '../snapshots.ts';
 import { allTrees, clientOf, treeAt, treesOf } from '../trees.ts';
+import { useIn } from '../use-record.ts';
 import { holdSnapshot } from './clones.ts';
 import { markClosed } from './release.ts';
 import { createSnapshot, generationOf } from './snapshots.ts';
@@ -83,10 +85,7 @@ export function rollbackVolume(
     isRemoteBase: false,
     isTrashed: false,
     trashTurn: present.trashTurn,
-    isSingle: present.isSingle,
-    users: present.users,
-    aloneUser: present.aloneUser,
-    attached: present.attached,
+    ...useIn(present),
   });
   moveNames(context, tree);
   moveHolds(context, tree);
@@ -133,9 +132,10 @@ function moveHolds({ transaction, volume }: Context, to: VolumeNumber): void {
   transaction.write(LOCKS, perInodeKey('locks', to, ROOT_INODE), { posix, flock: [] });
 }
 
-/** What the client sends from now on it sends in the knowledge of the last rollback. */
+/** What the client sends from now on it sends in the knowledge of the last rollback, and that it was displaced. */
 export function acknowledgeRollback(context: Context): OperationAnswer {
   const { transaction, home, origin, ordinal, sequence } = context;
+  acknowledgeDisplacement(context);
   const trees = treesOf(transaction, home);
   if (trees === undefined || origin >= trees.fenced) return {};
   const client = clientOf(context);
