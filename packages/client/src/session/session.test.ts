@@ -144,6 +144,15 @@ describe('Session', () => {
     expect(expired).toBe(1);
   });
 
+  it('of a mount is followed by another one at once, also when nobody uses the shard', async () => {
+    const session = begin(new FileJournal(directory));
+    await session.execute(ADDRESS, create('f'), request(2));
+    const ended = session.idWith(SHARD);
+    shard.expire(ended);
+    session.notice({ shard: SHARD, session: ended, notice: { notice: 'expired' } });
+    await expect.poll(() => shard.sessions.size).toBe(2);
+  });
+
   it('looks again in the new session when the old one has ended', async () => {
     const session = begin(new MemoryJournal());
     const look = { view: 'lookup', parent: ROOT_INODE, name: 'f' } as const;

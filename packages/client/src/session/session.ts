@@ -436,6 +436,8 @@ export class Session {
     this.#options.journal.succeed(shard, newSessionId());
     clearTimeout(session.timer);
     this.#sessions.delete(shard);
+    // By it the shard knows that this host lives, whose containers may be idle. After an outage, the next use begins it.
+    if (this.#options.journal.hasSuccessor) this.#opened(shard).catch(() => {});
   }
 
   /** {@link #ended} when nobody waits for it: an outage is left to the next sign of life, or use. */
