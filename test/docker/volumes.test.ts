@@ -7,6 +7,7 @@ import type { Host } from '../lab/host.ts';
 import { Lab } from '../lab/lab.ts';
 import { waitFor } from '../lab/processes.ts';
 import { packRootfs } from '../lab/rootfs.ts';
+import { expectOtherOptionsRefused } from './other-options.ts';
 import { expectTakeOver } from './take-over.ts';
 
 const PROJECT = fileURLToPath(new URL('../..', import.meta.url));
@@ -124,16 +125,15 @@ describe('Docker volumes on three hosts', () => {
     await host(1).exec(['rm', '/mnt/cluster/data/PG_VERSION']);
   });
 
-  it('is a global driver and refuses options that it does not know', async () => {
+  it('is a global driver, refuses unknown options, and other ones for a volume if told to', async () => {
     const format = '{{.Scope}} {{.Driver}}';
     const scope = await host(2).docker(['volume', 'inspect', '-f', format, 'data']);
     expect(scope.stdout.trim()).toBe('global holdfast');
-    const refused = await host(2).docker(
-      ['volume', 'create', '-d', 'holdfast', '-o', 'sise=1G', 'other'],
-      { check: false },
-    );
+    const create = ['volume', 'create', '-d', 'holdfast', '-o', 'sise=1G', 'other'];
+    const refused = await host(2).docker(create, { check: false });
     expect(refused.status).not.toBe(0);
     expect(refused.stderr).toMatch(/size/);
+    await expectOtherOptionsRefused(host(2));
   });
 
   it('makes a volume as a clone of a snapshot, and either goes on by itself', async () => {

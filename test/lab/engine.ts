@@ -68,6 +68,16 @@ export class Engine {
     await this.#host.exec(['sh', '-c', script, 'stop', signal.slice(3)]);
   }
 
+  /** Has the running engine ask these authorization plugins, until it is started again. */
+  async authorizeBy(plugins: readonly string[]): Promise<void> {
+    const configuration = { ...this.#configuration(), 'authorization-plugins': plugins };
+    writeFileSync(join(this.#dir, 'daemon.json'), JSON.stringify(configuration));
+    const reloads = (): number => this.log.split('Reloaded configuration').length;
+    const before = reloads();
+    await this.#host.exec(['sh', '-c', 'kill -HUP "$(cat /run/docker.pid)"']);
+    await waitFor('the engine to read its configuration', async () => reloads() > before, 30_000);
+  }
+
   /** Runs the Docker client against this engine. The classic builder is used: it needs no network. */
   client(args: readonly string[], options: RunOptions = {}): Promise<RunResult> {
     return run([CLIENT, '-H', `unix://${this.socket}`, ...args], {

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { claimSocket } from '@holdfast/volume-driver/claim-socket';
 import { ENGINE_SOCKET } from '@holdfast/volume-driver/engine-api';
 import { DriverFront } from '@holdfast/volume-driver/front';
+import { CreateCheck } from '@holdfast/volume-driver/front/create-check';
 import { LastingSocket } from '@holdfast/volume-driver/lasting-socket';
 import { SocketName, type SocketPaths } from '@holdfast/volume-driver/socket-name';
 import { runtimeDirectory } from './mounts/mount-target.ts';
@@ -70,6 +71,15 @@ export async function openLastingSocket(dataDirectory: string): Promise<OpenSock
   // On a host that is just joining, the engine is to wait for the driver's first start.
   name.keep(() => existsSync(stateDirectory));
   return named(lasting, name);
+}
+
+/** Answers an engine that was told to ask here before each call. No other finds it. PORT_IN_USE when another process does. */
+export async function openCreateCheck(): Promise<OpenSocket> {
+  const path = '/run/docker/plugins/holdfast.d/options';
+  await claimSocket(path);
+  const check = new CreateCheck(SOCKETS.front);
+  await check.listen(path);
+  return check;
 }
 
 function named(socket: OpenSocket, name: SocketName): OpenSocket {

@@ -4,6 +4,7 @@ import { withDeadline } from '@holdfast/waiting';
 import type { VolumeBackend, VolumeInfo } from './backend.ts';
 import type { Catalogue } from './catalogue.ts';
 import { DatabaseAdvice } from './databases.ts';
+import { COMPARE_MS } from './front/create-check.ts';
 import type { GivenUpContainers } from './given-up-containers.ts';
 import type { KeyedQueue } from './keyed-queue.ts';
 import type { LocalVolumes } from './local-volumes.ts';
@@ -135,6 +136,34 @@ export class VolumeDriver {
     });
   }
 
+  /**
+   * Why {@link create} would refuse these options for a volume that exists; undefined when it would not, or there is none.
+   * Throws outages, and DEADLINE after COMPARE_MS. It does not wait for other calls, so it never comes after a later Remove.
+   */
+  difference(name: string, options: Readonly<Record<string, string>>): Promise<string | undefined> {
+    const { backend, host } = this.#parts;
+    return withDeadline(`comparing '${name}'`, COMPARE_MS, async (signal) => {
+      const known = await backend.get(name, signal);
+      // Creating a volume again changes nothing, unless it could not be filled.
+      if (known === undefined || known.incomplete?.hasFailed === true) return undefined;
+      try {
+        const policy = parseVolumeOptions(options);
+        const [from, backup, local] = [volumeSource, backupOf, importOf].map((of) => of(options));
+        if (local !== undefined)
+          await backend.restore(name, localSource(local, host), policy, signal);
+        else if (backup !== undefined)
+          await backend.restore(name, parseBackupSource(backup), policy, signal);
+        else if (from !== undefined) await backend.clone(name, from, policy, signal);
+        else await backend.create(name, policy, signal);
+        return undefined;
+      } catch (error) {
+        if (error instanceof HoldfastError && ['CONFLICT', 'BAD_REQUEST'].includes(error.code))
+          return error.message;
+        throw error;
+      }
+    });
+  }
+
   /** A local volume of this host, which can be taken over now, or has been. */
   async #localSource(name: string, volume: string): Promise<BackupSource> {
     const { localVolumes, catalogue, host } = this.#parts;
@@ -143,7 +172,7 @@ export class VolumeDriver {
     const known = await catalogue.get(name).catch(() => undefined);
     if (known?.value === undefined || known.value.incomplete?.hasFailed === true)
       await localVolumes.directoryOf(volume);
-    return { repository: '', volume, backup: '', host };
+    return localSource(volume, host);
   }
 
   /** NOT_FOUND only when the cluster says so, never because it cannot be asked. */
@@ -378,6 +407,10 @@ export class VolumeDriver {
   ): Promise<T> {
     return this.#parts.quorum.askForContainer(what, time.atMost(CLUSTER_DEADLINE_MS), ask);
   }
+}
+
+function localSource(volume: string, host: string): BackupSource {
+  return { repository: '', volume, backup: '', host };
 }
 
 function inUse(name: string, users: readonly string[]): HoldfastError {

@@ -3,6 +3,7 @@ import { ERROR_TABLE, HoldfastError } from '@holdfast/protocol';
 import { type FastifyInstance, type FastifyReply, fastify } from 'fastify';
 import { z } from 'zod';
 import type { VolumeDriver } from './driver.ts';
+import { COMPARE } from './front/create-check.ts';
 import type { DriverLog } from './log.ts';
 import type { DriverMetrics } from './metrics.ts';
 
@@ -81,6 +82,9 @@ function addCalls(
   call('/VolumeDriver.Get', named, async ({ Name }) => ({ Volume: await driver.get(Name) }));
   call('/VolumeDriver.Path', named, ({ Name }) => ({ Mountpoint: driver.path(Name) }));
   call('/VolumeDriver.Create', creating, ({ Name, Opts }) => driver.create(Name, Opts ?? {}));
+  call(COMPARE, creating, async ({ Name, Opts }) => {
+    return { Difference: await driver.difference(Name, Opts ?? {}) };
+  });
   call('/VolumeDriver.Remove', named, ({ Name }) => driver.remove(Name));
   call('/VolumeDriver.Unmount', mounting, ({ Name, ID }) => driver.unmount(Name, ID));
   call('/VolumeDriver.Mount', mounting, async ({ Name, ID }) => {

@@ -1,4 +1,4 @@
-import { openLastingSocket } from '@holdfast/host/driver-sockets';
+import { openCreateCheck, openLastingSocket } from '@holdfast/host/driver-sockets';
 import { stopSignal } from '@holdfast/host/stop-signal';
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
@@ -12,7 +12,9 @@ export function addDockerSocket(program: Command): void {
     )
     .action(async (_options: object, command: Command) => {
       const socket = await openLastingSocket(contextOf(command).dataDirectory);
+      const check = await openCreateCheck();
       await stopSignal();
+      check.close();
       socket.close();
     });
 }
