@@ -6,6 +6,7 @@
 #   holdfast join ...                                                     (each other host: as init printed it)
 #
 # Then, on any host: docker volume create -d holdfast data
+# To stop it for a while, name the service ('stop holdfast'): the other one then tells Docker why there are no volumes.
 version: "3.7"
 
 services:
@@ -55,3 +56,15 @@ services:
       - /var/lib/docker/volumes:/var/lib/docker/volumes:ro
       # Gets the holdfast command, which runs it in this container.
       - /usr/local/bin:/host/bin
+
+  # Answers Docker while the other container is stopped or paused: Docker would wait for it at each question about any volume.
+  socket:
+    image: ${HOLDFAST_IMAGE:-holdfast:latest}
+    container_name: holdfast-socket
+    command: ["docker-socket"]
+    restart: unless-stopped
+    network_mode: none
+    healthcheck: { disable: true }
+    volumes:
+      - /run/docker/plugins:/run/docker/plugins
+      - ${HOLDFAST_DATA:-/var/lib/holdfast}:/var/lib/holdfast:ro

@@ -8,7 +8,7 @@ export function addDockerSocket(program: Command): void {
   program
     .command('docker-socket')
     .description(
-      "answer Docker while 'holdfast run' is stopped or paused, so that it does not wait; 'holdfast install' and the unit of systemd start it",
+      "answer Docker while 'holdfast run' is stopped or paused, so that it does not wait; 'holdfast install', the file for Compose and the unit of systemd start it",
     )
     .action(async (_options: object, command: Command) => {
       const socket = await openLastingSocket(contextOf(command).dataDirectory);

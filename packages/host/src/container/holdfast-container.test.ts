@@ -1,14 +1,26 @@
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { CONTAINER_HOST_CONFIG, CONTAINER_NAME } from './holdfast-container.ts';
+import {
+  CONTAINER_HOST_CONFIG,
+  CONTAINER_NAME,
+  SOCKET_CONTAINER,
+  SOCKET_HOST_CONFIG,
+} from './holdfast-container.ts';
+
+const [compose = '', socket = ''] = readFileSync(
+  new URL('../../../../docker/compose.yaml', import.meta.url),
+  'utf8',
+).split('\n  socket:\n');
+
+function bindsOf(service: string): string[] {
+  return [...service.matchAll(/^ {6}- (?:\$\{\w+:-(\S+)\}|(\/\S+?))(:\S+)$/gm)]
+    .map(([, fallback, path, rest]) => `${fallback ?? path}${rest}`)
+    .sort();
+}
 
 it('uses of the host what docker/compose.yaml does', () => {
-  const compose = readFileSync(new URL('../../../../docker/compose.yaml', import.meta.url), 'utf8');
-  const binds = [...compose.matchAll(/^ {6}- (?:\$\{\w+:-(\S+)\}|(\/\S+?))(:\S+)$/gm)].map(
-    ([, fallback, path, rest]) => `${fallback ?? path}${rest}`,
-  );
   const { Binds, CapAdd, SecurityOpt, Devices } = CONTAINER_HOST_CONFIG;
-  expect(binds.sort()).toEqual([...Binds].sort());
+  expect(bindsOf(compose)).toEqual([...Binds].sort());
   expect(compose).toContain(`container_name: ${CONTAINER_NAME}\n`);
   expect(compose).toContain(`pid: ${CONTAINER_HOST_CONFIG.PidMode}\n`);
   expect(compose).toContain(`cap_add: [${CapAdd.join(', ')}]\n`);
@@ -16,4 +28,11 @@ it('uses of the host what docker/compose.yaml does', () => {
   expect(compose).toContain(
     `devices: ["${Devices[0].PathOnHost}:${Devices[0].PathInContainer}"]\n`,
   );
+});
+
+it('has the socket that lives on beside it, as docker/compose.yaml has', () => {
+  expect(bindsOf(socket)).toEqual([...SOCKET_HOST_CONFIG.Binds].sort());
+  expect(socket).toContain(`container_name: ${SOCKET_CONTAINER}\n`);
+  expect(socket).toContain('command: ["docker-socket"]\n');
+  expect(socket).toContain(`restart: ${SOCKET_HOST_CONFIG.RestartPolicy.Name}\n`);
 });

@@ -8,7 +8,7 @@ import { z } from 'zod';
 export const CONTAINER_NAME = 'holdfast';
 
 /** The container beside it that answers Docker while it is stopped or paused. */
-const SOCKET_CONTAINER = 'holdfast-socket';
+export const SOCKET_CONTAINER = 'holdfast-socket';
 
 /** Seconds that it gets to store what was written, and to unmount. */
 const STOP_SECONDS = 90;
@@ -36,6 +36,13 @@ export const CONTAINER_HOST_CONFIG = {
     '/var/lib/docker/volumes:/var/lib/docker/volumes:ro',
     '/usr/local/bin:/host/bin',
   ],
+} as const;
+
+/** The same for {@link SOCKET_CONTAINER}. */
+export const SOCKET_HOST_CONFIG = {
+  NetworkMode: 'none',
+  RestartPolicy: { Name: 'unless-stopped' },
+  Binds: ['/run/docker/plugins:/run/docker/plugins', '/var/lib/holdfast:/var/lib/holdfast:ro'],
 } as const;
 
 const containerSchema = z.object({
@@ -94,11 +101,7 @@ async function renewSocketContainer(api: EngineApi, image: string): Promise<void
     Image: image,
     Cmd: ['docker-socket'],
     Healthcheck: { Test: ['NONE'] },
-    HostConfig: {
-      NetworkMode: 'none',
-      RestartPolicy: { Name: 'unless-stopped' },
-      Binds: ['/run/docker/plugins:/run/docker/plugins', '/var/lib/holdfast:/var/lib/holdfast:ro'],
-    },
+    HostConfig: SOCKET_HOST_CONFIG,
   });
   await api.call('POST', `${path}/start`);
 }
