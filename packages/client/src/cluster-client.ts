@@ -273,8 +273,8 @@ export class ClusterClient {
   }
 
   /** See {@link missingPeers}. */
-  missingPeers(): Promise<string | undefined> {
-    return missingPeers(this.cluster).catch((error: unknown) => {
+  missingPeers(isPatient: boolean): Promise<string | undefined> {
+    return missingPeers(this.cluster, isPatient).catch((error: unknown) => {
       void this.cluster.refresh(); // so that the next look has a map
       throw error;
     });

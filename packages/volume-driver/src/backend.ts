@@ -66,6 +66,9 @@ export interface VolumeBackend {
   detach(name: string, host: string, signal?: AbortSignal): Promise<void>;
   /** Has the volume's status name the database, on every host. */
   noteDatabase(name: string, database: Database, signal?: AbortSignal): Promise<void>;
-  /** Which hosts are missing for any decision, for people; undefined when enough of them answer. Takes seconds. UNREACHABLE: none has ever answered. */
-  missingPeers(): Promise<string | undefined>;
+  /**
+   * Which hosts are missing for any decision, for people; undefined when enough of them answer. Takes seconds, and more
+   * when it `isPatient` with hosts that are there but slow. UNREACHABLE: none has ever answered.
+   */
+  missingPeers(isPatient: boolean): Promise<string | undefined>;
 }

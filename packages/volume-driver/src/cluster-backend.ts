@@ -113,8 +113,8 @@ export class ClusterBackend implements VolumeBackend {
     return this.#client.volumes.noteDatabase(name, database, signal);
   }
 
-  missingPeers(): Promise<string | undefined> {
-    return this.#client.missingPeers();
+  missingPeers(isPatient: boolean): Promise<string | undefined> {
+    return this.#client.missingPeers(isPatient);
   }
 
   /** Undefined: another host has taken the volume over, which ended every use here. */

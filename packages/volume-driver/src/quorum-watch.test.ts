@@ -1,11 +1,12 @@
 import { HoldfastError } from '@holdfast/protocol';
 import { expect, it, onTestFinished } from 'vitest';
+import type { VolumeBackend } from './backend.ts';
 import { QuorumWatch } from './quorum-watch.ts';
 
 const never = (): Promise<never> => new Promise(() => {});
 const nobody = () => Promise.reject(new HoldfastError('UNREACHABLE', 'no peer answers'));
 
-function watch(missingPeers: () => Promise<string | undefined>, startingMs: number): QuorumWatch {
+function watch(missingPeers: VolumeBackend['missingPeers'], startingMs: number): QuorumWatch {
   const quorum = new QuorumWatch({ missingPeers }, startingMs);
   quorum.start();
   onTestFinished(() => quorum.close());
@@ -33,7 +34,11 @@ it('says what to do when a cluster that has a quorum is slow', async () => {
 it('refuses a question after one look without a quorum, and lets a container wait for more', async () => {
   const next = Promise.withResolvers<undefined>();
   const looks = [Promise.resolve('h2 is missing')];
-  const quorum = watch(() => looks.shift() ?? next.promise, 0);
+  const patience: boolean[] = [];
+  const quorum = watch((isPatient) => {
+    patience.push(isPatient);
+    return looks.shift() ?? next.promise;
+  }, 0);
   onTestFinished(() => next.resolve(undefined));
   const answer = Promise.withResolvers<string>();
   const mounted = quorum.askForContainer('mounting', 1e9, () => answer.promise);
@@ -42,4 +47,5 @@ it('refuses a question after one look without a quorum, and lets a container wai
     await expect(quorum.ask('asking', 1e9, never)).rejects.toThrow('asking: h2 is missing');
   answer.resolve('mounted');
   expect(await mounted).toBe('mounted');
+  expect(patience).toEqual([true, false]);
 });

@@ -41,7 +41,8 @@ export class QuorumWatch {
     const startedAtMs = performance.now() + startingMs;
     this.#rounds = new Rounds(async () => {
       try {
-        this.#missing = await backend.missingPeers();
+        // Hosts that were there a moment ago may only be busy.
+        this.#missing = await backend.missingPeers(this.#misses === 0);
         this.#isStarting = false;
       } catch (error) {
         this.#missing = `${(error as Error).message}. Start Holdfast there, or mend the network; then it goes on by itself`;
