@@ -3,6 +3,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { claimSocket } from '@holdfast/volume-driver/claim-socket';
+import type { WatchedDriver } from '@holdfast/volume-driver/driver-watch';
 import { ENGINE_SOCKET } from '@holdfast/volume-driver/engine-api';
 import { DriverFront } from '@holdfast/volume-driver/front';
 import { CreateCheck } from '@holdfast/volume-driver/front/create-check';
@@ -38,7 +39,7 @@ export function driverStateDirectory(dataDirectory: string): string {
 /** Answers the engine from now on. PORT_IN_USE when another process does. */
 export async function openDriverFront(
   dataDirectory: string,
-  onStuck: () => void,
+  driver: WatchedDriver,
 ): Promise<OpenSocket> {
   await claimSocket(SOCKETS.front);
   const stateDirectory = driverStateDirectory(dataDirectory);
@@ -46,7 +47,7 @@ export async function openDriverFront(
     driverPath: innerDriverSocket(),
     engineSocket: ENGINE_SOCKET,
     stateDirectory,
-    onStuck,
+    driver,
   });
   await front.listen(SOCKETS.front);
   const name = new SocketName(SOCKETS, 'front');

@@ -1,5 +1,6 @@
 /** Starts the processes of `holdfast run`, and starts again what ends. */
 import { type ChildProcess, spawn } from 'node:child_process';
+import { isAtWork } from './at-work.ts';
 
 /** Milliseconds before a part that ended is started again: at first, and at most. */
 const RESTART_MS_MIN = 200;
@@ -38,7 +39,17 @@ export class Supervisor {
   /** Kills a part that no longer answers; it is started again like any that ends. */
   replace(name: string): void {
     this.#report('part.stuck', { part: name });
-    this.#running.find(({ part }) => part.name === name)?.child?.kill('SIGKILL');
+    this.#childOf(name)?.kill('SIGKILL');
+  }
+
+  /** Whether a part is {@link isAtWork}. */
+  isBusy(name: string): boolean {
+    const pid = this.#childOf(name)?.pid;
+    return pid === undefined || isAtWork(pid);
+  }
+
+  #childOf(name: string): ChildProcess | undefined {
+    return this.#running.find(({ part }) => part.name === name)?.child;
   }
 
   async #keep(entry: { part: Part; child: ChildProcess | undefined }): Promise<void> {

@@ -77,7 +77,10 @@ async function runHost(
   const openFront = async () => {
     refuseSecond(dataDirectory);
     if (!options.driver) return undefined;
-    return openDriverFront(dataDirectory, () => supervisor.replace('volume-driver'));
+    return openDriverFront(dataDirectory, {
+      isBusy: () => supervisor.isBusy('volume-driver'),
+      replace: () => supervisor.replace('volume-driver'),
+    });
   };
   // Before the larger modules are loaded: when the host boots, Docker waits for this socket.
   let front = existsSync(driverStateDirectory(dataDirectory)) ? await openFront() : undefined;

@@ -67,7 +67,7 @@ describe('the socket in front of the volume driver', () => {
     const frozen = createServer().listen(driverPath);
     await once(frozen, 'listening');
     const stuck = Promise.withResolvers<void>();
-    await startFront({ probeMs: 10, onStuck: stuck.resolve });
+    await startFront({ driver: { tickMs: 10, isBusy: () => false, replace: stuck.resolve } });
     const created = ask('/VolumeDriver.Create', { Name: 'new' });
     expect(await ask('/VolumeDriver.List')).toMatchObject({ Volumes: [{ Name: 'old' }] });
     await stuck.promise;

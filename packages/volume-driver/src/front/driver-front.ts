@@ -16,6 +16,7 @@ import {
   SIGN_OF_LIFE,
   sendCall,
 } from './calls.ts';
+import { DriverWatch, type WatchedDriver } from './driver-watch.ts';
 import { EngineBoot } from './engine-boot.ts';
 import { ACTIVATE, localAnswer, MOUNT, refusal, refusalAtBoot, UNMOUNT } from './local-answers.ts';
 
@@ -26,10 +27,6 @@ const AGAIN_MS = 50;
 /** Milliseconds that a question waits for the driver, which itself waits 1,500 for the cluster; and for one that seems away. */
 const QUESTION_MS = 1_700;
 const CHANCE_MS = 100;
-/** Milliseconds between two probes of the driver, and for its answer. */
-const PROBE_MS = 1_000;
-/** Probes in a row without an answer after which it is stuck. They are counted, since the whole host may have stood still. */
-const STUCK_PROBES = 5;
 
 /** Options of {@link DriverFront}. */
 export interface DriverFrontOptions {
@@ -39,11 +36,10 @@ export interface DriverFrontOptions {
   readonly stateDirectory: string;
   /** The engine's API socket. Default: an engine that boots waits like any other. */
   readonly engineSocket?: string;
-  /** The driver takes connections and does not answer: it should be replaced. */
-  readonly onStuck?: () => void;
-  /** PATIENCE_MS and PROBE_MS, but for tests. */
+  /** Default: a driver that stands still is not replaced. */
+  readonly driver?: WatchedDriver;
+  /** PATIENCE_MS, but for tests. */
   readonly patienceMs?: number;
-  readonly probeMs?: number;
 }
 
 const PROBE: PluginCall = { method: 'GET', path: '/healthz', body: '' };
@@ -52,6 +48,7 @@ const PROBE: PluginCall = { method: 'GET', path: '/healthz', body: '' };
 export class DriverFront {
   readonly #options: DriverFrontOptions;
   readonly #boot: EngineBoot;
+  readonly #watch: DriverWatch | undefined;
   readonly #closed = new AbortController();
   readonly #server = callServer((call) => this.#answer(call));
   /** Since when the driver has not answered; undefined while it does. */
@@ -62,6 +59,8 @@ export class DriverFront {
   constructor(options: DriverFrontOptions) {
     this.#options = options;
     this.#boot = new EngineBoot(options.engineSocket);
+    this.#watch =
+      options.driver && new DriverWatch(options.driver, (signal) => this.#send(PROBE, signal));
   }
 
   /** Throws the system's error when there is a file at the path already. */
@@ -69,7 +68,7 @@ export class DriverFront {
     await once(this.#server.listen(path), 'listening');
     chmodSync(path, 0o600); // whoever may talk to it may remove volumes
     this.#boot.ask(this.#closed.signal); // a managed plugin starts with its engine, and is not activated
-    void this.#watch(); // until it is closed
+    void this.#watch?.run(this.#closed.signal); // until it is closed
   }
 
   /** Removes the socket, and refuses the calls that still wait. */
@@ -82,6 +81,7 @@ export class DriverFront {
     if (call.path === SIGN_OF_LIFE.path) return json({});
     // Health and metrics are the driver's own.
     if (call.method !== 'POST') return (await this.#send(call)) ?? json(refusal(call.path), 503);
+    this.#watch?.lookNow();
     const refused = new AbortController();
     const handed = this.#activation.then(() => this.#handOn(call, refused.signal));
     if (call.path === ACTIVATE) {
@@ -126,17 +126,5 @@ export class DriverFront {
     const reply = await sendCall(this.#options.driverPath, call, signal);
     this.#awaySinceMs = reply === undefined ? (this.#awaySinceMs ?? performance.now()) : undefined;
     return reply;
-  }
-
-  async #watch(): Promise<void> {
-    const { probeMs = PROBE_MS, onStuck } = this.#options;
-    if (onStuck === undefined) return;
-    for (let missed = 0; !this.#closed.signal.aborted; ) {
-      const late = AbortSignal.timeout(probeMs);
-      await this.#send(PROBE, late);
-      missed = late.aborted ? missed + 1 : 0;
-      if (missed === STUCK_PROBES) onStuck();
-      if (missed === 0) await delay(probeMs, undefined, { ref: false });
-    }
   }
 }
