@@ -1,4 +1,5 @@
 /** What Docker is told, and how soon, while a part of Holdfast is away. Times are printed, not judged. */
+import { setTimeout as delay } from 'node:timers/promises';
 import type { Way } from '../guides/ways.ts';
 import type { Host } from '../lab/host.ts';
 import type { Lab } from '../lab/lab.ts';
@@ -53,6 +54,49 @@ async function showAbsences(host: Host, way: Way): Promise<void> {
   }
 }
 
+/** Milliseconds for which a majority stands still, as on a machine that is too busy. */
+const STALL_MS = 3_000;
+
+/** The host whose peer leads the shard that has the list of volumes, once all peers run. */
+async function leader(lab: Lab): Promise<Host> {
+  const ask = ['holdfast', '--json', 'status', '--wait'];
+  let stdout = '';
+  // One that has just ended is not missed yet by the others.
+  for (const host of lab.hosts) ({ stdout } = await host.exec(ask, { timeoutMs: 300_000 }));
+  const { shards, nodes } = JSON.parse(stdout) as {
+    shards: { leader: number }[];
+    nodes: { number: number; name: string }[];
+  };
+  return lab.host(nodes.find(({ number }) => number === shards[0]?.leader)?.name ?? '');
+}
+
+/** While a majority lives, volumes are made and removed. */
+async function showElections(lab: Lab): Promise<void> {
+  const change = async (host: Host): Promise<string> => {
+    const made = await timed(host, ['volume', 'create', '-d', 'holdfast', 'brief'], /^brief\n$/);
+    return `${made}, ${await timed(host, ['volume', 'rm', 'brief'], /^brief\n$/)}`;
+  };
+  const besides = (host: Host): [Host, Host] =>
+    lab.hosts.filter((other) => other !== host) as [Host, Host];
+
+  const killed = await leader(lab);
+  await signal(killed, 'KILL', / node --host-note/);
+  console.log(`the leader was killed: ${await change(besides(killed)[0])}`);
+
+  const cutOff = await leader(lab);
+  await lab.partition(cutOff);
+  console.log(`the leader was cut off: ${await change(besides(cutOff)[0])}`);
+  await lab.heal();
+
+  const stalled = await leader(lab);
+  const [asking, third] = besides(stalled);
+  await Promise.all([stalled.stall(), third.stall()]);
+  const thawed = delay(STALL_MS).then(() => Promise.all([stalled.thaw(), third.thaw()]));
+  const [took] = await Promise.all([change(asking), thawed]);
+  console.log(`the leader and another host stand still for ${STALL_MS / 1000} s: ${took}`);
+  await leader(lab);
+}
+
 /** Throws when an answer is wrong. The cluster is well again afterwards. */
 export async function showAnswers(lab: Lab, way: Way): Promise<void> {
   const host = lab.host(1);
@@ -67,11 +111,14 @@ export async function showAnswers(lab: Lab, way: Way): Promise<void> {
 
   await signal(host, 'STOP', / volume-driver /);
   console.log(`the driver is frozen: ${await questions()}, ${await read()}`);
+  await signal(host, 'STOP', / volume-driver /);
+  console.log(`it is frozen again: ${await read()}`);
 
   await signal(host, 'KILL', /fuse-mount\/src\/main/);
   console.log(`the mount daemon was killed: ${await read()}`);
 
   await showAbsences(host, way);
+  await showElections(lab);
 
   await lab.partition(host);
   const missing = /no quorum: h[23], h[23] cannot be reached/;
