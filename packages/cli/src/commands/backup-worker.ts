@@ -18,12 +18,12 @@ export function addWorker(backup: Command): void {
     .action(async ({ jobs: jobsMax }: { jobs: number }, command: Command) => {
       const { dataDirectory } = contextOf(command);
       const signal = stopReason((name) => `stopped by ${name}`);
+      setPriority(NICE); // before it loads its modules: the peer starts at the same time
       const [{ createLog, renewClient }, { BackupWorker }] = await Promise.all([
         import('@holdfast/node'),
         import('@holdfast/volume-jobs/worker/worker'),
       ]);
       const log = createLog('info').child({ part: 'backup-worker' });
-      setPriority(NICE);
       const client = await ClusterClient.create({ dataDirectory });
       client.watchCertificate({
         renew: async (addresses) => {

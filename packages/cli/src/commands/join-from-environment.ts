@@ -6,7 +6,7 @@ import type { Command } from 'commander';
 import { joinHere } from './join.ts';
 
 /** Milliseconds between two looks whether somebody has made the host a member. */
-const MEMBER_LOOK_MS = 500;
+const MEMBER_LOOK_MS = 100;
 
 /**
  * Makes a new host a member, as `run` does: with the token and peer of HOLDFAST_JOIN_TOKEN and HOLDFAST_JOIN_PEER, which the

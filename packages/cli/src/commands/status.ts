@@ -30,7 +30,7 @@ export function addStatus(program: Command): void {
 
 /** Milliseconds that `--wait` waits, and between two looks. */
 const WAIT_MS_MAX = 600_000;
-const LOOK_MS = 1_000;
+const LOOK_MS = 250;
 
 /** The status when the cluster's health is ok. DEADLINE when it does not become so. */
 async function soundStatus({ startingAdmin, output }: CommandContext): Promise<ClusterStatus> {

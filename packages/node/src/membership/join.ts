@@ -40,7 +40,7 @@ import { parseToken, type Token } from './tokens.ts';
 const CONNECT_MS_MAX = 5_000;
 const ANSWER_MS_MAX = 20_000;
 const TRIES_MS_MAX = 30_000;
-const PAUSE_MS = 500;
+const PAUSE_MS = 200;
 
 /** Options of {@link joinCluster}. */
 export interface JoinOptions extends PeerOptions {
