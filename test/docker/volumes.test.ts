@@ -382,7 +382,7 @@ describe('Docker volumes on three hosts', () => {
       command.exec((await compose(lost, ['logs', '--no-color'])).stdout)?.[1];
     await waitFor('what to do', async () => (await logged()) !== undefined, 60_000);
     const empty = ['run', '--rm', '-v', 'safe:/data', '--volume-driver', 'holdfast', BASE, 'true'];
-    expect((await lost.docker(empty, { check: false })).status).not.toBe(0);
+    await expect(lost.docker(empty)).rejects.toThrow(/Holdfast is stopped or paused/);
     expect((await lost.exec(['ls', '-A', '/var/lib/holdfast', '/mnt/cluster'])).stdout).toBe(
       '/mnt/cluster:\n\n/var/lib/holdfast:\n',
     );

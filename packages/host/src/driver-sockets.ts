@@ -1,6 +1,6 @@
 /** Where Docker finds the volume driver of `holdfast run`. */
 
-import { existsSync } from 'node:fs';
+import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { claimSocket } from '@holdfast/volume-driver/claim-socket';
 import type { WatchedDriver } from '@holdfast/volume-driver/driver-watch';
@@ -20,6 +20,9 @@ const SOCKETS: SocketPaths = {
   lasting: '/run/docker/plugins/holdfast.d/lasting',
   front: '/run/docker/plugins/holdfast.d/front',
 };
+
+/** There until the host boots: the engine may know the driver, also when the data directory has been lost since. */
+const SERVED = '/run/docker/plugins/holdfast.d/served';
 
 /** One that the engine may be talking to. */
 export interface OpenSocket {
@@ -49,6 +52,7 @@ export async function openDriverFront(
     stateDirectory,
     driver,
   });
+  writeFileSync(SERVED, '');
   await front.listen(SOCKETS.front);
   const name = new SocketName(SOCKETS, 'front');
   const socket = named(front, name);
@@ -70,7 +74,7 @@ export async function openLastingSocket(dataDirectory: string): Promise<OpenSock
   await lasting.listen(SOCKETS.lasting);
   const name = new SocketName(SOCKETS, 'lasting');
   // On a host that is just joining, the engine is to wait for the driver's first start.
-  name.keep(() => existsSync(stateDirectory));
+  name.keep(() => existsSync(stateDirectory) || existsSync(SERVED));
   return named(lasting, name);
 }
 

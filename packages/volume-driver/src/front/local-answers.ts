@@ -55,7 +55,7 @@ export function refusalAtBoot(path: string): object {
 /** The answer when all of `holdfast run` is away. */
 export function refusalWhileStopped(path: string): object {
   const wayOut =
-    "start it ('systemctl start holdfast', or 'docker start holdfast'), or try again in a few seconds if it is starting";
+    "start it ('systemctl start holdfast', or 'docker start holdfast'), or try again in a few seconds if it is starting; if it runs, see what 'holdfast status' says";
   return failure(path, 'Holdfast is stopped or paused on this host', wayOut);
 }
 
