@@ -1,8 +1,9 @@
 import { randomBytes } from 'node:crypto';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { type LocalCluster, startLocalCluster, until } from '../demo/local-cluster.ts';
+import { Probe } from '../posix/support/probe.ts';
 
 const KIB = 1024;
 
@@ -59,6 +60,46 @@ describe('a volume that one host holds', () => {
     expect(fs.existsSync(join(here, 'wanted'))).toBe(false);
     fs.writeFileSync(join(there, 'wanted'), 'made');
     expect(fs.readFileSync(join(here, 'wanted'), 'utf8')).toBe('made');
+  });
+
+  it('lets its programs test locks, wait for them and hand them over without a commit for each', async () => {
+    const { here, there } = await held('locks');
+    const programs = await Promise.all(
+      [new Probe(), new Probe()].map(async (probe) => {
+        onTestFinished(() => probe.close());
+        return { probe, fd: await probe.call('open', join(here, 'first'), fs.constants.O_RDWR) };
+      }),
+    );
+    const [one, two] = programs as [(typeof programs)[0], (typeof programs)[0]];
+    const commits = (): Promise<number> => cluster.metric('holdfast_raft_propose_seconds_count');
+    const before = await commits();
+    await one.probe.call('lock', one.fd, 'set', 'write', 0, 1);
+    for (let round = 0; round < 200; round++) {
+      const [owner, other] = round % 2 === 0 ? [one, two] : [two, one];
+      await owner.probe.call('write', owner.fd, Buffer.of(round), 0);
+      expect(await other.probe.call('lock', other.fd, 'get', 'write', 0, 1)).toMatchObject({
+        type: 1,
+      });
+      const waiting = other.probe.call('lock', other.fd, 'wait', 'write', 0, 1);
+      await owner.probe.call('write', owner.fd, Buffer.of(round), 1);
+      await Promise.all([waiting, owner.probe.call('lock', owner.fd, 'set', 'unlock', 0, 1)]);
+    }
+    expect((await commits()) - before).toBeLessThan(200);
+
+    await two.probe.call('lock', two.fd, 'set', 'write', 1, 1);
+    const crossing = programs.map(({ probe, fd }, at) =>
+      probe.call('lock', fd, 'wait', 'write', 1 - at, 1),
+    );
+    await expect(Promise.race(crossing)).rejects.toMatchObject({ code: 'EDEADLK' });
+    const outside = new Probe();
+    onTestFinished(() => outside.close());
+    const fd = await outside.call('open', join(there, 'first'), fs.constants.O_RDWR);
+    await expect(outside.call('lock', fd, 'set', 'write', 0, 1)).rejects.toMatchObject({
+      code: 'EAGAIN',
+    });
+    // The one who was told gives way, and then the other.
+    await Promise.allSettled(programs.map(({ probe, fd }) => probe.call('close', fd)));
+    await outside.call('lock', fd, 'wait', 'write', 0, 2);
   });
 
   it('is held in parts by hosts that work side by side below one directory, up to its quota', async () => {

@@ -222,7 +222,9 @@ function answerOf(
     case 'test-lock': {
       if (context.at !== undefined) return {};
       const conflict = conflictingLock(context, wanted.ino, wanted.lock);
-      return conflict === undefined ? {} : { conflict };
+      if (conflict === undefined) return {};
+      const isOwn = holdersOf(context, wanted).every(({ session }) => session === context.session);
+      return isOwn ? { conflict, isOwn } : { conflict };
     }
     case 'wait-for-lock':
       return { isFree: conflictingLock(context, wanted.ino, wanted.lock) === undefined };

@@ -102,7 +102,8 @@ export interface ViewAnswers {
     readonly contentVersion: number;
   };
   seek: { readonly offset: number };
-  'test-lock': { readonly conflict?: LockRequest };
+  /** `isOwn`: all locks in the way are those of the session that asks. */
+  'test-lock': { readonly conflict?: LockRequest; readonly isOwn?: boolean };
   'wait-for-lock': { readonly isFree: boolean };
   space: VolumeSpace;
   'stored-bytes': { readonly bytes: number };

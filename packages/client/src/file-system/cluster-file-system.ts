@@ -80,6 +80,8 @@ export class ClusterFileSystem implements FileSystem {
     this.#locks = new Locks({
       session: options.session,
       volumeOf: (node, context) => this.#metadata.volumeBeside(node, context),
+      isHeld: (volume) => options.session.isBehind(volume),
+      confirm: (node) => this.lockWanted(node),
       change: (...how) => this.#change(...how),
     });
     this.#list = new VolumeList(
@@ -382,8 +384,7 @@ export class ClusterFileSystem implements FileSystem {
   }
 
   async releaseLocks(node: NodeReference, family: 'posix' | 'flock', owner: string): Promise<void> {
-    const operation = { op: 'release-locks', ino: node.ino, family, owner } as const;
-    await this.#change(node, operation, this.#session.internalContext());
+    await this.#locks.release(node, family, owner);
   }
 
   async space(node: NodeReference, context: RequestContext): Promise<SpaceAnswer> {

@@ -1,21 +1,31 @@
 /** File locks, as fcntl(2) and flock(2) have them. */
+import { EventEmitter, once } from 'node:events';
 import {
   HoldfastError,
   type LockRequest,
   type NodeReference,
   type Operation,
   type RequestContext,
+  type VolumeNumber,
   type VolumeRecord,
 } from '@holdfast/protocol';
+import { pause } from '@holdfast/waiting';
 import type { Session } from '../session/session.ts';
 import { addressOf } from './file-data.ts';
 
 /** Milliseconds for the holder of a lock to say that it has it: the session of a host that died ends before. */
 const CONFIRM_MS_MAX = 15_000;
 
+/** Milliseconds that a lock is waited for on this host alone. Then the shard hears of it, and looks for a deadlock. */
+const WAIT_HERE_MS = 50;
+
 /** What {@link Locks} works with. */
 export interface LocksOptions {
   readonly session: Pick<Session, 'internalContext' | 'moment' | 'view'>;
+  /** Whether this host keeps the locks of a volume by itself just now. */
+  readonly isHeld: (volume: VolumeNumber) => boolean;
+  /** Resolves when the locks of all that was closed here before are given up. */
+  readonly confirm: (node: NodeReference) => Promise<void>;
   /** The volume of a node. Throws ESTALE when it is gone. */
   readonly volumeOf: (node: NodeReference, context: RequestContext) => Promise<VolumeRecord>;
   /** Has the shard apply an operation, unless what was begun at `moment` is void by now. */
@@ -27,9 +37,11 @@ export interface LocksOptions {
   ) => Promise<unknown>;
 }
 
-/** Locks of files, which the shards keep. */
+/** Locks of files. The shards keep them; programs of the host that holds a volume settle theirs among themselves. */
 export class Locks {
   readonly #options: LocksOptions;
+  /** Emits `volume/inode` when a program of this host has changed its locks of a file. */
+  readonly #changes = new EventEmitter().setMaxListeners(0);
 
   constructor(options: LocksOptions) {
     this.#options = options;
@@ -41,9 +53,13 @@ export class Locks {
     lock: LockRequest,
     context: RequestContext,
   ): Promise<LockRequest | undefined> {
-    const { session, volumeOf } = this.#options;
+    const { session, volumeOf, isHeld, confirm } = this.#options;
     const address = addressOf(await volumeOf(node, context));
     const view = { view: 'test-lock', ino: node.ino, lock } as const;
+    if (isHeld(node.volume) && (await isDoneInTime(confirm(node)))) {
+      const { conflict, isOwn } = await session.view(address, view, context.signal);
+      if (conflict === undefined || isOwn === true) return conflict;
+    }
     return confirmedConflict(
       (confirmed, signal) => session.view(address, { ...view, confirmed }, signal),
       context,
@@ -57,17 +73,17 @@ export class Locks {
     { wait }: { readonly wait: boolean },
     context: RequestContext,
   ): Promise<void> {
-    const { session, volumeOf, change } = this.#options;
+    const { session, volumeOf, isHeld } = this.#options;
     const operation = { op: 'set-lock', ino: node.ino, lock } as const;
     if (lock.type === 'unlock') {
-      await change(node, operation, context);
+      await this.#change(node, operation, context);
       return;
     }
     const { moment } = session;
     // Each try is a request of its own, as the answer to the first is kept; and none of the caller's, whose
     // number would keep the answers to all later requests while this one waits.
     const tryLock = async (): Promise<void> => {
-      await change(node, operation, session.internalContext(), moment);
+      await this.#change(node, operation, session.internalContext(), moment);
     };
     if (!wait) {
       await takeLock(tryLock, async () => (await this.test(node, lock, context)) !== undefined);
@@ -76,11 +92,62 @@ export class Locks {
     const address = addressOf(await volumeOf(node, context));
     const look = async (waitedMs: number): Promise<{ isFree: boolean }> => {
       const view = { view: 'wait-for-lock', ino: node.ino, lock, waitedMs } as const;
-      const { isFree } = await session.view(address, view, context.signal);
+      const askShard = async (signal: AbortSignal | undefined): Promise<boolean> =>
+        (await session.view(address, view, signal)).isFree;
+      const isFreeNow = async (signal: AbortSignal): Promise<boolean> =>
+        !(
+          'conflict' in
+          (await session.view(address, { view: 'test-lock', ino: node.ino, lock }, signal))
+        );
+      const isFree = isHeld(node.volume)
+        ? await this.#waitHere(node, { askShard, isFreeNow }, context)
+        : await askShard(context.signal);
       // The file may have become void meanwhile, which only another try tells.
       return { isFree: isFree || session.moment !== moment };
     };
     await waitForLock(tryLock, look, context);
+  }
+
+  /** Gives up all locks that an owner has of a file. */
+  async release(node: NodeReference, family: LockRequest['family'], owner: string): Promise<void> {
+    const operation = { op: 'release-locks', ino: node.ino, family, owner } as const;
+    await this.#change(node, operation, this.#options.session.internalContext());
+  }
+
+  async #change(...[node, ...how]: Parameters<LocksOptions['change']>): Promise<void> {
+    await this.#options.change(node, ...how);
+    this.#changes.emit(keyOf(node));
+  }
+
+  /** Whether a lock is worth another try: as soon as a program of this host has freed it, or as the shard says. */
+  async #waitHere(
+    node: NodeReference,
+    {
+      askShard,
+      isFreeNow,
+    }: Record<'askShard' | 'isFreeNow', (signal: AbortSignal) => Promise<boolean>>,
+    context: RequestContext,
+  ): Promise<boolean> {
+    const over = new AbortController();
+    const signal = AbortSignal.any([over.signal, ...(context.signal ? [context.signal] : [])]);
+    const here = async (): Promise<boolean> => {
+      while (!signal.aborted) {
+        const changed = once(this.#changes, keyOf(node), { signal }).catch(() => {});
+        if (await isFreeNow(signal)) return true;
+        await changed;
+      }
+      throw new HoldfastError('EINTR');
+    };
+    const there = async (): Promise<boolean> => {
+      await pause(WAIT_HERE_MS, signal);
+      if (signal.aborted) throw new HoldfastError('EINTR');
+      return askShard(signal);
+    };
+    try {
+      return await Promise.race([here(), there()]);
+    } finally {
+      over.abort();
+    }
   }
 }
 
@@ -142,6 +209,21 @@ export async function waitForLock(
     }
     while (!(await look(Math.round(performance.now() - beganAtMs))).isFree);
   }
+}
+
+/** A mount that is very busy reads no more requests for a while, and so cannot know of all files that were closed. */
+async function isDoneInTime(confirming: Promise<void>): Promise<boolean> {
+  const late = Promise.withResolvers<boolean>();
+  const timer = setTimeout(late.resolve, WAIT_HERE_MS, false);
+  try {
+    return await Promise.race([confirming.then(() => true), late.promise]);
+  } finally {
+    clearTimeout(timer);
+  }
+}
+
+function keyOf({ volume, ino }: NodeReference): string {
+  return `${volume}/${ino}`;
 }
 
 function isRefusal(error: unknown): boolean {

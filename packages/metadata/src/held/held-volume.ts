@@ -59,8 +59,9 @@ const LOOKS_HERE: ReadonlySet<View['view']> = new Set<View['view']>([
 ]);
 
 /** Whether {@link HeldVolume.view} answers a look. */
-export function isLookHere({ view: name, at }: View): boolean {
-  return at === undefined && LOOKS_HERE.has(name);
+export function isLookHere(wanted: View): boolean {
+  if (wanted.at !== undefined) return false;
+  return wanted.view === 'test-lock' ? wanted.confirmed !== true : LOOKS_HERE.has(wanted.view);
 }
 
 /** Which volume is held, by whom. */
@@ -234,6 +235,8 @@ export class HeldVolume {
         const where = isWhole ? 'inside' : whereIsSeen(visitor, wanted);
         if (where !== 'inside') return where;
         const answer = await view(state, { session, volume, view: wanted });
+        // Others give their locks up without telling.
+        if ('conflict' in answer && answer.isOwn !== true) return 'across';
         // Files with several names are listed here, and changed elsewhere.
         const listed = 'entries' in answer ? answer.entries : [];
         const isInside = ({ attributes: { ino } }: (typeof listed)[number]): boolean =>
