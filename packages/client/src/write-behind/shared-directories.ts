@@ -2,7 +2,7 @@
 import { type InodeNumber, LIMITS } from '@holdfast/protocol';
 
 /** Milliseconds: who wants a directory so soon after it was granted may be at work there. */
-const AT_WORK_MS = 30_000;
+const AT_WORK_MS = 2_000;
 /** Milliseconds for which it is then avoided. They are few, because the other host may just have looked in once. */
 const AVOIDED_MS = 10_000;
 /** Milliseconds within which the same thing is no news. */

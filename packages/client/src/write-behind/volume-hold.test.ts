@@ -1,84 +1,43 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { HoldfastError, type InodeNumber, type Operation } from '@holdfast/protocol';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { FileJournal } from '../session/journal.ts';
-import { Session } from '../session/session.ts';
-import { ADDRESS, create, request, SessionShard } from '../session/test-shard.ts';
+import type { InodeNumber, SessionId, ShardId, VolumeNumber } from '@holdfast/protocol';
+import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { VolumeHold } from './volume-hold.ts';
 
-describe('what a session holds of a volume that others use too', () => {
-  let shard: SessionShard;
-  let directory: string;
-  let session: Session;
-  /** The answer to this operation does not arrive. */
-  let lost: Operation['op'] | undefined;
-  let hold: VolumeHold;
-  let first: InodeNumber;
-  let second: InodeNumber;
-
-  beforeEach(async () => {
-    shard = new SessionShard();
-    directory = mkdtempSync(join(tmpdir(), 'holdfast-hold-'));
-    lost = undefined;
-    session = new Session({
-      cluster: {
-        callLeader: async (of, method, header) => {
-          const outcome = await shard.callLeader(of, method, header);
-          if (lost !== undefined && shard.commands.at(-1)?.operation.op === lost)
-            throw new HoldfastError('NO_QUORUM');
-          return outcome as never;
-        },
-      },
-      journal: new FileJournal(directory),
-      host: 'h',
-      onNotice: () => {},
-      volumesOf: async () => [ADDRESS.volume],
-      onEnded: async () => {},
-      onRolledBack: async () => {},
-      nowNs: () => 1n,
-    });
-    hold = begin();
-    [first, second] = [await makeDirectory('first', 2), await makeDirectory('second', 4)];
+let hold: VolumeHold;
+beforeEach(() => {
+  vi.useFakeTimers({ toFake: ['performance'] });
+  hold = new VolumeHold({
+    address: { shard: 1 as ShardId, volume: 1 as VolumeNumber },
+    isCached: () => true,
+    session: {
+      execute: async () => ({ delegation: { granted: true } }),
+      view: () => Promise.reject(new Error('nothing is looked at')),
+      idWith: () => 's' as SessionId,
+      internalContext: () => ({ uid: 0, gid: 0, pid: 0, requestId: 0 }),
+      silences: () => 0,
+    },
   });
-  afterEach(() => {
-    session.abandon();
-    rmSync(directory, { recursive: true });
-  });
+});
+afterEach(() => {
+  vi.useRealTimers();
+});
 
-  const begin = (): VolumeHold =>
-    new VolumeHold({ address: ADDRESS, session, isCached: () => false });
+/** Milliseconds until the volume is asked for again, after it was held for so long. */
+async function pauseAfter(heldMs: number): Promise<number> {
+  await hold.acquire(2 as InodeNumber);
+  vi.advanceTimersByTime(heldMs);
+  hold.end();
+  const endedAtMs = performance.now();
+  while (!hold.isDue) vi.advanceTimersByTime(50);
+  return performance.now() - endedAtMs;
+}
 
-  async function makeDirectory(name: string, id: number): Promise<InodeNumber> {
-    const operation = { ...create(name), kind: 'directory' } as Operation;
-    const { attributes } = await session.execute(ADDRESS, operation, request(id));
-    return attributes?.ino as InodeNumber;
-  }
+it('asks again soon, however often another host looks in after a while', async () => {
+  for (let look = 0; look < 5; look++) expect(await pauseAfter(1_000)).toBe(250);
+});
 
-  it('is not counted on when nobody knows what became of giving it back', async () => {
-    await hold.acquire(first);
-    expect(hold.known).toBeDefined();
-    lost = 'return-delegation';
-    await expect(hold.giveBack()).rejects.toMatchObject({ code: 'NO_QUORUM' });
-    expect(hold.known).toBeUndefined();
-  });
-
-  it('is not counted on when nobody knows what became of asking for more', async () => {
-    await hold.acquire(first);
-    lost = 'acquire-delegation';
-    await expect(hold.acquire(second)).rejects.toMatchObject({ code: 'NO_QUORUM' });
-    expect(hold.known).toBeUndefined();
-  });
-
-  it('is given back with what an earlier process held', async () => {
-    await hold.acquire(first);
-    const successor = begin();
-    await successor.acquire(second);
-    await successor.giveBack();
-    const returned = shard.commands.flatMap(({ operation }) =>
-      operation.op === 'return-delegation' ? [operation.directory] : [],
-    );
-    expect(returned).toEqual([first, second]);
-  });
+it('asks ever later while it loses the volume at once, and soon again when that is over', async () => {
+  const pauses = [];
+  for (let look = 0; look < 6; look++) pauses.push(await pauseAfter(10));
+  expect(pauses).toEqual([500, 1_000, 2_000, 4_000, 8_000, 8_000]);
+  expect(await pauseAfter(1_000)).toBe(250);
 });

@@ -12,11 +12,16 @@ import { cachedBytesDropped } from '@holdfast/wire';
 import type { Session, VolumeAddress } from '../session/session.ts';
 import { SharedDirectories } from './shared-directories.ts';
 
-/** Milliseconds until a volume is asked for again that others use too: at first, and at most. */
+/** Milliseconds until it is asked again after a refusal. */
 const ASK_AGAIN_MS = 2_000;
-const ASK_AGAIN_MS_MAX = 60_000;
-/** Milliseconds that it must have been held for the next pause to be short again. */
-const CALM_MS = 30_000;
+/**
+ * Milliseconds until it is asked again after a hold has ended. A host that looks in now and then costs the shortest pause each
+ * time. Beside one that is at work there, pauses grow to the longest.
+ */
+const PAUSE_MS_MIN = 250;
+const PAUSE_MS_MAX = 8_000;
+/** Milliseconds in which a hold has spared more commits than it has cost. */
+const WORTH_IT_MS = 500;
 
 /** Milliseconds without a delegation after which others seem to use the volume too: who is alone has one sooner. */
 const BESIDE_OTHERS_MS = 1_000;
@@ -43,7 +48,7 @@ export class VolumeHold {
   readonly #directories = new Set<InodeNumber>();
   readonly #shared = new SharedDirectories(() => performance.now());
   #askAtMs = 0;
-  #pauseMs = ASK_AGAIN_MS;
+  #pauseMs = PAUSE_MS_MIN;
   #heldAtMs = 0;
   /** Since when it is being changed without a delegation of the volume. */
   #besideOthersSinceMs: number | undefined;
@@ -142,8 +147,8 @@ export class VolumeHold {
   /** Another host wants a directory, or (the root) to change the volume. Then one below it may be worth asking for soon. */
   wanted(directory: InodeNumber): void {
     if (!this.#shared.recalled(directory)) return;
-    this.#pauseMs = ASK_AGAIN_MS / 2;
-    this.#askAtMs = Math.min(this.#askAtMs, performance.now() + ASK_AGAIN_MS);
+    this.#pauseMs = PAUSE_MS_MIN;
+    this.#askAtMs = Math.min(this.#askAtMs, performance.now() + PAUSE_MS_MIN);
   }
 
   /**
@@ -195,8 +200,8 @@ export class VolumeHold {
     if (this.#known === undefined) return;
     this.lose();
     const now = performance.now();
-    const isCalm = now - this.#heldAtMs > CALM_MS;
-    this.#pauseMs = isCalm ? ASK_AGAIN_MS : Math.min(ASK_AGAIN_MS_MAX, 2 * this.#pauseMs);
+    const wasWorthIt = now - this.#heldAtMs > WORTH_IT_MS;
+    this.#pauseMs = wasWorthIt ? PAUSE_MS_MIN : Math.min(PAUSE_MS_MAX, 2 * this.#pauseMs);
     this.#askAtMs = now + this.#pauseMs;
   }
 
