@@ -29,13 +29,11 @@ export async function follow(lab: Lab, path: string, tell: Tell = () => {}): Pro
       .replaceAll(/\bhost(\d)\b/g, 'h$1')
       .replaceAll(/\b10\.0\.0\.(\d)\b/g, '10.77.0.$1')
       .replaceAll('HFTKN-1-…', token);
-    const result = await runLine(
-      lab,
-      command.at === 'build' ? 'h1' : command.at.replace('host', 'h'),
-      text,
-    );
-    token = /HFTKN-1-[0-9a-f-]+/.exec(result.stdout)?.[0] ?? token;
-    judge(command, result);
+    const hosts = command.at.replace('build', 'host1').replaceAll('host', 'h').split(',');
+    for (const result of await Promise.all(hosts.map((host) => runLine(lab, host, text)))) {
+      token = /HFTKN-1-[0-9a-f-]+/.exec(result.stdout)?.[0] ?? token;
+      judge(command, result);
+    }
   }
 }
 

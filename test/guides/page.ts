@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 
 /** One command of a page, as its reader types it. */
 export interface GuideCommand {
-  /** Who types it: host1, host2, ..., or `build`, where the image is made. */
+  /** Who types it: host1, host2, ..., or `build`, where the image is made. Several, with commas, do so at the same time. */
   readonly at: string;
   readonly text: string;
   /** Lines that the page shows below it; `…` stands for anything. */
@@ -12,8 +12,8 @@ export interface GuideCommand {
   readonly place: string;
 }
 
-/** A prompt of the guides: `host1# ` or `build$ `. */
-const PROMPT = /^(host\d|build)[#$] (.*)$/;
+/** A prompt of the guides: `host1# `, `host1,host2# ` or `build$ `. */
+const PROMPT = /^(host\d(?:,host\d)*|build)[#$] (.*)$/;
 
 /** The end of a document that a command reads from the lines below it. */
 const HERE = /<<'(\w+)'$/m;
