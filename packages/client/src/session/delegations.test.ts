@@ -109,11 +109,17 @@ describe('delegations', () => {
     expect(events).toEqual(['forget', 'give back']);
   });
 
-  it('are not asked for again at once after a recall, and ever later when recalls go on', async () => {
+  it('are not asked for again at once after a recall, and ever later while each is recalled at once', async () => {
     const { delegations, events, world, settle, forgotten } = bench();
-    for (const pauseMs of [4_000, 8_000]) {
+    const turns = [
+      { heldMs: 0, pauseMs: 1_000 },
+      { heldMs: 0, pauseMs: 2_000 },
+      { heldMs: 1_500, pauseMs: 500 },
+    ];
+    for (const { heldMs, pauseMs } of turns) {
       delegations.used(VOLUME);
       await settle();
+      world.now += heldMs;
       delegations.recalled(VOLUME);
       await forgotten();
       events.length = 0;

@@ -8,9 +8,11 @@ import { HoldfastError, LIMITS, type OperationAnswer, type VolumeNumber } from '
 const VALID_MS_MIN = 1_000;
 export const VALID_MS_MAX = LIMITS.sessionTrustMs;
 /** Milliseconds after a recall before the volume is asked for again: at first, and at most. */
-const COOL_MS_MIN = 2_000;
-const COOL_MS_MAX = 60_000;
+const COOL_MS_MIN = 500;
+const COOL_MS_MAX = 16_000;
 /** Milliseconds that a delegation must have been held for the next pause to be short again. */
+const WORTH_IT_MS = 1_000;
+/** Milliseconds after which it has been held for long. */
 const CALM_MS = 30_000;
 
 /** What one volume's delegation is to this client. */
@@ -119,8 +121,9 @@ export class Delegations {
   recalled(volume: VolumeNumber): void {
     const hold = this.#of(volume);
     if (hold.state === 'returning') return;
+    const wasWorthIt = hold.state === 'held' && this.#options.nowMs() - hold.heldAtMs > WORTH_IT_MS;
     hold.state = 'returning';
-    hold.coolMs = this.#isCalm(hold) ? COOL_MS_MIN : Math.min(COOL_MS_MAX, hold.coolMs * 2);
+    hold.coolMs = wasWorthIt ? COOL_MS_MIN : Math.min(COOL_MS_MAX, hold.coolMs * 2);
     void this.#giveBack(volume, hold);
   }
 
