@@ -9,6 +9,7 @@ import {
   type InodeNumber,
   type Operation,
   ROOT_INODE,
+  type SessionId,
 } from '@holdfast/protocol';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { FileJournal } from '../session/journal.ts';
@@ -310,6 +311,50 @@ describe('changes of a volume', () => {
     await vi.advanceTimersByTimeAsync(1_000);
     await recalled;
     expect(await names(daemon)).toEqual(['first', 'f']);
+  });
+
+  it('are not lost when the share of the quota is renewed while one is on its way to the shard', async () => {
+    shard.internal({ op: 'set-quota', quotaBytes: 0, quotaInodes: 20 }, ADDRESS.volume);
+    const { changes, session, losses } = start();
+    const inside = (name: string) => ({ ...create(name), parent: 2 }) as Operation;
+    await session.execute(
+      ADDRESS,
+      { ...create('mine'), kind: 'directory' } as Operation,
+      request(2),
+    );
+    await session.execute(
+      ADDRESS,
+      { ...create('all'), kind: 'directory' } as Operation,
+      request(4),
+    );
+    const other = '2'.repeat(16) as SessionId;
+    const ofOther = { v: 1, session: other, answeredBelow: 0, timeNs: 1n } as const;
+    const theirs: Operation[] = [
+      { op: 'open-session', host: 'other' },
+      { op: 'acquire-delegation', exclusive: true, around: 3 as InodeNumber },
+    ];
+    for (const [at, operation] of theirs.entries()) {
+      const command = { ...ofOther, sequence: at + 1, volume: at, operation };
+      await shard.callLeader(SHARD, 'meta.execute', { command });
+    }
+    for (const id of [6, 8]) await changes.execute(inside(`f${id}`), request(id));
+    expect([changes.isHeld, changes.isWhole]).toEqual([true, false]);
+    shard.expire(other);
+
+    const [sent, arrival] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+    shard.before = async ({ operation }) => {
+      if (operation.op !== 'create') return;
+      sent.resolve();
+      await arrival.promise;
+    };
+    const late = changes.execute({ ...create('late'), parent: 3 } as Operation, request(20));
+    await sent.promise;
+    for (const id of [22, 24, 26]) await changes.execute(inside(`f${id}`), request(id));
+    expect(operations().at(-1)).toBe('acquire-delegation');
+    arrival.resolve();
+    await late;
+    await changes.sync();
+    expect(losses).toEqual([]);
   });
 
   it('that met an outage are sent again, and keep others waiting', async () => {

@@ -97,6 +97,10 @@ export class VolumeHold {
    */
   async acquire(around: InodeNumber): Promise<void> {
     this.#askAtMs = performance.now() + ASK_AGAIN_MS;
+    await this.#ask(around, { mayBeWhole: true });
+  }
+
+  async #ask(around: InodeNumber, { mayBeWhole }: { readonly mayBeWhole: boolean }): Promise<void> {
     const { session, address, isCached } = this.#options;
     const ask = async (
       where: Pick<Acquisition, 'around' | 'shared'>,
@@ -110,7 +114,7 @@ export class VolumeHold {
     let granted: Granted | undefined;
     try {
       const shared = this.#shared.all;
-      const whole = async () => (isCached() ? ask({}) : undefined);
+      const whole = async () => (mayBeWhole && isCached() ? ask({}) : undefined);
       const part = () => ask({ around, shared });
       granted =
         shared.length > 0
@@ -136,12 +140,16 @@ export class VolumeHold {
     });
   }
 
-  /** Asks for more numbers for new inodes, and another share of the quota; without them nothing is held any more. */
+  /**
+   * Asks for more numbers for new inodes, and another share of the quota; without them nothing is held any more. Never for
+   * more of the volume: changes elsewhere may be on their way to the shard, and would be missing in what is known here.
+   */
   async renew(): Promise<void> {
     const [directory] = this.#directories;
-    if (directory === undefined) return;
-    await this.acquire(directory);
-    if (this.#known?.isSpent === true) await this.giveBack();
+    const spent = this.#known;
+    if (directory === undefined || spent?.isSpent !== true) return;
+    await this.#ask(directory, { mayBeWhole: false });
+    if (this.#known === spent) await this.giveBack();
   }
 
   /** Another host wants a directory, or (the root) to change the volume. Then one below it may be worth asking for soon. */
