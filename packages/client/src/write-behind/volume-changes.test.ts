@@ -313,30 +313,37 @@ describe('changes of a volume', () => {
     expect(await names(daemon)).toEqual(['first', 'f']);
   });
 
-  it('are not lost when the share of the quota is renewed while one is on its way to the shard', async () => {
-    shard.internal({ op: 'set-quota', quotaBytes: 0, quotaInodes: 20 }, ADDRESS.volume);
-    const { changes, session, losses } = start();
-    const inside = (name: string) => ({ ...create(name), parent: 2 }) as Operation;
-    await session.execute(
-      ADDRESS,
-      { ...create('mine'), kind: 'directory' } as Operation,
-      request(2),
-    );
-    await session.execute(
-      ADDRESS,
-      { ...create('all'), kind: 'directory' } as Operation,
-      request(4),
-    );
+  /** Makes the directories 2 and 3, and has another session do something then. */
+  async function besideOther({ session }: Daemon, theirs: Operation): Promise<SessionId> {
+    for (const id of [2, 4]) {
+      const operation = { ...create(`d${id}`), kind: 'directory' } as Operation;
+      await session.execute(ADDRESS, operation, request(id));
+    }
     const other = '2'.repeat(16) as SessionId;
-    const ofOther = { v: 1, session: other, answeredBelow: 0, timeNs: 1n } as const;
-    const theirs: Operation[] = [
-      { op: 'open-session', host: 'other' },
-      { op: 'acquire-delegation', exclusive: true, around: 3 as InodeNumber },
-    ];
-    for (const [at, operation] of theirs.entries()) {
+    const ofOther = { v: 1, session: other, answeredBelow: 0, timeNs: 1n };
+    for (const [at, operation] of [{ op: 'open-session', host: 'other' }, theirs].entries()) {
       const command = { ...ofOther, sequence: at + 1, volume: at, operation };
       await shard.callLeader(SHARD, 'meta.execute', { command });
     }
+    return other;
+  }
+
+  it('that are only locks ask for no directory, which other readers would have to forget', async () => {
+    const daemon = start();
+    await besideOther(daemon, { op: 'acquire-delegation' });
+    const lock = { family: 'flock', type: 'read', start: 0, end: 1, owner: 'a', pid: 1 } as const;
+    await daemon.changes.execute({ op: 'set-lock', ino: 2 as InodeNumber, lock }, request(6));
+    await daemon.changes.view({ view: 'attributes', ino: ROOT_INODE });
+    expect(shard.commands.at(-1)?.operation).toEqual({ op: 'acquire-delegation', exclusive: true });
+  });
+
+  it('are not lost when the share of the quota is renewed while one is on its way to the shard', async () => {
+    shard.internal({ op: 'set-quota', quotaBytes: 0, quotaInodes: 20 }, ADDRESS.volume);
+    const daemon = start();
+    const { changes, losses } = daemon;
+    const around = 3 as InodeNumber;
+    const other = await besideOther(daemon, { op: 'acquire-delegation', exclusive: true, around });
+    const inside = (name: string) => ({ ...create(name), parent: 2 }) as Operation;
     for (const id of [6, 8]) await changes.execute(inside(`f${id}`), request(id));
     expect([changes.isHeld, changes.isWhole]).toEqual([true, false]);
     shard.expire(other);

@@ -54,6 +54,8 @@ export class VolumeChanges {
   #sent = 0;
   /** Programs that wait for a lock. */
   #lockWaits = 0;
+  /** Where the shard was last told to change something, since more was asked for. */
+  #changedAt: InodeNumber | undefined;
   /** The last batch met an outage: programs wait for the next one, and hear of it. */
   #isStuck = false;
   /** Grows when unsent changes are lost. */
@@ -412,11 +414,15 @@ export class VolumeChanges {
   /** The volume is being changed: holding it exclusively would be worth it, or that part of it. */
   #wish(operation: Operation): void {
     const { session, address } = this.#options;
-    const around = placeOf(operation);
-    if (around === undefined || this.#gate.isClosed || !this.#hold.isDue) return;
+    const place = placeOf(operation);
+    // Who only reads takes locks too: a directory for that would cost all other readers their caches.
+    if (!OF_LOCKS.has(operation.op)) this.#changedAt = place ?? this.#changedAt;
+    if (place === undefined || this.#gate.isClosed || !this.#hold.isDue) return;
     // The word that others may look could arrive later, and end what was granted.
     if (this.#sharing !== undefined || !session.hasAmpleRoom(address.shard)) return;
     const acquire = async (): Promise<void> => {
+      const around = this.#changedAt;
+      this.#changedAt = undefined;
       await this.sync();
       await this.#hold.acquire(around);
     };

@@ -92,15 +92,18 @@ export class VolumeHold {
   }
 
   /**
-   * Asks for the whole volume, or else for a directory in which an inode lies. Throws outages: then nobody can
-   * say what is held, and nothing is counted on.
+   * Asks for the whole volume, or else for a directory in which an inode lies, if one is given. Throws outages: then nobody
+   * can say what is held, and nothing is counted on.
    */
-  async acquire(around: InodeNumber): Promise<void> {
+  async acquire(around: InodeNumber | undefined): Promise<void> {
     this.#askAtMs = performance.now() + ASK_AGAIN_MS;
     await this.#ask(around, { mayBeWhole: true });
   }
 
-  async #ask(around: InodeNumber, { mayBeWhole }: { readonly mayBeWhole: boolean }): Promise<void> {
+  async #ask(
+    around: InodeNumber | undefined,
+    { mayBeWhole }: { readonly mayBeWhole: boolean },
+  ): Promise<void> {
     const { session, address, isCached } = this.#options;
     const ask = async (
       where: Pick<Acquisition, 'around' | 'shared'>,
@@ -115,7 +118,7 @@ export class VolumeHold {
     try {
       const shared = this.#shared.all;
       const whole = async () => (mayBeWhole && isCached() ? ask({}) : undefined);
-      const part = () => ask({ around, shared });
+      const part = async () => (around === undefined ? undefined : ask({ around, shared }));
       granted =
         shared.length > 0
           ? ((await part()) ?? (await whole()))
