@@ -81,6 +81,12 @@ describe('a host that is taken out for maintenance', () => {
     await first?.stop();
     await cluster.peer(3).holdfast('node', 'rm', 'h1');
     expect((await nodes()).map(({ name }) => name)).toEqual(['h2', 'h3', 'h4']);
+    first?.startNode();
+    await until('h1 says that it is refused', async () => {
+      const said = await first?.holdfast('--json', 'status').catch(() => '');
+      return said?.includes('"host.refused"') === true;
+    });
+    await first?.stop();
     await cluster.peer(1).stopMount();
     await cluster.peer(1).killNode();
     const copy = await fs.readFile(join(cluster.peer(2).mountPath, 'v', 'f'));

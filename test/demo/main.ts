@@ -100,6 +100,7 @@ async function stop(status: number): Promise<void> {
   stopping = true;
   say('stopping and cleaning up');
   await cluster.close();
+  if (status === 0) say('done, and nothing is left behind');
   process.exitCode = status;
 }
 

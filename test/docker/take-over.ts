@@ -49,4 +49,10 @@ export async function expectTakeOver(
   const isThere = async (): Promise<boolean> => (await run(other, 'again')).stdout === 'hello';
   await waitFor('the other volume', isThere, 120_000);
   await expectSame('again', 28);
+
+  // Who keeps the name has two volumes of it.
+  await holdfast('volume', 'create', 'old');
+  const doctor = await host.docker(['exec', 'holdfast', 'holdfast', 'doctor'], { check: false });
+  expect(doctor.stdout).toMatch(/local volume 'old' of Docker hides Holdfast's/);
+  await holdfast('volume', 'rm', 'old', '--force');
 }

@@ -193,11 +193,13 @@ async function serve(core: Core): Promise<void> {
   const schedules = new SnapshotSchedules({ ...core, now: Date.now });
   const jobs = new BackupJobs({ ...core, now: Date.now, clock: () => performance.now() });
   const backups = new BackupWatch({ ...core, now: Date.now, jobs });
+  let heartbeat: HeartbeatSender | undefined;
   const source = {
     repair: () => repair.status(),
     copies: () => copies.progress(),
     space: () => store.space(),
     diskFailure: () => store.failure,
+    refusal: () => heartbeat?.refusal,
     silences: () => liveness.silences(),
     schedules: () => schedules.status(),
     backups: () => backups.status(),
@@ -219,7 +221,7 @@ async function serve(core: Core): Promise<void> {
   await listenWire(core);
   repair.start();
   const discovery = beginDiscovery(core);
-  const heartbeat = beginHeartbeat(core, { liveness, discovery, store });
+  heartbeat = beginHeartbeat(core, { liveness, discovery, store });
   const controller = new Controller({ ...core, liveness });
   controller.start();
   teardown.add('controller', () => controller.close());

@@ -76,6 +76,14 @@ export class LocalVolumes {
     return (await this.#volume(name).catch(() => undefined))?.Driver === 'local';
   }
 
+  /** The names of all local volumes; none without an engine. */
+  async names(): Promise<readonly string[]> {
+    const filters = encodeURIComponent(JSON.stringify({ driver: ['local'] }));
+    const answer = await this.#engine.call('GET', `/volumes?filters=${filters}`).catch(() => ({}));
+    const listed = z.object({ Volumes: z.array(z.object({ Name: z.string() })) }).safeParse(answer);
+    return listed.data?.Volumes.map(({ Name }) => Name) ?? [];
+  }
+
   /** Whether a directory of the host is seen here. A container may have another one of the name that somebody chose. */
   async #isSeen(directory: string, isChosen: boolean): Promise<boolean> {
     try {

@@ -5,8 +5,9 @@ import { checkData, checkMachine } from '@holdfast/host/doctor/machine-check';
 import { checkMount } from '@holdfast/host/doctor/mount-check';
 import { mountPoint } from '@holdfast/host/mounts/mount-point';
 import type { ClusterStatus } from '@holdfast/node';
-import { HoldfastError } from '@holdfast/protocol';
-import { ENGINE_SOCKET } from '@holdfast/volume-driver/engine-api';
+import { HoldfastError, type VolumeRecord } from '@holdfast/protocol';
+import { ENGINE_SOCKET, EngineApi } from '@holdfast/volume-driver/engine-api';
+import { LocalVolumes } from '@holdfast/volume-driver/local-volumes';
 import type { Command } from 'commander';
 import { type CommandContext, contextOf } from '../context.ts';
 import { EXIT } from '../failures.ts';
@@ -34,6 +35,7 @@ export function addDoctor(program: Command): void {
         ...(await checkMount(mountPoint(options.mountPath))),
         await checkDriver({ driver: options.socket, engine: options.engine }),
         await cluster(context),
+        ...(await hiddenVolumes(context, options.engine)),
       ];
       context.output.result(findings, () =>
         findings.map(({ ok, check, message }) => `${ok ? 'ok  ' : 'FAIL'}  ${check}: ${message}`),
@@ -42,6 +44,22 @@ export function addDoctor(program: Command): void {
       if (failed === 0) return;
       context.output.progress(`${failed} of ${findings.length} checks failed`);
       process.exitCode = EXIT.failure;
+    });
+}
+
+/** Only when there are some. Docker makes a local volume of each name that a container wants and nobody has just then. */
+async function hiddenVolumes(context: CommandContext, engine: string): Promise<Finding[]> {
+  const local = await new LocalVolumes(new EngineApi(engine)).names();
+  if (local.length === 0) return [];
+  // The check of the cluster tells why it does not answer.
+  const { volumes } = await context
+    .admin<{ volumes: VolumeRecord[] }>('GET', '/v1/volumes')
+    .catch(() => ({ volumes: [] }));
+  return volumes
+    .filter(({ name }) => local.includes(name))
+    .map(({ name }) => {
+      const wrong = `a local volume '${name}' of Docker hides Holdfast's on this host; save what you need of it, then 'docker volume rm ${name}'`;
+      return finding('local volumes', false, '', wrong);
     });
 }
 

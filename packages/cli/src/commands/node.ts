@@ -81,6 +81,7 @@ export function addNode(program: Command): void {
       await admin('DELETE', `/v1/nodes/${found.number}${query}`);
       output.result({ removed: found.name, number: found.number }, () => [
         `peer ${found.name} is removed; volumes are no longer in use there`,
+        'if that host is still there, stop Holdfast on it: the cluster refuses it from now on',
       ]);
     });
 }

@@ -130,7 +130,7 @@ function refuseSecond(dataDirectory: string): void {
   if (peer === undefined) return;
   throw new HoldfastError(
     'DIRECTORY_IN_USE',
-    `this host runs already: process ${peer} uses ${dataDirectory}; stop it first, or name another directory with --data`,
+    `this host runs already: process ${peer} uses ${dataDirectory}, so there is nothing to start. For a second peer, name another directory with --data`,
   );
 }
 

@@ -42,6 +42,7 @@ export class HeartbeatSender {
   readonly #stop = new AbortController();
   #running: Promise<void> | undefined;
   #failures = 0;
+  #refusal: HoldfastError | undefined;
   /** Who answered the last sign. A peer that is no member of the system shard hears of no leader otherwise. */
   #answered: PeerNumber | 0 = 0;
 
@@ -52,6 +53,11 @@ export class HeartbeatSender {
   /** Whether a leader has answered of late. */
   get isHeard(): boolean {
     return this.#failures === 0;
+  }
+
+  /** Why the others do not take this peer for one of them, as after `node rm`; not before several signs have failed. */
+  get refusal(): string | undefined {
+    return this.#failures >= FAILURES_BEFORE_SEARCH ? this.#refusal?.message : undefined;
   }
 
   start(): void {
@@ -85,6 +91,7 @@ export class HeartbeatSender {
         return leader === self ? this.#tellHere() : this.#tell(leader);
       });
       this.#failures = 0;
+      this.#refusal = undefined;
       this.#answered = asked ?? 0;
     } catch (error) {
       this.#answered = 0;
@@ -136,6 +143,7 @@ export class HeartbeatSender {
   #failed(error: unknown, leader: PeerNumber | undefined): void {
     this.#failures += 1;
     const isRefused = error instanceof HoldfastError && error.kind === 'refusal';
+    if (isRefused && error.code === 'FORBIDDEN') this.#refusal = error;
     const fields = { event: 'heartbeat.failed', leader, failures: this.#failures, error };
     // A refusal will not change by itself: said at once, then once a minute.
     if (isRefused && this.#failures % REFUSALS_PER_LINE === 1) this.#options.log.error(fields);

@@ -140,7 +140,7 @@ async function refuseMember(dataDirectory: string): Promise<void> {
   if (identity === undefined) return;
   throw new HoldfastError(
     'CONFLICT',
-    `${dataDirectory} belongs to cluster ${identity.clusterId} already; start its peer with 'holdfast run', or name another with --data`,
+    `${dataDirectory} belongs to cluster ${identity.clusterId} already: see 'holdfast status'; 'holdfast token create' gives a token for other hosts. For a second cluster, name another directory with --data`,
     { detail: { clusterId: identity.clusterId } },
   );
 }

@@ -103,7 +103,7 @@ async function presentMember(
   if (certificateDigest(identity.tls.ca) !== token.caDigest) {
     throw new HoldfastError(
       'WRONG_CLUSTER',
-      `${dataDirectory} belongs to cluster ${clusterId}, the token to another; name another directory with --data`,
+      `${dataDirectory} belongs to cluster ${clusterId}, the token to another. If 'holdfast init' was run here by mistake: stop Holdfast, empty that directory, which deletes all volumes of that cluster, delete /etc/holdfast, start it, and join again. To be in both, name another directory with --data`,
       { detail: { clusterId } },
     );
   }

@@ -63,7 +63,7 @@ export function parseToken(text: string): Token {
   }
   throw new HoldfastError(
     'BAD_TOKEN',
-    "the token is malformed: it reads HFTKN-1-<64 digits>-<12 digits>-<32 digits>, whole and without line breaks; print one with 'holdfast token create'",
+    "the token is malformed: it reads HFTKN-1-<64 characters>-<12 characters>-<32 characters>, whole and without line breaks; print one with 'holdfast token create'",
   );
 }
 

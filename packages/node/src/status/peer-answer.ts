@@ -120,6 +120,8 @@ export interface ConditionSource {
   readonly repair: () => RepairStatus;
   readonly space: () => Promise<StoreSpace>;
   readonly diskFailure: () => HoldfastError | undefined;
+  /** See HeartbeatSender.refusal. */
+  readonly refusal: () => string | undefined;
   readonly silences: () => readonly PeerSilence[];
   readonly schedules: () => readonly ScheduleStatus[];
   readonly backups: () => readonly BackupStatus[];

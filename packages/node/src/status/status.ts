@@ -92,13 +92,15 @@ interface StatusInput {
   readonly restores: readonly RestoreStatus[];
   readonly copyChanges: readonly CopyChange[];
   readonly trash?: TrashStatus | undefined;
+  /** What the others say who refuse this peer. */
+  readonly refusal?: string | undefined;
 }
 
 /** Makes the answer. */
 export function describeCluster(input: StatusInput): ClusterStatus {
   const { map, peers, shards, trash } = input;
   const moving = map.partitions.filter((partition) => partition.previous !== undefined).length;
-  const errors = leaderless(shards);
+  const errors = input.refusal === undefined ? leaderless(shards) : [refused(input.refusal)];
   const warnings = [
     ...absent(peers, shards),
     ...growing(map, shards),
@@ -121,7 +123,8 @@ export function describeCluster(input: StatusInput): ClusterStatus {
     clusterId: map.clusterId,
     clusterName: input.clusterName,
     health: errors.length > 0 ? 'error' : warnings.length > 0 ? 'warning' : 'ok',
-    reasons: [...errors, ...warnings],
+    // All else that a refused peer knows is of the past.
+    reasons: input.refusal === undefined ? [...errors, ...warnings] : errors,
     epoch: map.epoch,
     answeredBy: input.self,
     nodes: peers,
@@ -134,6 +137,14 @@ export function describeCluster(input: StatusInput): ClusterStatus {
     restores: input.restores,
     copyChanges: input.copyChanges,
     ...(trash !== undefined && { trash }),
+  };
+}
+
+function refused(refusal: string): StatusReason {
+  return {
+    code: 'host.refused',
+    message: `the cluster refuses this host, so all that is shown here is out of date: ${refusal}`,
+    fix: 'ask another host how the cluster is; if this one was removed and is to join again, stop Holdfast here, empty its data directory (/var/lib/holdfast), delete /etc/holdfast, start it, and join',
   };
 }
 
@@ -313,6 +324,7 @@ export async function clusterStatus(
     restores: told.find((answer) => answer.restores !== undefined)?.restores ?? [],
     copyChanges: copyChanges(goals, peers),
     trash: told.find((answer) => answer.trash !== undefined)?.trash,
+    refusal: source.refusal(),
   });
 }
 
