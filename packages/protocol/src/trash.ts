@@ -1,4 +1,5 @@
 /** The trash: removed volumes, which can be brought back until their time is over. */
+import { bytesText, countText } from './texts.ts';
 
 /**
  * Operations that put a volume into the trash and take it out. All are internal, and again: success, no change.
@@ -34,4 +35,13 @@ export interface RemovedVolume {
   readonly until?: string;
   /** ISO 8601, told by the admin API while space is short: it may be deleted from then on already. */
   readonly atRiskFrom?: string;
+}
+
+/** What the trash has, such as '2 volumes, 5 GiB'. `unmeasured`: how many of them are not in `bytes` yet. */
+export function trashText(
+  trash: Readonly<Record<'volumes' | 'bytes' | 'unmeasured', number>>,
+): string {
+  const { volumes, bytes, unmeasured } = trash;
+  const soFar = bytes === 0 ? 'not measured yet' : `at least ${bytesText(bytes)}`;
+  return `${countText(volumes, 'volume')}, ${unmeasured === 0 ? bytesText(bytes) : soFar}`;
 }

@@ -151,3 +151,15 @@ describe('holdfast node ls', () => {
     ]);
   });
 });
+
+it('does not call a trash empty whose volumes are not measured yet', () => {
+  const oldest = { volume: 'db', until: 'Monday' };
+  const said = (bytes: number, unmeasured: number): string | undefined =>
+    statusLines({
+      ...status,
+      trash: { volumes: 2, bytes, unmeasured, oldest, isSpaceLow: false },
+    }).at(-1);
+  expect(said(0, 2)).toContain('2 volumes, not measured yet;');
+  expect(said(2048, 1)).toContain('2 volumes, at least 2 KiB;');
+  expect(said(2048, 0)).toContain('2 volumes, 2 KiB;');
+});

@@ -7,6 +7,7 @@ import {
   holdingsText,
   isEmpty,
   periodText,
+  trashText,
 } from '@holdfast/protocol';
 import type { Command } from 'commander';
 import { type CommandContext, contextOf } from '../context.ts';
@@ -228,9 +229,9 @@ export function nodeLines(nodes: readonly PeerStatus[]): string[] {
 
 function trashLines({ trash }: ClusterStatus): string[] {
   if (trash?.oldest === undefined) return [];
-  const { volumes, bytes, oldest } = trash;
+  const { oldest } = trash;
   return [
     '',
-    `trash: ${countText(volumes, 'volume')}, ${bytesText(bytes)}; the first, '${oldest.volume}', is deleted on ${oldest.until}`,
+    `trash: ${trashText(trash)}; the first, '${oldest.volume}', is deleted on ${oldest.until}`,
   ];
 }

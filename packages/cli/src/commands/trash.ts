@@ -140,6 +140,6 @@ export function withSnapshots(snapshots: number): string {
 }
 
 function row({ name, number, removedAt, until, bytes, snapshots }: TrashedVolume): string[] {
-  const size = bytes === undefined ? '-' : bytesText(bytes);
+  const size = bytes === undefined ? 'measuring' : bytesText(bytes);
   return [name, String(number), removedAt, until, size, String(snapshots)];
 }

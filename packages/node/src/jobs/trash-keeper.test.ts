@@ -113,10 +113,12 @@ class World {
 describe('the trash', () => {
   it('is measured, and lets go of what has had its time', async () => {
     const world = new World(['a', 'b', 'c']);
+    expect(world.keeper.status()).toMatchObject({ bytes: 0, unmeasured: 3 });
     await world.look();
     expect(world.keeper.status()).toEqual({
       volumes: 3,
       bytes: 30 * GIB,
+      unmeasured: 0,
       oldest: { volume: 'a', until: '1970-01-08T00:00:00.000Z' },
       isSpaceLow: false,
     });

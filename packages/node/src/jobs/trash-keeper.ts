@@ -72,6 +72,7 @@ export class TrashKeeper {
     return {
       volumes: all.length,
       bytes: all.reduce((sum, { trash }) => sum + (trash?.bytes ?? 0), 0),
+      unmeasured: all.filter(({ trash }) => trash?.bytes === undefined).length,
       ...(oldest?.trash !== undefined && {
         oldest: { volume: oldest.name, until: oldest.trash.until },
       }),

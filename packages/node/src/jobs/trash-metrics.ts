@@ -4,8 +4,10 @@ import { Counter, Gauge, type Registry } from 'prom-client';
 /** The trash as `holdfast status` shows it. */
 export interface TrashStatus {
   readonly volumes: number;
-  /** That come back when it is emptied, once for all copies; what was removed just now is not measured yet. */
+  /** That come back when it is emptied, once for all copies. */
   readonly bytes: number;
+  /** Volumes that were removed just now, and are not in `bytes` yet. */
+  readonly unmeasured: number;
   /** What was removed first. */
   readonly oldest?: { readonly volume: string; readonly until: string };
   /** Volumes may have to be deleted before their time. */

@@ -1,6 +1,6 @@
 /** Explains what is wrong with volumes: late schedules, failed backups and restores. */
 
-import { bytesText, countText } from '@holdfast/protocol';
+import { trashText } from '@holdfast/protocol';
 import type { RepositoryStatus } from '../jobs/job-status.ts';
 import type { BackupStatus } from '../jobs/overdue-backups.ts';
 import type { ScheduleStatus } from '../jobs/schedule-metrics.ts';
@@ -101,11 +101,11 @@ export function incomplete(restores: readonly RestoreStatus[]): readonly StatusR
 /** Removed volumes that may not have the time that they were to have. */
 export function crowdedOut(trash: TrashStatus | undefined): readonly StatusReason[] {
   if (trash?.isSpaceLow !== true) return [];
-  const { volumes, bytes, oldest } = trash;
+  const { oldest } = trash;
   return [
     {
       code: 'trash.space-low',
-      message: `space gets short: removed volumes are soon deleted before their time, the oldest first ('${oldest?.volume}'); the trash has ${countText(volumes, 'volume')} with ${bytesText(bytes)}`,
+      message: `space gets short: removed volumes are soon deleted before their time, the oldest first ('${oldest?.volume}'); the trash has ${trashText(trash)}`,
       fix: "bring back what you still need ('holdfast trash restore'), then 'holdfast trash empty', remove files, or add room",
     },
   ];

@@ -280,6 +280,7 @@ export const STATUS = z
       .object({
         volumes: COUNT,
         bytes: COUNT.describe('that come back when it is emptied, once for all copies'),
+        unmeasured: COUNT.describe('volumes that were removed just now, and are not in bytes yet'),
         oldest: z.object({ volume: z.string(), until: z.string() }).optional(),
         isSpaceLow: z.boolean().describe('volumes may have to be deleted before their time'),
       })
