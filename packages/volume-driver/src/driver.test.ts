@@ -114,6 +114,15 @@ describe('calls of the engine', () => {
     await expect(driver.mount('v', 'c1')).rejects.toThrow('in use on h2');
   });
 
+  it('start a container though the hosts that are left take long to choose a leader', async () => {
+    backend.volumes.set('db', { policy: {}, users: new Set() });
+    const mounted = driver.mount('db', 'c').catch(String);
+    await vi.advanceTimersByTimeAsync(15_000);
+    backend.trouble = 'none';
+    await vi.advanceTimersByTimeAsync(15_000);
+    expect(await mounted).toBe('/nowhere/db');
+  });
+
   it('succeed as soon as the cluster is back, whatever was known of it', async () => {
     backend.missing = 'h2 cannot be reached';
     await vi.advanceTimersByTimeAsync(2_000);

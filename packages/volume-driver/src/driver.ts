@@ -1,5 +1,5 @@
 /** Answers the calls of Docker's volume protocol. */
-import { type BackupSource, HoldfastError, parseBackupSource } from '@holdfast/protocol';
+import { type BackupSource, codeOf, HoldfastError, parseBackupSource } from '@holdfast/protocol';
 import { withDeadline } from '@holdfast/waiting';
 import type { VolumeBackend, VolumeInfo } from './backend.ts';
 import type { Catalogue } from './catalogue.ts';
@@ -308,7 +308,10 @@ export class VolumeDriver {
     if (known?.value !== undefined) await this.#databases.look(known.value);
   }
 
-  /** A volume that is being filled, or in use on another host, is waited for, as long as a call may take. */
+  /**
+   * A volume that is being filled, or in use on another host, is waited for, as long as a call may take. So is a majority
+   * that is slow, as it may be just when a host has died and its containers start here.
+   */
   async #attach(name: string, time: CallTime): Promise<void> {
     const { backend, host } = this.#parts;
     for (;;) {
@@ -324,7 +327,8 @@ export class VolumeDriver {
           // A host that is silent may have died: then its use ends by itself.
           if (time.atMost(CALL_MS) < (isSilent === true ? RESERVE_MS : CALL_MS - ENDING_MS))
             throw error;
-        } else throw error;
+        } else if (codeOf(error) !== 'DEADLINE' || time.atMost(CALL_MS) < 2 * RESERVE_MS)
+          throw error;
       }
       await new Promise((resolve) => setTimeout(resolve, AGAIN_MS));
     }
