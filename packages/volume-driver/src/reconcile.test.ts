@@ -123,6 +123,19 @@ describe('reconciliation', () => {
     expect(users()).toEqual(['h2']);
   });
 
+  it('looks again soon at a container that it has seen while that was ending', async () => {
+    const request = vi.spyOn(reconciliation, 'request').mockReturnValue();
+    engine.running.add('v');
+    mounts.release('v', 'a');
+    await backend.detach('v', 'h1');
+    expect(await reconciliation.look()).toBe(false);
+    expect(await reconciliation.look()).toBe(false);
+    expect(request).toHaveBeenCalledOnce();
+    engine.running.clear();
+    expect(await reconciliation.look()).toBe(true);
+    expect(users()).toEqual([]);
+  });
+
   it('tells of a volume in use here that was released and removed', async () => {
     await reconciliation.look();
     expect(log.events).not.toContain('volume.gone');

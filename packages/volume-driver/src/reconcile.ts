@@ -125,8 +125,12 @@ export class Reconciliation {
       });
       for (const { name, inUseBy } of volumes) {
         const isUsed = (): boolean => mounts.count(name) > 0 || used.has(name);
-        if (inUseBy.includes(host) !== isUsed()) {
-          isSettled = (await this.#settle(name, isUsed)) && isSettled;
+        const isWrong = inUseBy.includes(host) !== isUsed();
+        if (isWrong) isSettled = (await this.#settle(name, isUsed)) && isSettled;
+        // No Unmount will end a use that is not counted. Mostly it has come already, and the container is just ending.
+        if (mounts.count(name) === 0 && used.has(name)) {
+          isSettled = false;
+          if (isWrong) this.request();
         }
       }
       const known = new Set(volumes.map(({ name }) => name));
