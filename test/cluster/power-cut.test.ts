@@ -82,7 +82,8 @@ describe('a power cut of all hosts at once', () => {
   async function cutPower(): Promise<void> {
     await Promise.all(HOSTS.map((host) => run('perl', [CUT, disk(host)])));
     await Promise.all(cluster.peers.map((peer) => peer.killNode()));
-    for (const host of HOSTS) await run('umount', [disk(host)]);
+    // Mounts keep segments open for a second after they have read from them.
+    for (const host of HOSTS) await run('umount', ['--lazy', disk(host)]);
   }
 
   async function powerIsBack(mount = async (): Promise<void> => {}): Promise<void> {
