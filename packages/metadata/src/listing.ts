@@ -33,7 +33,7 @@ export async function listEntries(
     const fetching = state.fetch?.(inodeKey(volume, placed[1].ino));
     if (fetching !== undefined) await fetching;
   }
-  // The scan took time, and the rest of this takes none.
+  // The directory may have changed during the scan. So all is read again, with what was added, and nothing is awaited.
   const now = { ...context, transaction: context.transaction.fresh() };
   const page = scanned.slice(0, wanted);
   const end = scanned.length <= wanted;

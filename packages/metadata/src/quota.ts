@@ -3,13 +3,13 @@
  * directories sees only a part of the volume: it has a share of what is left, and goes by that.
  */
 import { HoldfastError } from '@holdfast/protocol';
-import { type Context, changeVolume, volumeOf } from './context.ts';
+import { type Context, volumeOf } from './context.ts';
 import { checkNothingHeld } from './held/held-directories.ts';
 import type { QuotaShare } from './held/held-record.ts';
-import { ownHold } from './held/own-hold.ts';
+import { changeOwnHold, ownHold } from './held/own-hold.ts';
 import { leftOfQuota } from './held/quota-shares.ts';
 
-/** Before the volume gets so many bytes more. EDQUOT; DELEGATED when that depends on what sessions hold. */
+/** To be called before the volume grows by so many bytes. EDQUOT; DELEGATED when that depends on what sessions hold. */
 export function takeQuotaBytes(context: Context, addedBytes: number): void {
   const { usedBytes, quotaBytes } = volumeOf(context);
   if (addedBytes <= 0 || quotaBytes === 0) return;
@@ -31,11 +31,7 @@ function take(context: Context, what: keyof QuotaShare, count: number): boolean 
   if (own !== undefined) {
     const left = (own.share?.[what] ?? 0) - count;
     if (left < 0 && context.isDone !== true) return false;
-    const taken = { ...own, share: { ...own.share, [what]: Math.max(0, left) } };
-    const { heldDirectories } = volumeOf(context);
-    changeVolume(context, {
-      heldDirectories: heldDirectories.map((one) => (one === own ? taken : one)),
-    });
+    changeOwnHold(context, { share: { ...own.share, [what]: Math.max(0, left) } });
     return true;
   }
   if (context.isDone === true || count <= (leftOfQuota(context)[what] ?? 0)) return true;

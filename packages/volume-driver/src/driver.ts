@@ -111,13 +111,9 @@ export class VolumeDriver {
       try {
         const source = backup === undefined ? undefined : parseBackupSource(backup);
         const filledWith = local === undefined ? source : await this.#localSource(name, local);
-        await this.#cluster(time, `creating '${name}'`, (signal) => {
-          const { backend } = this.#parts;
-          if (filledWith !== undefined) return backend.restore(name, filledWith, policy, signal);
-          return from === undefined
-            ? backend.create(name, policy, signal)
-            : backend.clone(name, from, policy, signal);
-        });
+        await this.#cluster(time, `creating '${name}'`, (signal) =>
+          make(this.#parts.backend, { name, policy, from, filledWith }, signal),
+        );
         void this.#tellOfTrash(name); // Docker does not wait for it
         // Asked so that it is known when the cluster goes away; the volume is made, whatever the answer.
         const asked = await this.#parts.catalogue.get(name).catch(() => undefined);
@@ -149,12 +145,9 @@ export class VolumeDriver {
       try {
         const policy = parseVolumeOptions(options);
         const [from, backup, local] = [volumeSource, backupOf, importOf].map((of) => of(options));
-        if (local !== undefined)
-          await backend.restore(name, localSource(local, host), policy, signal);
-        else if (backup !== undefined)
-          await backend.restore(name, parseBackupSource(backup), policy, signal);
-        else if (from !== undefined) await backend.clone(name, from, policy, signal);
-        else await backend.create(name, policy, signal);
+        const source = backup === undefined ? undefined : parseBackupSource(backup);
+        const filledWith = local === undefined ? source : localSource(local, host);
+        await make(backend, { name, policy, from, filledWith }, signal);
         return undefined;
       } catch (error) {
         if (error instanceof HoldfastError && ['CONFLICT', 'BAD_REQUEST'].includes(error.code))
@@ -411,6 +404,26 @@ export class VolumeDriver {
   ): Promise<T> {
     return this.#parts.quorum.askForContainer(what, time.atMost(CLUSTER_DEADLINE_MS), ask);
   }
+}
+
+/** A volume as the options of a Create describe it. */
+interface WantedVolume {
+  readonly name: string;
+  readonly policy: ReturnType<typeof parseVolumeOptions>;
+  /** The snapshot that it is a clone of. */
+  readonly from: string | undefined;
+  readonly filledWith: BackupSource | undefined;
+}
+
+function make(
+  backend: VolumeBackend,
+  { name, policy, from, filledWith }: WantedVolume,
+  signal: AbortSignal,
+): Promise<unknown> {
+  if (filledWith !== undefined) return backend.restore(name, filledWith, policy, signal);
+  return from === undefined
+    ? backend.create(name, policy, signal)
+    : backend.clone(name, from, policy, signal);
 }
 
 function localSource(volume: string, host: string): BackupSource {

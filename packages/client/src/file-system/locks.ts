@@ -1,6 +1,7 @@
 /** File locks, as fcntl(2) and flock(2) have them. */
 import { EventEmitter, once } from 'node:events';
 import {
+  codeOf,
   HoldfastError,
   type LockRequest,
   type NodeReference,
@@ -9,7 +10,7 @@ import {
   type VolumeNumber,
   type VolumeRecord,
 } from '@holdfast/protocol';
-import { pause } from '@holdfast/waiting';
+import { pause, withDeadline } from '@holdfast/waiting';
 import type { Session } from '../session/session.ts';
 import { addressOf } from './file-data.ts';
 
@@ -37,7 +38,7 @@ export interface LocksOptions {
   ) => Promise<unknown>;
 }
 
-/** Locks of files. The shards keep them; programs of the host that holds a volume settle theirs among themselves. */
+/** Locks of files. The shards keep them; a host that holds a volume answers its own programs by itself. */
 export class Locks {
   readonly #options: LocksOptions;
   /** Emits `volume/inode` when a program of this host has changed its locks of a file. */
@@ -56,7 +57,7 @@ export class Locks {
     const { session, volumeOf, isHeld, confirm } = this.#options;
     const address = addressOf(await volumeOf(node, context));
     const view = { view: 'test-lock', ino: node.ino, lock } as const;
-    if (isHeld(node.volume) && (await isDoneInTime(confirm(node)))) {
+    if (isHeld(node.volume) && (await isConfirmedSoon(() => confirm(node)))) {
       const { conflict, isOwn } = await session.view(address, view, context.signal);
       if (conflict === undefined || isOwn === true) return conflict;
     }
@@ -94,11 +95,10 @@ export class Locks {
       const view = { view: 'wait-for-lock', ino: node.ino, lock, waitedMs } as const;
       const askShard = async (signal: AbortSignal | undefined): Promise<boolean> =>
         (await session.view(address, view, signal)).isFree;
-      const isFreeNow = async (signal: AbortSignal): Promise<boolean> =>
-        !(
-          'conflict' in
-          (await session.view(address, { view: 'test-lock', ino: node.ino, lock }, signal))
-        );
+      const isFreeNow = async (signal: AbortSignal): Promise<boolean> => {
+        const test = { view: 'test-lock', ino: node.ino, lock } as const;
+        return (await session.view(address, test, signal)).conflict === undefined;
+      };
       const isFree = isHeld(node.volume)
         ? await this.#waitHere(node, { askShard, isFreeNow }, context)
         : await askShard(context.signal);
@@ -211,14 +211,14 @@ export async function waitForLock(
   }
 }
 
-/** A mount that is very busy reads no more requests for a while, and so cannot know of all files that were closed. */
-async function isDoneInTime(confirming: Promise<void>): Promise<boolean> {
-  const late = Promise.withResolvers<boolean>();
-  const timer = setTimeout(late.resolve, WAIT_HERE_MS, false);
+/** False when it takes long: a very busy mount reads no requests for a while, and so does not hear of files that were closed. */
+async function isConfirmedSoon(confirm: () => Promise<void>): Promise<boolean> {
   try {
-    return await Promise.race([confirming.then(() => true), late.promise]);
-  } finally {
-    clearTimeout(timer);
+    await withDeadline('confirming locks', WAIT_HERE_MS, confirm);
+    return true;
+  } catch (error) {
+    if (codeOf(error) !== 'DEADLINE') throw error;
+    return false;
   }
 }
 

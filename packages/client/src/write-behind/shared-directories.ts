@@ -5,7 +5,7 @@ import { type InodeNumber, LIMITS } from '@holdfast/protocol';
 const AT_WORK_MS = 2_000;
 /** Milliseconds for which it is then avoided. They are few, because the other host may just have looked in once. */
 const AVOIDED_MS = 10_000;
-/** Milliseconds within which the same thing is no news. */
+/** Milliseconds for which it is remembered that a directory was found to be shared. */
 const REMEMBERED_MS = 120_000;
 
 /** Tasks in `/jobs/1` and `/jobs/2` first take the volume from each other, then `/jobs`, and then each asks for its own. */
@@ -33,7 +33,7 @@ export class SharedDirectories {
     this.#grantedAtMs = new Map([...directories].map((ino) => [ino, before.get(ino) ?? nowMs]));
   }
 
-  /** Another host wants a directory. True: it counts as shared, and that is news. */
+  /** Another host wants a directory. True: it counts as shared, and had not been found so before. */
   recalled(directory: InodeNumber): boolean {
     const grantedAtMs = this.#grantedAtMs.get(directory);
     this.#grantedAtMs.delete(directory);

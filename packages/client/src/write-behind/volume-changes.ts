@@ -54,7 +54,7 @@ export class VolumeChanges {
   #sent = 0;
   /** Programs that wait for a lock. */
   #lockWaits = 0;
-  /** Where the shard was last told to change something, since more was asked for. */
+  /** Where the last change was that the shard did itself: the directory to ask for next. */
   #changedAt: InodeNumber | undefined;
   /** The last batch met an outage: programs wait for the next one, and hear of it. */
   #isStuck = false;

@@ -20,7 +20,7 @@ const ASK_AGAIN_MS = 2_000;
  */
 const PAUSE_MS_MIN = 250;
 const PAUSE_MS_MAX = 8_000;
-/** Milliseconds in which a hold has spared more commits than it has cost. */
+/** Milliseconds that a hold must have lasted for the next pause to be the shortest. */
 const WORTH_IT_MS = 500;
 
 /** Milliseconds without a delegation after which others seem to use the volume too: who is alone has one sooner. */
@@ -155,7 +155,7 @@ export class VolumeHold {
     if (this.#known === spent) await this.giveBack();
   }
 
-  /** Another host wants a directory, or (the root) to change the volume. Then one below it may be worth asking for soon. */
+  /** Another host wants a directory; the root stands for the volume. If it works there too, a lower one is asked for soon. */
   wanted(directory: InodeNumber): void {
     if (!this.#shared.recalled(directory)) return;
     this.#pauseMs = PAUSE_MS_MIN;

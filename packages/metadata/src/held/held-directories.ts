@@ -39,10 +39,10 @@ function held(context: InVolume): readonly HeldDirectories[] {
 }
 
 /** An inode and the directories in which it lies, the nearest first, without the root. */
-function* wayUp({ transaction, volume }: InVolume, ino: InodeNumber): Generator<InodeNumber> {
+function* wayUp(context: InVolume, ino: InodeNumber): Generator<InodeNumber> {
   let at = ino;
   for (let depth = 0; at !== ROOT_INODE && depth <= LIMITS.directoryDepthMax; depth++) {
-    const inode = transaction.read(INODE, inodeKey(volume, at));
+    const inode = recordOf(context, at);
     if (inode === undefined || inode.nlink === 0 || inode.parent === 0) return;
     yield at;
     at = inode.parent;
@@ -241,8 +241,8 @@ interface HoldWish {
 }
 
 /**
- * The highest directory around an inode that has nothing in it of what others hold or use. If they use even the nearest one,
- * that is tried again.
+ * Goes up from an inode as far as it can without taking in a directory that others hold or use. If they use even the inode's
+ * own directory, it is that one all the same.
  */
 function choose(context: Visitor, { around, shared }: HoldWish): InodeNumber | undefined {
   const way = [...wayUp(context, around)];

@@ -11,16 +11,20 @@ export function ownHold(context: Visitor): HeldDirectories | undefined {
   return volumeOf(context).heldDirectories.find(({ holder }) => holder === context.ordinal);
 }
 
+/** Changes fields of what the session holds. */
+export function changeOwnHold(context: Visitor, change: Partial<HeldDirectories>): void {
+  const heldDirectories = volumeOf(context).heldDirectories.map((one) =>
+    one.holder === context.ordinal ? { ...one, ...change } : one,
+  );
+  changeVolume(context, { heldDirectories });
+}
+
 /** The next number of what a session holds. Undefined: it takes those of the volume. CONFLICT when all are used. */
 export function takeOwnNumber(context: Visitor): number | undefined {
   const own = context.isHolder === true ? ownHold(context) : undefined;
   if (own === undefined) return undefined;
   if (own.next >= own.end) throw new HoldfastError('CONFLICT', 'the session needs new numbers');
-  const { heldDirectories } = volumeOf(context);
-  const taken = { ...own, next: own.next + 1 };
-  changeVolume(context, {
-    heldDirectories: heldDirectories.map((one) => (one === own ? taken : one)),
-  });
+  changeOwnHold(context, { next: own.next + 1 });
   return own.next;
 }
 
