@@ -16,6 +16,7 @@ x-peer: &peer
   devices: ["/dev/fuse:/dev/fuse"]
   security_opt: ["apparmor:unconfined"]
   stop_grace_period: 90s
+  tmpfs: ["/run/holdfast/mounts:mode=0755"]
   entrypoint: ["sh", "-ec"]
 
 x-joiner: &joiner # Waits for the token that peer1 leaves, joins once, and runs.

@@ -27,6 +27,8 @@ services:
     devices: ["/dev/fuse:/dev/fuse"]
     security_opt: ["apparmor:unconfined"]
     stop_grace_period: 90s
+    # The mount notes each change here until it is sent. In the container's own file system that would go to the disk too.
+    tmpfs: ["/run/holdfast/mounts:mode=0755"]
     # Variables without a value are handed on when they are set, and not at all otherwise.
     environment:
       - HOLDFAST_JOIN_TOKEN

@@ -25,6 +25,7 @@ export const CONTAINER_HOST_CONFIG = {
   CapAdd: ['SYS_ADMIN', 'LINUX_IMMUTABLE', 'SYS_PTRACE'],
   SecurityOpt: ['apparmor:unconfined'],
   Devices: [{ PathOnHost: '/dev/fuse', PathInContainer: '/dev/fuse', CgroupPermissions: 'rwm' }],
+  Tmpfs: { '/run/holdfast/mounts': 'mode=0755' },
   Binds: [
     '/mnt:/mnt:rshared',
     '/run/holdfast/volumes:/run/holdfast/volumes:rshared',
