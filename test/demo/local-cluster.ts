@@ -13,6 +13,7 @@ import {
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
+import { mountsDirectory } from '../../packages/host/src/mounts/mount-target.ts';
 import { freePorts, PORTS_PER_PEER } from '../../packages/rpc/src/testing/free-ports.ts';
 import { metricAt } from './metric.ts';
 
@@ -392,7 +393,7 @@ export async function startLocalCluster(options: LocalClusterOptions): Promise<L
 
 /** Where keeper and daemon of a mount keep their state. */
 function mountState(path: string): string {
-  return join('/run/holdfast/mounts', path.slice(1).replaceAll(/[^A-Za-z0-9.-]/g, '_'));
+  return join(mountsDirectory(), path.slice(1).replaceAll(/[^A-Za-z0-9.-]/g, '_'));
 }
 
 /** Whether a FUSE file system is mounted at a path. */
