@@ -340,13 +340,13 @@ export class ChunkIndex {
     await this.#inTurn(() => this.#batch(keys.map((key) => ({ type: 'del', key }))));
   }
 
-  /** Chunks of a partition after an id ('' from the start), in order. */
+  /** Chunks of a partition, or of all, after an id ('' from the start), in order. */
   async list(
-    partition: PartitionId,
+    partition: PartitionId | 'all',
     after: ChunkId | '',
     count: number,
   ): Promise<{ chunk: ChunkId; length: number; copies: number }[]> {
-    const prefix = CHUNK + partition.toString(16).padStart(4, '0');
+    const prefix = CHUNK + (partition === 'all' ? '' : partition.toString(16).padStart(4, '0'));
     const range = { gt: after === '' ? prefix : CHUNK + after, lt: `${prefix}g`, limit: count };
     const listed: { chunk: ChunkId; length: number; copies: number }[] = [];
     for await (const [chunk, { length, copies }] of this.#entries<ChunkPlace>(CHUNK, range)) {

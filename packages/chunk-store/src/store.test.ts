@@ -92,6 +92,17 @@ describe('the chunk store', () => {
     expect(rest).toEqual({ chunks: [{ chunk: chunks[2], length: 1, copies: 0 }], end: true });
   });
 
+  it('lists all partitions as one, without what was deleted', async () => {
+    const [last, gone, second, first] = [id(16_383), id(3), id(3), id(0)];
+    for (const chunk of [last, gone, second, first]) await store.write(chunk, Buffer.from('x'));
+    await store.delete([gone]);
+    const pages = [await store.list('all', '', 2), await store.list('all', second, 2)];
+    expect(pages).toMatchObject([
+      { chunks: [{ chunk: first }, { chunk: second }], end: false },
+      { chunks: [{ chunk: last }], end: true },
+    ]);
+  });
+
   it('keeps deleted chunks deleted after a restart and after the loss of the index', async () => {
     const [kept, gone] = [id(), id()];
     await store.write(kept, randomBytes(1000));

@@ -396,9 +396,9 @@ export class ChunkStore {
     this.#compaction.soon();
   }
 
-  /** Up to `count` chunks of a partition after an id ('' from the start), in order of their ids. */
+  /** Up to `count` chunks of a partition, or of all, after an id ('' from the start), in order of their ids. */
   async list(
-    partition: PartitionId,
+    partition: PartitionId | 'all',
     after: ChunkId | '',
     count: number,
   ): Promise<{ chunks: ListedChunk[]; end: boolean }> {

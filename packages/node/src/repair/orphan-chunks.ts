@@ -13,7 +13,7 @@ type Look = (shard: ShardId, chunks: readonly ChunkId[]) => Promise<ViewAnswers[
 
 /** What {@link OrphanSearch} works with. */
 export interface OrphanSearchParts {
-  readonly store: Pick<ChunkStore, 'digests' | 'list' | 'delete'>;
+  readonly store: Pick<ChunkStore, 'list' | 'delete'>;
   /** All shards with volumes; none while they are not known. */
   readonly shards: () => readonly ShardId[];
   /** A linearizable look at a shard, by its leader: see 'known-chunks'. */
@@ -42,10 +42,11 @@ export class OrphanSearch {
 
   /** Goes once through all chunks here that are old enough. Rejects in an outage: nothing is freed in doubt. */
   async run(): Promise<void> {
-    const { nowMs, ageMs, signal } = this.#parts;
+    const { store, nowMs, ageMs, signal } = this.#parts;
     const before = Math.floor((nowMs() - ageMs) / 1000);
     let batch: ListedChunk[] = [];
-    for await (const listed of this.#all()) {
+    const all = listing((after) => store.list('all', after, REPAIR_LIMITS.pageCount));
+    for await (const listed of all) {
       if (signal.aborted) return;
       if (madeAtOf(listed.chunk) < before) batch.push(listed);
       if (batch.length < LIMITS.knownChunksMax) continue;
@@ -54,12 +55,6 @@ export class OrphanSearch {
       await pause(REPAIR_LIMITS.orphanBatchMs, signal);
     }
     await this.#judge(batch, before);
-  }
-
-  async *#all(): AsyncGenerator<ListedChunk> {
-    const { store } = this.#parts;
-    for (const partition of store.digests.nonEmpty())
-      yield* listing((after) => store.list(partition, after, REPAIR_LIMITS.pageCount));
   }
 
   async #judge(chunks: readonly ListedChunk[], before: number): Promise<void> {
