@@ -1,5 +1,5 @@
 import { constants, PerformanceObserver } from 'node:perf_hooks';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { bodyPassed } from './v8-garbage-collection.ts';
 
 /** Of a collection, as the type of all entries does not tell. */
@@ -33,6 +33,14 @@ describe('bodies that passed', () => {
     }
     const kinds = await collected;
     expect(kinds.filter((kind) => kind === constants.NODE_PERFORMANCE_GC_MINOR).length).toBe(3);
+  });
+
+  it('count once when their memory is used again', () => {
+    const collect = vi.spyOn(globalThis, 'setImmediate');
+    const memory = new ArrayBuffer(2 ** 20);
+    for (let i = 0; i < 32; i++) bodyPassed(new Uint8Array(memory));
+    expect(collect).not.toHaveBeenCalled();
+    collect.mockRestore();
   });
 
   it('leave no function to collect with behind', () => {

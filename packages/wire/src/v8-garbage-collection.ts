@@ -9,7 +9,7 @@ const DROPPED_BYTES_MAX = 128 * 2 ** 20;
 
 let bytes = 0;
 let droppedBytes = 0;
-const counted = new WeakSet<Uint8Array>();
+const counted = new WeakSet<ArrayBufferLike>();
 let collect: (() => void) | undefined;
 
 /**
@@ -18,9 +18,9 @@ let collect: (() => void) | undefined;
  * after 32 MiB of them it marks the whole heap, which took two thirds of a peer's processor time.
  */
 export function bodyPassed(body: Uint8Array): void {
-  // The same bytes go to several peers.
-  if (counted.has(body)) return;
-  counted.add(body);
+  // The same bytes go to several peers, and memory that is used again is no garbage.
+  if (counted.has(body.buffer)) return;
+  counted.add(body.buffer);
   bytes += body.length;
   if (bytes < BYTES_BETWEEN) return;
   bytes = 0;
