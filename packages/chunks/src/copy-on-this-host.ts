@@ -1,6 +1,6 @@
 /** Reads large chunks from the disk of this host's peer, instead of receiving them from it. */
 import { type FileHandle, open } from 'node:fs/promises';
-import { readChecked } from '@holdfast/durable/checksummed-blocks';
+import { type MemoryFor, readChecked } from '@holdfast/durable/checksummed-blocks';
 import { type ChunkId, type CopyOnDisk, LIMITS } from '@holdfast/protocol';
 import type { ChunkConnection } from './cluster.ts';
 
@@ -35,12 +35,14 @@ interface OpenFile {
  */
 export class CopyOnThisHost {
   readonly #nowMs: () => number;
+  readonly #memoryFor: MemoryFor | undefined;
   readonly #places = new Map<ChunkId, Promise<CopyOnDisk | undefined>>();
   readonly #open = new Map<string, OpenFile>();
   #pausedUntilMs = 0;
 
   /** `nowMs`: milliseconds of a clock that never goes back. */
-  constructor(nowMs = (): number => performance.now()) {
+  constructor(nowMs = (): number => performance.now(), memoryFor?: MemoryFor) {
+    this.#memoryFor = memoryFor;
     this.#nowMs = nowMs;
   }
 
@@ -50,9 +52,8 @@ export class CopyOnThisHost {
     if (length < BYTES_MIN || this.#nowMs() < this.#pausedUntilMs) return undefined;
     const copy = await this.#placeOf(connection, chunk);
     if (copy === undefined || offset + length > copy.length) return undefined;
-    const bytes = await this.#use(copy.file, (file) => readChecked(file, copy, range)).catch(
-      () => undefined,
-    );
+    const read = (file: FileHandle) => readChecked(file, copy, range, this.#memoryFor);
+    const bytes = await this.#use(copy.file, read).catch(() => undefined);
     // Compaction may have moved it.
     if (bytes === undefined) this.#places.delete(chunk);
     return bytes;

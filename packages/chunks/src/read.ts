@@ -1,4 +1,5 @@
 /** Reads a chunk from its nearest replica, and asks the next one when that is slow or has a bad copy. */
+import type { MemoryFor } from '@holdfast/durable/checksummed-blocks';
 import { type ChunkId, HoldfastError, type PeerNumber } from '@holdfast/protocol';
 import { BoundedWait } from '@holdfast/waiting';
 import type { ChunkCluster } from './cluster.ts';
@@ -21,11 +22,12 @@ const OVER = new HoldfastError('EINTR', 'another replica has answered');
 export class ChunkReader {
   readonly #cluster: ChunkCluster;
   readonly #load = new PeerLoad();
-  readonly #copies = new CopyOnThisHost();
+  readonly #copies: CopyOnThisHost;
   #usualMs = 20;
 
-  constructor(cluster: ChunkCluster) {
+  constructor(cluster: ChunkCluster, memoryFor?: MemoryFor) {
     this.#cluster = cluster;
+    this.#copies = new CopyOnThisHost(undefined, memoryFor);
   }
 
   /**

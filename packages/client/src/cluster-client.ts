@@ -14,6 +14,7 @@ import {
   type ShardId,
   type VolumeNumber,
 } from '@holdfast/protocol';
+import { RECEIVED_BODIES } from '@holdfast/wire';
 import { BackupRuns } from './backup-jobs.ts';
 import { SegmentCache } from './chunks/segment-cache.ts';
 import { CertificateWatch } from './cluster/certificate-watch.ts';
@@ -214,7 +215,10 @@ export class ClusterClient {
     const contents = new DirtyChunks({
       directory: journalDirectory && join(journalDirectory, 'dirty'),
       writer: new ChunkWriter(this.cluster),
-      source: new SegmentCache(new ChunkReader(this.cluster), cacheBytes),
+      source: new SegmentCache(
+        new ChunkReader(this.cluster, (bytes) => RECEIVED_BODIES.take(bytes)),
+        cacheBytes,
+      ),
       isBehind: ({ number }) => this.#writeBehind?.isBehind(number) === true,
       policyOf: (volume) => this.volumes.policyOf(volume),
     });

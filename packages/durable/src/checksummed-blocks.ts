@@ -19,6 +19,9 @@ export function matches(bytes: Uint8Array, blocks: readonly number[], firstBlock
   return blockChecksums(bytes).every((crc, index) => crc === blocks[firstBlock + index]);
 }
 
+/** Gives memory to read so many bytes into. */
+export type MemoryFor = (bytes: number) => Buffer;
+
 /** Where a chunk lies in a file, and the checksums of its blocks. */
 export interface ChecksummedBytes {
   readonly offset: number;
@@ -34,11 +37,12 @@ export async function readChecked(
   file: FileHandle,
   chunk: ChecksummedBytes,
   { offset, length }: { readonly offset: number; readonly length: number },
+  memoryFor: MemoryFor = (bytes) => Buffer.allocUnsafe(bytes),
 ): Promise<Uint8Array | undefined> {
   const first = Math.floor(offset / BLOCK_BYTES);
   const from = first * BLOCK_BYTES;
   const to = Math.min(chunk.length, Math.ceil((offset + length) / BLOCK_BYTES) * BLOCK_BYTES);
-  const bytes = Buffer.allocUnsafe(Math.max(0, to - from));
+  const bytes = memoryFor(Math.max(0, to - from));
   const { bytesRead } = await file.read(bytes, 0, bytes.length, chunk.offset + from);
   if (bytesRead !== bytes.length || !matches(bytes, chunk.blocks, first)) return undefined;
   return bytes.subarray(offset - from, offset - from + length);

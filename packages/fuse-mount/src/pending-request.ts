@@ -17,6 +17,7 @@ export class PendingRequest implements RequestContext {
   isResent: boolean;
   /** performance.now() when it was read. */
   readonly readAtMs: number;
+  doneReading: Promise<void> | undefined;
   #abort: AbortController | undefined;
   #second: SecondStep | undefined;
   #isInterrupted = false;

@@ -31,6 +31,11 @@ export interface RequestContext {
   readonly requestId: number;
   /** Aborted when the kernel interrupts the request: the call then throws EINTR, unless it took effect already. */
   readonly signal?: AbortSignal;
+  /**
+   * Resolves when the caller looks no more at the bytes that a read gave it: their memory may then get other bytes. Without
+   * it they never change.
+   */
+  readonly doneReading?: Promise<void> | undefined;
 }
 
 /** Attributes of a node and how long the kernel may cache name and attributes without asking (milliseconds; 0: not at all). */

@@ -1,4 +1,4 @@
-/** Memory for chunks on their way to a disk, used again and again. */
+/** Memory for chunks on their way to a disk or from it, used again and again. */
 
 /** Bytes of a buffer: the largest write that the kernel hands over at once. */
 const BUFFER_BYTES = 2 ** 20;
@@ -41,3 +41,6 @@ export class BodyBuffers {
     this.#trim.refresh();
   }
 }
+
+/** For all that this thread gets from peers and from their disks. */
+export const RECEIVED_BODIES = new BodyBuffers();

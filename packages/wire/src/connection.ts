@@ -9,7 +9,7 @@ import {
   toWireError,
   type WireError,
 } from '@holdfast/protocol';
-import { BodyBuffers } from './body-buffers.ts';
+import { RECEIVED_BODIES } from './body-buffers.ts';
 import { FRAME, type FrameHead } from './frame.ts';
 import { FrameReader } from './frame-reader.ts';
 import type { PeerIdentity } from './identity.ts';
@@ -282,10 +282,7 @@ export class WireConnection {
     if (!this.#isWelcome(head)) return;
     if (this.#arriving.size >= WIRE_LIMITS.requestsMax)
       throw new HoldfastError('CORRUPT', 'too many bodies at once');
-    const body =
-      head.type === FRAME.request
-        ? REQUEST_BODIES.take(head.bodyBytes)
-        : Buffer.allocUnsafeSlow(head.bodyBytes);
+    const body = RECEIVED_BODIES.take(head.bodyBytes);
     this.#arriving.set(head.id, { head, payload, body, checksums: [], filled: 0 });
     if (head.type === FRAME.request) this.#hold(head.bodyBytes);
   }
@@ -366,7 +363,7 @@ export class WireConnection {
     } finally {
       if (this.#serving.get(id) === controller) this.#serving.delete(id);
       this.#release(body.length);
-      if (answer?.isDoneWithBody === true) REQUEST_BODIES.release(body);
+      if (answer?.isDoneWithBody === true) RECEIVED_BODIES.release(body);
       answer?.onSent?.();
     }
   }
@@ -423,7 +420,6 @@ export class WireConnection {
   }
 }
 
-const REQUEST_BODIES = new BodyBuffers();
 const EMPTY = Buffer.alloc(0);
 /** Errors of a connection that the other host has ended, tcp(7). */
 const ENDED_THERE: ReadonlySet<string> = new Set(['ECONNRESET', 'EPIPE']);

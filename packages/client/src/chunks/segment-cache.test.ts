@@ -1,8 +1,10 @@
 import type { ChunkId } from '@holdfast/protocol';
+import { RECEIVED_BODIES } from '@holdfast/wire';
 import { describe, expect, it } from 'vitest';
 import { SegmentCache } from './segment-cache.ts';
 
 const SEGMENT = 256 * 1024;
+const MIB = 2 ** 20;
 const CHUNK = 'a'.repeat(32) as ChunkId;
 
 /** Chunks whose bytes tell where they lie, and what was asked for of them. */
@@ -41,6 +43,20 @@ describe('reading through the cache', () => {
     expect(from.asked).toHaveLength(4);
   });
 
+  it('asks for a MiB at once when most of it is wanted, and for less otherwise', async () => {
+    const from = origin(3 * MIB - 100);
+    const cache = new SegmentCache(from, 16 * MIB);
+    const [offset, length] = [MIB - 8, 2 * MIB - 92];
+    const pieces = await cache.read(CHUNK, from.whole.length, offset, length);
+    expect(Buffer.concat(pieces).equals(from.whole.subarray(offset))).toBe(true);
+    await cache.read(CHUNK, from.whole.length, MIB + SEGMENT, 8);
+    expect(from.asked).toEqual([
+      `a ${3 * SEGMENT} ${SEGMENT}`,
+      `a ${MIB} ${MIB}`,
+      `a ${2 * MIB} ${MIB - 100}`,
+    ]);
+  });
+
   it('shows what it keeps itself: nothing is copied', async () => {
     const from = origin(SEGMENT);
     const cache = new SegmentCache(from, 16 * SEGMENT);
@@ -66,6 +82,29 @@ describe('reading through the cache', () => {
       await cache.read(`${i}`.padStart(32, '0') as ChunkId, 4_096, 0, 4_096);
     }
     expect(cache.bytes).toBe(10 * 4_096);
+  });
+});
+
+describe('the memory of what is dropped', () => {
+  /** What a reader got of one chunk, after others have read so many more that it is long dropped. */
+  async function afterMoreReads(done: Promise<void> | undefined): Promise<Uint8Array | undefined> {
+    const read = async (chunk: ChunkId, _offset: number, length: number) =>
+      RECEIVED_BODIES.take(length).fill(chunk.slice(0, 1));
+    const cache = new SegmentCache({ read }, MIB);
+    const [first] = await cache.read(CHUNK, MIB, 0, MIB, done);
+    await cache.read(CHUNK, MIB, 0, MIB, Promise.resolve());
+    for (const digit of '1234')
+      await cache.read(digit.repeat(32) as ChunkId, MIB, 0, MIB, Promise.resolve());
+    return first?.subarray(0, 1);
+  }
+
+  it('gets the next bytes when all its readers are done', async () => {
+    expect(String(await afterMoreReads(Promise.resolve()))).toMatch(/\d/);
+  });
+
+  it('stays as it is for a reader who is not done, or never says so', async () => {
+    expect(String(await afterMoreReads(new Promise(() => {})))).toBe('a');
+    expect(String(await afterMoreReads(undefined))).toBe('a');
   });
 });
 

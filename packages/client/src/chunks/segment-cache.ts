@@ -1,22 +1,38 @@
 /** Keeps pieces of chunks in memory. */
 
 import type { ChunkId } from '@holdfast/protocol';
-import { cachedBytesDropped } from '@holdfast/wire';
+import { cachedBytesDropped, RECEIVED_BODIES } from '@holdfast/wire';
 
 /** Bytes that are read and kept together: several checksum blocks, and little beside a 4 KiB read. */
-const SEGMENT_BYTES = 256 * 1024;
+const SHORT_BYTES = 256 * 1024;
+/** The same for who wants most of them: each read has its price, however long it is. */
+const LONG_BYTES = 2 ** 20;
 /** Bytes that may be on their way because a reader will probably want them. */
 const AHEAD_BYTES_MAX = 32 * 2 ** 20;
 
-/** Reads bytes of a chunk from where it is stored. */
+/** Reads bytes of a chunk from where it is stored. Their memory then belongs to the caller alone. */
 export interface ChunkOrigin {
   read(chunk: ChunkId, offset: number, length: number, signal?: AbortSignal): Promise<Uint8Array>;
 }
 
+/** Bytes of a chunk that are wanted: from `at` up to `end`. */
+interface Wanted {
+  readonly chunk: ChunkId;
+  readonly chunkLength: number;
+  readonly end: number;
+  at: number;
+}
+
 /** Bytes that are here, or on their way. */
 interface Segment {
+  readonly key: string;
+  readonly offset: number;
   readonly length: number;
+  /** Of its memory. */
+  readonly bytes: number;
   readonly arrival: Promise<Uint8Array>;
+  /** Readers who may still look at the bytes. One who does not say when it is done counts for ever. */
+  readers: number;
 }
 
 /**
@@ -42,78 +58,115 @@ export class SegmentCache {
   }
 
   /**
-   * Bytes [offset, offset + length) of a chunk of `chunkLength`, in pieces one behind the other. They
-   * are what is kept itself: do not change them.
+   * Bytes [offset, offset + length) of a chunk of `chunkLength`, in pieces one behind the other. They are what is kept
+   * itself: do not change them. They stay as they are until `done` resolves, and without it for ever.
    */
   async read(
     chunk: ChunkId,
     chunkLength: number,
     offset: number,
     length: number,
+    done?: Promise<void>,
   ): Promise<readonly Uint8Array[]> {
-    const end = offset + length;
-    const arrivals: Promise<Uint8Array>[] = [];
-    for (let at = firstIndex(offset); at * SEGMENT_BYTES < end; at++) {
-      arrivals.push(this.#segment(chunk, chunkLength, at));
+    const end = Math.min(offset + length, chunkLength);
+    const segments: Segment[] = [];
+    for (const wanted = { chunk, chunkLength, at: offset, end }; wanted.at < end; ) {
+      const segment = this.#known(wanted) ?? this.#fetch(wanted);
+      segment.readers += 1;
+      segments.push(segment);
+      wanted.at = segment.offset + segment.length;
     }
-    const segments = await Promise.all(arrivals);
-    let start = firstIndex(offset) * SEGMENT_BYTES;
-    return segments.map((segment) => {
-      const piece = segment.subarray(Math.max(0, offset - start), end - start);
-      start += SEGMENT_BYTES;
-      return piece;
+    void done?.then(() => {
+      for (const segment of segments) segment.readers -= 1;
     });
+    const pieces: Uint8Array[] = [];
+    let at = offset;
+    for (const segment of segments) {
+      const piece = (await segment.arrival).subarray(at - segment.offset, end - segment.offset);
+      pieces.push(piece);
+      at = segment.offset + segment.length;
+    }
+    return pieces;
   }
 
   /** Has bytes brought here that will probably be read soon; nobody is told of a failure. */
   ahead(chunk: ChunkId, chunkLength: number, offset: number, length: number): void {
-    for (let at = firstIndex(offset); at * SEGMENT_BYTES < offset + length; at++) {
-      if (this.#segments.has(`${chunk}/${at}`)) continue;
-      if (this.#aheadBytes >= AHEAD_BYTES_MAX) return;
-      this.#aheadBytes += SEGMENT_BYTES;
-      const arrived = (): void => {
-        this.#aheadBytes -= SEGMENT_BYTES;
-      };
-      this.#segment(chunk, chunkLength, at).then(arrived, arrived);
+    const end = Math.min(offset + length, chunkLength);
+    for (const wanted = { chunk, chunkLength, at: offset, end }; wanted.at < end; ) {
+      const segment = this.#known(wanted) ?? this.#fetchAhead(wanted);
+      if (segment === undefined) return;
+      wanted.at = segment.offset + segment.length;
     }
   }
 
-  #segment(chunk: ChunkId, chunkLength: number, index: number): Promise<Uint8Array> {
-    const key = `${chunk}/${index}`;
-    const known = this.#segments.get(key);
-    if (known !== undefined) {
-      this.#segments.delete(key);
-      this.#segments.set(key, known);
-      return known.arrival;
-    }
-    const offset = index * SEGMENT_BYTES;
-    const length = Math.min(SEGMENT_BYTES, chunkLength - offset);
+  /** The segment that has the first wanted byte. It counts as used. */
+  #known({ chunk, at }: Wanted): Segment | undefined {
+    const known =
+      this.#segments.get(keyOf(chunk, at, LONG_BYTES)) ??
+      this.#segments.get(keyOf(chunk, at, SHORT_BYTES));
+    if (known === undefined) return undefined;
+    this.#segments.delete(known.key);
+    this.#segments.set(known.key, known);
+    return known;
+  }
+
+  /** Undefined: enough is on its way. */
+  #fetchAhead(wanted: Wanted): Segment | undefined {
+    if (this.#aheadBytes >= AHEAD_BYTES_MAX) return undefined;
+    const segment = this.#fetch(wanted);
+    const bytes = Math.max(segment.bytes, SHORT_BYTES);
+    this.#aheadBytes += bytes;
+    const arrived = (): void => {
+      this.#aheadBytes -= bytes;
+    };
+    segment.arrival.then(arrived, arrived);
+    return segment;
+  }
+
+  #fetch({ chunk, chunkLength, at, end }: Wanted): Segment {
+    const longEnd = startOf(at, LONG_BYTES) + LONG_BYTES;
+    const isLong = Math.min(end, longEnd) - at > LONG_BYTES / 2;
+    const size = isLong ? LONG_BYTES : SHORT_BYTES;
+    const offset = startOf(at, size);
+    const length = Math.min(size, chunkLength - offset);
     // Shared by all that wait for it, so that one of them giving up must not fail the others.
-    const segment = { length, arrival: this.#origin.read(chunk, offset, length) };
-    this.#segments.set(key, segment);
-    this.#bytes += length;
-    segment.arrival.catch(() => {
-      if (this.#segments.get(key) === segment) this.#drop(key, segment);
+    const arrival = this.#origin.read(chunk, offset, length);
+    const bytes = isLong ? LONG_BYTES : length;
+    const segment = { key: keyOf(chunk, at, size), offset, length, bytes, arrival, readers: 0 };
+    this.#segments.set(segment.key, segment);
+    this.#bytes += bytes;
+    arrival.catch(() => {
+      if (this.#segments.get(segment.key) === segment) this.#drop(segment);
     });
-    this.#trim(key);
-    return segment.arrival;
+    this.#trim(segment);
+    return segment;
   }
 
-  #trim(newest: string): void {
-    for (const [key, segment] of this.#segments) {
-      if (this.#bytes <= this.#bytesMax || key === newest) return;
-      this.#drop(key, segment);
+  #trim(newest: Segment): void {
+    for (const segment of this.#segments.values()) {
+      if (this.#bytes <= this.#bytesMax || segment === newest) return;
+      this.#drop(segment);
     }
   }
 
-  #drop(key: string, { length }: Segment): void {
+  /** The next read gets its memory if it can: new memory costs more than reading into it and checking it. */
+  #drop({ key, bytes, readers, arrival }: Segment): void {
     this.#segments.delete(key);
-    this.#bytes -= length;
-    cachedBytesDropped(length);
+    this.#bytes -= bytes;
+    if (bytes < LONG_BYTES || readers > 0) cachedBytesDropped(bytes);
+    else
+      arrival.then(
+        (memory) => RECEIVED_BODIES.release(memory),
+        () => {}, // there is none
+      );
   }
 }
 
-/** The segment in which an offset lies. */
-function firstIndex(offset: number): number {
-  return Math.floor(offset / SEGMENT_BYTES);
+/** Where the segment of a size begins in which an offset lies. */
+function startOf(offset: number, size: number): number {
+  return offset - (offset % size);
+}
+
+function keyOf(chunk: ChunkId, offset: number, size: number): string {
+  return `${chunk}${size === LONG_BYTES ? '+' : '/'}${Math.floor(offset / size)}`;
 }

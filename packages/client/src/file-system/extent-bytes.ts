@@ -3,12 +3,13 @@ import { type ChunkId, type Extent, HoldfastError } from '@holdfast/protocol';
 
 /** Reads verified bytes of a chunk, from memory or from whichever replica has them. */
 export interface ChunkSource {
-  /** The bytes in pieces, one behind the other; they may be shared: do not change them. */
+  /** The bytes in pieces, one behind the other; they may be shared: do not change them. `done`: see RequestContext.doneReading. */
   read(
     chunk: ChunkId,
     chunkLength: number,
     offset: number,
     length: number,
+    done?: Promise<void>,
   ): Promise<readonly Uint8Array[]>;
   /** Has bytes brought into memory that will probably be read soon; never fails. */
   ahead(chunk: ChunkId, chunkLength: number, offset: number, length: number): void;
@@ -23,6 +24,7 @@ export async function bytesBetween(
   extents: readonly Extent[],
   from: number,
   to: number,
+  done?: Promise<void>,
 ): Promise<readonly Uint8Array[]> {
   const parts: Promise<readonly Uint8Array[]>[] = [];
   let at = from;
@@ -30,7 +32,7 @@ export async function bytesBetween(
     const part = cut(extent, at, to);
     if (part === undefined) continue;
     if (part.offset > at) break;
-    parts.push(bytesOf(source, part));
+    parts.push(bytesOf(source, part, done));
     at += part.length;
   }
   const pieces = (await Promise.all(parts)).flat();
@@ -56,11 +58,12 @@ export function bringAhead(
 async function bytesOf(
   source: ChunkSource,
   { source: where, length }: Extent,
+  done: Promise<void> | undefined,
 ): Promise<readonly Uint8Array[]> {
   if (where.kind === 'zero') return zeros(length);
   if (where.kind === 'inline') return [where.bytes];
   const { chunk, chunkLength, chunkOffset } = where;
-  const pieces = await source.read(chunk, chunkLength, chunkOffset, length);
+  const pieces = await source.read(chunk, chunkLength, chunkOffset, length, done);
   if (pieces.reduce((sum, piece) => sum + piece.length, 0) !== length)
     throw new HoldfastError('CORRUPT', `chunk ${chunk} is shorter than its extent`);
   return pieces;

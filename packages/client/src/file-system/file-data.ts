@@ -126,7 +126,7 @@ export class FileData {
       context.signal,
     );
     const end = Math.min(offset + length, attributes.size);
-    return bytesBetween(this.#source, extents, offset, end);
+    return bytesBetween(this.#source, extents, offset, end, context.doneReading);
   }
 
   /** Reads within one window, whose extents are kept. */
@@ -138,7 +138,13 @@ export class FileData {
     context: RequestContext,
   ): Promise<readonly Uint8Array[]> {
     const show = ({ size, extents }: ExtentWindow): Promise<readonly Uint8Array[]> =>
-      bytesBetween(this.#source, extents, offset, Math.min(offset + length, size));
+      bytesBetween(
+        this.#source,
+        extents,
+        offset,
+        Math.min(offset + length, size),
+        context.doneReading,
+      );
     const known = this.#extents.get(node, offset);
     const isHeld = this.#isHeld?.(node.volume) === true;
     const fetch = async () => show(await this.#fetchWindow(volume, node, offset, context.signal));

@@ -118,12 +118,13 @@ export class DirtyChunks implements ChunkSink, ChunkSource {
     chunkLength: number,
     offset: number,
     length: number,
+    done?: Promise<void>,
   ): Promise<readonly Uint8Array[]> {
     const dirty = this.#dirty.get(chunk);
     // A copy: the memory may serve another chunk before the reader is done.
     if (dirty !== undefined)
       return [Uint8Array.prototype.slice.call(dirty.bytes, offset, offset + length)];
-    return this.#options.source.read(chunk, chunkLength, offset, length);
+    return this.#options.source.read(chunk, chunkLength, offset, length, done);
   }
 
   /** As {@link ChunkSource.ahead}. */

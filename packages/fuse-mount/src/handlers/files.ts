@@ -63,6 +63,8 @@ export const FILE_HANDLERS: HandlerTable<Files> = {
     const { fileSystem, mappedPages } = state;
     const room = Math.min(length, LIMITS.ioBytesMax, LIMITS.fileBytesMax - offset);
     if (!(room > 0)) return EMPTY;
+    // Of pages that may be mapped, the bytes are kept to compare with.
+    if (!isForCache) request.doneReading = request.answered();
     const read = () => fileSystem.read(request.node, offset, room, request);
     const data = isForCache ? mappedPages.pageIn(request.node, offset, read) : read();
     const reply = { data: await data };
