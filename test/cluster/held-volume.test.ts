@@ -133,6 +133,34 @@ describe('a volume that one host holds', () => {
       expect(fs.readdirSync(join(top, 'done', task))).toHaveLength(files);
   });
 
+  it('is held file by file by hosts that each write a log in one directory', async () => {
+    await cluster.peer(0).holdfast('volume', 'create', 'logs');
+    const hosts = [cluster.peer(1), cluster.peer(2)];
+    const holds = () =>
+      Promise.all(hosts.map((one) => one.mountMetric('holdfast_mount_held_volumes')));
+    const before = await holds();
+    const logs = hosts.map(({ mountPath, name }) =>
+      fs.openSync(join(mountPath, 'logs', name), 'a'),
+    );
+    let written = '';
+    const append = (): void => {
+      const line = `${written.length}\n`;
+      for (const log of logs) fs.writeSync(log, line);
+      written += line;
+    };
+    await until('both hold their file', async () => {
+      for (let i = 0; i < 4; i++) append();
+      return (await holds()).every((count, host) => count > (before[host] ?? 0));
+    });
+    append();
+    const top = join(cluster.peer(0).mountPath, 'logs');
+    expect(fs.readFileSync(join(top, 'h2'), 'utf8')).toBe(written);
+    fs.renameSync(join(top, 'h3'), join(top, 'h3.1'));
+    append();
+    expect(fs.readFileSync(join(top, 'h3.1'), 'utf8')).toBe(written);
+    for (const log of logs) fs.closeSync(log);
+  });
+
   it('has a synced write of 64 KiB on all three peers when its policy asks for that', async () => {
     const { here } = await held('strict', '--min-replicas', '3');
     const chunks = (): Promise<number> => cluster.metric('holdfast_chunks_stored');

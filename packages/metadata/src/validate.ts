@@ -343,6 +343,7 @@ const OPERATIONS: {
   'acquire-delegation': {
     exclusive: optional(flag),
     around: optional(ino),
+    orFile: optional(flag),
     shared: optional(list(ino, LIMITS.heldDirectoriesMax)),
   },
   batch,

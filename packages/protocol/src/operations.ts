@@ -281,6 +281,8 @@ export type Operation =
       readonly around?: InodeNumber;
       /** With `around`: directories that others are known to use, heldDirectoriesMax at most. One below them is preferred. */
       readonly shared?: readonly InodeNumber[];
+      /** With `around`: that file by itself is held where its directory is not to be had, or is used by others. */
+      readonly orFile?: boolean;
     }
   /**
    * What the session did to a volume that it holds exclusively, in order: all of it takes effect, or none. It

@@ -23,6 +23,7 @@ const LOOK_AGAIN_MS = 200;
 /** Changes of a host that has moved in, and milliseconds in between: enough for all to hold their directories. */
 const WORK_CALLS = 24;
 const WORK_PAUSE_MS = 500;
+const LOG_PAUSE_MS = 400;
 
 /** What {@link Caller} works with. */
 export interface CallerOptions {
@@ -78,6 +79,20 @@ export class Caller {
     }
   }
 
+  /** Makes a file for its host beside those of the others, and keeps writing it, as a task does with its log. */
+  async keepLog(host: number): Promise<void> {
+    const { random } = this.#options;
+    const place = { parent: 1, name: NAMES[host] as string };
+    await this.#names({ op: 'create', ...place, kind: 'file' });
+    await this.#openOne(place);
+    for (let call = 0; call < WORK_CALLS; call += 1) {
+      await pause(random.around(LOG_PAUSE_MS));
+      const [file] = this.#open;
+      if (file !== undefined) await this.#write(file, { append: false });
+      if (call >= WORK_CALLS - 6 && random.chance(0.4)) await this.act();
+    }
+  }
+
   /** Lists the directory that is for all and looks at what it has. */
   async #overlook(all: number): Promise<void> {
     for (const [, ino] of await this.#list(all)) await this.#names({ op: 'links', ino });
@@ -122,11 +137,11 @@ export class Caller {
   }
 
   /** As open(2): the kernel finds the name first. */
-  async #openOne(): Promise<void> {
+  async #openOne(place = this.#place()): Promise<void> {
     const { host, known } = this.#options;
     if (this.#open.length === OPEN_MAX) await this.close(1);
     const { restarts } = host;
-    const ino = Number(await this.#names({ op: 'lookup', ...this.#place() }));
+    const ino = Number(await this.#names({ op: 'lookup', ...place }));
     if (!known.isFile(ino)) return;
     // When it was removed in between, the kernel would look for the name once more.
     if (!(await host.open(nodeOf(ino)).catch(isGone))) return;
@@ -250,9 +265,15 @@ export class Caller {
       );
       return;
     }
+    await this.#write(ino, { append: lot === 6 });
+  }
+
+  async #write(ino: number, { append }: { readonly append: boolean }): Promise<void> {
+    const { number, history, host, random } = this.#options;
+    const scale = scaleOf(ino);
+    const about = { about: 'content', ino } as const;
     const letter = random.pick(LETTERS);
     const at = random.between(0, LETTERS_MAX);
-    const append = lot === 6;
     const write: Request<string> = async (fileSystem, context) => {
       const bytes = Buffer.alloc(scale, letter);
       const how = { append, killPrivileges: false };

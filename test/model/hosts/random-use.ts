@@ -116,8 +116,10 @@ class World {
         this.#host = (this.#host + 1) % HOSTS;
       }),
     ]);
-    if (this.#random.chance(0.5))
-      await Promise.all(this.#callers.slice(0, HOSTS).map((caller, host) => caller.moveIn(host)));
+    const tasks = this.#callers.slice(0, HOSTS);
+    const lot = this.#random.unit();
+    if (lot < 0.4) await Promise.all(tasks.map((caller, host) => caller.moveIn(host)));
+    else if (lot < 0.7) await Promise.all(tasks.map((caller, host) => caller.keepLog(host)));
     await Promise.all(this.#callers.map((caller, number) => this.#work(caller, number % HOSTS)));
     this.#isOver = true;
     await disturbing;

@@ -17,6 +17,7 @@ import {
 import type { ExecuteOptions, VolumeAddress } from '../session/session.ts';
 import { ChangeGate } from './change-gate.ts';
 import type { ChangeLog } from './change-log.ts';
+import { LastChanges } from './last-changes.ts';
 import { LostFiles } from './lost-files.ts';
 import { NextBatch } from './next-batch.ts';
 import { answerOf, isConflict, isOutage, leaveRefusal } from './outcomes.ts';
@@ -54,8 +55,7 @@ export class VolumeChanges {
   #sent = 0;
   /** Programs that wait for a lock. */
   #lockWaits = 0;
-  /** Where the last change was that the shard did itself: the directory to ask for next. */
-  #changedAt: InodeNumber | undefined;
+  readonly #lastChanges = new LastChanges();
   /** The last batch met an outage: programs wait for the next one, and hear of it. */
   #isStuck = false;
   /** Grows when unsent changes are lost. */
@@ -171,6 +171,7 @@ export class VolumeChanges {
     const { log, address } = this.#options;
     const isSafe = log.append(address, step);
     this.#done += 1;
+    this.#hold.served();
     if (this.#lockWaits > 0 && OF_LOCKS.has(step.operation.op)) this.#sendUnasked();
     this.#timer ??= setTimeout(() => this.#sendUnasked(), BEHIND_MS).unref();
     return isSafe;
@@ -414,17 +415,14 @@ export class VolumeChanges {
   /** The volume is being changed: holding it exclusively would be worth it, or that part of it. */
   #wish(operation: Operation): void {
     const { session, address } = this.#options;
-    const place = placeOf(operation);
-    // Who only reads takes locks too: a directory for that would cost all other readers their caches.
-    if (!OF_LOCKS.has(operation.op)) this.#changedAt = place ?? this.#changedAt;
-    if (place === undefined || this.#gate.isClosed || !this.#hold.isDue) return;
+    this.#lastChanges.add(operation);
+    if (placeOf(operation) === undefined || this.#gate.isClosed || !this.#hold.isDue) return;
     // The word that others may look could arrive later, and end what was granted.
     if (this.#sharing !== undefined || !session.hasAmpleRoom(address.shard)) return;
     const acquire = async (): Promise<void> => {
-      const around = this.#changedAt;
-      this.#changedAt = undefined;
+      const wish = this.#lastChanges.takeWish();
       await this.sync();
-      await this.#hold.acquire(around);
+      await this.#hold.acquire(wish);
     };
     this.#gate.inQuiet(acquire, QUIET_MS_MAX).catch(leaveRefusal);
   }

@@ -1,4 +1,10 @@
-import type { InodeNumber, SessionId, ShardId, VolumeNumber } from '@holdfast/protocol';
+import {
+  type InodeNumber,
+  ROOT_INODE,
+  type SessionId,
+  type ShardId,
+  type VolumeNumber,
+} from '@holdfast/protocol';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { VolumeHold } from './volume-hold.ts';
 
@@ -22,9 +28,10 @@ afterEach(() => {
 });
 
 /** Milliseconds until the volume is asked for again, after it was held for so long. */
-async function pauseAfter(heldMs: number): Promise<number> {
-  await hold.acquire(2 as InodeNumber);
+async function pauseAfter(heldMs: number, meanwhile = (): void => {}): Promise<number> {
+  await hold.acquire({ around: 2 as InodeNumber });
   vi.advanceTimersByTime(heldMs);
+  meanwhile();
   hold.end();
   const endedAtMs = performance.now();
   while (!hold.isDue) vi.advanceTimersByTime(50);
@@ -40,4 +47,18 @@ it('asks ever later while it loses the volume at once, and soon again when that 
   for (let look = 0; look < 6; look++) pauses.push(await pauseAfter(10));
   expect(pauses).toEqual([500, 1_000, 2_000, 4_000, 8_000, 8_000]);
   expect(await pauseAfter(1_000)).toBe(250);
+});
+
+it('asks again soon after many changes in a short time, unless another host wanted it', async () => {
+  const change = (): void => {
+    for (let i = 0; i < 16; i++) hold.served();
+  };
+  const changeAndLose = (): void => {
+    change();
+    hold.wanted(ROOT_INODE);
+  };
+  const pauses = [];
+  for (const meanwhile of [changeAndLose, changeAndLose, change, undefined])
+    pauses.push(await pauseAfter(10, meanwhile));
+  expect(pauses).toEqual([500, 1_000, 250, 500]);
 });

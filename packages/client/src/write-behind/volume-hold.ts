@@ -10,6 +10,7 @@ import {
 } from '@holdfast/protocol';
 import { cachedBytesDropped } from '@holdfast/wire';
 import type { Session, VolumeAddress } from '../session/session.ts';
+import type { Wish } from './last-changes.ts';
 import { SharedDirectories } from './shared-directories.ts';
 
 /** Milliseconds until it is asked again after a refusal. */
@@ -22,6 +23,8 @@ const PAUSE_MS_MIN = 250;
 const PAUSE_MS_MAX = 8_000;
 /** Milliseconds that a hold must have lasted for the next pause to be the shortest. */
 const WORTH_IT_MS = 500;
+/** Changes that it must have served otherwise, if no other host wanted it: a large file is written in less time. */
+const WORTH_IT_CHANGES = 16;
 
 /** Milliseconds without a delegation after which others seem to use the volume too: who is alone has one sooner. */
 const BESIDE_OTHERS_MS = 1_000;
@@ -50,6 +53,9 @@ export class VolumeHold {
   #askAtMs = 0;
   #pauseMs = PAUSE_MS_MIN;
   #heldAtMs = 0;
+  /** Since then. */
+  #changes = 0;
+  #wasWanted = false;
   /** Since when it is being changed without a delegation of the volume. */
   #besideOthersSinceMs: number | undefined;
   /** Grows whenever something else is held than before. */
@@ -92,21 +98,21 @@ export class VolumeHold {
   }
 
   /**
-   * Asks for the whole volume, or else for a directory in which an inode lies, if one is given. Throws outages: then nobody
+   * Asks for the whole volume, or else for a part of it, if one is wished for. Throws outages: then nobody
    * can say what is held, and nothing is counted on.
    */
-  async acquire(around: InodeNumber | undefined): Promise<void> {
+  async acquire(wish: Wish | undefined): Promise<void> {
     this.#askAtMs = performance.now() + ASK_AGAIN_MS;
-    await this.#ask(around, { mayBeWhole: true });
+    await this.#ask(wish, { mayBeWhole: true });
   }
 
   async #ask(
-    around: InodeNumber | undefined,
+    wish: Wish | undefined,
     { mayBeWhole }: { readonly mayBeWhole: boolean },
   ): Promise<void> {
     const { session, address, isCached } = this.#options;
     const ask = async (
-      where: Pick<Acquisition, 'around' | 'shared'>,
+      where: Pick<Acquisition, 'around' | 'shared' | 'orFile'>,
     ): Promise<Granted | undefined> => {
       const operation = { op: 'acquire-delegation', exclusive: true, ...where } as const;
       const context = session.internalContext();
@@ -118,7 +124,7 @@ export class VolumeHold {
     try {
       const shared = this.#shared.all;
       const whole = async () => (mayBeWhole && isCached() ? ask({}) : undefined);
-      const part = async () => (around === undefined ? undefined : ask({ around, shared }));
+      const part = async () => (wish === undefined ? undefined : ask({ ...wish, shared }));
       granted =
         shared.length > 0
           ? ((await part()) ?? (await whole()))
@@ -135,6 +141,8 @@ export class VolumeHold {
     // Recalled meanwhile: it is about to be given back.
     if (granted.directories === undefined && !isCached()) return;
     this.#heldAtMs = performance.now();
+    this.#changes = 0;
+    this.#wasWanted = false;
     this.#silences = silences;
     this.#known = new HeldVolume({
       session: session.idWith(address.shard),
@@ -151,12 +159,18 @@ export class VolumeHold {
     const [directory] = this.#directories;
     const spent = this.#known;
     if (directory === undefined || spent?.isSpent !== true) return;
-    await this.#ask(directory, { mayBeWhole: false });
+    await this.#ask({ around: directory }, { mayBeWhole: false });
     if (this.#known === spent) await this.giveBack();
+  }
+
+  /** A change was done here, to be sent later. */
+  served(): void {
+    this.#changes += 1;
   }
 
   /** Another host wants a directory; the root stands for the volume. If it works there too, a lower one is asked for soon. */
   wanted(directory: InodeNumber): void {
+    this.#wasWanted = true;
     if (!this.#shared.recalled(directory)) return;
     this.#pauseMs = PAUSE_MS_MIN;
     this.#askAtMs = Math.min(this.#askAtMs, performance.now() + PAUSE_MS_MIN);
@@ -211,7 +225,8 @@ export class VolumeHold {
     if (this.#known === undefined) return;
     this.lose();
     const now = performance.now();
-    const wasWorthIt = now - this.#heldAtMs > WORTH_IT_MS;
+    const hasServed = !this.#wasWanted && this.#changes >= WORTH_IT_CHANGES;
+    const wasWorthIt = hasServed || now - this.#heldAtMs > WORTH_IT_MS;
     this.#pauseMs = wasWorthIt ? PAUSE_MS_MIN : Math.min(PAUSE_MS_MAX, 2 * this.#pauseMs);
     this.#askAtMs = now + this.#pauseMs;
   }

@@ -189,6 +189,62 @@ describe('a directory that one session holds', () => {
     });
   });
 
+  describe('may be a single file, which', () => {
+    let log = ROOT_INODE;
+    const place = () => ({ parent: theirs, name: 'log' });
+    const chmod = (): Operation => ({ op: 'set-attributes', ino: log, mode: 0o600 });
+    const holdFile = (around: InodeNumber, session = shard.session): unknown =>
+      shard.do({ ...acquire(around), shared: [theirs], orFile: true } as Operation, { session })
+        .delegation;
+    const changesOfItsName = (): Operation[] => [
+      { op: 'rename', ...place(), newParent: mine, newName: 'moved', flag: 'replace' },
+      {
+        op: 'rename',
+        parent: theirs,
+        name: 'next',
+        newParent: theirs,
+        newName: 'log',
+        flag: 'replace',
+      },
+      { op: 'link', ino: log, parent: theirs, name: 'second' },
+      { op: 'unlink', ...place() },
+    ];
+    let next = ROOT_INODE;
+
+    beforeEach(() => {
+      log = shard.create('log', { parent: theirs }).ino;
+      next = shard.create('next', { parent: theirs }).ino;
+      holdFile(log);
+    });
+
+    it('is changed without the shard, while others hold and make files beside it', async () => {
+      expect(await execute(chmod())).toMatchObject({ ok: true });
+      expect(holdFile(next, other)).toEqual({ granted: true, directories: [next] });
+      expect(holdFile(log, other)).toEqual({ granted: false });
+      expect(shard.code(create(theirs, 'more'), { session: other })).toBe('ok');
+      expect(send()).toBe('ok');
+    });
+
+    it('is held only where that is asked for, and its directory is not free', () => {
+      const { ino } = shard.create('free', { parent: shard.mkdir('free') });
+      expect(holdFile(ino)).not.toMatchObject({ directories: expect.arrayContaining([ino]) });
+      expect(shard.do(acquire(next), { session: other }).delegation).toEqual({ granted: false });
+    });
+
+    it('is in the way of whoever looks at it, or changes it or its name', () => {
+      const holds = [{ session: shard.session, directory: log }];
+      expect(inTheWay({ view: 'lookup', ...place() })).toEqual(holds);
+      expect(inTheWay({ view: 'read-directory', ino: theirs, after: 0, count: 9 })).toEqual(holds);
+      for (const operation of [chmod(), ...changesOfItsName()])
+        expect(shard.code(operation, { session: other }), operation.op).toBe('DELEGATED');
+    });
+
+    it.each([0, 1, 2, 3])('is not held any more when its holder changes its name (%i)', (way) => {
+      shard.do(changesOfItsName()[way] as Operation);
+      expect(hold(mine)).toEqual({ granted: true, directories: [mine] });
+    });
+  });
+
   it('is given to nobody while others may have cached what is in it', () => {
     shard.do({ op: 'acquire-delegation' }, { session: other });
     expect(shard.code(acquire(theirs))).toBe('DELEGATED');

@@ -1,6 +1,7 @@
 /**
  * Directories that one session each changes without telling at once, while other hosts use the rest of the volume. None
  * lies in another one. What lies below one is told by the parents that inodes know.
+ * A single file can be held too. It counts as a directory with nothing in it, wherever directories are named as held.
  * A file that has, or had, several names knows none, and one that was removed may be gone for others: they belong to no
  * directory here, and so only the shard changes them.
  */
@@ -31,6 +32,8 @@ export interface DirectoryHold {
 
 /** Numbers for inodes and contents that a session gets at a time; what it does not use of them is not used at all. */
 const NUMBERS = 16_384;
+
+const REMOVES_NAME: ReadonlySet<Operation['op']> = new Set(['rename', 'rmdir', 'unlink']);
 
 /** What open sessions hold of a volume. */
 function held(context: InVolume): readonly HeldDirectories[] {
@@ -125,12 +128,15 @@ function movedBy(
   operation: Operation,
   holds: readonly HeldPlace[],
 ): readonly HeldPlace[] {
-  if (operation.op !== 'rename' && operation.op !== 'rmdir') return [];
-  const named = (aboutOf(operation)?.places ?? [])
-    .flatMap((place) => findEntry(context, place)?.ino ?? [])
-    .filter((ino) => recordOf(context, ino)?.kind === 'directory');
-  if (named.length === 0) return [];
-  return holds.filter(({ directory }) => oneAround(context, directory, named) !== undefined);
+  if (operation.op === 'link') return holds.filter(({ directory }) => directory === operation.ino);
+  if (!REMOVES_NAME.has(operation.op)) return [];
+  const named = (aboutOf(operation)?.places ?? []).flatMap(
+    (place) => findEntry(context, place)?.ino ?? [],
+  );
+  const directories = named.filter((ino) => recordOf(context, ino)?.kind === 'directory');
+  const isAround = (directory: InodeNumber): boolean =>
+    directories.length > 0 && oneAround(context, directory, directories) !== undefined;
+  return holds.filter(({ directory }) => named.includes(directory) || isAround(directory));
 }
 
 interface HeldPlace {
@@ -238,13 +244,14 @@ export function holdDirectory(
 interface HoldWish {
   readonly around: InodeNumber;
   readonly shared: readonly InodeNumber[];
+  readonly orFile: boolean;
 }
 
 /**
  * Goes up from an inode as far as it can without taking in a directory that others hold or use. If they use even the inode's
- * own directory, it is that one all the same.
+ * own directory, it is that one all the same, or with `orFile` the file.
  */
-function choose(context: Visitor, { around, shared }: HoldWish): InodeNumber | undefined {
+function choose(context: Visitor, { around, shared, orFile }: HoldWish): InodeNumber | undefined {
   const way = [...wayUp(context, around)];
   const holds = held(context).flatMap(placesOf);
   const inside = holds.find(({ directory }) => way.includes(directory));
@@ -253,7 +260,7 @@ function choose(context: Visitor, { around, shared }: HoldWish): InodeNumber | u
   const aboveOthers = withAllAround(context, ofOthers);
   const aboveShared = withAllAround(context, shared);
   const free = way.filter(
-    (ino) => !aboveOthers.has(ino) && recordOf(context, ino)?.kind === 'directory',
+    (ino) => !aboveOthers.has(ino) && (orFile || recordOf(context, ino)?.kind === 'directory'),
   );
   return free.findLast((ino) => !aboveShared.has(ino)) ?? free[0];
 }

@@ -151,7 +151,7 @@ function sessionOf({ transaction }: InVolume, ordinal: number): SessionId {
 /** Takes a delegation of the volume, beside those that others hold, or alone. */
 export function acquireDelegation(
   context: Context,
-  { exclusive, around, shared = [] }: Of<'acquire-delegation'>,
+  { exclusive, around, shared = [], orFile = false }: Of<'acquire-delegation'>,
 ): OperationAnswer {
   const { ordinal } = context;
   if (ordinal === 0) throw new HoldfastError('FORBIDDEN', 'only a session holds a delegation');
@@ -167,7 +167,8 @@ export function acquireDelegation(
         changeVolume(context, { holders: [ordinal], isExclusive: true, heldDirectories: [] });
       return { delegation: { granted } };
     }
-    const directories = holdDirectory(context, { around, shared }, () => checkDelegation(context));
+    const wish = { around, shared, orFile };
+    const directories = holdDirectory(context, wish, () => checkDelegation(context));
     return { delegation: directories ? { granted: true, directories } : { granted: false } };
   }
   if (held.includes(ordinal)) {
