@@ -50,6 +50,32 @@ function fileIn(first: ChunkId) {
   return { world, read };
 }
 
+describe('reading while other hosts change the volume', () => {
+  it('brings ahead what follows, and still asks the shard for each read', async () => {
+    let [chunk, size] = [OLD, 2 ** 20];
+    const brought = Promise.withResolvers<readonly unknown[]>();
+    const view = async () => {
+      const source = { kind: 'chunk', chunk, chunkOffset: 0, chunkLength: size } as const;
+      return { attributes: { size }, extents: [{ offset: 0, length: size, source }] } as never;
+    };
+    const data = new FileData({
+      session: { view },
+      sink: { write: () => Promise.reject(new RangeError('not used')), fenced: () => {} },
+      source: {
+        read: async (id, _chunkLength, _offset, length) => [Buffer.from(id.slice(0, length))],
+        ahead: (id, _chunkLength, offset) => brought.resolve([id, offset]),
+      },
+      isCached: () => false,
+    });
+    const read = async (offset: number): Promise<string> =>
+      Buffer.concat(await data.read(VOLUME, NODE, offset, 4, CONTEXT)).toString();
+    for (const offset of [0, 4, 8]) await read(offset);
+    expect(await brought.promise).toEqual([OLD, 12]);
+    [chunk, size] = [NEW, 14];
+    expect(await read(12)).toBe('11');
+  });
+});
+
 describe('writing', () => {
   /** A file system whose shard refuses chunks by their ids; gives what was committed and told. */
   async function write(length: number, refusals: readonly HoldfastError[], isBehind = false) {

@@ -97,7 +97,12 @@ export class FileData {
     length: number,
     context: RequestContext,
   ): Promise<readonly Uint8Array[]> {
-    if (!this.#isCached(node.volume)) return this.#readOnce(volume, node, offset, length, context);
+    if (!this.#isCached(node.volume)) {
+      const pieces = await this.#readOnce(volume, node, offset, length, context);
+      // It costs the shard another question: not for a small file, or for who follows the end of a log.
+      if (offset > 0 && lengthOf(pieces) === length) this.#readAhead(volume, node, offset, length);
+      return pieces;
+    }
     const pieces: Uint8Array[] = [];
     for (let at = offset; at < offset + length; ) {
       const end = Math.min(offset + length, windowEnd(at));
@@ -106,9 +111,13 @@ export class FileData {
       if (lengthOf(part) < end - at) return pieces; // the end of the file
       at = end;
     }
+    this.#readAhead(volume, node, offset, length);
+    return pieces;
+  }
+
+  #readAhead(volume: VolumeRecord, node: NodeReference, offset: number, length: number): void {
     const ahead = this.#readers.read(node, offset, length);
     if (ahead !== undefined) void this.#bringAhead(volume, node, ahead);
-    return pieces;
   }
 
   /** Asks the shard where the bytes are, every time. */
@@ -119,13 +128,9 @@ export class FileData {
     length: number,
     context: RequestContext,
   ): Promise<readonly Uint8Array[]> {
-    const view = { view: 'extents', ino: node.ino, offset, length } as const;
-    const { extents, attributes } = await this.#session.view(
-      addressOf(volume),
-      view,
-      context.signal,
-    );
-    const end = Math.min(offset + length, attributes.size);
+    const wanted = { from: offset, to: offset + length };
+    const { size, extents } = await this.#ask(volume, node, wanted, context.signal);
+    const end = Math.min(wanted.to, size);
     return bytesBetween(this.#source, extents, offset, end, context.doneReading);
   }
 
@@ -168,24 +173,36 @@ export class FileData {
     offset: number,
     signal: AbortSignal | undefined,
   ): Promise<ExtentWindow> {
-    const start = windowEnd(offset) - WINDOW_BYTES;
-    return this.#extents.fetch(node, offset, async () => {
-      const view = { view: 'extents', ino: node.ino, offset: start, length: WINDOW_BYTES } as const;
-      const { extents, attributes } = await this.#session.view(addressOf(volume), view, signal);
-      return { size: attributes.size, extents };
-    });
+    const whole = { from: windowEnd(offset) - WINDOW_BYTES, to: windowEnd(offset) };
+    return this.#extents.fetch(node, offset, () => this.#ask(volume, node, whole, signal));
   }
 
-  /** Has bytes brought into memory. Whoever reads them later is told of a failure; nobody waits now. */
+  async #ask(
+    volume: VolumeRecord,
+    { ino }: NodeReference,
+    { from, to }: Stretch,
+    signal: AbortSignal | undefined,
+  ): Promise<ExtentWindow> {
+    const view = { view: 'extents', ino, offset: from, length: to - from } as const;
+    const { extents, attributes } = await this.#session.view(addressOf(volume), view, signal);
+    return { size: attributes.size, extents };
+  }
+
+  /**
+   * Has bytes brought into memory. Whoever reads them later is told of a failure; nobody waits now. Chunks never change, so
+   * this is right also where their places in the file may not be kept.
+   */
   async #bringAhead(
     volume: VolumeRecord,
     node: NodeReference,
     { from, to }: Stretch,
   ): Promise<void> {
     try {
-      for (let at = from; at < to && this.#isCached(node.volume); at = windowEnd(at)) {
-        const known = this.#extents.get(node, at);
-        const { size, extents } = known ?? (await this.#fetchWindow(volume, node, at, undefined));
+      for (let at = from; at < to; at = windowEnd(at)) {
+        const part = { from: at, to: Math.min(to, windowEnd(at)) };
+        const { size, extents } = this.#isCached(node.volume)
+          ? (this.#extents.get(node, at) ?? (await this.#fetchWindow(volume, node, at, undefined)))
+          : await this.#ask(volume, node, part, undefined);
         if (at >= size) return;
         bringAhead(this.#source, extents, at, to);
       }
