@@ -239,6 +239,10 @@ describe('a directory that one session holds', () => {
         expect(shard.code(operation, { session: other }), operation.op).toBe('DELEGATED');
     });
 
+    it('gets no second name without the shard, even in a directory of its holder', async () => {
+      expect(await execute({ op: 'link', ino: log, parent: mine, name: 'second' })).toBeUndefined();
+    });
+
     it.each([0, 1, 2, 3])('is not held any more when its holder changes its name (%i)', (way) => {
       shard.do(changesOfItsName()[way] as Operation);
       expect(hold(mine)).toEqual({ granted: true, directories: [mine] });

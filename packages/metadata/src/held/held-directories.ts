@@ -296,13 +296,16 @@ export function whereIs(context: Visitor, operation: Operation): Whereabouts {
   if (operation.op === 'release-orphans') return 'inside';
   const about = aboutOf(operation);
   if (about === undefined) return 'across';
+  const { directories = [] } = ownHold(context) ?? {};
+  // A second name ends the hold of a file, so it is given back before.
+  if (operation.op === 'link' && directories.includes(operation.ino)) return 'across';
   const { places, inodes } = about;
   const first = [...inodes, ...places.map(({ parent }) => parent)];
   const isInside = insideOf(context);
   if (first.some(isInside))
     return [...inodesOf(context, about)].every(isInside) ? 'inside' : 'across';
   // A name above what is held may lead to it.
-  const above = withAllAround(context, ownHold(context)?.directories ?? []).add(ROOT_INODE);
+  const above = withAllAround(context, directories).add(ROOT_INODE);
   return first.some((ino) => above.has(ino)) ? 'across' : 'outside';
 }
 
