@@ -11,7 +11,7 @@ import {
   ROOT_INODE,
   type SessionId,
 } from '@holdfast/protocol';
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { FileJournal } from '../session/journal.ts';
 import { Session } from '../session/session.ts';
 import { ADDRESS, create, request, SessionShard, SHARD } from '../session/test-shard.ts';
@@ -264,6 +264,18 @@ describe('changes of a volume', () => {
     expect(operations().slice(2)).toEqual(['batch', 'acquire-delegation']);
     expect(shard.commands.at(-1)?.operation).toMatchObject({ exclusive: false });
     expect(daemon.changes.isHeld).toBe(false);
+  });
+
+  it('are written through for longer when others looked at once, however many there were', async () => {
+    const now = vi.spyOn(performance, 'now').mockReturnValue(performance.now());
+    onTestFinished(() => now.mockRestore());
+    const { changes } = await holding();
+    for (let i = 0; i < 16; i++) await changes.execute(create(`f${i}`), request(4 + 2 * i));
+    await changes.share();
+    now.mockReturnValue(performance.now() + 300);
+    await changes.execute(create('last'), request(40));
+    await changes.view({ view: 'attributes', ino: ROOT_INODE });
+    expect(changes.isHeld).toBe(false);
   });
 
   it('are lost with the session, and whoever waits for them is told', async () => {

@@ -346,6 +346,7 @@ export class VolumeChanges {
 
   async #share(): Promise<void> {
     const { session, address } = this.#options;
+    this.#hold.lookedAt();
     await this.end();
     const operation = { op: 'acquire-delegation', exclusive: false } as const;
     await session.execute(address, operation, session.internalContext());

@@ -168,6 +168,11 @@ export class VolumeHold {
     this.#changes += 1;
   }
 
+  /** Another host wants the volume, perhaps only to look at it. */
+  lookedAt(): void {
+    this.#wasWanted = true;
+  }
+
   /** Another host wants a directory; the root stands for the volume. If it works there too, a lower one is asked for soon. */
   wanted(directory: InodeNumber): void {
     this.#wasWanted = true;
