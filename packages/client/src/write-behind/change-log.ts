@@ -26,6 +26,7 @@ import {
   type VolumeNumber,
 } from '@holdfast/protocol';
 import type { VolumeAddress } from '../session/session.ts';
+import { allocatedBy } from './steps.ts';
 
 /** A change that programs were told of, and the shard may not have been. */
 export interface LoggedStep extends BatchStep {
@@ -50,6 +51,8 @@ interface VolumeLog {
   readonly shard: ShardId;
   steps: LoggedStep[];
   unsentBytes: number;
+  /** Bytes of files that they allocate. */
+  allocatedBytes: number;
   /** How many of them, from the first on, are on their way; 0: none. */
   sending: number;
   sendingBytes: number;
@@ -146,6 +149,11 @@ export class ChangeLog {
   unsent(volume: VolumeNumber): { readonly count: number; readonly bytes: number } {
     const log = this.#volumes.get(volume);
     return { count: log?.steps.length ?? 0, bytes: log?.unsentBytes ?? 0 };
+  }
+
+  /** Bytes of files that the unsent steps of a volume allocate. */
+  allocatedBytes(volume: VolumeNumber): number {
+    return this.#volumes.get(volume)?.allocatedBytes ?? 0;
   }
 
   /**
@@ -312,6 +320,7 @@ export class ChangeLog {
         shard,
         steps: [],
         unsentBytes: 0,
+        allocatedBytes: 0,
         sending: 0,
         sendingBytes: 0,
         request: 0,
@@ -321,6 +330,7 @@ export class ChangeLog {
       this.#volumes.set(volume, log);
       log.steps.push({ ...step, bytes });
       log.unsentBytes += bytes;
+      log.allocatedBytes += allocatedBy(step.operation);
       if (step.request > 0) this.#answers.set(step.request, step.answer);
       return;
     }
@@ -339,7 +349,8 @@ export class ChangeLog {
       log.intended = 0;
       this.#nextBatch = Math.max(this.#nextBatch, log.request + 1);
     } else if (record[0] === 'sent') {
-      log.steps.splice(0, log.sending);
+      for (const { operation } of log.steps.splice(0, log.sending))
+        log.allocatedBytes -= allocatedBy(operation);
       log.unsentBytes -= log.sendingBytes;
       log.sending = 0;
       log.sendingBytes = 0;

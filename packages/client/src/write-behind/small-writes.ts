@@ -13,7 +13,7 @@ import {
 } from '@holdfast/protocol';
 import type { LoggedStep } from './change-log.ts';
 import { type AnsweredStep, netEffect } from './net-effect.ts';
-import { bytesOf, EXTENT_BYTES } from './steps.ts';
+import { allocatedBy, bytesOf, EXTENT_BYTES } from './steps.ts';
 
 /** Bytes of small writes to one file, or to all new files, from which on they travel in chunks. */
 const PACKED_BYTES_MIN = 64 * 1024;
@@ -41,6 +41,7 @@ export class BatchSize {
   #count = 0;
   #smallBytes = 0;
   #logBytes = 0;
+  #allocatedBytes = 0;
 
   constructor(bytesMin = PACKED_BYTES_MIN) {
     this.#bytesMin = bytesMin;
@@ -51,6 +52,8 @@ export class BatchSize {
     const isFull = this.#logBytes > LOG_BYTES_MAX || this.#smallBytes > LIMITS.chunkBytesMax / 2;
     if (isFull || this.#count === LIMITS.batchStepsMax) return false;
     const { operation } = step;
+    this.#allocatedBytes += allocatedBy(operation);
+    if (this.#allocatedBytes > LIMITS.allocateBytesMax && this.#count > 0) return false;
     this.#count += 1;
     this.#logBytes += step.bytes;
     if (operation.op !== 'write-extents') return true;

@@ -40,3 +40,8 @@ export function placeOf(operation: Operation): InodeNumber | undefined {
 export function bytesOf(extents: readonly ExtentWrite[]): number {
   return extents.reduce((sum, { length }) => sum + length, 0);
 }
+
+/** Bytes that an operation allocates. It is short, but the shard reads or writes a record for each MiB of them. */
+export function allocatedBy(operation: Operation): number {
+  return operation.op === 'fallocate' && operation.mode !== 'punch' ? operation.length : 0;
+}

@@ -194,6 +194,16 @@ describe('changes of a volume', () => {
     expect(operations().slice(2)).toEqual(['batch']);
   });
 
+  it('that allocate much are sent a GiB at a time, and only a few stay behind', async () => {
+    const { changes, log } = await holding();
+    const ino = (await changes.execute(create('large'), request(4))).attributes?.ino as InodeNumber;
+    const how = { op: 'fallocate', ino, mode: 'allocate', keepSize: false } as const;
+    for (const id of [6, 8, 10, 12, 14])
+      await changes.execute({ ...how, offset: 0, length: 2 ** 30 }, request(id));
+    expect(log.unsent(ADDRESS.volume).count).toBe(1);
+    expect(operations().slice(2)).toEqual(['batch', 'batch', 'batch', 'batch']);
+  });
+
   it('are sent soon when nobody waits', async () => {
     const daemon = await holding();
     await daemon.changes.execute(create('f'), request(4));

@@ -36,6 +36,7 @@ const SYNCED_BYTES_MIN = 384 * 1024;
 /** Unsent changes above which programs wait. */
 const UNSENT_COUNT_MAX = 8 * LIMITS.batchStepsMax;
 const UNSENT_BYTES_MAX = 16 * 2 ** 20;
+const UNSENT_ALLOCATED_MAX = 4 * LIMITS.allocateBytesMax;
 /** Milliseconds that changes may take which are under way when more is asked for; else there is another time. */
 const QUIET_MS_MAX = 300;
 
@@ -405,7 +406,10 @@ export class VolumeChanges {
     const { count, bytes } = log.unsent(address.volume);
     const isSynced = log.intendedRequest(address.volume) !== undefined;
     const sendAt = isSynced ? SYNCED_BYTES_MIN : SEND_BYTES_MIN;
-    const isFull = count >= UNSENT_COUNT_MAX || bytes >= UNSENT_BYTES_MAX;
+    const isFull =
+      count >= UNSENT_COUNT_MAX ||
+      bytes >= UNSENT_BYTES_MAX ||
+      log.allocatedBytes(address.volume) >= UNSENT_ALLOCATED_MAX;
     if (this.#hold.known?.isFull === true) await this.refresh();
     else if (this.#hold.known?.isSpent === true)
       await this.#gate.alone(() => this.sync().then(() => this.#hold.renew()));
