@@ -81,6 +81,12 @@ type StepRecord = readonly ['step', ShardId, VolumeNumber, Omit<LoggedStep, 'byt
 type WriteTo = (descriptor: number, bytes: Uint8Array) => number;
 
 const LENGTH_BYTES = 4;
+/** What a volume may have unsent: steps, their bytes, and bytes of files that they allocate. */
+const UNSENT_COUNT_MAX = 8 * LIMITS.batchStepsMax;
+const UNSENT_BYTES_MAX = 16 * 2 ** 20;
+const UNSENT_ALLOCATED_MAX = 4 * LIMITS.allocateBytesMax;
+/** Volumes that may have so much at a time. More of them share it: they share the memory and the peers too. */
+const FULL_VOLUMES_MAX = 2;
 /** Ids of batches as requests: far above those of the kernel. */
 const FIRST_BATCH = 2 ** 52;
 const BATCHES_PER_SECOND = 2 ** 16;
@@ -151,9 +157,16 @@ export class ChangeLog {
     return { count: log?.steps.length ?? 0, bytes: log?.unsentBytes ?? 0 };
   }
 
-  /** Bytes of files that the unsent steps of a volume allocate. */
-  allocatedBytes(volume: VolumeNumber): number {
-    return this.#volumes.get(volume)?.allocatedBytes ?? 0;
+  /** Whether a volume has so much unsent that its programs are to wait. */
+  isFull(volume: VolumeNumber): boolean {
+    const log = this.#volumes.get(volume);
+    if (log === undefined) return false;
+    const share = Math.min(1, FULL_VOLUMES_MAX / this.#volumes.size);
+    return (
+      log.steps.length >= share * UNSENT_COUNT_MAX ||
+      log.unsentBytes >= share * UNSENT_BYTES_MAX ||
+      log.allocatedBytes >= share * UNSENT_ALLOCATED_MAX
+    );
   }
 
   /**

@@ -10,6 +10,7 @@ import {
   type Operation,
   ROOT_INODE,
   type SessionId,
+  type VolumeNumber,
 } from '@holdfast/protocol';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { FileJournal } from '../session/journal.ts';
@@ -202,6 +203,15 @@ describe('changes of a volume', () => {
       await changes.execute({ ...how, offset: 0, length: 2 ** 30 }, request(id));
     expect(log.unsent(ADDRESS.volume).count).toBe(1);
     expect(operations().slice(2)).toEqual(['batch', 'batch', 'batch', 'batch']);
+  });
+
+  it('stay behind only up to their share, when many volumes have some', async () => {
+    const { changes, log } = await holding();
+    const step = { timeNs: 1n, operation: create('other'), answer: {}, request: 0, nextInode: 9 };
+    for (let other = 1; other < 1_024; other++)
+      log.append({ ...ADDRESS, volume: (ADDRESS.volume + other) as VolumeNumber }, step);
+    for (let id = 4; id < 44; id += 2) await changes.execute(create(`f${id}`), request(id));
+    expect(log.unsent(ADDRESS.volume).count).toBe(20 - 16);
   });
 
   it('are sent soon when nobody waits', async () => {

@@ -5,7 +5,6 @@ import {
   type CommandResult,
   HoldfastError,
   type InodeNumber,
-  LIMITS,
   mayBeSentLater,
   type Operation,
   type OperationAnswer,
@@ -33,10 +32,6 @@ const BEHIND_MS = 300;
 const SEND_BYTES_MIN = 2 * 2 ** 20;
 /** The same when some are in intent logs, where a batch may not become too large. */
 const SYNCED_BYTES_MIN = 384 * 1024;
-/** Unsent changes above which programs wait. */
-const UNSENT_COUNT_MAX = 8 * LIMITS.batchStepsMax;
-const UNSENT_BYTES_MAX = 16 * 2 ** 20;
-const UNSENT_ALLOCATED_MAX = 4 * LIMITS.allocateBytesMax;
 /** Milliseconds that changes may take which are under way when more is asked for; else there is another time. */
 const QUIET_MS_MAX = 300;
 
@@ -403,17 +398,13 @@ export class VolumeChanges {
       await (this.#hold.isWhole ? this.end() : this.giveBack());
       return;
     }
-    const { count, bytes } = log.unsent(address.volume);
+    const { bytes } = log.unsent(address.volume);
     const isSynced = log.intendedRequest(address.volume) !== undefined;
     const sendAt = isSynced ? SYNCED_BYTES_MIN : SEND_BYTES_MIN;
-    const isFull =
-      count >= UNSENT_COUNT_MAX ||
-      bytes >= UNSENT_BYTES_MAX ||
-      log.allocatedBytes(address.volume) >= UNSENT_ALLOCATED_MAX;
     if (this.#hold.known?.isFull === true) await this.refresh();
     else if (this.#hold.known?.isSpent === true)
       await this.#gate.alone(() => this.sync().then(() => this.#hold.renew()));
-    else if (isFull || this.#isStuck) await this.sync();
+    else if (log.isFull(address.volume) || this.#isStuck) await this.sync();
     else if (bytes >= sendAt && this.#sending === undefined) this.#sendUnasked();
   }
 
