@@ -1,8 +1,8 @@
 /** Tells which sessions are open, and where what they have synced may be. */
-import type { PeerNumber, SessionId } from '@holdfast/protocol';
+import type { Command, CommandResult, PeerNumber, SessionId } from '@holdfast/protocol';
 import type { InVolume } from './context.ts';
-import { ordinalKey, sessionKey } from './keys.ts';
-import { SESSION, SESSION_ID } from './shard-records.ts';
+import { answerKey, ordinalKey, sessionKey } from './keys.ts';
+import { ANSWER, SESSION, SESSION_ID } from './shard-records.ts';
 import type { StateReader } from './state.ts';
 import { Transaction } from './transaction.ts';
 
@@ -23,4 +23,19 @@ export function intentLogsOf(
 /** Whether a session has ended: it never comes back. */
 export function hasEnded(state: StateReader, session: SessionId): boolean {
   return new Transaction(state).read(SESSION, sessionKey(session))?.ended === true;
+}
+
+/**
+ * The answer of a batch that has taken effect, and is sent again. It needs no entry in the log: a shard that is slower than
+ * its clients are patient would be filled with repetitions, and answer none of them in time.
+ */
+export function repeatedBatch(state: StateReader, command: Command): CommandResult | undefined {
+  const { operation, session, sequence } = command;
+  if (operation.op !== 'batch') return undefined;
+  const transaction = new Transaction(state);
+  const record = transaction.read(SESSION, sessionKey(session));
+  if (record === undefined || record.ended === true || !record.kept.includes(sequence))
+    return undefined;
+  const result = transaction.read(ANSWER, answerKey(session, sequence))?.result;
+  return result?.ok === true ? result : undefined;
 }

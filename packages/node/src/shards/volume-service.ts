@@ -11,6 +11,7 @@ import {
   lockHolders,
   type PartialClonesParts,
   planAdoption,
+  repeatedBatch,
   viewWithBase,
   writerToAsk,
 } from '@holdfast/metadata';
@@ -259,6 +260,9 @@ export class VolumeService {
    * NOT_LEADER, NO_QUORUM, OVERLOADED, ENOSPC, DELEGATED; safe to repeat after any of them.
    */
   async execute(command: Command, signal?: AbortSignal): Promise<CommandResult> {
+    const isLeader = this.#options.host.isLeader(this.#id);
+    const known = isLeader ? repeatedBatch(this.#shard.state, command) : undefined;
+    if (known !== undefined) return known;
     const data = encode(command);
     if (data.byteLength > LIMITS.entryBytesMax) {
       throw new HoldfastError('BAD_REQUEST', `a command has at most ${LIMITS.entryBytesMax} bytes`);

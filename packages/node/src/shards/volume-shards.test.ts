@@ -305,6 +305,20 @@ describe('volume shards', () => {
     expect(await holder.execute(late)).toMatchObject({ ok: false, code: 'CONFLICT' });
   });
 
+  it('answers a batch that has taken effect, and comes again, without another entry in the log', async () => {
+    const on = await start(1);
+    const holder = await new VolumeSession(on, 'a').open();
+    await holder.execute({ op: 'acquire-delegation', exclusive: true });
+    const operation = { op: 'create', ...ROOT, name: 'once', ...FILE } as const;
+    const batch = { op: 'batch', steps: [{ timeNs: 1n, operation }], nextInode: 3 } as const;
+    expect(await holder.execute(batch, VOLUME, 9)).toMatchObject({ ok: true });
+    const { driver } = await on.cluster.leader(SHARD);
+    const before = driver.status(SHARD)?.applied;
+    expect(await holder.execute(batch, VOLUME, 9)).toMatchObject({ ok: true });
+    expect(driver.status(SHARD)?.applied).toBe(before);
+    expect(await holder.execute(batch, VOLUME, 10)).toMatchObject({ ok: false });
+  });
+
   it('lets others look as soon as the volume is shared, and asks again when they change it', async () => {
     const on = await start(3);
     const [holder, other] = [
