@@ -308,6 +308,11 @@ describe('a mount', () => {
     await prepare('truncated');
     await user.call('open', path('truncated'), O_WRONLY | O_TRUNC);
     expect(await mode('truncated')).toBe(0o777);
+    await prepare('allocated');
+    await run('fallocate', ['-l', '4096', path('allocated')]);
+    expect(await mode('allocated')).toBe(0o6777);
+    await user.call('fallocate', await user.call('open', path('allocated'), O_WRONLY), 0, 0, 8192);
+    expect(await mode('allocated')).toBe(0o777);
     await prepare('given away');
     await fs.chown(path('given away'), 0, 0);
     expect(await mode('given away')).toBe(0o777);

@@ -1,5 +1,6 @@
 /** Space of a volume, and space reserved or given back within a file. */
 import { HoldfastError } from '@holdfast/protocol';
+import { callerIsRoot } from '../device/caller-is-root.ts';
 import { encodeSpace } from '../kernel/encode.ts';
 import { FALLOCATE_FLAG } from '../kernel/flags.ts';
 import { NO_BYTES } from '../write-order.ts';
@@ -16,7 +17,7 @@ export const SPACE_HANDLERS: HandlerTable<'statfs' | 'fallocate'> = {
     const { fileSystem, handles, invalidator, writeOrder } = state;
     const keepSize = (mode & FALLOCATE_FLAG.keepSize) !== 0;
     // The kernel has no flag here that says whether its caller may keep set-id bits (CAP_FSETID).
-    const killPrivileges = request.uid !== 0;
+    const killPrivileges = !callerIsRoot(request);
     const kind = allocationMode(mode);
     const options = { mode: kind, keepSize, offset, length, killPrivileges };
     const range = kind === 'allocate' ? NO_BYTES : { start: offset, end: offset + length };
