@@ -133,6 +133,16 @@ describe('a volume that one host holds', () => {
       expect(fs.readdirSync(join(top, 'done', task))).toHaveLength(files);
   });
 
+  it('has room under its quota for what takes the place of a file that was just removed', async () => {
+    const { here, there } = await held('tight', '--size', '3M', '--inodes', '3');
+    fs.readdirSync(there);
+    for (let round = 0; round < 10; round++) {
+      fs.writeFileSync(join(here, 'large'), Buffer.alloc(2048 * KIB));
+      fs.unlinkSync(join(here, 'large'));
+    }
+    expect(() => fs.writeFileSync(join(here, 'large'), Buffer.alloc(3072 * KIB))).toThrow('ENOSPC');
+  });
+
   it('is held file by file by hosts that each write a log in one directory', async () => {
     await cluster.peer(0).holdfast('volume', 'create', 'logs');
     const hosts = [cluster.peer(1), cluster.peer(2)];

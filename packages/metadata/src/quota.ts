@@ -11,18 +11,25 @@ import { leftOfQuota } from './held/quota-shares.ts';
 
 /** To be called before the volume grows by so many bytes. EDQUOT; DELEGATED when that depends on what sessions hold. */
 export function takeQuotaBytes(context: Context, addedBytes: number): void {
-  const { usedBytes, quotaBytes } = volumeOf(context);
+  const { usedBytes, quotaBytes, orphanBytes } = volumeOf(context);
   if (addedBytes <= 0 || quotaBytes === 0) return;
-  if (!take(context, 'bytes', addedBytes))
-    throw new HoldfastError('EDQUOT', undefined, { detail: { usedBytes, quotaBytes } });
+  if (take(context, 'bytes', addedBytes)) return;
+  const later = withoutOrphans(usedBytes - orphanBytes, quotaBytes - addedBytes);
+  throw new HoldfastError('EDQUOT', undefined, { detail: { usedBytes, quotaBytes, ...later } });
 }
 
 /** The same before it gets one more inode. */
 export function takeQuotaInode(context: Context): void {
-  const { usedInodes, quotaInodes } = volumeOf(context);
+  const { usedInodes, quotaInodes, orphanInodes } = volumeOf(context);
   if (quotaInodes === 0) return;
-  if (!take(context, 'inodes', 1))
-    throw new HoldfastError('EDQUOT', undefined, { detail: { usedInodes, quotaInodes } });
+  if (take(context, 'inodes', 1)) return;
+  const later = withoutOrphans(usedInodes - orphanInodes, quotaInodes - 1);
+  throw new HoldfastError('EDQUOT', undefined, { detail: { usedInodes, quotaInodes, ...later } });
+}
+
+/** Tells the use up to which a change fits, if it would once the files without a name are gone. */
+function withoutOrphans(used: number, fitsUpTo: number): { readonly fitsUpTo?: number } {
+  return used <= fitsUpTo ? { fitsUpTo } : {};
 }
 
 /** False: there is not so much. */

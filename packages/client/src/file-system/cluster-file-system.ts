@@ -295,9 +295,11 @@ export class ClusterFileSystem implements FileSystem {
   ): Promise<OperationAnswer> {
     const { moment } = this.#session;
     const volume = await this.#metadata.volume(node, context);
-    const commit = (operation: Operation): Promise<OperationAnswer> =>
-      this.#metadata.execute(volume, operation, context, moment);
-    return this.#data.write(volume, node, pieces, { ...options, commit }, context);
+    return this.#metadata.withRoom(volume, (index) => {
+      const commit = (operation: Operation): Promise<OperationAnswer> =>
+        this.#metadata.execute(volume, operation, context, { moment, index });
+      return this.#data.write(volume, node, pieces, { ...options, commit }, context);
+    });
   }
 
   async flush(node: NodeReference, lockOwner: string): Promise<void> {
@@ -465,7 +467,9 @@ export class ClusterFileSystem implements FileSystem {
       : await this.#metadata.volume(node, context);
     const ino = contentsChangedBy(operation);
     const act = (): Promise<OperationAnswer> =>
-      this.#metadata.execute(volume, operation, context, moment);
+      this.#metadata.withRoom(volume, (index) =>
+        this.#metadata.execute(volume, operation, context, { moment, index }),
+      );
     if (ino === undefined) return act();
     return this.#data.changing({ volume: node.volume, ino }, act);
   }

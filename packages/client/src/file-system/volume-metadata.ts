@@ -16,11 +16,13 @@ import {
   type VolumeRecord,
 } from '@holdfast/protocol';
 import { Delegations, VALID_MS_MAX } from '../session/delegations.ts';
+import type { ExecuteOptions } from '../session/session.ts';
 import type { Volumes } from '../volumes.ts';
 import { wallClockNs } from '../wall-clock.ts';
 import type { WriteBehind } from '../write-behind/write-behind.ts';
 import { AccessTimes } from './access-times.ts';
 import { addressOf } from './file-data.ts';
+import { withFreedSpace } from './freed-space.ts';
 import type { MetadataCache } from './metadata-cache.ts';
 import { MetadataCaches } from './metadata-caches.ts';
 import { VolumesAlone } from './volumes-alone.ts';
@@ -220,15 +222,20 @@ export class VolumeMetadata {
     volume: VolumeRecord,
     operation: Operation,
     context: RequestContext,
-    moment: number,
+    options: ExecuteOptions,
   ): Promise<OperationAnswer> {
     return this.#metadataCache
       .of(volume.number)
       .change(
         operation,
-        () => this.#session.execute(addressOf(volume), operation, context, { moment }),
+        () => this.#session.execute(addressOf(volume), operation, context, options),
         this.#mayKeep(volume.number),
       );
+  }
+
+  /** Runs a change, and once more when it needs the room of files that were just removed. */
+  withRoom<T>(volume: VolumeRecord, attempt: (index: number) => Promise<T>): Promise<T> {
+    return withFreedSpace(attempt, () => this.#session.view(addressOf(volume), { view: 'space' }));
   }
 
   /** To be taken before a question is sent; see {@link Delegations}. */
@@ -306,7 +313,7 @@ export class VolumeMetadata {
     const record = await this.#volumes.byNumber(volume);
     const operation = { op: 'note-accesses', accesses: moving } as const;
     const session = this.#session;
-    await this.execute(record, operation, session.internalContext(), session.moment);
+    await this.execute(record, operation, session.internalContext(), { moment: session.moment });
   }
 
   /** An outage is left to the next time that others ask. */

@@ -1,0 +1,37 @@
+import { HoldfastError } from '@holdfast/protocol';
+import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { withFreedSpace } from './freed-space.ts';
+
+beforeEach(() => {
+  vi.useFakeTimers();
+});
+afterEach(() => {
+  vi.useRealTimers();
+});
+
+/** What becomes of a change that is refused at first, when each look finds the next use; the last one stays. */
+async function outcome(detail: Record<string, number>, uses: readonly number[]): Promise<unknown> {
+  let looks = 0;
+  const result = withFreedSpace(
+    async (index) => {
+      if (index === 0) throw new HoldfastError('EDQUOT', undefined, { detail });
+      return `done after ${looks} looks`;
+    },
+    async () => ({ usedBytes: uses[Math.min(looks++, uses.length - 1)] ?? 0, usedInodes: 0 }),
+  ).catch((error: HoldfastError) => `${error.code} after ${looks} looks`);
+  await vi.runAllTimersAsync();
+  return result;
+}
+
+it('tries again as soon as enough is free', async () => {
+  expect(await outcome({ usedBytes: 9, fitsUpTo: 5 }, [9, 6, 5])).toBe('done after 3 looks');
+  expect(await outcome({ usedInodes: 9, fitsUpTo: 5 }, [9])).toBe('done after 1 looks');
+});
+
+it('gives up on removed files that stay open', async () => {
+  expect(await outcome({ usedBytes: 9, fitsUpTo: 5 }, [9])).toBe('EDQUOT after 9 looks');
+});
+
+it('does not wait when removed files would not make room', async () => {
+  expect(await outcome({ usedBytes: 9 }, [0])).toBe('EDQUOT after 0 looks');
+});
