@@ -99,7 +99,7 @@ export class FileData {
   ): Promise<readonly Uint8Array[]> {
     if (!this.#isCached(node.volume)) {
       const pieces = await this.#readOnce(volume, node, offset, length, context);
-      // It costs the shard another question: not for a small file, or for who follows the end of a log.
+      // Reading ahead costs the shard another question. So it is left out at the start of a file and at its end.
       if (offset > 0 && lengthOf(pieces) === length) this.#readAhead(volume, node, offset, length);
       return pieces;
     }
@@ -190,7 +190,7 @@ export class FileData {
 
   /**
    * Has bytes brought into memory. Whoever reads them later is told of a failure; nobody waits now. Chunks never change, so
-   * this is right also where their places in the file may not be kept.
+   * they may be cached even while the file's extents may not.
    */
   async #bringAhead(
     volume: VolumeRecord,

@@ -4,6 +4,7 @@ import type { NodeReference } from '@holdfast/protocol';
 /** Bytes that are brought ahead of a reader who has just begun, and of one who goes on and on. */
 const AHEAD_BYTES_MIN = 512 * 1024;
 const AHEAD_BYTES_MAX = 8 * 2 ** 20;
+/** For a reader who goes on and on, what is brought ahead ends at a multiple of this. */
 const STEP_BYTES = 2 ** 20;
 /** Files whose last read is remembered; the longest unused is dropped first. */
 const READERS_MAX = 1_024;
@@ -46,7 +47,7 @@ export class Readers {
     // In large steps, so that a reader of many small pieces is looked after once in a while only.
     if (from - end > reader.span / 2) return undefined;
     reader.span = Math.min(AHEAD_BYTES_MAX, Math.max(AHEAD_BYTES_MIN, reader.span * 2));
-    // Most large chunks begin at a whole number of MiB, and are fetched at once if they are wanted at once.
+    // End at a whole MiB, as most large chunks do: then the cache fetches each of them in one read.
     const step = reader.span > 2 * STEP_BYTES ? STEP_BYTES : 1;
     reader.ahead = Math.floor((end + reader.span) / step) * step;
     return { from, to: reader.ahead };

@@ -2,7 +2,7 @@
 import type { InodeNumber, Operation } from '@holdfast/protocol';
 import { OF_LOCKS, placeOf } from './steps.ts';
 
-/** Changes of one file in a row from which on more are expected. Making a small file takes fewer. */
+/** After so many changes of one file in a row, more are expected. Making a small file takes fewer. */
 const IN_A_ROW_MIN = 8;
 
 /** What to ask for: see 'acquire-delegation'. */
@@ -11,7 +11,7 @@ export interface Wish {
   readonly orFile?: boolean;
 }
 
-/** A file is only asked for by who keeps writing it: the next name that is made beside it ends the hold. */
+/** Asks for a file only while it keeps being written, because making another file beside it ends the hold. */
 export class LastChanges {
   #place: InodeNumber | undefined;
   #inARow = 0;

@@ -41,7 +41,7 @@ export function bytesOf(extents: readonly ExtentWrite[]): number {
   return extents.reduce((sum, { length }) => sum + length, 0);
 }
 
-/** Bytes that an operation allocates. It is short, but the shard reads or writes a record for each MiB of them. */
+/** Bytes that an operation allocates. The operation is short, but the shard reads or writes a record for each MiB. */
 export function allocatedBy(operation: Operation): number {
   return operation.op === 'fallocate' && operation.mode !== 'punch' ? operation.length : 0;
 }
