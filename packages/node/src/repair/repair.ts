@@ -55,6 +55,8 @@ export class Repair {
   #holdings: Holdings | undefined;
   #running: Promise<void> = Promise.resolve();
   #reporting: Promise<void> | undefined;
+  /** Whether a round could not report, since the last report was still on its way. */
+  #isReportWaiting = false;
   #wake = new AbortController();
   #sliceEndMs = 0;
 
@@ -279,7 +281,8 @@ export class Repair {
 
   /** In the background: while the registry has no leader, copying goes on. */
   #reportSettled(holdings: Holdings): void {
-    if (this.#reporting !== undefined) return;
+    this.#isReportWaiting = this.#reporting !== undefined;
+    if (this.#isReportWaiting) return;
     const due = this.#settlement
       .due(holdings, performance.now())
       .flatMap(({ epoch, partitions }) =>
@@ -288,6 +291,7 @@ export class Repair {
     if (due.length === 0) return;
     this.#reporting = this.#report(due).finally(() => {
       this.#reporting = undefined;
+      if (this.#isReportWaiting) this.wake();
     });
   }
 

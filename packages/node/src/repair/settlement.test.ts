@@ -57,6 +57,15 @@ describe('settlement', () => {
     expect(settlement.due(holdings(12, holding), 60_000)).toEqual([due]);
   });
 
+  it('is reported at once when it has moved on while the last report was on its way', () => {
+    settlement.complete(moving(4, [2]), two, 11);
+    const [due] = settlement.due(holdings(11, moving(4, [2])), 1_000);
+    const on = moving(4, [2], 'b');
+    settlement.complete(on, two, 12);
+    settlement.reported(due ?? { epoch: 0, partitions: [] }, 1_000);
+    expect(settlement.due(holdings(12, on), 2_000)).toEqual([{ epoch: 12, partitions: [4] }]);
+  });
+
   it('groups partitions by epoch', () => {
     const all = [moving(1, [2]), moving(2, [2]), moving(3, [2])];
     for (const [index, holding] of all.entries())

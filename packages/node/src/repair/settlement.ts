@@ -10,6 +10,8 @@ export interface Settled {
 
 interface Proofs {
   readonly signature: string;
+  /** The epoch of the first map that showed this move here. */
+  readonly sinceEpoch: number;
   /** By peer: the newest epoch of which nothing of it is missing here. */
   readonly by: Map<PeerNumber, number>;
   reportedAt: number;
@@ -29,7 +31,7 @@ export class Settlement {
   complete(holding: Holding, peer: PeerNumber, epoch: number): void {
     const { partition, move } = holding;
     if (move === undefined) return;
-    const proofs = this.#of(partition, move.signature);
+    const proofs = this.#of(partition, move.signature, epoch);
     proofs.by.set(peer, Math.max(epoch, proofs.by.get(peer) ?? 0));
   }
 
@@ -50,7 +52,7 @@ export class Settlement {
     const byEpoch = new Map<number, PartitionId[]>();
     for (const { partition, move } of holdings.held.values()) {
       if (move === undefined) continue;
-      const proofs = this.#of(partition, move.signature);
+      const proofs = this.#of(partition, move.signature, holdings.map.epoch);
       if (nowMs - proofs.reportedAt < REPORT_AGAIN_MS) continue;
       const epochs = move.from.map((peer) => proofs.by.get(peer));
       if (epochs.includes(undefined)) continue;
@@ -62,18 +64,18 @@ export class Settlement {
     return [...byEpoch].map(([epoch, partitions]) => ({ epoch, partitions }));
   }
 
-  /** The cluster was told. */
-  reported({ partitions }: Settled, nowMs: number): void {
+  /** The cluster was told. That says nothing of a partition that has moved on in the meantime. */
+  reported({ epoch, partitions }: Settled, nowMs: number): void {
     for (const partition of partitions) {
       const proofs = this.#proofs.get(partition);
-      if (proofs !== undefined) proofs.reportedAt = nowMs;
+      if (proofs !== undefined && proofs.sinceEpoch <= epoch) proofs.reportedAt = nowMs;
     }
   }
 
-  #of(partition: PartitionId, signature: string): Proofs {
+  #of(partition: PartitionId, signature: string, sinceEpoch: number): Proofs {
     const known = this.#proofs.get(partition);
     if (known?.signature === signature) return known;
-    const proofs = { signature, by: new Map(), reportedAt: Number.NEGATIVE_INFINITY };
+    const proofs = { signature, sinceEpoch, by: new Map(), reportedAt: Number.NEGATIVE_INFINITY };
     this.#proofs.set(partition, proofs);
     return proofs;
   }
