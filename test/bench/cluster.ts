@@ -1,4 +1,4 @@
-import { type LocalCluster, startLocalCluster, until } from '../demo/local-cluster.ts';
+import { type LocalCluster, startLocalCluster } from '../demo/local-cluster.ts';
 
 /** Starts a cluster for as long as it is measured. */
 export async function withCluster<T>(
@@ -7,7 +7,7 @@ export async function withCluster<T>(
 ): Promise<T> {
   const cluster = await startLocalCluster({ peers, discovery: true, report: console.error });
   try {
-    if (peers >= 3) await until('three copies everywhere', () => cluster.settled());
+    if (peers >= 3) await cluster.untilSettled();
     return await measure(cluster);
   } finally {
     await cluster.close();

@@ -58,19 +58,19 @@ describe('a host that is taken out for maintenance', () => {
     );
     await first?.holdfast('node', 'activate', 'h3');
     await cluster.addPeer();
-    await until('all is in its place', () => cluster.settled());
+    await cluster.untilSettled();
     const volume = await cluster.volume('v', 3);
     const content = randomBytes(9_000_000);
     await fs.writeFile(join(volume, 'f'), content);
 
     await cluster.peer(3).holdfast('node', 'drain', 'h1');
     await cluster.peer(3).holdfast('node', 'activate', 'h1');
-    await until('h1 has its share again', () => cluster.settled());
+    await cluster.untilSettled();
     // Just now it counted as up, and could have the only other copies.
     await cluster.peer(1).killNode();
     await expect(cluster.peer(3).holdfast('node', 'drain', 'h1')).rejects.toThrow(/'h2' is down/);
     cluster.peer(1).startNode();
-    await until('h2 is back', () => cluster.settled());
+    await cluster.untilSettled();
     const said = await cluster.peer(3).holdfast('node', 'drain', 'h1');
     expect(said).toMatch(/^peer h1 is empty/);
     const [drained] = await nodes();

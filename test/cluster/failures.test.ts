@@ -30,7 +30,7 @@ describe('failures under a writer that notes what was acknowledged', () => {
   beforeAll(async () => {
     cluster = await startLocalCluster({ peers: 3, discovery: true });
     await cluster.volume('v');
-    await until('three copies everywhere', () => cluster.settled());
+    await cluster.untilSettled();
   });
   afterAll(async () => {
     await writer?.kill();
@@ -189,7 +189,7 @@ describe('growth while data flows', () => {
         await cluster.addPeer();
         await writer.atLeast(writer.acknowledged.length + 20);
       }
-      await until('three copies everywhere', () => cluster.settled());
+      await cluster.untilSettled();
       writeFileSync(join(cluster.peer(3).mountPath, 'v', 'from-the-fourth'), 'hello');
     } finally {
       await writer.kill();

@@ -179,7 +179,7 @@ describe('a peer whose disk is full', () => {
 
   it('leaves its shards to peers with room: on all hosts writes go on', async () => {
     await cluster.grow(3);
-    await until('three copies everywhere', () => cluster.settled());
+    await cluster.untilSettled();
     const full = await cluster.leaderOf('v');
     const giveBack = takeTheRest(full);
     const kept: Kept[] = cluster.peers.flatMap(({ name, mountPath }) => [

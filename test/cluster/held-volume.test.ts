@@ -12,7 +12,7 @@ describe('a volume that one host holds', () => {
   let cluster: LocalCluster;
   beforeAll(async () => {
     cluster = await startLocalCluster({ peers: 3 });
-    await until('three copies everywhere', () => cluster.settled());
+    await cluster.untilSettled();
   });
   afterAll(async () => {
     await cluster?.close();

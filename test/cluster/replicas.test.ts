@@ -16,7 +16,7 @@ describe('a volume with data that is to have another number of copies', () => {
   beforeAll(async () => {
     Object.assign(process.env, SETTINGS);
     cluster = await startLocalCluster({ peers: 3 });
-    await until('all is in its place', () => cluster.settled());
+    await cluster.untilSettled();
   });
   afterAll(async () => {
     for (const name of Object.keys(SETTINGS)) delete process.env[name];

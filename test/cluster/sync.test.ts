@@ -87,7 +87,7 @@ describe('sync and syncfs', () => {
     cluster = await startLocalCluster({ peers: 3, mounts: false });
     // A volume is kept for the next daemon of a killed one, and a new leader begins that time anew.
     await cluster.peer(1).startMount('--wait', '240000');
-    await until('three copies everywhere', () => cluster.settled());
+    await cluster.untilSettled();
     for (const name of ['a', 'b', 'c']) await cluster.volume(name);
   });
   afterAll(() => cluster?.close());

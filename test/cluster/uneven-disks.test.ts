@@ -4,7 +4,7 @@ import { mkdirSync } from 'node:fs';
 import { open, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { type LocalCluster, startLocalCluster, until } from '../demo/local-cluster.ts';
+import { type LocalCluster, startLocalCluster } from '../demo/local-cluster.ts';
 
 /** Disks for the chunks of two peers; the first peer, and the metadata of all, have much room. */
 const DISKS: Readonly<Record<string, string>> = { h2: '128M', h3: '200M' };
@@ -47,7 +47,7 @@ describe('peers whose disks become full one after the other', () => {
       peer.startNode();
       await peer.ready();
     }
-    await until('three copies everywhere', () => cluster.settled());
+    await cluster.untilSettled();
   });
   afterAll(async () => {
     await cluster?.stop();
@@ -97,7 +97,7 @@ describe('a leader with much room, whose followers have little', () => {
       disks.push(disk);
     }
     await cluster.grow(3);
-    await until('three copies everywhere', () => cluster.settled());
+    await cluster.untilSettled();
   });
   afterAll(async () => {
     await cluster?.stop();

@@ -324,6 +324,15 @@ export class LocalCluster {
     return status.health === 'ok' && status.partitions.moving === 0;
   }
 
+  /** Resolves when it is {@link settled}. Fails with what `holdfast status` says. */
+  async untilSettled(): Promise<void> {
+    try {
+      await until('every copy in its place', () => this.settled());
+    } catch (cause) {
+      throw new Error(await this.peer(this.peers.length - 1).holdfast('status'), { cause });
+    }
+  }
+
   /** Sum of a metric over all peers. */
   async metric(name: string): Promise<number> {
     const values = await Promise.all(this.peers.map((peer) => peer.metric(name)));

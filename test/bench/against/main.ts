@@ -6,7 +6,7 @@ import { type Figure, timed } from '@holdfast/host/bench/figures';
 import { stopReason } from '@holdfast/host/stop-signal';
 import { installPrograms } from '../../../scripts/debian-packages.mjs';
 import { command } from '../../applications/processes.ts';
-import { startLocalCluster, until } from '../../demo/local-cluster.ts';
+import { startLocalCluster } from '../../demo/local-cluster.ts';
 import type { Scale } from '../scale.ts';
 import type { Workload } from '../workloads.ts';
 import { bindfs } from './bindfs.ts';
@@ -109,7 +109,7 @@ async function startAll(
     report: console.error,
   });
   endings.push(() => cluster.close());
-  await until('three copies everywhere', () => cluster.settled());
+  await cluster.untilSettled();
   const endless = new RoundsTime(Number.POSITIVE_INFINITY);
   const contenders: Contender[] = [
     { title: 'Holdfast', directory: await cluster.volume('bench'), figures: {}, time: endless },

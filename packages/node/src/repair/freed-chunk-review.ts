@@ -52,6 +52,16 @@ export class FreedChunkReview {
     return needed;
   }
 
+  /** As {@link review}, of chunks whose bytes are about to go. A failure keeps their room taken, so it is logged. */
+  async beforeLoss(chunks: readonly ChunkId[]): Promise<void> {
+    try {
+      await this.review(chunks);
+    } catch (error) {
+      this.#parts.log.warn({ event: 'compaction.postponed', chunks: chunks.length, error });
+      throw error;
+    }
+  }
+
   /** Somebody read a freed chunk: it is looked at soon. */
   wasRead(chunk: ChunkId): void {
     if (this.#stop.signal.aborted || this.#read.size >= LIMITS.knownChunksMax) return;

@@ -72,7 +72,7 @@ export async function openChunks(
   const store = await ChunkStore.open(join(config.dataDirectory, DATA_NAMES.chunks), {
     registry: metrics,
     ...(config.capacityBytes === 0 ? {} : { capacityBytes: config.capacityBytes }),
-    beforeLoss: (chunks) => freedChunkReview.review(chunks),
+    beforeLoss: (chunks) => freedChunkReview.beforeLoss(chunks),
     onFreedRead: (chunk) => freedChunkReview.wasRead(chunk),
     // The next start makes it anew from the segments.
     onIndexDamage: parts.onFatal,

@@ -56,6 +56,20 @@ describe('what replicas say of a chunk', () => {
     expect(await askReplicas(ask, question, 'majority')).toHaveLength(2);
   });
 
+  it('is said by all replicas of a shard that never had a command', async () => {
+    const ask: AskReplica = async (peer, { applied }) => {
+      if (peer !== 0 && applied === 0) throw new HoldfastError('NOT_LEADER');
+      return {
+        peer: (peer === 0 ? LEADER : peer) as PeerNumber,
+        applied: 0,
+        voters: [1, 2, 3] as PeerNumber[],
+        chunks: { known: [], inUse: [], fencedBefore: 0 },
+        freed: [],
+      };
+    };
+    expect(await askReplicas(ask, question, 'all')).toHaveLength(3);
+  });
+
   it('counts for nothing when too few answer', async () => {
     const alone = replicas('is away', 'has freed', 'is away');
     await expect(askReplicas(alone, question, 'majority')).rejects.toMatchObject({

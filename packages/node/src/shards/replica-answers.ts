@@ -51,7 +51,9 @@ export async function askReplicas(
   // Who asks may know more of these chunks, which a peer's door would refuse.
   const freed = question.freed.map(({ place, chunk }) => ({ place, chunk }));
   const first = await ask(0, { ...question, freed, applied: 0 });
-  const { peer, voters, applied } = first;
+  const { peer, voters } = first;
+  // A shard that never had a command is at 0, which would ask for the leader. Its log has the leader's first entry.
+  const applied = Math.max(1, first.applied);
   const others = voters.filter((voter) => voter !== peer);
   const answers = await Promise.allSettled(
     others.map(async (voter) => ask(voter, { ...question, freed, applied })),
