@@ -147,10 +147,14 @@ export class SegmentFiles {
   }
 }
 
-/** Bytes of a segment. What is dead in the one that grows cannot be given back: on a small disk it is small. */
-export async function suitableSegmentBytes(directory: string): Promise<number> {
-  const { segmentBytes, segmentBytesMin, segmentDiskFraction } = CHUNK_STORE_LIMITS;
+/**
+ * Bytes of a segment. What is dead in the one that grows cannot be given back, so it is small on a small disk, and under a
+ * small capacity (0: none).
+ */
+export async function suitableSegmentBytes(directory: string, capacityBytes = 0): Promise<number> {
+  const { segmentBytes, segmentBytesMin, segmentDiskFraction, segmentFractionMax } = CHUNK_STORE_LIMITS;
   const { blocks, bsize } = await statfs(directory);
-  const part = Math.floor(blocks * bsize * segmentDiskFraction);
-  return Math.min(segmentBytes, Math.max(segmentBytesMin, part));
+  const roomBytes = Math.min(blocks * bsize, capacityBytes || Number.POSITIVE_INFINITY);
+  const leastBytes = Math.min(segmentBytesMin, roomBytes * segmentFractionMax);
+  return Math.ceil(Math.min(segmentBytes, Math.max(leastBytes, roomBytes * segmentDiskFraction)));
 }

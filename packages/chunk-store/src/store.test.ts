@@ -251,4 +251,16 @@ describe('the chunk store', () => {
     expect(store.length(first)).toBe(100_000);
     expect(statSync(segment(1)).size).toBeLessThanOrEqual(SEGMENT_BYTES);
   });
+
+  it('gets the room of deleted chunks back under a capacity far below its disk', async () => {
+    await store.close();
+    store = await ChunkStore.open(directory, { registry: new Registry(), capacityBytes: 8 << 20 });
+    for (let round = 0; round < 3; round++) {
+      const chunks = Array.from({ length: 24 }, () => id());
+      for (const chunk of chunks) await store.write(chunk, randomBytes(256 << 10));
+      await store.delete(chunks);
+      while (await store.compact());
+    }
+    expect((await store.space()).usedBytes).toBeLessThan(2 << 20);
+  });
 });

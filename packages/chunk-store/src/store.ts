@@ -195,8 +195,8 @@ export class ChunkStore {
   static async open(directory: string, options: ChunkStoreOptions): Promise<ChunkStore> {
     try {
       await mkdir(directory, { recursive: true, mode: 0o700 });
-      const segmentBytes = options.segmentBytes ?? (await suitableSegmentBytes(directory));
-      const sized = { ...options, segmentBytes };
+      const suitable = await suitableSegmentBytes(directory, options.capacityBytes);
+      const sized = { ...options, segmentBytes: options.segmentBytes ?? suitable };
       try {
         return await ChunkStore.#recovered(directory, sized);
       } catch (error) {
