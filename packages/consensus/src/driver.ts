@@ -61,8 +61,10 @@ export interface DriverOptions {
   readonly clock?: Clock;
   /** Uniform in [0, 1): spreads elections. */
   readonly random?: () => number;
-  /** Milliseconds of one tick, the time between heartbeats. 100. */
+  /** Milliseconds of one tick. 100. */
   readonly tickMs?: number;
+  /** Ticks between heartbeats, which are most of what an idle peer does. 2. */
+  readonly heartbeatTicks?: number;
   /** Ticks without a leader before an election, up to twice that. 10. */
   readonly electionTicks?: number;
   /** Answer reads from the leader's lease, without asking anyone: see GroupOptions. False. */
@@ -106,6 +108,8 @@ export class ConsensusDriver implements ShardHost {
   readonly #incoming = new Set<ShardId>();
   readonly #stopTicks: () => void;
   #lastTick: number;
+  /** Ticks that the groups were given. */
+  #ticks = 0;
   #isScheduled = false;
   #isStopped = false;
 
@@ -114,6 +118,7 @@ export class ConsensusDriver implements ShardHost {
       clock: SYSTEM_CLOCK,
       random: Math.random,
       tickMs: 100,
+      heartbeatTicks: 2,
       electionTicks: 10,
       leaseReads: false,
       proposalsMax: 4096,
@@ -141,6 +146,7 @@ export class ConsensusDriver implements ShardHost {
     this.#lastTick += due * tickMs;
     // A lease must see all the time that has passed; an election timeout rather not.
     const ticks = leaseReads ? due : Math.min(due, LATE_TICKS_MAX);
+    this.#ticks += ticks;
     this.#guard(() => {
       for (const replica of this.#replicas.values()) {
         for (let i = 0; i < ticks; i += 1) replica.tick();
@@ -293,6 +299,8 @@ export class ConsensusDriver implements ShardHost {
       machine,
       wal,
       electionTicks,
+      heartbeatTicks: this.#options.heartbeatTicks,
+      firstTick: this.#ticks,
       leaseReads,
       random,
       compaction,

@@ -24,6 +24,8 @@ export interface ReplicaOptions {
   readonly machine: StateMachine;
   readonly wal: Wal;
   readonly electionTicks: number;
+  readonly heartbeatTicks: number;
+  readonly firstTick: number;
   readonly leaseReads: boolean;
   readonly random: () => number;
   readonly compaction: CompactionLimits;
@@ -75,6 +77,8 @@ export class ShardReplica {
       hardState: log.hardState.term > 0 ? log.hardState : undefined,
       applied: this.#applied,
       electionTicks,
+      heartbeatTicks: options.heartbeatTicks,
+      firstTick: options.firstTick,
       random,
       leaseReads,
       limits: { entryBytesMax: Math.min(8 * 1024 * 1024, wal.entryBytesMax) },

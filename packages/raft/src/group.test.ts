@@ -85,3 +85,33 @@ describe('a group', () => {
     expect(replica.group.hasReady()).toBe(false);
   });
 });
+
+it('a replica that has lost its state takes no other that is ahead of its durable log', () => {
+  const membership = membershipOf([1, 2, 3]);
+  const replica = new RaftCluster(membership).at(1);
+  replica.group.loseState();
+  const entries = [{ index: 1, term: 1, kind: 'normal', data: new Uint8Array() }] as const;
+  const from = { from: 2, to: 1, term: 1 } as const;
+  replica.group.step({ kind: 'append', ...from, prevIndex: 0, prevTerm: 0, entries, commit: 1 });
+  replica.take();
+  const snapshot = { index: 1, term: 1, membership };
+  expect(replica.group.wantsState(snapshot)).toBe(false);
+  replica.flush();
+  expect(replica.group.wantsState(snapshot)).toBe(true);
+});
+
+it("heartbeats go out by the driver's count of ticks, so that those of all groups share a frame", () => {
+  const beats = (firstTick: number): boolean[] => {
+    const leader = new RaftCluster(membershipOf([1, 2, 3]), { heartbeatTicks: 2, firstTick }).elect(
+      1,
+    );
+    return Array.from({ length: 4 }, () => {
+      leader.group.tick();
+      return (
+        leader.group.hasReady() && leader.take().messages.some(({ kind }) => kind === 'heartbeat')
+      );
+    });
+  };
+  expect(beats(0)).toEqual([false, true, false, true]);
+  expect(beats(7)).toEqual([true, false, true, false]);
+});

@@ -86,7 +86,6 @@ export class RaftGroup {
   #tickLeader(): void {
     const replica = this.#replica;
     const { electionTicks, heartbeatTicks } = replica.settings;
-    replica.heartbeatElapsed += 1;
     if (replica.transfer) {
       replica.transfer.ticks += 1;
       if (replica.transfer.ticks >= electionTicks) replica.transfer = undefined;
@@ -96,7 +95,7 @@ export class RaftGroup {
       checkQuorum(replica);
       if (replica.role !== 'leader') return;
     }
-    if (replica.heartbeatElapsed >= heartbeatTicks) sendHeartbeats(replica);
+    if (replica.now % heartbeatTicks === 0) sendHeartbeats(replica);
   }
 
   /**
@@ -357,9 +356,13 @@ export class RaftGroup {
     else if (replica.role !== 'follower') replica.becomeFollower(replica.term, 0);
   }
 
-  /** Is a lost state to be replaced by that of `snapshot`, and does the log go on from there? */
+  /**
+   * Is a lost state to be replaced by that of `snapshot`, and does the log go on from there? Not before the log is durable
+   * so far: after a power cut the state would be ahead of it. The leader then sends a state again.
+   */
   wantsState({ index, term }: SnapshotMeta): boolean {
-    return this.#replica.isStateLost && this.#replica.log.has(index, term);
+    const { isStateLost, log } = this.#replica;
+    return isStateLost && index <= log.persisted && log.has(index, term);
   }
 
   /** A lost state was replaced by that of another replica as of `index`: see `wantsState`. */

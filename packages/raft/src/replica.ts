@@ -39,11 +39,10 @@ export class Replica {
   /** Term and vote as the disk is known to have them. */
   durable: { term: Term; vote: ReplicaId };
 
-  /** Ticks since start; only differences count. */
-  now = 0;
+  /** Ticks of the driver's clock: see GroupOptions.firstTick. */
+  now: number;
   /** Ticks since the last sign of a leader, vote given, or campaign; of a leader: since the quorum check. */
   electionElapsed = 0;
-  heartbeatElapsed = 0;
   /** In [electionTicks, 2 * electionTicks), drawn anew with every change of role. */
   electionTimeout = 0;
   /**
@@ -84,6 +83,7 @@ export class Replica {
   constructor(options: GroupOptions) {
     const { id, storage, hardState, applied } = options;
     this.id = id;
+    this.now = options.firstTick ?? 0;
     this.settings = settingsOf(options);
     this.#random = options.random;
     checkRecovered(options);
@@ -197,7 +197,6 @@ export class Replica {
     }
     this.role = role;
     this.electionElapsed = 0;
-    this.heartbeatElapsed = 0;
     this.votes = new Map();
     this.isSelfVotePending = false;
     this.progress = new Map();

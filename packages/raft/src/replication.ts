@@ -132,7 +132,6 @@ function sendState(replica: Replica, progress: Progress): void {
 /** Starts a heartbeat round; reads that wait ride on it. */
 export function sendHeartbeats(replica: Replica): void {
   const { log, reads } = replica;
-  replica.heartbeatElapsed = 0;
   const round = reads.begin(replica.now, hasCommittedInTerm(replica) ? log.commit : undefined);
   for (const progress of replica.progress.values()) {
     const commit = Math.min(log.commit, progress.match);

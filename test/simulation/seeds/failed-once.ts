@@ -7,4 +7,6 @@ export const FAILED_ONCE: readonly number[] = [
   222, 258,
   // A torn write left entries of a term that the hard state did not know: refused as corrupt.
   1671,
+  // A lost state was replaced by one whose last entry was not durable here yet: refused as corrupt after a crash.
+  750,
 ];
