@@ -119,7 +119,7 @@ function isClosed(state: StateReader, tree: VolumeNumber): boolean {
 
 /**
  * The orphans that a session has not released yet: to be announced to it when it connects to a new
- * leader. Later ones are told by `orphan` in the answers of the commands that made them.
+ * leader, and now and then. Later ones are told by `orphan` in the answers of the commands that made them.
  */
 export async function orphansToAnnounce(
   state: StateSource,

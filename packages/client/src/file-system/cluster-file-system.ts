@@ -440,8 +440,8 @@ export class ClusterFileSystem implements FileSystem {
     await this.#options.close();
   }
 
-  #orphaned(volume: VolumeNumber, answer: OperationAnswer): void {
-    if (answer.orphan !== undefined) this.orphansAnnounced(volume, [answer.orphan]);
+  #orphaned(volume: VolumeNumber, { orphan }: OperationAnswer): void {
+    if (orphan !== undefined) this.#inUse.orphaned(volume, [orphan], { isOwn: true });
   }
 
   /** The shard announces again what it was not told in time, so a failure here only delays. */

@@ -1,6 +1,11 @@
-import type { InodeNumber, NodeReference, VolumeNumber } from '@holdfast/protocol';
+import {
+  type InodeNumber,
+  LIMITS,
+  type NodeReference,
+  type VolumeNumber,
+} from '@holdfast/protocol';
 import { describe, expect, it, vi } from 'vitest';
-import { FilesInUse, FOUND_MS } from './files-in-use.ts';
+import { FilesInUse, FOUND_MS, RELEASES_MAX } from './files-in-use.ts';
 
 const V = 7 as VolumeNumber;
 const F: NodeReference = { volume: V, ino: 5 as InodeNumber };
@@ -122,5 +127,55 @@ describe('a file that lost its last name', () => {
     files.forgetOrphans(V);
     await files.closed(F);
     expect(released).toEqual([]);
+  });
+});
+
+describe('many files that lose their last names at once', () => {
+  const inos = Array.from({ length: 10_000 }, (_, at) => (100 + at) as InodeNumber);
+
+  /** Each was announced by itself, and the shard has answered nothing yet. */
+  function flooded() {
+    const releases: (readonly InodeNumber[])[] = [];
+    const answer = Promise.withResolvers<void>();
+    const files = new FilesInUse({
+      release: (_, some) => {
+        releases.push(some);
+        return answer.promise;
+      },
+      nowMs: () => 0,
+    });
+    for (const ino of inos) files.orphaned(V, [ino]);
+    const answerAll = async (): Promise<void> => {
+      answer.resolve();
+      await new Promise(setImmediate);
+    };
+    return { files, releases, answerAll };
+  }
+
+  it('are released by few commands: a session can have only so many under way', async () => {
+    const { releases, answerAll } = flooded();
+    expect(releases).toHaveLength(RELEASES_MAX);
+    await answerAll();
+    expect(releases.flat()).toEqual(inos);
+    expect(releases).toHaveLength(RELEASES_MAX + Math.ceil(inos.length / LIMITS.batchStepsMax));
+  });
+
+  it('hold up neither those that this host removed, nor those of another volume', () => {
+    const { files, releases } = flooded();
+    files.orphaned(V, [F.ino], { isOwn: true });
+    files.orphaned(8 as VolumeNumber, [G.ino]);
+    expect(releases.slice(RELEASES_MAX)).toEqual([[F.ino], [G.ino]]);
+  });
+
+  it('are looked at again when their turn comes: after a rollback they are other files', async () => {
+    const { files, releases, answerAll } = flooded();
+    const ino = inos.at(-1) as InodeNumber;
+    files.forgetOrphans(V);
+    files.opened({ volume: V, ino });
+    files.orphaned(V, [ino]);
+    await answerAll();
+    expect(releases.slice(RELEASES_MAX)).toEqual([]);
+    await files.closed({ volume: V, ino });
+    expect(releases.slice(RELEASES_MAX)).toEqual([[ino]]);
   });
 });

@@ -1,11 +1,22 @@
 /** Tells the shards which files and directories are open here, so that deleted ones live on until they are closed. */
-import type { InodeNumber, NodeReference, RequestContext, VolumeNumber } from '@holdfast/protocol';
+import {
+  type InodeNumber,
+  LIMITS,
+  type NodeReference,
+  type RequestContext,
+  type VolumeNumber,
+} from '@holdfast/protocol';
 
 /**
  * Milliseconds for which an inode that was found by its name may still be opened; twice that at most.
  * Long enough for a caller who found it and then had to wait for a processor.
  */
 export const FOUND_MS = 5_000;
+/**
+ * Releases of one {@link Lane} that are under way at a time; further orphans gather for the next one. A batch of
+ * another host announces a thousand at once, and a session has numbers for 128 requests.
+ */
+export const RELEASES_MAX = 4;
 
 /** What {@link FilesInUse} works with. */
 export interface FilesInUseOptions {
@@ -19,6 +30,18 @@ export interface FilesInUseOptions {
 interface Orphan extends NodeReference {
   /** Names that were being looked up when this was heard: one of them may still lead to the inode. */
   readonly lookup: number;
+  /** This host removed the name. */
+  readonly isOwn: boolean;
+}
+
+/**
+ * Orphans of one volume that may be released together. Those of this host go apart from the others: they may lie in
+ * directories that it holds, which one release of both kinds would make it give back.
+ */
+interface Lane {
+  readonly volume: VolumeNumber;
+  readonly waiting: Set<string>;
+  underWay: number;
 }
 
 /**
@@ -38,6 +61,7 @@ export class FilesInUse {
   readonly #orphans = new Map<string, Orphan>();
   /** Orphans to which a lookup under way may lead. */
   readonly #undecided = new Set<string>();
+  readonly #lanes = new Map<string, Lane>();
   /** Numbers of the lookups under way, the oldest first. */
   readonly #lookups = new Set<number>();
   #lastLookup = 0;
@@ -62,7 +86,7 @@ export class FilesInUse {
       .map((key) => ({ volume, ino: Number(key.split('/')[1]) as InodeNumber }));
   }
 
-  /** Counts one open less; resolves when the shard knows of an orphan that is not in use any more. */
+  /** Counts one open less; resolves when the shard knows of an orphan that is not in use any more, unless it has to wait its turn. */
   async closed(node: NodeReference): Promise<void> {
     const key = keyOf(node);
     const count = (this.#open.get(key) ?? 0) - 1;
@@ -108,8 +132,8 @@ export class FilesInUse {
   }
 
   /** These inodes lost their last name: they are released as soon as they are not in use. */
-  orphaned(volume: VolumeNumber, inos: readonly InodeNumber[]): void {
-    const nodes = inos.map((ino) => ({ volume, ino, lookup: this.#lastLookup }));
+  orphaned(volume: VolumeNumber, inos: readonly InodeNumber[], { isOwn = false } = {}): void {
+    const nodes = inos.map((ino) => ({ volume, ino, lookup: this.#lastLookup, isOwn }));
     for (const node of nodes) this.#orphans.set(keyOf(node), node);
     void this.#releaseUnused(nodes.map(keyOf));
   }
@@ -128,23 +152,52 @@ export class FilesInUse {
   }
 
   async #releaseUnused(keys: readonly string[]): Promise<void> {
-    const unused = new Map<VolumeNumber, InodeNumber[]>();
-    const [oldestLookup = Number.POSITIVE_INFINITY] = this.#lookups;
+    const lanes = new Map<string, Lane>();
     for (const key of keys) {
-      this.#undecided.delete(key);
-      const orphan = this.#orphans.get(key);
-      if (orphan === undefined || this.#open.has(key)) continue;
-      if (oldestLookup <= orphan.lookup) this.#undecided.add(key);
-      else if (this.#timesFound(key) > 0) this.#lookAgainLater();
-      else {
-        this.#orphans.delete(key);
-        const inos = unused.get(orphan.volume) ?? [];
-        inos.push(orphan.ino);
-        unused.set(orphan.volume, inos);
-      }
+      const orphan = this.#unused(key);
+      if (orphan === undefined) continue;
+      const { volume, isOwn } = orphan;
+      const name = `${volume}/${isOwn}`;
+      const lane = this.#lanes.get(name) ?? { volume, waiting: new Set(), underWay: 0 };
+      lane.waiting.add(key);
+      this.#lanes.set(name, lane);
+      lanes.set(name, lane);
     }
-    const { release } = this.#options;
-    await Promise.all([...unused].map(([volume, inos]) => release(volume, inos)));
+    await Promise.all([...lanes].map(([name, lane]) => this.#releaseNext(name, lane)));
+  }
+
+  /** The orphan, when nobody here can use it any more. Else it is looked at again when that may have changed. */
+  #unused(key: string): Orphan | undefined {
+    const [oldestLookup = Number.POSITIVE_INFINITY] = this.#lookups;
+    this.#undecided.delete(key);
+    const orphan = this.#orphans.get(key);
+    if (orphan === undefined || this.#open.has(key)) return undefined;
+    if (oldestLookup <= orphan.lookup) this.#undecided.add(key);
+    else if (this.#timesFound(key) > 0) this.#lookAgainLater();
+    else return orphan;
+    return undefined;
+  }
+
+  async #releaseNext(name: string, lane: Lane): Promise<void> {
+    if (lane.underWay >= RELEASES_MAX) return;
+    const inos: InodeNumber[] = [];
+    for (const key of lane.waiting) {
+      if (inos.length === LIMITS.batchStepsMax) break;
+      lane.waiting.delete(key);
+      // Once more: after a rollback in between, the number is that of another file.
+      const orphan = this.#unused(key);
+      if (orphan === undefined) continue;
+      this.#orphans.delete(key);
+      inos.push(orphan.ino);
+    }
+    lane.underWay += 1;
+    try {
+      if (inos.length > 0) await this.#options.release(lane.volume, inos);
+    } finally {
+      lane.underWay -= 1;
+      if (lane.waiting.size > 0) void this.#releaseNext(name, lane);
+      else if (lane.underWay === 0) this.#lanes.delete(name);
+    }
   }
 
   /** Of what was found and never forgotten nobody tells that it is not needed any more. */

@@ -2,14 +2,16 @@ import { apply, MemoryState } from '@holdfast/metadata';
 import {
   type Command,
   INTERNAL_SESSION,
+  type InodeNumber,
   LIMITS,
   type Operation,
+  ROOT_INODE,
   type SessionId,
   type ShardId,
   type VolumeNumber,
 } from '@holdfast/protocol';
 import { describe, expect, it } from 'vitest';
-import { SessionLeases, SWEEP_MS } from './sessions.ts';
+import { ANNOUNCE_MS, SessionLeases, SWEEP_MS } from './sessions.ts';
 
 const A = 'a'.repeat(16) as SessionId;
 const B = 'b'.repeat(16) as SessionId;
@@ -31,12 +33,16 @@ function leader() {
     },
     note: async (of, isAway) => run(INTERNAL_SESSION, { op: 'note-absence', of, isAway }),
   });
-  const run = (session: SessionId, operation: Operation) => {
-    const volume = 0 as VolumeNumber;
+  const run = (
+    session: SessionId,
+    operation: Operation,
+    volume = 0 as VolumeNumber,
+    sequence = 1,
+  ) => {
     const command: Command = {
       v: 1,
       session,
-      sequence: 1,
+      sequence,
       answeredBelow: 1,
       timeNs: 0n,
       volume,
@@ -204,4 +210,41 @@ it('tells a session to find the next leader, and not that it has ended, when lea
   const heard = leases.heard(A, channel(), ALONE);
   leases.resign();
   await expect(heard).rejects.toMatchObject({ code: 'NOT_LEADER' });
+});
+
+it('tells a session again of the orphans that it has not released: its release may have been refused', async () => {
+  const { leases, run, pass } = leader();
+  const volume = 3 as VolumeNumber;
+  const file = { parent: ROOT_INODE, name: 'f' };
+  const owner = { mode: 0o755, uid: 0, gid: 0 };
+  leases.lead();
+  run(A, OPEN);
+  run(
+    INTERNAL_SESSION,
+    { op: 'init-volume', name: 'v', ...owner, quotaBytes: 0, quotaInodes: 0 },
+    volume,
+  );
+  const heard = channel();
+  await leases.heard(A, heard, ALONE);
+  run(
+    A,
+    { op: 'create', ...file, ...owner, kind: 'file', rdev: 0, target: '', exclusive: true },
+    volume,
+    2,
+  );
+  run(A, { op: 'unlink', ...file }, volume, 3);
+  const noticesAfter = async (ms: number): Promise<unknown[]> => {
+    for (let left = ms; left > 0; left -= SWEEP_MS) {
+      pass(SWEEP_MS);
+      await leases.heard(A, heard, ALONE);
+      await new Promise(setImmediate);
+    }
+    return heard.notices.splice(0);
+  };
+  const inos = [2 as InodeNumber];
+  const notice = { notice: 'orphans', volume, inos };
+  expect(await noticesAfter(ANNOUNCE_MS - SWEEP_MS)).toEqual([]);
+  expect(await noticesAfter(ANNOUNCE_MS)).toEqual([{ shard: 1, session: A, notice }]);
+  run(A, { op: 'release-orphans', inos }, volume, 4);
+  expect(await noticesAfter(ANNOUNCE_MS)).toEqual([]);
 });

@@ -30,6 +30,8 @@ export interface SessionNoticeHeader {
 interface Lease {
   /** On the leader's clock, milliseconds. */
   heardAt: number;
+  /** When it was last told of all its orphans, on the same clock. */
+  announcedAt: number;
   channel: SessionChannel | undefined;
   isExpiring: boolean;
   /** Another process goes on with the session when its own has ended. */
@@ -57,6 +59,8 @@ export interface SessionLeasesOptions {
 
 /** Milliseconds between two looks at the leases; a longer gap means that this process stood still. */
 export const SWEEP_MS = 500;
+/** Milliseconds after which a session is told again of the orphans that it has not released. */
+export const ANNOUNCE_MS = 30_000;
 
 /**
  * The leader's view of who is alive, in memory: a new leader grants every open session a full lease from its first day.
@@ -105,7 +109,7 @@ export class SessionLeases {
   #fresh(): Lease {
     const heardAt = this.#options.now();
     const now = { isExpiring: false, hasSuccessor: false, isAway: false, isNotedAway: false };
-    return { heardAt, channel: undefined, ...now };
+    return { heardAt, announcedAt: heardAt, channel: undefined, ...now };
   }
 
   /** Leadership is over: nobody is judged here any more. */
@@ -135,9 +139,15 @@ export class SessionLeases {
     lease.isAway = false;
     // An answer would let it trust its caches beyond its end.
     if (lease.isExpiring) throw new HoldfastError('NO_QUORUM', 'the session is being ended');
-    if (lease.channel === channel) return;
+    const isNew = lease.channel !== channel;
+    // A release may have been refused, or given up in an outage: nothing else would bring on another.
+    if (!isNew && lease.heardAt - lease.announcedAt < ANNOUNCE_MS) return;
     lease.channel = channel;
-    await this.#announceOrphans(session);
+    lease.announcedAt = lease.heardAt;
+    const announced = this.#announceOrphans(session);
+    if (isNew) await announced;
+    // The lease does not wait for a mere repetition, and the next one makes up for one that fails.
+    else announced.catch(() => {});
   }
 
   /**
