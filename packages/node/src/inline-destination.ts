@@ -22,7 +22,10 @@ export function openInlineDestination(parts: InlineParts): InlineDestination {
   const cluster = new PeerCluster(peers);
   teardown.add('inline chunks', () => cluster.close());
   const policies = new VolumePolicies({
-    list: async () => (await registry.view({ view: 'volumes' })).volumes,
+    list: async () => [
+      ...(await registry.view({ view: 'volumes' })).volumes,
+      ...(await registry.view({ view: 'trash' })).volumes,
+    ],
     nowMs: () => performance.now(),
   });
   const writer = new ChunkWriter(cluster);

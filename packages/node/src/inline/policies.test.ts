@@ -50,6 +50,12 @@ describe('policies of volumes', () => {
     expect(await replicas(2)).toBe(1);
   });
 
+  it('are known of a volume in the trash: else its small writes would be read in every round, for a week', async () => {
+    const { world, replicas } = policiesOf();
+    world.volumes = [volume(1, 2, 'trashed')];
+    expect(await replicas(1)).toBe(2);
+  });
+
   it('are none of a volume that is being removed', async () => {
     const { world, replicas } = policiesOf();
     world.volumes = [volume(1, 3, 'removing')];

@@ -8,7 +8,7 @@ const UNKNOWN_MS = 2_000;
 
 /** What {@link VolumePolicies} works with. */
 export interface VolumePoliciesOptions {
-  /** All volumes of the cluster; rejects in an outage. */
+  /** All volumes of the cluster, those in the trash too; rejects in an outage. */
   readonly list: () => Promise<readonly VolumeRecord[]>;
   /** Milliseconds on a clock that never goes back. */
   readonly nowMs: () => number;
@@ -34,8 +34,8 @@ export class VolumePolicies {
   async #ask(): Promise<void> {
     const askedAtMs = this.#options.nowMs();
     const volumes = await this.#options.list();
-    const ready = volumes.filter(({ state }) => state === 'ready');
-    this.#known = new Map(ready.map(({ number, policy }) => [number, policy]));
+    const kept = volumes.filter(({ state }) => state === 'ready' || state === 'trashed');
+    this.#known = new Map(kept.map(({ number, policy }) => [number, policy]));
     this.#askedAtMs = askedAtMs;
   }
 }
