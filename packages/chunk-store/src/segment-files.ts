@@ -152,7 +152,8 @@ export class SegmentFiles {
  * small capacity (0: none).
  */
 export async function suitableSegmentBytes(directory: string, capacityBytes = 0): Promise<number> {
-  const { segmentBytes, segmentBytesMin, segmentDiskFraction, segmentFractionMax } = CHUNK_STORE_LIMITS;
+  const { segmentBytes, segmentBytesMin, segmentDiskFraction, segmentFractionMax } =
+    CHUNK_STORE_LIMITS;
   const { blocks, bsize } = await statfs(directory);
   const roomBytes = Math.min(blocks * bsize, capacityBytes || Number.POSITIVE_INFINITY);
   const leastBytes = Math.min(segmentBytesMin, roomBytes * segmentFractionMax);
