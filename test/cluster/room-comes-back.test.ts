@@ -1,6 +1,8 @@
+import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { rm, writeFile } from 'node:fs/promises';
+import { mkdir, readdir, rm, statfs, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { type LocalCluster, startLocalCluster, until } from '../demo/local-cluster.ts';
 
@@ -28,4 +30,26 @@ it('a cluster with a single volume gets the room of a removed file back on all p
       return live + (await peer.metric('holdfast_chunks_dead_bytes')) < 24 * MIB;
     });
   await expect(write()).resolves.toBeUndefined();
+});
+
+// Every mount has to say of each file that it does not have it open, and hears of a whole batch at once.
+it('files that are removed by the thousand count no more, although another host has the volume mounted', async () => {
+  // A new leader would tell of all files again, and so make up for what was lost.
+  await until('each shard to have a leader of its own', async () => {
+    const leaders = await Promise.all([0, 1, 2].map((shard) => cluster.leaderOfShard(shard)));
+    return new Set(leaders).size === leaders.length;
+  });
+  await cluster.peer(1).startMount();
+  const volume = await cluster.volume('many');
+  await readdir(join(cluster.peer(1).mountPath, 'many'));
+  const directory = join(volume, 'd');
+  await mkdir(directory);
+  for (let file = 0; file < 3_000; file++) await writeFile(join(directory, String(file)), '');
+  const usedInodes = async (): Promise<number> => {
+    const { files, ffree } = await statfs(volume);
+    return files - ffree;
+  };
+  await until('all files to count', async () => (await usedInodes()) === 3_002);
+  await promisify(execFile)('rm', ['-r', directory]);
+  await until('only the root to be left', async () => (await usedInodes()) === 1);
 });
