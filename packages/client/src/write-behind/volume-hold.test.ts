@@ -9,13 +9,15 @@ import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { VolumeHold } from './volume-hold.ts';
 
 let hold: VolumeHold;
+let granted: boolean;
 beforeEach(() => {
+  granted = true;
   vi.useFakeTimers({ toFake: ['performance'] });
   hold = new VolumeHold({
     address: { shard: 1 as ShardId, volume: 1 as VolumeNumber },
     isCached: () => true,
     session: {
-      execute: async () => ({ delegation: { granted: true } }),
+      execute: async () => ({ delegation: { granted } }),
       view: () => Promise.reject(new Error('nothing is looked at')),
       idWith: () => 's' as SessionId,
       internalContext: () => ({ uid: 0, gid: 0, pid: 0, requestId: 0 }),
@@ -40,6 +42,13 @@ async function pauseAfter(heldMs: number, meanwhile = (): void => {}): Promise<n
 
 it('asks again soon, however often another host looks in after a while', async () => {
   for (let look = 0; look < 5; look++) expect(await pauseAfter(1_000)).toBe(250);
+});
+
+it('asks again soon after a first refusal, and seldom after further ones', async () => {
+  granted = false;
+  const pauses = [];
+  for (let refusal = 0; refusal < 3; refusal++) pauses.push(await pauseAfter(0));
+  expect(pauses).toEqual([300, 2_000, 2_000]);
 });
 
 it('asks ever later while it loses the volume at once, and soon again when that is over', async () => {

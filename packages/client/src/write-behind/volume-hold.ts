@@ -13,8 +13,9 @@ import type { Session, VolumeAddress } from '../session/session.ts';
 import type { Wish } from './last-changes.ts';
 import { SharedDirectories } from './shared-directories.ts';
 
-/** Milliseconds until it is asked again after a refusal. */
+/** Milliseconds until it is asked again; sooner after a first refusal, which is mostly for a hold that is about to end. */
 const ASK_AGAIN_MS = 2_000;
+const ASK_AGAIN_MS_FIRST = 300;
 /**
  * Milliseconds until it is asked again after a hold has ended. A host that looks in now and then costs the shortest pause each
  * time. Beside one that is at work there, pauses grow to the longest.
@@ -56,6 +57,8 @@ export class VolumeHold {
   /** Since then. */
   #changes = 0;
   #wasWanted = false;
+  /** Whether the last wish was refused. */
+  #wasRefused = false;
   /** Since when it is being changed without a delegation of the volume. */
   #besideOthersSinceMs: number | undefined;
   /** Grows whenever something else is held than before. */
@@ -103,7 +106,12 @@ export class VolumeHold {
    */
   async acquire(wish: Wish | undefined): Promise<void> {
     this.#askAtMs = performance.now() + ASK_AGAIN_MS;
+    const turn = this.#turn;
     await this.#ask(wish, { mayBeWhole: true });
+    const isRefused = turn === this.#turn;
+    if (isRefused && !this.#wasRefused)
+      this.#askAtMs = Math.min(this.#askAtMs, performance.now() + ASK_AGAIN_MS_FIRST);
+    this.#wasRefused = isRefused;
   }
 
   async #ask(

@@ -41,6 +41,7 @@ import { DelegationRecalls, type Recallable } from './delegations.ts';
 import { Housekeeping } from './housekeeping.ts';
 import { LockWaits } from './lock-waits.ts';
 import { toldAsOutage } from './look-at-base.ts';
+import { RecentWriters } from './recent-writers.ts';
 import {
   expireSilent,
   type ReplayOptions,
@@ -91,6 +92,7 @@ export class VolumeService {
   readonly #options: VolumeServiceOptions;
   readonly leases: SessionLeases;
   readonly #recalls: DelegationRecalls;
+  readonly #writers = new RecentWriters(() => this.#now());
   readonly #questions: SessionQuestions;
   readonly #replay: ReplayOptions;
   readonly #lockWaits: LockWaits;
@@ -272,10 +274,11 @@ export class VolumeService {
     const isWanted = this.#recalls.isWanted(command.volume);
     if (operation.op === 'acquire-delegation' && operation.exclusive === true)
       return this.#acquireAlone(command, { isWanted, signal });
-    if (operation.op === 'acquire-delegation' && operation.exclusive !== false && isWanted)
-      return NOT_GRANTED;
+    const isToCache = operation.op === 'acquire-delegation' && operation.exclusive !== false;
+    if (isToCache && (isWanted || this.#writers.isBesideAnother(command))) return NOT_GRANTED;
     const waitMs = operation.op === 'attach-volume' ? ATTACH_WAIT_MS : undefined;
-    return this.#execute(command, data, { signal, waitMs });
+    const result = this.#execute(command, data, { signal, waitMs });
+    return result.finally(() => this.#writers.note(command));
   }
 
   /**

@@ -47,6 +47,7 @@ export async function start(
   o: {
     leaseMs?: number;
     recallWaitMs?: number;
+    now?: () => number;
     everyEntries?: number;
     inline?: InlineDestination;
     isOnlyCopy?: () => boolean;
