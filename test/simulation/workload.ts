@@ -146,6 +146,8 @@ export class SimulatedClients {
         this.#mutate(voters, learners);
       }
       const target = { voters: [...voters], learners: [...learners] };
+      // Only a leader sends a state. So a group would stand still if its only voter had none.
+      if (voters.size === 1 && this.#nodes.get([...voters][0]!)?.isStateLost === true) return;
       if ('index' in node.group.proposeMembership(target)) this.#ground.observer.count('change');
     });
   }
@@ -284,7 +286,7 @@ export class SimulatedClients {
    */
   #lonelyChange(): void {
     const leader = this.#leaders()[0];
-    if (!leader) return;
+    if (!leader || leader.isStateLost) return;
     const { network, settings, observer, clock } = this.#ground;
     network.mend();
     for (const id of this.#nodes.keys()) if (id !== leader.id) this.#separate(leader.id, id);
