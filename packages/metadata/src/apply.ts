@@ -14,6 +14,7 @@ import {
 } from '@holdfast/protocol';
 import { type Context, volumeOf } from './context.ts';
 import { isInOwnHold, whereIs } from './held/held-directories.ts';
+import { isHolderGone, skipLostNumbers } from './held/lost-numbers.ts';
 import { nextNumberOf, ownHold } from './held/own-hold.ts';
 import { attributesOf, inodeOf } from './inodes.ts';
 import { answerKey, sessionKey } from './keys.ts';
@@ -340,6 +341,7 @@ function checkDoor(context: Context, operation: Operation): void {
   // A tree that was left behind shows what it showed, and nothing else.
   if (volumeOf(context).isClosed) throw new HoldfastError('ESTALE', 'the volume was rolled back');
   if (!isInternal && op !== 'acknowledge-rollback') checkFence(context);
+  if (isHolderGone(context)) skipLostNumbers(context);
   useVolume(context, operation);
   // Most reads move no access time, and are to interrupt nobody: it looks itself.
   if (op === 'note-accesses') return;

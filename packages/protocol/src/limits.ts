@@ -27,6 +27,8 @@ export const LIMITS = {
   entryBytesMax: 1024 * 1024,
   /** Steps of one batch: applied in one turn, in which the shard does nothing else. */
   batchStepsMax: 1024,
+  /** Steps that a host may have done to a volume and not sent; then programs wait. */
+  unsentStepsMax: 8192,
   /** Answers of one session kept for retries; a session has at most so many requests in flight. */
   sessionRequestsMax: 1024,
   /** Milliseconds without a sign of life after which a session is fenced. */

@@ -3,7 +3,7 @@ import type { FileKind } from '@holdfast/protocol';
 
 const ROOT = 1;
 
-/** Numbers and kinds; what was lost with a session leaves its number to others. */
+/** Numbers and kinds. */
 export class KnownInodes {
   readonly #kinds = new Map<number, FileKind>([[ROOT, 'directory']]);
 

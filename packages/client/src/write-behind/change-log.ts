@@ -81,8 +81,7 @@ type StepRecord = readonly ['step', ShardId, VolumeNumber, Omit<LoggedStep, 'byt
 type WriteTo = (descriptor: number, bytes: Uint8Array) => number;
 
 const LENGTH_BYTES = 4;
-/** What a volume may have unsent: steps, their bytes, and bytes of files that they allocate. */
-const UNSENT_COUNT_MAX = 8 * LIMITS.batchStepsMax;
+/** What a volume may have unsent beside LIMITS.unsentStepsMax: bytes of steps, and bytes of files that they allocate. */
 const UNSENT_BYTES_MAX = 16 * 2 ** 20;
 const UNSENT_ALLOCATED_MAX = 4 * LIMITS.allocateBytesMax;
 /** Volumes that may have so much at a time. More of them share it: they share the memory and the peers too. */
@@ -163,7 +162,7 @@ export class ChangeLog {
     if (log === undefined) return false;
     const share = Math.min(1, FULL_VOLUMES_MAX / this.#volumes.size);
     return (
-      log.steps.length >= share * UNSENT_COUNT_MAX ||
+      log.steps.length >= share * LIMITS.unsentStepsMax ||
       log.unsentBytes >= share * UNSENT_BYTES_MAX ||
       log.allocatedBytes >= share * UNSENT_ALLOCATED_MAX
     );

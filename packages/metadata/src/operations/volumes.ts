@@ -17,6 +17,7 @@ import {
   isHeldByOthers,
   returnDirectories,
 } from '../held/held-directories.ts';
+import { skipLostNumbers } from '../held/lost-numbers.ts';
 import { attributesOf, inodeOf, putInode } from '../inodes.ts';
 import {
   deadVolumeKey,
@@ -198,11 +199,12 @@ export function returnDelegation(
     return {};
   }
   if (holder !== undefined && intents > 0) returnDirectories(context, holder);
-  const { holders } = volumeOf(context);
-  if (holder !== undefined && holders.includes(holder))
-    changeVolume(context, {
-      holders: holders.filter((ordinal) => ordinal !== holder),
-      isExclusive: false,
-    });
+  const { holders, isExclusive } = volumeOf(context);
+  if (holder === undefined || !holders.includes(holder)) return {};
+  if (isExclusive && of !== undefined) skipLostNumbers(context);
+  changeVolume(context, {
+    holders: holders.filter((ordinal) => ordinal !== holder),
+    isExclusive: false,
+  });
   return {};
 }
