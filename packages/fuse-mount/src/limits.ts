@@ -2,7 +2,7 @@
 export const MOUNT_LIMITS = {
   /** Requests of one volume that are worked on at once: fewer than changesMax, so that a stuck volume leaves room. */
   runningPerVolumeMax: 64,
-  /** Changes worked on at once: a session keeps the answers of 128 for retries, and refuses more. */
+  /** Changes worked on at once: a session has numbers for 112, and lets more wait. Some changes need a second one. */
   changesMax: 96,
   /** Write-backs of mapped pages for which there is always room beyond changesMax: changes may wait for them. */
   writeBacksMin: 16,

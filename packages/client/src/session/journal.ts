@@ -33,6 +33,8 @@ export interface RequestJournal {
   readonly hasSuccessor: boolean;
   /** The session that was begun first, with every shard; undefined when this is the first use. */
   readonly session: SessionId | undefined;
+  /** The first number of each request that has one. */
+  readonly outstanding: ReadonlyMap<number, number>;
   /** Remembers the first session. */
   begin(session: SessionId): void;
   /** What followed on the first session with a shard; undefined while that goes on. */
@@ -42,7 +44,7 @@ export interface RequestJournal {
    * Throws ENOSPC, and may then be called again.
    */
   succeed(shard: ShardId, session: SessionId): void;
-  /** First of the SEQUENCES_PER_REQUEST numbers of a request; the same again until {@link done}. */
+  /** First of the SEQUENCES_PER_REQUEST numbers of a request; the same again until {@link done}. OVERLOADED beyond REQUESTS_MAX. */
   reserve(requestId: number): number;
   /** Whether an earlier process began this request, so that its effect is unknown but for its numbers. */
   isInherited(requestId: number): boolean;
@@ -57,6 +59,8 @@ export interface RequestJournal {
 
 /** Commands that one request may issue. */
 export const SEQUENCES_PER_REQUEST = 8;
+/** Requests that may have numbers at a time. */
+export const REQUESTS_MAX = LIMITS.sessionRequestsMax / SEQUENCES_PER_REQUEST;
 
 /** Numbers of requests in flight, in memory: for programs whose restart ends their requests too. */
 export class MemoryJournal implements RequestJournal {
@@ -67,6 +71,10 @@ export class MemoryJournal implements RequestJournal {
   /** Insertion order is number order, so the first value is the lowest outstanding. */
   readonly #outstanding = new Map<number, number>();
   readonly #inherited = new Set<number>();
+
+  get outstanding(): ReadonlyMap<number, number> {
+    return this.#outstanding;
+  }
 
   begin(session: SessionId): void {
     this.session = session;
@@ -83,7 +91,7 @@ export class MemoryJournal implements RequestJournal {
   reserve(requestId: number): number {
     const known = this.#outstanding.get(requestId);
     if (known !== undefined) return known;
-    if (this.#outstanding.size >= LIMITS.sessionRequestsMax / SEQUENCES_PER_REQUEST) {
+    if (this.#outstanding.size >= REQUESTS_MAX) {
       throw new HoldfastError('OVERLOADED', 'too many changes of this mount are in flight');
     }
     const base = this.#next;
@@ -146,7 +154,7 @@ export class MemoryJournal implements RequestJournal {
  */
 const MAGIC = 'HFJRNL02';
 const HEADER_BYTES = 32;
-const SLOTS = LIMITS.sessionRequestsMax / SEQUENCES_PER_REQUEST;
+const SLOTS = REQUESTS_MAX;
 const SLOTS_OFFSET = 64;
 const SLOT_BYTES = 16;
 /** Sequence numbers set aside at once, so that the header is seldom written. */
@@ -177,6 +185,10 @@ export class FileJournal implements RequestJournal {
 
   get session(): SessionId | undefined {
     return this.#memory.session;
+  }
+
+  get outstanding(): ReadonlyMap<number, number> {
+    return this.#memory.outstanding;
   }
 
   begin(session: SessionId): void {

@@ -22,6 +22,7 @@ import {
 } from '@holdfast/protocol';
 import type { Cluster } from '../cluster/cluster.ts';
 import { type RequestJournal, SEQUENCES_PER_REQUEST } from './journal.ts';
+import { RequestNumbers } from './request-numbers.ts';
 import { Rollbacks } from './rollbacks.ts';
 import { Voids } from './void-files.ts';
 
@@ -56,7 +57,7 @@ interface ShardSession {
 
 /** Options of {@link Session}. */
 export interface SessionOptions {
-  readonly cluster: Pick<Cluster, 'callLeader'>;
+  readonly cluster: Pick<Cluster, 'callLeader'> & Partial<Pick<Cluster, 'operationWaitMs'>>;
   readonly journal: RequestJournal;
   readonly host: string;
   /** Says when the host's kernel is another one than before. */
@@ -98,6 +99,7 @@ export class Session {
   readonly #sessions = new Map<ShardId, ShardSession>();
   readonly #voids = new Voids();
   readonly #rollbacks: Rollbacks;
+  readonly #numbers: RequestNumbers;
   /** Of each volume that was rolled back, its shard. */
   readonly #shards = new Map<VolumeNumber, ShardId>();
   /** The session that was begun first with every shard. */
@@ -107,6 +109,7 @@ export class Session {
 
   constructor(options: SessionOptions) {
     this.#options = options;
+    this.#numbers = new RequestNumbers(options.journal, options.cluster.operationWaitMs ?? 0);
     this.#first = options.journal.session ?? newSessionId();
     if (options.journal.session === undefined) options.journal.begin(this.#first);
     this.#rollbacks = new Rollbacks({
@@ -161,10 +164,9 @@ export class Session {
   ): Promise<OperationAnswer> {
     if (index >= SEQUENCES_PER_REQUEST)
       throw new HoldfastError('INTERNAL', 'too many operations in one request');
-    const { journal } = this.#options;
     const request = context.requestId === 0 ? this.internalContext().requestId : context.requestId;
     // An earlier process may have had it executed, which only the session of then can tell.
-    let isUnknown = journal.isInherited(request);
+    let isUnknown = this.#options.journal.isInherited(request);
     try {
       for (;;) {
         const outcome = await this.#executeOnce(address, operation, {
@@ -181,26 +183,26 @@ export class Session {
             'the session was fenced while the change was under way',
           );
         }
-        journal.done(request); // it was kept out: the next session wants a number of its own
+        this.#numbers.done(request); // it was kept out: the next session wants a number of its own
       }
     } finally {
-      if (request < 0) journal.done(request);
+      if (request < 0) this.#numbers.done(request);
     }
   }
 
   /** The answer of a request has left; see {@link FileSystem.answered}. */
   answered(requestId: number): void {
-    if (!this.#closed) this.#options.journal.done(requestId);
+    if (!this.#closed) this.#numbers.done(requestId);
   }
 
   /** Of the requests of an earlier process only these will be repeated; see {@link FileSystem.resumed}. */
   resumed(isUnderWay: (requestId: number) => boolean): void {
-    if (!this.#closed) this.#options.journal.resumed(isUnderWay);
+    if (!this.#closed) this.#numbers.resumed(isUnderWay);
   }
 
-  /** The number under which the first command of a request reaches a shard; it is set aside now. */
+  /** The number under which the batch of a request reaches a shard; it is set aside now. Throws OVERLOADED. */
   sequenceOf(request: number): number {
-    return this.#options.journal.reserve(request);
+    return this.#numbers.takeForBatch(request);
   }
 
   /** Sends one command; without an answer it was not executed or, when `isUnknown`, perhaps it was. */
@@ -222,6 +224,9 @@ export class Session {
     const session = await this.#opened(address.shard);
     if (session === undefined) return { isUnknown: false };
     const { journal, cluster, nowNs } = this.#options;
+    const turn = this.#numbers.take(request, operation, signal);
+    if (turn !== undefined) await turn;
+    if (turn !== undefined && session.hasEnded) return { isUnknown: false };
     const sequence = journal.reserve(request) + index;
     // Begun with a session that has ended since, perhaps by an earlier process.
     if (sequence < session.from) return { isUnknown: false };
@@ -339,16 +344,22 @@ export class Session {
     const { cluster, journal, host, boot, nowNs } = this.#options;
     const { shard, id } = session;
     const context = this.internalContext();
-    const sequence = journal.reserve(context.requestId);
+    const operation = {
+      op: 'open-session',
+      host,
+      origin: this.#first,
+      ...(boot && { boot }),
+    } as const;
+    await this.#numbers.take(context.requestId, operation);
     try {
       const command: Command = {
         v: 1,
         session: id,
-        sequence,
+        sequence: journal.reserve(context.requestId),
         answeredBelow: journal.answeredBelow(),
         timeNs: nowNs(),
         volume: ROOT_VOLUME,
-        operation: { op: 'open-session', host, origin: this.#first, ...(boot && { boot }) },
+        operation,
       };
       const { header } = await cluster.callLeader<CommandResult>(shard, 'meta.execute', {
         shard,
@@ -357,7 +368,7 @@ export class Session {
       if (!header.ok)
         throw fromWireError({ code: header.code, message: header.message ?? header.code });
     } finally {
-      journal.done(context.requestId);
+      this.#numbers.done(context.requestId);
     }
     await this.#keepalive(session);
     this.#schedule(session);
@@ -469,16 +480,14 @@ export class Session {
         ),
       ),
     );
-    this.#closed = true;
-    for (const session of this.#sessions.values()) clearTimeout(session.timer);
-    this.#options.journal.close();
+    this.abandon();
   }
 
   /** Stops without a word to the shards: the session lives on for whoever continues the journal. */
   abandon(): void {
     this.#closed = true;
     for (const session of this.#sessions.values()) clearTimeout(session.timer);
-    this.#options.journal.close();
+    this.#numbers.close();
   }
 }
 

@@ -1,0 +1,117 @@
+/** Lets commands wait for their numbers while a session has as many under way as the shards keep answers for. */
+import { HoldfastError, type Operation, type OperationName } from '@holdfast/protocol';
+import { REQUESTS_MAX, type RequestJournal } from './journal.ts';
+
+/** Numbers that only {@link isWaitedFor} commands get. */
+const SPARE_REQUESTS = 16;
+
+const WAITED_FOR: ReadonlySet<OperationName> = new Set<OperationName>([
+  'open-session',
+  'close-session',
+  'acknowledge-rollback',
+  'batch',
+  'return-delegation',
+  'leave-volume',
+]);
+
+/** Whether commands that have their numbers may be waiting for this one, here or on another host. */
+function isWaitedFor(operation: Operation): boolean {
+  if (operation.op === 'acquire-delegation') return operation.exclusive === false;
+  return WAITED_FOR.has(operation.op);
+}
+
+interface Waiter {
+  readonly request: number;
+  readonly mayTakeSpare: boolean;
+  /** Without an error, the request has its number. */
+  readonly end: (error?: unknown) => void;
+}
+
+/** The numbers of a journal, given out in the order of asking. */
+export class RequestNumbers {
+  readonly #journal: RequestJournal;
+  readonly #waitMs: number;
+  readonly #waiters = new Set<Waiter>();
+  /** Requests with a number that might have taken a spare one. */
+  readonly #waitedFor = new Set<number>();
+
+  /** `waitMs`: how long a number is waited for; 0: for ever. */
+  constructor(journal: RequestJournal, waitMs: number) {
+    this.#journal = journal;
+    this.#waitMs = waitMs;
+  }
+
+  /**
+   * Has the journal reserve the numbers of a request. Undefined: it has done so. Else it has when the promise resolves, which
+   * rejects with OVERLOADED after the wait, EINTR by the signal, SHUTTING_DOWN.
+   */
+  take(request: number, operation: Operation, signal?: AbortSignal): Promise<void> | undefined {
+    const mayTakeSpare = isWaitedFor(operation);
+    if (this.#tryFor({ request, mayTakeSpare })) return undefined;
+    if (signal?.aborted === true) throw new HoldfastError('EINTR');
+    return new Promise((resolve, reject) => {
+      const end = (error?: unknown): void => {
+        this.#waiters.delete(waiter);
+        clearTimeout(timer);
+        signal?.removeEventListener('abort', interrupt);
+        if (error === undefined) resolve();
+        else reject(error);
+      };
+      const interrupt = (): void => end(new HoldfastError('EINTR'));
+      const giveUp = (): void =>
+        end(new HoldfastError('OVERLOADED', 'too many changes of this mount stay in flight'));
+      const timer = this.#waitMs === 0 ? undefined : setTimeout(giveUp, this.#waitMs);
+      const waiter = { request, mayTakeSpare, end };
+      signal?.addEventListener('abort', interrupt);
+      this.#waiters.add(waiter);
+    });
+  }
+
+  /** The first number of a batch that is sent later. Throws OVERLOADED instead of waiting. */
+  takeForBatch(request: number): number {
+    const sequence = this.#journal.reserve(request);
+    this.#waitedFor.add(request);
+    return sequence;
+  }
+
+  /** As {@link RequestJournal.done}. */
+  done(request: number): void {
+    this.#journal.done(request);
+    this.#waitedFor.delete(request);
+    this.#letIn();
+  }
+
+  /** As {@link RequestJournal.resumed}. */
+  resumed(isUnderWay: (request: number) => boolean): void {
+    this.#journal.resumed(isUnderWay);
+    this.#letIn();
+  }
+
+  /** Turns away all that wait, and closes the journal. */
+  close(): void {
+    for (const { end } of this.#waiters) end(new HoldfastError('SHUTTING_DOWN'));
+    this.#journal.close();
+  }
+
+  #letIn(): void {
+    for (const waiter of this.#waiters) {
+      if (this.#journal.outstanding.size >= REQUESTS_MAX) return;
+      try {
+        if (this.#tryFor(waiter)) waiter.end();
+      } catch (error) {
+        waiter.end(error);
+      }
+    }
+  }
+
+  #tryFor({ request, mayTakeSpare }: Omit<Waiter, 'end'>): boolean {
+    const { outstanding } = this.#journal;
+    if (outstanding.has(request)) return true;
+    const others = outstanding.size - this.#waitedFor.size;
+    if (outstanding.size >= REQUESTS_MAX) return false;
+    if (!mayTakeSpare && others >= REQUESTS_MAX - SPARE_REQUESTS) return false;
+    this.#journal.reserve(request);
+    if (mayTakeSpare) this.#waitedFor.add(request);
+    return true;
+  }
+}
