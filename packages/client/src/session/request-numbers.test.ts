@@ -1,4 +1,4 @@
-import type { Operation } from '@holdfast/protocol';
+import { LIMITS, type Operation } from '@holdfast/protocol';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { MemoryJournal } from './journal.ts';
 import { Session } from './session.ts';
@@ -87,6 +87,30 @@ describe('a session with more commands than numbers', () => {
       { reason: { code: 'EINTR' } },
       { reason: { code: 'SHUTTING_DOWN' } },
     ]);
+  });
+
+  /** Request 1 stays under way, and the shard keeps the answers of as many later ones as it can. */
+  async function fillAnswers(): Promise<void> {
+    await session.execute(ADDRESS, create('slow'), request(1));
+    await Promise.all(burst(LIMITS.sessionRequestsMax - 1));
+  }
+
+  it('waits for a slow request when the shard keeps no more answers', async () => {
+    await fillAnswers();
+    const next = own(create('next')).catch((error: unknown) => error);
+    await vi.advanceTimersByTimeAsync(WAIT_MS / 2);
+    session.answered(1);
+    await vi.advanceTimersByTimeAsync(WAIT_MS / 4);
+    expect(await next).toMatchObject({ created: true });
+    const tries = shard.commands.slice(LIMITS.sessionRequestsMax);
+    expect(new Set(tries.map(({ sequence }) => sequence)).size).toBe(1);
+  });
+
+  it('does not wait for a slow request without a bound', async () => {
+    await fillAnswers();
+    const next = own(create('next')).catch((error: unknown) => error);
+    await vi.advanceTimersByTimeAsync(2 * WAIT_MS);
+    expect(await next).toMatchObject({ code: 'OVERLOADED' });
   });
 
   it('sends nothing in a session that has ended during the wait', async () => {

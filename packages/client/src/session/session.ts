@@ -20,10 +20,10 @@ import {
   type ViewAnswers,
   type VolumeNumber,
 } from '@holdfast/protocol';
-import type { Cluster } from '../cluster/cluster.ts';
 import { type RequestJournal, SEQUENCES_PER_REQUEST } from './journal.ts';
 import { RequestNumbers } from './request-numbers.ts';
 import { Rollbacks } from './rollbacks.ts';
+import { type ShardLeaders, sendCommand } from './send-command.ts';
 import { Voids } from './void-files.ts';
 
 /** A volume's metadata has an address: its shard and its number. */
@@ -57,7 +57,7 @@ interface ShardSession {
 
 /** Options of {@link Session}. */
 export interface SessionOptions {
-  readonly cluster: Pick<Cluster, 'callLeader'> & Partial<Pick<Cluster, 'operationWaitMs'>>;
+  readonly cluster: ShardLeaders;
   readonly journal: RequestJournal;
   readonly host: string;
   /** Says when the host's kernel is another one than before. */
@@ -223,18 +223,17 @@ export class Session {
   ): Promise<{ answer: OperationAnswer } | { isUnknown: boolean }> {
     const session = await this.#opened(address.shard);
     if (session === undefined) return { isUnknown: false };
-    const { journal, cluster, nowNs } = this.#options;
+    const { journal, nowNs } = this.#options;
     const turn = this.#numbers.take(request, operation, signal);
     if (turn !== undefined) await turn;
     if (turn !== undefined && session.hasEnded) return { isUnknown: false };
     const sequence = journal.reserve(request) + index;
     // Begun with a session that has ended since, perhaps by an earlier process.
     if (sequence < session.from) return { isUnknown: false };
-    const command: Command = {
+    const command: Omit<Command, 'answeredBelow'> = {
       v: 1,
       session: session.id,
       sequence,
-      answeredBelow: journal.answeredBelow(),
       timeNs: nowNs(),
       volume: address.volume,
       operation,
@@ -244,11 +243,7 @@ export class Session {
     if (moment !== undefined) this.refuseVoid(moment, address);
     const acknowledged = this.#rollbacks.acknowledged(address.volume);
     // Once sent, a command is followed to its end: an interrupt could not take it back.
-    const { header, retried } = await cluster.callLeader<CommandResult>(
-      address.shard,
-      'meta.execute',
-      { shard: address.shard, command },
-    );
+    const { header, retried } = await sendCommand(this.#options, address.shard, command);
     if (header.ok) return { answer: header.answer };
     const { code, message = code, detail } = header;
     const refusal = fromWireError({ code, message, ...(detail === undefined ? {} : { detail }) });
