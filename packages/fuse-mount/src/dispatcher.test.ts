@@ -17,6 +17,7 @@ const socketpair = libc.func('int socketpair(int domain, int type, int protocol,
 const AF_UNIX = 1;
 const SOCK_SEQPACKET = 5;
 const SOCK_NONBLOCK = 0o4000;
+const F_UNLCK = 2;
 
 /** Bodies that each operation decodes from; 64 zero bytes do for those of fixed layout. */
 const ZEROS = Buffer.alloc(64);
@@ -336,5 +337,27 @@ describe.each([
     }
     await expect.poll(() => kernel.receive().length).toBe(waits);
     expect(kernel.answers.every(({ errno }) => errno === 4)).toBe(true);
+  });
+
+  it('give up a lock although a handled signal comes meanwhile', async () => {
+    const told = Promise.withResolvers<void>();
+    await serve(
+      everyMethod(async (context) => {
+        if (context?.requestId !== 4) throw new HoldfastError('ENOENT');
+        await told.promise;
+        if (context.signal?.aborted === true) throw new HoldfastError('EINTR');
+      }),
+    );
+    const unlock = Buffer.alloc(64);
+    unlock.writeUInt32LE(F_UNLCK, 32);
+    kernel.send(request(OPCODE.setlkw, 4n, unlock));
+    const interrupt = Buffer.alloc(8);
+    interrupt.writeBigUInt64LE(4n);
+    kernel.send(request(OPCODE.interrupt, 5n, interrupt));
+    kernel.send(request(OPCODE.readlink, 6n, ZEROS));
+    await expect.poll(() => kernel.receive().length).toBe(1);
+    told.resolve();
+    await expect.poll(() => kernel.receive().length).toBe(2);
+    expect(kernel.answers[1]).toMatchObject({ unique: 4n, errno: 0 });
   });
 });

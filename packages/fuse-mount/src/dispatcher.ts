@@ -62,7 +62,7 @@ export class Dispatcher implements ChannelListener {
   readonly #payloads = new BodyBuffers();
   readonly #copyOf = (bytes: Uint8Array): Uint8Array => this.#payloads.copyOf(bytes);
   readonly #busyWait = new BusyWait({ nowMs: () => performance.now(), nextTurn: setImmediate });
-  #lockWaits = 0;
+  readonly #lockWaits = new Set<PendingRequest>();
   #onIdle: (() => void) | undefined;
 
   constructor(options: {
@@ -212,13 +212,13 @@ export class Dispatcher implements ChannelListener {
   }
 
   #startLockWait(request: PendingRequest, body: RequestBody): void {
-    if (this.#lockWaits >= MOUNT_LIMITS.lockWaitsMax) {
+    if (this.#lockWaits.size >= MOUNT_LIMITS.lockWaitsMax) {
       this.#answerError(request, new HoldfastError('ENOLCK', 'too many requests wait for locks'));
       return;
     }
-    this.#lockWaits += 1;
+    this.#lockWaits.add(request);
     void this.#work(request, body).then(() => {
-      this.#lockWaits -= 1;
+      this.#lockWaits.delete(request);
     });
   }
 
@@ -269,7 +269,7 @@ export class Dispatcher implements ChannelListener {
   }
 
   /**
-   * A signal came to a waiting caller. Only a lock wait gives up for any signal. Everything else
+   * A signal came to a waiting caller. Only a lock wait gives up for any signal, not an unlock. Everything else
    * behaves as on a local disk, whose reads and writes no handled signal disturbs (databases take
    * EINTR from fsync for a lost disk): it gives up when the caller is being killed. The kernel tells
    * of the first signal only, hence the repeated look.
@@ -277,7 +277,7 @@ export class Dispatcher implements ChannelListener {
   #interrupt(requestId: number): void {
     const request = this.#inFlight.get(requestId);
     if (request === undefined) return;
-    if (request.op !== 'setlkw' && !hasFatalSignal(request.pid)) {
+    if (!this.#lockWaits.has(request) && !hasFatalSignal(request.pid)) {
       setTimeout(() => this.#interrupt(requestId), MOUNT_LIMITS.fatalCheckMs).unref();
       return;
     }
