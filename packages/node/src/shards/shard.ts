@@ -22,6 +22,7 @@ export type AppliedListener = (command: Command, answer: OperationAnswer) => voi
 export class VolumeShard implements StateMachine {
   readonly state: LevelState;
   readonly #listeners = new Set<AppliedListener>();
+  readonly #installListeners: (() => void)[] = [];
   readonly #marks = new DigestMarks();
   #installs = 0;
 
@@ -41,6 +42,11 @@ export class VolumeShard implements StateMachine {
   onApplied(listener: AppliedListener): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
+  }
+
+  /** Listens for states that take the place of this one: nobody is told of the commands in between. A listener must not throw. */
+  onInstalled(listener: () => void): void {
+    this.#installListeners.push(listener);
   }
 
   apply(entries: readonly AppliedEntry[]): readonly CommandResult[] {
@@ -126,5 +132,6 @@ export class VolumeShard implements StateMachine {
     this.#installs++;
     await this.state.install(meta.index, stream);
     this.#installs++;
+    for (const listener of this.#installListeners) listener();
   }
 }

@@ -175,8 +175,19 @@ export class VolumeShards {
     const { intents } = this.#options;
     const { shard, state } = machine;
     if (intents === undefined) return;
-    for (const [of, session] of intents.sessions)
-      if (of === shard && hasEnded(state, session)) intents.ended(shard, session);
+    const dropEnded = (): void => {
+      for (const [of, session] of intents.sessions)
+        if (of === shard && hasEnded(state, session)) intents.ended(shard, session);
+    };
+    dropEnded();
+    machine.onInstalled(() => {
+      try {
+        dropEnded();
+      } catch (error) {
+        // This state is damaged too: the next one tells.
+        if (!(error instanceof HoldfastError)) throw error;
+      }
+    });
     machine.onApplied(({ session, operation }) => {
       if (operation.op === 'close-session') intents.ended(shard, session);
       if (operation.op === 'expire-session') intents.ended(shard, operation.expired);

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import type { StateMachine } from '@holdfast/consensus';
+import { IntentLogs, type StateMachine } from '@holdfast/consensus';
 import { ConsensusCluster, type TestPeer } from '@holdfast/consensus/testing/cluster';
 import {
   type ChunkId,
@@ -36,6 +36,7 @@ export interface VolumePeers {
   readonly deleted: Set<ChunkId>;
   readonly clients: WireClient[];
   readonly shards: Map<PeerNumber, VolumeShards>;
+  readonly intents: Map<PeerNumber, IntentLogs>;
   /** What peers said of damage. */
   readonly damages: string[];
 }
@@ -57,6 +58,7 @@ export async function start(
   const wires: VolumePeers['wires'] = new Map();
   const deleted: VolumePeers['deleted'] = new Set();
   const shards: VolumePeers['shards'] = new Map();
+  const intents: VolumePeers['intents'] = new Map();
   const damages: string[] = [];
   const cluster = await ConsensusCluster.start<StateMachine>({
     peers,
@@ -65,8 +67,11 @@ export async function start(
       compaction: { everyEntries: o.everyEntries ?? 8192, tailEntries: 10 },
     },
     async openMachine(directory, shard, peer) {
+      const logs = new IntentLogs(peer.wal);
+      intents.set(peer.number, logs);
       const volumes = await VolumeShards.open(join(directory, 'volumes'), {
         host: peer.driver,
+        intents: logs,
         deleteChunks: async (chunks) => {
           for (const chunk of chunks) deleted.add(chunk);
           return chunks;
@@ -96,7 +101,7 @@ export async function start(
       await shards.get(number)!.abandon();
     },
   });
-  world = { cluster, wires, deleted, clients: [], shards, damages };
+  world = { cluster, wires, deleted, clients: [], shards, intents, damages };
   await internal({ op: 'init-volume', ...VOLUME_OPTIONS }, VOLUME);
   return world;
 }

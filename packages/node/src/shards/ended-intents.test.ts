@@ -1,0 +1,25 @@
+import type { PeerNumber, VolumeNumber } from '@holdfast/protocol';
+import { afterEach, describe, expect, it } from 'vitest';
+import { SHARD, start, stop, VolumeSession } from './testing/volume-peers.ts';
+
+afterEach(stop);
+
+describe('intent logs on a peer that was away', () => {
+  it('go when a state transfer shows that their session has ended, and stay otherwise', async () => {
+    const on = await start(3, { everyEntries: 40 });
+    const ending = await new VolumeSession(on, 'a').open();
+    const living = await new VolumeSession(on, 'b').open();
+    const leader = await on.cluster.leader(SHARD);
+    const away = [1, 2, 3].find((peer) => peer !== leader.number) as PeerNumber;
+    for (const { id } of [ending, living])
+      await on.intents.get(away)!.begin({ shard: SHARD, session: id, turn: 1 });
+    await on.cluster.kill(away);
+    await ending.execute({ op: 'close-session' }, 0 as VolumeNumber);
+    const endedBy = leader.driver.status(SHARD)!.commit;
+    for (let n = 0; n < 120; n++) await living.create(`file ${n}`);
+    await on.cluster.until(() => leader.driver.status(SHARD)!.firstIndex > endedBy || undefined);
+    const back = await on.cluster.startPeer(away, 'join');
+    await on.cluster.until(() => back.driver.status(SHARD)!.applied >= endedBy || undefined);
+    expect(on.intents.get(away)!.sessions).toEqual([[SHARD, living.id]]);
+  });
+});
