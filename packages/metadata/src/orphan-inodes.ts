@@ -52,6 +52,10 @@ export function dropHolders(
     context.transaction.write(ORPHAN, key, { holders });
     return;
   }
+  // Who holds directories may have looked for inodes before another host made this one. The shard has it, and buries it.
+  const isForeseen = context.isHolder === true && context.isDone !== true;
+  if (isForeseen && context.transaction.read(INODE, inodeKey(context.volume, ino)) === undefined)
+    return;
   const inode = inodeOf(context, ino);
   countOrphan(context, inode, -1);
   bury(context, inode);

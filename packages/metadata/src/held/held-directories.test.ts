@@ -75,6 +75,19 @@ describe('a directory that one session holds', () => {
     expect(made).toMatchObject({ ok: true, answer: { attributes: { ino: attributes.ino } } });
   });
 
+  it('lets its holder release a file that another host made after its last look, and removed', async () => {
+    const by = { session: other };
+    // It learns that there are no inodes after the last one, and nothing of orphans.
+    await execute(create(mine, 'a'));
+    const { ino } = shard.do(create(theirs, 'b'), by).attributes!;
+    shard.do({ op: 'unlink', parent: theirs, name: 'b' }, by);
+    const release = { op: 'release-orphans', inos: [ino] } as const;
+    shard.do(release, by);
+    expect(await execute(release)).toMatchObject({ ok: true });
+    expect(send()).toBe('ok');
+    await expect(shard.view({ view: 'attributes', ino })).rejects.toMatchObject({ code: 'ESTALE' });
+  });
+
   it('is all that its holder changes without the shard', async () => {
     expect(await execute(create(theirs, 'a'))).toBe('outside');
     const move = {
