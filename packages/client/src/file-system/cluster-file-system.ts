@@ -240,7 +240,7 @@ export class ClusterFileSystem implements FileSystem {
 
   reopen(node: NodeReference, { isAlone }: Opened): void {
     this.#inUse.opened(node);
-    if (isAlone) this.#metadata.alone.reopened(node.volume);
+    this.#metadata.reopened(node.volume, { isAlone });
   }
 
   openDirectory(node: NodeReference): void {

@@ -30,6 +30,8 @@ import type { Name } from './write-set.ts';
 
 /** Milliseconds that the kernel is given, after what it caches has ended by itself. */
 const KERNEL_MS = 1_000;
+/** Milliseconds after an outage until a shard is told again that this process goes on with the session. */
+const RESUME_AGAIN_MS = 1_000;
 
 /**
  * Names and attributes of all volumes: from memory while a volume's delegation is held, else from
@@ -43,6 +45,7 @@ export class VolumeMetadata {
   readonly #metadataCache = new MetadataCaches();
   readonly #accessTimes: AccessTimes;
   readonly #removing = new Set<VolumeNumber>();
+  readonly #reopened = new Set<VolumeNumber>();
   readonly alone: VolumesAlone;
 
   /** `forget` drops what else was learned of a volume, in this process and in the kernel. */
@@ -82,6 +85,28 @@ export class VolumeMetadata {
       tell: (volume, accesses) => this.#noteAccesses(volume, accesses),
       nowNs: wallClockNs,
     });
+  }
+
+  /**
+   * A file of the volume is open since an earlier process. Its shard has to hear from this one, however long programs
+   * lie idle: else it ends the session, with their locks and open files.
+   */
+  reopened(volume: VolumeNumber, { isAlone }: { readonly isAlone: boolean }): void {
+    if (isAlone) this.alone.reopened(volume);
+    if (this.#reopened.has(volume)) return;
+    this.#reopened.add(volume);
+    void this.#resume(volume);
+  }
+
+  /** Any look starts the session's signs of life; this one recalls nothing. */
+  async #resume(volume: VolumeNumber): Promise<void> {
+    try {
+      await this.#session.view(addressOf(await this.#volumes.byNumber(volume)), { view: 'space' });
+    } catch (error) {
+      if (!(error instanceof HoldfastError)) throw error;
+      if (error.kind === 'outage' && error.code !== 'SHUTTING_DOWN')
+        setTimeout(() => void this.#resume(volume), RESUME_AGAIN_MS).unref();
+    }
   }
 
   /** A program has read a file. */
