@@ -35,8 +35,8 @@ interface Orphan extends NodeReference {
 }
 
 /**
- * Orphans of one volume that may be released together. Those of this host go apart from the others: they may lie in
- * directories that it holds, which one release of both kinds would make it give back.
+ * Orphans of one volume that may be released together. Those of this host do not queue behind the others: a program may be
+ * waiting for their room.
  */
 interface Lane {
   readonly volume: VolumeNumber;
