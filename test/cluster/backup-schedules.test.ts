@@ -194,7 +194,11 @@ describe('backups on a schedule', () => {
     s3.behaviour.fault = () => undefined;
     await until('the first runs, by others', () => areDone(hour));
     halted.signal('SIGCONT');
-    await until('the word of the halted', () => /"backup\.lost"/.test(halted.log));
+    await until('the word of the halted', () => /"backup\.lost"/.test(halted.log)).catch(
+      (cause: unknown) => {
+        throw new Error(halted.log, { cause });
+      },
+    );
     expect(await runsOf('v')).toEqual([iso(hour)]);
     expect(await runsOf('w')).toEqual([iso(hour)]);
     dying.peer.startNode();

@@ -5,7 +5,7 @@ import { HeldRun } from './held-run.ts';
 const order = { job: { kind: 'prune', repository: 'r' }, due: '2026-01-01T00:00:00.000Z' } as const;
 
 /** A run, and the cluster's answers to its signs of life. */
-function bench() {
+function bench(clock = (): number => performance.now()) {
   const world = { answer: async (): Promise<readonly string[]> => [], told: [] as unknown[] };
   const jobs = {
     renew: async (_worker: string, reports: readonly unknown[]) => {
@@ -13,7 +13,7 @@ function bench() {
       return world.answer();
     },
   };
-  const held = new HeldRun({ jobs, worker: 'w', order, clock: () => performance.now() });
+  const held = new HeldRun({ jobs, worker: 'w', order, clock });
   return { world, held };
 }
 
@@ -32,6 +32,12 @@ describe('a run that a worker has', () => {
     await vi.advanceTimersByTimeAsync(10 * JOB_TIMES.renewMs);
     expect(world.told).toHaveLength(10);
     expect(held.isLost).toBe(false);
+  });
+
+  it('gives them by a clock with fractions of milliseconds, as real ones have', async () => {
+    const { world } = bench(() => performance.now() * 1.0001);
+    await vi.advanceTimersByTimeAsync(10 * JOB_TIMES.renewMs);
+    expect(world.told).toHaveLength(10);
   });
 
   it('is lost when the cluster says so', async () => {

@@ -76,9 +76,11 @@ export class HeldRun {
       due,
       ...(this.#progress !== undefined && { progress: this.#progress }),
     };
-    const leftMs = Math.max(1, JOB_TIMES.claimMs - (sentMs - this.#heardMs));
+    // AbortSignal.timeout throws for a fraction.
+    const leftMs = Math.max(1, Math.ceil(JOB_TIMES.claimMs - (sentMs - this.#heardMs)));
+    const late = AbortSignal.timeout(leftMs);
     try {
-      const lost = await jobs.renew(worker, [report], AbortSignal.timeout(leftMs));
+      const lost = await jobs.renew(worker, [report], late);
       if (lost.includes(jobKey(job))) this.#lose('another worker has this run now');
       else this.#heardMs = sentMs;
     } catch (error) {

@@ -86,8 +86,9 @@ export class BackupWorker {
     report('backup.begun', { job: key, due: order.due });
     try {
       const end = await this.#attempt(order, held);
-      if (held.isLost) report('backup.lost', { job: key, reason: reasonOf(held.signal.reason) });
-      else await this.#end(order, held, end);
+      const isTold = await this.#end(order, held, end);
+      if (!isTold && held.isLost)
+        report('backup.lost', { job: key, reason: reasonOf(held.signal.reason) });
       const { failure: reason, waits = false } = end;
       if (reason !== undefined)
         report(waits ? 'backup.waits' : 'backup.failed', { job: key, reason });
@@ -120,22 +121,26 @@ export class BackupWorker {
     }
   }
 
-  /** Tells of the end until the cluster knows, or the run is lost: then another finds what was done. */
-  async #end(order: JobOrder, held: HeldRun, end: RunEnd): Promise<void> {
+  /** Tells of the end until the cluster knows (true), or the run is lost: then another finds what was done. */
+  async #end(order: JobOrder, held: HeldRun, end: RunEnd): Promise<boolean> {
     const { client, report } = this.#options;
     while (!held.isLost) {
       try {
         await client.jobs.end(this.#worker, order, end, held.signal);
-        return;
+        return true;
       } catch (error) {
-        const isOutage = error instanceof HoldfastError && error.kind === 'outage';
-        if (!isOutage) {
-          report('backup.untold', { job: jobKey(order.job), error: reasonOf(error) });
-          return;
+        if (error instanceof HoldfastError && error.kind === 'outage') {
+          await this.#pause(ASK_MS);
+          continue;
         }
-        await this.#pause(ASK_MS);
+        // A worker that stood still may come here before its next sign of life has told it that the run is another's.
+        await held.confirm().catch(() => {});
+        if (!held.isLost)
+          report('backup.untold', { job: jobKey(order.job), error: reasonOf(error) });
+        return false;
       }
     }
+    return false;
   }
 }
 

@@ -1,0 +1,28 @@
+import type { ClusterClient } from '@holdfast/client';
+import { HoldfastError, type JobOrder, jobKey } from '@holdfast/protocol';
+import { expect, it } from 'vitest';
+import { BackupWorker } from './worker.ts';
+
+const ORDER = { job: { kind: 'backup', volume: 1 }, due: '2026-01-01T00:00:00.000Z' } as JobOrder;
+
+it("says that a run is lost when it is another's by its end, before any sign of life has told so", async () => {
+  const stop = new AbortController();
+  const events: string[] = [];
+  const jobs = {
+    take: async () => ORDER,
+    renew: async () => [jobKey(ORDER.job)],
+    end: async () => {
+      stop.abort();
+      throw new HoldfastError('CONFLICT', "this backup is not the worker's any more");
+    },
+  };
+  await new BackupWorker({
+    client: { jobs, cluster: { identity: { name: 'h1' } } } as unknown as ClusterClient,
+    // So that the run fails at once.
+    dataDirectory: '/nonexistent',
+    jobsMax: 1,
+    report: (event) => events.push(event),
+    signal: stop.signal,
+  }).run();
+  expect(events).toEqual(['backup.begun', 'backup.lost', 'backup.failed']);
+});
