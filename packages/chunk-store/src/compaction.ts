@@ -5,6 +5,7 @@ import type { ChunkIndex } from './chunk-index.ts';
 import type { Retention } from './freed-chunk-retention.ts';
 import { CHUNK_STORE_LIMITS } from './limits.ts';
 import { RECORD_ALIGNMENT, recordBytes } from './record.ts';
+import type { Room } from './room.ts';
 import { type FoundRecord, scanSegment } from './scan.ts';
 import type { SegmentFiles } from './segment-files.ts';
 import { compactionCandidate, type SegmentSpace } from './segment-space.ts';
@@ -17,6 +18,7 @@ export interface CompactionParts {
   readonly space: SegmentSpace;
   readonly writer: SegmentWriter;
   readonly retention: Retention;
+  readonly room: Pick<Room, 'space'>;
   /**
    * Asked before the bytes of freed chunks go for good; those that are needed after all are brought back
    * when it resolves. Rejects when that cannot be known now.
@@ -84,19 +86,26 @@ export class Compaction {
     await this.#turn;
   }
 
-  async #compact(): Promise<boolean> {
-    const { files, index, space, writer, retention } = this.#parts;
+  /** The segment to compact next, if any. */
+  async #next(): Promise<number | undefined> {
+    const { space, writer, retention, room } = this.#parts;
+    const { deadFraction, deadFractionShort, shortFraction, reserveBytes } = CHUNK_STORE_LIMITS;
     const isHeld = await retention.held();
+    const { freeBytes, totalBytes } = await room.space();
     const now = performance.now();
-    const segment = compactionCandidate(
-      space,
-      writer.segment,
-      CHUNK_STORE_LIMITS.deadFraction,
-      (number, live) =>
-        this.#kept.get(number) !== live &&
-        !isHeld(number) &&
-        (this.#unsure.get(number) ?? 0) <= now,
-    );
+    const isEligible = (number: number, live: number): boolean =>
+      this.#kept.get(number) !== live && !isHeld(number) && (this.#unsure.get(number) ?? 0) <= now;
+    const deadest = compactionCandidate(space, writer.segment, deadFraction, isEligible);
+    if (deadest !== undefined || freeBytes >= totalBytes * shortFraction) return deadest;
+    // What lives is written anew before the segment goes. That must leave the log and the metadata their room.
+    const fits = (number: number, live: number): boolean =>
+      isEligible(number, live) && live <= freeBytes + reserveBytes / 2;
+    return compactionCandidate(space, writer.segment, deadFractionShort, fits);
+  }
+
+  async #compact(): Promise<boolean> {
+    const { files, index, space } = this.#parts;
+    const segment = await this.#next();
     if (segment === undefined) return false;
     const { records } = await files.use(segment, (file) => scanSegment(file, 0, () => {}));
     if (!(await this.#isLossAllowed(segment, records))) return true;

@@ -36,6 +36,9 @@ export const CHUNK_STORE_LIMITS = {
   compactionLookMs: 60_000,
   /** Fraction of a segment that must be dead before it is compacted. */
   deadFraction: 0.4,
+  /** The same when less than `shortFraction` of the store is free: then room matters more than the work of moving. */
+  deadFractionShort: 0.1,
+  shortFraction: 0.1,
   /** Bytes and records that compaction moves in one flush. */
   moveBytes: 8 * 2 ** 20,
   moveRecords: 64,

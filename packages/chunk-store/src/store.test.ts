@@ -252,6 +252,18 @@ describe('the chunk store', () => {
     expect(statSync(segment(1)).size).toBeLessThanOrEqual(SEGMENT_BYTES);
   });
 
+  it('gets room back when it is full and only a quarter of each segment is dead', async () => {
+    await store.close();
+    store = await open({ capacityBytes: 8 << 20 });
+    const chunks = Array.from({ length: 127 }, () => id());
+    for (const chunk of chunks) await store.write(chunk, randomBytes(64 << 10));
+    const more = (): Promise<void> => store.write(id(), randomBytes(256 << 10));
+    await expect(more()).rejects.toMatchObject({ code: 'ENOSPC' });
+    await store.delete(chunks.filter((_, at) => at % 4 === 0));
+    while (await store.compact());
+    await expect(more()).resolves.toBeUndefined();
+  });
+
   it('gets the room of deleted chunks back under a capacity far below its disk', async () => {
     await store.close();
     store = await ChunkStore.open(directory, { registry: new Registry(), capacityBytes: 8 << 20 });

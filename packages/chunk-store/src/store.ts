@@ -147,6 +147,7 @@ export class ChunkStore {
       index,
       space,
       writer: this.#writer,
+      room: this.#room,
       retention: new Retention({
         space,
         room: this.#room,
