@@ -97,7 +97,7 @@ export class Compaction {
       this.#kept.get(number) !== live && !isHeld(number) && (this.#unsure.get(number) ?? 0) <= now;
     const deadest = compactionCandidate(space, writer.segment, deadFraction, isEligible);
     if (deadest !== undefined || freeBytes >= totalBytes * shortFraction) return deadest;
-    // What lives is written anew before the segment goes. That must leave the log and the metadata their room.
+    // Live records are copied before their segment is deleted. The copies may take half of the reserve at most.
     const fits = (number: number, live: number): boolean =>
       isEligible(number, live) && live <= freeBytes + reserveBytes / 2;
     return compactionCandidate(space, writer.segment, deadFractionShort, fits);

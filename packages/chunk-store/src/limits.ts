@@ -5,6 +5,7 @@ export const CHUNK_STORE_LIMITS = {
   /** On small disks a part of the disk, so that not much of it waits in the segment that grows. */
   segmentBytesMin: 16 * 2 ** 20,
   segmentDiskFraction: 1 / 64,
+  /** Under a tiny capacity a segment is at most this part of it, even below `segmentBytesMin`. */
   segmentFractionMax: 1 / 8,
   /** Bytes of one group commit: what a slow disk flushes in a fraction of a second. */
   batchBytesMax: 16 * 2 ** 20,

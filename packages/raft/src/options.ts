@@ -50,7 +50,7 @@ export interface GroupOptions {
   readonly electionTicks?: number | undefined;
   /** Ticks between heartbeats; default 1. */
   readonly heartbeatTicks?: number | undefined;
-  /** Ticks that the driver has counted so far; default 0. Groups that count alike send their heartbeats in the same tick. */
+  /** Ticks that the driver has counted so far; default 0. Groups with the same count send their heartbeats in the same tick. */
   readonly firstTick?: number | undefined;
   /** Uniform in [0, 1). The group has no random source of its own. */
   readonly random: () => number;

@@ -6,10 +6,10 @@ import { LIMITS } from '@holdfast/protocol';
 import { type Context, changeVolume, volumeOf } from '../context.ts';
 import { isOpen } from '../open-sessions.ts';
 
-/** A change takes one number at most. Twice the bound, since the changes under way are still done when it is reached. */
+/** A change takes one number at most. This is twice the limit on unsent changes, because those under way may go past it. */
 const SKIPPED = 2 * LIMITS.unsentStepsMax;
 
-/** The volume is taken from who held all of it, with whatever that host has not sent. */
+/** Ends a hold of the whole volume that was not given back, and skips the numbers that its host may have used. */
 export function skipLostNumbers(context: Context): void {
   changeVolume(context, { isExclusive: false, nextInode: volumeOf(context).nextInode + SKIPPED });
 }
