@@ -367,10 +367,14 @@ export class ClusterClient {
     await this.#writeBehind?.release((volume) => this.#fileSystem?.leaving.isOpen(volume) === true);
   }
 
+  /** Resolves when the cluster has heard which files were read here, or cannot be told. It waits for hosts that cache them. */
+  async tellAccesses(): Promise<void> {
+    await this.#fileSystem?.tellAccesses();
+  }
+
   /** Ends the session and every connection. */
   async close(): Promise<void> {
     this.#certificate?.close();
-    await this.#fileSystem?.tellAccesses();
     if ((await this.#writeBehind?.close()) === false) this.#session?.abandon();
     else await this.#session?.close();
     this.#snapshots?.close();

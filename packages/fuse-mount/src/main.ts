@@ -1,13 +1,15 @@
 /**
  * The mount daemon: serves /dev/fuse, which the keeper passes as a descriptor, with the cluster's
  * namespace. Exit status: 0 after an unmount, 75 to be started again, 78 when that is useless.
+ * Signals: TERM hands over to the next daemon; USR2 ends as after an unmount, though files are still open.
  */
 
 import { mkdirSync } from 'node:fs';
 import { flushCompileCache } from 'node:module';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { ClusterClient } from '@holdfast/client';
-import { HoldfastError, type VolumeNumber } from '@holdfast/protocol';
+import { HoldfastError, LIMITS, type VolumeNumber } from '@holdfast/protocol';
 import pino, { type Logger } from 'pino';
 import { type DaemonOptions, parseDaemonOptions } from './daemon-options.ts';
 import { setIoFlusher } from './device/native.ts';
@@ -25,6 +27,8 @@ const EXIT_RESTART = 75;
 const EXIT_USELESS = 78;
 /** Milliseconds that the session gets to end in order after an unmount. */
 const CLOSE_MS_MAX = 5_000;
+/** Milliseconds that access times get before: they wait for what other hosts cache, at worst for a lease. */
+const ACCESSES_MS_MAX = LIMITS.sessionLeaseMs + 2_000;
 /** Milliseconds in which failed requests are logged once, with their number. */
 const FAILURES_EVERY_MS = 10_000;
 /** Milliseconds in which changes of void files are gathered. */
@@ -108,22 +112,39 @@ async function run(options: DaemonOptions): Promise<number> {
   if (options.metrics !== undefined) await metrics.serve(options.metrics).catch(failed);
   await serveMetrics(stateDirectory, metrics).catch(failed);
   log.info({ event: 'mount.served', mountpoint: options.mountpoint, openFiles: server.openFiles });
-  const handover = new Promise<'handover'>((resolve) => {
+  return end(server, client);
+}
+
+/** Waits for the end of this daemon, and sends what is left. Resolves to the exit status. */
+async function end(server: MountServer, client: ClusterClient): Promise<number> {
+  const outcome = await new Promise<'unmounted' | 'handover' | 'cut-off'>((resolve, reject) => {
+    server.ended.then(() => resolve('unmounted'), reject);
     process.once('SIGTERM', () => resolve('handover'));
+    // Heard to the end: it may come when the last file was just closed, and must not kill then.
+    process.on('SIGUSR2', () => resolve('cut-off'));
   });
-  const outcome = await Promise.race([server.ended.then(() => 'unmounted' as const), handover]);
   log.info({ event: `mount.${outcome}` });
+  if (outcome !== 'unmounted') await server.stop();
   if (outcome === 'handover') {
-    await server.stop();
     // The next daemon would send it too, but when the host is being shut down there is none.
-    const released = sent(() => client.release());
-    await Promise.race([released, new Promise((done) => setTimeout(done, CLOSE_MS_MAX))]);
+    await within(
+      CLOSE_MS_MAX,
+      'release',
+      sent(() => client.release()),
+    );
     await client.abandon();
     return EXIT_RESTART;
   }
   await sent(() => client.sync());
-  await Promise.race([client.close(), new Promise((done) => setTimeout(done, CLOSE_MS_MAX))]);
+  await within(ACCESSES_MS_MAX, 'access times', client.tellAccesses());
+  await within(CLOSE_MS_MAX, 'close', client.close());
   return 0;
+}
+
+/** Waits for a step of the end for so many milliseconds at most: the next one may still succeed. */
+async function within(limitMs: number, step: string, work: Promise<void>): Promise<void> {
+  const isDone = await Promise.race([work.then(() => true), sleep(limitMs, false)]);
+  if (!isDone) log.warn({ event: 'mount.step-unfinished', step, limitMs });
 }
 
 /** Has what programs did sent to the cluster. */

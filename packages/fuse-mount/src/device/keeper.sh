@@ -10,6 +10,7 @@
 #   0   the file system was unmounted: the keeper ends too
 #   78  it can never work like this (EX_CONFIG): unmount and end with 78
 #   *   start it again, at once at first, then at growing distances
+# It gets TERM when it is to be replaced, and USR2 when it is to end though files are still open.
 # Signals: TERM, INT: unmount and end. HUP: replace the daemon (upgrade).
 # Files in STATE_DIRECTORY: keeper.pid, daemon.pid, restarts, and what the daemon leaves to its successor.
 set -u
@@ -31,6 +32,8 @@ shift 2
 healthy_seconds=10
 # Seconds that files still open at the end may keep the mount, out of sight, before it is cut off.
 linger_seconds=10
+# Seconds that the daemon then has to send what is left: more than it waits for a quorum by default.
+sending_seconds=60
 
 daemon=
 stopping=
@@ -117,6 +120,16 @@ wait_daemon() {
   done
 }
 
+# Whether a daemon is gone within so many seconds.
+ends_within() {
+  left=$2
+  while holds_device "$1"; do
+    [ "$left" -gt 0 ] || return 1
+    sleep 1
+    left=$((left - 1))
+  done
+}
+
 # In the background, since only the daemon, which must go on meanwhile, can let an unmount finish.
 unmount() {
   (
@@ -127,15 +140,10 @@ unmount() {
     is_mounted || exit 0
     say "files are open below $mountpoint: unmounting it from sight"
     umount -l "$mountpoint"
-    left=$linger_seconds
-    while [ "$left" -gt 0 ] && holds_device "$1"; do
-      sleep 1
-      left=$((left - 1))
-    done
+    ends_within "$1" "$linger_seconds" && exit 0
     # Without the daemon and the keeper the connection ends, and with it the last open file.
-    if holds_device "$1"; then
-      kill -KILL "$1"
-    fi
+    kill -USR2 "$1"
+    ends_within "$1" "$sending_seconds" || kill -KILL "$1"
   ) 3>&- &
 }
 
