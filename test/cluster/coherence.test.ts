@@ -1,5 +1,4 @@
 import { execFile } from 'node:child_process';
-import { once } from 'node:events';
 import {
   appendFileSync,
   closeSync,
@@ -89,21 +88,6 @@ describe('one truth on every host', () => {
     const seen = statSync(on(0, 'read'));
     await cluster.peer(1).startMount();
     expect(seen).toMatchObject({ atimeMs, mtimeMs: 1000 });
-  });
-
-  it('has all that a program wrote before the end of the mount cut it off', async () => {
-    const there = await cluster.volume('cut-off', 1);
-    const script = `exec 3>>"$0"; while printf x >&3; do echo written; sleep 0.01; done 2>/dev/null`;
-    const writer = new Acknowledger('sh', ['-c', script, join(there, 'log')]);
-    const ended = once(writer.child, 'close');
-    await writer.atLeast(1);
-    await cluster.peer(1).stopMount();
-    await ended;
-    await cluster.peer(1).startMount();
-    const { size } = statSync(join(cluster.peer(0).mountPath, 'cut-off', 'log'));
-    await cluster.peer(0).holdfast('volume', 'rm', 'cut-off', '--force');
-    // The write that failed may have been done too.
-    expect(size - writer.acknowledged.length).toBeOneOf([0, 1]);
   });
 
   it('shows writes through an open descriptor to a descriptor that was open before', () => {

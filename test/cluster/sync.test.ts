@@ -8,7 +8,9 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { readMetrics } from '../../packages/fuse-mount/src/metrics-socket.ts';
 import { syncFileSystem } from '../../packages/tree/src/system-calls.ts';
+import { Acknowledger } from '../applications/processes.ts';
 import { type LocalCluster, startLocalCluster, until } from '../demo/local-cluster.ts';
+import { LAUNCHER } from './command-line.ts';
 
 const DAEMON = fileURLToPath(new URL('../../packages/fuse-mount/src/main.ts', import.meta.url));
 const MOUNT_OPTIONS = 'fd=3,rootmode=40000,user_id=0,group_id=0,default_permissions,allow_other';
@@ -78,19 +80,79 @@ class SyncedMount {
   }
 }
 
+let cluster: LocalCluster;
+
+beforeAll(async () => {
+  cluster = await startLocalCluster({ peers: 3, mounts: false });
+  // A volume is kept for the next daemon of a killed one, and a new leader begins that time anew.
+  await cluster.peer(1).startMount('--wait', '240000');
+  await cluster.untilSettled();
+  for (const name of ['a', 'b', 'c', 'open', 'bound']) fs.mkdirSync(inVolume(name));
+});
+afterAll(() => cluster?.close());
+
+/** A path on the host that only looks. */
+function inVolume(...names: string[]): string {
+  return join(cluster.peer(1).mountPath, ...names);
+}
+
+describe('the end of a mount', () => {
+  const WRITE = 'exec 3>>"$0"; while printf x >&3; do echo written; sleep 0.01; done 2>/dev/null';
+
+  /** Ends the mount under a program that keeps writing; resolves to how many bytes the file has more than it was told. */
+  async function bytesOver(writer: Acknowledger, volume: string, end: () => unknown) {
+    const ended = once(writer.child, 'close');
+    onTestFinished(() => writer.kill());
+    await writer.atLeast(1);
+    await Promise.all([end(), ended]);
+    return (await fs.promises.stat(inVolume(volume, 'log'))).size - writer.acknowledged.length;
+  }
+
+  it('sends all that a program wrote before it was cut off', async () => {
+    const peer = cluster.peer(2);
+    await peer.startMount();
+    const writer = new Acknowledger('sh', ['-c', WRITE, join(peer.mountPath, 'open', 'log')]);
+    // The write that failed may have been done too.
+    expect(await bytesOver(writer, 'open', () => peer.stopMount())).toBeOneOf([0, 1]);
+  });
+
+  it("does so for a container too, when 'holdfast run' is stopped", async () => {
+    const peer = cluster.peer(2);
+    await peer.stopNode();
+    // In memory: this machine is not to remember the peer, nor to keep an immutable mountpoint.
+    const script = `mkdir -p /etc/holdfast; mount -t tmpfs none /etc/holdfast; mount -t tmpfs none "$0"; exec "$@"`;
+    const host = [
+      '-m',
+      'sh',
+      '-ec',
+      script,
+      peer.mountPath,
+      LAUNCHER,
+      '--data',
+      peer.dataDirectory,
+    ];
+    const mountPath = join(peer.mountPath, 'cluster');
+    const parts = ['--no-driver', '--no-backups', '--mount-path', mountPath];
+    const run = spawn('unshare', [...host, 'run', ...parts], { stdio: 'ignore' });
+    const stopped = once(run, 'exit');
+    onTestFinished(async () => {
+      run.kill('SIGTERM');
+      await stopped;
+      peer.startNode();
+      await peer.ready();
+    });
+    await until('its mount', () =>
+      fs.readFileSync(`/proc/${run.pid}/mounts`, 'utf8').includes(mountPath),
+    );
+    const container = ['-t', String(run.pid), '-m', 'unshare', '-m', 'sh', '-c', WRITE];
+    const writer = new Acknowledger('nsenter', [...container, join(mountPath, 'bound', 'log')]);
+    expect(await bytesOver(writer, 'bound', () => run.kill('SIGTERM'))).toBeOneOf([0, 1]);
+  });
+});
+
 describe('sync and syncfs', () => {
   const isTooOld = !isLinuxFrom('6.18');
   const reason = 'before Linux 6.18 no mount of /dev/fuse hears of them';
-  let cluster: LocalCluster;
-
-  beforeAll(async () => {
-    cluster = await startLocalCluster({ peers: 3, mounts: false });
-    // A volume is kept for the next daemon of a killed one, and a new leader begins that time anew.
-    await cluster.peer(1).startMount('--wait', '240000');
-    await cluster.untilSettled();
-    for (const name of ['a', 'b', 'c']) await cluster.volume(name);
-  });
-  afterAll(() => cluster?.close());
 
   it('make what was done to all volumes outlive the host', async (context) => {
     context.skip(isTooOld, reason);
@@ -102,7 +164,7 @@ describe('sync and syncfs', () => {
     await syncFileSystem(files[0]!);
     await mount.losePower();
     for (const volume of volumes) {
-      const found = await fs.promises.readFile(join(cluster.peer(1).mountPath, volume, 'file'));
+      const found = await fs.promises.readFile(inVolume(volume, 'file'));
       expect([volume, found.length, found.equals(bytes)]).toEqual([volume, bytes.length, true]);
     }
   });

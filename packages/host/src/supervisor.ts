@@ -15,6 +15,8 @@ export interface Part {
   readonly name: string;
   readonly command: string;
   readonly args: readonly string[];
+  /** Sent when it has not ended after half of its time: then it waits for nobody any more, and ends in order. */
+  readonly hurry?: NodeJS.Signals;
 }
 
 type Report = (event: string, fields: Record<string, unknown>) => void;
@@ -96,11 +98,13 @@ export class Supervisor {
   async stop(): Promise<void> {
     this.#stop.abort();
     for (const entry of [...this.#running].reverse()) {
-      const { child } = entry;
+      const { child, part } = entry;
       child?.kill('SIGTERM');
       const timer = setTimeout(() => child?.kill('SIGKILL'), STOP_MS_MAX);
+      const halfTime = setTimeout(() => part.hurry && child?.kill(part.hurry), STOP_MS_MAX / 2);
       await entry.ended;
       clearTimeout(timer);
+      clearTimeout(halfTime);
     }
   }
 }

@@ -103,16 +103,18 @@ async function runHost(
 }
 
 function startParts(supervisor: Supervisor, dataDirectory: string, options: RunOptions): void {
-  const part = (name: string, args: readonly string[]): void =>
+  const part = (name: string, args: readonly string[], hurry?: NodeJS.Signals): void =>
     supervisor.start({
       name,
       command: LAUNCHER,
       args: ['--data', dataDirectory, ...args],
+      ...(hurry && { hurry }),
     });
   part('node', ['node', HOST_NOTE_FLAG]);
   // A mount by others is served to containers as it is.
   const volumes = options.mount ? volumesPath(mountPoint(options.mountPath)) : options.mountPath;
-  if (options.mount) part('mount', ['mount', ...mountArguments(options, volumes)]);
+  // Containers that still run keep the mount. It has to cut them off, and send what they wrote, before the peer stops.
+  if (options.mount) part('mount', ['mount', ...mountArguments(options, volumes)], 'SIGUSR2');
   if (options.driver)
     part('volume-driver', [
       'volume-driver',

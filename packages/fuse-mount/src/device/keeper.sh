@@ -11,7 +11,8 @@
 #   78  it can never work like this (EX_CONFIG): unmount and end with 78
 #   *   start it again, at once at first, then at growing distances
 # It gets TERM when it is to be replaced, and USR2 when it is to end though files are still open.
-# Signals: TERM, INT: unmount and end. HUP: replace the daemon (upgrade).
+# Signals: TERM, INT: unmount and end, once no container has a volume any more. USR2 after these: cut
+# containers off too. HUP: replace the daemon (upgrade).
 # Files in STATE_DIRECTORY: keeper.pid, daemon.pid, restarts, and what the daemon leaves to its successor.
 set -u
 
@@ -155,6 +156,12 @@ on_term() {
   unmount "${daemon:-0}"
 }
 
+on_usr2() {
+  if [ -n "$stopping" ] && [ -n "$daemon" ]; then
+    kill -USR2 "$daemon" 2>/dev/null
+  fi
+}
+
 on_hup() {
   if [ -n "$daemon" ]; then
     replacing=1
@@ -174,6 +181,7 @@ fi
 hide_volumes
 forget_state
 trap on_term TERM INT
+trap on_usr2 USR2
 trap on_hup HUP
 mount_device
 echo $$ >"$state/keeper.pid"
