@@ -173,6 +173,8 @@ describe('sync and syncfs', () => {
     context.skip(isTooOld, reason);
     const mount = new SyncedMount(cluster, ['--wait', '3000']);
     const [file] = await mount.openBehind(['c']);
+    // With something old that is not sent, the write would wait.
+    await syncFileSystem(file!);
     const others = cluster.peers.slice(1).map(({ nodePid }) => nodePid!);
     for (const pid of others) process.kill(pid, 'SIGSTOP');
     try {

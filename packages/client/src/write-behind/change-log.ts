@@ -84,6 +84,11 @@ const LENGTH_BYTES = 4;
 /** What a volume may have unsent beside LIMITS.unsentStepsMax: bytes of steps, and bytes of files that they allocate. */
 const UNSENT_BYTES_MAX = 16 * 2 ** 20;
 const UNSENT_ALLOCATED_MAX = 4 * LIMITS.allocateBytesMax;
+/**
+ * Age of the oldest unsent change from which on programs wait. So a power cut loses a second's work and a recall has as much
+ * to send, however slow the cluster is.
+ */
+const UNSENT_NS_MAX = 1_000_000_000n;
 /** Volumes that may have so much at a time. More of them share it: they share the memory and the peers too. */
 const FULL_VOLUMES_MAX = 2;
 /** Ids of batches as requests: far above those of the kernel. */
@@ -166,6 +171,12 @@ export class ChangeLog {
       log.unsentBytes >= share * UNSENT_BYTES_MAX ||
       log.allocatedBytes >= share * UNSENT_ALLOCATED_MAX
     );
+  }
+
+  /** Whether a change of the volume has been unsent for so long that no more are to be taken. */
+  isLate(volume: VolumeNumber, nowNs: bigint): boolean {
+    const oldest = this.#volumes.get(volume)?.steps[0];
+    return oldest !== undefined && nowNs - oldest.timeNs > UNSENT_NS_MAX;
   }
 
   /**

@@ -38,6 +38,7 @@ describe('changes of a volume', () => {
   /** See DirtyChunks. */
   let durable: (operation: Operation) => Promise<Operation>;
   let isShort: boolean;
+  let nowNs: bigint;
 
   beforeEach(() => {
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
@@ -47,6 +48,7 @@ describe('changes of a volume', () => {
     applied = async () => {};
     durable = async (operation) => operation;
     isShort = false;
+    nowNs = 1n;
   });
   afterEach(() => {
     vi.useRealTimers();
@@ -90,7 +92,7 @@ describe('changes of a volume', () => {
       },
       isCached: () => true,
       onLost: () => losses.push('lost'),
-      nowNs: () => 1n,
+      nowNs: () => nowNs,
     });
     daemon.changes = changes;
     return { session, log, changes, losses };
@@ -212,6 +214,24 @@ describe('changes of a volume', () => {
       log.append({ ...ADDRESS, volume: (ADDRESS.volume + other) as VolumeNumber }, step);
     for (let id = 4; id < 44; id += 2) await changes.execute(create(`f${id}`), request(id));
     expect(log.unsent(ADDRESS.volume).count).toBe(20 - 16);
+  });
+
+  it('stay behind for a second at most: then programs wait, however slow the shard is', async () => {
+    const { changes, log } = await holding();
+    await changes.execute(create('old'), request(4));
+    const stored = Promise.withResolvers<void>();
+    durable = (operation) => stored.promise.then(() => operation);
+    void changes.sync();
+    nowNs += 900_000_000n;
+    await changes.execute(create('young'), request(6));
+    nowNs += 200_000_000n;
+    const late = changes.execute(create('late'), request(8));
+    await vi.advanceTimersByTimeAsync(0);
+    expect(log.unsent(ADDRESS.volume).count).toBe(2);
+    stored.resolve();
+    await late;
+    expect(operations().slice(2)).toEqual(['batch']);
+    expect(log.unsent(ADDRESS.volume).count).toBe(2);
   });
 
   it('are sent soon when nobody waits', async () => {

@@ -291,12 +291,17 @@ export class VolumeChanges {
     const losses = this.#losses;
     const until = this.#done;
     while (this.#sent < until) {
-      this.#sending ??= this.#send().finally(() => {
-        this.#sending = undefined;
-      });
-      await this.#sending;
+      await this.#sendOne();
       if (losses !== this.#losses) throw new HoldfastError('SESSION_EXPIRED');
     }
+  }
+
+  /** The batch on its way, or the next one. */
+  #sendOne(): Promise<void> {
+    this.#sending ??= this.#send().finally(() => {
+      this.#sending = undefined;
+    });
+    return this.#sending;
   }
 
   /** Resolves when what others did to an inode before has taken effect too: who holds it exclusively is asked. */
@@ -341,11 +346,9 @@ export class VolumeChanges {
   }
 
   async #share(): Promise<void> {
-    const { session, address } = this.#options;
     this.#hold.lookedAt();
     await this.end();
-    const operation = { op: 'acquire-delegation', exclusive: false } as const;
-    await session.execute(address, operation, session.internalContext());
+    await this.#hold.share();
   }
 
   /** What is known of the volume may be old: the shard moves bytes without telling. */
@@ -390,9 +393,9 @@ export class VolumeChanges {
     return session.trustedUntilMs(address.shard) > performance.now() && !this.#hold.isDoubtful;
   }
 
-  /** Before a change: waits while too much was not sent, and ends a hold that is doubtful, or whose shard's disk is nearly full. */
+  /** Before a change: waits while too much was not sent or for too long, and ends a hold that is doubtful, or whose shard's disk is nearly full. */
   async #room(): Promise<void> {
-    const { session, log, address } = this.#options;
+    const { session, log, address, nowNs } = this.#options;
     if (!session.hasAmpleRoom(address.shard) || this.#hold.isDoubtful) {
       await this.sync(); // this gives up in an outage
       await (this.#hold.isWhole ? this.end() : this.giveBack());
@@ -406,6 +409,8 @@ export class VolumeChanges {
       await this.#gate.alone(() => this.sync().then(() => this.#hold.renew()));
     else if (log.isFull(address.volume) || this.#isStuck) await this.sync();
     else if (bytes >= sendAt && this.#sending === undefined) this.#sendUnasked();
+    // Not until all is sent: the shard would lie idle while the next changes are made.
+    while (this.isHeld && log.isLate(address.volume, nowNs())) await this.#sendOne();
   }
 
   /** The volume is being changed: holding it exclusively would be worth it, or that part of it. */

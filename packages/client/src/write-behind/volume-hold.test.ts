@@ -10,14 +10,19 @@ import { VolumeHold } from './volume-hold.ts';
 
 let hold: VolumeHold;
 let granted: boolean;
+let answerMs: number;
 beforeEach(() => {
   granted = true;
+  answerMs = 0;
   vi.useFakeTimers({ toFake: ['performance'] });
   hold = new VolumeHold({
     address: { shard: 1 as ShardId, volume: 1 as VolumeNumber },
     isCached: () => true,
     session: {
-      execute: async () => ({ delegation: { granted } }),
+      execute: async () => {
+        vi.advanceTimersByTime(answerMs);
+        return { delegation: { granted } };
+      },
       view: () => Promise.reject(new Error('nothing is looked at')),
       idWith: () => 's' as SessionId,
       internalContext: () => ({ uid: 0, gid: 0, pid: 0, requestId: 0 }),
@@ -42,6 +47,20 @@ async function pauseAfter(heldMs: number, meanwhile = (): void => {}): Promise<n
 
 it('asks again soon, however often another host looks in after a while', async () => {
   for (let look = 0; look < 5; look++) expect(await pauseAfter(1_000)).toBe(250);
+});
+
+it('leaves another host that has looked more time when the shard is slow', async () => {
+  const pauses = [];
+  for (answerMs of [0, 100, 5_000]) {
+    await hold.acquire(undefined);
+    vi.advanceTimersByTime(1_000);
+    hold.end();
+    await hold.share();
+    const sharedAtMs = performance.now();
+    while (!hold.isDue) vi.advanceTimersByTime(50);
+    pauses.push(performance.now() - sharedAtMs);
+  }
+  expect(pauses).toEqual([250, 800, 8_000]);
 });
 
 it('asks again soon after a first refusal, and seldom after further ones', async () => {

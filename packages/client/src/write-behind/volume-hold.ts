@@ -22,6 +22,8 @@ const ASK_AGAIN_MS_FIRST = 300;
  */
 const PAUSE_MS_MIN = 250;
 const PAUSE_MS_MAX = 8_000;
+/** The pause after another host has looked lasts at least as long as so many answers of the shard. */
+const PAUSE_ANSWERS = 8;
 /** Milliseconds that a hold must have lasted for the next pause to be the shortest. */
 const WORTH_IT_MS = 500;
 /** Changes that it must have served otherwise, if no other host wanted it: a large file is written in less time. */
@@ -179,6 +181,18 @@ export class VolumeHold {
   /** Another host wants the volume, perhaps only to look at it. */
   lookedAt(): void {
     this.#wasWanted = true;
+  }
+
+  /** Tells the shard that others may look, after the hold has ended. Throws outages. */
+  async share(): Promise<void> {
+    const { session, address } = this.#options;
+    const operation = { op: 'acquire-delegation', exclusive: false } as const;
+    const askedAtMs = performance.now();
+    await session.execute(address, operation, session.internalContext());
+    // Each change begins with some looks. A slow shard would have to recall the volume again between them.
+    const now = performance.now();
+    const pauseMs = Math.min(PAUSE_MS_MAX, PAUSE_ANSWERS * (now - askedAtMs));
+    this.#askAtMs = Math.max(this.#askAtMs, now + pauseMs);
   }
 
   /** Another host wants a directory; the root stands for the volume. If it works there too, a lower one is asked for soon. */
