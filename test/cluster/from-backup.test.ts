@@ -7,9 +7,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { ClusterClient } from '@holdfast/client';
-import type { VolumeRecord } from '@holdfast/protocol';
+import { HoldfastError, type VolumeRecord } from '@holdfast/protocol';
 import { DirectorySource } from '@holdfast/tree';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { restoreClaimed } from '../../packages/volume-jobs/src/restore/volume-restorer.ts';
 import {
   type LocalCluster,
   type LocalPeer,
@@ -186,6 +187,25 @@ describe('a volume from a backup', () => {
     s3.behaviour.fault = () => undefined;
     return complete;
   };
+
+  it('is not filled before the cluster knows which backup is the latest, since others may go on with it', async () => {
+    const client = await ClusterClient.connect({ dataDirectory: cluster.peer(0).dataDirectory });
+    onTestFinished(() => client.close());
+    const source = { repository: 'r', volume: 'v', backup: 'latest' };
+    await client.volumes.createRestored('noted', { source, withPolicy: false });
+    const note = client.volumes.noteRestore.bind(client.volumes);
+    let notes = 0;
+    vi.spyOn(client.volumes, 'noteRestore').mockImplementation(async (volume, told, signal) => {
+      if (told.backupId !== undefined && ++notes === 1) throw new HoldfastError('NO_QUORUM');
+      await note(volume, told, signal);
+    });
+    const { signal } = new AbortController();
+    await restoreClaimed(client, 'noted', { report() {}, localVolume: async () => '', signal });
+    expect((await client.volumes.get('noted'))?.restore).toMatchObject({
+      state: 'done',
+      backupId: expect.any(String),
+    });
+  });
 
   it('is filled behind Docker, and by another host when the first one dies', async () => {
     const [, dying, other] = cluster.peers as [LocalPeer, LocalPeer, LocalPeer];

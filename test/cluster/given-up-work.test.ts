@@ -1,9 +1,9 @@
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { writeFile } from 'node:fs/promises';
+import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ClusterClient } from '@holdfast/client';
 import { HoldfastError } from '@holdfast/protocol';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { takeOverVolume } from '../../packages/volume-jobs/src/restore/take-over.ts';
 import {
   copyFromSnapshot,
@@ -65,6 +65,29 @@ describe('work on a volume that is given up', () => {
     await holdfast('volume', 'rm', 'written');
     await holdfast('trash', 'restore', 'written');
     expect(readFileSync(at('written', 'mine'), 'utf8')).toBe('mine');
+  });
+
+  it('goes on with an import when only a sign of life gets no answer in time', async () => {
+    const own = await connect();
+    onTestFinished(() => own.close());
+    const pid = cluster.peer(0).nodePid as number;
+    const note = own.volumes.noteRestore.bind(own.volumes);
+    const unanswered = Promise.withResolvers<void>();
+    vi.spyOn(own.volumes, 'noteRestore').mockImplementationOnce((...told) => {
+      process.kill(pid, 'SIGSTOP');
+      return note(...told).finally(() => {
+        process.kill(pid, 'SIGCONT');
+        unanswered.resolve();
+      });
+    });
+    let looks = 0;
+    const localVolume = async (): Promise<string> => {
+      if (++looks === 3) await unanswered.promise;
+      return local;
+    };
+    const options = { localVolume, report: () => {}, signal: new AbortController().signal };
+    await takeOverVolume(own, { name: 'patient', localVolume: 'old', policy: {} }, options);
+    expect(await readFile(at('patient', 'old'), 'utf8')).toBe('old');
   });
 
   it('says what is left of a copy that is stopped while the cluster is away', async () => {

@@ -165,7 +165,7 @@ class Restorer {
         if (performance.now() - this.#movedAtMs > PATIENCE_MS) return 'left';
         if (this.#movedAtMs > movedAtMs) pauseMs = PAUSE_MS_MIN;
       }
-      await this.#note({ trouble: this.#trouble });
+      await this.#note();
       await sleep(pauseMs, undefined, { signal }).catch(() => {});
     }
   }
@@ -198,7 +198,7 @@ class Restorer {
     signal: AbortSignal,
   ): Promise<OpenSource> {
     const repository = await openAt(knownPlace(access));
-    const request = await this.#request(repository, restore);
+    const request = await this.#request(repository, restore, signal);
     const found = await lookInto(repository, request, signal);
     const write = async (sink: TreeSink): Promise<void> => {
       await this.#givePolicy(found);
@@ -223,12 +223,18 @@ class Restorer {
     return { isResumable: false, write };
   }
 
-  async #request(repository: Repository, { source, backupId }: VolumeRestore) {
+  async #request(repository: Repository, { source, backupId }: VolumeRestore, signal: AbortSignal) {
     const snapshot =
       backupId === undefined
         ? await chooseSource(repository, source)
         : await chooseBackup(repository, backupId, undefined);
-    if (backupId === undefined) await this.#note({ backupId: snapshot.id });
+    // Before anything is written: a later attempt must not go on with a backup that is the latest by then.
+    if (backupId === undefined)
+      await this.#client.volumes.noteRestore(
+        this.#volume.number,
+        { by: this.#by, backupId: snapshot.id },
+        signal,
+      );
     const rules = { overwrite: 'if-changed', isExact: false, lockWaitMs: LOCK_WAIT_MS } as const;
     return { snapshot, ...rules };
   }
@@ -294,20 +300,23 @@ class Restorer {
     for (;;) {
       await sleep(NOTE_MS, undefined, { signal: over }).catch(() => {});
       if (over.aborted) return;
-      await this.#note({ trouble: this.#trouble });
+      await this.#note();
     }
   }
 
-  async #note(note: { readonly backupId?: string; readonly trouble?: string }): Promise<void> {
+  /** One sign of life; when it gets no answer, the next one will do. */
+  async #note(): Promise<void> {
     const progress = this.#progress === undefined ? {} : { progress: this.#progress };
     try {
       await this.#client.volumes.noteRestore(
         this.#volume.number,
-        { by: this.#by, ...progress, ...note },
+        { by: this.#by, ...progress, trouble: this.#trouble },
         AbortSignal.timeout(NOTE_MS),
       );
     } catch (error) {
-      const isLost = error instanceof HoldfastError && error.kind === 'refusal';
+      // EINTR is the end of our own wait, and no word of the cluster.
+      const isLost =
+        error instanceof HoldfastError && error.kind === 'refusal' && error.code !== 'EINTR';
       if (isLost) this.#stop.abort(error);
     }
   }
