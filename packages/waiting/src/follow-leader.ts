@@ -25,7 +25,7 @@ export interface LeaderSearch {
 
 /**
  * The leader's answer to `ask`. Follows the hints of those that do not lead, and waits out elections. Throws
- * refusals at once, an outage when the wait is over, EINTR when it is interrupted.
+ * refusals at once, an outage when the wait is over, the wait's own error when it is interrupted.
  */
 export async function followLeader<T>(
   search: LeaderSearch,
@@ -39,7 +39,10 @@ export async function followLeader<T>(
       if (asked === undefined) throw new HoldfastError('NO_QUORUM', 'no member is known');
       return await ask(asked);
     } catch (error) {
-      if (!(error instanceof HoldfastError) || !isPassing(error)) throw error;
+      if (!(error instanceof HoldfastError)) throw error;
+      // A try that was interrupted may still take effect: the wait says what its interruption is called.
+      if (error.code === 'EINTR') wait.check(error);
+      if (!isPassing(error)) throw error;
       const isRoundOver = attempt % ROUND === ROUND - 1;
       await search.onFailure?.(error, { asked, isRoundOver });
       const named = error.code === 'NOT_LEADER' ? Number(error.detail['leader'] ?? 0) : 0;

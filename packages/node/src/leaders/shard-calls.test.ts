@@ -1,11 +1,23 @@
-import { makeChunkId, type PartitionId, type PeerNumber, type ShardId } from '@holdfast/protocol';
+import {
+  makeChunkId,
+  type PartitionId,
+  type PeerNumber,
+  type ShardId,
+  type VolumeNumber,
+} from '@holdfast/protocol';
 import { Peers, RpcServer } from '@holdfast/rpc';
 import { createAuthority } from '@holdfast/rpc/certificates';
 import { CLUSTER_ID, certificateFor } from '@holdfast/rpc/testing/certificate-for';
-import { expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import type { MapCache } from '../membership/map-cache.ts';
 import { askReplicas, type ReplicaQuestion, type ReplicaWord } from '../shards/replica-answers.ts';
-import { replicaAsker, type ShardCalls, serveShards } from './shard-calls.ts';
+import {
+  replicaAsker,
+  type ShardCallerOptions,
+  type ShardCalls,
+  serveShards,
+  shardRunner,
+} from './shard-calls.ts';
 
 const [SELF, OTHER] = [1, 2] as [PeerNumber, PeerNumber];
 const CHUNK = makeChunkId(5 as PartitionId, '0123456789ab', 1);
@@ -47,4 +59,36 @@ it('asks a replica on another peer what the search for chunks to delete asks', a
   expect(asked[1]).toMatchObject({ applied: 7, freed: [{ place: 5, chunk: CHUNK }] });
   peers.close();
   server.cut();
+});
+
+describe('a call that waits at the leader of a shard on another peer', () => {
+  const [SHARD, VOLUME] = [1 as ShardId, 1 as VolumeNumber];
+  const TRASH = { op: 'trash-volume', force: true, turn: 1 } as const;
+  const map = { current: { shards: [{ shard: SHARD, members: [OTHER] }] } } as unknown as MapCache;
+  const caller = (peers: Peers, stopping = new AbortController().signal): ShardCallerOptions => {
+    return {
+      self: SELF,
+      host: { leaderOf: () => OTHER },
+      here: {} as ShardCalls,
+      map,
+      peers,
+      stopping,
+    };
+  };
+
+  it('is not taken for refused when this peer stops: it may still take effect', async () => {
+    const authority = await createAuthority(CLUSTER_ID, Date.now());
+    const common = { clusterId: CLUSTER_ID, isRevoked: () => false, host: '127.0.0.1', port: 0 };
+    const server = new RpcServer({ ...common, tls: await certificateFor(authority, OTHER) });
+    onTestFinished(() => server.cut());
+    const stop = new AbortController();
+    const wait = (): Promise<never> => new Promise(() => stop.abort());
+    serveShards(server, { run: wait, look: wait, replica: wait }, wait);
+    const { port } = await server.listen();
+    const tls = await certificateFor(authority, SELF);
+    const peers = new Peers({ clusterId: CLUSTER_ID, tls, addressOf: () => `127.0.0.1:${port}` });
+    onTestFinished(() => peers.close());
+    const run = shardRunner(caller(peers, stop.signal));
+    await expect(run(SHARD, VOLUME, TRASH)).rejects.toMatchObject({ code: 'SHUTTING_DOWN' });
+  });
 });
