@@ -1,14 +1,17 @@
 import {
+  LIMITS,
   makeChunkId,
   type PartitionId,
   type PeerNumber,
+  ROOT_INODE,
   type ShardId,
   type VolumeNumber,
 } from '@holdfast/protocol';
 import { Peers, RpcServer } from '@holdfast/rpc';
 import { createAuthority } from '@holdfast/rpc/certificates';
 import { CLUSTER_ID, certificateFor } from '@holdfast/rpc/testing/certificate-for';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { withDeadline } from '@holdfast/waiting';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { MapCache } from '../membership/map-cache.ts';
 import { askReplicas, type ReplicaQuestion, type ReplicaWord } from '../shards/replica-answers.ts';
 import {
@@ -16,6 +19,7 @@ import {
   type ShardCallerOptions,
   type ShardCalls,
   serveShards,
+  shardLooker,
   shardRunner,
 } from './shard-calls.ts';
 
@@ -64,6 +68,7 @@ it('asks a replica on another peer what the search for chunks to delete asks', a
 describe('a call that waits at the leader of a shard on another peer', () => {
   const [SHARD, VOLUME] = [1 as ShardId, 1 as VolumeNumber];
   const TRASH = { op: 'trash-volume', force: true, turn: 1 } as const;
+  const LOOK = { view: 'lookup', parent: ROOT_INODE, name: 'f' } as const;
   const map = { current: { shards: [{ shard: SHARD, members: [OTHER] }] } } as unknown as MapCache;
   const caller = (peers: Peers, stopping = new AbortController().signal): ShardCallerOptions => {
     return {
@@ -75,6 +80,22 @@ describe('a call that waits at the leader of a shard on another peer', () => {
       stopping,
     };
   };
+
+  it.each([
+    ['an operation', (options: ShardCallerOptions) => shardRunner(options)(SHARD, VOLUME, TRASH)],
+    ['a look', (options: ShardCallerOptions) => shardLooker(options)(SHARD, VOLUME, LOOK)],
+  ])('outlasts a holder whose mount daemon does not come back: %s', async (_, ask) => {
+    vi.useFakeTimers();
+    onTestFinished(() => void vi.useRealTimers());
+    const returned = new Promise((done) =>
+      setTimeout(done, LIMITS.exclusiveReturnMs + 2_000, 'ok'),
+    );
+    const call = (_path: string, _request: unknown, { deadlineMs }: { deadlineMs: number }) =>
+      withDeadline('the leader', deadlineMs, () => returned);
+    const answer = ask(caller({ to: () => ({ call }) } as unknown as Peers)).catch(String);
+    await vi.advanceTimersByTimeAsync(LIMITS.operationWaitMs);
+    expect(await answer).toBe('ok');
+  });
 
   it('is not taken for refused when this peer stops: it may still take effect', async () => {
     const authority = await createAuthority(CLUSTER_ID, Date.now());

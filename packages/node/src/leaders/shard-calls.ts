@@ -21,8 +21,10 @@ import { z } from 'zod';
 import type { MapCache } from '../membership/map-cache.ts';
 import type { AskReplica, ReplicaQuestion, ReplicaWord } from '../shards/replica-answers.ts';
 
-/** Milliseconds for all tries, and for one. */
+/** Milliseconds for all tries: of what no host can hold up, and of what may wait until a holder's time is over. */
 const WAIT_MS = 15_000;
+const RECALL_WAIT_MS = LIMITS.operationWaitMs;
+/** Milliseconds for one try. */
 const TRY_MS = 5_000;
 /** A look may have to read much. */
 const LOOK_TRY_MS = 15_000;
@@ -129,6 +131,7 @@ export function shardRunner(options: ShardCallerOptions): RunInShard {
       here: options.here.run,
       path: RPC.run,
       tryMs: TRY_MS,
+      waitMs: RECALL_WAIT_MS,
     });
   };
 }
@@ -147,6 +150,8 @@ export function shardLooker(options: ShardCallerOptions): LookInShard {
         here,
         path: RPC.look,
         tryMs: LOOK_TRY_MS,
+        // Nobody holds a snapshot.
+        waitMs: view.at === undefined ? RECALL_WAIT_MS : WAIT_MS,
       },
     );
   };
@@ -159,7 +164,7 @@ export function replicaAsker(options: ShardCallerOptions): AskReplica {
     here.replica(question, AbortSignal.any([stopping, AbortSignal.timeout(REPLICA_MS)]));
   return (peer, question) => {
     if (peer === 0) {
-      const call = { here: atOnce, path: RPC.replica, tryMs: REPLICA_MS };
+      const call = { here: atOnce, path: RPC.replica, tryMs: REPLICA_MS, waitMs: WAIT_MS };
       return withLeader<ReplicaQuestion, ReplicaWord>(options, question, call);
     }
     if (peer === self) return atOnce(question);
@@ -176,13 +181,14 @@ function withLeader<Request extends { readonly shard: ShardId }, Answer>(
     readonly here: (request: Request, signal?: AbortSignal) => Promise<Answer>;
     readonly path: string;
     readonly tryMs: number;
+    readonly waitMs: number;
   },
 ): Promise<Answer> {
   const { self, host, map, peers, stopping } = options;
   const search: LeaderSearch = {
     leader: () => host.leaderOf(request.shard),
     members: () => membersOf(map.current, request.shard),
-    wait: new BoundedWait(WAIT_MS, stopping, 'SHUTTING_DOWN'),
+    wait: new BoundedWait(call.waitMs, stopping, 'SHUTTING_DOWN'),
   };
   return followLeader(search, (leader) =>
     leader === self
