@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { HoldfastError } from '@holdfast/protocol';
+import { HoldfastError, LIMITS } from '@holdfast/protocol';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { Catalogue } from './catalogue.ts';
 import { PATIENCE_MS, VolumeDriver } from './driver.ts';
@@ -121,6 +121,20 @@ describe('calls of the engine', () => {
     backend.trouble = 'none';
     await vi.advanceTimersByTimeAsync(15_000);
     expect(await mounted).toBe('/nowhere/db');
+  });
+
+  it('remove a volume though a host that has just died had it cached', async () => {
+    backend.trouble = 'none';
+    await driver.create('v', {});
+    const remove = backend.remove.bind(backend);
+    backend.remove = async (name) => {
+      // A new leader begins the lease anew.
+      await new Promise((resolve) => setTimeout(resolve, 3_000 + LIMITS.sessionLeaseMs));
+      return remove(name);
+    };
+    const removed = driver.remove('v').catch(String);
+    await vi.advanceTimersByTimeAsync(ENGINE_MS);
+    expect(await removed).toBeUndefined();
   });
 
   it('succeed as soon as the cluster is back, whatever was known of it', async () => {

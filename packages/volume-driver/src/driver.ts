@@ -1,5 +1,11 @@
 /** Answers the calls of Docker's volume protocol. */
-import { type BackupSource, codeOf, HoldfastError, parseBackupSource } from '@holdfast/protocol';
+import {
+  type BackupSource,
+  codeOf,
+  HoldfastError,
+  LIMITS,
+  parseBackupSource,
+} from '@holdfast/protocol';
 import { withDeadline } from '@holdfast/waiting';
 import type { VolumeBackend, VolumeInfo } from './backend.ts';
 import type { Catalogue } from './catalogue.ts';
@@ -24,6 +30,8 @@ import type { QuorumWatch } from './quorum-watch.ts';
 const CALL_MS = 50_000;
 /** Milliseconds of it for one question to the cluster. */
 const CLUSTER_DEADLINE_MS = 10_000;
+/** Milliseconds of it to remove a volume: a host that had it cached may have died, and its lease has to end first. */
+const REMOVE_MS = LIMITS.operationWaitMs;
 /** Milliseconds of it to store what was written. */
 const FLUSH_MS = 40_000;
 /** Milliseconds of a Mount that are left when it gives up waiting for a volume to be filled, or free. */
@@ -261,7 +269,7 @@ export class VolumeDriver {
    * CONFLICT while any host uses it.
    */
   async remove(name: string): Promise<void> {
-    const { mounts, catalogue, backend, host, queue } = this.#parts;
+    const { mounts, catalogue, backend, host, queue, quorum } = this.#parts;
     const time = new CallTime();
     await queue.run(name, async () => {
       const count = mounts.count(name);
@@ -272,9 +280,10 @@ export class VolumeDriver {
       const users = known?.inUseBy ?? [];
       if (users.some((user) => user !== host)) throw inUse(name, users);
       if (users.length > 0) await this.#detach(name, time); // a detach that failed before
-      const removed = await this.#cluster(time, `removing '${name}'`, (signal) =>
+      const removal = quorum.ask(`removing '${name}'`, time.atMost(REMOVE_MS), (signal) =>
         backend.remove(name, signal),
-      ).catch((error: unknown) => {
+      );
+      const removed = await removal.catch((error: unknown) => {
         const isGone =
           error instanceof HoldfastError && ['ENOENT', 'NOT_FOUND'].includes(error.code);
         if (!isGone) throw error;
