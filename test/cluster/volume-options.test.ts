@@ -1,6 +1,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import {
   POLICY_KEYS,
@@ -103,7 +104,8 @@ describe('the options of a volume', () => {
     await client.volumes.createRestored('tight', restore, { quotaBytes: 2 << 20 });
     const { signal } = new AbortController();
     await restoreClaimed(client, 'tight', { report() {}, localVolume: async () => local, signal });
-    expect.soft(readdirSync(join(mountPath, 'tight'))).toEqual([]);
+    // Not synchronously: the client in this process has to give the volume back.
+    expect.soft(await readdir(join(mountPath, 'tight'))).toEqual([]);
     expect((await client.volumes.get('tight'))?.restore?.trouble).toMatch(/the volume is full/);
   });
 });
