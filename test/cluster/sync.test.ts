@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { readMetrics } from '../../packages/fuse-mount/src/metrics-socket.ts';
 import { syncFileSystem } from '../../packages/tree/src/system-calls.ts';
-import { Acknowledger } from '../applications/processes.ts';
+import { Acknowledger, command } from '../applications/processes.ts';
 import { type LocalCluster, startLocalCluster, until } from '../demo/local-cluster.ts';
 import { LAUNCHER } from './command-line.ts';
 
@@ -87,7 +87,7 @@ beforeAll(async () => {
   // A volume is kept for the next daemon of a killed one, and a new leader begins that time anew.
   await cluster.peer(1).startMount('--wait', '240000');
   await cluster.untilSettled();
-  for (const name of ['a', 'b', 'c', 'open', 'bound']) fs.mkdirSync(inVolume(name));
+  for (const name of ['a', 'b', 'c', 'open', 'bound', 'lost']) fs.mkdirSync(inVolume(name));
 });
 afterAll(() => cluster?.close());
 
@@ -185,5 +185,31 @@ describe('sync and syncfs', () => {
     } finally {
       for (const pid of others) process.kill(pid, 'SIGCONT');
     }
+  });
+});
+
+describe("'holdfast umount' without a quorum", () => {
+  it('says that the last changes may be lost', async () => {
+    const peer = cluster.peer(0);
+    await peer.startMount('--wait', '3000');
+    await until('the volume to be held', async () => {
+      await fs.promises.appendFile(join(peer.mountPath, 'lost', 'file'), 'x').catch(() => {});
+      return (await peer.mountMetric('holdfast_mount_held_volumes')) > 0;
+    });
+    const file = await fs.promises.open(join(peer.mountPath, 'lost', 'file'), 'a');
+    await command('sync', [peer.mountPath]);
+    const others = cluster.peers.slice(1).map(({ nodePid }) => nodePid!);
+    for (const pid of others) process.kill(pid, 'SIGSTOP');
+    try {
+      await file.write('not sent');
+      await file.close();
+      await expect(peer.holdfast('umount', peer.mountPath)).rejects.toThrow(/its last changes/);
+    } finally {
+      for (const pid of others) process.kill(pid, 'SIGCONT');
+    }
+    // The next mount begins with a clean record.
+    await peer.startMount();
+    await command('ls', [peer.mountPath]);
+    await peer.holdfast('umount', peer.mountPath);
   });
 });

@@ -1,6 +1,7 @@
 /**
  * The mount daemon: serves /dev/fuse, which the keeper passes as a descriptor, with the cluster's
- * namespace. Exit status: 0 after an unmount, 75 to be started again, 78 when that is useless.
+ * namespace. Exit status: 0 after an unmount, 74 when changes could not be sent then, 75 to be started again, 78 when
+ * that is useless.
  * Signals: TERM hands over to the next daemon; USR2 ends as after an unmount, though files are still open.
  */
 
@@ -23,6 +24,7 @@ import { renewBy } from './renewal.ts';
 import { clearState, loadInit, STATE_FILE } from './restart.ts';
 import { noteVoidFiles, voidFilesText } from './void-files.ts';
 
+const EXIT_UNSENT = 74;
 const EXIT_RESTART = 75;
 const EXIT_USELESS = 78;
 /** Milliseconds that the session gets to end in order after an unmount. */
@@ -127,32 +129,30 @@ async function end(server: MountServer, client: ClusterClient): Promise<number> 
   if (outcome !== 'unmounted') await server.stop();
   if (outcome === 'handover') {
     // The next daemon would send it too, but when the host is being shut down there is none.
-    await within(
-      CLOSE_MS_MAX,
-      'release',
-      sent(() => client.release()),
-    );
+    await within(CLOSE_MS_MAX, 'release', sent(client.release()));
     await client.abandon();
     return EXIT_RESTART;
   }
-  await sent(() => client.sync());
+  const isSent = await sent(client.sync());
   await within(ACCESSES_MS_MAX, 'access times', client.tellAccesses());
   await within(CLOSE_MS_MAX, 'close', client.close());
-  return 0;
+  return isSent ? 0 : EXIT_UNSENT;
 }
 
 /** Waits for a step of the end for so many milliseconds at most: the next one may still succeed. */
-async function within(limitMs: number, step: string, work: Promise<void>): Promise<void> {
+async function within(limitMs: number, step: string, work: Promise<unknown>): Promise<void> {
   const isDone = await Promise.race([work.then(() => true), sleep(limitMs, false)]);
   if (!isDone) log.warn({ event: 'mount.step-unfinished', step, limitMs });
 }
 
-/** Has what programs did sent to the cluster. */
-async function sent(send: () => Promise<void>): Promise<void> {
+/** Whether what programs did has reached the cluster; logs why not. */
+async function sent(sending: Promise<void>): Promise<boolean> {
   try {
-    await send();
+    await sending;
+    return true;
   } catch (error) {
     log.error({ event: 'changes.unsent', ...describe({ error }) });
+    return false;
   }
 }
 

@@ -8,6 +8,7 @@
 # PATH is where the daemon shows the same file system to containers (see volumes-mount.ts).
 # COMMAND is the mount daemon; it finds /dev/fuse as descriptor 3. Its exit status means:
 #   0   the file system was unmounted: the keeper ends too
+#   74  the same, but changes could not be sent: the keeper ends with 74, and leaves the file 'unsent'
 #   78  it can never work like this (EX_CONFIG): unmount and end with 78
 #   *   start it again, at once at first, then at growing distances
 # It gets TERM when it is to be replaced, and USR2 when it is to end though files are still open.
@@ -102,7 +103,7 @@ mount_device() {
 # Another connection: whatever an earlier one left has no meaning.
 forget_state() {
   rm -rf "$state/restarts" "$state/init.json" "$state/handles" "$state/locks" "$state/ended-locks" \
-    "$state/void.json" "$state/watermark" "$state/metrics.sock" "$state/session"
+    "$state/void.json" "$state/watermark" "$state/metrics.sock" "$state/session" "$state/unsent"
 }
 
 start_daemon() {
@@ -189,6 +190,13 @@ echo $$ >"$state/keeper.pid"
 while :; do
   start_daemon "$@"
   wait_daemon
+  if [ "$status" -eq 74 ]; then
+    say "unmounted, but the cluster did not get the last changes: what was not synced may be lost"
+    forget_state
+    : >"$state/unsent"
+    clean_up
+    exit 74
+  fi
   if [ "$status" -eq 0 ] || { [ -n "$stopping" ] && ! is_mounted; }; then
     clean_up
     # Nobody succeeds this daemon. The log of whoever started the keeper goes as well: it ended well.

@@ -1,6 +1,6 @@
 /** Starts and ends the keeper, the process that keeps a mount and starts its daemon again. */
 import { spawn } from 'node:child_process';
-import { mkdirSync, openSync } from 'node:fs';
+import { existsSync, mkdirSync, openSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { HoldfastError } from '@holdfast/protocol';
@@ -60,7 +60,10 @@ export async function startKeeper(mount: MountPoint, args: readonly string[]): P
   keeper.unref();
 }
 
-/** Ends the keeper, which unmounts. NOT_FOUND when there is none, DEADLINE while the mount is in use. */
+/**
+ * Ends the keeper, which unmounts. NOT_FOUND when there is none, DEADLINE while the mount is in use, UNKNOWN_OUTCOME when the
+ * last changes could not be sent.
+ */
 export async function endKeeper(mount: MountPoint): Promise<void> {
   const pid = keeperPid(mount);
   if (pid === undefined)
@@ -69,6 +72,11 @@ export async function endKeeper(mount: MountPoint): Promise<void> {
   await until(
     () => keeperPid(mount) === undefined,
     `${mount.path} is not yet unmounted, since something uses it or its cluster does not answer; it goes on by itself`,
+  );
+  if (!existsSync(join(mount.stateDirectory, 'unsent'))) return;
+  throw new HoldfastError(
+    'UNKNOWN_OUTCOME',
+    `${mount.path} is unmounted, but the cluster did not get its last changes; check what programs wrote last without fsync`,
   );
 }
 
