@@ -1,5 +1,10 @@
 /** Makes one HTTP request, with limits on its time and size. */
-import { Agent as HttpAgent, request as httpRequest, type IncomingMessage } from 'node:http';
+import {
+  type ClientRequest,
+  Agent as HttpAgent,
+  request as httpRequest,
+  type IncomingMessage,
+} from 'node:http';
 import { Agent as HttpsAgent, request as httpsRequest } from 'node:https';
 import type { LookupFunction } from 'node:net';
 import { HoldfastError } from '@holdfast/protocol';
@@ -33,6 +38,8 @@ export interface HttpOptions {
 
 /** Bytes of an answer: a pack of 16 MiB and a blob, several times over. */
 const ANSWER_BYTES_MAX = 256 * 1024 * 1024;
+/** Bytes of a body that are written at once. */
+const PIECE_BYTES = 128 * 1024;
 
 /** Keeps connections for the requests of one store. */
 export class HttpClient {
@@ -88,9 +95,24 @@ export class HttpClient {
       });
       request.on('timeout', () => request.destroy(new Error('timed out')));
       request.on('error', reject);
-      request.end(body);
+      sendBody(request, body ?? new Uint8Array(0));
     });
   }
+}
+
+/**
+ * Writes each piece when the one before has left. Over TLS only the end of a write counts against the idle time, so
+ * a whole pack in one write would be given up on a slow line.
+ */
+function sendBody(request: ClientRequest, rest: Uint8Array): void {
+  if (rest.length <= PIECE_BYTES) {
+    request.end(rest);
+    return;
+  }
+  request.write(rest.subarray(0, PIECE_BYTES), (error) => {
+    // The request tells of an error by itself.
+    if (!error) sendBody(request, rest.subarray(PIECE_BYTES));
+  });
 }
 
 async function collect(answer: IncomingMessage): Promise<HttpAnswer> {
