@@ -2,6 +2,7 @@ export { Schedule } from './cron.ts';
 export {
   chooseJob,
   dueJob,
+  dueSince,
   type JobChoice,
   type JobProgress,
   periodOf,

@@ -1,7 +1,15 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Schedule } from './cron.ts';
-import { chooseJob, dueJob, type JobChoice, periodOf, RETRY_MS, retryPauseMs } from './job-plan.ts';
+import {
+  chooseJob,
+  dueJob,
+  dueSince,
+  type JobChoice,
+  periodOf,
+  RETRY_MS,
+  retryPauseMs,
+} from './job-plan.ts';
 
 const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;
@@ -12,6 +20,15 @@ describe('a job', () => {
   const due = (progress: object, nowMs: number): number | undefined =>
     dueJob(hourly, { sinceMs: START, failures: 0, ...progress }, nowMs);
   const hour = START + HOUR_MS / 2;
+
+  it('has been waiting since the oldest time that was missed, or since it was asked for', () => {
+    const since = (progress: object): number =>
+      dueSince(hourly, { sinceMs: START, failures: 0, ...progress });
+    expect(since({})).toBe(hour);
+    expect(since({ doneMs: hour, askedMs: START })).toBe(hour + HOUR_MS);
+    expect(since({ doneMs: hour, askedMs: hour + 1 })).toBe(hour + 1);
+    expect(since({ askedMs: hour + 1 })).toBe(hour);
+  });
 
   it('is due once at each time, and of what was missed only the newest', () => {
     expect(due({}, hour - 1)).toBeUndefined();
@@ -70,7 +87,7 @@ const jobs = fc
       isAlone: fc.boolean(),
       repository: fc.constantFrom('a', 'b', 'c'),
       hosts: fc.constantFrom<readonly string[]>([], ['h1'], ['h2'], ['h1', 'h2']),
-      dueMs: fc.option(fc.nat(9), { nil: undefined }),
+      dueSinceMs: fc.option(fc.nat(9), { nil: undefined }),
       isTaken: fc.constant(false),
     }),
     { maxLength: 12 },
@@ -81,7 +98,7 @@ describe('the choice of a job', () => {
   it('lets nothing run beside what needs its repository alone, and comes to an end with all', () => {
     fc.assert(
       fc.property(jobs, fc.array(fc.nat()), (all, ends) => {
-        let left: Job[] = all.filter(({ dueMs }) => dueMs !== undefined);
+        let left: Job[] = all.filter(({ dueSinceMs }) => dueSinceMs !== undefined);
         let turn = 0;
         for (let step = 0; left.length > 0; step++) {
           const host = step % 2 === 0 ? 'h1' : 'h2';
@@ -114,7 +131,7 @@ describe('the choice of a job', () => {
       isAlone: false,
       repository: 'a',
       hosts: [],
-      dueMs: id,
+      dueSinceMs: id,
       isTaken: false,
       ...more,
     });
@@ -126,6 +143,6 @@ describe('the choice of a job', () => {
     const other = job(4, { repository: 'b' });
     expect(chooseJob([{ ...prune, isTaken: true }, job(3, {}), other], 'h')).toBe(other);
     expect(chooseJob([{ ...prune, hosts: ['x'] }, job(3, {})], 'h')).toBeUndefined();
-    expect(chooseJob([job(1, { dueMs: undefined })], 'h')).toBeUndefined();
+    expect(chooseJob([job(1, { dueSinceMs: undefined })], 'h')).toBeUndefined();
   });
 });

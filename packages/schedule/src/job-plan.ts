@@ -47,6 +47,18 @@ export function dueJob(
 }
 
 /**
+ * Since when a job that is due has been waiting: the oldest of the times that were missed. Its place in the line goes by
+ * this. By the newest, all jobs of one schedule would be equal at each of its times, and the first might always win.
+ */
+export function dueSince(
+  schedule: Schedule,
+  { sinceMs, doneMs = 0, askedMs }: JobProgress,
+): number {
+  const planned = schedule.next(Math.max(sinceMs, doneMs)) ?? Infinity;
+  return askedMs !== undefined && askedMs > doneMs ? Math.min(planned, askedMs) : planned;
+}
+
+/**
  * Milliseconds within which a run of the schedule has to succeed: twice the longest time between two of
  * its next runs, so that one may fail. At most 366 days.
  */
@@ -70,8 +82,8 @@ export interface JobChoice {
   readonly repository: string;
   /** Names of the hosts that may run it; empty: all. */
   readonly hosts: readonly string[];
-  /** See {@link dueJob}. */
-  readonly dueMs?: number | undefined;
+  /** See {@link dueSince}; undefined: it is not due. */
+  readonly dueSinceMs?: number | undefined;
   /** A worker has it. */
   readonly isTaken: boolean;
 }
@@ -87,8 +99,8 @@ export function chooseJob<J extends JobChoice>(jobs: readonly J[], host: string)
     taken.filter(({ isAlone }) => isAlone).map(({ repository }) => repository),
   );
   const due = jobs
-    .filter(({ dueMs, isTaken }) => dueMs !== undefined && !isTaken)
-    .sort((a, b) => (a.dueMs ?? 0) - (b.dueMs ?? 0));
+    .filter(({ dueSinceMs, isTaken }) => dueSinceMs !== undefined && !isTaken)
+    .sort((a, b) => (a.dueSinceMs ?? 0) - (b.dueSinceMs ?? 0));
   for (const job of due) {
     const { repository, hosts, isAlone } = job;
     if (closed.has(repository)) continue;

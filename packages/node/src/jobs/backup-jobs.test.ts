@@ -122,6 +122,21 @@ describe('the jobs of backup schedules', () => {
     expect(await jobs.take('w1', 'h1', [])).toBeUndefined();
   });
 
+  it('all get their turn when one of them takes longer than the time between two runs', async () => {
+    bench = new Bench('slow', 'w');
+    const jobs = bench.lead();
+    bench.do({ op: 'set-upkeep', name: 'r', upkeep: { pruneSchedule: '0 * * * *' } });
+    bench.nowMs = HOUR;
+    const turns: string[] = [];
+    while (turns.length < 7) {
+      const order = (await jobs.take('w1', 'h1', [])) as JobOrder;
+      turns.push(named(order) ?? order.job.kind);
+      if (named(order) === 'slow') bench.nowMs += 1.1 * HOUR_MS;
+      await jobs.end('w1', order);
+    }
+    expect(turns).toEqual(['slow', 'w', 'prune', 'slow', 'slow', 'w', 'prune']);
+  });
+
   it('are told again to a worker that does not know that it has them', async () => {
     bench = new Bench('v');
     const jobs = bench.lead();

@@ -15,7 +15,14 @@ import {
   type VolumeRecord,
 } from '@holdfast/protocol';
 import type { RegistryState } from '@holdfast/registry';
-import { chooseJob, dueJob, type JobChoice, retryPauseMs, Schedule } from '@holdfast/schedule';
+import {
+  chooseJob,
+  dueJob,
+  dueSince,
+  type JobChoice,
+  retryPauseMs,
+  Schedule,
+} from '@holdfast/schedule';
 import { Rounds, withDeadline } from '@holdfast/waiting';
 import type { Registry as MetricsRegistry } from 'prom-client';
 import type { Registry } from '../membership/registry.ts';
@@ -54,6 +61,8 @@ interface Job extends JobChoice {
   readonly key: string;
   readonly runs: JobRuns;
   readonly schedule: Schedule;
+  /** The time whose run is wanted now, if any. */
+  readonly dueMs: number | undefined;
 }
 
 interface Lease {
@@ -347,6 +356,7 @@ export class BackupJobs {
         isAlone: name.kind === 'prune',
         isTaken: runs.claim !== undefined,
         dueMs,
+        dueSinceMs: dueMs === undefined ? undefined : dueSince(schedule, progressOf(runs)),
       },
     ];
   }
