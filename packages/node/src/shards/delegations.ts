@@ -1,8 +1,16 @@
 /** Recalls what sessions hold of a volume before another session looks at it or changes it. */
+import type { DirectoryHold } from '@holdfast/metadata';
 import type { Command, InodeNumber, SessionId, VolumeNumber } from '@holdfast/protocol';
 
 /** Milliseconds between recalls while a holder has not answered; one may get lost with its connection. */
 const RECALL_AGAIN_MS = 1000;
+/** Milliseconds that holders of directories get to drop their caches first. Who is slower may be waiting for the one who asks. */
+const CACHES_FIRST_MS = 1000;
+
+interface Patience {
+  readonly waitMs: number;
+  readonly signal: AbortSignal | undefined;
+}
 
 /** What is recalled: the delegation of a volume, or the right to change one directory of it without telling. */
 export interface Recallable {
@@ -34,11 +42,7 @@ export class DelegationRecalls {
   }
 
   /** Resolves when it may be back from its holders, or after `waitMs`, or when the signal says so. */
-  async wait(
-    what: Recallable,
-    holders: readonly SessionId[],
-    o: { readonly waitMs: number; readonly signal: AbortSignal | undefined },
-  ): Promise<void> {
+  async wait(what: Recallable, holders: readonly SessionId[], o: Patience): Promise<void> {
     const recall = this.#recalls.get(keyOf(what)) ?? this.#begin(what);
     for (const holder of holders) this.#ask(recall, holder);
     recall.waiting += 1;
@@ -53,6 +57,23 @@ export class DelegationRecalls {
     o.signal?.removeEventListener('abort', stop);
     recall.waiting -= 1;
     if (recall.waiting === 0) this.#end(recall);
+  }
+
+  /**
+   * As {@link wait}, for directories. Several hosts that lose theirs at once first drop their caches, while their programs
+   * still go on. Later each one's next change would wait for the other's cache, which a kernel cannot drop during a change.
+   */
+  async waitForDirectories(
+    volume: VolumeNumber,
+    holds: readonly DirectoryHold[],
+    o: Patience,
+  ): Promise<void> {
+    const holders = [...new Set(holds.map(({ session }) => session))];
+    if (holders.length > 1)
+      await this.wait({ volume }, holders, { ...o, waitMs: Math.min(o.waitMs, CACHES_FIRST_MS) });
+    await Promise.all(
+      holds.map(({ session, directory }) => this.wait({ volume, directory }, [session], o)),
+    );
   }
 
   /** Whether someone waits for anything of the volume: nobody should get more of it before. */

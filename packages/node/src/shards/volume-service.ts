@@ -452,11 +452,7 @@ export class VolumeService {
         if (usedBy !== undefined)
           await waitUntilLeft(this.#questions, { volume, refusal: error, ...how });
         else if (sessions.length > 0) await this.#recalls.wait({ volume }, sessions, how);
-        await Promise.all(
-          holds.map(({ session, directory }) =>
-            this.#recalls.wait({ volume, directory }, [session], how),
-          ),
-        );
+        await this.#recalls.waitForDirectories(volume, holds, how);
       }
     }
   }

@@ -1,0 +1,53 @@
+import { type InodeNumber, type Operation, ROOT_INODE } from '@holdfast/protocol';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { start, stop, VolumeSession } from './testing/volume-peers.ts';
+
+const DIRECTORY = { kind: 'directory', mode: 0o755, uid: 0, gid: 0, rdev: 0, target: '' } as const;
+
+type Act = (other: VolumeSession) => Promise<unknown>;
+const snapshot: Act = async (other) =>
+  expect(await other.execute({ op: 'create-snapshot', name: 's' })).toMatchObject({ ok: true });
+const list: Act = (other) => other.names();
+
+/** Acts beside hosts that hold a directory each and have cached the volume; what each was asked for, in order. */
+async function recalledBy(act: Act, names: readonly string[], { givesCacheBack = true } = {}) {
+  const on = await start(1);
+  onTestFinished(stop);
+  const other = await new VolumeSession(on, 'f').open();
+  const hosts = [];
+  for (const name of names)
+    await other.execute({ op: 'create', parent: ROOT_INODE, name, ...DIRECTORY, exclusive: true });
+  for (const [index, name] of names.entries()) {
+    const session = await new VolumeSession(on, name).open();
+    const around = (ROOT_INODE + 1 + index) as InodeNumber;
+    await session.execute({ op: 'acquire-delegation', exclusive: true, around });
+    hosts.push({ session, asked: new Set<string>() });
+  }
+  for (const { session, asked } of hosts) {
+    await session.execute({ op: 'acquire-delegation' });
+    session.onRecall = () => {
+      const { directory } = session.notices.at(-1)!.notice as { directory?: InodeNumber };
+      asked.add(directory === undefined ? 'cache' : 'directory');
+      const back: Operation = { op: 'return-delegation', ...(directory && { directory }) };
+      if (directory !== undefined || givesCacheBack) void session.execute(back);
+    };
+  }
+  await act(other);
+  return hosts.map(({ asked }) => [...asked]);
+}
+
+describe('hosts that hold directories of a volume', () => {
+  const both = ['cache', 'directory'];
+
+  it('drop their caches first when a snapshot takes the directories from several', async () => {
+    expect(await recalledBy(snapshot, ['a', 'b'])).toEqual([both, both]);
+  });
+
+  it('let another host list them also when they cannot drop their caches', async () => {
+    expect(await recalledBy(list, ['a', 'b'], { givesCacheBack: false })).toEqual([both, both]);
+  });
+
+  it('keep their caches when only one of them has to give a directory back', async () => {
+    expect(await recalledBy(list, ['a'])).toEqual([['directory']]);
+  });
+});
