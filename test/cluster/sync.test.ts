@@ -212,4 +212,11 @@ describe("'holdfast umount' without a quorum", () => {
     await command('ls', [peer.mountPath]);
     await peer.holdfast('umount', peer.mountPath);
   });
+
+  it('ends a mount that has never reached a peer, and would wait for ever', async () => {
+    await Promise.all(cluster.peers.map((peer) => peer.killNode()));
+    const peer = cluster.peer(2);
+    await peer.startMount('--wait', '0');
+    await peer.holdfast('umount', peer.mountPath);
+  });
 });

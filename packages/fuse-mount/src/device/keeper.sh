@@ -136,7 +136,8 @@ ends_within() {
 unmount() {
   (
     hide_volumes
-    if umount "$mountpoint" 2>/dev/null; then
+    # -c: without a look at the file system first, which would wait for the cluster.
+    if umount -c "$mountpoint" 2>/dev/null; then
       exit 0
     fi
     is_mounted || exit 0
