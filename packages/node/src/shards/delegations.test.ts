@@ -1,6 +1,7 @@
-import { type InodeNumber, type Operation, ROOT_INODE } from '@holdfast/protocol';
+import { type InodeNumber, type Operation, ROOT_INODE, type SessionId } from '@holdfast/protocol';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { start, stop, VolumeSession } from './testing/volume-peers.ts';
+import { DelegationRecalls } from './delegations.ts';
+import { start, stop, VOLUME, VolumeSession } from './testing/volume-peers.ts';
 
 const DIRECTORY = { kind: 'directory', mode: 0o755, uid: 0, gid: 0, rdev: 0, target: '' } as const;
 
@@ -49,5 +50,18 @@ describe('hosts that hold directories of a volume', () => {
 
   it('keep their caches when only one of them has to give a directory back', async () => {
     expect(await recalledBy(list, ['a'])).toEqual([['directory']]);
+  });
+
+  it('are not waited for when their sessions end while they drop their caches', async () => {
+    const asked: (InodeNumber | undefined)[] = [];
+    const recalls = new DelegationRecalls((_, { directory }) => asked.push(directory));
+    const holds = [2, 3].map((n) => ({
+      session: `${n}` as SessionId,
+      directory: n as InodeNumber,
+    }));
+    const waited = recalls.waitForDirectories(VOLUME, holds, { waitMs: 1, signal: undefined });
+    recalls.release();
+    await waited;
+    expect(asked).toEqual([undefined, undefined]);
   });
 });

@@ -35,6 +35,8 @@ interface Recall {
 export class DelegationRecalls {
   readonly #recall: (session: SessionId, what: Recallable) => void;
   readonly #recalls = new Map<string, Recall>();
+  /** How often all were told to look again. */
+  #releases = 0;
 
   /** `recall` asks a session for something, and is called again while it has not come back. */
   constructor(recall: (session: SessionId, what: Recallable) => void) {
@@ -69,8 +71,11 @@ export class DelegationRecalls {
     o: Patience,
   ): Promise<void> {
     const holders = [...new Set(holds.map(({ session }) => session))];
+    const releases = this.#releases;
     if (holders.length > 1)
       await this.wait({ volume }, holders, { ...o, waitMs: Math.min(o.waitMs, CACHES_FIRST_MS) });
+    // A session that has ended meanwhile would never answer.
+    if (releases !== this.#releases) return;
     await Promise.all(
       holds.map(({ session, directory }) => this.wait({ volume, directory }, [session], o)),
     );
@@ -131,6 +136,7 @@ export class DelegationRecalls {
 
   /** Lets all that wait look again: a session has ended, or leadership has. */
   release(): void {
+    this.#releases += 1;
     for (const recall of this.#recalls.values()) this.#end(recall);
   }
 }
