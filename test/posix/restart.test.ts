@@ -147,6 +147,21 @@ describe('the keeper', () => {
     await probe.close();
   });
 
+  it('says that changes may be lost when the daemon is killed during the unmount', async () => {
+    await start();
+    await kept.ready();
+    const probe = new Probe();
+    const path = join(kept.mountpoint, 'v', 'f');
+    await probe.call('open', path, constants.O_RDWR | constants.O_CREAT);
+    const stopped = kept.stop();
+    await expect.poll(() => kept.isMounted).toBe(false);
+    process.kill(kept.daemonPid, 'SIGKILL');
+    const status = await stopped;
+    await probe.close();
+    expect(status).toBe(74);
+    expect(await fs.readdir(kept.state)).toEqual(['unsent']);
+  });
+
   it('gives up with status 78 when the daemon says that it can never work', async () => {
     await start({ mode: 'useless' });
     await once(kept.keeper, 'exit');

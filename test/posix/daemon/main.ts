@@ -19,5 +19,8 @@ const server = MountServer.start({
 process.once('SIGTERM', () => {
   void server.stop().then(() => process.exit(75));
 });
+process.on('SIGUSR2', () => {
+  void server.stop().then(() => process.exit(0));
+});
 await server.ended;
 process.exit(0);

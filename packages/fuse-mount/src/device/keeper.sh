@@ -10,7 +10,7 @@
 #   0   the file system was unmounted: the keeper ends too
 #   74  the same, but changes could not be sent: the keeper ends with 74, and leaves the file 'unsent'
 #   78  it can never work like this (EX_CONFIG): unmount and end with 78
-#   *   start it again, at once at first, then at growing distances
+#   *   start it again, at once at first, then at growing distances; after the unmount: as 74
 # It gets TERM when it is to be replaced, and USR2 when it is to end though files are still open.
 # Signals: TERM, INT: unmount and end, once no container has a volume any more. USR2 after these: cut
 # containers off too. HUP: replace the daemon (upgrade).
@@ -120,6 +120,10 @@ wait_daemon() {
     status=$?
     kill -0 "$daemon" 2>/dev/null || break
   done
+  # The status is that of the signal when the daemon ended during its trap. 127: it has been asked for before.
+  wait "$daemon" 2>/dev/null
+  again=$?
+  [ "$again" -eq 127 ] || status=$again
 }
 
 # Whether a daemon is gone within so many seconds.
@@ -191,14 +195,18 @@ echo $$ >"$state/keeper.pid"
 while :; do
   start_daemon "$@"
   wait_daemon
+  if [ "$status" -ne 0 ] && [ -n "$stopping" ] && ! is_mounted; then
+    # No successor will send what it had left. One that never served anybody had nothing.
+    if [ -e "$state/init.json" ]; then status=74; else status=0; fi
+  fi
   if [ "$status" -eq 74 ]; then
-    say "unmounted, but the cluster did not get the last changes: what was not synced may be lost"
+    say "unmounted, but the cluster may not have got the last changes: what was not synced may be lost"
     forget_state
     : >"$state/unsent"
     clean_up
     exit 74
   fi
-  if [ "$status" -eq 0 ] || { [ -n "$stopping" ] && ! is_mounted; }; then
+  if [ "$status" -eq 0 ]; then
     clean_up
     # Nobody succeeds this daemon. The log of whoever started the keeper goes as well: it ended well.
     forget_state

@@ -76,7 +76,7 @@ export async function endKeeper(mount: MountPoint): Promise<void> {
   if (!existsSync(join(mount.stateDirectory, 'unsent'))) return;
   throw new HoldfastError(
     'UNKNOWN_OUTCOME',
-    `${mount.path} is unmounted, but the cluster did not get its last changes; check what programs wrote last without fsync`,
+    `${mount.path} is unmounted, but the cluster may not have got its last changes; check what programs wrote last without fsync`,
   );
 }
 
