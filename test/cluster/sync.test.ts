@@ -87,7 +87,8 @@ beforeAll(async () => {
   // A volume is kept for the next daemon of a killed one, and a new leader begins that time anew.
   await cluster.peer(1).startMount('--wait', '240000');
   await cluster.untilSettled();
-  for (const name of ['a', 'b', 'c', 'open', 'bound', 'lost']) fs.mkdirSync(inVolume(name));
+  for (const name of ['a', 'b', 'c', 'open', 'bound', 'typed', 'lost'])
+    fs.mkdirSync(inVolume(name));
 });
 afterAll(() => cluster?.close());
 
@@ -114,6 +115,23 @@ describe('the end of a mount', () => {
     const writer = new Acknowledger('sh', ['-c', WRITE, join(peer.mountPath, 'open', 'log')]);
     // The write that failed may have been done too.
     expect(await bytesOver(writer, 'open', () => peer.stopMount())).toBeOneOf([0, 1]);
+  });
+
+  it('does so at Ctrl-C, which the daemon gets too', async () => {
+    const peer = cluster.peer(2);
+    await peer.startMount();
+    const path = join(peer.mountPath, 'typed', 'file');
+    let text = '';
+    await until('a change that is not sent', async () => {
+      await fs.promises.appendFile(path, 'x');
+      text += 'x';
+      return (await peer.mountMetric('holdfast_mount_unsent_changes')) > 0;
+    });
+    const daemon = await peer.mountDaemonPid();
+    process.kill(daemon, 'SIGINT');
+    process.kill(peer.keeperPid, 'SIGINT');
+    await peer.stopMount();
+    expect(await fs.promises.readFile(inVolume('typed', 'file'), 'utf8')).toBe(text);
   });
 
   it("does so for a container too, when 'holdfast run' is stopped", async () => {

@@ -3,6 +3,7 @@
  * namespace. Exit status: 0 after an unmount, 74 when changes could not be sent then, 75 to be started again, 78 when
  * that is useless.
  * Signals: TERM hands over to the next daemon; USR2 ends as after an unmount, though files are still open.
+ * INT is left to the keeper.
  */
 
 import { mkdirSync } from 'node:fs';
@@ -237,6 +238,9 @@ function watchCertificate(client: ClusterClient, options: DaemonOptions): void {
 function isUseless(error: unknown): boolean {
   return error instanceof HoldfastError && error.kind === 'refusal';
 }
+
+// Ctrl-C reaches the keeper too, which unmounts: there is still something to send then.
+process.on('SIGINT', () => {});
 
 try {
   // Lock waits of a daemon that hands over, or timers of a lost cluster, must not hold the process.
