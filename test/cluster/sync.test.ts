@@ -1,4 +1,4 @@
-import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
+import { type ChildProcess, execFileSync, spawn, spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import * as fs from 'node:fs';
@@ -165,6 +165,15 @@ describe('the end of a mount', () => {
     const container = ['-t', String(run.pid), '-m', 'unshare', '-m', 'sh', '-c', WRITE];
     const writer = new Acknowledger('nsenter', [...container, join(mountPath, 'bound', 'log')]);
     expect(await bytesOver(writer, 'bound', () => run.kill('SIGTERM'))).toBeOneOf([0, 1]);
+  });
+
+  it('leaves nothing where containers get their volumes when it comes before the daemon is ready', async () => {
+    const peer = cluster.peer(2);
+    const volumes = join(cluster.root, 'for-containers', 'volumes');
+    onTestFinished(() => void spawnSync('umount', ['-l', volumes]));
+    await peer.startMount('--volumes', volumes);
+    await peer.stopMount();
+    expect(fs.readFileSync('/proc/mounts', 'utf8')).not.toContain(volumes);
   });
 });
 

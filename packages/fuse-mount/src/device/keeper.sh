@@ -140,13 +140,16 @@ ends_within() {
 unmount() {
   (
     hide_volumes
+    # A daemon that is starting may show them again until the unmount: so they are hidden once more after it.
     # -c: without a look at the file system first, which would wait for the cluster.
     if umount -c "$mountpoint" 2>/dev/null; then
+      hide_volumes
       exit 0
     fi
     is_mounted || exit 0
     say "files are open below $mountpoint: unmounting it from sight"
     umount -l "$mountpoint"
+    hide_volumes
     ends_within "$1" "$linger_seconds" && exit 0
     # Without the daemon and the keeper the connection ends, and with it the last open file.
     kill -USR2 "$1"

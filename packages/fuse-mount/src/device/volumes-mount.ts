@@ -16,7 +16,7 @@ import { MOUNT_FLAG, mount, UMOUNT_FLAG, umount } from './native.ts';
  */
 export function showVolumes(mountpoint: string, path: string, stage: string): void {
   while (umount(stage, UMOUNT_FLAG.detach) === 0); // of a daemon that was killed right here
-  if (isMountpoint(path)) return;
+  if (typesAt(path).length > 0) return;
   mkdirSync(path, { recursive: true, mode: 0o700 });
   chmodSync(dirname(path), 0o700); // Docker makes the source of a bind for everyone
   mkdirSync(stage, { recursive: true, mode: 0o700 });
@@ -29,12 +29,17 @@ export function showVolumes(mountpoint: string, path: string, stage: string): vo
     umount(stage, UMOUNT_FLAG.detach);
     rmdirSync(stage);
   }
+  // The keeper may have unmounted by now. This is the bare directory then, or keeps the file system from ending.
+  if (!typesAt(mountpoint).some((type) => type.startsWith('fuse')))
+    umount(path, UMOUNT_FLAG.detach);
 }
 
-function isMountpoint(path: string): boolean {
+/** Of the file systems that are mounted at a path. */
+function typesAt(path: string): string[] {
   const shown = path.replaceAll('\\', String.raw`\134`).replaceAll(' ', String.raw`\040`);
   const lines = readFileSync('/proc/self/mounts', 'utf8').split('\n');
-  return lines.some((line) => line.split(' ')[1] === shown);
+  const mounts = lines.map((line) => line.split(' '));
+  return mounts.filter(([, where]) => where === shown).map(([, , type = '']) => type);
 }
 
 function check(path: string, result: number): void {
