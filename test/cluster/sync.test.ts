@@ -138,7 +138,9 @@ describe('the end of a mount', () => {
     const peer = cluster.peer(2);
     await peer.stopNode();
     // In memory: this machine is not to remember the peer, nor to keep an immutable mountpoint.
-    const script = `mkdir -p /etc/holdfast; mount -t tmpfs none /etc/holdfast; mount -t tmpfs none "$0"; exec "$@"`;
+    const inMemory = `mkdir -p /etc/holdfast; mount -t tmpfs none /etc/holdfast; mount -t tmpfs none "$0"`;
+    // Copies of the mounts of other tests would keep these from ending.
+    const script = `umount -a -c -l -t fuse.holdfast || true; ${inMemory}; exec "$@"`;
     const host = [
       '-m',
       'sh',
@@ -236,11 +238,11 @@ describe("'holdfast umount' without a quorum", () => {
     }
     // The next mount begins with a clean record.
     await peer.startMount();
-    await command('ls', [peer.mountPath]);
     await peer.holdfast('umount', peer.mountPath);
   });
 
   it('ends a mount that has never reached a peer, and would wait for ever', async () => {
+    await cluster.peer(1).stopMount(); // while it is quick
     await Promise.all(cluster.peers.map((peer) => peer.killNode()));
     const peer = cluster.peer(2);
     await peer.startMount('--wait', '0');
