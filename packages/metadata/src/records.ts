@@ -60,7 +60,7 @@ export interface ShardVolumeRecord extends VolumeUse {
   readonly isRemoteBase: boolean;
   /** It is in the trash: nobody reaches it. */
   readonly isTrashed: boolean;
-  /** Of its last way into the trash or out of it; 0: it was never there. */
+  /** Of its last way into the trash or out of it, or one above that of a refused removal; 0: there was none. */
   readonly trashTurn: number;
 }
 

@@ -1,6 +1,7 @@
 /** The trash: a removed volume keeps all its records, and nobody reaches it until it is brought back. */
 import { HoldfastError, type Operation } from '@holdfast/protocol';
-import { type InVolume, volumeOf } from './context.ts';
+import { type Context, changeVolume, type InVolume, volumeOf } from './context.ts';
+import { CommittedRefusal } from './refusal.ts';
 
 /** What may still be done to a volume in the trash: it ends something, or is the leader's own work. */
 const IN_TRASH: ReadonlySet<Operation['op']> = new Set<Operation['op']>([
@@ -21,8 +22,27 @@ export function checkReachable(context: InVolume, op?: Operation['op']): void {
   throw new HoldfastError('ENOENT', 'the volume was removed');
 }
 
-/** Throws CONFLICT for what comes too late: the volume went into the trash, or came out, since. */
+/** Throws CONFLICT for what comes too late: the volume went into the trash, came out, or was refused, since. */
 export function checkTurn(context: InVolume, turn: number): void {
   if (turn >= volumeOf(context).trashTurn) return;
-  throw new HoldfastError('CONFLICT', 'the volume was removed or brought back since');
+  throw new HoldfastError(
+    'CONFLICT',
+    'the volume was removed or brought back since, or its removal was refused; ask again',
+  );
+}
+
+/**
+ * Asks `check` whether the volume may be removed. Its refusal ends the turn: the registry cancels the removal then, so
+ * no other try of it may succeed. Those hear the reason too, as long as it holds, and CONFLICT after that.
+ */
+export function checkRemoval(context: Context, turn: number, check: () => void): void {
+  checkTurn(context, turn + 1);
+  try {
+    check();
+  } catch (error) {
+    if (!(error instanceof HoldfastError) || error.kind !== 'refusal') throw error;
+    changeVolume(context, { trashTurn: turn + 1 });
+    throw new CommittedRefusal(error);
+  }
+  checkTurn(context, turn);
 }

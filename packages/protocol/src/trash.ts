@@ -4,6 +4,7 @@ import { bytesText, countText } from './texts.ts';
 /**
  * Operations that put a volume into the trash and take it out. All are internal, and again: success, no change.
  * `turn` grows with each way in, out, or to the end: one that comes late, after the next one, is refused (CONFLICT).
+ * A removal that was refused once stays refused in its turn.
  */
 export type TrashOperation =
   /**

@@ -2,7 +2,7 @@
 import type { Operation, OperationAnswer } from '@holdfast/protocol';
 import { type Context, changeVolume, volumeOf } from '../context.ts';
 import { checkHeldDirectories } from '../held/held-directories.ts';
-import { checkTurn } from '../trash.ts';
+import { checkRemoval, checkTurn } from '../trash.ts';
 import { allTrees } from '../trees.ts';
 import { checkDelegation, refuseContent, snapshotsOfUsers } from './volumes.ts';
 
@@ -14,14 +14,18 @@ export function trashVolume(
   { force, turn }: Of<'trash-volume'>,
 ): OperationAnswer {
   const { transaction, home } = context;
-  checkTurn(context, turn);
   const trees = allTrees(transaction, home).map((tree) => ({ ...context, volume: tree }));
   const snapshots = snapshotsOfUsers(trees);
-  if (volumeOf(context).isTrashed) return { snapshots };
-  // Whoever holds the volume sends what it did, and forgets what it knows.
-  checkDelegation(context);
-  checkHeldDirectories(context);
-  if (!force) refuseContent(context, snapshots);
+  if (volumeOf(context).isTrashed) {
+    checkTurn(context, turn);
+    return { snapshots };
+  }
+  checkRemoval(context, turn, () => {
+    // Whoever holds the volume sends what it did, and forgets what it knows.
+    checkDelegation(context);
+    checkHeldDirectories(context);
+    if (!force) refuseContent(context, snapshots);
+  });
   changeVolume(context, { isTrashed: true, trashTurn: turn, holders: [], isExclusive: false });
   return { snapshots };
 }

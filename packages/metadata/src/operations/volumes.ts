@@ -32,7 +32,7 @@ import { pinsOf } from '../pins.ts';
 import { NEW_VOLUME, type ShardVolumeRecord, SNAPSHOT, VOLUME } from '../records.ts';
 import { DEAD_VOLUME, SESSION, SESSION_ID, TREES } from '../shard-records.ts';
 import { mayCache } from '../single-host.ts';
-import { checkTurn } from '../trash.ts';
+import { checkRemoval } from '../trash.ts';
 import { allTrees } from '../trees.ts';
 import { freshInode } from './names.ts';
 import { bury, releaseBase } from './release.ts';
@@ -78,20 +78,23 @@ export function destroyVolume(
 ): OperationAnswer {
   const { transaction, volume, home } = context;
   if (transaction.read(DEAD_VOLUME, deadVolumeKey(volume)) !== undefined) return {};
-  if (turn !== undefined) checkTurn(context, turn);
   const trees = allTrees(transaction, home).map((tree) => ({ ...context, volume: tree }));
   const isOwn = ({ baseVolume }: ShardVolumeRecord): boolean =>
     trees.some((tree) => tree.volume === baseVolume);
   const records = trees.map((tree) => volumeOf(tree));
   const clones = records.reduce((sum, { cloneCount }) => sum + cloneCount, 0);
-  if (clones > records.filter(isOwn).length) {
-    throw new HoldfastError('EBUSY', 'the volume has clones');
-  }
-  // Whoever holds a delegation counts on its being there, until it has been given back.
-  checkDelegation(context);
-  checkHeldDirectories(context);
   const snapshots = snapshotsOfUsers(trees);
-  if (!force) refuseContent(context, snapshots);
+  const check = (): void => {
+    if (clones > records.filter(isOwn).length) {
+      throw new HoldfastError('EBUSY', 'the volume has clones');
+    }
+    // Whoever holds a delegation counts on its being there, until it has been given back.
+    checkDelegation(context);
+    checkHeldDirectories(context);
+    if (!force) refuseContent(context, snapshots);
+  };
+  if (turn === undefined) check();
+  else checkRemoval(context, turn, check);
   for (const tree of trees) {
     const record = volumeOf(tree);
     bury(tree);

@@ -84,12 +84,37 @@ export class FallingCluster {
   /** A shard without a majority. */
   silent = 0;
 
-  readonly run: RunInShard = async (shard, volume, operation) =>
-    this.#step(() => {
+  /** Operations that are to wait, by name; each tells that it has come, and resolves when it may go on. */
+  readonly #waits = new Map<string, () => Promise<void>>();
+
+  readonly run: RunInShard = async (shard, volume, operation) => {
+    const wait = this.#waits.get(operation.op);
+    this.#waits.delete(operation.op);
+    await wait?.();
+    return this.#step(() => {
       if (shard === this.silent) throw new HoldfastError('NO_QUORUM');
       if (operation.op === this.refuse) throw new HoldfastError('ENOSPC');
       return this.do(shard, volume, operation);
     });
+  };
+
+  /** Begins something, and holds up its operation of this name, as a recall does. What is answered lets it go on to its end. */
+  async heldUp(
+    op: Operation['op'],
+    action: (lifecycle: VolumeLifecycle) => Promise<unknown>,
+  ): Promise<() => Promise<unknown>> {
+    const [come, free] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+    this.#waits.set(op, () => {
+      come.resolve();
+      return free.promise;
+    });
+    const outcome = action(this.lifecycle());
+    await Promise.race([come.promise, outcome]);
+    return () => {
+      free.resolve();
+      return outcome;
+    };
+  }
 
   /** A leader of the system shard, as it begins. */
   lifecycle(): VolumeLifecycle {

@@ -179,3 +179,32 @@ it('leaves a volume to one host when the registry refuses the change that would 
   await expect(cluster.lifecycle().update('v', change)).rejects.toBeInstanceOf(HoldfastError);
   expect(accesses).toEqual(['many', 'single']);
 });
+
+describe.each([
+  { op: 'trash-volume', policy: {} },
+  { op: 'destroy-volume', policy: { trashMs: 0 } },
+] as const)('a removal whose $op was refused, and of which another try is under way', (way) => {
+  const v = 1 as VolumeNumber;
+  const refused = async (): Promise<[FallingCluster, () => Promise<unknown>]> => {
+    const cluster = await begun(way.policy);
+    const goOn = await cluster.heldUp(way.op, (lifecycle) => lifecycle.remove('v', false));
+    await cluster.rollForward();
+    return [cluster, goOn];
+  };
+
+  it('leaves the volume alone when that has been emptied since', async () => {
+    const [cluster, goOn] = await refused();
+    cluster.do(1 as ShardId, v, { op: 'remove-snapshot', name: 's' });
+    const outcome = await goOn().catch((error: HoldfastError) => error.code);
+    await cluster.rollForward();
+    const left = [cluster.registry.volume(v)?.state, await cluster.isReached(v), outcome];
+    expect(left).toEqual(['ready', true, 'CONFLICT']);
+    await cluster.lifecycle().remove('v', false);
+    expect(await cluster.isReached(v)).toBe(false);
+  });
+
+  it('tells each try what is in the way', async () => {
+    const [, goOn] = await refused();
+    await expect(goOn()).rejects.toMatchObject({ code: 'ENOTEMPTY' });
+  });
+});
