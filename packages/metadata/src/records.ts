@@ -34,6 +34,9 @@ export interface ShardVolumeRecord extends VolumeUse {
   /** 0: no limit. */
   readonly quotaBytes: number;
   readonly quotaInodes: number;
+  /** Of the last 'set-quota', and of the last 'set-access'. */
+  readonly quotaTurn: number;
+  readonly accessTurn: number;
   /** Ordinals of the sessions that hold a delegation of the volume; void once a session has ended. */
   readonly holders: readonly number[];
   /** The one holder changes the volume without telling at once. */
@@ -73,6 +76,8 @@ export const NEW_VOLUME = {
   newestPin: 0,
   orphanBytes: 0,
   orphanInodes: 0,
+  quotaTurn: 0,
+  accessTurn: 0,
   holders: [],
   isExclusive: false,
   heldDirectories: [],
@@ -115,6 +120,8 @@ export const VOLUME = recordType<ShardVolumeRecord>('volume', {
   ...USE_FIELDS,
   isTrashed: { short: 'tr', absent: false },
   trashTurn: { short: 'tt', absent: 0 },
+  quotaTurn: { short: 'qt', absent: 0 },
+  accessTurn: { short: 'ac', absent: 0 },
 });
 
 const KINDS: readonly FileKind[] = [

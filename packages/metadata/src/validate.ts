@@ -221,8 +221,12 @@ const OPERATIONS: {
   readonly [Name in Operation['op']]: ChecksOf<Omit<Extract<Operation, { op: Name }>, 'op'>>;
 } = {
   'init-volume': { name: latin1(LIMITS.volumeNameBytesMax), ...owner, ...quotas },
-  'set-quota': quotas,
-  'set-access': { access: oneOf('many', 'single'), attached: list(latin1(255), LIMITS.volumesMax) },
+  'set-quota': { ...quotas, turn: optional(quota) },
+  'set-access': {
+    access: oneOf('many', 'single'),
+    attached: list(latin1(255), LIMITS.volumesMax),
+    turn: optional(quota),
+  },
   'attach-volume': { host: latin1(255) },
   'detach-volume': { host: latin1(255) },
   'enter-volume': { of: session },

@@ -52,8 +52,13 @@ export type Operation =
       readonly quotaBytes: number;
       readonly quotaInodes: number;
     }
-  /** 0 means no limit. */
-  | { readonly op: 'set-quota'; readonly quotaBytes: number; readonly quotaInodes: number }
+  /** 0 means no limit. `turn` grows with the registry's changes, from 0: what comes after a later one changes nothing. */
+  | {
+      readonly op: 'set-quota';
+      readonly quotaBytes: number;
+      readonly quotaInodes: number;
+      readonly turn?: number;
+    }
   /**
    * Refuses ENOTEMPTY unless `force`; then the volume is gone and its space is given back in slices. `turn`: see
    * {@link TrashOperation}.

@@ -9,12 +9,13 @@ export type VolumeAccess = NonNullable<VolumePolicy['access']>;
 export type UseOperation =
   /**
    * `attached`: the hosts that have the volume mounted for containers now. Again: success, no change. It is not for many
-   * hosts as long as a session uses it alone: DELEGATED, with {@link UsedBy} in its detail.
+   * hosts as long as a session uses it alone: DELEGATED, with {@link UsedBy} in its detail. `turn`: as with 'set-quota'.
    */
   | {
       readonly op: 'set-access';
       readonly access: VolumeAccess;
       readonly attached: readonly string[];
+      readonly turn?: number;
     }
   /**
    * A host is about to mount the volume for containers. DELEGATED, with {@link UsedBy} in its detail, while

@@ -174,7 +174,12 @@ export type RegistryChange =
       readonly host: string;
       readonly force: boolean;
     }
+  /** Answers `turn`. When anything has changed, the volume's shard is in doubt from then on, until `policy-told`. */
   | { readonly op: 'set-policy'; readonly name: string; readonly policy: Partial<VolumePolicy> }
+  /** The volume's shard may have another policy, or is about to get one. Answers the volume and `turn`. NOT_FOUND. */
+  | { readonly op: 'doubt-policy'; readonly volume: VolumeNumber }
+  /** The shard has the policy of that turn. Without effect when there is a later doubt. */
+  | { readonly op: 'policy-told'; readonly volume: VolumeNumber; readonly turn: number }
   /**
    * The snapshot that was due at `due` (ISO 8601) is made; `schedule` is the one that asked for it.
    * No change when the volume has another by now, or a later run is done.
@@ -306,6 +311,8 @@ export interface RegistryAnswer {
   readonly volume?: VolumeRecord;
   /** Of an attach. */
   readonly use?: number;
+  /** Of set-policy and doubt-policy: when the volume was as answered. Counted like `use`. */
+  readonly turn?: number;
   /** Of begin-remove and delete-trash: the removal that is under way. */
   readonly removal?: Removal;
   readonly token?: TokenRecord;

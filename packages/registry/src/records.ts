@@ -52,6 +52,8 @@ export interface StoredVolume {
   readonly uses?: readonly { readonly host: string; readonly use: number }[];
   /** Present from begin-remove on. */
   readonly removal?: Removal;
+  /** The turn since which its shard may hold it to another quota or access than its policy says: policy-turns.ts. */
+  readonly doubtTurn?: number;
 }
 
 /** A partition's replicas, and which of them have fetched what they are to hold. */

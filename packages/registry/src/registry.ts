@@ -24,6 +24,7 @@ import { noteDatabase } from './databases.ts';
 import { activatePeer, drainPeer } from './drains.ts';
 import { moveTo } from './partition-moves.ts';
 import * as peers from './peers.ts';
+import { doubtPolicy, policyTold } from './policy-turns.ts';
 import {
   type ClusterRecord,
   type RecordChange,
@@ -179,6 +180,10 @@ export class RegistryState {
         return release(records, change);
       case 'set-policy':
         return this.#afterPolicy(volumes.setPolicy(records, change, time));
+      case 'doubt-policy':
+        return doubtPolicy(records, change);
+      case 'policy-told':
+        return policyTold(records, change);
       case 'note-snapshot-run':
         return volumes.noteSnapshotRun(records, change, time);
       case 'create-token':

@@ -52,7 +52,8 @@ function volumeTrashed(
     return unchanged(volume && { volume: volume.record });
   const trash: TrashRecord = { removedAt: time, until, snapshots, turn };
   const record: VolumeRecord = { ...volume.record, state: 'trashed', trash };
-  records.putVolume({ record });
+  const { removal: _, ...rest } = volume;
+  records.putVolume({ ...rest, record });
   return done({ volume: record });
 }
 

@@ -148,7 +148,7 @@ function createAgain(
   }
   const again = restoreAgain(existing.record, time);
   if (again === undefined) return unchanged({ volume: existing.record });
-  records.putVolume({ record: again });
+  records.putVolume({ ...existing, record: again });
   return done({ volume: again });
 }
 
@@ -241,7 +241,7 @@ export function beginRemove(
   const inUse = keepMs > 0 ? undefined : whyInUse(records, record);
   if (inUse !== undefined) return inUse;
   const removal = { force, keepMs, turn: records.present.answered };
-  records.putVolume({ record, removal });
+  records.putVolume({ ...volume, removal });
   return done({ volume: record, removal });
 }
 
@@ -251,11 +251,12 @@ export function cancelRemove(
 ): RegistryResult {
   const volume = records.volumes.get(change.volume);
   if (volume === undefined) return noVolume(`number ${change.volume}`);
-  const { removal, record } = volume;
+  const { removal, ...before } = volume;
+  const { record } = volume;
   const isOver = change.turn !== undefined && change.turn !== removal?.turn;
   if (removal === undefined || isOver || record.state === 'removing')
     return unchanged({ volume: record });
-  records.putVolume({ record });
+  records.putVolume(before);
   return done({ volume: record });
 }
 
@@ -333,8 +334,9 @@ export function setPolicy(
   if (volume === undefined) return noVolume(`'${change.name}'`);
   const policy = completePolicy(change.policy, volume.record.policy);
   if (typeof policy === 'string') return refuse('BAD_REQUEST', policy);
+  const turn = records.present.answered;
   if (differingFields(policy, volume.record.policy).length === 0)
-    return unchanged({ volume: volume.record });
+    return unchanged({ volume: volume.record, turn });
   const refusal =
     changesRoot(volume, policy) ?? unknownRepository(records, policy) ?? usedByMany(volume, policy);
   if (refusal !== undefined) return refusal;
@@ -349,9 +351,9 @@ export function setPolicy(
     ...(snapshotRuns !== undefined && { snapshotRuns }),
     ...(backupRuns !== undefined && { backupRuns }),
   };
-  records.putVolume({ ...volume, record });
+  records.putVolume({ ...volume, record, doubtTurn: turn });
   noteCopies(records, record, volume.record.policy.replicas);
-  return done({ volume: record });
+  return done({ volume: record, turn });
 }
 
 /** The root has its owner and mode since it was made; only a restore, which writes the root, brings others along. */

@@ -23,12 +23,15 @@ type Of<Name extends Operation['op']> = Extract<Operation, { op: Name }>;
 /** See the operation; likewise all below. */
 export function setAccess(
   context: Context,
-  { access, attached }: Of<'set-access'>,
+  { access, attached, turn = 0 }: Of<'set-access'>,
 ): OperationAnswer {
   const isSingle = access === 'single';
+  // Also when it comes too late: who asks takes success as leave to change the registry.
+  if (!isSingle) refuseBesideAlone(context);
+  if (turn < volumeOf(context).accessTurn) return {};
+  changeVolume(context, { accessTurn: turn });
   if (volumeOf(context).isSingle === isSingle) return {};
   if (!isSingle) {
-    refuseBesideAlone(context);
     changeVolume(context, FOR_MANY_HOSTS);
     return {};
   }

@@ -72,6 +72,8 @@ export function rollbackVolume(
     orphanInodes: 0,
     quotaBytes: present.quotaBytes,
     quotaInodes: present.quotaInodes,
+    quotaTurn: present.quotaTurn,
+    accessTurn: present.accessTurn,
     holders: [],
     isExclusive: false,
     heldDirectories: [],

@@ -66,8 +66,9 @@ export function initVolume(context: Context, operation: Of<'init-volume'>): Oper
 
 /** Changes the bounds; use above a new bound stays, but does not grow. */
 export function setQuota(context: Context, operation: Of<'set-quota'>): OperationAnswer {
-  const { quotaBytes, quotaInodes } = operation;
-  changeVolume(context, { quotaBytes, quotaInodes });
+  const { quotaBytes, quotaInodes, turn = 0 } = operation;
+  if (turn >= volumeOf(context).quotaTurn)
+    changeVolume(context, { quotaBytes, quotaInodes, quotaTurn: turn });
   return {};
 }
 

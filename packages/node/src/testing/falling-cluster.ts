@@ -154,6 +154,21 @@ export class FallingCluster {
       .map(([, bytes]) => decode<Record<string, unknown>>(bytes));
   }
 
+  /** What the registry says of the volume 'v', and what its shard holds it to. */
+  get policies(): Record<'registry' | 'shard', Partial<VolumePolicy>> {
+    const { quotaBytes = 0, access = 'many' } = this.registry.volumeNamed('v')?.record.policy ?? {};
+    const [{ qb = 0, as = false } = {}] = this.#recordsOf(1, VOLUME_KIND);
+    return {
+      registry: { quotaBytes, access },
+      shard: { quotaBytes: Number(qb), access: as === true ? 'single' : 'many' },
+    };
+  }
+
+  /** The hosts for whose containers the first shard keeps its volume. */
+  get attached(): unknown {
+    return this.#recordsOf(1, VOLUME_KIND)[0]?.['at'] ?? [];
+  }
+
   /** Clones in the second shard. */
   get clones(): number {
     return this.#recordsOf(2, VOLUME_KIND).length;

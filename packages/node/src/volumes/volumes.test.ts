@@ -208,3 +208,60 @@ describe.each([
     await expect(goOn()).rejects.toMatchObject({ code: 'ENOTEMPTY' });
   });
 });
+
+describe('a change of options', () => {
+  const expectAgreement = async ({ policies }: FallingCluster): Promise<void> =>
+    expect(policies.shard).toEqual(policies.registry);
+
+  it.each([
+    ['many', 'single'],
+    ['single', 'many'],
+  ] as const)('from %s to %s is in both or neither, wherever it falls over', async (from, to) => {
+    await fallOver(
+      () => begun({ access: from }),
+      (lifecycle) => lifecycle.update('v', { quotaBytes: 100, access: to }),
+      expectAgreement,
+    );
+  });
+
+  it('reaches the shard after a removal that was refused, and after the trash', async () => {
+    const cluster = await begun();
+    cluster.left = 1;
+    await expect(cluster.lifecycle().update('v', { quotaBytes: 100 })).rejects.toThrow(
+      /are changed, but not yet in force/,
+    );
+    await expect(cluster.lifecycle().remove('v', false)).rejects.toThrow(/snapshot/);
+    await cluster.lifecycle().remove('v', true);
+    await cluster.rollForward();
+    await cluster.lifecycle().restore(1 as VolumeNumber, 'v');
+    await cluster.rollForward();
+    expect(cluster.policies.shard.quotaBytes).toBe(100);
+    // Nothing is left to do.
+    cluster.silent = 1;
+    await cluster.rollForward();
+  });
+
+  it.each(['set-quota', 'set-access'] as const)(
+    'whose %s has had to wait does not undo a later one',
+    async (op) => {
+      const cluster = await begun();
+      const goOn = await cluster.heldUp(op, (lifecycle) =>
+        lifecycle.update('v', { quotaBytes: 100, access: 'single' }),
+      );
+      await cluster.lifecycle().update('v', { quotaBytes: 200, access: 'many' });
+      await goOn();
+      expect(cluster.policies.shard).toEqual({ quotaBytes: 200, access: 'many' });
+    },
+  );
+
+  it('does not keep the volume for a host whose containers have ended while it waited', async () => {
+    const cluster = await begun();
+    const use = await cluster.lifecycle().attach('v', 'a');
+    const goOn = await cluster.heldUp('set-quota', (lifecycle) =>
+      lifecycle.update('v', { access: 'single' }),
+    );
+    await cluster.lifecycle().detach('v', 'a', use);
+    await goOn();
+    expect(cluster.attached).toEqual([]);
+  });
+});

@@ -2,6 +2,7 @@
 
 import {
   type BackupSource,
+  describeFailure,
   HoldfastError,
   type Operation,
   type OperationAnswer,
@@ -112,7 +113,7 @@ export class VolumeLifecycle {
       if (left?.state === 'removing') await this.#finishRemove(left);
       throw error;
     }
-    await this.#setAccess(volume);
+    if (volume.policy.access === 'single') await this.#setAccess(volume, 0);
     return this.#ready(volume);
   }
 
@@ -263,42 +264,67 @@ export class VolumeLifecycle {
     }
   }
 
-  /** Changes a volume's policy; quota holds from now on, replicas for what is written from now on. */
+  /**
+   * Changes a volume's policy; quota holds from now on, replicas for what is written from now on. When the registry has
+   * the change and the shard cannot be told, the error says so, and the leader of the system shard tells it later.
+   */
   async update(name: string, policy: Partial<VolumePolicy>): Promise<VolumeRecord> {
     const change = { op: 'set-policy', name, policy: writtenPolicy(policy) } as const;
     // First, since the shard may refuse it: whoever uses the volume alone has files open there.
     const opened = change.policy.access === 'many' ? await this.#openToMany(name) : undefined;
-    const changed = this.#registry.execute(change).catch(async (error: unknown) => {
-      if (opened !== undefined) await this.#setAccess(opened);
+    const changed = await this.#registry.execute(change).catch(async (error: unknown) => {
+      if (opened !== undefined) await this.#tellAgain(opened);
       throw error;
     });
-    const volume = recordOf(await changed);
-    const { quotaBytes, quotaInodes } = volume.policy;
-    await this.#run(volume.shard, volume.number, { op: 'set-quota', quotaBytes, quotaInodes });
-    await this.#setAccess(volume, { wasSingle: true });
-    return volume;
+    try {
+      await this.#tell(changed);
+    } catch (cause) {
+      if (!(cause instanceof HoldfastError)) throw cause;
+      const message = `the options of volume '${name}' are changed, but not yet in force; that follows by itself when this is over: ${describeFailure(cause)}`;
+      throw new HoldfastError(cause.code, message, { cause, detail: cause.detail });
+    }
+    return recordOf(changed);
   }
 
   /**
-   * Answers the record of before when the volume was for one host at a time. EBUSY, with the name of the host, while
+   * Answers the volume's number when it was for one host at a time. EBUSY, with the name of the host, while
    * files are open in it.
    */
-  async #openToMany(name: string): Promise<VolumeRecord | undefined> {
+  async #openToMany(name: string): Promise<VolumeNumber | undefined> {
     const { volume } = await this.#registry.view({ view: 'volume', name });
     if (volume?.policy.access !== 'single') return undefined;
-    const { shard, number, attachedTo } = volume;
-    await this.#run(shard, number, { op: 'set-access', access: 'many', attached: attachedTo });
-    return volume;
+    const { shard, number, attachedTo: attached } = volume;
+    const { turn = 0 } = await this.#registry.execute({ op: 'doubt-policy', volume: number });
+    await this.#run(shard, number, { op: 'set-access', access: 'many', attached, turn });
+    return number;
   }
 
-  /** Tells the shard how many hosts may use the volume. New ones are for many, unless it says otherwise. */
+  /** Tells the shard the quota and access that the registry has answered. */
+  async #tell(answer: RegistryAnswer): Promise<void> {
+    const { turn = 0 } = answer;
+    const volume = recordOf(answer);
+    const { name, shard, number, policy } = volume;
+    const { quotaBytes, quotaInodes } = policy;
+    await this.#run(shard, number, { op: 'set-quota', quotaBytes, quotaInodes, turn });
+    // That may have waited for a holder, while containers ended.
+    const { volume: now } = await this.#registry.view({ view: 'volume', name });
+    const { attachedTo } = now?.number === number ? now : volume;
+    await this.#setAccess({ ...volume, attachedTo }, turn);
+    await this.#registry.execute({ op: 'policy-told', volume: number, turn });
+  }
+
+  /** In a new turn, which shuts out whatever is still on its way to the shard. */
+  async #tellAgain(volume: VolumeNumber): Promise<void> {
+    await this.#tell(await this.#registry.execute({ op: 'doubt-policy', volume }));
+  }
+
+  /** Tells the shard how many hosts may use the volume, as the registry said in that turn. */
   async #setAccess(
     { shard, number, policy, attachedTo }: VolumeRecord,
-    { wasSingle = false } = {},
+    turn: number,
   ): Promise<void> {
     const { access = 'many' } = policy;
-    if (access === 'many' && !wasSingle) return;
-    await this.#run(shard, number, { op: 'set-access', access, attached: attachedTo });
+    await this.#run(shard, number, { op: 'set-access', access, attached: attachedTo, turn });
   }
 
   /**
@@ -312,7 +338,7 @@ export class VolumeLifecycle {
     if (volume.policy.access !== 'single') return use;
     try {
       // Whoever changed the policy may have died before the shard knew.
-      await this.#setAccess(volume);
+      await this.#setAccess(volume, use ?? 0);
       await this.#run(volume.shard, volume.number, { op: 'attach-volume', host });
     } catch (error) {
       const isRefused = error instanceof HoldfastError && error.kind === 'refusal';
@@ -342,7 +368,7 @@ export class VolumeLifecycle {
   }
 
   /**
-   * Takes the next step of every volume that is neither ready nor gone; for the leader of the system shard. Throws the
+   * Takes the next step of every volume that is in the middle of something; for the leader of the system shard. Throws the
    * first error at the end: a shard that does not answer is in nobody's way but its own volumes'.
    */
   async rollForward(volumes: Iterable<StoredVolume>): Promise<void> {
@@ -360,21 +386,18 @@ export class VolumeLifecycle {
     for (const error of failures.values()) throw error;
   }
 
-  async #stepForward({ record, removal }: StoredVolume): Promise<void> {
+  async #stepForward({ record, removal, doubtTurn }: StoredVolume): Promise<void> {
     if (record.state === 'creating') await this.#finishCreate(record);
     else if (record.state === 'removing') await this.#finishRemove(record);
-    else if (removal !== undefined) await this.#resumeRemove(record, removal);
+    else if (removal !== undefined) await this.#remove(record, removal).catch(passRefusal);
+    else if (record.state === 'ready' && doubtTurn !== undefined)
+      await this.#tellAgain(record.number).catch(passRefusal);
   }
+}
 
-  /** Whoever asked for it is gone: what the shard says now is the end of it. */
-  async #resumeRemove(record: VolumeRecord, removal: Removal): Promise<void> {
-    try {
-      await this.#remove(record, removal);
-    } catch (error) {
-      const isFinal = error instanceof HoldfastError && error.kind === 'refusal';
-      if (!isFinal) throw error;
-    }
-  }
+/** Whoever asked is gone, and nobody is there to hear of a refusal. Throws all else. */
+function passRefusal(error: unknown): void {
+  if (!(error instanceof HoldfastError) || error.kind !== 'refusal') throw error;
 }
 
 /** What makes the volume in its shard. */
