@@ -8,7 +8,7 @@ export type VolumeAccess = NonNullable<VolumePolicy['access']>;
 /** Operations on who may use a volume, and who does. All but 'leave-volume' and 'use-alone' are internal. */
 export type UseOperation =
   /**
-   * `attached`: the hosts that have the volume mounted for containers now. Again: success, no change. It is not for many
+   * `attached`: the hosts that have the volume mounted for containers now; others are detached. It is not for many
    * hosts as long as a session uses it alone: DELEGATED, with {@link UsedBy} in its detail. `turn`: as with 'set-quota'.
    */
   | {

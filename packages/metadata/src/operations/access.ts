@@ -29,7 +29,9 @@ export function setAccess(
   // Also when it comes too late: who asks takes success as leave to change the registry.
   if (!isSingle) refuseBesideAlone(context);
   if (turn < volumeOf(context).accessTurn) return {};
-  changeVolume(context, { accessTurn: turn });
+  // The shard may have missed a detach, or have got it before its attach.
+  const still = volumeOf(context).attached.filter((host) => attached.includes(host));
+  changeVolume(context, { accessTurn: turn, attached: still });
   if (volumeOf(context).isSingle === isSingle) return {};
   if (!isSingle) {
     changeVolume(context, FOR_MANY_HOSTS);

@@ -265,3 +265,31 @@ describe('a change of options', () => {
     expect(cluster.attached).toEqual([]);
   });
 });
+
+describe('a volume for one host at a time, when containers of another host want it', () => {
+  it('is not kept for a host whose attach came after its detach', async () => {
+    const cluster = await begun({ access: 'single' });
+    const goOn = await cluster.heldUp('attach-volume', (lifecycle) => lifecycle.attach('v', 'a'));
+    await cluster.lifecycle().detach('v', 'a', undefined);
+    await goOn();
+    await cluster.lifecycle().attach('v', 'b');
+    expect(cluster.attached).toEqual(['b']);
+  });
+
+  it('is not kept for a host whose release fell over', async () => {
+    const cluster = await begun({ access: 'single' });
+    await cluster.lifecycle().attach('v', 'gone');
+    cluster.left = 1;
+    await expect(cluster.lifecycle().release('v', 'gone', true)).rejects.toThrow(/majority/);
+    await cluster.lifecycle().attach('v', 'b');
+    expect(cluster.attached).toEqual(['b']);
+  });
+
+  it('is kept for a host that has attached it while that one waited', async () => {
+    const cluster = await begun({ access: 'single' });
+    const goOn = await cluster.heldUp('set-access', (lifecycle) => lifecycle.attach('v', 'b'));
+    await cluster.lifecycle().attach('v', 'a');
+    await goOn();
+    expect(cluster.attached).toContain('a');
+  });
+});
