@@ -1,4 +1,5 @@
 /** Creates, lists and removes volumes, and notes which hosts use them. */
+import { randomUUID } from 'node:crypto';
 import type { Database } from '@holdfast/protocol';
 import {
   type BackupSource,
@@ -170,7 +171,8 @@ export class Volumes {
     { force, forGood = false }: { readonly force: boolean; readonly forGood?: boolean },
     signal?: AbortSignal,
   ): Promise<RemovedVolume> {
-    const header = { name, force, forGood };
+    // The same in all tries: a later one must not remove what has the name by then.
+    const header = { name, force, forGood, request: randomUUID() };
     const removed = await this.#call<RemovedVolume>('registry.volume-remove', header, signal);
     this.#forget(name);
     return removed;

@@ -84,9 +84,12 @@ export class Registry {
   }
 
   /** A change, from any peer. Throws its refusal, or an outage after the bounded wait; then it may still happen. */
-  async execute(change: RegistryChange): Promise<RegistryAnswer> {
+  async execute(
+    change: RegistryChange,
+    id = randomBytes(12).toString('hex'),
+  ): Promise<RegistryAnswer> {
     // The id stays through all tries: a change that took effect unseen is answered, not done twice.
-    const command = commandOf(change, randomBytes(12).toString('hex'), Date.now());
+    const command = commandOf(change, id, Date.now());
     return this.#withLeader(
       () => this.executeHere(command),
       (leader) => this.#ask<RegistryAnswer>(leader, RPC.execute, { command }),

@@ -49,8 +49,7 @@ export class FallingCluster {
     });
   }
 
-  #change(change: RegistryChange): RegistryAnswer {
-    const id = `c${this.#commands++}`;
+  #change(change: RegistryChange, id = `c${this.#commands++}`): RegistryAnswer {
     const result = this.registry.apply({ v: 1, id, time: '2026-01-01T00:00:00.000Z', change });
     if (result.ok) return result.answer;
     throw new HoldfastError(result.code as ErrorCode, result.message);
@@ -120,7 +119,7 @@ export class FallingCluster {
   lifecycle(): VolumeLifecycle {
     return new VolumeLifecycle({
       registry: {
-        execute: async (change) => this.#step(() => this.#change(change)),
+        execute: async (change, id) => this.#step(() => this.#change(change, id)),
         view: async (wanted) => {
           const name = wanted.view === 'volume' ? wanted.name : '';
           const volume = this.registry.volumeNamed(name)?.record;

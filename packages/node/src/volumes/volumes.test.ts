@@ -293,3 +293,32 @@ describe('a volume for one host at a time, when containers of another host want 
     expect(cluster.attached).toContain('a');
   });
 });
+
+describe('a removal that is asked for again because its answer was lost', () => {
+  const remove = (cluster: FallingCluster): Promise<unknown> =>
+    cluster.lifecycle().remove('v', true, { request: 'r' });
+
+  it.each([{}, { trashMs: 0 }])(
+    'succeeds, and spares a new volume of the name: %o',
+    async (policy) => {
+      const cluster = await begun(policy);
+      await remove(cluster);
+      await remove(cluster);
+      await cluster.lifecycle().create('v', {}, { shard: 1 });
+      await remove(cluster);
+      expect(cluster.registry.volumeNamed('v')?.record).toMatchObject({
+        number: 2,
+        state: 'ready',
+      });
+      expect(await cluster.problems()).toEqual([]);
+    },
+  );
+
+  it('spares the volume when that has been brought back', async () => {
+    const cluster = await begun();
+    await remove(cluster);
+    await cluster.lifecycle().restore(1 as VolumeNumber, 'v');
+    await expect(remove(cluster)).rejects.toMatchObject({ code: 'CONFLICT' });
+    expect(await cluster.isReached(1 as VolumeNumber)).toBe(true);
+  });
+});

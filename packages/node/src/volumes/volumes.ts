@@ -150,15 +150,21 @@ export class VolumeLifecycle {
   /**
    * Removes a volume; when this resolves its names fail on every host. It is in the trash then. With `forGood`, or
    * when its policy wants no trash, its space is given back behind that. Throws NOT_FOUND, CONFLICT while a host uses
-   * it, ENOTEMPTY without `force`.
+   * it, ENOTEMPTY without `force`. `request` tells one request from another: again with the same one goes on with that
+   * removal, whatever has the name by now.
    */
-  async remove(name: string, force: boolean, { forGood = false } = {}): Promise<RemovedVolume> {
-    const { volume, removal } = await this.#registry.execute({
-      op: 'begin-remove',
-      name,
-      force,
-      forGood,
-    });
+  async remove(
+    name: string,
+    force: boolean,
+    {
+      forGood = false,
+      request,
+    }: { readonly forGood?: boolean | undefined; readonly request?: string | undefined } = {},
+  ): Promise<RemovedVolume> {
+    const change = { op: 'begin-remove', name, force, forGood } as const;
+    // Whoever asks chooses it, and must not get the answer of another kind of command.
+    const id = request === undefined ? undefined : `remove-${request}`;
+    const { volume, removal } = await this.#registry.execute(change, id);
     return this.#remove(volume, removal);
   }
 

@@ -58,6 +58,7 @@ const REMOVE = z.object({
   name: z.string(),
   force: z.boolean(),
   forGood: z.boolean().optional(),
+  request: z.uuid().optional(),
 });
 const ATTACH = z.object({ name: z.string(), host: z.string() });
 const DETACH = ATTACH.extend({ use: z.number().int().nonnegative() });
@@ -133,9 +134,9 @@ export function serveRegistry(server: WireServer, options: RegistryServiceOption
     registry.assertLeader();
     return created(volumes, name, { policy, beginning });
   });
-  on('registry.volume-remove', REMOVE, async ({ name, force, forGood }) => {
+  on('registry.volume-remove', REMOVE, async ({ name, force, ...wishes }) => {
     registry.assertLeader();
-    return volumes.remove(name, force, { forGood });
+    return volumes.remove(name, force, wishes);
   });
   on('registry.trash', z.unknown(), () => registry.viewHere({ view: 'trash' }));
   on('registry.volume-attach', ATTACH, async ({ name, host }, peer) => {
