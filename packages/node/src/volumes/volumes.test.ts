@@ -141,12 +141,28 @@ describe('the trash', () => {
     const cluster = await trashed();
     await cluster.lifecycle().create('v', {}, { shard: 1 });
     await expect(cluster.lifecycle().restore(v, 'v')).rejects.toMatchObject({ code: 'EEXIST' });
-    cluster.refuse = 'trash-volume';
-    await expect(cluster.lifecycle().remove('v', true)).rejects.toMatchObject({ code: 'ENOSPC' });
+    cluster.do(1 as ShardId, 2 as VolumeNumber, { op: 'create-snapshot', name: 's' });
+    await expect(cluster.lifecycle().remove('v', false)).rejects.toMatchObject({
+      code: 'ENOTEMPTY',
+    });
     expect(cluster.registry.volumeNamed('v')).toMatchObject({ record: { state: 'ready' } });
-    cluster.refuse = '';
     await cluster.lifecycle().remove('v', true);
     expect(trashedVolumes(cluster.registry.volumes).map(({ number }) => number)).toEqual([2, 1]);
+  });
+
+  it('gets a volume of whose removal one try has met a full log, and another has not', async () => {
+    const cluster = await begun();
+    const goOn = await cluster.heldUp('trash-volume', (lifecycle) => lifecycle.remove('v', true));
+    cluster.refuse = 'trash-volume';
+    const failure = await cluster
+      .lifecycle()
+      .remove('v', true)
+      .catch((error: unknown) => error);
+    cluster.refuse = '';
+    await goOn();
+    expect(await stateOf(cluster)).toBe('trashed');
+    const message = expect.stringContaining('goes on by itself');
+    expect(failure).toMatchObject({ code: 'ENOSPC', message });
   });
 
   it('gets the volumes of other shards while one does not answer', async () => {

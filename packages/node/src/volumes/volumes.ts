@@ -214,21 +214,23 @@ export class VolumeLifecycle {
    * volume, since an earlier try whose answer was lost has dropped it.
    */
   async #orCancel(
-    { shard, number }: VolumeRecord,
+    { shard, number, name }: VolumeRecord,
     operation: Extract<Operation, { op: 'trash-volume' | 'destroy-volume' }>,
   ): Promise<OperationAnswer | undefined> {
     try {
       return await this.#run(shard, number, operation);
     } catch (error) {
-      const isRefused = error instanceof HoldfastError && error.kind === 'refusal';
-      if (isRefused && GONE.has(error.code)) return undefined;
+      if (!(error instanceof HoldfastError)) throw error;
+      if (GONE.has(error.code)) return undefined;
+      // ENOSPC is of the leader's log, not of the shard: another try may take effect, or may have.
+      if (error.kind !== 'refusal' || error.code === 'ENOSPC')
+        throw unfinished(`the removal of volume '${name}' is not finished`, error);
       const { turn } = operation;
-      if (isRefused)
-        await this.#registry.execute({
-          op: 'cancel-remove',
-          volume: number,
-          ...(turn !== undefined && { turn }),
-        });
+      await this.#registry.execute({
+        op: 'cancel-remove',
+        volume: number,
+        ...(turn !== undefined && { turn }),
+      });
       throw error;
     }
   }
@@ -286,8 +288,7 @@ export class VolumeLifecycle {
       await this.#tell(changed);
     } catch (cause) {
       if (!(cause instanceof HoldfastError)) throw cause;
-      const message = `the options of volume '${name}' are changed, but not yet in force; that follows by itself when this is over: ${describeFailure(cause)}`;
-      throw new HoldfastError(cause.code, message, { cause, detail: cause.detail });
+      throw unfinished(`the options of volume '${name}' are changed, but not yet in force`, cause);
     }
     return recordOf(changed);
   }
@@ -399,6 +400,12 @@ export class VolumeLifecycle {
     else if (record.state === 'ready' && doubtTurn !== undefined)
       await this.#tellAgain(record.number).catch(passRefusal);
   }
+}
+
+/** The error of a step that the leader of the system shard will take later: it must not read as if nothing had happened. */
+function unfinished(what: string, cause: HoldfastError): HoldfastError {
+  const message = `${what} (that goes on by itself): ${describeFailure(cause)}`;
+  return new HoldfastError(cause.code, message, { cause, detail: cause.detail });
 }
 
 /** Whoever asked is gone, and nobody is there to hear of a refusal. Throws all else. */
