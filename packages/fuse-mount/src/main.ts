@@ -30,7 +30,7 @@ const EXIT_RESTART = 75;
 const EXIT_USELESS = 78;
 /** Milliseconds that the session gets to end in order after an unmount. */
 const CLOSE_MS_MAX = 5_000;
-/** Milliseconds that access times get before: they wait for what other hosts cache, at worst for a lease. */
+/** Milliseconds to tell the cluster of access times. Other hosts must drop their caches first, which may take a lease. */
 const ACCESSES_MS_MAX = LIMITS.sessionLeaseMs + 2_000;
 /** Milliseconds in which failed requests are logged once, with their number. */
 const FAILURES_EVERY_MS = 10_000;
@@ -123,7 +123,7 @@ async function end(server: MountServer, client: ClusterClient): Promise<number> 
   const outcome = await new Promise<'unmounted' | 'handover' | 'cut-off'>((resolve, reject) => {
     server.ended.then(() => resolve('unmounted'), reject);
     process.once('SIGTERM', () => resolve('handover'));
-    // Heard to the end: it may come when the last file was just closed, and must not kill then.
+    // Not `once`: a second signal would kill the daemon while it sends what is left.
     process.on('SIGUSR2', () => resolve('cut-off'));
   });
   log.info({ event: `mount.${outcome}` });

@@ -15,7 +15,7 @@ export interface Part {
   readonly name: string;
   readonly command: string;
   readonly args: readonly string[];
-  /** Sent when it has not ended after half of its time: then it waits for nobody any more, and ends in order. */
+  /** Sent when the part still runs halfway to being killed. It tells the part to stop waiting for others, and to end in order. */
   readonly hurry?: NodeJS.Signals;
 }
 

@@ -85,8 +85,8 @@ const LENGTH_BYTES = 4;
 const UNSENT_BYTES_MAX = 16 * 2 ** 20;
 const UNSENT_ALLOCATED_MAX = 4 * LIMITS.allocateBytesMax;
 /**
- * Age of the oldest unsent change from which on programs wait. So a power cut loses a second's work and a recall has as much
- * to send, however slow the cluster is.
+ * Programs wait when a change has been unsent for longer than this. So a power cut loses a second's work at most, however
+ * slow the cluster is.
  */
 const UNSENT_NS_MAX = 1_000_000_000n;
 /** Volumes that may have so much at a time. More of them share it: they share the memory and the peers too. */

@@ -22,7 +22,7 @@ const ASK_AGAIN_MS_FIRST = 300;
  */
 const PAUSE_MS_MIN = 250;
 const PAUSE_MS_MAX = 8_000;
-/** The pause after another host has looked lasts at least as long as so many answers of the shard. */
+/** After another host has looked, the pause is at least this many times as long as the shard took to answer. */
 const PAUSE_ANSWERS = 8;
 /** Milliseconds that a hold must have lasted for the next pause to be the shortest. */
 const WORTH_IT_MS = 500;

@@ -3,21 +3,12 @@ import { REGISTRY_LIMITS, RegistryState, trashedVolumes } from '@holdfast/regist
 import { Registry as MetricsRegistry } from 'prom-client';
 import { describe, expect, it, vi } from 'vitest';
 import type { LookInShard } from '../leaders/shard-calls.ts';
+import { FIRST_PEER } from '../testing/first-peer.ts';
 import { TrashKeeper } from './trash-keeper.ts';
 import { type PeerRoom, roomsOf, withRisk } from './trash-space.ts';
 
 const GIB = 2 ** 30;
 const DAY_MS = 86_400_000;
-const PEER = {
-  name: 'a',
-  grpcAddress: 'a:1',
-  wireAddress: 'a:2',
-  adminAddress: 'a:3',
-  discoveryAddress: '',
-  zone: 'a',
-  weight: 1,
-  incarnation: '0'.repeat(32),
-};
 
 /** A registry with volumes of 10 GiB in the trash, removed one day after the other, and its keeper. */
 class World {
@@ -55,7 +46,7 @@ class World {
       clusterId: 'cc',
       name: 'test',
       volumeShards: 1,
-      peer: PEER,
+      peer: FIRST_PEER,
       serial: 'a1',
     });
     for (const name of names) {

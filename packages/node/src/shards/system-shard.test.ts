@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { encode } from '@holdfast/protocol';
 import type { RegistryChange } from '@holdfast/registry';
 import { afterAll, describe, expect, it } from 'vitest';
+import { FIRST_PEER } from '../testing/first-peer.ts';
 import { SystemShard } from './system-shard.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'holdfast-system-shard-'));
@@ -23,16 +24,7 @@ const begin = entry(1, {
   name: 'test',
   volumeShards: 2,
   serial: '1',
-  peer: {
-    name: 'a',
-    grpcAddress: 'a:1',
-    wireAddress: 'a:2',
-    adminAddress: 'a:3',
-    discoveryAddress: '',
-    zone: 'a',
-    weight: 1,
-    incarnation: '0'.repeat(32),
-  },
+  peer: FIRST_PEER,
 });
 const volume = (index: number) =>
   entry(index, { op: 'create-volume', name: `v${index}`, policy: {} });

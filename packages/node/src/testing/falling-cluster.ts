@@ -16,6 +16,7 @@ import {
 import { type RegistryAnswer, type RegistryChange, RegistryState } from '@holdfast/registry';
 import type { RunInShard } from '../leaders/shard-calls.ts';
 import { VolumeLifecycle } from '../volumes/volumes.ts';
+import { FIRST_PEER } from './first-peer.ts';
 
 const SHARD_WIDE = ['reclaim', 'chunks-collected'];
 
@@ -35,16 +36,7 @@ export class FallingCluster {
       clusterId: 'cc',
       name: 'test',
       volumeShards: 2,
-      peer: {
-        name: 'a',
-        grpcAddress: 'a:1',
-        wireAddress: 'a:2',
-        adminAddress: 'a:3',
-        discoveryAddress: '',
-        zone: 'a',
-        weight: 1,
-        incarnation: '0'.repeat(32),
-      },
+      peer: FIRST_PEER,
       serial: 'a1',
     });
   }
