@@ -4,6 +4,7 @@ import type { ShardHost } from '@holdfast/consensus';
 import {
   encode,
   HoldfastError,
+  LIMITS,
   membersOf,
   type PeerNumber,
   SYSTEM_SHARD,
@@ -28,8 +29,8 @@ import { BoundedWait, followLeader, type LeaderSearch } from '@holdfast/waiting'
 import type { SystemShard } from '../shards/system-shard.ts';
 import type { MapCache } from './map-cache.ts';
 
-/** Milliseconds that a change waits for a leader. */
-const WAIT_MS = 15_000;
+/** Milliseconds that a call waits for a leader (P4). Mounts and the volume driver ask again, or give up, by their own clocks. */
+const WAIT_MS = LIMITS.operationWaitMs;
 const TRY_MS = 5_000;
 
 /** What {@link Registry} works with. */
