@@ -228,7 +228,7 @@ const OPERATIONS: {
     turn: optional(quota),
   },
   'attach-volume': { host: latin1(255) },
-  'detach-volume': { host: latin1(255) },
+  'detach-volume': { host: latin1(255), turn: optional(quota) },
   'enter-volume': { of: session },
   'leave-volume': {},
   'use-alone': {},

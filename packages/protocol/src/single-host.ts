@@ -22,8 +22,11 @@ export type UseOperation =
    * another host uses a volume with access 'single'.
    */
   | { readonly op: 'attach-volume'; readonly host: string }
-  /** A host has no container left that has the volume mounted. */
-  | { readonly op: 'detach-volume'; readonly host: string }
+  /**
+   * A host has no container left that has the volume mounted, as the registry said in that `turn`. Without effect after
+   * a 'set-access' of a later turn, which has told who is attached: the host may be again.
+   */
+  | { readonly op: 'detach-volume'; readonly host: string; readonly turn?: number }
   /**
    * Before a look at a volume with access 'single': the session's host uses it from now on, until
    * 'leave-volume' or the end of its sessions. Refused as 'attach-volume' is. Changes do this by themselves.

@@ -311,7 +311,7 @@ export interface RegistryAnswer {
   readonly volume?: VolumeRecord;
   /** Of an attach. */
   readonly use?: number;
-  /** Of set-policy and doubt-policy: when the volume was as answered. Counted like `use`. */
+  /** Of set-policy, doubt-policy, detach and release: when the volume was as answered. Counted like `use`. */
   readonly turn?: number;
   /** Of begin-remove and delete-trash: the removal that is under way. */
   readonly removal?: Removal;

@@ -318,11 +318,13 @@ export function detach(records: RegistryRecords, change: ChangeOf<'detach'>): Re
   const { attachedTo } = volume.record;
   const last = volume.uses?.find(({ host }) => host === change.host)?.use;
   const isOver = change.use !== undefined && last !== undefined && change.use !== last;
-  if (!attachedTo.includes(change.host) || isOver) return unchanged({ volume: volume.record });
+  const turn = records.present.answered;
+  if (!attachedTo.includes(change.host) || isOver)
+    return unchanged({ volume: volume.record, turn });
   const hosts = attachedTo.filter((host) => host !== change.host);
   const record = { ...volume.record, attachedTo: hosts };
   records.putVolume({ ...volume, record, uses: usesWithout(volume, change.host) });
-  return done({ volume: record });
+  return done({ volume: record, turn });
 }
 
 export function setPolicy(

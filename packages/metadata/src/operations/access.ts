@@ -83,8 +83,12 @@ export function attachVolume(context: Context, { host }: Of<'attach-volume'>): O
   return {};
 }
 
-export function detachVolume(context: Context, { host }: Of<'detach-volume'>): OperationAnswer {
-  const { attached } = volumeOf(context);
+export function detachVolume(
+  context: Context,
+  { host, turn }: Of<'detach-volume'>,
+): OperationAnswer {
+  const { attached, accessTurn } = volumeOf(context);
+  if (turn !== undefined && turn < accessTurn) return {};
   if (attached.includes(host))
     changeVolume(context, { attached: attached.filter((other) => other !== host) });
   return {};

@@ -301,6 +301,19 @@ describe('a volume for one host at a time, when containers of another host want 
     expect(cluster.attached).toEqual(['b']);
   });
 
+  it('is kept for a host whose earlier detach reaches the shard after its attach', async () => {
+    const cluster = await begun({ access: 'single' });
+    const first = await cluster.lifecycle().attach('v', 'a');
+    const goOn = await cluster.heldUp('detach-volume', (one) => one.detach('v', 'a', first));
+    const second = await cluster.lifecycle().attach('v', 'a');
+    await goOn();
+    expect(cluster.attached).toEqual(['a']);
+    // Another host's try in between does not make a detach late.
+    await cluster.lifecycle().attach('v', 'b');
+    await cluster.lifecycle().detach('v', 'a', second);
+    expect(cluster.attached).toEqual(['b']);
+  });
+
   it('is kept for a host that has attached it while that one waited', async () => {
     const cluster = await begun({ access: 'single' });
     const goOn = await cluster.heldUp('set-access', (lifecycle) => lifecycle.attach('v', 'b'));

@@ -358,19 +358,25 @@ export class VolumeLifecycle {
   /** A host has no container left that has the volume mounted; see the registry's change. */
   async detach(name: string, host: string, use: number | undefined): Promise<VolumeRecord> {
     const change = { op: 'detach', name, host, ...(use !== undefined && { use }) } as const;
-    return this.#detached(recordOf(await this.#registry.execute(change)), host);
+    return this.#detached(await this.#registry.execute(change), host);
   }
 
   /** Forgets that a host, which is gone for good, uses the volume; see the registry's change. */
   async release(name: string, host: string, force: boolean): Promise<VolumeRecord> {
     const change = { op: 'release', name, host, force } as const;
-    return this.#detached(recordOf(await this.#registry.execute(change)), host);
+    return this.#detached(await this.#registry.execute(change), host);
   }
 
-  async #detached(volume: VolumeRecord, host: string): Promise<VolumeRecord> {
+  async #detached(answer: RegistryAnswer, host: string): Promise<VolumeRecord> {
+    const { turn } = answer;
+    const volume = recordOf(answer);
     const { shard, number, policy, attachedTo } = volume;
     if (policy.access === 'single' && !attachedTo.includes(host))
-      await this.#run(shard, number, { op: 'detach-volume', host });
+      await this.#run(shard, number, {
+        op: 'detach-volume',
+        host,
+        ...(turn !== undefined && { turn }),
+      });
     return volume;
   }
 
