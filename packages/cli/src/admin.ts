@@ -96,7 +96,13 @@ async function send(
       response.on('error', reject);
     });
     request.on('timeout', () => request.destroy(new Error('no answer in time')));
-    request.on('error', (cause) => reject(unreachable(where, cause)));
+    let isChangeSent = false;
+    request.on('finish', () => {
+      isChangeSent = options.method !== 'GET';
+    });
+    request.on('error', (cause) =>
+      reject(isChangeSent ? unanswered(where, cause) : unreachable(where, cause)),
+    );
     request.end(payload);
   });
 }
@@ -131,6 +137,12 @@ async function remote(
     key,
     checkServerIdentity: () => undefined,
   };
+}
+
+/** The peer has ended, or is still at it: one call may have several bounded waits in a row. */
+function unanswered(where: string, cause: NodeJS.ErrnoException): HoldfastError {
+  const message = `the peer at ${where} was asked, but did not answer (${cause.code ?? cause.message}); the change may still take effect: look before you ask again ('holdfast status', 'volume ls', 'snapshot ls VOLUME')`;
+  return new HoldfastError('UNREACHABLE', message, { cause });
 }
 
 function unreachable(where: string, cause: NodeJS.ErrnoException): HoldfastError {

@@ -1,4 +1,5 @@
 import {
+  HoldfastError,
   ROOT_INODE,
   type SessionId,
   SNAPSHOT_HOLDS_AT,
@@ -60,6 +61,32 @@ describe('a rollback in a shard whose answers get lost', () => {
       message: expect.stringMatching(/in use on host-7.*--force.*ESTALE/),
     });
     await shard.snapshots.rollBack('v', 's', { force: true });
+  });
+
+  it('is refused when a host has attached the volume while it looked at that', async () => {
+    const shard = new LossyShard();
+    await shard.snapshots.create('v', 's');
+    const rollback = shard.snapshots.rollBack('v', 's', { force: false });
+    shard.attachedTo = ['host-7'];
+    await expect(rollback).rejects.toThrow(/in use on host-7/);
+    expect(await shard.snapshots.list('v')).toHaveLength(1);
+  });
+});
+
+it('says of a snapshot and a rollback that meet an outage how to find out what came of them', async () => {
+  const shard = new LossyShard();
+  await shard.snapshots.create('v', 's');
+  shard.before = () => {
+    throw new HoldfastError('NO_QUORUM');
+  };
+  // The code stays: clients ask again after an outage.
+  await expect(shard.snapshots.create('v', 't')).rejects.toMatchObject({
+    code: 'NO_QUORUM',
+    message: expect.stringMatching(/may still.*'holdfast snapshot ls v' shows 't'.*majority/),
+  });
+  await expect(shard.snapshots.rollBack('v', 's', { force: false })).rejects.toMatchObject({
+    code: 'NO_QUORUM',
+    message: expect.stringMatching(/may still.*'holdfast snapshot ls v' shows 'before-rollback-/),
   });
 });
 

@@ -2,6 +2,7 @@
 import { randomInt } from 'node:crypto';
 import {
   codeOf,
+  describeFailure,
   HoldfastError,
   type LockRequest,
   ROOT_INODE,
@@ -70,11 +71,14 @@ export class VolumeSnapshots {
     }
     const record = await this.#volume(volume);
     const wanted = name ?? nameOf(timeNs);
-    if (byFiller) return this.#take(record, wanted, { timeNs, origin });
-    await this.#refuseIncomplete(record);
-    const taken = await this.#take(record, wanted, { timeNs, origin });
-    await this.#dropIncomplete(record, taken);
-    return taken;
+    if (!byFiller) await this.#refuseIncomplete(record);
+    try {
+      const taken = await this.#take(record, wanted, { timeNs, origin });
+      if (!byFiller) await this.#dropIncomplete(record, taken);
+      return taken;
+    } catch (error) {
+      throw inDoubt(error, 'the snapshot may still be taken', { volume, shown: wanted });
+    }
   }
 
   /** Why a volume is incomplete, and what to do; undefined when it is not. Throws an outage. */
@@ -228,15 +232,21 @@ export class VolumeSnapshots {
     const found = byFiller ? undefined : await incompletenessOf(this.#options.look, record);
     // Of what was killed in the middle it is the way out.
     if (found?.isUnderWay === true) throw incompleteError(found);
-    if (record.attachedTo.length > 0 && !force) {
+    // Asked again: the looks may have waited for a holder, while containers started.
+    const { attachedTo } = await this.#volume(volume);
+    if (attachedTo.length > 0 && !force) {
       throw new HoldfastError(
         'CONFLICT',
-        `volume '${volume}' is in use on ${record.attachedTo.join(', ')}; stop what uses it first, or force it (--force): files that are open then fail with ESTALE`,
-        { detail: { attachedTo: record.attachedTo } },
+        `volume '${volume}' is in use on ${attachedTo.join(', ')}; stop what uses it first, or force it (--force): files that are open then fail with ESTALE`,
+        { detail: { attachedTo } },
       );
     }
     const operation = { op: 'rollback-volume', snapshot: name, generation, keep } as const;
-    const { snapshot } = await this.#options.run(record.shard, record.number, operation, timeNs);
+    const { snapshot } = await this.#options
+      .run(record.shard, record.number, operation, timeNs)
+      .catch((error: unknown) => {
+        throw inDoubt(error, 'the volume may still be rolled back', { volume, shown: keep });
+      });
     if (snapshot !== undefined) return snapshot;
     throw new HoldfastError('INTERNAL', 'the shard answered without a snapshot');
   }
@@ -303,6 +313,20 @@ export class VolumeSnapshots {
       if (end || snapshots.length === 0) return all;
     }
   }
+}
+
+/**
+ * An outage after the shard was asked must not read as if nothing had happened. `shown`: the snapshot that is there if it
+ * did. The code stays, by which clients ask again; other errors stay as they are.
+ */
+function inDoubt(
+  cause: unknown,
+  what: string,
+  { volume, shown }: { readonly volume: string; readonly shown: string },
+): unknown {
+  if (!(cause instanceof HoldfastError) || cause.kind !== 'outage') return cause;
+  const message = `the outcome is unknown, and ${what} (then 'holdfast snapshot ls ${volume}' shows '${shown}'): ${describeFailure(cause)}`;
+  return new HoldfastError(cause.code, message, { cause, detail: cause.detail });
 }
 
 /** Nanoseconds since the epoch, of which the clock does not tell the last six digits: they are drawn. */
