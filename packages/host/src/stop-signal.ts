@@ -4,10 +4,18 @@ import { HoldfastError } from '@holdfast/protocol';
 /** Milliseconds that a service whose work is done may be kept by what others left open. */
 const LINGER_MS_MAX = 2_000;
 
-/** Resolves at the first SIGTERM or SIGINT. */
+/**
+ * The variable in which the parts of `holdfast run` find its process id; the mount's keeper reads it too. Ctrl-C reaches
+ * all of them at once. They pass it over, and wait for their SIGTERM, which comes in order.
+ */
+export const SUPERVISOR_VARIABLE = 'HOLDFAST_SUPERVISOR';
+
+/** Resolves at the first SIGTERM or SIGINT; in a part of `holdfast run` at SIGTERM only. */
 export function stopSignal(): Promise<NodeJS.Signals> {
   return new Promise((resolve) => {
-    for (const signal of ['SIGTERM', 'SIGINT'] as const) process.once(signal, resolve);
+    process.once('SIGTERM', resolve);
+    if (process.env[SUPERVISOR_VARIABLE] === String(process.ppid)) process.on('SIGINT', () => {});
+    else process.once('SIGINT', resolve);
   });
 }
 

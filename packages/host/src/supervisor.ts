@@ -1,6 +1,7 @@
 /** Starts the processes of `holdfast run`, and starts again what ends. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { isAtWork } from './at-work.ts';
+import { SUPERVISOR_VARIABLE } from './stop-signal.ts';
 
 /** Milliseconds before a part that ended is started again: at first, and at most. */
 const RESTART_MS_MIN = 200;
@@ -70,7 +71,10 @@ export class Supervisor {
   #runOnce(entry: { part: Part; child: ChildProcess | undefined }): Promise<string> {
     const { part } = entry;
     return new Promise((resolve) => {
-      const child = spawn(part.command, part.args, { stdio: ['ignore', 'inherit', 'inherit'] });
+      const child = spawn(part.command, part.args, {
+        stdio: ['ignore', 'inherit', 'inherit'],
+        env: { ...process.env, [SUPERVISOR_VARIABLE]: String(process.pid) },
+      });
       entry.child = child;
       this.#report('part.started', { part: part.name, pid: child.pid });
       child.on('error', (error) => resolve(error.message));
@@ -97,6 +101,8 @@ export class Supervisor {
   /** Stops the parts, last started first, each before the next; kills what does not end in time. */
   async stop(): Promise<void> {
     this.#stop.abort();
+    // A second Ctrl-C would end this process alone, and leave the parts running.
+    process.on('SIGINT', () => {});
     for (const entry of [...this.#running].reverse()) {
       const { child, part } = entry;
       child?.kill('SIGTERM');

@@ -190,6 +190,10 @@ fi
 hide_volumes
 forget_state
 trap on_term TERM INT
+# A part of 'holdfast run' leaves Ctrl-C to it, and gets TERM when it is its turn.
+if [ "${HOLDFAST_SUPERVISOR-}" = "$PPID" ]; then
+  trap : INT
+fi
 trap on_usr2 USR2
 trap on_hup HUP
 mount_device

@@ -1,0 +1,36 @@
+import { spawn } from 'node:child_process';
+import { createInterface } from 'node:readline';
+import { expect, it, onTestFinished } from 'vitest';
+
+const IMPORTS = `
+  import { stopSignal } from '${new URL('stop-signal.ts', import.meta.url).href}';
+  import { Supervisor } from '${new URL('supervisor.ts', import.meta.url).href}';`;
+const PART = `${IMPORTS}
+  const [stopped, alive] = [stopSignal(), setInterval(() => {}, 60_000)];
+  console.log('ready');
+  console.log(process.argv[1], await stopped);
+  clearInterval(alive);`;
+const RUN = `${IMPORTS}
+  const [stopped, supervisor] = [stopSignal(), new Supervisor(() => {})];
+  for (const name of ['peer', 'mount'])
+    supervisor.start({ name, command: process.execPath, args: ['-e', process.argv[1], name] });
+  await stopped;
+  const ended = supervisor.stop();
+  process.kill(process.pid, 'SIGINT'); // somebody is impatient
+  await ended;
+  console.log('ended');`;
+
+it('stops its parts in order at Ctrl-C, which all of them get', async () => {
+  const run = spawn(process.execPath, ['-e', RUN, PART], {
+    detached: true,
+    stdio: ['ignore', 'pipe', 'ignore'],
+  });
+  const group = -Number(run.pid);
+  onTestFinished(() => {
+    if (!run.stdout.readableEnded) process.kill(group, 'SIGKILL');
+  });
+  const lines: string[] = [];
+  for await (const line of createInterface({ input: run.stdout }))
+    if (lines.push(line) === 2) process.kill(group, 'SIGINT');
+  expect(lines.slice(2)).toEqual(['mount SIGTERM', 'peer SIGTERM', 'ended']);
+});
