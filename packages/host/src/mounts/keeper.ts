@@ -7,8 +7,10 @@ import { HoldfastError } from '@holdfast/protocol';
 import { keeperPid, type MountPoint } from './mount-point.ts';
 import { isMounted } from './mount-target.ts';
 
-/** Milliseconds for a mount to appear or to go. */
-const CHANGE_MS_MAX = 30_000;
+/** Milliseconds for a mount to appear. */
+const START_MS_MAX = 30_000;
+/** Milliseconds for it to go: more than keeper.sh gives open files (10 s) and then the daemon to send what is left (60 s). */
+const END_MS_MAX = 80_000;
 const POLL_MS = 50;
 
 /**
@@ -50,7 +52,11 @@ export async function startKeeper(mount: MountPoint, args: readonly string[]): P
   keeper.on('exit', (code) => {
     status = code ?? 1;
   });
-  await until(() => status !== null || isMounted(mount.path), `${mount.path} does not appear`);
+  await until(
+    () => status !== null || isMounted(mount.path),
+    `${mount.path} does not appear`,
+    START_MS_MAX,
+  );
   if (status !== null) {
     throw new HoldfastError(
       'CONFLICT',
@@ -72,6 +78,7 @@ export async function endKeeper(mount: MountPoint): Promise<void> {
   await until(
     () => keeperPid(mount) === undefined,
     `${mount.path} is not yet unmounted, since something uses it or its cluster does not answer; it goes on by itself`,
+    END_MS_MAX,
   );
   if (!existsSync(join(mount.stateDirectory, 'unsent'))) return;
   throw new HoldfastError(
@@ -84,11 +91,11 @@ function makeStateDirectory({ stateDirectory }: MountPoint): void {
   mkdirSync(stateDirectory, { recursive: true, mode: 0o700 });
 }
 
-async function until(holds: () => boolean, otherwise: string): Promise<void> {
-  const deadline = performance.now() + CHANGE_MS_MAX;
+async function until(holds: () => boolean, otherwise: string, limitMs: number): Promise<void> {
+  const deadline = performance.now() + limitMs;
   while (!holds()) {
     if (performance.now() > deadline)
-      throw new HoldfastError('DEADLINE', `after ${CHANGE_MS_MAX / 1000} s, ${otherwise}`);
+      throw new HoldfastError('DEADLINE', `after ${limitMs / 1000} s, ${otherwise}`);
     await sleep(POLL_MS);
   }
 }
