@@ -18,7 +18,6 @@ import { withCluster } from './cluster.ts';
 import { type CpuRow, dearerThan, measureCpu } from './cpu.ts';
 import { CURVES } from './growth.ts';
 import { chosen, WrongUsage } from './names.ts';
-import { keepRuntimeInMemory } from './runtime-in-memory.ts';
 import { SCALES } from './scale.ts';
 import { measureTasks } from './tasks.ts';
 import { WORKLOADS, type Workload, workloadsFor } from './workloads.ts';
@@ -63,7 +62,6 @@ if (options.help) {
     `pnpm bench --against SYSTEM,... [--rounds N] [--quick] [--only NAME,...]: beside ${Object.keys(SYSTEMS).join(', ')}`,
   );
 } else {
-  keepRuntimeInMemory();
   try {
     if (options.tasks) await mainTasks();
     else if (options.growth) await mainGrowth();

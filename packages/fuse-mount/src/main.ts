@@ -22,7 +22,7 @@ import { MountMetrics } from './metrics.ts';
 import { serveMetrics } from './metrics-socket.ts';
 import { MountServer } from './mount-server.ts';
 import { renewBy } from './renewal.ts';
-import { clearState, loadInit, STATE_FILE } from './restart.ts';
+import { clearState, loadInit, sessionDirectory } from './restart.ts';
 import { noteVoidFiles, voidFilesText } from './void-files.ts';
 
 const EXIT_UNSENT = 74;
@@ -82,7 +82,7 @@ async function run(options: DaemonOptions): Promise<number> {
   const { stateDirectory } = options;
   mkdirSync(stateDirectory, { recursive: true, mode: 0o700 });
   if (loadInit(stateDirectory) === undefined) clearState(stateDirectory);
-  const journalDirectory = join(stateDirectory, STATE_FILE.session);
+  const journalDirectory = sessionDirectory(stateDirectory);
   mkdirSync(journalDirectory, { recursive: true, mode: 0o700 });
   flushCompileCache(); // for a quick start of the next daemon, should this one be killed
   setIoFlusher();

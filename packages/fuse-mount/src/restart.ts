@@ -4,6 +4,7 @@
  */
 import {
   closeSync,
+  existsSync,
   openSync,
   readFileSync,
   readSync,
@@ -37,6 +38,12 @@ export const STATE_FILE = {
   /** Directory of the client's session. */
   session: 'session',
 } as const;
+
+/** Where the client keeps its session and its unsent changes: in the keeper's tmpfs, if the state directory is on a disk. */
+export function sessionDirectory(directory: string): string {
+  const memory = join(directory, 'memory');
+  return join(existsSync(memory) ? memory : directory, STATE_FILE.session);
+}
 
 /** Writes down what was agreed; on return a killed daemon's successor will find it. */
 export function saveInit(directory: string, saved: SavedInit): void {

@@ -15,6 +15,7 @@
 # Signals: TERM, INT: unmount and end, once no container has a volume any more. USR2 after these: cut
 # containers off too. HUP: replace the daemon (upgrade).
 # Files in STATE_DIRECTORY: keeper.pid, daemon.pid, restarts, and what the daemon leaves to its successor.
+# Where that lies on a disk, the link 'memory' leads the daemon to a tmpfs: its descriptor 4.
 set -u
 
 volumes=
@@ -85,6 +86,22 @@ hide_volumes() {
   done
 }
 
+# Unsent changes that lie on a disk are written to it whenever anybody syncs there. So they get a tmpfs that is
+# mounted nowhere. It lasts while this process or a daemon has it open, and nothing is left when both are killed.
+provide_memory() {
+  [ "$(stat -f -c %T "$state")" != tmpfs ] || return 0
+  mkdir -p "$state/memory" || return 0
+  if ! mount -t tmpfs -o mode=0700,nosuid,nodev,noexec holdfast "$state/memory" 2>/dev/null; then
+    say "cannot mount a tmpfs: unsent changes are kept on the disk of $state, which is slower"
+    rmdir "$state/memory"
+    return 0
+  fi
+  exec 4<"$state/memory"
+  # More than once: an earlier keeper may have been killed right here.
+  while umount -l "$state/memory" 2>/dev/null; do :; done
+  rmdir "$state/memory" && ln -s /proc/self/fd/4 "$state/memory"
+}
+
 mount_device() {
   if ! (: <>/dev/fuse) 2>/dev/null; then
     say "cannot open /dev/fuse: load the fuse module, or give the container the device"
@@ -98,12 +115,14 @@ mount_device() {
     say "cannot mount at $mountpoint: a directory and the right to mount (root, CAP_SYS_ADMIN) are needed"
     exit 78
   fi
+  provide_memory
 }
 
 # Another connection: whatever an earlier one left has no meaning.
 forget_state() {
   rm -rf "$state/restarts" "$state/init.json" "$state/handles" "$state/locks" "$state/ended-locks" \
-    "$state/void.json" "$state/watermark" "$state/metrics.sock" "$state/session" "$state/unsent"
+    "$state/void.json" "$state/watermark" "$state/metrics.sock" "$state/session" "$state/unsent" \
+    "$state/memory"
 }
 
 start_daemon() {
