@@ -18,7 +18,7 @@ export interface CompactionParts {
   readonly space: SegmentSpace;
   readonly writer: SegmentWriter;
   readonly retention: Retention;
-  readonly room: Pick<Room, 'space'>;
+  readonly room: Pick<Room, 'unpromised' | 'checkMove'>;
   /**
    * Asked before the bytes of freed chunks go for good; those that are needed after all are brought back
    * when it resolves. Rejects when that cannot be known now.
@@ -91,7 +91,7 @@ export class Compaction {
     const { space, writer, retention, room } = this.#parts;
     const { deadFraction, deadFractionShort, shortFraction, reserveBytes } = CHUNK_STORE_LIMITS;
     const isHeld = await retention.held();
-    const { freeBytes, totalBytes } = await room.space();
+    const { freeBytes, totalBytes } = await room.unpromised();
     const now = performance.now();
     const isEligible = (number: number, live: number): boolean =>
       this.#kept.get(number) !== live && !isHeld(number) && (this.#unsure.get(number) ?? 0) <= now;
@@ -166,7 +166,8 @@ export class Compaction {
   }
 
   async #move(segment: number, records: readonly FoundRecord[]): Promise<void> {
-    const { files, index, writer } = this.#parts;
+    const { files, index, writer, room } = this.#parts;
+    await room.checkMove(records.reduce((sum, { head }) => sum + recordBytes(head.length), 0));
     await Promise.all(
       records.map(async ({ head, offset }) => {
         const bytes = Buffer.allocUnsafe(head.length);

@@ -5,7 +5,8 @@ import { join } from 'node:path';
 import { type ChunkId, HoldfastError, makeChunkId, type PartitionId } from '@holdfast/protocol';
 import { Registry } from 'prom-client';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { ChunkStore, type ChunkStoreOptions } from './store.ts';
+import { ChunkStore } from './store.ts';
+import type { ChunkStoreOptions } from './store-options.ts';
 
 const DAY_MS = 24 * 3_600_000;
 const PARTITION = 7 as PartitionId;

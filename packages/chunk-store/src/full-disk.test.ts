@@ -12,7 +12,8 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { scanSegment } from './scan.ts';
 import { SegmentFiles } from './segment-files.ts';
 import { type NewRecord, SegmentWriter } from './segment-writer.ts';
-import { ChunkStore, type ChunkStoreOptions } from './store.ts';
+import { ChunkStore } from './store.ts';
+import type { ChunkStoreOptions } from './store-options.ts';
 
 const MIB = 1 << 20;
 let counter = 0;

@@ -1,5 +1,6 @@
 export { type Digest, mixed } from './digests.ts';
 export { ChunkMetrics } from './metrics.ts';
+export type { PromiseLimits } from './promised-room.ts';
 export type { StoreSpace } from './room.ts';
 export {
   type ChunkRules,

@@ -20,7 +20,8 @@ import {
 import { Registry } from 'prom-client';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { SegmentFiles } from './segment-files.ts';
-import { ChunkStore, type ChunkStoreOptions } from './store.ts';
+import { ChunkStore } from './store.ts';
+import type { ChunkStoreOptions } from './store-options.ts';
 
 const SEGMENT_BYTES = 1 << 20;
 let counter = 0;

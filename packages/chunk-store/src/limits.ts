@@ -1,3 +1,8 @@
+import { LIMITS } from '@holdfast/protocol';
+
+/** What records take of the disk for each byte of chunks of 32 KiB or more, with head and padding. */
+const RECORD_FACTOR = 1.25;
+
 /** Limits of a chunk store, with the reason of each. */
 export const CHUNK_STORE_LIMITS = {
   /** Bytes of a segment file: small enough that compaction moves little, large enough that there are few. */
@@ -20,8 +25,16 @@ export const CHUNK_STORE_LIMITS = {
   openFilesMax: 64,
   /** Bytes of the disk that stay free, for the log and the metadata of the same disk. */
   reserveBytes: 64 * 2 ** 20,
-  /** Bytes free from which on writers may be told "yes" before their bytes are here. */
+  /** Bytes free, beside what is set aside for others, from which on writers may be told "yes" before their bytes are here. */
   ampleBytes: 2 ** 30,
+  recordFactor: RECORD_FACTOR,
+  /** Bytes set aside for such a mount: all that it may have promised, and what may be on its way before that. */
+  promisedBytes:
+    RECORD_FACTOR * (LIMITS.dirtyBytesMax + LIMITS.unsentBytesMax + LIMITS.unfinishedBytesMax),
+  /** Milliseconds for which they stay so: it promises, meets an outage, starts again, and meets another. */
+  promisedMs: LIMITS.roomKnownMs + 2 * LIMITS.operationWaitMs + LIMITS.sessionReturnMs,
+  /** Mounts for which room is set aside at a time; others store their bytes before they answer. */
+  holdersMax: 1024,
   /** Part of the reserve below which nothing is written at all: index and tombstones need some of it. */
   floorFraction: 0.25,
   /** Bytes free on the disk before an index that it was too full for is opened again. */

@@ -3,6 +3,7 @@ import type { StatsFs } from 'node:fs';
 import { stat, statfs } from 'node:fs/promises';
 import { HoldfastError } from '@holdfast/protocol';
 import { CHUNK_STORE_LIMITS } from './limits.ts';
+import { PromisedRoom, type PromiseLimits, type RoomClaim } from './promised-room.ts';
 import type { SegmentFiles } from './segment-files.ts';
 import type { SegmentSpace } from './segment-space.ts';
 import type { SegmentWriter } from './segment-writer.ts';
@@ -24,28 +25,57 @@ interface Look {
   readonly appendedBytes: number;
 }
 
-/** Keeps writes within the disk and the capacity, with a reserve for the log and the metadata. */
+interface Bounds {
+  readonly capacityBytes: number;
+  readonly reserveBytes: number;
+  readonly promises?: Partial<PromiseLimits> | undefined;
+}
+
+/**
+ * Keeps writes within the disk and the capacity, with a reserve for the log and the metadata, and out of
+ * the room that is promised to others.
+ */
 export class Room {
   readonly #directory: string;
   readonly #parts: { files: SegmentFiles; space: SegmentSpace; writer: SegmentWriter };
-  readonly #bounds: { readonly capacityBytes: number; readonly reserveBytes: number };
+  readonly #bounds: Bounds;
+  readonly #promised: PromisedRoom;
   #look: Look | undefined;
+  /** The last look is not good enough for a refusal. */
+  #isDoubted = false;
   #looking: Promise<Look> | undefined;
 
   constructor(
     directory: string,
     parts: { files: SegmentFiles; space: SegmentSpace; writer: SegmentWriter },
-    bounds: { readonly capacityBytes: number; readonly reserveBytes: number },
+    bounds: Bounds,
   ) {
     this.#directory = directory;
     this.#parts = parts;
     this.#bounds = bounds;
+    this.#promised = new PromisedRoom(() => performance.now(), bounds.promises);
   }
 
+  /** What is promised counts as free: it comes and goes with the writers. */
   async space(): Promise<StoreSpace> {
+    return this.#spaceBy(await this.#recentLook());
+  }
+
+  /** As {@link space}, but what is promised does not count as free. */
+  async unpromised(): Promise<StoreSpace> {
+    const space = await this.space();
+    return { ...space, freeBytes: Math.max(0, space.freeBytes - this.#promised.bytes) };
+  }
+
+  /** See PromisedRoom.grant. */
+  async grant(holder: string | undefined): Promise<boolean> {
+    const { freeBytes } = this.#spaceBy(await this.#recentLook());
+    return this.#promised.grant(freeBytes, holder);
+  }
+
+  #spaceBy(look: Look): StoreSpace {
     const { writer, space } = this.#parts;
     const { capacityBytes, reserveBytes } = this.#bounds;
-    const look = await this.#recentLook();
     const usedBytes = space.totalBytes;
     const written = writer.appendedBytes - look.appendedBytes + writer.pendingBytes;
     const onDisk = look.freeBytes - written - reserveBytes;
@@ -58,12 +88,37 @@ export class Room {
   }
 
   /** Throws ENOSPC when a record of so many bytes has no room. */
-  async check(bytes: number): Promise<void> {
-    if ((await this.space()).freeBytes >= bytes) return;
+  async check(bytes: number, claim?: RoomClaim): Promise<void> {
+    if (this.#promised.fits((await this.space()).freeBytes, bytes, claim)) return;
     // There may be room again since: nothing is refused on an old look.
-    this.#look = undefined;
-    if ((await this.space()).freeBytes >= bytes) return;
-    throw new HoldfastError(
+    this.#isDoubted = true;
+    if (this.#promised.fits((await this.space()).freeBytes, bytes, claim)) return;
+    throw this.#noRoom();
+  }
+
+  /**
+   * To be called after {@link check}, with no await before the record is appended: records that were checked
+   * together have all seen the same room. Throws ENOSPC when this one would take what is promised.
+   */
+  take(bytes: number, claim?: RoomClaim): void {
+    if (this.#look === undefined || this.#promised.bytes === 0) return;
+    const { freeBytes } = this.#spaceBy(this.#look);
+    if (!this.#promised.take(freeBytes, bytes, claim)) throw this.#noRoom();
+  }
+
+  /**
+   * Throws ENOSPC when compaction must not copy so many bytes now. It gives room back, so it may borrow as much of
+   * what is promised as it may of the reserve, and no more.
+   */
+  async checkMove(bytes: number): Promise<void> {
+    const promised = this.#promised.bytes;
+    if (promised === 0 || bytes === 0) return;
+    const { freeBytes } = await this.space();
+    if (freeBytes + this.#bounds.reserveBytes / 2 < promised + bytes) throw this.#noRoom();
+  }
+
+  #noRoom(): HoldfastError {
+    return new HoldfastError(
       'ENOSPC',
       `the chunk store in ${this.#directory} has no room left; add a disk or a peer, or delete data`,
     );
@@ -76,15 +131,15 @@ export class Room {
   async checkFloor(): Promise<void> {
     const floor = this.#bounds.reserveBytes * CHUNK_STORE_LIMITS.floorFraction;
     if ((await this.#recentLook()).diskFreeBytes >= floor) return;
-    this.#look = undefined;
+    this.#isDoubted = true;
     if ((await this.#recentLook()).diskFreeBytes >= floor) return;
     throw new HoldfastError('ENOSPC', `the disk of ${this.#directory} is full; free some of it`);
   }
 
   async #recentLook(): Promise<Look> {
     const now = performance.now();
-    if (this.#look !== undefined && now - this.#look.atMs <= CHUNK_STORE_LIMITS.spaceValidMs)
-      return this.#look;
+    const look = this.#isDoubted ? undefined : this.#look;
+    if (look !== undefined && now - look.atMs <= CHUNK_STORE_LIMITS.spaceValidMs) return look;
     this.#looking ??= this.#lookAgain(now).finally(() => {
       this.#looking = undefined;
     });
@@ -97,6 +152,7 @@ export class Room {
     const { bavail, blocks, bsize } = disk;
     // No await from here: the writer's figures belong together.
     const ahead = segment === writer.segment ? Math.max(0, setAside - writer.offset) : 0;
+    this.#isDoubted = false;
     this.#look = {
       atMs,
       totalBytes: blocks * bsize,

@@ -89,6 +89,8 @@ describe('the chunk service', () => {
       ['chunk.write', { chunk: 'x', epoch: 1 }],
       ['chunk.write', { chunk: [chunk], epoch: 1 }],
       ['chunk.write', { chunk, epoch: 1, copies: -1 }],
+      ['chunk.write', { chunk, epoch: 1, claim: { holder: 'a', keepBytes: -1 } }],
+      ['chunk.write', { chunk, epoch: 1, claim: { holder: 'a'.repeat(33), keepBytes: 0 } }],
       ['chunk.write', {}],
       ['chunk.read', { chunk: 7, offset: 0, length: 1 }],
       ['chunk.read', { chunk, offset: 0.5, length: 1 }],

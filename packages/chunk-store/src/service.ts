@@ -30,8 +30,14 @@ const PARTITION = z
   .max(PARTITION_COUNT - 1) as unknown as z.ZodType<PartitionId>;
 const BYTES = z.int().min(0).max(LIMITS.chunkBytesMax);
 const READ = shapeOf(z.strictObject({ chunk: CHUNK, offset: BYTES, length: BYTES }));
+const CLAIM = z.strictObject({ holder: z.string().min(1).max(32), keepBytes: z.int().min(0) });
 const WRITE = shapeOf(
-  z.strictObject({ chunk: CHUNK, epoch: EPOCH, copies: z.int().min(0).max(255).optional() }),
+  z.strictObject({
+    chunk: CHUNK,
+    epoch: EPOCH,
+    copies: z.int().min(0).max(255).optional(),
+    claim: CLAIM.optional(),
+  }),
 );
 const PLACE = shapeOf(z.strictObject({ chunk: CHUNK }));
 const LIST = shapeOf(
@@ -145,16 +151,13 @@ function serveWrites(server: WireServer, store: ChunkStore, rules: ChunkRules): 
     ['node', 'client'],
     WRITE,
     async ({ header, body, checksums, peer }) => {
-      const { chunk, epoch, copies } = header;
+      const { chunk, epoch, copies, claim } = header;
       rules.admit({ chunk, epoch, role: peer.role });
-      const write = store.write(chunk, body, copies ?? 0, checksums);
+      const write = store.write(chunk, body, copies ?? 0, checksums, claim);
       underWay.add(write);
       await write.finally(() => underWay.delete(write));
-      const { freeBytes } = await store.space();
-      return {
-        header: { hasAmpleRoom: freeBytes >= CHUNK_STORE_LIMITS.ampleBytes },
-        isDoneWithBody: true,
-      };
+      const hasAmpleRoom = await store.grantRoom(claim?.holder);
+      return { header: { hasAmpleRoom }, isDoneWithBody: true };
     },
   );
   server.handle('chunk.digest', ['node'], DIGEST, async ({ header: since }) => {

@@ -14,7 +14,8 @@ import { type ChunkId, makeChunkId, type PartitionId } from '@holdfast/protocol'
 import { Registry } from 'prom-client';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { recordBytes } from './record.ts';
-import { ChunkStore, type ChunkStoreOptions } from './store.ts';
+import { ChunkStore } from './store.ts';
+import type { ChunkStoreOptions } from './store-options.ts';
 
 const SEGMENT_BYTES = 1 << 20;
 let counter = 0;

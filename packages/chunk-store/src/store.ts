@@ -10,7 +10,6 @@ import {
   LIMITS,
   type PartitionId,
 } from '@holdfast/protocol';
-import type { Registry } from 'prom-client';
 import { ChunkIndex, type ChunkPlace, isIndexFailure } from './chunk-index.ts';
 import { Compaction } from './compaction.ts';
 import { PartitionDigests } from './digests.ts';
@@ -19,6 +18,7 @@ import { FreedChunks } from './freed-chunks.ts';
 import { Ledger } from './ledger.ts';
 import { CHUNK_STORE_LIMITS } from './limits.ts';
 import { ChunkMetrics } from './metrics.ts';
+import type { RoomClaim } from './promised-room.ts';
 import { RECORD_ALIGNMENT, type RecordHead, recordBytes } from './record.ts';
 import { RecordReader } from './record-reader.ts';
 import { recover } from './recovery.ts';
@@ -34,34 +34,8 @@ import {
   SegmentWriter,
   tombstone,
 } from './segment-writer.ts';
+import type { ChunkStoreOptions } from './store-options.ts';
 import { WantedCopies } from './wanted-copies.ts';
-
-/** Options of {@link ChunkStore.open}. */
-export interface ChunkStoreOptions {
-  /** Where metrics are registered. */
-  readonly registry: Registry;
-  /** Bytes that chunks may take; 0: all of the disk but the reserve. */
-  readonly capacityBytes?: number;
-  /** For tests. */
-  readonly segmentBytes?: number;
-  readonly reserveBytes?: number;
-  readonly moveBytesPerSecond?: number;
-  readonly checkpointBytes?: number;
-  /** Milliseconds for which the bytes of freed chunks stay while there is room. A day. */
-  readonly retentionMs?: number;
-  /** Milliseconds since the epoch. */
-  readonly nowMs?: () => number;
-  /** See CompactionParts. */
-  readonly beforeLoss?: (chunks: readonly ChunkId[]) => Promise<unknown>;
-  /** Told of a freed chunk that was asked for and is still here. */
-  readonly onFreedRead?: (chunk: ChunkId) => void;
-  /** Told that the index is damaged: it is made anew when the store is opened again, which should be soon. */
-  readonly onIndexDamage?: (error: unknown) => void;
-  /** Told of damage found, once for each place. */
-  readonly onDamage?: (fields: Readonly<Record<string, unknown>>) => void;
-  /** Told once when the disk has failed: chunks can be read, and none written until it is opened anew. */
-  readonly onFailure?: (error: HoldfastError) => void;
-}
 
 /** A chunk as a listing shows it. `copies` 0: one on every replica of its partition. */
 export interface ListedChunk {
@@ -140,7 +114,7 @@ export class ChunkStore {
     this.#room = new Room(
       directory,
       { files, space, writer: this.#writer },
-      { capacityBytes, reserveBytes },
+      { capacityBytes, reserveBytes, promises: options.promises },
     );
     this.#compaction = new Compaction({
       files,
@@ -250,14 +224,15 @@ export class ChunkStore {
    * Stores a chunk (1 … LIMITS.chunkBytesMax bytes, which must not change meanwhile); durable when it
    * resolves. Again with the same bytes: success. `copies`: how many the chunk is to have, 0: one on
    * every replica of its partition. `blocks`: the checksum of each block, when bytes and checksums are known to
-   * belong together. Throws CORRUPT for other bytes under a known id, CHUNK_FREED for
-   * one that was deleted, ENOSPC, OVERLOADED, DISK_FAILED, BAD_REQUEST.
+   * belong together. `claim`: it may take room that {@link grantRoom} has set aside.
+   * Throws CORRUPT for other bytes under a known id, CHUNK_FREED for one that was deleted, ENOSPC, OVERLOADED, DISK_FAILED, BAD_REQUEST.
    */
   async write(
     chunk: ChunkId,
     bytes: Uint8Array,
     copies = 0,
     blocks: readonly number[] = blockChecksums(bytes),
+    claim?: RoomClaim,
   ): Promise<void> {
     if (!isChunkId(chunk) || bytes.length === 0 || bytes.length > LIMITS.chunkBytesMax) {
       throw new HoldfastError(
@@ -269,7 +244,7 @@ export class ChunkStore {
       throw new HoldfastError('BAD_REQUEST', 'a chunk has 0 to 255 copies');
     const head = { kind: 'chunk' as const, chunk, length: bytes.length, copies, blocks };
     const earlier = this.#writing.get(chunk) ?? Promise.resolve();
-    const write = earlier.catch(() => undefined).then(() => this.#write(head, bytes));
+    const write = earlier.catch(() => undefined).then(() => this.#write(head, bytes, claim));
     this.#writing.set(chunk, write);
     try {
       await write;
@@ -278,7 +253,7 @@ export class ChunkStore {
     }
   }
 
-  async #write(head: RecordHead, bytes: Uint8Array): Promise<void> {
+  async #write(head: RecordHead, bytes: Uint8Array, claim: RoomClaim | undefined): Promise<void> {
     const { chunk, blocks } = head;
     const known = this.#parts.index.get(chunk);
     if (known !== undefined) {
@@ -292,18 +267,19 @@ export class ChunkStore {
         return;
       }
     }
-    await this.#checkRoom(bytes.length);
+    await this.#checkRoom(bytes.length, claim);
     // After the last await, so that no deletion comes in between.
     if (this.#deleting.has(chunk) || this.isFreed(chunk))
       throw new HoldfastError('CHUNK_FREED', `chunk ${chunk} was deleted`);
+    this.#room.take(recordBytes(bytes.length), claim);
     await this.#writer.append({ head, bytes });
     this.#metrics.writtenBytes.inc(bytes.length);
   }
 
   /** What is kept of freed chunks gives way. */
-  async #checkRoom(length: number): Promise<void> {
+  async #checkRoom(length: number, claim?: RoomClaim): Promise<void> {
     try {
-      await this.#room.check(recordBytes(length));
+      await this.#room.check(recordBytes(length), claim);
     } catch (error) {
       this.#compaction.soon();
       throw error;
@@ -420,6 +396,11 @@ export class ChunkStore {
   /** Bytes of the disk that chunks may use in all, that are free, and that records take. */
   space(): Promise<StoreSpace> {
     return this.#room.space();
+  }
+
+  /** Whether there is ample room. If so, some is set aside for `holder`, until it lapses or the store is closed. */
+  grantRoom(holder: string | undefined): Promise<boolean> {
+    return this.#room.grant(holder);
   }
 
   /** Rewrites the live records of the deadest segment, if one is dead enough; resolves when done. One at a time. */

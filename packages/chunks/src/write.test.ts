@@ -3,6 +3,7 @@ import {
   HoldfastError,
   PARTITION_COUNT,
   type PeerNumber,
+  partitionOf,
 } from '@holdfast/protocol';
 import { expect, it } from 'vitest';
 import type { ChunkCluster, ChunkConnection } from './cluster.ts';
@@ -83,4 +84,23 @@ it.each([
   await stored;
   await new Promise(setImmediate);
   expect([writer.hasAmpleRoom(policy), writer.isShort]).toEqual([has, !has]);
+});
+
+it('finds the one partition whose peers have room for a chunk that was promised', async () => {
+  const peers = [1, 2, 3].map((number) => ({ number, state: 'up' }));
+  const partitions = Array.from({ length: PARTITION_COUNT }, (_, at) => ({
+    replicas: at === 77 ? [1, 2] : [1, 3],
+  }));
+  const to = (peer: PeerNumber): ChunkConnection =>
+    ({
+      call: async () => {
+        if (peer === 3) throw new HoldfastError('ENOSPC');
+        return { header: {}, body: new Uint8Array() };
+      },
+    }) as ChunkConnection;
+  const map = { epoch: 1, peers, partitions } as unknown as ClusterMap;
+  const writer = new ChunkWriter({ ...threePeers().cluster, map, connections: { to } });
+  const policy = { replicas: 2, minReplicas: 2 };
+  const chunk = await writer.store(Buffer.from('bytes'), policy, { isPromised: true });
+  expect(partitionOf(chunk)).toBe(77);
 });

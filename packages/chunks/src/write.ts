@@ -7,6 +7,7 @@ import {
   type ClusterMap,
   codeOf,
   HoldfastError,
+  LIMITS,
   makeChunkId,
   PARTITION_COUNT,
   type PartitionId,
@@ -19,18 +20,18 @@ import type { ChunkCluster } from './cluster.ts';
 
 /** Milliseconds for one replica to take and flush a chunk. */
 const WRITE_MS_MAX = 10_000;
-/** Bytes whose copies may still be under way after their writes were answered; then writes wait. */
-const UNFINISHED_BYTES_MAX = 64 * 2 ** 20;
 /** Partitions looked at to find one whose replicas are all up. */
 const PARTITION_TRIES = 32;
 /** Spreads consecutive chunks over the partitions (odd, so that every partition has its turn). */
 const PARTITION_STRIDE = 7_919;
 
-/**
- * Milliseconds for which it counts that peers said that they have much room: they cannot take in so much more in
- * the meantime, whoever else writes.
- */
-const ROOM_KNOWN_MS = 5_000;
+/** A writer that tells programs of bytes before they are stored. Peers that say they have much room set some aside for it. */
+export interface Promiser {
+  /** 1 … 32 characters: the same for a process that goes on with its promises, and for nobody else. */
+  readonly holder: string;
+  /** Bytes that programs were told of, and that may still need room in chunks. */
+  readonly owedBytes: () => number;
+}
 
 /** How many copies of a chunk are wanted, and how many must be durable before a write is answered. */
 export interface CopyPolicy {
@@ -42,6 +43,8 @@ export interface CopyPolicy {
 export interface StoringOptions {
   /** Under which id the bytes are wanted: see {@link ChunkWriter.newChunk}. */
   readonly chunk?: ChunkId;
+  /** Programs were told of the bytes: they may take all the room that is set aside for the {@link Promiser}. */
+  readonly isPromised?: boolean;
   readonly signal?: AbortSignal | undefined;
   /**
    * Called when all peers have answered that they have the bytes, which may be after the end of the call: the
@@ -63,6 +66,7 @@ interface Place {
 export class ChunkWriter {
   readonly #cluster: ChunkCluster;
   readonly #nowMs: () => number;
+  readonly #promiser: Promiser | undefined;
   readonly #writer = randomBytes(6).toString('hex');
   #counter = 0;
   /** The second in which chunks are made, as their ids say. */
@@ -75,8 +79,9 @@ export class ChunkWriter {
   #neededMax = 1;
   #waiting: (() => void)[] = [];
 
-  /** `nowMs`: milliseconds since the epoch. */
-  constructor(cluster: ChunkCluster, nowMs = (): number => Date.now()) {
+  /** `nowMs`: milliseconds since the epoch. Without `promiser` no room is set aside. */
+  constructor(cluster: ChunkCluster, nowMs = (): number => Date.now(), promiser?: Promiser) {
+    this.#promiser = promiser;
     this.#cluster = cluster;
     this.#nowMs = nowMs;
   }
@@ -104,7 +109,7 @@ export class ChunkWriter {
   async store(
     bytes: Uint8Array,
     policy: CopyPolicy,
-    { chunk, signal, onTaken }: StoringOptions = {},
+    { chunk, isPromised = false, signal, onTaken }: StoringOptions = {},
   ): Promise<ChunkId> {
     await this.#cluster.ready(signal);
     await this.#room(bytes.length);
@@ -114,11 +119,14 @@ export class ChunkWriter {
     let hasFailed = false;
     for (let wanted = chunk; ; wanted = undefined) {
       const { map } = this.#cluster;
+      const isLastResort = isPromised && noRoom !== undefined;
       const place =
-        wanted === undefined ? this.#place(map, policy, full) : placeOf(map, policy, wanted);
+        wanted === undefined
+          ? this.#place(map, policy, full, isLastResort)
+          : placeOf(map, policy, wanted);
       if (noRoom !== undefined && place.peers.some((peer) => full.has(peer))) throw noRoom;
       try {
-        await this.#send(place, bytes, full, hasFailed ? undefined : onTaken);
+        await this.#send(place, { bytes, isPromised }, full, hasFailed ? undefined : onTaken);
         return place.chunk;
       } catch (error) {
         hasFailed = true;
@@ -159,15 +167,19 @@ export class ChunkWriter {
     const nowMs = this.#nowMs();
     return this.#cluster.map.peers.filter(({ state, number }) => {
       const agoMs = nowMs - (this.#ampleAtMs.get(number) ?? Number.NEGATIVE_INFINITY);
-      return state === 'up' && agoMs >= 0 && agoMs <= ROOM_KNOWN_MS;
+      return state === 'up' && agoMs >= 0 && agoMs <= LIMITS.roomKnownMs;
     }).length;
   }
 
-  /** A new chunk in the next partition whose replicas are all up and have room, if there is one nearby. */
+  /**
+   * A new chunk in the next partition whose replicas are all up and have room, if there is one nearby. `isLastResort`:
+   * one with enough of them is looked for everywhere, since only a few peers may have set room aside.
+   */
   #place(
     map: ClusterMap,
     { replicas, minReplicas }: CopyPolicy,
     full: ReadonlySet<PeerNumber>,
+    isLastResort = false,
   ): Place {
     const up = new Set(
       map.peers
@@ -175,16 +187,15 @@ export class ChunkWriter {
         .map(({ number }) => number),
     );
     let best: { partition: number; row: readonly PeerNumber[]; up: PeerNumber[] } | undefined;
-    for (
-      let i = 0;
-      i < PARTITION_TRIES && (best === undefined || best.up.length < best.row.length);
-      i++
-    ) {
+    const triesMax = isLastResort && up.size >= minReplicas ? PARTITION_COUNT : PARTITION_TRIES;
+    for (let i = 0; i < triesMax; i++) {
       this.#partition = (this.#partition + PARTITION_STRIDE) % PARTITION_COUNT;
       const row = placementOf(map, this.#partition as PartitionId).replicas.slice(0, replicas);
       const alive = row.filter((peer) => up.has(peer));
       if (best === undefined || alive.length > best.up.length)
         best = { partition: this.#partition, row, up: alive };
+      if (best.up.length === best.row.length) break;
+      if (i >= PARTITION_TRIES && best.up.length >= minReplicas) break;
     }
     if (best === undefined || best.row.length === 0) {
       throw new HoldfastError('NO_REPLICA', 'the cluster map places no replica for new chunks');
@@ -221,7 +232,7 @@ export class ChunkWriter {
   /** `full`: gets the peers that have no room. */
   async #send(
     place: Place,
-    bytes: Uint8Array,
+    { bytes, isPromised }: { readonly bytes: Uint8Array; readonly isPromised: boolean },
     full: Set<PeerNumber>,
     onTaken: (() => void) | undefined,
   ): Promise<void> {
@@ -229,11 +240,12 @@ export class ChunkWriter {
     this.#neededMax = Math.max(this.#neededMax, needed);
     this.#unfinishedBytes += bytes.length;
     const checked = { body: bytes, checksums: blockChecksums(bytes) };
+    const asked = { chunk, copies: place.copies, ...this.#claim(isPromised) };
     let durable = 0;
     const failures: unknown[] = [];
     await new Promise<void>((resolve, reject) => {
       const copies = peers.map((peer) =>
-        this.#copy(place, checked, peer).then(
+        this.#copy(asked, checked, peer).then(
           () => {
             if (++durable === needed) resolve();
           },
@@ -253,15 +265,22 @@ export class ChunkWriter {
     });
   }
 
+  /** What nobody was told of may take the writer's room too, but for what is owed: else a disk would seem full early. */
+  #claim(isPromised: boolean): { claim?: { holder: string; keepBytes: number } } {
+    if (this.#promiser === undefined) return {};
+    const { holder, owedBytes } = this.#promiser;
+    return { claim: { holder, keepBytes: isPromised ? 0 : owedBytes() } };
+  }
+
   async #copy(
-    { chunk, copies }: Place,
+    asked: { readonly chunk: ChunkId; readonly copies: number },
     checked: { readonly body: Uint8Array; readonly checksums: readonly number[] },
     peer: PeerNumber,
   ): Promise<void> {
     const connection = this.#cluster.connections.to(peer, 'bulk');
     if (connection === undefined)
       throw new HoldfastError('UNREACHABLE', `the address of peer ${peer} is not known`);
-    const header = { chunk, copies, epoch: this.#cluster.map.epoch };
+    const header = { ...asked, epoch: this.#cluster.map.epoch };
     const options = { ...checked, deadlineMs: WRITE_MS_MAX };
     const answer = await connection.call<{ hasAmpleRoom?: boolean }>(
       'chunk.write',
@@ -273,7 +292,7 @@ export class ChunkWriter {
   }
 
   async #room(bytes: number): Promise<void> {
-    while (this.#unfinishedBytes > 0 && this.#unfinishedBytes + bytes > UNFINISHED_BYTES_MAX) {
+    while (this.#unfinishedBytes > 0 && this.#unfinishedBytes + bytes > LIMITS.unfinishedBytesMax) {
       await new Promise<void>((resolve) => this.#waiting.push(resolve));
     }
   }

@@ -1,4 +1,5 @@
 /** The entry to the library: connects to a cluster and offers its volumes, snapshots, repositories and file system. */
+import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { totalmem } from 'node:os';
 import { join } from 'node:path';
@@ -90,6 +91,11 @@ async function callPeer(
   const client = connections.to(peer, 'intents');
   if (client === undefined) throw new HoldfastError('UNREACHABLE');
   await client.call(method, header, { deadlineMs: INTENT_MS_MAX });
+}
+
+/** For whom peers set room aside: the next process with this journal has the same promises to keep. */
+function holderOf(host: string, journalDirectory: string): string {
+  return createHash('sha256').update(`${host}\0${journalDirectory}`).digest('hex').slice(0, 16);
 }
 
 /** A program's door to a cluster. */
@@ -212,9 +218,16 @@ export class ClusterClient {
 
   #makeFileSystem(): FileSystem {
     const { cacheBytes = cacheBytesMax(), journalDirectory } = this.#options;
-    const contents = new DirtyChunks({
+    const log = new ChangeLog(journalDirectory);
+    const owedBytes = (): number => contents.dirtyBytes + log.unsentBytes;
+    // Without a journal nothing is promised, so nothing is set aside for clients that come and go.
+    const promiser =
+      journalDirectory === undefined
+        ? undefined
+        : { holder: holderOf(this.cluster.identity.name, journalDirectory), owedBytes };
+    const contents: DirtyChunks = new DirtyChunks({
       directory: journalDirectory && join(journalDirectory, 'dirty'),
-      writer: new ChunkWriter(this.cluster),
+      writer: new ChunkWriter(this.cluster, () => Date.now(), promiser),
       source: new SegmentCache(
         new ChunkReader(this.cluster, (bytes) => RECEIVED_BODIES.take(bytes)),
         cacheBytes,
@@ -226,7 +239,7 @@ export class ClusterClient {
     const isCached = (volume: VolumeNumber): boolean => this.#fileSystem?.isCached(volume) === true;
     const session = new WriteBehind({
       session: this.#beginSession(),
-      log: new ChangeLog(journalDirectory),
+      log,
       isForBulkOnly: journalDirectory === undefined,
       intents: {
         call: (peer, method, header) => callPeer(this.cluster, peer, { method, header }),

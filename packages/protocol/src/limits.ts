@@ -29,6 +29,14 @@ export const LIMITS = {
   batchStepsMax: 1024,
   /** Steps that a host may have done to a volume and not sent; then programs wait. */
   unsentStepsMax: 8192,
+  /** Bytes of such steps, of all volumes of a mount: the small writes among them may be packed into chunks. */
+  unsentBytesMax: 32 * 1024 * 1024,
+  /** Bytes of chunks that a mount has told programs of and not stored yet; then programs wait. */
+  dirtyBytesMax: 32 * 1024 * 1024,
+  /** Bytes of a writer's chunks of which some copy is still under way; then its writes wait. */
+  unfinishedBytesMax: 64 * 1024 * 1024,
+  /** Milliseconds for which a mount makes promises on a peer's word that it has set room aside. */
+  roomKnownMs: 5_000,
   /** Answers of one session kept for retries; a session has at most so many requests in flight. */
   sessionRequestsMax: 1024,
   /** Milliseconds without a sign of life after which a session is fenced. */

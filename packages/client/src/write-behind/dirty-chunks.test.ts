@@ -197,6 +197,18 @@ describe('dirty chunks', () => {
     expect(Buffer.concat(seen).toString()).toBe('bbb');
   });
 
+  it('are not promised when room has become short while their program waited', async () => {
+    const dirty = open();
+    const { chunk } = await dirty.write(Buffer.alloc(32 * MiB), VOLUME);
+    const waiting = dirty.write(Buffer.from('bytes'), VOLUME);
+    expect(await isPending(waiting)).toBe(true);
+    hasAmpleRoom = false;
+    storing.get(chunk)?.resolve(chunk);
+    expect(await isPending(waiting)).toBe(true);
+    storing.get(idOf(2))?.reject(new HoldfastError('ENOSPC'));
+    await expect(waiting).rejects.toMatchObject({ code: 'ENOSPC' });
+  });
+
   it('do not exist where changes are not sent later, or room is short', async () => {
     const dirty = open();
     isBehind = false;

@@ -5,6 +5,7 @@ import {
   type ChunkId,
   type ExtentWrite,
   HoldfastError,
+  LIMITS,
   type Operation,
   type VolumeNumber,
   type VolumeRecord,
@@ -15,8 +16,6 @@ import type { ChunkSource } from '../file-system/extent-bytes.ts';
 import type { ChunkSink } from '../file-system/file-data.ts';
 import { ChunkFiles } from './chunk-files.ts';
 
-/** Bytes that may be dirty; then writers wait. */
-const DIRTY_BYTES_MAX = 32 * 2 ** 20;
 /** Chunks that are being stored at a time: a peer receives the next ones while it flushes several together. */
 const STORING_MAX = 16;
 
@@ -24,6 +23,8 @@ const STORING_MAX = 16;
 interface DirtyChunk {
   readonly bytes: Uint8Array;
   readonly policy: CopyPolicy;
+  /** False: its program waits until it is stored after all. */
+  readonly isPromised: boolean;
   /** Resolves with the id under which it is stored. */
   stored: Promise<ChunkId>;
   hasFailed: boolean;
@@ -55,7 +56,7 @@ export class DirtyChunks implements ChunkSink, ChunkSource {
   readonly #dirty = new Map<ChunkId, DirtyChunk>();
   readonly #files: ChunkFiles | undefined;
   readonly #buffers = new BodyBuffers();
-  readonly #storing = new Budget({ items: STORING_MAX, bytes: DIRTY_BYTES_MAX });
+  readonly #storing = new Budget({ items: STORING_MAX, bytes: LIMITS.dirtyBytesMax });
   #dirtyBytes = 0;
   #waiting: PromiseWithResolvers<void>[] = [];
 
@@ -66,7 +67,7 @@ export class DirtyChunks implements ChunkSink, ChunkSource {
     this.#files = directory === undefined ? undefined : new ChunkFiles(directory);
     for (const { chunk, bytes, policy } of this.#files?.found() ?? []) {
       this.#dirtyBytes += bytes.length;
-      this.#add(chunk, bytes, policy);
+      this.#add(chunk, bytes, policy, true);
     }
   }
 
@@ -97,8 +98,9 @@ export class DirtyChunks implements ChunkSink, ChunkSource {
     const own = this.#buffers.copyOf(bytes);
     const chunk = writer.newChunk(policy);
     await this.#room(own.length, signal);
-    const isNoted = this.#files.add({ chunk, bytes: own, policy });
-    const { stored } = this.#add(chunk, own, policy);
+    // Asked again: what peers have set aside is for the dirty chunks, and not for all who waited behind them.
+    const isNoted = writer.hasAmpleRoom(policy) && this.#files.add({ chunk, bytes: own, policy });
+    const { stored } = this.#add(chunk, own, policy, isNoted);
     if (isNoted) return { chunk, chunkLength: own.length };
     try {
       return { chunk: await stored, chunkLength: own.length };
@@ -154,10 +156,10 @@ export class DirtyChunks implements ChunkSink, ChunkSource {
     return this.#options.writer.isShort;
   }
 
-  /** Makes bytes durable that no program waits for. */
+  /** Makes bytes durable that programs were told of. */
   async store(bytes: Uint8Array, volume: VolumeNumber): Promise<ChunkId> {
     const { writer, policyOf } = this.#options;
-    return writer.store(bytes, await policyOf(volume));
+    return writer.store(bytes, await policyOf(volume), { isPromised: true });
   }
 
   /** The shard knows of an operation, or never will: nothing is kept for it. */
@@ -165,23 +167,23 @@ export class DirtyChunks implements ChunkSink, ChunkSource {
     for (const chunk of chunksIn(operation)) this.#drop(chunk);
   }
 
-  #add(chunk: ChunkId, bytes: Uint8Array, policy: CopyPolicy): DirtyChunk {
+  #add(chunk: ChunkId, bytes: Uint8Array, policy: CopyPolicy, isPromised: boolean): DirtyChunk {
     const stored = Promise.resolve(chunk);
-    const dirty: DirtyChunk = { bytes, policy, stored, hasFailed: false, readers: 1 };
+    const dirty: DirtyChunk = { bytes, policy, isPromised, stored, hasFailed: false, readers: 1 };
     this.#dirty.set(chunk, dirty);
     this.#begin(chunk, dirty);
     return dirty;
   }
 
   #begin(chunk: ChunkId, dirty: DirtyChunk): void {
-    const { bytes, policy } = dirty;
+    const { bytes, policy, isPromised } = dirty;
     const { writer } = this.#options;
     dirty.hasFailed = false;
     dirty.readers += 1;
     // After a failure this is never called: a connection may hold on to the bytes.
     const onTaken = (): void => this.#unread(dirty);
     dirty.stored = this.#storing.spend(bytes.length, () =>
-      writer.store(bytes, policy, { chunk, onTaken }),
+      writer.store(bytes, policy, { chunk, isPromised, onTaken }),
     );
     dirty.stored.then(
       (id) => {
@@ -212,7 +214,7 @@ export class DirtyChunks implements ChunkSink, ChunkSource {
 
   /** Resolves when so many more bytes may be dirty, and counts them. Throws what keeps the others from being stored, and EINTR. */
   async #room(bytes: number, signal: AbortSignal | undefined): Promise<void> {
-    while (this.#dirtyBytes > 0 && this.#dirtyBytes + bytes > DIRTY_BYTES_MAX) {
+    while (this.#dirtyBytes > 0 && this.#dirtyBytes + bytes > LIMITS.dirtyBytesMax) {
       for (const [chunk, dirty] of this.#dirty) if (dirty.hasFailed) this.#begin(chunk, dirty);
       const room = Promise.withResolvers<void>();
       const interrupt = (): void => room.reject(new HoldfastError('EINTR'));

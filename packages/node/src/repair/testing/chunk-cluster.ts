@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { ChunkStore, serveChunks } from '@holdfast/chunk-store';
+import { ChunkStore, type PromiseLimits, serveChunks } from '@holdfast/chunk-store';
 import {
   type ChunkId,
   type ClusterMap,
@@ -40,6 +40,12 @@ export interface ChunkPeer {
   /** It answers nobody any more, though its port takes connections. */
   cut(): Promise<void>;
   close(): Promise<void>;
+}
+
+/** The room of a peer's store. */
+interface StoreRoom {
+  readonly capacityBytes?: number;
+  readonly promises?: Partial<PromiseLimits>;
 }
 
 /** Stores on real disks and connections in one process; the registry is a state without a log. */
@@ -89,11 +95,12 @@ export class TestChunkPeers {
   }
 
   /** Another peer joins and is up; `repairs` false: it only serves. */
-  async add(
-    o: { readonly repairs?: boolean; readonly capacityBytes?: number } = {},
-  ): Promise<ChunkPeer> {
+  async add({
+    repairs,
+    ...room
+  }: StoreRoom & { readonly repairs?: boolean } = {}): Promise<ChunkPeer> {
     const number = (this.peers.length + 1) as PeerNumber;
-    const peer = await this.#start(number, o.capacityBytes);
+    const peer = await this.#start(number, room);
     this.peers.push(peer);
     const facts = {
       name: `peer-${number}`,
@@ -113,11 +120,11 @@ export class TestChunkPeers {
       this.change({ op: 'register-peer', peer: facts, serial });
       this.change({ op: 'set-peer-state', peer: number, state: 'up' });
     }
-    if (o.repairs !== false) peer.repair.start();
+    if (repairs !== false) peer.repair.start();
     return peer;
   }
 
-  async #start(number: PeerNumber, capacityBytes = 0): Promise<ChunkPeer> {
+  async #start(number: PeerNumber, room: StoreRoom): Promise<ChunkPeer> {
     const holder: { peer?: ChunkPeer } = {};
     const map = (): ClusterMap | undefined => holder.peer?.map;
     const tls = this.authority.issue('node', String(number));
@@ -125,7 +132,7 @@ export class TestChunkPeers {
     const metrics = new Registry();
     const store = await ChunkStore.open(directory, {
       registry: metrics,
-      capacityBytes,
+      ...room,
       segmentBytes: 1 << 20,
       reserveBytes: 0,
       onDamage: () => holder.peer?.repair.wake(),

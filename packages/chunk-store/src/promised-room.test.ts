@@ -1,0 +1,116 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { type ChunkId, makeChunkId, type PartitionId } from '@holdfast/protocol';
+import { Registry } from 'prom-client';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { PromisedRoom, type RoomClaim } from './promised-room.ts';
+import { recordBytes } from './record.ts';
+import { ChunkStore } from './store.ts';
+
+const of = (holder: string, keepBytes = 0): RoomClaim => ({ holder, keepBytes });
+
+describe('the count of promised room', () => {
+  const LIMITS = { ampleBytes: 1_000, promisedBytes: 100, promisedMs: 50, holdersMax: 3 };
+  let nowMs: number;
+  let room: PromisedRoom;
+
+  beforeEach(() => {
+    nowMs = 0;
+    room = new PromisedRoom(() => nowMs, LIMITS);
+  });
+
+  it('grants while there is ample room beside the shares of others', () => {
+    expect(room.grant(999, 'a')).toBe(false);
+    expect([room.grant(1_000, 'a'), room.grant(1_000, 'a')]).toEqual([true, true]);
+    expect([room.grant(1_099, 'b'), room.grant(1_099, undefined)]).toEqual([false, false]);
+    expect([room.grant(1_100, undefined), room.bytes]).toEqual([true, 100]);
+    expect([room.grant(1_100, 'b'), room.bytes]).toEqual([true, 200]);
+  });
+
+  it('has a bound on holders, and goes on with those that it has', () => {
+    const granted = ['a', 'b', 'c', 'd', 'a'].map((holder) => room.grant(9_000, holder));
+    expect([granted, room.bytes]).toEqual([[true, true, true, false, true], 300]);
+  });
+
+  it('lets a share lapse some time after its last grant, and not at a refusal', () => {
+    for (const holder of ['a', 'b']) room.grant(9_000, holder);
+    nowMs = 30;
+    room.grant(9_000, 'a');
+    nowMs = 49;
+    expect([room.grant(0, 'b'), room.bytes]).toEqual([false, 200]);
+    nowMs = 50;
+    expect([room.fits(100, 1, of('b')), room.bytes]).toEqual([false, 100]);
+    nowMs = 80;
+    expect([room.fits(100, 100, undefined), room.bytes]).toEqual([true, 0]);
+  });
+
+  it('takes from a share last, and never from that of another', () => {
+    for (const holder of ['a', 'b']) room.grant(9_000, holder);
+    expect([room.take(260, 50, of('a')), room.bytes]).toEqual([true, 200]);
+    expect([room.take(210, 11, undefined), room.take(210, 11, of('c'))]).toEqual([false, false]);
+    expect([room.take(210, 90, of('a')), room.bytes]).toEqual([true, 120]);
+    expect([room.take(120, 21, of('a')), room.take(120, 100, of('b'))]).toEqual([false, true]);
+  });
+
+  it('leaves in a share what its holder owes, with the heads of the records', () => {
+    room.grant(9_000, 'a');
+    expect([51, 50].map((bytes) => room.fits(100, bytes, of('a', 40)))).toEqual([false, true]);
+  });
+
+  it('serves who comes first when other programs have filled the disk', () => {
+    for (const holder of ['a', 'b']) room.grant(9_000, holder);
+    expect([61, 60].map((bytes) => room.fits(60, bytes, of('a')))).toEqual([false, true]);
+  });
+});
+
+describe('a store that has promised room', () => {
+  const BYTES = Buffer.alloc(60 * 1024);
+  const RECORD = recordBytes(BYTES.length);
+  let directory: string;
+  let store: ChunkStore;
+  let made = 0;
+
+  beforeEach(async () => {
+    directory = mkdtempSync(join(tmpdir(), 'holdfast-promised-'));
+    store = await ChunkStore.open(directory, {
+      registry: new Registry(),
+      capacityBytes: 16 * RECORD,
+      segmentBytes: 5 * RECORD,
+      reserveBytes: 0,
+      retentionMs: 0,
+      promises: { ampleBytes: 8 * RECORD, promisedBytes: 4 * RECORD },
+    });
+    await store.grantRoom('mount');
+  });
+  afterEach(async () => {
+    await store.close();
+    rmSync(directory, { recursive: true });
+  });
+
+  /** Writes so many chunks at once; answers those that were stored. */
+  async function stored(count: number, claim?: RoomClaim): Promise<ChunkId[]> {
+    const chunks = Array.from({ length: count }, () =>
+      makeChunkId(0 as PartitionId, 'abcdefabcdef', ++made),
+    );
+    await Promise.allSettled(chunks.map((chunk) => store.write(chunk, BYTES, 0, undefined, claim)));
+    return chunks.filter((chunk) => store.length(chunk) !== undefined);
+  }
+
+  it('shows it as free, and keeps it from writes that all come at once', async () => {
+    expect((await store.space()).freeBytes).toBe(16 * RECORD);
+    expect(await stored(20)).toHaveLength(12);
+    expect(await stored(4, of('mount'))).toHaveLength(4);
+  });
+
+  it('does not compact into it', async () => {
+    const chunks: ChunkId[] = [];
+    for (let i = 0; i < 11; i++) chunks.push(...(await stored(1)));
+    await store.delete(chunks.slice(0, 3));
+    await expect(store.compact()).rejects.toMatchObject({ code: 'ENOSPC' });
+    // What needs no copies is given back all the same.
+    await store.delete(chunks.slice(3, 5));
+    await store.compact();
+    expect((await store.space()).freeBytes).toBeGreaterThan(9 * RECORD);
+  });
+});

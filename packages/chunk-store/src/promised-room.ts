@@ -1,0 +1,92 @@
+/** Keeps count of the room that a peer has set aside for mounts, which answer `write` before the bytes are here. */
+import { CHUNK_STORE_LIMITS } from './limits.ts';
+
+/** What a write says about the room that is set aside for its writer. */
+export interface RoomClaim {
+  /** Names a mount. It stays the same over its connections, and over restarts of its daemon. */
+  readonly holder: string;
+  /** Bytes of other chunks whose room this one must not take. 0 for a chunk that a program was told of. */
+  readonly keepBytes: number;
+}
+
+/** See CHUNK_STORE_LIMITS. */
+export type PromiseLimits = Readonly<
+  Record<'ampleBytes' | 'promisedBytes' | 'promisedMs' | 'holdersMax', number>
+>;
+
+interface Share {
+  leftBytes: number;
+  readonly untilMs: number;
+}
+
+/** A share for each holder, in memory only. `freeBytes` always is what is free with all shares included. */
+export class PromisedRoom {
+  readonly #nowMs: () => number;
+  readonly #limits: PromiseLimits;
+  /** In the order in which they lapse. */
+  readonly #shares = new Map<string, Share>();
+  #bytes = 0;
+
+  /** `nowMs`: a clock that never goes back. */
+  constructor(nowMs: () => number, limits: Partial<PromiseLimits> = {}) {
+    this.#nowMs = nowMs;
+    this.#limits = { ...CHUNK_STORE_LIMITS, ...limits };
+  }
+
+  /** Bytes that are set aside now. */
+  get bytes(): number {
+    const nowMs = this.#nowMs();
+    for (const [holder, { untilMs }] of this.#shares) {
+      if (untilMs > nowMs) break;
+      this.#end(holder);
+    }
+    return this.#bytes;
+  }
+
+  /**
+   * Whether there is ample room beside the shares of others. If so, `holder` has a whole share from now on.
+   * If not, it keeps what it had until that lapses: it may have promised it.
+   */
+  grant(freeBytes: number, holder: string | undefined): boolean {
+    const { ampleBytes, promisedBytes, promisedMs, holdersMax } = this.#limits;
+    const { bytes } = this;
+    const own = holder === undefined ? undefined : this.#shares.get(holder);
+    if (freeBytes - bytes + (own?.leftBytes ?? 0) < ampleBytes) return false;
+    if (holder === undefined) return true;
+    if (own === undefined && this.#shares.size >= holdersMax) return false;
+    this.#end(holder);
+    this.#shares.set(holder, { leftBytes: promisedBytes, untilMs: this.#nowMs() + promisedMs });
+    this.#bytes += promisedBytes;
+    return true;
+  }
+
+  /** Whether a record of so many bytes has room: in what is not set aside, and then in its writer's share. */
+  fits(freeBytes: number, bytes: number, claim: RoomClaim | undefined): boolean {
+    const lacking = this.#lacking(freeBytes, bytes);
+    if (lacking === 0) return true;
+    if (claim === undefined || freeBytes < bytes) return false;
+    const leftBytes = this.#shares.get(claim.holder)?.leftBytes ?? 0;
+    return lacking <= leftBytes - claim.keepBytes * CHUNK_STORE_LIMITS.recordFactor;
+  }
+
+  /** As {@link fits}, of a record that is written now if it does: the share shrinks by what it takes of it. */
+  take(freeBytes: number, bytes: number, claim: RoomClaim | undefined): boolean {
+    if (!this.fits(freeBytes, bytes, claim)) return false;
+    const lacking = this.#lacking(freeBytes, bytes);
+    const share = claim === undefined ? undefined : this.#shares.get(claim.holder);
+    if (share === undefined) return true;
+    share.leftBytes -= lacking;
+    this.#bytes -= lacking;
+    return true;
+  }
+
+  /** The part of `bytes` that has no room beside the shares. */
+  #lacking(freeBytes: number, bytes: number): number {
+    return Math.max(0, bytes - Math.max(0, freeBytes - this.bytes));
+  }
+
+  #end(holder: string): void {
+    this.#bytes -= this.#shares.get(holder)?.leftBytes ?? 0;
+    this.#shares.delete(holder);
+  }
+}

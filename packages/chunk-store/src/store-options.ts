@@ -1,0 +1,32 @@
+/** What a chunk store is opened with. */
+import type { ChunkId, HoldfastError } from '@holdfast/protocol';
+import type { Registry } from 'prom-client';
+import type { PromiseLimits } from './promised-room.ts';
+
+/** Options of ChunkStore.open. */
+export interface ChunkStoreOptions {
+  /** Where metrics are registered. */
+  readonly registry: Registry;
+  /** Bytes that chunks may take; 0: all of the disk but the reserve. */
+  readonly capacityBytes?: number;
+  /** For tests. */
+  readonly segmentBytes?: number;
+  readonly reserveBytes?: number;
+  readonly moveBytesPerSecond?: number;
+  readonly checkpointBytes?: number;
+  readonly promises?: Partial<PromiseLimits> | undefined;
+  /** Milliseconds for which the bytes of freed chunks stay while there is room. A day. */
+  readonly retentionMs?: number;
+  /** Milliseconds since the epoch. */
+  readonly nowMs?: () => number;
+  /** See CompactionParts. */
+  readonly beforeLoss?: (chunks: readonly ChunkId[]) => Promise<unknown>;
+  /** Told of a freed chunk that was asked for and is still here. */
+  readonly onFreedRead?: (chunk: ChunkId) => void;
+  /** Told that the index is damaged: it is made anew when the store is opened again, which should be soon. */
+  readonly onIndexDamage?: (error: unknown) => void;
+  /** Told of damage found, once for each place. */
+  readonly onDamage?: (fields: Readonly<Record<string, unknown>>) => void;
+  /** Told once when the disk has failed: chunks can be read, and none written until it is opened anew. */
+  readonly onFailure?: (error: HoldfastError) => void;
+}
