@@ -1,11 +1,14 @@
 import { randomBytes } from 'node:crypto';
 import * as fs from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { mountedHere } from '../../packages/host/src/mounts/mount-target.ts';
 import { type LocalCluster, startLocalCluster, until } from '../demo/local-cluster.ts';
 import { Probe } from '../posix/support/probe.ts';
 
 const KIB = 1024;
+/** statfs(2). */
+const TMPFS_MAGIC = 0x0102_1994;
 
 // Synchronous calls are fine here: the mounts are served by other processes.
 describe('a volume that one host holds', () => {
@@ -178,6 +181,18 @@ describe('a volume that one host holds', () => {
     for (let i = 0; i < 20; i++)
       fs.appendFileSync(join(here, 'log'), randomBytes(64 * KIB), { flush: true });
     expect((await chunks()) - before).toBeGreaterThanOrEqual(3 * 20);
+  });
+
+  it('has its unsent changes in memory, whatever /run lies on, and mounts nothing for that', async () => {
+    const descriptors = `/proc/${await cluster.peer(0).mountDaemonPid()}/fd`;
+    const log = fs
+      .readdirSync(descriptors)
+      .map((name) => join(descriptors, name))
+      .find((path) => fs.existsSync(path) && fs.readlinkSync(path).endsWith('/session/changes'));
+    expect(fs.statfsSync(String(log)).type).toBe(TMPFS_MAGIC);
+    expect(mountedHere().filter(({ path }) => path.includes(basename(cluster.root)))).toEqual(
+      cluster.peers.map(() => expect.objectContaining({ type: 'fuse.holdfast' })),
+    );
   });
 
   it('puts many writes of 64 KiB into one chunk, and loses none when the mount daemon is killed', async () => {
