@@ -4,6 +4,7 @@
  */
 
 import {
+  close,
   closeSync,
   ftruncateSync,
   openSync,
@@ -81,16 +82,16 @@ type StepRecord = readonly ['step', ShardId, VolumeNumber, Omit<LoggedStep, 'byt
 type WriteTo = (descriptor: number, bytes: Uint8Array) => number;
 
 const LENGTH_BYTES = 4;
+/** Volumes that may have all that is allowed unsent at a time. More of them share it: they share the memory and the peers too. */
+const FULL_VOLUMES_MAX = 2;
 /** What a volume may have unsent beside LIMITS.unsentStepsMax: bytes of steps, and bytes of files that they allocate. */
-const UNSENT_BYTES_MAX = 16 * 2 ** 20;
+const UNSENT_BYTES_MAX = LIMITS.unsentBytesMax / FULL_VOLUMES_MAX;
 const UNSENT_ALLOCATED_MAX = 4 * LIMITS.allocateBytesMax;
 /**
  * Programs wait when a change has been unsent for longer than this. So a power cut loses a second's work at most, however
  * slow the cluster is.
  */
 const UNSENT_NS_MAX = 1_000_000_000n;
-/** Volumes that may have so much at a time. More of them share it: they share the memory and the peers too. */
-const FULL_VOLUMES_MAX = 2;
 /** Ids of batches as requests: far above those of the kernel. */
 const FIRST_BATCH = 2 ** 52;
 const BATCHES_PER_SECOND = 2 ** 16;
@@ -415,7 +416,8 @@ export class ChangeLog {
       return;
     }
     renameSync(next, this.#path);
-    closeSync(this.#descriptor);
+    // In another thread: it frees all pages of the old file, and programs would wait for that.
+    close(this.#descriptor, () => {});
     this.#descriptor = descriptor;
     this.#fileBytes = fileBytes;
   }
