@@ -2,6 +2,17 @@ import { HoldfastError, LIMITS, type PeerNumber, SYSTEM_SHARD } from '@holdfast/
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { Registry, type RegistryOptions } from './registry.ts';
 
+/** On a peer that is no member of the system shard. */
+function registryAsking(call: () => Promise<unknown>): Registry {
+  return new Registry({
+    self: 1 as PeerNumber,
+    shard: () => undefined,
+    map: { current: { shards: [{ shard: SYSTEM_SHARD, members: [2] }] } },
+    peers: { to: () => ({ call }) },
+    stopping: new AbortController().signal,
+  } as unknown as RegistryOptions);
+}
+
 it('waits for a leader of the system shard as long as any operation waits for a quorum', async () => {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
@@ -10,13 +21,7 @@ it('waits for a leader of the system shard as long as any operation waits for a 
     if (!isLed) throw new HoldfastError('NOT_LEADER', undefined, { detail: { leader: 0 } });
     return { tokens: [] };
   };
-  const registry = new Registry({
-    self: 1 as PeerNumber,
-    shard: () => undefined,
-    map: { current: { shards: [{ shard: SYSTEM_SHARD, members: [2] }] } },
-    peers: { to: () => ({ call }) },
-    stopping: new AbortController().signal,
-  } as unknown as RegistryOptions);
+  const registry = registryAsking(call);
   const ask = (): Promise<unknown> => registry.view({ view: 'tokens' }).catch(String);
 
   const inVain = ask();
@@ -27,4 +32,13 @@ it('waits for a leader of the system shard as long as any operation waits for a 
   await vi.advanceTimersByTimeAsync(1_000);
   expect(await answered).toEqual({ tokens: [] });
   expect(await inVain).toMatch(/no peer has led the system shard for 30 s/);
+});
+
+it('says that a quorum is needed, also when the peer that it asked last is down', async () => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const registry = registryAsking(() => Promise.reject(new HoldfastError('UNREACHABLE')));
+  const failure = registry.view({ view: 'tokens' }).catch(String);
+  await vi.advanceTimersByTimeAsync(LIMITS.operationWaitMs);
+  expect(await failure).toMatch(/no leader of the system shard .* more than half/);
 });

@@ -140,12 +140,16 @@ export class Registry {
 
 /** In the end nobody cares which peer did not lead, but that none does. */
 function leaderless(error: HoldfastError): HoldfastError {
+  const waited = `for ${WAIT_MS / 1000} s`;
+  const advice =
+    "more than half of its members must run and reach each other; 'holdfast status' shows which do";
+  if (error.code === 'UNREACHABLE' || error.code === 'DEADLINE') {
+    const text = `no leader of the system shard has answered ${waited} (${error.message}): ${advice}`;
+    return new HoldfastError(error.code, text, { cause: error, detail: error.detail });
+  }
   if (error.code !== 'NOT_LEADER') return error;
-  return new HoldfastError(
-    'NO_QUORUM',
-    `no peer has led the system shard for ${WAIT_MS / 1000} s: more than half of its members must run and reach each other; 'holdfast status' shows which do`,
-    { cause: error },
-  );
+  const text = `no peer has led the system shard ${waited}: ${advice}`;
+  return new HoldfastError('NO_QUORUM', text, { cause: error });
 }
 
 function look(state: RegistryState, view: RegistryView): RegistryViewAnswers[RegistryView['view']] {
