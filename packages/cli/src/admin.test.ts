@@ -1,10 +1,10 @@
 import { once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { callAdmin } from './admin.ts';
+import { callAdmin, callStartingAdmin } from './admin.ts';
 
 it('says that a change may have been made when the peer took it and did not answer', async () => {
   const dataDirectory = mkdtempSync(join(tmpdir(), 'holdfast-admin-'));
@@ -17,4 +17,24 @@ it('says that a change may have been made when the peer took it and did not answ
   await once(server.listen(join(dataDirectory, 'admin.sock')), 'listening');
   expect(await failureOf('POST')).toMatch(/may still take effect: look/);
   expect(await failureOf('GET')).not.toMatch(/may still take effect/);
+});
+
+it.each([
+  ['did not answer', undefined, /may still take effect: look/],
+  ['cannot reach another', '{"code":"UNREACHABLE","message":"h2 is away"}', /h2 is away/],
+])('does not take a peer for a starting one that got a change and %s', async (_, first, said) => {
+  const dataDirectory = mkdtempSync(join(tmpdir(), 'holdfast-admin-'));
+  onTestFinished(() => rmSync(dataDirectory, { recursive: true }));
+  mkdirSync(join(dataDirectory, 'identity'));
+  writeFileSync(join(dataDirectory, 'identity', 'identity.json'), '');
+  let calls = 0;
+  const server = createServer(({ socket }, response) => {
+    if (++calls > 1) response.end('"done twice"');
+    else if (first === undefined) socket.destroy();
+    else response.writeHead(503).end(first);
+  });
+  onTestFinished(() => void server.close());
+  await once(server.listen(join(dataDirectory, 'admin.sock')), 'listening');
+  const outcome = callStartingAdmin({ dataDirectory }, 'POST', '/v1/tokens').catch(String);
+  expect(await outcome).toMatch(said);
 });

@@ -15,6 +15,9 @@ const STARTING_MS_MAX = 120_000;
 const ABSENT_MS_MAX = 20_000;
 const LOOK_MS = 200;
 
+/** Nobody answered, and no change was sent. A peer says UNREACHABLE too, of other peers. */
+class NoPeer extends HoldfastError {}
+
 /** Where the admin API is: the local daemon's socket, or a peer's address with our certificate. */
 export interface AdminTarget {
   readonly dataDirectory: string;
@@ -63,8 +66,7 @@ export async function callStartingAdmin<T>(
     try {
       return await callAdmin<T>(target, method, path, body);
     } catch (error) {
-      const isSilent = error instanceof HoldfastError && error.code === 'UNREACHABLE';
-      if (!isSilent || host !== undefined || !isMember(dataDirectory)) throw error;
+      if (!(error instanceof NoPeer) || host !== undefined || !isMember(dataDirectory)) throw error;
       const limitMs = processUsing(dataDirectory) === undefined ? ABSENT_MS_MAX : STARTING_MS_MAX;
       if (performance.now() - startedAt > limitMs) throw error;
       if (tries === 1)
@@ -158,7 +160,7 @@ function unreachable(where: string, cause: NodeJS.ErrnoException): HoldfastError
     const text = `the path ${where} has more than ${LIMITS.socketPathBytesMax} bytes, too long for a socket; correct --data`;
     return new HoldfastError('ENAMETOOLONG', text, { cause });
   }
-  return new HoldfastError('UNREACHABLE', silence(where, cause), { cause });
+  return new NoPeer('UNREACHABLE', silence(where, cause), { cause });
 }
 
 /** Why nobody answers, and what to do: at another host, or at the socket in our own data directory. */
