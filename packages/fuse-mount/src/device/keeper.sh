@@ -91,15 +91,17 @@ hide_volumes() {
 provide_memory() {
   [ "$(stat -f -c %T "$state")" != tmpfs ] || return 0
   mkdir -p "$state/memory" || return 0
-  if ! mount -t tmpfs -o mode=0700,nosuid,nodev,noexec holdfast "$state/memory" 2>/dev/null; then
-    say "cannot mount a tmpfs: unsent changes are kept on the disk of $state, which is slower"
-    rmdir "$state/memory"
-    return 0
-  fi
-  exec 4<"$state/memory"
+  # 'command': without it, a failure to open would end this shell, and leave a mount that nobody serves.
+  mount -t tmpfs -o mode=0700,nosuid,nodev,noexec holdfast "$state/memory" 2>/dev/null &&
+    command exec 4<"$state/memory"
+  failed=$?
   # More than once: an earlier keeper may have been killed right here.
   while umount -l "$state/memory" 2>/dev/null; do :; done
-  rmdir "$state/memory" && ln -s /proc/self/fd/4 "$state/memory"
+  if rmdir "$state/memory" && [ "$failed" -eq 0 ]; then
+    ln -s /proc/self/fd/4 "$state/memory"
+  else
+    say "cannot mount a tmpfs: unsent changes are kept on the disk of $state, which is slower"
+  fi
 }
 
 mount_device() {
@@ -219,8 +221,14 @@ mount_device
 echo $$ >"$state/keeper.pid"
 
 while :; do
-  start_daemon "$@"
-  wait_daemon
+  if [ -n "$stopping" ] && [ ! -e "$state/init.json" ]; then
+    # The signal came while this was being mounted, and may have found nothing to unmount. Nobody was served.
+    umount -l "$mountpoint" 2>/dev/null
+    status=0
+  else
+    start_daemon "$@"
+    wait_daemon
+  fi
   if [ "$status" -ne 0 ] && [ -n "$stopping" ] && ! is_mounted; then
     # No successor will send what it had left. One that never served anybody had nothing.
     if [ -e "$state/init.json" ]; then status=74; else status=0; fi

@@ -1,0 +1,49 @@
+import { spawnSync } from 'node:child_process';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { expect, it, onTestFinished } from 'vitest';
+
+const KEEPER = fileURLToPath(import.meta.resolve('@holdfast/fuse-mount/keeper'));
+
+function place(): { root: string; mountpoint: string } {
+  const root = mkdtempSync(join(tmpdir(), 'holdfast-keeper-'));
+  const mountpoint = join(root, 'mnt');
+  mkdirSync(mountpoint);
+  onTestFinished(() => {
+    spawnSync('umount', ['-l', mountpoint]);
+    rmSync(root, { recursive: true });
+  });
+  return { root, mountpoint };
+}
+
+/** Runs a keeper to its end. The daemon and the tools are shell scripts; a tool finds the real one as `real`. */
+function keep(daemon: string, tools: Readonly<Record<string, string>>) {
+  const { root, mountpoint } = place();
+  for (const [name, script] of Object.entries(tools)) {
+    const real = `real() { PATH=\${PATH#*:} ${name} "$@"; }`;
+    writeFileSync(join(root, name), `#!/bin/sh\n${real}\n${script}\n`, { mode: 0o755 });
+  }
+  const args = [KEEPER, mountpoint, join(root, 'state'), 'sh', '-c', daemon];
+  const env = { ...process.env, PATH: `${root}:${process.env['PATH']}` };
+  const { status, stdout } = spawnSync('sh', args, { cwd: root, env, encoding: 'utf8' });
+  return { status, stdout, isMounted: readFileSync('/proc/mounts', 'utf8').includes(root) };
+}
+
+it('ends at a SIGTERM that comes while it mounts again', () => {
+  // Ctrl-C kills a daemon that is still loading.
+  const daemon = 'echo started; mkdir once || exit 78; exit 130';
+  const umount = 'real "$@" || exit; case $2 in */mnt) kill $PPID ;; esac';
+  expect(keep(daemon, { umount })).toEqual({ status: 0, stdout: 'started\n', isMounted: false });
+});
+
+it('goes on with the disk when it cannot open its tmpfs', () => {
+  const mount = 'if [ "$2" = tmpfs ]; then rmdir "$6"; else real "$@"; fi';
+  const daemon = 'umount -l mnt; [ -L state/memory ] || echo disk';
+  expect(keep(daemon, { mount, stat: 'echo ext2/ext3' })).toEqual({
+    status: 0,
+    stdout: 'disk\n',
+    isMounted: false,
+  });
+});
