@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, it, onTestFinished } from 'vitest';
+import { startKeeper } from '../../packages/host/src/mounts/keeper.ts';
 
 const KEEPER = fileURLToPath(import.meta.resolve('@holdfast/fuse-mount/keeper'));
 
@@ -46,4 +47,12 @@ it('goes on with the disk when it cannot open its tmpfs', () => {
     stdout: 'disk\n',
     isMounted: false,
   });
+});
+
+it('is not taken to have mounted because a killed keeper left its mount', async () => {
+  const { root, mountpoint } = place();
+  const stateDirectory = join(root, 'state');
+  spawnSync('sh', [KEEPER, mountpoint, stateDirectory, 'sh', '-c', 'kill -KILL $PPID']);
+  const started = startKeeper({ path: mountpoint, stateDirectory }, ['-c', 'exit 78']);
+  await expect(started).rejects.toThrow(/mounting at .* failed/);
 });

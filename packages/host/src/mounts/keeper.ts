@@ -53,7 +53,8 @@ export async function startKeeper(mount: MountPoint, args: readonly string[]): P
     status = code ?? 1;
   });
   await until(
-    () => status !== null || isMounted(mount.path),
+    // A keeper notes its number when it has mounted. A mount before that is one that a killed keeper left.
+    () => status !== null || (keeperPid(mount) === keeper.pid && isMounted(mount.path)),
     `${mount.path} does not appear`,
     START_MS_MAX,
   );
