@@ -109,6 +109,8 @@ mount_device() {
     say "cannot open /dev/fuse: load the fuse module, or give the container the device"
     exit 78
   fi
+  # First: who sees the mount expects keeper.pid a moment later.
+  provide_memory
   exec 3<>/dev/fuse
   # -i: no helper program; the kernel is told the descriptor itself.
   if ! mount -i -t fuse.holdfast \
@@ -117,7 +119,6 @@ mount_device() {
     say "cannot mount at $mountpoint: a directory and the right to mount (root, CAP_SYS_ADMIN) are needed"
     exit 78
   fi
-  provide_memory
 }
 
 # Another connection: whatever an earlier one left has no meaning.
