@@ -25,13 +25,13 @@ export const CHUNK_STORE_LIMITS = {
   openFilesMax: 64,
   /** Bytes of the disk that stay free, for the log and the metadata of the same disk. */
   reserveBytes: 64 * 2 ** 20,
-  /** Bytes free, beside what is set aside for others, from which on writers may be told "yes" before their bytes are here. */
+  /** Bytes that must be free for a mount to answer `write` early. The shares of other mounts do not count as free. */
   ampleBytes: 2 ** 30,
   recordFactor: RECORD_FACTOR,
-  /** Bytes set aside for such a mount: all that it may have promised, and what may be on its way before that. */
+  /** Bytes of such a mount's share: all that it may promise, and the chunks that it may be sending already. */
   promisedBytes:
     RECORD_FACTOR * (LIMITS.dirtyBytesMax + LIMITS.unsentBytesMax + LIMITS.unfinishedBytesMax),
-  /** Milliseconds for which they stay so: it promises, meets an outage, starts again, and meets another. */
+  /** Milliseconds for which a share lasts: enough for an outage, a restart of the mount daemon, and another outage. */
   promisedMs: LIMITS.roomKnownMs + 2 * LIMITS.operationWaitMs + LIMITS.sessionReturnMs,
   /** Mounts for which room is set aside at a time; others store their bytes before they answer. */
   holdersMax: 1024,

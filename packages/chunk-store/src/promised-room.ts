@@ -19,7 +19,7 @@ interface Share {
   readonly untilMs: number;
 }
 
-/** A share for each holder, in memory only. `freeBytes` always is what is free with all shares included. */
+/** A share for each holder, in memory only. In every `freeBytes`, the shares count as free. */
 export class PromisedRoom {
   readonly #nowMs: () => number;
   readonly #limits: PromiseLimits;
@@ -69,7 +69,7 @@ export class PromisedRoom {
     return lacking <= leftBytes - claim.keepBytes * CHUNK_STORE_LIMITS.recordFactor;
   }
 
-  /** As {@link fits}, of a record that is written now if it does: the share shrinks by what it takes of it. */
+  /** As {@link fits}, for a record that is written now. The share shrinks by what the record takes of it. */
   take(freeBytes: number, bytes: number, claim: RoomClaim | undefined): boolean {
     if (!this.fits(freeBytes, bytes, claim)) return false;
     const lacking = this.#lacking(freeBytes, bytes);

@@ -107,8 +107,8 @@ export class Room {
   }
 
   /**
-   * Throws ENOSPC when compaction must not copy so many bytes now. It gives room back, so it may borrow as much of
-   * what is promised as it may of the reserve, and no more.
+   * Throws ENOSPC when compaction must not copy so many bytes now. Compaction gives room back, so it may borrow
+   * from the shares: at most half as many bytes as the reserve has.
    */
   async checkMove(bytes: number): Promise<void> {
     const promised = this.#promised.bytes;

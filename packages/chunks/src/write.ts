@@ -173,7 +173,7 @@ export class ChunkWriter {
 
   /**
    * A new chunk in the next partition whose replicas are all up and have room, if there is one nearby. `isLastResort`:
-   * one with enough of them is looked for everywhere, since only a few peers may have set room aside.
+   * all partitions are searched for one with enough such replicas, since only a few peers may have set room aside.
    */
   #place(
     map: ClusterMap,
@@ -265,7 +265,7 @@ export class ChunkWriter {
     });
   }
 
-  /** What nobody was told of may take the writer's room too, but for what is owed: else a disk would seem full early. */
+  /** A chunk that is not promised may use the share too, or a disk would seem full early. It leaves room for what is owed. */
   #claim(isPromised: boolean): { claim?: { holder: string; keepBytes: number } } {
     if (this.#promiser === undefined) return {};
     const { holder, owedBytes } = this.#promiser;
