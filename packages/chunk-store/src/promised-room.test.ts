@@ -7,6 +7,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { PromisedRoom, type RoomClaim } from './promised-room.ts';
 import { recordBytes } from './record.ts';
 import { ChunkStore } from './store.ts';
+import type { ChunkStoreOptions } from './store-options.ts';
 
 const of = (holder: string, keepBytes = 0): RoomClaim => ({ holder, keepBytes });
 
@@ -71,8 +72,7 @@ describe('a store that has promised room', () => {
   let store: ChunkStore;
   let made = 0;
 
-  beforeEach(async () => {
-    directory = mkdtempSync(join(tmpdir(), 'holdfast-promised-'));
+  async function open(options: Partial<ChunkStoreOptions> = {}): Promise<void> {
     store = await ChunkStore.open(directory, {
       registry: new Registry(),
       capacityBytes: 16 * RECORD,
@@ -80,8 +80,13 @@ describe('a store that has promised room', () => {
       reserveBytes: 0,
       retentionMs: 0,
       promises: { ampleBytes: 8 * RECORD, promisedBytes: 4 * RECORD },
+      ...options,
     });
     await store.grantRoom('mount');
+  }
+
+  beforeEach(() => {
+    directory = mkdtempSync(join(tmpdir(), 'holdfast-promised-'));
   });
   afterEach(async () => {
     await store.close();
@@ -98,12 +103,14 @@ describe('a store that has promised room', () => {
   }
 
   it('shows it as free, and keeps it from writes that all come at once', async () => {
+    await open();
     expect((await store.space()).freeBytes).toBe(16 * RECORD);
     expect(await stored(20)).toHaveLength(12);
     expect(await stored(4, of('mount'))).toHaveLength(4);
   });
 
   it('does not compact into it', async () => {
+    await open();
     const chunks: ChunkId[] = [];
     for (let i = 0; i < 11; i++) chunks.push(...(await stored(1)));
     await store.delete(chunks.slice(0, 3));
@@ -112,5 +119,23 @@ describe('a store that has promised room', () => {
     await store.delete(chunks.slice(3, 5));
     await store.compact();
     expect((await store.space()).freeBytes).toBeGreaterThan(9 * RECORD);
+  });
+
+  it('has all of it while compaction has borrowed some, and cannot go on', async () => {
+    // Compaction moves 64 records at a time, and may borrow 70 of the 100 that it needs.
+    await open({
+      capacityBytes: 300 * RECORD,
+      segmentBytes: 180 * RECORD,
+      reserveBytes: 140 * RECORD,
+      moveBytesPerSecond: 2 ** 40,
+      promises: { ampleBytes: 200 * RECORD, promisedBytes: 80 * RECORD },
+    });
+    const chunks = [...(await stored(180)), ...(await stored(38))];
+    await store.delete(chunks.slice(0, 80));
+    await expect(store.compact()).rejects.toMatchObject({ code: 'ENOSPC' });
+    expect((await store.space()).freeBytes).toBeLessThan(20 * RECORD);
+    expect(await stored(1)).toEqual([]);
+    expect(await stored(80, of('mount'))).toHaveLength(80);
+    expect(await stored(1, of('mount'))).toEqual([]);
   });
 });

@@ -74,25 +74,37 @@ export class Room {
   }
 
   #spaceBy(look: Look): StoreSpace {
-    const { writer, space } = this.#parts;
-    const { capacityBytes, reserveBytes } = this.#bounds;
-    const usedBytes = space.totalBytes;
-    const written = writer.appendedBytes - look.appendedBytes + writer.pendingBytes;
-    const onDisk = look.freeBytes - written - reserveBytes;
-    const allowed = capacityBytes === 0 ? onDisk : capacityBytes - usedBytes - writer.pendingBytes;
+    const { capacityBytes } = this.#bounds;
     return {
       totalBytes: capacityBytes === 0 ? look.totalBytes : Math.min(capacityBytes, look.totalBytes),
-      freeBytes: Math.max(0, Math.min(onDisk, allowed)),
-      usedBytes,
+      freeBytes: Math.max(0, this.#freeBy(look)),
+      usedBytes: this.#parts.space.totalBytes,
     };
+  }
+
+  /** Below 0 when some of the reserve is taken. */
+  #freeBy(look: Look): number {
+    const { writer, space } = this.#parts;
+    const { capacityBytes, reserveBytes } = this.#bounds;
+    const written = writer.appendedBytes - look.appendedBytes + writer.pendingBytes;
+    const onDisk = look.freeBytes - written - reserveBytes;
+    if (capacityBytes === 0) return onDisk;
+    return Math.min(onDisk, capacityBytes - space.totalBytes - writer.pendingBytes);
+  }
+
+  /** What is free for chunks. Where the shares lack room, as when compaction has borrowed it, half of the reserve stands in. */
+  #writableBy(look: Look): number {
+    const free = this.#freeBy(look);
+    const lacking = Math.max(0, this.#promised.bytes - free);
+    return free + Math.min(lacking, this.#bounds.reserveBytes / 2);
   }
 
   /** Throws ENOSPC when a record of so many bytes has no room. */
   async check(bytes: number, claim?: RoomClaim): Promise<void> {
-    if (this.#promised.fits((await this.space()).freeBytes, bytes, claim)) return;
+    if (this.#promised.fits(this.#writableBy(await this.#recentLook()), bytes, claim)) return;
     // There may be room again since: nothing is refused on an old look.
     this.#isDoubted = true;
-    if (this.#promised.fits((await this.space()).freeBytes, bytes, claim)) return;
+    if (this.#promised.fits(this.#writableBy(await this.#recentLook()), bytes, claim)) return;
     throw this.#noRoom();
   }
 
@@ -102,8 +114,7 @@ export class Room {
    */
   take(bytes: number, claim?: RoomClaim): void {
     if (this.#look === undefined || this.#promised.bytes === 0) return;
-    const { freeBytes } = this.#spaceBy(this.#look);
-    if (!this.#promised.take(freeBytes, bytes, claim)) throw this.#noRoom();
+    if (!this.#promised.take(this.#writableBy(this.#look), bytes, claim)) throw this.#noRoom();
   }
 
   /**
@@ -113,8 +124,8 @@ export class Room {
   async checkMove(bytes: number): Promise<void> {
     const promised = this.#promised.bytes;
     if (promised === 0 || bytes === 0) return;
-    const { freeBytes } = await this.space();
-    if (freeBytes + this.#bounds.reserveBytes / 2 < promised + bytes) throw this.#noRoom();
+    const free = this.#freeBy(await this.#recentLook());
+    if (free + this.#bounds.reserveBytes / 2 < promised + bytes) throw this.#noRoom();
   }
 
   #noRoom(): HoldfastError {
