@@ -4,7 +4,6 @@
  */
 
 import {
-  close,
   closeSync,
   ftruncateSync,
   openSync,
@@ -416,8 +415,7 @@ export class ChangeLog {
       return;
     }
     renameSync(next, this.#path);
-    // In another thread: it frees all pages of the old file, and programs would wait for that.
-    close(this.#descriptor, () => {});
+    closeSync(this.#descriptor);
     this.#descriptor = descriptor;
     this.#fileBytes = fileBytes;
   }
