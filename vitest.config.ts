@@ -35,7 +35,7 @@ export default defineConfig({
           testTimeout: 420_000,
           ...realParts,
           // Most of their time is spent waiting: for elections, leases, rounds of repair.
-          maxWorkers: 2,
+          maxWorkers: 3,
           sequence: { groupOrder: 1 },
         },
       },
