@@ -7,6 +7,7 @@ import {
   type ChunkId,
   codeOf,
   type InodeNumber,
+  madeAtOf,
   type Operation,
   type VolumeNumber,
   type VolumeRecord,
@@ -106,6 +107,17 @@ describe('room that peers have promised to a mount', () => {
       killPrivileges: false,
     });
   }
+
+  it("is for chunks that no shard refuses as too old, although the mount's clock is behind", async () => {
+    const { contents } = mount('a'.repeat(16));
+    const before = Math.floor(Date.now() / 1000);
+    const waitedFor = await contents.write(BYTES, VOLUME);
+    expect(contents.isWrittenBehind(VOLUME)).toBe(true);
+    const { chunk } = await contents.write(BYTES, VOLUME);
+    expect(madeAtOf(waitedFor.chunk)).toBe(0);
+    expect(madeAtOf(chunk)).toBeGreaterThanOrEqual(before);
+    await synced(contents, chunk);
+  });
 
   it('takes its chunks and small writes when imports, repair and other mounts have filled them', async () => {
     const { contents, stall } = mount('one');

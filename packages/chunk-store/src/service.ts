@@ -157,7 +157,8 @@ function serveWrites(server: WireServer, store: ChunkStore, rules: ChunkRules): 
       underWay.add(write);
       await write.finally(() => underWay.delete(write));
       const hasAmpleRoom = await store.grantRoom(claim?.holder);
-      return { header: { hasAmpleRoom }, isDoneWithBody: true };
+      const second = Math.floor(Date.now() / 1000);
+      return { header: { hasAmpleRoom, second }, isDoneWithBody: true };
     },
   );
   server.handle('chunk.digest', ['node'], DIGEST, async ({ header: since }) => {

@@ -282,12 +282,16 @@ export class ChunkWriter {
       throw new HoldfastError('UNREACHABLE', `the address of peer ${peer} is not known`);
     const header = { ...asked, epoch: this.#cluster.map.epoch };
     const options = { ...checked, deadlineMs: WRITE_MS_MAX };
-    const answer = await connection.call<{ hasAmpleRoom?: boolean }>(
+    const answer = await connection.call<{ hasAmpleRoom?: boolean; second?: number }>(
       'chunk.write',
       header,
       options,
     );
-    if (answer.header.hasAmpleRoom === true) this.#ampleAtMs.set(peer, this.#nowMs());
+    const { hasAmpleRoom, second = 0 } = answer.header;
+    // A promised chunk cannot be written once more when it is fenced. So it gets the peers' time, should this host's be behind.
+    if (this.#promiser !== undefined && second > this.#madeAt && second < 2 ** 32)
+      this.fenced(Math.floor(second));
+    if (hasAmpleRoom === true) this.#ampleAtMs.set(peer, this.#nowMs());
     else this.#ampleAtMs.delete(peer);
   }
 
