@@ -234,6 +234,7 @@ export class ClusterClient {
       ),
       isBehind: ({ number }) => this.#writeBehind?.isBehind(number) === true,
       policyOf: (volume) => this.volumes.policyOf(volume),
+      lengths: log.chunkLengths,
     });
     const chunks = { sink: contents, source: contents };
     const isCached = (volume: VolumeNumber): boolean => this.#fileSystem?.isCached(volume) === true;

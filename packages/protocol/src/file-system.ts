@@ -177,14 +177,14 @@ export interface FileSystem {
   ): Promise<readonly Uint8Array[]>;
   /**
    * All bytes or an error; `append` writes at the end of file, atomically across hosts. Resolves with the
-   * offset at which the bytes are. The buffer may be reused then. Takes the file's capabilities
+   * offset at which the bytes are. The buffer may be reused then, unless `mayKeep` says that it never changes. Takes the file's capabilities
    * (`security.capability`) away, which the kernel leaves to us here, and here alone.
    */
   write(
     node: NodeReference,
     offset: number,
     bytes: Uint8Array,
-    options: { append: boolean; killPrivileges: boolean },
+    options: { append: boolean; killPrivileges: boolean; mayKeep?: boolean },
     context: RequestContext,
   ): Promise<number>;
   /**

@@ -31,15 +31,28 @@ export class BodyBuffers {
     return copy;
   }
 
+  /** The first bytes of what was taken, in its place. When they are few, they do not keep a whole buffer. */
+  shortened(taken: Uint8Array, length: number): Uint8Array {
+    if (length >= SHARED_BYTES_MIN) return taken.subarray(0, length);
+    const copy = Buffer.from(taken.subarray(0, length));
+    this.release(taken);
+    return copy;
+  }
+
   /** Takes memory back. Nobody may read it any more. */
-  release({ buffer }: Uint8Array): void {
-    if (buffer.byteLength !== BUFFER_BYTES || !(buffer instanceof ArrayBuffer)) return;
-    if (this.#free.length < KEPT_MAX) this.#free.push(buffer);
+  release(bytes: Uint8Array): void {
+    if (!isBodyBuffer(bytes)) return;
+    if (this.#free.length < KEPT_MAX) this.#free.push(bytes.buffer);
     this.#trim ??= setTimeout(() => {
       this.#free = [];
     }, KEPT_MS).unref();
     this.#trim.refresh();
   }
+}
+
+/** Whether {@link BodyBuffers.release} would use this memory again. */
+export function isBodyBuffer(bytes: Uint8Array): bytes is Uint8Array<ArrayBuffer> {
+  return bytes.buffer.byteLength === BUFFER_BYTES && bytes.buffer instanceof ArrayBuffer;
 }
 
 /** For all that this thread gets from peers and from their disks. */

@@ -1,4 +1,4 @@
-export { BodyBuffers, RECEIVED_BODIES } from './body-buffers.ts';
+export { BodyBuffers, isBodyBuffer, RECEIVED_BODIES } from './body-buffers.ts';
 export { type CallOptions, WireClient, type WireClientOptions } from './client.ts';
 export type { WireAnswer, WireConnection, WireRequest } from './connection.ts';
 export { Connections } from './connections.ts';

@@ -89,17 +89,21 @@ export class Mount {
       nowNs: wallClockNs,
     });
     this.#session = session;
+    const log = new TellingLog(directory, onLost);
     const contents = new DirtyChunks({
       directory: `${directory}/dirty`,
       writer: chunks,
       source: chunks,
       isBehind: ({ number }) => this.writeBehind.isBehind(number),
       policyOf: async () => POLICY,
+      lengths: log.chunkLengths,
     });
     const isCached = (): boolean => this.#cluster.isCached(VOLUME);
     this.writeBehind = new WriteBehind({
       session,
-      log: new TellingLog(directory, onLost),
+      log,
+      // Files here are too small for the real bound.
+      runBytesMin: random.chance(0.5) ? 0 : undefined,
       intents: { call: this.wire.callPeer, votersOf: () => shard.peers },
       contents,
       isCached,

@@ -43,6 +43,14 @@ describe('reading through the cache', () => {
     expect(from.asked).toHaveLength(4);
   });
 
+  it('shows all of a chunk that an earlier reader knew when it was shorter', async () => {
+    const from = origin(MIB);
+    const cache = new SegmentCache(from, 16 * MIB);
+    await cache.read(CHUNK, SEGMENT + 100, SEGMENT, 100);
+    const pieces = await cache.read(CHUNK, MIB, SEGMENT, 200);
+    expect(Buffer.concat(pieces).equals(from.whole.subarray(SEGMENT, SEGMENT + 200))).toBe(true);
+  });
+
   it('asks for a MiB at once when most of it is wanted, and for less otherwise', async () => {
     const from = origin(3 * MIB - 100);
     const cache = new SegmentCache(from, 16 * MIB);

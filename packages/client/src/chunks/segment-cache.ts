@@ -100,11 +100,16 @@ export class SegmentCache {
   }
 
   /** The segment that has the first wanted byte. It counts as used. */
-  #known({ chunk, at }: Wanted): Segment | undefined {
+  #known({ chunk, at }: Pick<Wanted, 'chunk' | 'at'>): Segment | undefined {
     const known =
       this.#segments.get(keyOf(chunk, at, LONG_BYTES)) ??
       this.#segments.get(keyOf(chunk, at, SHORT_BYTES));
     if (known === undefined) return undefined;
+    // Its reader had learned the chunk's length while the chunk still grew.
+    if (at >= known.offset + known.length) {
+      this.#drop(known);
+      return this.#known({ chunk, at });
+    }
     this.#segments.delete(known.key);
     this.#segments.set(known.key, known);
     return known;

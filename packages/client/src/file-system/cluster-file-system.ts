@@ -27,7 +27,7 @@ import type { Volumes } from '../volumes.ts';
 import type { WriteBehind } from '../write-behind/write-behind.ts';
 import { type Allocation, allocateInSteps, isOneStep } from './allocation.ts';
 import { attributesOf, staleWhenGone } from './answers.ts';
-import { addressOf, type FileData } from './file-data.ts';
+import { addressOf, type FileData, type WriteOptions } from './file-data.ts';
 import { FilesInUse } from './files-in-use.ts';
 import { Locks } from './locks.ts';
 import { type ClusterSpace, spaceOfCluster, spaceOfVolume } from './space.ts';
@@ -271,7 +271,7 @@ export class ClusterFileSystem implements FileSystem {
     node: NodeReference,
     offset: number,
     bytes: Uint8Array,
-    options: { append: boolean; killPrivileges: boolean },
+    options: WriteOptions,
     context: RequestContext,
   ): Promise<number> {
     const pieces = [{ offset: options.append ? 0 : offset, bytes }];
@@ -290,7 +290,7 @@ export class ClusterFileSystem implements FileSystem {
   async #write(
     node: NodeReference,
     pieces: readonly PlacedBytes[],
-    options: { append: boolean; keepSize?: boolean; killPrivileges: boolean },
+    options: WriteOptions,
     context: RequestContext,
   ): Promise<OperationAnswer> {
     const { moment } = this.#session;

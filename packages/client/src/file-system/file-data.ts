@@ -39,6 +39,14 @@ const ANEW_MAX = 16;
  */
 const GATHERED_BYTES_MAX = 256 * 1024;
 
+/** As of FileSystem.write. `keepSize`: what lies behind the end of the file is left out. */
+export interface WriteOptions {
+  readonly append: boolean;
+  readonly killPrivileges: boolean;
+  readonly mayKeep?: boolean;
+  readonly keepSize?: boolean;
+}
+
 /** What {@link FileData} works with. */
 export interface FileDataOptions {
   readonly session: Pick<Session, 'view'>;
@@ -219,20 +227,15 @@ export class FileData {
     volume: VolumeRecord,
     node: NodeReference,
     pieces: readonly PlacedBytes[],
-    options: {
-      append: boolean;
-      keepSize?: boolean;
-      killPrivileges: boolean;
-      commit: (operation: Operation) => Promise<OperationAnswer>;
-    },
+    options: WriteOptions & { commit: (operation: Operation) => Promise<OperationAnswer> },
     context: RequestContext,
   ): Promise<OperationAnswer> {
     if (pieces.some(({ offset, bytes }) => offset + bytes.length > LIMITS.fileBytesMax))
       throw new HoldfastError('EFBIG');
-    const { commit, ...flags } = options;
+    const { commit, mayKeep = false, ...flags } = options;
     for (let anew = 0; ; anew++) {
       const extents =
-        this.#withoutChunks(volume, node, pieces) ??
+        this.#withoutChunks(volume, node, pieces, mayKeep) ??
         (await Promise.all(pieces.map((piece) => this.#store(volume, piece, context)))).flat();
       const operation = { op: 'write-extents', ino: node.ino, extents, ...flags } as const;
       try {
@@ -252,6 +255,7 @@ export class FileData {
     volume: VolumeRecord,
     node: NodeReference,
     pieces: readonly PlacedBytes[],
+    mayKeep: boolean,
   ): ExtentWrite[] | undefined {
     const [piece] = pieces;
     if (piece === undefined || pieces.length > 1) return undefined;
@@ -259,7 +263,7 @@ export class FileData {
     const isSmall =
       length <= LIMITS.inlineBytesMax ||
       (length <= GATHERED_BYTES_MAX && this.#isWrittenBehind?.(volume, node) === true);
-    return isSmall ? inlineExtents(piece) : undefined;
+    return isSmall ? inlineExtents(piece, mayKeep) : undefined;
   }
 
   async #store(
@@ -298,9 +302,9 @@ export class FileData {
 }
 
 /** Extents that have their bytes in them. */
-function inlineExtents({ offset, bytes }: PlacedBytes): ExtentWrite[] {
+function inlineExtents({ offset, bytes }: PlacedBytes, mayKeep = false): ExtentWrite[] {
   // A copy: it may be sent when the caller has its buffer back.
-  const own = Buffer.from(bytes);
+  const own = mayKeep ? bytes : Buffer.from(bytes);
   const extents: ExtentWrite[] = [];
   let at = 0;
   do {

@@ -16,6 +16,7 @@ import { devNull } from 'node:os';
 import { join } from 'node:path';
 import {
   type BatchStep,
+  type ChunkId,
   decode,
   encode,
   HoldfastError,
@@ -26,7 +27,7 @@ import {
   type VolumeNumber,
 } from '@holdfast/protocol';
 import type { VolumeAddress } from '../session/session.ts';
-import { allocatedBy } from './steps.ts';
+import { allocatedBy, chunkLengths } from './steps.ts';
 
 /** A change that programs were told of, and the shard may not have been. */
 export interface LoggedStep extends BatchStep {
@@ -153,6 +154,11 @@ export class ChangeLog {
   /** Bytes of the unsent steps of all volumes. */
   get unsentBytes(): number {
     return this.#volumes.values().reduce((sum, { unsentBytes }) => sum + unsentBytes, 0);
+  }
+
+  /** Bytes of each chunk that unsent steps name. */
+  get chunkLengths(): ReadonlyMap<ChunkId, number> {
+    return chunkLengths([...this.#volumes.values()].flatMap(({ steps }) => steps));
   }
 
   /** Unsent steps of a volume, and their bytes. */

@@ -1,5 +1,17 @@
 /** The files, on tmpfs, in which chunks wait until they are stored. The next mount daemon finds them when this one is killed. */
-import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  closeSync,
+  constants,
+  ftruncateSync,
+  mkdirSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+  writeSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import type { CopyPolicy } from '@holdfast/chunks';
 import { type ChunkId, isChunkId } from '@holdfast/protocol';
@@ -18,7 +30,18 @@ export interface NotedChunk {
   readonly policy: CopyPolicy;
 }
 
-/** A file for each chunk. All that a successor needs beside the bytes is in its name. */
+/** In a name, in place of a length. */
+const GROWING = 'growing';
+
+/** The file of a chunk whose length is not known yet. */
+export interface GrowingFile {
+  /** False: there is no room. */
+  write(bytes: Uint8Array, position: number): boolean;
+  /** The chunk has these bytes, and its file is like any other from now on. Without bytes it is removed. */
+  close(bytes: Uint8Array): void;
+}
+
+/** A file for each chunk. All that a successor needs beside the bytes is in its name, or for one that grows in the change log. */
 export class ChunkFiles {
   readonly #directory: string;
   readonly #spares: string[] = [];
@@ -29,18 +52,45 @@ export class ChunkFiles {
     mkdirSync(directory, { recursive: true, mode: 0o700 });
   }
 
-  /** What an earlier process has left. All other files are removed. */
-  *found(): Generator<NotedChunk> {
+  /** What an earlier process has left. All other files are removed. `lengths`: of the chunks that its change log names. */
+  *found(lengths: ReadonlyMap<ChunkId, number> = new Map()): Generator<NotedChunk> {
     for (const name of readdirSync(this.#directory)) {
       const path = join(this.#directory, name);
-      const [chunk, replicas, minReplicas, length] = name.split('.');
+      const [chunk, replicas, minReplicas, last] = name.split('.');
+      const length = last === GROWING ? lengths.get(chunk as ChunkId) : Number(last);
       // A file that was used before may be longer.
-      const bytes = bytesAt(path)?.subarray(0, Number(length));
+      const bytes = bytesAt(path)?.subarray(0, length);
       const policy = { replicas: Number(replicas), minReplicas: Number(minReplicas) };
       // What the end of the process has cut short no program was told of.
-      if (isChunkId(chunk) && bytes?.length === Number(length)) yield { chunk, bytes, policy };
-      else rmSync(path, { force: true });
+      if (isChunkId(chunk) && bytes !== undefined && bytes.length === length) {
+        if (last === GROWING) renameSync(path, this.#pathOf({ chunk, bytes, policy }));
+        yield { chunk, bytes, policy };
+      } else rmSync(path, { force: true });
     }
+  }
+
+  /** A file for a chunk that gets its bytes by and by. Undefined: there is no room. */
+  grow(chunk: ChunkId, policy: CopyPolicy): GrowingFile | undefined {
+    const path = this.#pathWith(chunk, policy, GROWING);
+    const spare = this.#spares.pop();
+    let descriptor: number;
+    try {
+      if (spare !== undefined) renameSync(spare, path);
+      descriptor = openSync(path, constants.O_WRONLY | constants.O_CREAT, 0o600);
+    } catch {
+      rmSync(path, { force: true });
+      return undefined;
+    }
+    return {
+      write: (bytes, position) => isWritten(descriptor, bytes, position),
+      close: (bytes) => {
+        const noted = { chunk, bytes, policy };
+        if (!isReused(noted)) ftruncateSync(descriptor, bytes.length);
+        closeSync(descriptor);
+        if (bytes.length === 0) rmSync(path, { force: true });
+        else renameQuietly(path, this.#pathOf(noted));
+      },
+    };
   }
 
   /** True: on return a killed daemon's successor will find the chunk. False: there is no room. */
@@ -70,11 +120,7 @@ export class ChunkFiles {
   #isKept(path: string): boolean {
     if (this.#spares.length >= SPARES_MAX) return false;
     const spare = join(this.#directory, `spare-${this.#spares.length}`);
-    try {
-      renameSync(path, spare);
-    } catch {
-      return false;
-    }
+    if (!renameQuietly(path, spare)) return false;
     this.#spares.push(spare);
     this.#trim ??= setTimeout(() => {
       for (const unused of this.#spares.splice(0)) rmSync(unused, { force: true });
@@ -84,10 +130,29 @@ export class ChunkFiles {
   }
 
   #pathOf({ chunk, bytes, policy }: NotedChunk): string {
-    return join(
-      this.#directory,
-      [chunk, policy.replicas, policy.minReplicas, bytes.length].join('.'),
-    );
+    return this.#pathWith(chunk, policy, bytes.length);
+  }
+
+  #pathWith(chunk: ChunkId, policy: CopyPolicy, length: number | typeof GROWING): string {
+    return join(this.#directory, [chunk, policy.replicas, policy.minReplicas, length].join('.'));
+  }
+}
+
+/** False: the file has kept its name, or is gone. */
+function renameQuietly(from: string, to: string): boolean {
+  try {
+    renameSync(from, to);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+function isWritten(descriptor: number, bytes: Uint8Array, position: number): boolean {
+  try {
+    return writeSync(descriptor, bytes, 0, bytes.length, position) === bytes.length;
+  } catch {
+    return false;
   }
 }
 

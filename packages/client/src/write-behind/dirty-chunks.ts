@@ -19,6 +19,18 @@ import { ChunkFiles } from './chunk-files.ts';
 /** Chunks that are being stored at a time: a peer receives the next ones while it flushes several together. */
 const STORING_MAX = 16;
 
+/** Bytes of a chunk that is filled by several writes. Larger ones cost the peers no less for each byte. */
+export const GROWN_BYTES_MAX = 2 ** 20;
+
+/** A chunk that gets its bytes by and by. It can be read at once, and is stored when it is closed. */
+export interface GrowingChunk {
+  readonly chunk: ChunkId;
+  /** Notes parts one behind the other, from an offset on. False: programs may not be told that they are written. */
+  put(offset: number, parts: readonly Uint8Array[]): boolean;
+  /** To be called once. It keeps its first `length` bytes; with 0 there is no such chunk. */
+  close(length: number): void;
+}
+
 /** A chunk that programs were told is written. */
 interface DirtyChunk {
   readonly bytes: Uint8Array;
@@ -45,6 +57,8 @@ export interface DirtyChunksOptions {
   /** Whether changes of a volume are sent later: else the bytes might as well be stored at once. */
   readonly isBehind: (volume: VolumeRecord) => boolean;
   readonly policyOf: (volume: VolumeNumber) => Promise<CopyPolicy>;
+  /** See ChangeLog.chunkLengths: without it, chunks that grew when an earlier process was killed are dropped. */
+  readonly lengths?: ReadonlyMap<ChunkId, number>;
 }
 
 /**
@@ -54,6 +68,7 @@ export interface DirtyChunksOptions {
 export class DirtyChunks implements ChunkSink, ChunkSource {
   readonly #options: DirtyChunksOptions;
   readonly #dirty = new Map<ChunkId, DirtyChunk>();
+  readonly #growing = new Map<ChunkId, Uint8Array>();
   readonly #files: ChunkFiles | undefined;
   readonly #buffers = new BodyBuffers();
   readonly #storing = new Budget({ items: STORING_MAX, bytes: LIMITS.dirtyBytesMax });
@@ -65,7 +80,7 @@ export class DirtyChunks implements ChunkSink, ChunkSource {
     this.#options = options;
     const { directory } = options;
     this.#files = directory === undefined ? undefined : new ChunkFiles(directory);
-    for (const { chunk, bytes, policy } of this.#files?.found() ?? []) {
+    for (const { chunk, bytes, policy } of this.#files?.found(options.lengths) ?? []) {
       this.#dirtyBytes += bytes.length;
       this.#add(chunk, bytes, policy, true);
     }
@@ -109,6 +124,41 @@ export class DirtyChunks implements ChunkSink, ChunkSource {
     }
   }
 
+  /**
+   * Begins a chunk, when {@link GROWN_BYTES_MAX} more bytes may be dirty. Undefined: nothing can be promised now. Throws what
+   * keeps other chunks from being stored, and EINTR.
+   */
+  async grow(volume: VolumeNumber, signal?: AbortSignal): Promise<GrowingChunk | undefined> {
+    const { writer, policyOf } = this.#options;
+    const policy = await policyOf(volume);
+    if (this.#files === undefined || !writer.hasAmpleRoom(policy)) return undefined;
+    const chunk = writer.newChunk(policy);
+    await this.#room(GROWN_BYTES_MAX, signal);
+    const file = this.#files.grow(chunk, policy);
+    if (file === undefined) {
+      this.#freed(GROWN_BYTES_MAX);
+      return undefined;
+    }
+    const memory = this.#buffers.take(GROWN_BYTES_MAX);
+    this.#growing.set(chunk, memory);
+    const put = (offset: number, parts: readonly Uint8Array[]): boolean => {
+      let end = offset;
+      for (const part of parts) {
+        memory.set(part, end);
+        end += part.length;
+      }
+      return writer.hasAmpleRoom(policy) && file.write(memory.subarray(offset, end), offset);
+    };
+    const close = (length: number): void => {
+      const bytes = this.#buffers.shortened(memory, length);
+      file.close(bytes);
+      this.#growing.delete(chunk);
+      if (length > 0) this.#add(chunk, bytes, policy, true);
+      this.#freed(GROWN_BYTES_MAX - length);
+    };
+    return { chunk, put, close };
+  }
+
   /** As {@link ChunkSink.fenced}. */
   fenced(before: number): void {
     this.#options.writer.fenced(before);
@@ -122,16 +172,21 @@ export class DirtyChunks implements ChunkSink, ChunkSource {
     length: number,
     done?: Promise<void>,
   ): Promise<readonly Uint8Array[]> {
-    const dirty = this.#dirty.get(chunk);
+    const bytes = this.#bytesOf(chunk);
     // A copy: the memory may serve another chunk before the reader is done.
-    if (dirty !== undefined)
-      return [Uint8Array.prototype.slice.call(dirty.bytes, offset, offset + length)];
+    if (bytes !== undefined)
+      return [Uint8Array.prototype.slice.call(bytes, offset, offset + length)];
     return this.#options.source.read(chunk, chunkLength, offset, length, done);
   }
 
   /** As {@link ChunkSource.ahead}. */
   ahead(chunk: ChunkId, chunkLength: number, offset: number, length: number): void {
-    if (!this.#dirty.has(chunk)) this.#options.source.ahead(chunk, chunkLength, offset, length);
+    if (this.#bytesOf(chunk) === undefined)
+      this.#options.source.ahead(chunk, chunkLength, offset, length);
+  }
+
+  #bytesOf(chunk: ChunkId): Uint8Array | undefined {
+    return this.#dirty.get(chunk)?.bytes ?? this.#growing.get(chunk);
   }
 
   /**
@@ -142,6 +197,7 @@ export class DirtyChunks implements ChunkSink, ChunkSource {
   async durable(operation: Operation): Promise<Operation> {
     const ids = new Map<ChunkId, ChunkId>();
     for (const chunk of chunksIn(operation)) {
+      if (this.#growing.has(chunk)) throw new HoldfastError('INTERNAL', 'the chunk is not closed');
       const dirty = this.#dirty.get(chunk);
       if (dirty === undefined) continue;
       if (dirty.hasFailed) this.#begin(chunk, dirty);
@@ -201,9 +257,13 @@ export class DirtyChunks implements ChunkSink, ChunkSource {
     const dirty = this.#dirty.get(chunk);
     if (dirty === undefined) return;
     this.#dirty.delete(chunk);
-    this.#dirtyBytes -= dirty.bytes.length;
     this.#files?.remove({ chunk, bytes: dirty.bytes, policy: dirty.policy });
     this.#unread(dirty);
+    this.#freed(dirty.bytes.length);
+  }
+
+  #freed(bytes: number): void {
+    this.#dirtyBytes -= bytes;
     for (const { resolve } of this.#waiting.splice(0)) resolve();
   }
 

@@ -4,13 +4,12 @@
  */
 import { type ExtentWrite, type InodeNumber, LIMITS, type Operation } from '@holdfast/protocol';
 import type { LoggedStep } from './change-log.ts';
-import { bytesOf, OF_LOCKS } from './steps.ts';
+import { bytesOf, OF_LOCKS, type WriteExtents } from './steps.ts';
 
 /** A step, and what came of it. */
 export type AnsweredStep = Pick<LoggedStep, 'timeNs' | 'operation' | 'answer'>;
 
 type Release = Extract<Operation, { op: 'release-locks' }>;
-type Write = Extract<Operation, { op: 'write-extents' }>;
 
 /** Steps after which programs see the same files, times and locks as after `steps`. */
 export function netEffect(steps: readonly AnsweredStep[]): readonly AnsweredStep[] {
@@ -85,7 +84,7 @@ function keyOf(release: Release | undefined): string {
 /** Writes to one file between which nothing else was done to it. */
 interface Run {
   /** The last of them, and its place among the steps. */
-  last: Write;
+  last: WriteExtents;
   at: number;
   bytes: number;
   readonly extents: ExtentWrite[];
@@ -125,7 +124,7 @@ function withWritesJoined(steps: readonly AnsweredStep[]): readonly AnsweredStep
 }
 
 /** Not pages of a mapping, which end where the file ends at their moment, and not holes. */
-function isPlainWrite(operation: Operation): operation is Write {
+function isPlainWrite(operation: Operation): operation is WriteExtents {
   if (operation.op !== 'write-extents' || operation.keepSize === true) return false;
   const { extents } = operation;
   return extents.length > 0 && extents.every(({ source }) => source.kind !== 'zero');
@@ -138,7 +137,7 @@ function filesChangedBy({ operation, answer }: AnsweredStep): readonly (InodeNum
   return 'ino' in operation ? [operation.ino] : [answer.attributes?.ino, answer.replaced?.ino];
 }
 
-function fits({ last, bytes, extents }: Run, write: Write): boolean {
+function fits({ last, bytes, extents }: Run, write: WriteExtents): boolean {
   return (
     last.killPrivileges === write.killPrivileges &&
     extents.length + write.extents.length <= LIMITS.writeExtentsMax &&

@@ -13,7 +13,8 @@ import {
 } from '@holdfast/protocol';
 import type { LoggedStep } from './change-log.ts';
 import { type AnsweredStep, netEffect } from './net-effect.ts';
-import { allocatedBy, bytesOf, EXTENT_BYTES } from './steps.ts';
+import { STEPS_OF_CHUNK_MAX } from './sequential-writes.ts';
+import { allocatedBy, bytesOf, chunkLengths, EXTENT_BYTES } from './steps.ts';
 
 /** Bytes of small writes to one file, or to all new files, from which on they travel in chunks. */
 const PACKED_BYTES_MIN = 64 * 1024;
@@ -49,9 +50,13 @@ export class BatchSize {
 
   /** Counts the next step of a batch; false: it has to go with the next batch. */
   add(step: LoggedStep): boolean {
-    const isFull = this.#logBytes > LOG_BYTES_MAX || this.#smallBytes > LIMITS.chunkBytesMax / 2;
-    if (isFull || this.#count === LIMITS.batchStepsMax) return false;
     const { operation } = step;
+    const first = operation.op === 'write-extents' ? operation.extents[0]?.source : undefined;
+    const isFull = this.#logBytes > LOG_BYTES_MAX || this.#smallBytes > LIMITS.chunkBytesMax / 2;
+    // All steps that fill one chunk stay together, so the first one needs room for the others.
+    const goesOn = first?.kind === 'chunk' && first.chunkOffset > 0;
+    const steps = first?.kind === 'chunk' ? STEPS_OF_CHUNK_MAX : 1;
+    if (!goesOn && (isFull || this.#count + steps > LIMITS.batchStepsMax)) return false;
     this.#allocatedBytes += allocatedBy(operation);
     if (this.#allocatedBytes > LIMITS.allocateBytesMax && this.#count > 0) return false;
     this.#count += 1;
@@ -91,11 +96,19 @@ export async function packed(
     }
   });
   await Promise.all(storing);
+  const lengths = chunkLengths(logged);
   return steps.map(({ timeNs, operation }) => {
-    if (operation.op !== 'write-extents' || moved.size === 0) return { timeNs, operation };
-    const extents = adjoined(operation.extents.map((extent) => moved.get(extent) ?? extent));
-    return { timeNs, operation: { ...operation, extents } };
+    if (operation.op !== 'write-extents') return { timeNs, operation };
+    const extents = operation.extents.map((one) => moved.get(one) ?? withLength(one, lengths));
+    return { timeNs, operation: { ...operation, extents: adjoined(extents) } };
   });
+}
+
+/** With the length that its chunk has in the end. */
+function withLength(extent: ExtentWrite, lengths: ReadonlyMap<ChunkId, number>): ExtentWrite {
+  const { source } = extent;
+  if (source.kind !== 'chunk') return extent;
+  return { ...extent, source: { ...source, chunkLength: lengths.get(source.chunk) as number } };
 }
 
 /** Whether the shard's log can take a batch of which nothing is in chunks. */

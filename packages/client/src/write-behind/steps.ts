@@ -1,5 +1,7 @@
 /** Which operations may be carried out here first and sent later. */
 import {
+  type BatchStep,
+  type ChunkId,
   type ExtentWrite,
   type InodeNumber,
   LIMITS,
@@ -12,6 +14,9 @@ import {
 const STEP_BYTES_MAX = 260 * 1024;
 /** Bytes of an extent beside what it holds, about. */
 export const EXTENT_BYTES = 100;
+
+/** The operation of `write`. */
+export type WriteExtents = Extract<Operation, { op: 'write-extents' }>;
 
 /** Whether an operation may be done here and sent later, with others. */
 export function isStep(operation: Operation): boolean {
@@ -39,6 +44,17 @@ export function placeOf(operation: Operation): InodeNumber | undefined {
 /** Bytes of a file that extents fill. */
 export function bytesOf(extents: readonly ExtentWrite[]): number {
   return extents.reduce((sum, { length }) => sum + length, 0);
+}
+
+/** The bytes of each chunk that steps name. Of a chunk that grew, only the last step knows all. */
+export function chunkLengths(steps: readonly BatchStep[]): ReadonlyMap<ChunkId, number> {
+  const lengths = new Map<ChunkId, number>();
+  for (const { operation } of steps) {
+    if (operation.op !== 'write-extents') continue;
+    for (const { source } of operation.extents)
+      if (source.kind === 'chunk') lengths.set(source.chunk, source.chunkLength);
+  }
+  return lengths;
 }
 
 /** Bytes that an operation allocates. The operation is short, but the shard reads or writes a record for each MiB. */

@@ -24,7 +24,12 @@ export interface VolumeChangesOptions {
   readonly log: ChangeLog;
   /** Makes small changes outlive this host before the shard has them. */
   readonly intents?: IntentLog | undefined;
-  readonly contents: Pick<DirtyChunks, 'durable' | 'forget' | 'store' | 'isShort' | 'fenced'>;
+  readonly contents: Pick<
+    DirtyChunks,
+    'durable' | 'forget' | 'store' | 'isShort' | 'fenced' | 'grow'
+  >;
+  /** See SequentialWritesOptions. */
+  readonly runBytesMin?: number | undefined;
   /** Whether this session has a delegation of the volume, so that it is told when others want it. */
   readonly isCached: () => boolean;
   /** What programs were told of is lost: all that is open in the volume becomes void. */

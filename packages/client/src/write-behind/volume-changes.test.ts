@@ -85,6 +85,7 @@ describe('changes of a volume', () => {
         forget: () => {},
         isShort,
         fenced: () => {},
+        grow: async () => undefined,
         store: async () => {
           if (isShort) throw new HoldfastError('ENOSPC');
           return '1'.repeat(32) as ChunkId;

@@ -21,6 +21,7 @@ import { LostFiles } from './lost-files.ts';
 import { NextBatch } from './next-batch.ts';
 import { answerOf, isConflict, isOutage, leaveRefusal } from './outcomes.ts';
 import { RETRY_MS, sendAll } from './send-all.ts';
+import { SequentialWrites } from './sequential-writes.ts';
 import { isStep, OF_LOCKS, placeOf } from './steps.ts';
 import type { VolumeChangesOptions } from './volume-changes-options.ts';
 import { type AttributesView, VolumeHold } from './volume-hold.ts';
@@ -43,6 +44,7 @@ export class VolumeChanges {
   readonly #options: VolumeChangesOptions;
   readonly #hold: VolumeHold;
   readonly #next: NextBatch;
+  readonly #writes: SequentialWrites;
   readonly #gate = new ChangeGate();
   #sending: Promise<void> | undefined;
   #timer: NodeJS.Timeout | undefined;
@@ -65,6 +67,7 @@ export class VolumeChanges {
     this.#options = options;
     this.#hold = new VolumeHold(options);
     this.#next = new NextBatch(options);
+    this.#writes = new SequentialWrites(options);
     this.#intents = new VolumeIntents({
       ...options,
       intents: options.intents,
@@ -116,6 +119,7 @@ export class VolumeChanges {
     const known = this.#options.log.answerOf(context.requestId);
     if (known !== undefined) return known;
     if (this.#hold.known !== undefined) await this.#room();
+    if (this.isBehind) await this.#writes.prepare(operation, context.signal);
     while (this.#gate.isClosed) await this.#gate.opened();
     const result =
       this.isBehind && isStep(operation)
@@ -135,16 +139,19 @@ export class VolumeChanges {
     const held = this.#hold.known as HeldVolume;
     const timeNs = nowNs();
     let isSafe = true;
+    let done = operation;
     const how = {
-      check: () => {
+      prepare: () => {
         if (moment !== undefined) session.refuseVoid(moment, address);
         if (held !== this.#hold.known) throw new HoldfastError('SESSION_EXPIRED');
+        done = this.#writes.inChunk(operation);
+        return done;
       },
       done: (answer: OperationAnswer, nextInode: number) => {
         if (answer.created === false) return;
         const request = Math.max(0, requestId);
-        const step = { timeNs, operation, answer, request, nextInode };
-        isSafe = this.#note(step);
+        this.#writes.done(operation, done, answer);
+        isSafe = this.#note({ timeNs, operation: done, answer, request, nextInode });
       },
     };
     let isRefused = true;
@@ -179,6 +186,7 @@ export class VolumeChanges {
     context: RequestContext,
     options: ExecuteOptions,
   ): Promise<OperationAnswer> {
+    this.#writes.end();
     while (this.#gate.isClosed) await this.#gate.opened();
     if (this.#hold.known === undefined) return this.#inShard(operation, context, options);
     if (!this.#hold.isWhole) {
@@ -281,6 +289,7 @@ export class VolumeChanges {
    */
   async secure(): Promise<void> {
     const losses = this.#losses;
+    this.#writes.end();
     const canWait = this.isBehind && !this.#isStuck && (await this.#intents.add(this.#done));
     if (!canWait) return this.sync();
     if (losses !== this.#losses) throw new HoldfastError('SESSION_EXPIRED');
@@ -366,6 +375,7 @@ export class VolumeChanges {
     clearTimeout(this.#timer);
     this.#timer = undefined;
     this.#hold.lose();
+    this.#writes.end();
     if (this.#sent === this.#done) return;
     this.#losses += 1;
     this.#intents.lost();
@@ -386,6 +396,7 @@ export class VolumeChanges {
   abandon(): void {
     clearTimeout(this.#timer);
     this.#hold.lose();
+    this.#writes.end();
   }
 
   get #isTrusted(): boolean {
@@ -441,6 +452,7 @@ export class VolumeChanges {
     const { session, address, log, contents, isForBulkOnly } = this.#options;
     clearTimeout(this.#timer);
     this.#timer = undefined;
+    this.#writes.beforeBatch();
     const batch = this.#next.take();
     if (batch === undefined) return;
     const { moment } = session;

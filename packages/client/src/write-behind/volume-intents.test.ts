@@ -95,6 +95,7 @@ describe('what a program syncs in a volume that its host has to itself', () => {
         fenced: (before) => {
           stores.second = before;
         },
+        grow: async () => undefined,
         dirtyBytes: 0,
       },
       isCached: () => true,

@@ -60,6 +60,7 @@ function begin(
       forget: () => {},
       isShort: false,
       fenced: () => {},
+      grow: async () => undefined,
       store: async () => String(++chunks).padStart(32, '0') as never,
       dirtyBytes: CONTENT_BYTES,
     },

@@ -42,8 +42,10 @@ export interface WriteBehindOptions {
   /** What files contain that were written; with `log`. */
   readonly contents?: Pick<
     DirtyChunks,
-    'durable' | 'forget' | 'store' | 'isShort' | 'fenced' | 'dirtyBytes'
+    'durable' | 'forget' | 'store' | 'isShort' | 'fenced' | 'grow' | 'dirtyBytes'
   >;
+  /** See SequentialWritesOptions. */
+  readonly runBytesMin?: number | undefined;
   /** Whether a delegation of the volume is held. */
   readonly isCached: (volume: VolumeNumber) => boolean;
   /** What programs were told of a volume is lost. */
@@ -97,6 +99,7 @@ export class WriteBehind {
         log,
         intents: this.#intentsOf(address.shard),
         contents,
+        runBytesMin: this.#options.runBytesMin,
         isCached: () => isCached(volume),
         isForBulkOnly,
         onLost: (reason) => {

@@ -6,6 +6,7 @@ import {
   type Opened,
   type RequestContext,
 } from '@holdfast/protocol';
+import { isBodyBuffer } from '@holdfast/wire';
 import type { Reply } from '../device/channel.ts';
 import { encodeCreated, encodeLength, encodeOffset, encodeOpen } from '../kernel/encode.ts';
 import { OPEN_FLAG, OPEN_REPLY, RELEASE_FLOCK_UNLOCK, SEEK, WRITE_FLAG } from '../kernel/flags.ts';
@@ -82,7 +83,8 @@ export const FILE_HANDLERS: HandlerTable<Files> = {
       request.node,
       () => {
         handles.refuseVoid(handle);
-        return fileSystem.write(request.node, offset, bytes, { append, killPrivileges }, request);
+        const how = { append, killPrivileges, mayKeep: !isBodyBuffer(bytes) };
+        return fileSystem.write(request.node, offset, bytes, how, request);
       },
       (start) => passingTheCache({ start, end: start + bytes.length }, state),
     );

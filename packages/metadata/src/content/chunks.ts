@@ -18,12 +18,13 @@ export interface ChunkOfVolume {
 
 /**
  * Makes a chunk known before pieces refer to it. CHUNK_FREED when it was given up or is fenced, EINVAL
- * when it is known with another length.
+ * when it is known with another length. `mayGrow`: a greater one replaces it.
  */
 export function registerChunk(
   transaction: Transaction,
   { volume, chunk }: ChunkOfVolume,
   length: number,
+  mayGrow: boolean,
 ): void {
   const key = chunkKey(volume, chunk);
   const known = transaction.read(CHUNK, key);
@@ -41,7 +42,8 @@ export function registerChunk(
     return;
   }
   if (known.freed !== 0) throw new HoldfastError('CHUNK_FREED', undefined, { detail: { chunk } });
-  if (known.length !== length) {
+  if (mayGrow && length > known.length) transaction.write(CHUNK, key, { ...known, length });
+  else if (known.length !== length) {
     const detail = { chunk, length: known.length };
     throw new HoldfastError('EINVAL', 'the chunk is known with another length', { detail });
   }

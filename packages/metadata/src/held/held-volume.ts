@@ -8,6 +8,7 @@ import {
   type ErrorCode,
   HoldfastError,
   type InodeNumber,
+  type Operation,
   type OperationAnswer,
   type SessionId,
   type View,
@@ -151,25 +152,24 @@ export class HeldVolume {
   }
 
   /**
-   * Does an operation. `check` may throw right before it takes effect, and `done` is called right after, with
-   * the next number for an inode, before anything else can happen. Undefined: this is for the shard to judge, and what
+   * Does an operation. `prepare` is called right before each try: it may throw, or give another operation to do in its place.
+   * `done` is called right after it takes effect, with the next number for an inode, before anything else can happen. Undefined: this is for the shard to judge, and what
    * is known is to be forgotten. 'outside': it is about nothing that is held, and what is known stays. Throws outages of
    * questions.
    */
   async execute(
     step: BatchStep,
     {
-      check,
+      prepare,
       done,
     }: {
-      readonly check?: () => void;
+      readonly prepare?: () => Operation;
       readonly done: (answer: OperationAnswer, nextInode: number) => void;
     },
   ): Promise<CommandResult | 'outside' | undefined> {
-    const command = this.#commandOf(step);
     const result = await this.#untilKnown((state) => {
-      check?.();
-      const outcome = applyIn(state, command);
+      const operation = prepare?.() ?? step.operation;
+      const outcome = applyIn(state, this.#commandOf({ timeNs: step.timeNs, operation }));
       if (outcome?.ok !== true) return outcome;
       state.settle();
       const visitor = this.#visitor(state);
