@@ -294,6 +294,9 @@ importers:
       '@holdfast/protocol':
         specifier: workspace:*
         version: link:../protocol
+      '@holdfast/waiting':
+        specifier: workspace:*
+        version: link:../waiting
       '@holdfast/wire':
         specifier: workspace:*
         version: link:../wire

@@ -19,7 +19,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   'chunk-store': ['durable', 'protocol', 'waiting', 'wire'],
   consensus: ['durable', 'protocol', 'raft', 'rpc', 'wire'],
   client: ['chunks', 'metadata', 'protocol', 'waiting', 'wire'],
-  'fuse-mount': ['client', 'protocol', 'wire'],
+  'fuse-mount': ['client', 'protocol', 'waiting', 'wire'],
   'volume-driver': ['client', 'fuse-mount', 'protocol', 'volume-options', 'waiting', 'wire'],
   node: [
     'chunk-store',

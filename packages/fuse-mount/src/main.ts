@@ -9,9 +9,9 @@
 import { mkdirSync } from 'node:fs';
 import { flushCompileCache } from 'node:module';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { ClusterClient } from '@holdfast/client';
 import { HoldfastError, LIMITS, type VolumeNumber } from '@holdfast/protocol';
+import { withDeadline } from '@holdfast/waiting';
 import pino, { type Logger } from 'pino';
 import { type DaemonOptions, parseDaemonOptions } from './daemon-options.ts';
 import { setIoFlusher } from './device/native.ts';
@@ -130,20 +130,28 @@ async function end(server: MountServer, client: ClusterClient): Promise<number> 
   if (outcome !== 'unmounted') await server.stop();
   if (outcome === 'handover') {
     // The next daemon would send it too, but when the host is being shut down there is none.
-    await within(CLOSE_MS_MAX, 'release', sent(client.release()));
+    await step('release', CLOSE_MS_MAX, () => sent(client.release()));
     await client.abandon();
     return EXIT_RESTART;
   }
   const isSent = await sent(client.sync());
-  await within(ACCESSES_MS_MAX, 'access times', client.tellAccesses());
-  await within(CLOSE_MS_MAX, 'close', client.close());
+  await step('access times', ACCESSES_MS_MAX, () => client.tellAccesses());
+  await step('close', CLOSE_MS_MAX, () => client.close());
   return isSent ? 0 : EXIT_UNSENT;
 }
 
-/** Waits for a step of the end for so many milliseconds at most: the next one may still succeed. */
-async function within(limitMs: number, step: string, work: Promise<unknown>): Promise<void> {
-  const isDone = await Promise.race([work.then(() => true), sleep(limitMs, false)]);
-  if (!isDone) log.warn({ event: 'mount.step-unfinished', step, limitMs });
+/** A step of the end that does not succeed in time is logged: the next one may still succeed. */
+async function step(
+  name: string,
+  limitMs: number,
+  work: (signal: AbortSignal) => Promise<unknown>,
+): Promise<void> {
+  try {
+    await withDeadline(name, limitMs, work);
+  } catch (error) {
+    if (!(error instanceof HoldfastError)) throw error;
+    log.warn({ event: 'mount.step-unfinished', step: name, ...describe({ error }) });
+  }
 }
 
 /** Whether what programs did has reached the cluster; logs why not. */
