@@ -24,6 +24,7 @@ import { MountServer } from './mount-server.ts';
 import { renewBy } from './renewal.ts';
 import { clearState, loadInit, sessionDirectory } from './restart.ts';
 import { noteVoidFiles, voidFilesText } from './void-files.ts';
+import { whileQuorum } from './while-quorum.ts';
 
 const EXIT_UNSENT = 74;
 const EXIT_RESTART = 75;
@@ -135,17 +136,14 @@ async function end(server: MountServer, client: ClusterClient): Promise<number> 
     return EXIT_RESTART;
   }
   const isSent = await sent(client.sync());
-  await step('access times', ACCESSES_MS_MAX, () => client.tellAccesses());
-  await step('close', CLOSE_MS_MAX, () => client.close());
+  // The last hosts of a cluster that is being stopped have nobody to tell.
+  await step('access times', ACCESSES_MS_MAX, () => whileQuorum(client, client.tellAccesses()));
+  await step('close', CLOSE_MS_MAX, () => whileQuorum(client, client.close()));
   return isSent ? 0 : EXIT_UNSENT;
 }
 
 /** A step of the end that does not succeed in time is logged: the next one may still succeed. */
-async function step(
-  name: string,
-  limitMs: number,
-  work: (signal: AbortSignal) => Promise<unknown>,
-): Promise<void> {
+async function step(name: string, limitMs: number, work: () => Promise<unknown>): Promise<void> {
   try {
     await withDeadline(name, limitMs, work);
   } catch (error) {
