@@ -35,6 +35,8 @@ export const CHUNK_STORE_LIMITS = {
   promisedMs: LIMITS.roomKnownMs + 2 * LIMITS.operationWaitMs + LIMITS.sessionReturnMs,
   /** Mounts for which room is set aside at a time; others store their bytes before they answer. */
   holdersMax: 1024,
+  /** Part of the reserve for replacing damaged chunks: holds the largest one, and leaves the peer room to lead shards. */
+  repairFraction: 0.1,
   /** Part of the reserve below which nothing is written at all: index and tombstones need some of it. */
   floorFraction: 0.25,
   /** Bytes free on the disk before an index that it was too full for is opened again. */

@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync } from 'node:fs';
+import { closeSync, mkdtempSync, openSync, rmSync, writeSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type ChunkId, makeChunkId, type PartitionId } from '@holdfast/protocol';
@@ -27,6 +27,12 @@ describe('the count of promised room', () => {
     expect([room.grant(1_099, 'b'), room.grant(1_099, undefined)]).toEqual([false, false]);
     expect([room.grant(1_100, undefined), room.bytes]).toEqual([true, 100]);
     expect([room.grant(1_100, 'b'), room.bytes]).toEqual([true, 200]);
+  });
+
+  it('leaves most of what is ample to other writers, however many holders have come and gone', () => {
+    room = new PromisedRoom(() => nowMs, { ...LIMITS, holdersMax: 99 });
+    for (let holder = 0; holder < 50; holder++) room.grant(3_000, String(holder));
+    expect([901, 900].map((bytes) => room.fits(3_000, bytes, undefined))).toEqual([false, true]);
   });
 
   it('has a bound on holders, and goes on with those that it has', () => {
@@ -107,6 +113,34 @@ describe('a store that has promised room', () => {
     expect((await store.space()).freeBytes).toBe(16 * RECORD);
     expect(await stored(20)).toHaveLength(12);
     expect(await stored(4, of('mount'))).toHaveLength(4);
+  });
+
+  /** Damages chunks, and writes them anew all at once, as repair does; answers how many can be read then. */
+  async function repaired(chunks: readonly ChunkId[]): Promise<number> {
+    for (const { file, offset } of chunks.flatMap((chunk) => store.place(chunk) ?? [])) {
+      const descriptor = openSync(file, 'r+');
+      writeSync(descriptor, 'rot', offset);
+      closeSync(descriptor);
+    }
+    await Promise.allSettled(chunks.map((chunk) => store.write(chunk, BYTES)));
+    const reads = await Promise.allSettled(chunks.map((chunk) => store.read(chunk, 0, 3)));
+    return reads.filter(({ status }) => status === 'fulfilled').length;
+  }
+
+  it('repairs a few damaged chunks when the rest is set aside, and keeps the promise', async () => {
+    await open({ reserveBytes: 25 * RECORD, segmentBytes: 40 * RECORD });
+    const chunks = await stored(20);
+    expect(await repaired(chunks.slice(0, 4))).toBe(2);
+    expect(await stored(1)).toEqual([]);
+    expect(await stored(4, of('mount'))).toHaveLength(4);
+  });
+
+  it('repairs as many when it is full, and nothing is set aside', async () => {
+    const promises = { ampleBytes: Number.POSITIVE_INFINITY };
+    await open({ reserveBytes: 25 * RECORD, segmentBytes: 40 * RECORD, promises });
+    const chunks = await stored(16);
+    expect(await repaired(chunks.slice(0, 4))).toBe(2);
+    expect(await stored(1)).toEqual([]);
   });
 
   it('does not compact into it', async () => {

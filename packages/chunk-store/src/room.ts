@@ -15,6 +15,13 @@ export interface StoreSpace {
   readonly usedBytes: number;
 }
 
+/** What gives a record more room than others have. */
+export interface RoomUse {
+  readonly claim?: RoomClaim | undefined;
+  /** It replaces a damaged copy. */
+  readonly isRepair?: boolean;
+}
+
 interface Look {
   readonly atMs: number;
   readonly totalBytes: number;
@@ -99,21 +106,33 @@ export class Room {
     return free + Math.min(lacking, this.#bounds.reserveBytes / 2);
   }
 
+  /** A repair may borrow a little of the reserve: a full disk would keep its damage, and compaction cannot move that. */
+  #fitsAsRepair(look: Look, bytes: number): boolean {
+    const borrowed = this.#bounds.reserveBytes * CHUNK_STORE_LIMITS.repairFraction;
+    return this.#freeBy(look) + borrowed >= this.#promised.bytes + bytes;
+  }
+
   /** Throws ENOSPC when a record of so many bytes has no room. */
-  async check(bytes: number, claim?: RoomClaim): Promise<void> {
-    if (this.#promised.fits(this.#writableBy(await this.#recentLook()), bytes, claim)) return;
+  async check(bytes: number, { claim, isRepair }: RoomUse = {}): Promise<void> {
+    const fits = (look: Look): boolean =>
+      this.#promised.fits(this.#writableBy(look), bytes, claim) ||
+      (isRepair === true && this.#fitsAsRepair(look, bytes));
+    if (fits(await this.#recentLook())) return;
     // There may be room again since: nothing is refused on an old look.
     this.#isDoubted = true;
-    if (this.#promised.fits(this.#writableBy(await this.#recentLook()), bytes, claim)) return;
+    if (fits(await this.#recentLook())) return;
     throw this.#noRoom();
   }
 
   /**
    * To be called after {@link check}, with no await before the record is appended: records that were checked
-   * together have all seen the same room. Throws ENOSPC when this one would take what is promised.
+   * together have all seen the same room. Throws ENOSPC when this one would take what is promised, or more
+   * than repairs may borrow.
    */
-  take(bytes: number, claim?: RoomClaim): void {
-    if (this.#look === undefined || this.#promised.bytes === 0) return;
+  take(bytes: number, { claim, isRepair }: RoomUse): void {
+    if (this.#look === undefined) return;
+    if (isRepair === true ? this.#fitsAsRepair(this.#look, bytes) : this.#promised.bytes === 0)
+      return;
     if (!this.#promised.take(this.#writableBy(this.#look), bytes, claim)) throw this.#noRoom();
   }
 

@@ -22,7 +22,7 @@ import type { RoomClaim } from './promised-room.ts';
 import { RECORD_ALIGNMENT, type RecordHead, recordBytes } from './record.ts';
 import { RecordReader } from './record-reader.ts';
 import { recover } from './recovery.ts';
-import { Room, type StoreSpace } from './room.ts';
+import { Room, type RoomUse, type StoreSpace } from './room.ts';
 import { Scrub } from './scrub.ts';
 import { SegmentFiles, suitableSegmentBytes } from './segment-files.ts';
 import { SegmentSpace } from './segment-space.ts';
@@ -267,19 +267,20 @@ export class ChunkStore {
         return;
       }
     }
-    await this.#checkRoom(bytes.length, claim);
+    const use = { claim, isRepair: known !== undefined };
+    await this.#checkRoom(bytes.length, use);
     // After the last await, so that no deletion comes in between.
     if (this.#deleting.has(chunk) || this.isFreed(chunk))
       throw new HoldfastError('CHUNK_FREED', `chunk ${chunk} was deleted`);
-    this.#room.take(recordBytes(bytes.length), claim);
+    this.#room.take(recordBytes(bytes.length), use);
     await this.#writer.append({ head, bytes });
     this.#metrics.writtenBytes.inc(bytes.length);
   }
 
   /** What is kept of freed chunks gives way. */
-  async #checkRoom(length: number, claim?: RoomClaim): Promise<void> {
+  async #checkRoom(length: number, use?: RoomUse): Promise<void> {
     try {
-      await this.#room.check(recordBytes(length), claim);
+      await this.#room.check(recordBytes(length), use);
     } catch (error) {
       this.#compaction.soon();
       throw error;
