@@ -134,6 +134,19 @@ describe('the end of a mount', () => {
     expect(await fs.promises.readFile(inVolume('typed', 'file'), 'utf8')).toBe(text);
   });
 
+  it("does so at 'holdfast umount' when the keeper was killed", async () => {
+    const peer = cluster.peer(2);
+    const volumes = join(cluster.root, 'without-keeper', 'volumes');
+    onTestFinished(() => void spawnSync('umount', ['-l', volumes, peer.mountPath]));
+    await peer.startMount('--volumes', volumes);
+    await fs.promises.writeFile(join(peer.mountPath, 'typed', 'orphan'), 'last words');
+    process.kill(peer.keeperPid, 'SIGKILL');
+    await peer.stopMount(); // waits until it is gone
+    expect(await peer.holdfast('umount', peer.mountPath)).toMatch(/^unmounted/);
+    expect(await fs.promises.readFile(inVolume('typed', 'orphan'), 'utf8')).toBe('last words');
+    expect(fs.readFileSync('/proc/mounts', 'utf8')).not.toContain(volumes);
+  });
+
   it("does so for a container too, when 'holdfast run' is stopped", async () => {
     const peer = cluster.peer(2);
     await peer.stopNode();

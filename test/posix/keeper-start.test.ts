@@ -1,10 +1,11 @@
-import { spawnSync } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, it, onTestFinished } from 'vitest';
-import { startKeeper } from '../../packages/host/src/mounts/keeper.ts';
+import { endKeeper, startKeeper } from '../../packages/host/src/mounts/keeper.ts';
 
 const KEEPER = fileURLToPath(import.meta.resolve('@holdfast/fuse-mount/keeper'));
 
@@ -55,4 +56,33 @@ it('is not taken to have mounted because a killed keeper left its mount', async 
   spawnSync('sh', [KEEPER, mountpoint, stateDirectory, 'sh', '-c', 'kill -KILL $PPID']);
   const started = startKeeper({ path: mountpoint, stateDirectory }, ['-c', 'exit 78']);
   await expect(started).rejects.toThrow(/mounting at .* failed/);
+});
+
+/** Leaves a daemon whose keeper was killed. It sends nothing, and ends with its input. */
+async function orphan() {
+  const { root, mountpoint } = place();
+  const stateDirectory = join(root, 'state');
+  const script = 'until [ -s "$0/daemon.pid" ]; do :; done; kill -KILL $PPID; read -r _ <&5';
+  const args = [KEEPER, mountpoint, stateDirectory, 'sh', '-c', script, stateDirectory];
+  const keeper = spawn('sh', args, {
+    stdio: ['ignore', 'ignore', 'ignore', 'ignore', 'ignore', 'pipe'],
+  });
+  const endDaemon = (): void => void keeper.stdio.at(5)?.destroy();
+  onTestFinished(endDaemon);
+  await once(keeper, 'exit');
+  return { mount: { path: mountpoint, stateDirectory }, endDaemon };
+}
+
+it('names the loss when the daemon of a killed keeper ends without having sent all', async () => {
+  const { mount, endDaemon } = await orphan();
+  const ended = endKeeper(mount);
+  endDaemon();
+  await expect(ended).rejects.toThrow(/may not have got its last changes/);
+});
+
+it('leaves its state to the daemon of a killed keeper that is unmounted, and may still send', async () => {
+  const { mount } = await orphan();
+  spawnSync('umount', ['-c', '-l', mount.path]);
+  const args = [KEEPER, mount.path, mount.stateDirectory, 'true'];
+  expect(spawnSync('sh', args, { encoding: 'utf8' }).stderr).toMatch(/has not ended yet/);
 });

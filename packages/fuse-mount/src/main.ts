@@ -1,12 +1,12 @@
 /**
  * The mount daemon: serves /dev/fuse, which the keeper passes as a descriptor, with the cluster's
  * namespace. Exit status: 0 after an unmount, 74 when changes could not be sent then, 75 to be started again, 78 when
- * that is useless.
+ * that is useless. Before 0 it leaves the file 'sent', since a killed keeper cannot pass the status on.
  * Signals: TERM hands over to the next daemon; USR2 ends as after an unmount, though files are still open.
  * INT is left to the keeper.
  */
 
-import { mkdirSync } from 'node:fs';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { flushCompileCache } from 'node:module';
 import { join } from 'node:path';
 import { ClusterClient } from '@holdfast/client';
@@ -116,7 +116,18 @@ async function run(options: DaemonOptions): Promise<number> {
   if (options.metrics !== undefined) await metrics.serve(options.metrics).catch(failed);
   await serveMetrics(stateDirectory, metrics).catch(failed);
   log.info({ event: 'mount.served', mountpoint: options.mountpoint, openFiles: server.openFiles });
-  return end(server, client);
+  const status = await end(server, client);
+  if (status === 0) noteSent(stateDirectory);
+  return status;
+}
+
+function noteSent(stateDirectory: string): void {
+  try {
+    writeFileSync(join(stateDirectory, 'sent'), '');
+  } catch (error) {
+    // A keeper needs only the exit status, which must stay 0.
+    log.warn({ event: 'mount.end-not-noted', ...describe({ error }) });
+  }
 }
 
 /** Waits for the end of this daemon, and sends what is left. Resolves to the exit status. */

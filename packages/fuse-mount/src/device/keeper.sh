@@ -4,7 +4,9 @@
 # with the mount of util-linux or of busybox.
 #
 #   keeper.sh [--volumes PATH] MOUNTPOINT STATE_DIRECTORY COMMAND [ARGUMENT ...]
+#   keeper.sh [--volumes PATH] MOUNTPOINT STATE_DIRECTORY --unmount
 #
+# The second form only unmounts, as at TERM, for a daemon whose keeper was killed.
 # PATH is where the daemon shows the same file system to containers (see volumes-mount.ts).
 # COMMAND is the mount daemon; it finds /dev/fuse as descriptor 3. Its exit status means:
 #   0   the file system was unmounted: the keeper ends too
@@ -79,6 +81,16 @@ replace_dead_mount() {
   umount -l "$mountpoint" || exit 78
 }
 
+# A daemon outlives its mount while files are open or changes unsent. It needs its state until then.
+refuse_beside_daemon() {
+  owner=$(cat "$state/daemon.pid" 2>/dev/null)
+  # Another process may have that number by now.
+  if holds_device "$owner" && tr '\0' '\n' <"/proc/$owner/cmdline" | grep -qxF -- "$state"; then
+    say "process $owner of an earlier mount at $mountpoint has not ended yet: 'holdfast umount' waits for it"
+    exit 78
+  fi
+}
+
 # Containers that have a volume keep it: theirs is a mount of its own.
 hide_volumes() {
   while [ -n "$volumes" ] && is_mounted "$volumes"; do
@@ -125,7 +137,7 @@ mount_device() {
 forget_state() {
   rm -rf "$state/restarts" "$state/init.json" "$state/handles" "$state/locks" "$state/ended-locks" \
     "$state/void.json" "$state/watermark" "$state/metrics.sock" "$state/session" "$state/unsent" \
-    "$state/memory"
+    "$state/sent" "$state/memory"
 }
 
 start_daemon() {
@@ -205,10 +217,16 @@ clean_up() {
   rm -f "$state/daemon.pid" "$state/keeper.pid"
 }
 
+if [ "$1" = --unmount ]; then
+  unmount "$(cat "$state/daemon.pid")"
+  exit 0
+fi
+
 mkdir -p "$state" || exit 78
 if is_mounted; then
   replace_dead_mount
 fi
+refuse_beside_daemon
 hide_volumes
 forget_state
 trap on_term TERM INT

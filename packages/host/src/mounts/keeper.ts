@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, openSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { HoldfastError } from '@holdfast/protocol';
-import { keeperPid, type MountPoint } from './mount-point.ts';
+import { hasDaemon, keeperPid, type MountPoint, unmountArguments } from './mount-point.ts';
 import { isMounted } from './mount-target.ts';
 
 /** Milliseconds for a mount to appear. */
@@ -68,24 +68,38 @@ export async function startKeeper(mount: MountPoint, args: readonly string[]): P
 }
 
 /**
- * Ends the keeper, which unmounts. NOT_FOUND when there is none, DEADLINE while the mount is in use, UNKNOWN_OUTCOME when the
- * last changes could not be sent.
+ * Ends the keeper, which unmounts; or the daemon that a killed keeper left. NOT_FOUND when there is neither, DEADLINE while
+ * the mount is in use, UNKNOWN_OUTCOME when the last changes could not be sent.
  */
 export async function endKeeper(mount: MountPoint): Promise<void> {
   const pid = keeperPid(mount);
-  if (pid === undefined)
-    throw new HoldfastError('NOT_FOUND', `nothing of Holdfast is mounted at ${mount.path}`);
-  process.kill(pid, 'SIGTERM');
-  await until(
-    () => keeperPid(mount) === undefined,
-    `${mount.path} is not yet unmounted, since something uses it or its cluster does not answer; it goes on by itself`,
-    END_MS_MAX,
-  );
-  if (!existsSync(join(mount.stateDirectory, 'unsent'))) return;
+  const isSent = await (pid === undefined ? endWithoutKeeper(mount) : endByKeeper(mount, pid));
+  if (isSent) return;
   throw new HoldfastError(
     'UNKNOWN_OUTCOME',
     `${mount.path} is unmounted, but the cluster may not have got its last changes; check what programs wrote last without fsync`,
   );
+}
+
+/** Resolves to whether all changes were sent; likewise below. */
+async function endByKeeper(mount: MountPoint, pid: number): Promise<boolean> {
+  process.kill(pid, 'SIGTERM');
+  await untilUnmounted(mount, () => keeperPid(mount) === undefined);
+  return !existsSync(join(mount.stateDirectory, 'unsent'));
+}
+
+async function endWithoutKeeper(mount: MountPoint): Promise<boolean> {
+  const args = unmountArguments(mount);
+  if (args === undefined)
+    throw new HoldfastError('NOT_FOUND', `nothing of Holdfast is mounted at ${mount.path}`);
+  spawn('/bin/sh', args, { detached: true, stdio: 'ignore' }).unref();
+  await untilUnmounted(mount, () => !hasDaemon(mount));
+  return existsSync(join(mount.stateDirectory, 'sent'));
+}
+
+function untilUnmounted({ path }: MountPoint, hasEnded: () => boolean): Promise<void> {
+  const otherwise = `${path} is not yet unmounted, since something uses it or its cluster does not answer; it goes on by itself`;
+  return until(hasEnded, otherwise, END_MS_MAX);
 }
 
 function makeStateDirectory({ stateDirectory }: MountPoint): void {

@@ -121,13 +121,32 @@ export async function checkCanMount(mount: MountPoint, dataDirectory: string): P
 
 /** The process that keeps the mount, if it lives. */
 export function keeperPid(mount: MountPoint): number | undefined {
-  const path = join(mount.stateDirectory, 'keeper.pid');
+  return processIn(mount, 'keeper.pid')?.pid;
+}
+
+/** Whether the mount's daemon lives. It does when only its keeper was killed. */
+export function hasDaemon(mount: MountPoint): boolean {
+  return processIn(mount, 'daemon.pid') !== undefined;
+}
+
+/** The command line of a keeper that only unmounts what the daemon serves; undefined when no daemon lives. */
+export function unmountArguments(mount: MountPoint): string[] | undefined {
+  const words = processIn(mount, 'daemon.pid')?.words;
+  if (words === undefined) return undefined;
+  const at = words.indexOf('--volumes');
+  const volumes = at < 0 ? [] : words.slice(at, at + 2);
+  return [KEEPER, ...volumes, mount.path, mount.stateDirectory, '--unmount'];
+}
+
+/** The process whose number is in a file of the mount's state, with its command line, if it lives. */
+function processIn(mount: MountPoint, file: string): { pid: number; words: string[] } | undefined {
+  const path = join(mount.stateDirectory, file);
   if (!existsSync(path)) return undefined;
   const pid = Number(readFileSync(path, 'utf8').trim());
   try {
-    // A keeper that was killed leaves its number behind, and another process may have it now.
+    // A process that was killed leaves its number behind, and another one may have it now.
     const words = readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0');
-    return words.includes(mount.stateDirectory) ? pid : undefined;
+    return words.includes(mount.stateDirectory) ? { pid, words } : undefined;
   } catch {
     return undefined;
   }
