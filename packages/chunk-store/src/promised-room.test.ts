@@ -3,9 +3,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type ChunkId, makeChunkId, type PartitionId } from '@holdfast/protocol';
 import { Registry } from 'prom-client';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { PromisedRoom, type RoomClaim } from './promised-room.ts';
 import { recordBytes } from './record.ts';
+import { RecordReader } from './record-reader.ts';
 import { ChunkStore } from './store.ts';
 import type { ChunkStoreOptions } from './store-options.ts';
 
@@ -122,7 +123,10 @@ describe('a store that has promised room', () => {
       writeSync(descriptor, 'rot', offset);
       closeSync(descriptor);
     }
+    // Without a look at the disk, all of them ask for room at the same moment.
+    const looks = vi.spyOn(RecordReader.prototype, 'isSound').mockResolvedValue(false);
     await Promise.allSettled(chunks.map((chunk) => store.write(chunk, BYTES)));
+    looks.mockRestore();
     const reads = await Promise.allSettled(chunks.map((chunk) => store.read(chunk, 0, 3)));
     return reads.filter(({ status }) => status === 'fulfilled').length;
   }
