@@ -88,6 +88,7 @@ function operationsIn(
       },
     ],
     ['write 1 MiB', 128, () => writeSync(large, MIB)],
+    ['write 128 KiB', 1024, () => writeSync(large, MIB, 0, MIB.length / 8)],
   ];
 }
 
