@@ -87,9 +87,10 @@ function start(): Daemon {
       isShort: false,
       fenced: () => {},
       write: () => Promise.reject(new RangeError('not used')),
-      store: async (bytes, _policy, { chunk = newChunk(), onTaken } = {}) => {
+      store: async (bytes, _policy, options) => {
+        const chunk = options?.chunk ?? newChunk();
         stored.set(chunk, Buffer.from(bytes));
-        onTaken?.();
+        options?.onTaken?.();
         return chunk;
       },
     },
@@ -124,7 +125,7 @@ async function write(
   daemon: Daemon,
   from: number,
   to: number,
-  { length = 32 * KIB, append = false } = {},
+  { length = 32 * KIB, append = false, isJoined = true } = {},
 ): Promise<void> {
   for (let at = from; at < to; at += length) {
     const source = { kind: 'inline', bytes: NOISE.subarray(at, at + length) } as const;
@@ -134,7 +135,8 @@ async function write(
       ino: FILE,
       extents,
       append,
-      killPrivileges: false,
+      // Writes that differ in this stay steps of their own.
+      killPrivileges: !isJoined && (at / length) % 2 === 0,
     });
   }
 }
@@ -207,7 +209,7 @@ describe('writes that follow each other', () => {
     async (count) => {
       const daemon = await holding();
       for (let step = 128; step < count; step++) await change(daemon, create(`f${step}`));
-      await write(daemon, 0, 2 * MIB, { length: 4 * KIB });
+      await write(daemon, 0, 2 * MIB, { length: 4 * KIB, isJoined: false });
       await expectNoise(daemon, 2 * MIB);
     },
   );
