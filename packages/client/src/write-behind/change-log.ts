@@ -88,6 +88,11 @@ const FULL_VOLUMES_MAX = 2;
 const UNSENT_BYTES_MAX = LIMITS.unsentBytesMax / FULL_VOLUMES_MAX;
 const UNSENT_ALLOCATED_MAX = 4 * LIMITS.allocateBytesMax;
 /**
+ * While the other volumes have so many bytes unsent, a volume may have only an equal share of that. All bytes take the
+ * same way to the peers, so a recall of one volume waits behind those of all.
+ */
+const CROWDED_BYTES = 8 * 2 ** 20;
+/**
  * Programs wait when a change has been unsent for longer than this. So a power cut loses a second's work at most, however
  * slow the cluster is.
  */
@@ -172,7 +177,9 @@ export class ChangeLog {
     const log = this.#volumes.get(volume);
     if (log === undefined) return false;
     const share = Math.min(1, FULL_VOLUMES_MAX / this.#volumes.size);
+    const isAboveShare = log.unsentBytes >= CROWDED_BYTES / this.#volumes.size;
     return (
+      (isAboveShare && this.unsentBytes - log.unsentBytes >= CROWDED_BYTES) ||
       log.steps.length >= share * LIMITS.unsentStepsMax ||
       log.unsentBytes >= share * UNSENT_BYTES_MAX ||
       log.allocatedBytes >= share * UNSENT_ALLOCATED_MAX

@@ -217,6 +217,25 @@ describe('changes of a volume', () => {
     expect(log.unsent(ADDRESS.volume).count).toBe(20 - 16);
   });
 
+  it('stay behind only up to a smaller share while the other volumes have 8 MiB unsent', () => {
+    const { log } = start();
+    const write = (volume: number, length: number): void => {
+      const source = { kind: 'inline', bytes: new Uint8Array(length) } as const;
+      const extents = [{ offset: 0, length, source }];
+      const how = { op: 'write-extents', append: false, killPrivileges: false } as const;
+      const operation = { ...how, ino: 2 as InodeNumber, extents };
+      const step = { timeNs: 1n, operation, answer: {}, request: 0, nextInode: 9 };
+      log.append({ ...ADDRESS, volume: volume as VolumeNumber }, step);
+    };
+    const full = () => [1, 2, 3].filter((volume) => log.isFull(volume as VolumeNumber));
+    write(1, 9 * 2 ** 20);
+    write(2, 3 * 2 ** 20);
+    write(3, 2 * 2 ** 20);
+    expect(full()).toEqual([2]);
+    write(3, 3 * 2 ** 20);
+    expect(full()).toEqual([1, 2, 3]);
+  });
+
   it('stay behind for a second at most: then programs wait, however slow the shard is', async () => {
     const { changes, log } = await holding();
     await changes.execute(create('old'), request(4));

@@ -237,12 +237,14 @@ it('gathers no more writes while many volumes together have much that is not sen
   const shard = new SessionShard();
   const behind = begin(false, undefined, shard);
   const [first, second] = [await heldFile(behind, shard, 2), await heldFile(behind, shard, 3)];
+  const third = await heldFile(behind, shard, 4);
   const file = { volume: first.address.volume, ino: first.ino };
   const slow = Promise.withResolvers<void>();
   shard.before = () => slow.promise;
   await first.write(15);
+  await second.write(3);
   expect(behind.mayGather(file, 1)).toBe(true);
-  await second.write(6);
+  await third.write(2);
   expect(behind.mayGather(file, 1)).toBe(false);
   slow.resolve();
   await behind.syncAll();
