@@ -1,11 +1,19 @@
-import { type Operation, ROOT_INODE, type SessionId, type VolumeNumber } from '@holdfast/protocol';
+import {
+  INTERNAL_SESSION,
+  type Operation,
+  ROOT_INODE,
+  type SessionId,
+  type VolumeNumber,
+} from '@holdfast/protocol';
 import { beforeEach, expect, it, onTestFinished } from 'vitest';
-import { AT_WORK_MS, RecentWriters } from './recent-writers.ts';
+import { AT_WORK_MS, GOES_ON_MS, RecentWriters } from './recent-writers.ts';
 import { start, stop, VolumeSession } from './testing/volume-peers.ts';
 
 const [A, B, C] = ['a', 'b', 'c'] as [SessionId, SessionId, SessionId];
 const [ONE, TWO] = [1, 2] as [VolumeNumber, VolumeNumber];
 const UNLINK: Operation = { op: 'unlink', parent: ROOT_INODE, name: 'f' };
+const BATCH: Operation = { op: 'batch', steps: [{ timeNs: 0n, operation: UNLINK }], nextInode: 2 };
+const SHARE: Operation = { op: 'acquire-delegation', exclusive: false };
 
 let nowMs: number;
 let writers: RecentWriters;
@@ -20,9 +28,10 @@ const besideAnother = (volume = ONE): SessionId[] =>
 it('counts hosts that change one volume, until one of them has paused', () => {
   writers.note({ volume: ONE, session: A, operation: UNLINK });
   writers.note({ volume: TWO, session: C, operation: UNLINK });
-  expect(besideAnother()).toEqual([]);
   nowMs = AT_WORK_MS / 2;
+  expect(besideAnother()).toEqual([]);
   writers.note({ volume: ONE, session: B, operation: UNLINK });
+  nowMs += GOES_ON_MS;
   expect(besideAnother()).toEqual([A, B]);
   expect(besideAnother(TWO)).toEqual([]);
   nowMs = AT_WORK_MS;
@@ -30,18 +39,38 @@ it('counts hosts that change one volume, until one of them has paused', () => {
 });
 
 it('does not count a host that works in what it holds, or only closes files', () => {
-  const batch: Operation = {
-    op: 'batch',
-    steps: [{ timeNs: 0n, operation: UNLINK }],
-    nextInode: 2,
-  };
   writers.note({ volume: ONE, session: A, operation: UNLINK });
-  writers.note({ volume: ONE, session: B, operation: batch });
+  writers.note({ volume: ONE, session: B, operation: BATCH });
   writers.note({ volume: ONE, session: C, operation: { op: 'release-orphans', inos: [] } });
+  expect(besideAnother()).toEqual([B, C]);
+  nowMs = GOES_ON_MS;
   expect(besideAnother()).toEqual([]);
 });
 
-it('a leader lets a host cache a volume that others change, but not while it changes the volume too', async () => {
+it('expects another change of a host for a moment, but not of the cluster itself', () => {
+  writers.note({ volume: ONE, session: A, operation: UNLINK });
+  writers.note({ volume: TWO, session: INTERNAL_SESSION, operation: UNLINK });
+  nowMs = GOES_ON_MS - 1;
+  expect(besideAnother()).toEqual([B, C]);
+  expect(besideAnother(TWO)).toEqual([]);
+  nowMs = GOES_ON_MS;
+  expect(besideAnother()).toEqual([]);
+});
+
+it('expects one of a host that lets others look just after a batch, and not of one that lay idle', () => {
+  writers.note({ volume: TWO, session: A, operation: BATCH });
+  nowMs = AT_WORK_MS / 2;
+  writers.note({ volume: ONE, session: A, operation: BATCH });
+  expect(besideAnother()).toEqual([]);
+  nowMs = AT_WORK_MS + 1;
+  for (const volume of [TWO, ONE]) writers.note({ volume, session: A, operation: SHARE });
+  expect(besideAnother()).toEqual([B, C]);
+  expect(besideAnother(TWO)).toEqual([]);
+  nowMs += GOES_ON_MS;
+  expect(besideAnother()).toEqual([]);
+});
+
+it('a leader lets a host cache a volume soon after others have changed it, and later when it has too', async () => {
   const on = await start(1, { now: () => nowMs });
   onTestFinished(stop);
   const [one, other] = [
@@ -50,9 +79,12 @@ it('a leader lets a host cache a volume that others change, but not while it cha
   ];
   const answered = (granted: boolean) => ({ answer: { delegation: { granted } } });
   await other.create('x');
+  expect(await one.execute({ op: 'acquire-delegation' })).toMatchObject(answered(false));
+  nowMs += GOES_ON_MS;
   expect(await one.execute({ op: 'acquire-delegation' })).toMatchObject(answered(true));
   await one.execute({ op: 'return-delegation' });
   await one.create('y');
+  nowMs += GOES_ON_MS;
   expect(await one.execute({ op: 'acquire-delegation' })).toMatchObject(answered(false));
   nowMs += AT_WORK_MS;
   expect(await one.execute({ op: 'acquire-delegation' })).toMatchObject(answered(true));

@@ -1,8 +1,19 @@
 /** Knows which hosts change a volume side by side just now. */
-import type { Command, OperationName, SessionId, VolumeNumber } from '@holdfast/protocol';
+import {
+  type Command,
+  INTERNAL_SESSION,
+  type OperationName,
+  type SessionId,
+  type VolumeNumber,
+} from '@holdfast/protocol';
 
 /** Milliseconds after a change for which its session counts as being at work in the volume. */
 export const AT_WORK_MS = 1_000;
+/**
+ * Milliseconds after a change in which the next one is expected. Shorter than the pause of a host whose delegation was
+ * recalled: after a single change it gets the next one as soon as it asks.
+ */
+export const GOES_ON_MS = 400;
 
 /** What programs do to files. Not batches: what a host holds by itself it changes without disturbing anybody. */
 const CHANGES: ReadonlySet<OperationName> = new Set<OperationName>([
@@ -15,15 +26,24 @@ const CHANGES: ReadonlySet<OperationName> = new Set<OperationName>([
   'write-extents',
 ]);
 
+const NEVER = Number.NEGATIVE_INFINITY;
+
+/** When a session last did something to a volume. */
+interface Work {
+  changedAtMs: number;
+  batchAtMs: number;
+  /** It was changing the volume by itself, and had to let others look. */
+  interruptedAtMs: number;
+}
+
 /**
  * Hosts that change a volume side by side are given no delegations of it. These would be recalled at once, and that is slow:
  * a kernel cannot forget the names of a directory while a program changes it, so two such hosts wait for each other until
- * their caches have run out.
+ * their caches have run out. Nor is a host that comes to a volume which another one is changing: it may be about to change it too.
  */
 export class RecentWriters {
   readonly #nowMs: () => number;
-  /** By volume: when each session last changed it. */
-  readonly #volumes = new Map<VolumeNumber, Map<SessionId, number>>();
+  readonly #volumes = new Map<VolumeNumber, Map<SessionId, Work>>();
   #prunedAtMs = 0;
 
   /** `nowMs`: milliseconds of a clock that never goes back. */
@@ -31,26 +51,43 @@ export class RecentWriters {
     this.#nowMs = nowMs;
   }
 
-  /** To be told of each command of a session when it is over, which may be seconds after it came. */
+  /** To be told of each command of a session when it comes, and when it is over, which may be seconds later. */
   note({ operation, volume, session }: Pick<Command, 'operation' | 'volume' | 'session'>): void {
-    if (!CHANGES.has(operation.op)) return;
+    const isShared = operation.op === 'acquire-delegation' && operation.exclusive === false;
+    if (!CHANGES.has(operation.op) && operation.op !== 'batch' && !isShared) return;
     const nowMs = this.#nowMs();
     if (nowMs - this.#prunedAtMs > AT_WORK_MS) this.#prune(nowMs);
-    const writers = this.#volumes.get(volume) ?? new Map<SessionId, number>();
-    this.#volumes.set(volume, writers.set(session, nowMs));
+    const writers = this.#volumes.get(volume) ?? new Map<SessionId, Work>();
+    const work = writers.get(session) ?? {
+      changedAtMs: NEVER,
+      batchAtMs: NEVER,
+      interruptedAtMs: NEVER,
+    };
+    this.#volumes.set(volume, writers.set(session, work));
+    if (operation.op === 'batch') work.batchAtMs = nowMs;
+    else if (!isShared) work.changedAtMs = nowMs;
+    else if (nowMs - work.batchAtMs < AT_WORK_MS) work.interruptedAtMs = nowMs;
   }
 
-  /** Whether a session and another one are both at work in a volume. */
+  /** Whether a session and another one are both at work in a volume, or the other is about to change it again. */
   isBesideAnother({ volume, session }: Pick<Command, 'volume' | 'session'>): boolean {
-    const sinceMs = this.#nowMs() - AT_WORK_MS;
-    const atWork = [...(this.#volumes.get(volume) ?? [])].filter(([, atMs]) => atMs > sinceMs);
-    return atWork.length > 1 && atWork.some(([one]) => one === session);
+    const nowMs = this.#nowMs();
+    const writers = this.#volumes.get(volume) ?? new Map<SessionId, Work>();
+    const isAtWork = (work?: Work): boolean => nowMs - (work?.changedAtMs ?? NEVER) < AT_WORK_MS;
+    return writers.entries().some(([other, work]) => {
+      if (other === session) return false;
+      if (isAtWork(work) && isAtWork(writers.get(session))) return true;
+      const lastMs = Math.max(work.changedAtMs, work.interruptedAtMs);
+      return other !== INTERNAL_SESSION && nowMs - lastMs < GOES_ON_MS;
+    });
   }
 
   #prune(nowMs: number): void {
     this.#prunedAtMs = nowMs;
     for (const [volume, writers] of this.#volumes) {
-      for (const [session, atMs] of writers) if (nowMs - atMs > AT_WORK_MS) writers.delete(session);
+      for (const [session, { changedAtMs, batchAtMs, interruptedAtMs }] of writers)
+        if (nowMs - Math.max(changedAtMs, batchAtMs, interruptedAtMs) > AT_WORK_MS)
+          writers.delete(session);
       if (writers.size === 0) this.#volumes.delete(volume);
     }
   }

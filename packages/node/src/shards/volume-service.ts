@@ -277,6 +277,7 @@ export class VolumeService {
     const isToCache = operation.op === 'acquire-delegation' && operation.exclusive !== false;
     if (isToCache && (isWanted || this.#writers.isBesideAnother(command))) return NOT_GRANTED;
     const waitMs = operation.op === 'attach-volume' ? ATTACH_WAIT_MS : undefined;
+    this.#writers.note(command);
     const result = this.#execute(command, data, { signal, waitMs });
     return result.finally(() => this.#writers.note(command));
   }
