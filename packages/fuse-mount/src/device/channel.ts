@@ -6,15 +6,12 @@ import { HoldfastError } from '@holdfast/protocol';
 import { REPLY_HEADER_BYTES, REQUEST_BYTES_MAX } from '../kernel/abi.ts';
 import { emptyReply, finishReply } from '../kernel/encode.ts';
 import type { RequestHeader } from '../kernel/requests.ts';
+import { ManyNotifications, NOTIFICATIONS_MAX } from './many-notifications.ts';
 import { DEVICE_ERRNO, readInto, setCloseOnExec, setNonBlocking } from './native.ts';
 import { type Readiness, watch } from './readiness.ts';
 
 /** Requests read before the event loop turns, so that timers and sockets have their share. */
 const DRAIN_MAX = 32;
-/** Notifications under way: each holds a thread of the pool and may wait for requests we answer. */
-const NOTIFICATIONS_MAX = 2;
-/** Notifications from which on starting a thread for them is faster than waking one of the pool for each. */
-const MANY_NOTIFICATIONS = 4_096;
 const NOTIFIER = new URL('./notifier.main.ts', import.meta.url);
 
 /** A reply: encoded bytes with room for the header in front, or file data to follow a header. */
@@ -41,6 +38,11 @@ export class Channel {
   readonly #buffer = Buffer.allocUnsafeSlow(REQUEST_BYTES_MAX);
   readonly #readiness: Readiness;
   readonly #waitingNotifications: (() => void)[] = [];
+  readonly #many = new ManyNotifications({
+    byPool: (message) => this.notify(message),
+    byThread: (messages) => this.#isSentByThread(messages),
+    nowMs: () => performance.now(),
+  });
   #notifications = 0;
   #listener: ChannelListener | undefined;
   #isPaused = false;
@@ -146,9 +148,8 @@ export class Channel {
   }
 
   /** As {@link notify}, for any number of notifications. */
-  async notifyAll(messages: readonly Buffer[]): Promise<void> {
-    if (messages.length >= MANY_NOTIFICATIONS && (await this.#isSentByThread(messages))) return;
-    await Promise.all(messages.map((message) => this.notify(message)));
+  notifyAll(messages: readonly Buffer[]): Promise<void> {
+    return this.#many.send(messages);
   }
 
   async #isSentByThread(messages: readonly Buffer[]): Promise<boolean> {

@@ -1,0 +1,81 @@
+import { describe, expect, it } from 'vitest';
+import {
+  LEFT_MIN,
+  MANY_NOTIFICATIONS,
+  ManyNotifications,
+  SLOW_MS,
+  THREADS_MAX,
+} from './many-notifications.ts';
+
+const numbered = (count: number): Buffer[] =>
+  Array.from({ length: count }, (_, n) => Buffer.from(`${n}`));
+
+/** A daemon in which each notification in the pool takes `turnMs`. Threads end with `threadEnd`. */
+function daemon(turnMs: number, threadEnd = Promise.resolve(true)) {
+  let nowMs = 0;
+  const pool: Buffer[] = [];
+  const threads: (readonly Buffer[])[] = [];
+  const many = new ManyNotifications({
+    byPool: async (message) => {
+      await Promise.resolve();
+      nowMs += turnMs;
+      pool.push(message);
+    },
+    byThread: (messages) => {
+      threads.push(messages);
+      return threadEnd;
+    },
+    nowMs: () => nowMs,
+  });
+  return { many, pool, threads };
+}
+
+describe('the notifications of a recall', () => {
+  it('stay in the pool while that is fast', async () => {
+    const { many, pool, threads } = daemon(0);
+    await many.send(numbered(MANY_NOTIFICATIONS - 1));
+    expect(pool).toEqual(numbered(MANY_NOTIFICATIONS - 1));
+    expect(threads).toEqual([]);
+  });
+
+  it('get a thread at once when they are many', async () => {
+    const { many, pool, threads } = daemon(0);
+    await many.send(numbered(MANY_NOTIFICATIONS));
+    expect(pool).toEqual([]);
+    expect(threads).toEqual([numbered(MANY_NOTIFICATIONS)]);
+  });
+
+  it('are left to a thread when the pool is slow', async () => {
+    const { many, pool, threads } = daemon(SLOW_MS);
+    await many.send(numbered(100));
+    expect([pool, ...threads]).toEqual([numbered(2), numbered(100).slice(2)]);
+  });
+
+  it('stay in a slow pool when few are left', async () => {
+    const { many, pool, threads } = daemon(SLOW_MS);
+    await many.send(numbered(LEFT_MIN + 1));
+    expect(pool).toEqual(numbered(LEFT_MIN + 1));
+    expect(threads).toEqual([]);
+  });
+
+  it('go through the pool after all when no thread is to be had', async () => {
+    const { many, pool } = daemon(SLOW_MS, Promise.resolve(false));
+    await many.send(numbered(100));
+    expect(pool).toEqual(numbered(100));
+  });
+
+  it('get only so many threads at a time, unless they are many', async () => {
+    const end = Promise.withResolvers<boolean>();
+    const { many, pool, threads } = daemon(SLOW_MS, end.promise);
+    const waiting = Array.from({ length: THREADS_MAX }, () => many.send(numbered(100)));
+    await many.send(numbered(100));
+    expect(threads).toHaveLength(THREADS_MAX);
+    expect(pool.length + threads.flat().length).toBe((THREADS_MAX + 1) * 100);
+    waiting.push(many.send(numbered(MANY_NOTIFICATIONS)));
+    expect(threads).toHaveLength(THREADS_MAX + 1);
+    end.resolve(true);
+    await Promise.all(waiting);
+    await many.send(numbered(100));
+    expect(threads).toHaveLength(THREADS_MAX + 2);
+  });
+});
