@@ -186,6 +186,17 @@ describe('writes that follow each other', () => {
     expect(storedKiB()).toContain(96);
   });
 
+  it('are stored with the length that the log says, when the daemon is killed in the write that fills a chunk', async () => {
+    const killed = await holding();
+    await write(killed, 0, MIB - 32 * KIB);
+    vi.spyOn(killed.log, 'append').mockImplementation(() => {
+      throw new RangeError('killed');
+    });
+    await expect(write(killed, MIB - 32 * KIB, MIB)).rejects.toThrow('killed');
+    vi.clearAllTimers();
+    await expectNoise(start(), MIB - 32 * KIB);
+  });
+
   it('go to another chunk after any other change, which may have freed the first', async () => {
     const daemon = await holding();
     await write(daemon, 0, 640 * KIB);

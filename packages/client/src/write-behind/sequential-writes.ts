@@ -78,7 +78,10 @@ export class SequentialWrites {
     return { ...operation, extents: [{ offset, length, source }] };
   }
 
-  /** To be told of each step, in the turn in which it is added to the log: `done` is what {@link inChunk} made of `wanted`. */
+  /**
+   * To be told of each step right after it is added to the log, in the same turn: a chunk must not be closed with bytes that
+   * the log lacks. `done` is what {@link inChunk} made of `wanted`.
+   */
   done(wanted: Operation, done: Operation, answer: OperationAnswer): void {
     if (done === wanted) this.#close();
     if (!isCandidate(wanted)) {

@@ -150,8 +150,8 @@ export class VolumeChanges {
       done: (answer: OperationAnswer, nextInode: number) => {
         if (answer.created === false) return;
         const request = Math.max(0, requestId);
-        this.#writes.done(operation, done, answer);
         isSafe = this.#note({ timeNs, operation: done, answer, request, nextInode });
+        this.#writes.done(operation, done, answer);
       },
     };
     let isRefused = true;
