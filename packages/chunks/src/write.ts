@@ -288,8 +288,8 @@ export class ChunkWriter {
       options,
     );
     const { hasAmpleRoom, second = 0 } = answer.header;
-    // A promised chunk cannot be written once more when it is fenced. So it gets the peers' time, should this host's be behind.
-    if (this.#promiser !== undefined && second > this.#madeAt && second < 2 ** 32)
+    // A promised chunk cannot be written again if a shard finds it too old. So a clock that is behind gives way to the peers'.
+    if (this.#promiser !== undefined && second > 0 && second < CHUNK_NUMBERS_MAX)
       this.fenced(Math.floor(second));
     if (hasAmpleRoom === true) this.#ampleAtMs.set(peer, this.#nowMs());
     else this.#ampleAtMs.delete(peer);

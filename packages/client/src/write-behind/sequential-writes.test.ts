@@ -250,7 +250,7 @@ describe('writes that follow each other', () => {
     expect(storedKiB()).toEqual([]);
   });
 
-  it('begin a new row after fsync, so that the next ones can go to intent logs', async () => {
+  it('begin a new run after fsync, so that the next ones can go to intent logs', async () => {
     const daemon = await holding();
     await write(daemon, 0, 640 * KIB);
     await daemon.changes.secure();

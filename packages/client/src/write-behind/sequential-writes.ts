@@ -105,7 +105,7 @@ export class SequentialWrites {
     this.#bytesSinceBatch = 0;
   }
 
-  /** At `fsync`, and when changes no longer go to the log: the next write begins a new row. */
+  /** At `fsync`, and when changes no longer go to the log: the next write begins a new run. */
   end(): void {
     this.#close();
     this.#run = undefined;
@@ -115,7 +115,7 @@ export class SequentialWrites {
     return isCandidate(operation) && this.#bytesBefore(operation) >= this.#runBytesMin;
   }
 
-  /** Bytes of the row that a write goes on with. */
+  /** Bytes of the run that a write goes on with. */
   #bytesBefore({ ino, append, extents }: WriteExtents): number {
     const run = this.#run;
     return run?.ino === ino && (append || extents[0]?.offset === run.end) ? run.bytes : 0;

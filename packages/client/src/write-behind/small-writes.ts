@@ -54,9 +54,9 @@ export class BatchSize {
     const first = operation.op === 'write-extents' ? operation.extents[0]?.source : undefined;
     const isFull = this.#logBytes > LOG_BYTES_MAX || this.#smallBytes > LIMITS.chunkBytesMax / 2;
     // All steps that fill one chunk stay together, so the first one needs room for the others.
-    const goesOn = first?.kind === 'chunk' && first.chunkOffset > 0;
+    const isSameChunk = first?.kind === 'chunk' && first.chunkOffset > 0;
     const steps = first?.kind === 'chunk' ? STEPS_OF_CHUNK_MAX : 1;
-    if (!goesOn && (isFull || this.#count + steps > LIMITS.batchStepsMax)) return false;
+    if (!isSameChunk && (isFull || this.#count + steps > LIMITS.batchStepsMax)) return false;
     this.#allocatedBytes += allocatedBy(operation);
     if (this.#allocatedBytes > LIMITS.allocateBytesMax && this.#count > 0) return false;
     this.#count += 1;

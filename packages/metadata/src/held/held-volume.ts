@@ -153,9 +153,9 @@ export class HeldVolume {
 
   /**
    * Does an operation. `prepare` is called right before each try: it may throw, or give another operation to do in its place.
-   * `done` is called right after it takes effect, with the next number for an inode, before anything else can happen. Undefined: this is for the shard to judge, and what
-   * is known is to be forgotten. 'outside': it is about nothing that is held, and what is known stays. Throws outages of
-   * questions.
+   * `done` is called right after it takes effect, with the next number for an inode, before anything else can happen.
+   * Undefined: this is for the shard to judge, and what is known is to be forgotten. 'outside': it is about nothing that is
+   * held, and what is known stays. Throws outages of questions.
    */
   async execute(
     step: BatchStep,
