@@ -77,7 +77,9 @@ export class Mount {
       journal: new FileJournal(directory),
       host,
       onNotice: (_shard, notice) => {
-        if (notice.notice === 'recall' && mistake === 'keeps-what-is-recalled')
+        // Not of a directory: who never gives one back stops the others for good, which is another mistake.
+        const isOfVolume = notice.notice === 'recall' && notice.directory === undefined;
+        if (isOfVolume && mistake === 'keeps-what-is-recalled')
           void session.execute(ADDRESS, { op: 'return-delegation' }, session.internalContext());
         else if (notice.notice === 'recall')
           this.#cluster.recalled(notice.volume, notice.directory);
