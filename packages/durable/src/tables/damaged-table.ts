@@ -13,6 +13,8 @@ import { VarintReader } from './varints.ts';
 /** Of LevelDB's table format (doc/table_format.md). */
 const FOOTER_BYTES = 48;
 const PACKED = 1;
+/** What a table ends with. No checksum covers it. */
+const MAGIC = Buffer.from('57fb808b247547db', 'hex');
 
 /** Bytes that are checked without a rest. */
 const REST_BYTES = 1 << 20;
@@ -69,6 +71,7 @@ export async function damageIn(
   rest: Rest = () => Promise.resolve(),
 ): Promise<number | undefined> {
   let at = table.length;
+  if (!table.subarray(-MAGIC.length).equals(MAGIC)) return at;
   let sinceRest = 0;
   try {
     for (const { offset, length } of blocksOf(table)) {

@@ -142,7 +142,11 @@ test('the only peer that has the content reads all of it right, whatever happene
         await rm(parent, { recursive: true });
       }
     }),
-    { numRuns: Number(process.env['DAMAGE_RUNS'] ?? 40) },
+    {
+      numRuns: Number(process.env['DAMAGE_RUNS'] ?? 40),
+      // The last byte of a table, which chance seldom hits.
+      examples: [[[['flip', 0, 1]], { shouldReopen: true, cutAfter: 1 }]],
+    },
   );
   expect(known).toBeGreaterThan(0);
 });
