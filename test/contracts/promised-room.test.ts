@@ -68,6 +68,7 @@ describe('room that peers have promised to a mount', () => {
       source: { read: async () => [], ahead: () => {} },
       isBehind: () => true,
       policyOf: async () => POLICY,
+      lengths: new Map(),
     });
     const stall = (): (() => void) => {
       const { promise, resolve } = Promise.withResolvers<void>();

@@ -31,7 +31,7 @@ export class BodyBuffers {
     return copy;
   }
 
-  /** The first bytes of what was taken, in its place. When they are few, they do not keep a whole buffer. */
+  /** Cuts taken memory to its first bytes. A few are copied, and the buffer is released: do not use `taken` again. */
   shortened(taken: Uint8Array, length: number): Uint8Array {
     if (length >= SHARED_BYTES_MIN) return taken.subarray(0, length);
     const copy = Buffer.from(taken.subarray(0, length));

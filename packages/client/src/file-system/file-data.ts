@@ -39,7 +39,7 @@ const ANEW_MAX = 16;
  */
 const GATHERED_BYTES_MAX = 256 * 1024;
 
-/** As of FileSystem.write. `keepSize`: what lies behind the end of the file is left out. */
+/** The options of FileSystem.write. `keepSize`: what lies behind the end of the file is left out. */
 export interface WriteOptions {
   readonly append: boolean;
   readonly killPrivileges: boolean;

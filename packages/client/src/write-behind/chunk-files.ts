@@ -41,7 +41,7 @@ export interface GrowingFile {
   close(bytes: Uint8Array): void;
 }
 
-/** A file for each chunk. All that a successor needs beside the bytes is in its name, or for one that grows in the change log. */
+/** A file for each chunk. Its name has all else that a successor needs. Only the length of a chunk that grows is in the change log. */
 export class ChunkFiles {
   readonly #directory: string;
   readonly #spares: string[] = [];
@@ -53,7 +53,7 @@ export class ChunkFiles {
   }
 
   /** What an earlier process has left. All other files are removed. `lengths`: of the chunks that its change log names. */
-  *found(lengths: ReadonlyMap<ChunkId, number> = new Map()): Generator<NotedChunk> {
+  *found(lengths: ReadonlyMap<ChunkId, number>): Generator<NotedChunk> {
     for (const name of readdirSync(this.#directory)) {
       const path = join(this.#directory, name);
       const [chunk, replicas, minReplicas, last] = name.split('.');

@@ -44,6 +44,7 @@ describe('dirty chunks', () => {
       directory,
       isBehind: () => isBehind,
       policyOf: async () => POLICY,
+      lengths: new Map(),
       source: {
         read: async (chunk, ...[, offset, length]) => {
           const text = stored.get(chunk);

@@ -57,8 +57,8 @@ export interface DirtyChunksOptions {
   /** Whether changes of a volume are sent later: else the bytes might as well be stored at once. */
   readonly isBehind: (volume: VolumeRecord) => boolean;
   readonly policyOf: (volume: VolumeNumber) => Promise<CopyPolicy>;
-  /** See ChangeLog.chunkLengths: without it, chunks that grew when an earlier process was killed are dropped. */
-  readonly lengths?: ReadonlyMap<ChunkId, number>;
+  /** From ChangeLog.chunkLengths: how long the chunks are that still grew when an earlier process was killed. */
+  readonly lengths: ReadonlyMap<ChunkId, number>;
 }
 
 /**

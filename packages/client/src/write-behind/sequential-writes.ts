@@ -1,5 +1,5 @@
 /**
- * Lets a program that writes a file from front to back fill chunks directly, however small its writes are. Their bytes then
+ * Lets a program that writes a file from front to back fill chunks directly, in writes of 4 to 256 KiB. Their bytes then
  * pass neither the change log nor the held records, and each chunk leaves as soon as it is full.
  *
  * The steps that name one chunk follow each other in the log, and travel in one batch. So the shard hears of the chunk
@@ -23,7 +23,7 @@ const OPEN_MS_MAX = 1_000;
 export interface SequentialWritesOptions {
   readonly address: VolumeAddress;
   readonly contents: Pick<DirtyChunks, 'grow'>;
-  /** In place of 512 KiB. */
+  /** In place of RUN_BYTES_MIN, for tests with small files. */
   readonly runBytesMin?: number | undefined;
 }
 
@@ -80,10 +80,10 @@ export class SequentialWrites {
 
   /**
    * To be told of each step right after it is added to the log, in the same turn: a chunk must not be closed with bytes that
-   * the log lacks. `done` is what {@link inChunk} made of `wanted`.
+   * the log lacks. `logged` is what {@link inChunk} made of `wanted`.
    */
-  done(wanted: Operation, done: Operation, answer: OperationAnswer): void {
-    if (done === wanted) this.#close();
+  done(wanted: Operation, logged: Operation, answer: OperationAnswer): void {
+    if (logged === wanted) this.#close();
     if (!isCandidate(wanted)) {
       this.#run = undefined;
       return;
@@ -98,7 +98,7 @@ export class SequentialWrites {
     if (end % GROWN_BYTES_MAX === 0) this.#close();
   }
 
-  /** To be called before a batch is taken from the log. A slow writer would get a small chunk with each, and so gets none. */
+  /** To be called before a batch is taken from the log. It ends the run of a slow writer, which would get a tiny chunk with each batch. */
   beforeBatch(): void {
     this.#close();
     if (this.#bytesSinceBatch < this.#runBytesMin) this.#run = undefined;

@@ -139,19 +139,19 @@ export class VolumeChanges {
     const held = this.#hold.known as HeldVolume;
     const timeNs = nowNs();
     let isSafe = true;
-    let done = operation;
+    let logged = operation;
     const how = {
       prepare: () => {
         if (moment !== undefined) session.refuseVoid(moment, address);
         if (held !== this.#hold.known) throw new HoldfastError('SESSION_EXPIRED');
-        done = this.#writes.inChunk(operation);
-        return done;
+        logged = this.#writes.inChunk(operation);
+        return logged;
       },
       done: (answer: OperationAnswer, nextInode: number) => {
         if (answer.created === false) return;
         const request = Math.max(0, requestId);
-        isSafe = this.#note({ timeNs, operation: done, answer, request, nextInode });
-        this.#writes.done(operation, done, answer);
+        isSafe = this.#note({ timeNs, operation: logged, answer, request, nextInode });
+        this.#writes.done(operation, logged, answer);
       },
     };
     let isRefused = true;
