@@ -1,6 +1,6 @@
 import { constants, PerformanceObserver } from 'node:perf_hooks';
 import { describe, expect, it, vi } from 'vitest';
-import { bodyPassed } from './v8-garbage-collection.ts';
+import { bodyPassed, garbagePercent } from './v8-garbage-collection.ts';
 
 /** Of a collection, as the type of all entries does not tell. */
 function kindOf(entry: unknown): number {
@@ -45,5 +45,16 @@ describe('bodies that passed', () => {
 
   it('leave no function to collect with behind', () => {
     expect('gc' in globalThis).toBe(false);
+  });
+});
+
+describe('room for garbage', () => {
+  it.each([
+    [16, 300],
+    [48, 200],
+    [192, 50],
+    [2_048, 25],
+  ])('is, with %i MiB in use, %i % of that', (usedMiB, percent) => {
+    expect(garbagePercent(usedMiB * 2 ** 20)).toBe(percent);
   });
 });

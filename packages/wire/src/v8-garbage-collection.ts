@@ -1,11 +1,17 @@
-/** Has V8 free the memory of sent bodies early. */
-import { setFlagsFromString } from 'node:v8';
+/** Has V8 free the memory of sent bodies early, and go through its whole heap seldom. */
+import { constants, type PerformanceEntry, PerformanceObserver } from 'node:perf_hooks';
+import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { measureMemory, runInNewContext } from 'node:vm';
 
 /** Bytes of bodies after which what died young is collected: half of what makes V8 collect all. */
 const BYTES_BETWEEN = 8 * 2 ** 20;
 /** Bytes that caches may have dropped before their memory is freed. */
 const DROPPED_BYTES_MAX = 128 * 2 ** 20;
+/** Bytes of old garbage that may gather between two collections of the whole heap. */
+const GARBAGE_BYTES = 96 * 2 ** 20;
+/** The same in percent of what is in use. The upper bound is V8's own. */
+const GARBAGE_PERCENT_MIN = 25;
+const GARBAGE_PERCENT_MAX = 300;
 
 let bytes = 0;
 let droppedBytes = 0;
@@ -30,6 +36,7 @@ export function bodyPassed(body: Uint8Array): void {
     // Not at the start: with another flag V8 refuses the compile cache, and all modules after this one are compiled anew.
     setFlagsFromString('--external-memory-accounted-in-global-limit');
     collect = collector();
+    leaveRoomForGarbage();
   }
   setImmediate(collect);
 }
@@ -44,6 +51,33 @@ export function cachedBytesDropped(count: number): void {
   droppedBytes = 0;
   // The only call of Node.js that starts a collection without stopping the process for it.
   measureMemory({ execution: 'eager' }).catch(() => {});
+}
+
+/** By how many percent a process may grow, from so many bytes in use, until V8 goes through its whole heap. */
+export function garbagePercent(usedBytes: number): number {
+  const percent = Math.round((100 * GARBAGE_BYTES) / usedBytes);
+  return Math.min(GARBAGE_PERCENT_MAX, Math.max(GARBAGE_PERCENT_MIN, percent));
+}
+
+/**
+ * By itself V8 leaves room for as little as 8 MiB. Under small synced writes it then marked the whole heap more than once a
+ * second, for a sixth of their processor time.
+ */
+function leaveRoomForGarbage(): void {
+  const adjust = (): void => {
+    const { used_heap_size: heap, external_memory: external } = getHeapStatistics();
+    setFlagsFromString(`--heap-growing-percent=${garbagePercent(heap + external)}`);
+  };
+  adjust();
+  new PerformanceObserver((list) => {
+    if (list.getEntries().some(isOfWholeHeap)) adjust();
+  }).observe({ entryTypes: ['gc'] });
+}
+
+/** The type of all entries does not tell what that of a collection has. */
+function isOfWholeHeap(collection: PerformanceEntry): boolean {
+  const { detail } = collection as { readonly detail?: { readonly kind: number } };
+  return detail?.kind === constants.NODE_PERFORMANCE_GC_MAJOR;
 }
 
 /** V8's own function, which it shows only to contexts that are made while the flag is set. */
