@@ -46,6 +46,8 @@ const RETRY_AFTER_MS = 200;
 export class WireClient {
   readonly #options: WireClientOptions;
   #connection: Promise<WireConnection> | undefined;
+  /** What that resolved with last. */
+  #open: WireConnection | undefined;
   #state: 'idle' | 'connecting' | 'open' | 'closed' = 'idle';
   #failedAt = Number.NEGATIVE_INFINITY;
   #lastFailure: HoldfastError | undefined;
@@ -60,22 +62,30 @@ export class WireClient {
   }
 
   /** Calls a method. Throws the peer's error, UNREACHABLE, DEADLINE, EINTR. */
-  async call<T>(
+  call<T>(
     method: string,
     header: unknown,
     options: CallOptions = {},
   ): Promise<{ header: T; body: Uint8Array }> {
     const deadlineMs = options.deadlineMs ?? CALL_MS_DEFAULT;
+    const connection = this.#state === 'open' ? this.#open : undefined;
+    const answer =
+      connection?.call(method, header, { ...options, deadlineMs: Math.max(1, deadlineMs) }) ??
+      this.#connectAndCall(method, header, { ...options, deadlineMs });
+    return answer as Promise<{ header: T; body: Uint8Array }>;
+  }
+
+  async #connectAndCall(
+    method: string,
+    header: unknown,
+    options: CallOptions & { readonly deadlineMs: number },
+  ): ReturnType<WireConnection['call']> {
+    const { deadlineMs } = options;
     const start = performance.now();
     const connectMs = Math.min(deadlineMs, options.connectMs ?? deadlineMs);
-    const connected = this.#connected();
-    const isOpen = this.#state === 'open';
-    const connection = await (isOpen
-      ? connected
-      : within(connected, connectMs, method, options.signal));
+    const connection = await within(this.#connected(), connectMs, method, options.signal);
     const left = Math.max(1, deadlineMs - (performance.now() - start));
-    const answer = await connection.call(method, header, { ...options, deadlineMs: left });
-    return answer as { header: T; body: Uint8Array };
+    return connection.call(method, header, { ...options, deadlineMs: left });
   }
 
   /** Ends the connection; calls under way fail with UNREACHABLE, later ones with SHUTTING_DOWN. */
@@ -108,6 +118,7 @@ export class WireClient {
       throw new HoldfastError('SHUTTING_DOWN', 'the connection was closed');
     }
     this.#state = 'open';
+    this.#open = connection;
     this.#lastFailure = undefined;
     connection.onClose(() => {
       this.#connection = undefined;

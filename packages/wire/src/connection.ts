@@ -10,6 +10,7 @@ import {
   type WireError,
 } from '@holdfast/protocol';
 import { RECEIVED_BODIES } from './body-buffers.ts';
+import { Deadlines } from './deadlines.ts';
 import { FRAME, type FrameHead } from './frame.ts';
 import { FrameReader } from './frame-reader.ts';
 import type { PeerIdentity } from './identity.ts';
@@ -51,6 +52,10 @@ interface Arriving {
 }
 
 interface PendingCall {
+  readonly method: string;
+  readonly deadlineMs: number;
+  readonly signal: AbortSignal | undefined;
+  readonly onAbort: () => void;
   readonly resolve: (answer: { header: unknown; body: Uint8Array }) => void;
   readonly reject: (error: HoldfastError) => void;
 }
@@ -71,6 +76,7 @@ export class WireConnection {
   readonly #outbox: Outbox;
   readonly #reader: FrameReader;
   readonly #calls = new Map<number, PendingCall>();
+  readonly #deadlines = new Deadlines((id) => this.#late(id));
   readonly #serving = new Map<number, AbortController>();
   readonly #arriving = new Map<number, Arriving>();
   readonly #closeListeners: (() => void)[] = [];
@@ -162,39 +168,11 @@ export class WireConnection {
       return Promise.reject(new HoldfastError('OVERLOADED', 'too many calls are under way'));
     const id = this.#freeId();
     return new Promise((resolve, reject) => {
-      const giveUp = (error: HoldfastError): void => {
-        finish();
-        void this.#outbox.send(FRAME.cancel, id, EMPTY);
-        reject(error);
-      };
-      const onAbort = (): void => giveUp(new HoldfastError('EINTR'));
-      const timer = setTimeout(() => {
-        giveUp(
-          new HoldfastError(
-            'DEADLINE',
-            `${method}: no answer within ${Math.round(options.deadlineMs)} ms`,
-          ),
-        );
-      }, options.deadlineMs);
-      const finish = (): void => {
-        clearTimeout(timer);
-        options.signal?.removeEventListener('abort', onAbort);
-        this.#calls.delete(id);
-        this.#arriving.delete(id);
-        // Refused before all of it was sent: the rest is not wanted.
-        this.#outbox.drop(id);
-      };
-      options.signal?.addEventListener('abort', onAbort, { once: true });
-      this.#calls.set(id, {
-        resolve: (answer) => {
-          finish();
-          resolve(answer);
-        },
-        reject: (error) => {
-          finish();
-          reject(error);
-        },
-      });
+      const { signal, deadlineMs } = options;
+      const onAbort = (): void => this.#giveUp(id, new HoldfastError('EINTR'));
+      signal?.addEventListener('abort', onAbort, { once: true });
+      this.#calls.set(id, { method, deadlineMs, signal, onAbort, resolve, reject });
+      this.#deadlines.add(id, deadlineMs);
       void this.#outbox.send(
         FRAME.request,
         id,
@@ -203,6 +181,30 @@ export class WireConnection {
         options.checksums,
       );
     });
+  }
+
+  /** Forgets a call, and returns it for its caller to be told. Undefined: it was over before. */
+  #finish(id: number): PendingCall | undefined {
+    const call = this.#calls.get(id);
+    if (call === undefined) return undefined;
+    call.signal?.removeEventListener('abort', call.onAbort);
+    this.#calls.delete(id);
+    this.#deadlines.remove(id);
+    this.#arriving.delete(id);
+    // Refused before all of it was sent: the rest is not wanted.
+    this.#outbox.drop(id);
+    return call;
+  }
+
+  #giveUp(id: number, error: HoldfastError): void {
+    this.#finish(id)?.reject(error);
+    void this.#outbox.send(FRAME.cancel, id, EMPTY);
+  }
+
+  #late(id: number): void {
+    const { method, deadlineMs } = this.#calls.get(id) as PendingCall;
+    const text = `${method}: no answer within ${Math.round(deadlineMs)} ms`;
+    this.#giveUp(id, new HoldfastError('DEADLINE', text));
   }
 
   /**
@@ -332,10 +334,13 @@ export class WireConnection {
       this.#options.onNotice?.(method, header);
       return;
     }
-    const call = this.#calls.get(head.id);
-    if (call === undefined) return; // given up meanwhile
-    if (head.type === FRAME.failure) call.reject(fromWireError(decode<WireError>(payload)));
-    else call.resolve({ header: decode(payload), body });
+    if (!this.#calls.has(head.id)) return; // given up meanwhile
+    // First: when it cannot be decoded, the call has to fail with the connection.
+    const header = decode(payload);
+    const failure = head.type === FRAME.failure ? fromWireError(header as WireError) : undefined;
+    const call = this.#finish(head.id);
+    if (failure === undefined) call?.resolve({ header, body });
+    else call?.reject(failure);
   }
 
   async #serve(
@@ -411,7 +416,8 @@ export class WireConnection {
     this.#failure = new HoldfastError(code, message, cause === undefined ? {} : { cause });
     clearInterval(this.#heartbeat);
     this.#outbox.close();
-    for (const call of this.#calls.values()) call.reject(this.#failure);
+    for (const id of this.#calls.keys()) this.#finish(id)?.reject(this.#failure);
+    this.#deadlines.close();
     for (const controller of this.#serving.values()) controller.abort();
     this.#arriving.clear();
     if (code === 'OTHER_VERSION') this.#socket.destroySoon();
