@@ -17,7 +17,7 @@ export const LIMITS = {
   chunkBytesMax: 4 * 1024 * 1024,
   /** Bytes that one checksum covers, in a chunk and on the wire. */
   checksumBlockBytes: 64 * 1024,
-  /** Bytes of a write that ride in the log as an inline extent. */
+  /** Bytes of a write that ride in the log as an inline extent. Never to be lowered: shards count on it for those that they have. */
   inlineBytesMax: 32 * 1024,
   /** Bytes of one FUSE read or write. */
   ioBytesMax: 1024 * 1024,

@@ -24,6 +24,7 @@ import {
   pieceEndingAt,
   placed,
   tallyOf,
+  unshownBlobs,
   within,
   without,
 } from './pieces.ts';
@@ -349,7 +350,7 @@ export class ContentEditor {
     for (const [chunk, bytes] of after.chunks) {
       counts.set(chunk, (counts.get(chunk) ?? 0) + bytes);
     }
-    this.#finishBlobs(region, before.blobs, after.blobs);
+    this.#finishBlobs(region, unshownBlobs(gone, pieces), after.blobs);
     const { transaction, volume } = this.#context;
     const head = { volume, key: regionKey(volume, this.#content, index), ...region.death };
     if (pieces.length === 0) {
@@ -362,13 +363,12 @@ export class ContentEditor {
   }
 
   #finishBlobs(
-    { index, newBlobs, death, pieces }: OpenRegion,
-    before: ReadonlySet<number>,
+    { index, newBlobs, death }: OpenRegion,
+    unshown: ReadonlySet<number>,
     shown: ReadonlySet<number>,
   ): void {
     const { transaction, volume } = this.#context;
-    for (const blob of before) {
-      if (pieces.some(({ source }) => source.kind === 'blob' && source.blob === blob)) continue;
+    for (const blob of unshown) {
       const key = blobKey(volume, this.#content, index, blob);
       removeHead(transaction, BLOB, { volume, key, ...death });
     }

@@ -1,8 +1,18 @@
-import type { ChunkId } from '@holdfast/protocol';
+import { type ChunkId, LIMITS } from '@holdfast/protocol';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { chunkId } from '../test-shard.ts';
-import { holes, type Piece, pieceEndingAt, placed, tallyOf, within, without } from './pieces.ts';
+import {
+  exchanged,
+  holes,
+  type Piece,
+  pieceEndingAt,
+  placed,
+  tallyOf,
+  unshownBlobs,
+  within,
+  without,
+} from './pieces.ts';
 
 const chunk = (at: number, length: number, id: number, offset = 0): Piece => ({
   at,
@@ -94,5 +104,29 @@ describe('pieces', () => {
         for (let at = 0; at < 60; at++) expect(shown[at]).toBe(bytes[at]);
       }),
     );
+  });
+});
+
+describe('what writes exchange', () => {
+  /** In eighths of the longest blob: so they often meet at their very ends. */
+  const unit = LIMITS.inlineBytesMax / 8;
+  const writes = fc.array(fc.tuple(fc.nat(24), fc.integer({ min: 1, max: 8 })));
+  const after = (pieces: Piece[], some: [number, number][], firstBlob: number): Piece[] =>
+    some.reduce((list, [at, length], index) => {
+      const source = { kind: 'blob', blob: firstBlob + index, offset: 0, version: 1 } as const;
+      return placed(list, { at: at * unit, length: length * unit, source });
+    }, pieces);
+
+  it('is what a look at all pieces finds', () => {
+    const property = fc.property(writes, writes, (earlier, later) => {
+      const old = after([], earlier, 0);
+      const young = after(old, later, earlier.length);
+      const { gone, added } = exchanged(old, young);
+      expect(gone).toEqual(old.filter((piece) => !young.includes(piece)));
+      expect(added).toEqual(young.filter((piece) => !old.includes(piece)));
+      const unshown = new Set(tallyOf(old).blobs).difference(tallyOf(young).blobs);
+      expect(unshownBlobs(gone, young)).toEqual(unshown);
+    });
+    fc.assert(property, { numRuns: 2_000 });
   });
 });

@@ -1,5 +1,5 @@
 /** Lists of a region's pieces: cutting, inserting, merging. Pure arithmetic on sorted lists. */
-import type { ChunkId } from '@holdfast/protocol';
+import { type ChunkId, LIMITS } from '@holdfast/protocol';
 
 /** Where a piece's bytes are. */
 export type PieceSource =
@@ -100,6 +100,14 @@ function continues(first: Piece, second: Piece): boolean {
 
 /** The pieces with `piece` in place of what it covers; neighbours that continue each other are one. */
 export function placed(pieces: readonly Piece[], piece: Piece): Piece[] {
+  const [first, last] = overlap(pieces, piece.at, endOf(piece));
+  // Only the neighbours can change: the whole list is copied once.
+  const from = Math.max(0, first - 1);
+  const near = pieces.slice(from, last + 1);
+  return pieces.toSpliced(from, near.length, ...placedAmong(near, piece));
+}
+
+function placedAmong(pieces: readonly Piece[], piece: Piece): Piece[] {
   const rest = without(pieces, piece.at, endOf(piece));
   const at = indexAt(rest, piece.at);
   const before = rest[at - 1];
@@ -166,16 +174,39 @@ export function exchanged(
   old: readonly Piece[],
   young: readonly Piece[],
 ): { readonly gone: Piece[]; readonly added: Piece[] } {
+  // The ends that both have are passed over without a look into their pieces.
+  let next = 0;
+  while (next < old.length && old[next] === young[next]) next++;
+  let [oldEnd, youngEnd] = [old.length, young.length];
+  while (Math.min(oldEnd, youngEnd) > next && old[oldEnd - 1] === young[youngEnd - 1]) {
+    oldEnd--;
+    youngEnd--;
+  }
   const gone: Piece[] = [];
   const added: Piece[] = [];
-  let next = 0;
-  for (const piece of old) {
-    while (next < young.length && (young[next] as Piece).at < piece.at)
+  for (const piece of old.slice(next, oldEnd)) {
+    while (next < youngEnd && (young[next] as Piece).at < piece.at)
       added.push(young[next++] as Piece);
     if (young[next] === piece) next++;
     else gone.push(piece);
   }
-  return { gone, added: added.concat(young.slice(next)) };
+  return { gone, added: added.concat(young.slice(next, youngEnd)) };
+}
+
+/**
+ * Numbers of the blobs that some pieces showed which are `gone`, and that none of `pieces` shows. Bytes never move in a
+ * file, so all pieces of a blob lie within its greatest length from where it begins.
+ */
+export function unshownBlobs(gone: readonly Piece[], pieces: readonly Piece[]): Set<number> {
+  const blobs = new Set<number>();
+  for (const { at, source } of gone) {
+    if (source.kind !== 'blob') continue;
+    const start = at - source.offset;
+    const near = pieces.slice(...overlap(pieces, start, start + LIMITS.inlineBytesMax));
+    if (!near.some(({ source: other }) => other.kind === 'blob' && other.blob === source.blob))
+      blobs.add(source.blob);
+  }
+  return blobs;
 }
 
 /** What pieces show, counted. */
