@@ -5,6 +5,7 @@ import { totalmem } from 'node:os';
 import { join } from 'node:path';
 import { ChunkReader, ChunkWriter } from '@holdfast/chunks';
 import {
+  type ClusterMap,
   type FileSystem,
   HoldfastError,
   membersOf,
@@ -83,14 +84,14 @@ const CACHE_MEMORY_PART = 1 / 16;
 /** Milliseconds that a peer may take to write an entry of an intent log; then the shard is asked to do it. */
 const INTENT_MS_MAX = 1_000;
 
-async function callPeer(
+function callPeer(
   { connections }: Cluster,
   peer: PeerNumber,
   { method, header }: { readonly method: string; readonly header: object },
-): Promise<void> {
+): Promise<unknown> {
   const client = connections.to(peer, 'intents');
-  if (client === undefined) throw new HoldfastError('UNREACHABLE');
-  await client.call(method, header, { deadlineMs: INTENT_MS_MAX });
+  if (client === undefined) return Promise.reject(new HoldfastError('UNREACHABLE'));
+  return client.call(method, header, { deadlineMs: INTENT_MS_MAX });
 }
 
 /** For whom peers set room aside: the next process with this journal has the same promises to keep. */
@@ -103,6 +104,8 @@ export class ClusterClient {
   readonly cluster: Cluster;
   readonly volumes: Volumes;
   readonly snapshots: Snapshots;
+  /** Each `fsync` asks for them. */
+  readonly #voters = new Map<ShardId, { map: ClusterMap; peers: readonly PeerNumber[] }>();
   readonly repositories: Repositories;
   readonly jobs: BackupRuns;
   readonly #options: ClusterClientOptions;
@@ -283,11 +286,15 @@ export class ClusterClient {
   /** This host's peer first, then those that are up. */
   #votersOf(shard: ShardId): readonly PeerNumber[] {
     const { map, identity } = this.cluster;
+    const known = this.#voters.get(shard);
+    if (known?.map === map) return known.peers;
     const rank = (peer: PeerNumber): number => {
       if (peer === identity.number) return 0;
       return map.peers.find(({ number }) => number === peer)?.state === 'up' ? 1 : 2;
     };
-    return membersOf(map, shard).toSorted((one, other) => rank(one) - rank(other));
+    const peers = membersOf(map, shard).toSorted((one, other) => rank(one) - rank(other));
+    this.#voters.set(shard, { map, peers });
+    return peers;
   }
 
   /** See {@link missingPeers}. */

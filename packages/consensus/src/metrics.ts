@@ -14,6 +14,10 @@ export interface ConsensusGauges {
 }
 
 const SECONDS = [0.0005, 0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 10, 30];
+/** Flushes that are counted together. */
+const UNCOUNTED_MAX = 256;
+
+type Flush = Parameters<NonNullable<WalOptions['onFlush']>>[0];
 
 /** Counts what the driver and the log report. */
 export class ConsensusMetrics implements ConsensusObserver {
@@ -25,6 +29,8 @@ export class ConsensusMetrics implements ConsensusObserver {
   readonly #flush: Histogram;
   readonly #flushedBytes: Counter;
   readonly #flushedRecords: Counter;
+  /** Flushes that the metrics do not have yet: many in a row cost a fraction of what each costs by itself. */
+  readonly #uncounted: Flush[] = [];
 
   constructor(registry: Registry) {
     this.#registry = registry;
@@ -54,21 +60,22 @@ export class ConsensusMetrics implements ConsensusObserver {
       labelNames: ['shard'] as const,
       registers: [registry],
     });
+    const ofFlushes = { registers: [registry], collect: () => this.#countFlushes() };
     this.#flush = new Histogram({
       name: 'holdfast_wal_flush_seconds',
       help: 'Time of one write and flush of the write-ahead log',
       buckets: SECONDS,
-      registers: [registry],
+      ...ofFlushes,
     });
     this.#flushedBytes = new Counter({
       name: 'holdfast_wal_flushed_bytes_total',
       help: 'Bytes of records flushed to the write-ahead log',
-      registers: [registry],
+      ...ofFlushes,
     });
     this.#flushedRecords = new Counter({
       name: 'holdfast_wal_flushed_records_total',
       help: 'Records flushed to the write-ahead log; divided by the number of flushes, this is the size of a group commit',
-      registers: [registry],
+      ...ofFlushes,
     });
   }
 
@@ -86,11 +93,17 @@ export class ConsensusMetrics implements ConsensusObserver {
   }
 
   /** For {@link WalOptions}. */
-  readonly onFlush: NonNullable<WalOptions['onFlush']> = ({ records, bytes, seconds }) => {
-    this.#flush.observe(seconds);
-    this.#flushedBytes.inc(bytes);
-    this.#flushedRecords.inc(records);
+  readonly onFlush = (flush: Flush): void => {
+    if (this.#uncounted.push(flush) >= UNCOUNTED_MAX) this.#countFlushes();
   };
+
+  #countFlushes(): void {
+    for (const { records, bytes, seconds } of this.#uncounted.splice(0)) {
+      this.#flush.observe(seconds);
+      this.#flushedBytes.inc(bytes);
+      this.#flushedRecords.inc(records);
+    }
+  }
 
   /** Adds the gauges, once log and driver exist. */
   observe({ wal, proposals, sessions }: ConsensusGauges): void {

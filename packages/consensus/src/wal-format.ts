@@ -125,7 +125,7 @@ export function decodeSegmentHeader(source: Uint8Array): SegmentHeader | 'newer'
 
 /** Header of a batch that is to lie at `offset` of a segment with that salt. */
 export function encodeBatchHeader(header: BatchHeader, offset: number, salt: number): Uint8Array {
-  const bytes = Buffer.alloc(BATCH_HEADER_BYTES);
+  const bytes = Buffer.allocUnsafe(BATCH_HEADER_BYTES); // all of it is written
   bytes.writeUInt32LE(BATCH_MAGIC, 0);
   putU53(bytes, header.number, 8);
   putU53(bytes, offset, 16);
@@ -166,10 +166,11 @@ const PADDING = new Uint8Array(8);
 
 /** Header, payload (not copied) and padding of a record. */
 export function encodeRecord(record: WalRecord, salt: number): Uint8Array[] {
-  const header = Buffer.alloc(RECORD_HEADER_BYTES);
+  const header = Buffer.allocUnsafe(RECORD_HEADER_BYTES); // all of it is written
   header.writeUInt32LE(record.payload.length, 4);
   header.writeUInt8(record.type, 8);
   header.writeUInt8(record.kind, 9);
+  header.writeUInt16LE(0, 10);
   header.writeUInt32LE(record.group, 12);
   putU53(header, record.term, 16);
   putU53(header, record.index, 24);

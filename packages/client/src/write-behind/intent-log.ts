@@ -10,6 +10,7 @@ import {
   type PeerNumber,
   ROOT_VOLUME,
   type ShardId,
+  type VolumeNumber,
 } from '@holdfast/protocol';
 import type { Session } from '../session/session.ts';
 
@@ -48,6 +49,8 @@ interface OpenLog {
   /** Position of the next entry. */
   next: number;
   readonly unsettled: Map<number, Unsettled>;
+  /** Of these entries. */
+  readonly volumes: Set<VolumeNumber>;
   bytes: number;
 }
 
@@ -105,9 +108,8 @@ export class IntentLog {
     return peers.length > voters.length / 2 && peers.every((peer) => voters.includes(peer));
   }
 
-  #hasRoom({ bytes, unsettled }: OpenLog): boolean {
-    if (bytes >= UNSETTLED_BYTES_MAX) return false;
-    return new Set([...unsettled.values()].map((one) => one.volume)).size < UNSETTLED_BATCHES_MAX;
+  #hasRoom({ bytes, volumes }: OpenLog): boolean {
+    return bytes < UNSETTLED_BYTES_MAX && volumes.size < UNSETTLED_BATCHES_MAX;
   }
 
   async #begin(): Promise<void> {
@@ -128,7 +130,7 @@ export class IntentLog {
       await session.execute(address, operation, session.internalContext());
       this.#turn = undefined;
       this.#retryAtMs = 0;
-      this.#open = { id, peers, next: 1, unsettled: new Map(), bytes: 0 };
+      this.#open = { id, peers, next: 1, unsettled: new Map(), volumes: new Set(), bytes: 0 };
     } catch (error) {
       if (!(error instanceof HoldfastError)) throw error;
     }
@@ -146,6 +148,7 @@ export class IntentLog {
     const bytes = encode(intent);
     log.next += 1;
     log.unsettled.set(index, { volume, sequence, bytes: bytes.length });
+    log.volumes.add(volume);
     log.bytes += bytes.length;
     const header = { ...log.id, index, settled: settledBelow(log), intent: bytes };
     try {
@@ -170,10 +173,14 @@ export class IntentLog {
   settled({ volume, sequence }: Pick<Intent, 'volume' | 'sequence'>): void {
     const log = this.#open;
     if (log === undefined || log.unsettled.size === 0) return;
+    log.volumes.delete(volume);
     for (const [index, one] of log.unsettled) {
-      if (one.volume !== volume || one.sequence > sequence) continue;
-      log.unsettled.delete(index);
-      log.bytes -= one.bytes;
+      if (one.volume !== volume) continue;
+      if (one.sequence > sequence) log.volumes.add(volume);
+      else {
+        log.unsettled.delete(index);
+        log.bytes -= one.bytes;
+      }
     }
     if (log.unsettled.size > 0) return;
     // Else they would keep it until the next entry comes, if one does.

@@ -41,8 +41,7 @@ export function serveIntents(
     return { header: {} };
   });
   server.handle('intents.append', ['client', 'node'], APPEND, async ({ header }) => {
-    const { index, settled, intent, ...id } = header;
-    await logs.append(id, { index, settled, intent });
+    await logs.append(header, header);
     return { header: {} };
   });
   server.handle('intents.settle', ['client', 'node'], SETTLE, async ({ header }) => {
