@@ -2,6 +2,7 @@
 
 import type { ChunkId } from '@holdfast/protocol';
 import { cachedBytesDropped, RECEIVED_BODIES } from '@holdfast/wire';
+import { LRUCache } from 'lru-cache';
 
 /** Bytes that are read and kept together: several checksum blocks, and little beside a 4 KiB read. */
 const SHORT_BYTES = 256 * 1024;
@@ -9,6 +10,8 @@ const SHORT_BYTES = 256 * 1024;
 const LONG_BYTES = 2 ** 20;
 /** Bytes that may be on their way because a reader will probably want them. */
 const AHEAD_BYTES_MAX = 32 * 2 ** 20;
+/** Segments that are kept, however short they are. */
+const SEGMENTS_MAX = 32_768;
 
 /** Reads bytes of a chunk from where it is stored. Their memory then belongs to the caller alone. */
 export interface ChunkOrigin {
@@ -42,8 +45,8 @@ interface Segment {
 export class SegmentCache {
   readonly #origin: ChunkOrigin;
   readonly #bytesMax: number;
-  /** In order of last use. */
-  readonly #segments = new Map<string, Segment>();
+  /** Not a Map: that gets slower each time that the same key is deleted and set again. */
+  readonly #segments = new LRUCache<string, Segment>({ max: SEGMENTS_MAX });
   #bytes = 0;
   #aheadBytes = 0;
 
@@ -110,8 +113,6 @@ export class SegmentCache {
       this.#drop(known);
       return this.#known({ chunk, at });
     }
-    this.#segments.delete(known.key);
-    this.#segments.set(known.key, known);
     return known;
   }
 
@@ -138,19 +139,21 @@ export class SegmentCache {
     const arrival = this.#origin.read(chunk, offset, length);
     const bytes = isLong ? LONG_BYTES : length;
     const segment = { key: keyOf(chunk, at, size), offset, length, bytes, arrival, readers: 0 };
+    this.#makeRoom(bytes);
     this.#segments.set(segment.key, segment);
     this.#bytes += bytes;
     arrival.catch(() => {
-      if (this.#segments.get(segment.key) === segment) this.#drop(segment);
+      if (this.#segments.peek(segment.key) === segment) this.#drop(segment);
     });
-    this.#trim(segment);
     return segment;
   }
 
-  #trim(newest: Segment): void {
-    for (const segment of this.#segments.values()) {
-      if (this.#bytes <= this.#bytesMax || segment === newest) return;
-      this.#drop(segment);
+  /** For one more segment. */
+  #makeRoom(bytes: number): void {
+    while (this.#bytes + bytes > this.#bytesMax || this.#segments.size >= SEGMENTS_MAX) {
+      const oldest = this.#segments.pop();
+      if (oldest === undefined) return;
+      this.#drop(oldest);
     }
   }
 

@@ -1,5 +1,6 @@
 /** Remembers where the bytes of files are stored. */
 import { type Extent, type NodeReference, ownBytes, type VolumeNumber } from '@holdfast/protocol';
+import { LRUCache } from 'lru-cache';
 
 /** Bytes of a file whose extents are fetched and kept together; with inline bytes they fit one answer. */
 export const WINDOW_BYTES = 2 * 2 ** 20;
@@ -29,19 +30,19 @@ interface Fetch {
  * held, and dropped for a file with each change of it, from before the change until after.
  */
 export class ExtentCache {
-  readonly #files = new Map<string, CachedFile>();
+  readonly #files = new LRUCache<string, CachedFile>({
+    max: FILES_MAX,
+    dispose: ({ inlineBytes }) => {
+      this.#inlineBytes -= inlineBytes;
+    },
+  });
   readonly #changing = new Map<string, number>();
   readonly #fetching = new Map<string, Set<Fetch>>();
   #inlineBytes = 0;
 
   /** The window of a file that holds an offset. */
   get(node: NodeReference, offset: number): ExtentWindow | undefined {
-    const key = keyOf(node);
-    const file = this.#files.get(key);
-    if (file === undefined) return undefined;
-    this.#files.delete(key);
-    this.#files.set(key, file);
-    return file.windows.get(Math.floor(offset / WINDOW_BYTES));
+    return this.#files.get(keyOf(node))?.windows.get(Math.floor(offset / WINDOW_BYTES));
   }
 
   /** Fetches a window and keeps it, unless the file was changed meanwhile. */
@@ -104,22 +105,11 @@ export class ExtentCache {
     file.windows.set(index, { ...window, extents: window.extents.map(ownExtent) });
     file.inlineBytes += more;
     this.#inlineBytes += more;
-    for (const other of this.#files.keys()) {
-      if (other === key || (this.#files.size <= FILES_MAX && this.#inlineBytes <= INLINE_BYTES_MAX))
-        return;
-      this.#drop(other);
-    }
+    while (this.#inlineBytes > INLINE_BYTES_MAX && this.#files.size > 1) this.#files.pop();
   }
 
   #outdate(key: string): void {
     for (const fetch of this.#fetching.get(key) ?? []) fetch.isStale = true;
-    this.#drop(key);
-  }
-
-  #drop(key: string): void {
-    const file = this.#files.get(key);
-    if (file === undefined) return;
-    this.#inlineBytes -= file.inlineBytes;
     this.#files.delete(key);
   }
 }

@@ -1,5 +1,6 @@
 /** Notices programs that read a file from front to back, and reads ahead for them. */
 import type { NodeReference } from '@holdfast/protocol';
+import { LRUCache } from 'lru-cache';
 
 /** Bytes that are brought ahead of a reader who has just begun, and of one who goes on and on. */
 const AHEAD_BYTES_MIN = 512 * 1024;
@@ -27,22 +28,21 @@ export interface Stretch {
 
 /** Recognizes who reads files from front to back, and tells what to bring into memory before it is asked for. */
 export class Readers {
-  readonly #readers = new Map<string, Reader>();
+  readonly #readers = new LRUCache<string, Reader>({ max: READERS_MAX });
 
   /** Notes a read; answers what is to be brought ahead now, if anything: it may reach behind the end of file. */
   read(node: NodeReference, offset: number, length: number): Stretch | undefined {
     const key = `${node.volume}/${node.ino}`;
     const end = offset + length;
     const last = this.#readers.get(key);
-    this.#readers.delete(key);
     const goesOn = last?.end === offset;
     if (!goesOn && offset !== 0) {
-      this.#keep(key, { end, ahead: end, span: 0 });
+      this.#readers.set(key, { end, ahead: end, span: 0 });
       return undefined;
     }
     const reader = goesOn ? last : { end, ahead: end, span: 0 };
     reader.end = end;
-    this.#keep(key, reader);
+    this.#readers.set(key, reader);
     const from = Math.max(reader.ahead, end);
     // In large steps, so that a reader of many small pieces is looked after once in a while only.
     if (from - end > reader.span / 2) return undefined;
@@ -51,13 +51,5 @@ export class Readers {
     const step = reader.span > 2 * STEP_BYTES ? STEP_BYTES : 1;
     reader.ahead = Math.floor((end + reader.span) / step) * step;
     return { from, to: reader.ahead };
-  }
-
-  #keep(key: string, reader: Reader): void {
-    this.#readers.set(key, reader);
-    for (const oldest of this.#readers.keys()) {
-      if (this.#readers.size <= READERS_MAX) break;
-      this.#readers.delete(oldest);
-    }
   }
 }
