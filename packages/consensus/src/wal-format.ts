@@ -162,7 +162,19 @@ function padding(payloadBytes: number): number {
   return (8 - (payloadBytes % 8)) % 8;
 }
 
-const PADDING = new Uint8Array(8);
+/** Bytes of a page of the kernel's cache, and of a block of most file systems. */
+const PAGE_BYTES = 4096;
+
+/**
+ * The zeros that a segment has from the end of a batch to the end of its page. They are written with the batch: for a part of
+ * a page that is not in its cache, the kernel would first read the page from the disk.
+ */
+export function restOfPage(end: number, { length }: Pick<SegmentHeader, 'length'>): Uint8Array {
+  const pageEnd = Math.ceil(end / PAGE_BYTES) * PAGE_BYTES;
+  return ZEROS.subarray(0, Math.min(pageEnd, length) - end);
+}
+
+const ZEROS = new Uint8Array(PAGE_BYTES);
 
 /** Header, payload (not copied) and padding of a record. */
 export function encodeRecord(record: WalRecord, salt: number): Uint8Array[] {
@@ -175,7 +187,7 @@ export function encodeRecord(record: WalRecord, salt: number): Uint8Array[] {
   putU53(header, record.term, 16);
   putU53(header, record.index, 24);
   header.writeUInt32LE(crc32(record.payload, crc32(header.subarray(4), salt)), 0);
-  return [header, record.payload, PADDING.subarray(0, padding(record.payload.length))];
+  return [header, record.payload, ZEROS.subarray(0, padding(record.payload.length))];
 }
 
 /** The record at `offset`, its payload a view of `source`; undefined when it is not valid or not whole. */

@@ -12,6 +12,7 @@ import {
   encodeRecord,
   RECORD,
   recordBytes,
+  restOfPage,
 } from './wal-format.ts';
 import {
   bytesOf,
@@ -291,11 +292,13 @@ export class Wal {
       ),
     ];
     for (const { record } of batch) parts.push(...encodeRecord(record, header.salt));
+    const end = start + BATCH_HEADER_BYTES + bytes;
+    parts.push(restOfPage(end, header));
     const began = performance.now();
     await this.#writeOut(file, parts, start);
     const seconds = (performance.now() - began) / 1000;
     this.#nextBatch += 1;
-    this.#segments.end = start + BATCH_HEADER_BYTES + bytes;
+    this.#segments.end = end;
     this.#options.onFlush({ records: batch.length, bytes, seconds });
     tellPlaces(batch, header.number, start + BATCH_HEADER_BYTES);
     this.#segments.lookAtSpace();
