@@ -100,8 +100,11 @@ const UNSENT_NS_MAX = 1_000_000_000n;
 /** Ids of batches as requests: far above those of the kernel. */
 const FIRST_BATCH = 2 ** 52;
 const BATCHES_PER_SECOND = 2 ** 16;
-/** Bytes in the log up to which the steps of a batch can be in intent logs: the shard may have to take them from there. */
-const INTENDED_BYTES_MAX = 512 * 1024;
+/**
+ * Bytes in the log up to which the steps of a batch can be in intent logs. Such a batch cannot be cut any more, and has to fit
+ * within LIMITS.entryBytesMax even when nothing of it goes into a chunk.
+ */
+export const INTENDED_BYTES_MAX = 896 * 1024;
 /** Bytes from which on the file is written anew when most of it is of no use any more. */
 const REWRITE_BYTES_MIN = 4 * 2 ** 20;
 

@@ -32,7 +32,7 @@ const BEHIND_MS = 300;
 /** Unsent bytes that are sent without delay. */
 const SEND_BYTES_MIN = 2 * 2 ** 20;
 /** The same when some are in intent logs, where a batch may not become too large. */
-const SYNCED_BYTES_MIN = 384 * 1024;
+const SYNCED_BYTES_MIN = 704 * 1024;
 /** Milliseconds that changes may take which are under way when more is asked for; else there is another time. */
 const QUIET_MS_MAX = 300;
 
