@@ -91,6 +91,17 @@ describe('reading through the cache', () => {
     }
     expect(cache.bytes).toBe(10 * 4_096);
   });
+
+  it('keeps 32,768 segments at most, and drops the longest unused', async () => {
+    const tiny = origin(4);
+    const cache = new SegmentCache(tiny, MIB);
+    for (let i = 0; i < 40_000; i++) {
+      await cache.read(CHUNK, 4, 0, 4);
+      await cache.read(`${i}`.padStart(32, '0') as ChunkId, 4, 0, 4);
+    }
+    expect(cache.bytes).toBe(32_768 * 4);
+    expect(tiny.asked.filter((ask) => ask.startsWith('a'))).toHaveLength(1);
+  });
 });
 
 describe('the memory of what is dropped', () => {

@@ -17,4 +17,20 @@ describe('kept extents', () => {
     const bytes = extent?.source.kind === 'inline' ? extent.source.bytes : undefined;
     expect(bytes?.buffer.byteLength).toBe(10);
   });
+
+  it('have 64 MiB of inline bytes at most, of the files that were used last', async () => {
+    const length = 2 ** 20;
+    const source = { kind: 'inline' as const, bytes: new Uint8Array(length) };
+    const window: ExtentWindow = { size: length, extents: [{ offset: 0, length, source }] };
+    const files = Array.from({ length: 100 }, (_, i) => ({ ...FILE, ino: (i + 2) as InodeNumber }));
+    const cache = new ExtentCache();
+    for (const file of files) {
+      await cache.fetch(file, 0, () => Promise.resolve(window));
+      cache.outdate(file);
+      await cache.fetch(file, 0, () => Promise.resolve(window));
+      cache.get(FILE, 0);
+    }
+    const kept = files.filter((file) => cache.get(file, 0) !== undefined);
+    expect(kept).toEqual([FILE, ...files.slice(-63)]);
+  });
 });

@@ -2,12 +2,14 @@ import {
   type Attributes,
   type BatchStep,
   type ChunkId,
+  encode,
   HoldfastError,
   type InodeNumber,
+  LIMITS,
   type Operation,
 } from '@holdfast/protocol';
 import { describe, expect, it } from 'vitest';
-import type { LoggedStep } from './change-log.ts';
+import { INTENDED_BYTES_MAX, type LoggedStep } from './change-log.ts';
 import { BatchSize, packed } from './small-writes.ts';
 
 const PAGE = 8192;
@@ -114,6 +116,14 @@ describe('small writes of a batch', () => {
       'inline',
     ]);
     expect((await sent(newFile(2))).chunks).toEqual([]);
+  });
+
+  it('fit into an entry of the log when the stores are full, as many as intent logs may have', async () => {
+    const length = Math.floor(INTENDED_BYTES_MAX / write(2, 0, 1).bytes);
+    const steps = Array.from({ length }, (_, i) => write(2, 2 * i * PAGE, 1));
+    const batch = await packed(steps, () => Promise.reject(new HoldfastError('ENOSPC')));
+    expect(encode(batch).length).toBeGreaterThan(length * PAGE);
+    expect(encode(batch).length).toBeLessThan(LIMITS.entryBytesMax);
   });
 
   it('of many files are taken as far as the log has room for them', () => {
