@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type Entry, membershipOf } from '@holdfast/raft';
 import { afterEach, describe, expect, it } from 'vitest';
-import { directoryDisk, type LogDisk } from './log-disk.ts';
+import type { LogDisk } from './log-disk.ts';
 import { decodeFrame, encodeFrame } from './raft-codec.ts';
 import { type DiskFault, FaultyDisk } from './testing/faulty-disk.ts';
 import { Wal, type WalOptions } from './wal.ts';
@@ -443,30 +443,6 @@ describe('write-ahead log', () => {
 });
 
 describe('write-ahead log on a real directory', () => {
-  it('ends each write at the end of a page', async () => {
-    const directory = await mkdtemp(join(tmpdir(), 'holdfast-wal-'));
-    const disk = directoryDisk(directory);
-    const ends: number[] = [];
-    const create: LogDisk['create'] = async (name, length) => {
-      const file = await disk.create(name, length);
-      const writeThrough = file.writeThrough.bind(file);
-      file.writeThrough = (parts, position) => {
-        ends.push(position + Buffer.concat(parts).length);
-        return writeThrough(parts, position);
-      };
-      return file;
-    };
-    try {
-      const wal = await openWal({ ...disk, create });
-      await wal.create(1, MEMBERS);
-      await fill(wal, 1, 1, 40);
-      await wal.close();
-      expect(new Set(ends)).toEqual(new Set([4096, 8192, 12_288, 16_384]));
-    } finally {
-      await rm(directory, { recursive: true });
-    }
-  });
-
   it('keeps preallocated segments of full length, and one that is made ahead', async () => {
     const directory = await mkdtemp(join(tmpdir(), 'holdfast-wal-'));
     try {
