@@ -1,6 +1,6 @@
 /**
- * Processor time that each process spends on one operation. It holds on a busy machine too, where wall time
- * does not, and tells which process to look at.
+ * Processor time that each process spends on one operation. It depends less on other work than wall time does, and tells
+ * which process to look at.
  */
 import {
   closeSync,
@@ -41,6 +41,8 @@ const PAGE = Buffer.alloc(4096, 'y');
 const WARM_PASSES = 3;
 /** Operations between two turns in which the cluster's logs are read. */
 const STEPS_PER_TURN = 50;
+/** Parts of an operation that clusters do in turn: a virtual machine's speed changes from second to second. */
+const PARTS = 8;
 /** A change that makes an operation dearer by more than this is worth a look. */
 const DEARER = 1.2;
 
@@ -63,11 +65,13 @@ export async function cpuOfAll({ peers }: LocalCluster): Promise<number> {
   return pids.flat().reduce((sum, pid) => sum + cpuMs(pid), 0);
 }
 
-/** Each operation with how often it is done, by its number. */
+/** Its name, how often it is done (a multiple of PARTS), and what does it, by its number. */
+type Operation = readonly [name: string, count: number, step: (i: number) => void];
+
 function operationsIn(
   directory: string,
   { small, large }: { readonly small: number; readonly large: number },
-): [string, number, (i: number) => void][] {
+): Operation[] {
   const create = (i: number): void => {
     const file = openSync(join(directory, `f${i}`), O_CREAT | O_WRONLY);
     writeSync(file, PAGE);
@@ -92,50 +96,107 @@ function operationsIn(
   ];
 }
 
-/**
- * Measures all operations on a volume, several times. The first pass has Node.js compile what they use, and counts
- * only as a figure of its own.
- */
-export async function measureCpu(cluster: LocalCluster, volume: string): Promise<CpuRow[]> {
-  const peers = cluster.peers.map((peer) => [`peer ${peer.name}`, peer.nodePid ?? 0] as const);
-  const processes = [['mount', await cluster.peer(0).mountDaemonPid()] as const, ...peers];
-  const passes: CpuCost[][] = [];
-  for (let pass = 0; pass <= WARM_PASSES; pass++) {
-    console.error(pass === 0 ? 'bench: first pass' : `bench: warm pass ${pass} of ${WARM_PASSES}`);
-    passes.push(await measurePass(join(volume, `pass-${pass}`), processes));
-  }
-  return rowsOf(passes);
+/** A volume, and the processes that work for it. */
+interface Subject {
+  readonly directory: string;
+  readonly processes: readonly (readonly [name: string, pid: number])[];
 }
 
-/** All operations in a new directory, with an fsync at the end of each, so that what was left for later counts. */
-async function measurePass(
-  directory: string,
-  processes: readonly (readonly [name: string, pid: number])[],
-): Promise<CpuCost[]> {
-  mkdirSync(directory);
-  const folder = openSync(directory, O_RDONLY);
-  const small = openSync(join(directory, 'small'), O_CREAT | O_RDWR);
-  const large = openSync(join(directory, 'large'), O_CREAT | O_WRONLY);
-  writeSync(small, MIB);
-  fsyncSync(small);
-  const costs: CpuCost[] = [];
-  for (const [operation, count, step] of operationsIn(directory, { small, large })) {
-    const before = processes.map(([, pid]) => cpuMs(pid));
+/**
+ * Measures all operations on a volume of each cluster, several times; resolves with the rows of each. The first pass has
+ * Node.js compile what they use, and counts only as a figure of its own. Several clusters take turns, and each pays for
+ * lying idle in between: only their ratios count then.
+ */
+export async function measureCpu(clusters: readonly LocalCluster[]): Promise<CpuRow[][]> {
+  const subjects = await Promise.all(clusters.map(subjectOf));
+  const passes: CpuCost[][][] = [];
+  for (let pass = 0; pass <= WARM_PASSES; pass++) {
+    console.error(pass === 0 ? 'bench: first pass' : `bench: warm pass ${pass} of ${WARM_PASSES}`);
+    passes.push(await measurePass(subjects.map((subject) => new Pass(subject, `pass-${pass}`))));
+  }
+  return subjects.map((_, index) => rowsOf(passes.map((costs) => costs[index] ?? [])));
+}
+
+async function subjectOf(cluster: LocalCluster): Promise<Subject> {
+  const directory = await cluster.volume('bench');
+  const peers = cluster.peers.map((peer) => [`peer ${peer.name}`, peer.nodePid ?? 0] as const);
+  return { directory, processes: [['mount', await cluster.peer(0).mountDaemonPid()], ...peers] };
+}
+
+async function measurePass(passes: readonly Pass[]): Promise<CpuCost[][]> {
+  const parts = passes.length === 1 ? 1 : PARTS;
+  while (passes.some((pass) => !pass.isOver)) {
+    for (const pass of passes) pass.begin();
+    for (let part = 0; part < parts; part++) for (const pass of passes) await pass.run(part, parts);
+    for (const pass of passes) pass.end();
+  }
+  return passes.map((pass) => pass.close());
+}
+
+/** All operations in a new directory, one after the other. */
+class Pass {
+  readonly #processes: Subject['processes'];
+  readonly #files: { readonly folder: number; readonly small: number; readonly large: number };
+  readonly #operations: readonly Operation[];
+  readonly #costs: CpuCost[] = [];
+  #beforeMs: number[] = [];
+  #wallMs = 0;
+
+  constructor({ directory: volume, processes }: Subject, name: string) {
+    const directory = join(volume, name);
+    mkdirSync(directory);
+    this.#processes = processes;
+    this.#files = {
+      folder: openSync(directory, O_RDONLY),
+      small: openSync(join(directory, 'small'), O_CREAT | O_RDWR),
+      large: openSync(join(directory, 'large'), O_CREAT | O_WRONLY),
+    };
+    writeSync(this.#files.small, MIB);
+    fsyncSync(this.#files.small);
+    this.#operations = operationsIn(directory, this.#files);
+  }
+
+  get isOver(): boolean {
+    return this.#costs.length === this.#operations.length;
+  }
+
+  get #operation(): Operation {
+    return this.#operations[this.#costs.length] as Operation;
+  }
+
+  /** Begins to count for the next operation. */
+  begin(): void {
+    this.#beforeMs = this.#processes.map(([, pid]) => cpuMs(pid));
+    this.#wallMs = 0;
+  }
+
+  /** One of so many parts of the operation, with an fsync at its end, so that what was left for later counts. */
+  async run(part: number, parts: number): Promise<void> {
+    const [, count, step] = this.#operation;
     const beganAtMs = performance.now();
-    for (let i = 0; i < count; i++) {
+    for (let i = (part * count) / parts; i < ((part + 1) * count) / parts; i++) {
       step(i);
       if (i % STEPS_PER_TURN === 0) await turn();
     }
-    fsyncSync(folder);
-    const perSecond = Math.round((1000 * count) / (performance.now() - beganAtMs));
-    const spent = processes.map(([name, pid], index) => {
-      return [name, round((cpuMs(pid) - (before[index] ?? 0)) / count)] as const;
+    fsyncSync(this.#files.folder);
+    this.#wallMs += performance.now() - beganAtMs;
+  }
+
+  /** All parts of the operation are done. */
+  end(): void {
+    const [operation, count] = this.#operation;
+    const perSecond = Math.round((1000 * count) / this.#wallMs);
+    const spent = this.#processes.map(([name, pid], index) => {
+      return [name, round((cpuMs(pid) - (this.#beforeMs[index] ?? 0)) / count)] as const;
     });
     const total = round(spent.reduce((sum, [, ms]) => sum + ms, 0));
-    costs.push({ operation, perSecond, ms: Object.fromEntries(spent), total });
+    this.#costs.push({ operation, perSecond, ms: Object.fromEntries(spent), total });
   }
-  for (const file of [folder, small, large]) closeSync(file);
-  return costs;
+
+  close(): CpuCost[] {
+    for (const file of Object.values(this.#files)) closeSync(file);
+    return this.#costs;
+  }
 }
 
 /** Of each operation the warm pass whose total is the median, so that its parts add up, and the total of the first. */
@@ -147,7 +208,7 @@ export function rowsOf([first = [], ...warm]: readonly (readonly CpuCost[])[]): 
   });
 }
 
-/** What became dearer since other figures were taken on the same machine. */
+/** What became dearer than in figures of the same run. */
 export function dearerThan(before: readonly CpuCost[], now: readonly CpuCost[]): string[] {
   return now.flatMap(({ operation, total }) => {
     const was = before.find((row) => row.operation === operation)?.total;

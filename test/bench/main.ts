@@ -1,13 +1,13 @@
 /**
  * Fixed workloads on a directory and, in turn, on a plain directory of the same disk, so that every
  * figure is also a ratio of one run: `pnpm bench [--dir D] [--plain P] [--quick] [--only a,b]`.
- * `pnpm bench --cpu [--before FILE]` measures processor time for each operation and process instead, and
- * fails when one became a fifth dearer than in the output of an earlier run.
+ * `pnpm bench --cpu [--beside TREE]` measures processor time for each operation and process instead, and
+ * fails when one is a fifth dearer than with the code of another working copy.
  * `pnpm bench --against cephfs,ext4 [--rounds N]` measures other file systems beside Holdfast.
  * JSON on standard output (a table in Markdown with --against and --growth), progress on standard error.
  */
 
-import { chmodSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { chmodSync, existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { cpus, release, totalmem } from 'node:os';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
@@ -15,7 +15,7 @@ import type { Figure } from '@holdfast/host/bench/figures';
 import { startLocalCluster } from '../demo/local-cluster.ts';
 import { compareSystems, SYSTEMS } from './against/main.ts';
 import { withCluster } from './cluster.ts';
-import { type CpuRow, dearerThan, measureCpu } from './cpu.ts';
+import { dearerThan, measureCpu } from './cpu.ts';
 import { CURVES } from './growth.ts';
 import { chosen, WrongUsage } from './names.ts';
 import { SCALES } from './scale.ts';
@@ -41,7 +41,7 @@ const { values: options } = parseArgs({
     tasks: { type: 'boolean', default: false },
     growth: { type: 'boolean', default: false },
     files: { type: 'string', default: '100000' },
-    before: { type: 'string' },
+    beside: { type: 'string' },
     against: { type: 'string' },
     rounds: { type: 'string', default: '5' },
     help: { type: 'boolean', default: false },
@@ -53,7 +53,9 @@ if (options.help) {
   console.log(
     `Without --dir a three-peer cluster is started for the run. Names: ${Object.keys(WORKLOADS).join(', ')}`,
   );
-  console.log('pnpm bench --cpu [--before FILE]: processor time for each operation and process');
+  console.log(
+    'pnpm bench --cpu [--beside WORKING-COPY]: processor time for each operation and process',
+  );
   console.log('pnpm bench --tasks: tasks on three hosts, each in a directory of its own');
   console.log(
     `pnpm bench --growth [--files N] [--only NAME,...]: how costs grow. Names: ${Object.keys(CURVES).join(', ')}`,
@@ -99,20 +101,34 @@ async function mainTasks(): Promise<void> {
 }
 
 async function mainCpu(): Promise<void> {
-  const rows = await withCluster(3, async (cluster) =>
-    measureCpu(cluster, await cluster.volume('bench')),
+  const startOther = options.beside === undefined ? undefined : await starterIn(options.beside);
+  const [rows = [], beside] = await withCluster(3, (cluster) =>
+    startOther === undefined
+      ? measureCpu([cluster])
+      : withCluster(3, (other) => measureCpu([cluster, other]), startOther),
   );
-  for (const { operation, total, ms, perSecond, firstPassTotal } of rows) {
+  for (const [index, { operation, total, ms, perSecond, firstPassTotal }] of rows.entries()) {
     const parts = Object.entries(ms).map(([name, part]) => `${name} ${part}`);
     const warm = `${total} ms (${parts.join(', ')}), ${perSecond}/s`;
-    console.error(`  ${operation}: ${warm}; first pass ${firstPassTotal} ms`);
+    const other = beside?.[index]?.total;
+    const ratio = other === undefined ? '' : `; ${round(total / other)} times the other's`;
+    console.error(`  ${operation}: ${warm}; first pass ${firstPassTotal} ms${ratio}`);
   }
-  console.log(JSON.stringify({ machine: machine(), rows }, null, 2));
-  if (options.before === undefined) return;
-  const before = JSON.parse(readFileSync(options.before, 'utf8')) as { rows: CpuRow[] };
-  const dearer = dearerThan(before.rows, rows);
+  console.log(JSON.stringify({ machine: machine(), rows, beside }, null, 2));
+  const dearer = dearerThan(beside ?? [], rows);
   for (const line of dearer) console.error(`dearer: ${line}`);
   if (dearer.length > 0) process.exitCode = 1;
+}
+
+/** What starts a cluster with the code of another working copy. */
+async function starterIn(tree: string): Promise<typeof startLocalCluster> {
+  const path = resolve(tree, 'test/demo/local-cluster.ts');
+  if (!existsSync(path) || !existsSync(join(tree, 'node_modules')))
+    throw new WrongUsage(
+      `--beside needs a working copy in which 'npm run setup' has run, not '${tree}'`,
+    );
+  const other = (await import(path)) as { startLocalCluster: typeof startLocalCluster };
+  return other.startLocalCluster;
 }
 
 async function main(): Promise<void> {
