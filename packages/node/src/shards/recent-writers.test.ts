@@ -1,13 +1,15 @@
 import {
+  type Command,
+  decode,
   INTERNAL_SESSION,
   type Operation,
   ROOT_INODE,
   type SessionId,
   type VolumeNumber,
 } from '@holdfast/protocol';
-import { beforeEach, expect, it, onTestFinished } from 'vitest';
+import { beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { AT_WORK_MS, GOES_ON_MS, RecentWriters } from './recent-writers.ts';
-import { start, stop, VolumeSession } from './testing/volume-peers.ts';
+import { SHARD, start, stop, VolumeSession } from './testing/volume-peers.ts';
 
 const [A, B, C] = ['a', 'b', 'c'] as [SessionId, SessionId, SessionId];
 const [ONE, TWO] = [1, 2] as [VolumeNumber, VolumeNumber];
@@ -88,4 +90,30 @@ it('a leader lets a host cache a volume soon after others have changed it, and l
   expect(await one.execute({ op: 'acquire-delegation' })).toMatchObject(answered(false));
   nowMs += AT_WORK_MS;
   expect(await one.execute({ op: 'acquire-delegation' })).toMatchObject(answered(true));
+});
+
+it('a leader counts a change from its arrival on, not only once it is committed', async () => {
+  const on = await start(1, { now: () => nowMs });
+  onTestFinished(stop);
+  const [one, other] = [
+    await new VolumeSession(on, 'a').open(),
+    await new VolumeSession(on, 'b').open(),
+  ];
+  const { driver } = await on.cluster.leader(SHARD);
+  const propose = driver.propose.bind(driver);
+  const [arrived, mayCommit] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  vi.spyOn(driver, 'propose').mockImplementation(async (shard, data, options) => {
+    if ((decode(data) as Command).session === other.id) {
+      arrived.resolve();
+      await mayCommit.promise;
+    }
+    return propose(shard, data, options);
+  });
+  const created = other.create('x');
+  await arrived.promise;
+  const asked = await one.execute({ op: 'acquire-delegation' });
+  one.onRecall = () => void one.execute({ op: 'return-delegation' });
+  mayCommit.resolve();
+  await created;
+  expect(asked).toMatchObject({ answer: { delegation: { granted: false } } });
 });
