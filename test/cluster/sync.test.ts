@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { readMetrics } from '../../packages/fuse-mount/src/metrics-socket.ts';
+import { daemonPid, keeperPid, mountPoint } from '../../packages/host/src/mounts/mount-point.ts';
 import { syncFileSystem } from '../../packages/tree/src/system-calls.ts';
 import { Acknowledger, command } from '../applications/processes.ts';
 import { type LocalCluster, startLocalCluster, until } from '../demo/local-cluster.ts';
@@ -97,6 +98,31 @@ function inVolume(...names: string[]): string {
   return join(cluster.peer(1).mountPath, ...names);
 }
 
+/** Starts 'holdfast run' on a host, in a mount namespace of its own; resolves when it has mounted. */
+async function startRun() {
+  const peer = cluster.peer(2);
+  await peer.stopNode();
+  // In memory: this machine is not to remember the peer, nor to keep an immutable mountpoint.
+  const inMemory = `mkdir -p /etc/holdfast; mount -t tmpfs none /etc/holdfast; mount -t tmpfs none "$0"`;
+  // Copies of the mounts of other tests would keep these from ending.
+  const script = `umount -a -c -l -t fuse.holdfast || true; ${inMemory}; exec "$@"`;
+  const host = ['-m', 'sh', '-ec', script, peer.mountPath, LAUNCHER, '--data', peer.dataDirectory];
+  const mountPath = join(peer.mountPath, 'cluster');
+  const parts = ['--no-driver', '--no-backups', '--mount-path', mountPath];
+  const run = spawn('unshare', [...host, 'run', ...parts], { stdio: 'ignore' });
+  const stopped = once(run, 'exit');
+  onTestFinished(async () => {
+    run.kill('SIGTERM');
+    await stopped;
+    peer.startNode();
+    await peer.ready();
+  });
+  await until('its mount', () =>
+    fs.readFileSync(`/proc/${run.pid}/mounts`, 'utf8').includes(mountPath),
+  );
+  return { run, stopped, mountPath };
+}
+
 describe('the end of a mount', () => {
   const WRITE = 'exec 3>>"$0"; while printf x >&3; do echo written; sleep 0.01; done 2>/dev/null';
 
@@ -148,38 +174,25 @@ describe('the end of a mount', () => {
   });
 
   it("does so for a container too, when 'holdfast run' is stopped", async () => {
-    const peer = cluster.peer(2);
-    await peer.stopNode();
-    // In memory: this machine is not to remember the peer, nor to keep an immutable mountpoint.
-    const inMemory = `mkdir -p /etc/holdfast; mount -t tmpfs none /etc/holdfast; mount -t tmpfs none "$0"`;
-    // Copies of the mounts of other tests would keep these from ending.
-    const script = `umount -a -c -l -t fuse.holdfast || true; ${inMemory}; exec "$@"`;
-    const host = [
-      '-m',
-      'sh',
-      '-ec',
-      script,
-      peer.mountPath,
-      LAUNCHER,
-      '--data',
-      peer.dataDirectory,
-    ];
-    const mountPath = join(peer.mountPath, 'cluster');
-    const parts = ['--no-driver', '--no-backups', '--mount-path', mountPath];
-    const run = spawn('unshare', [...host, 'run', ...parts], { stdio: 'ignore' });
-    const stopped = once(run, 'exit');
-    onTestFinished(async () => {
-      run.kill('SIGTERM');
-      await stopped;
-      peer.startNode();
-      await peer.ready();
-    });
-    await until('its mount', () =>
-      fs.readFileSync(`/proc/${run.pid}/mounts`, 'utf8').includes(mountPath),
-    );
+    const { run, mountPath } = await startRun();
     const container = ['-t', String(run.pid), '-m', 'unshare', '-m', 'sh', '-c', WRITE];
     const writer = new Acknowledger('nsenter', [...container, join(mountPath, 'bound', 'log')]);
     expect(await bytesOver(writer, 'bound', () => run.kill('SIGTERM'))).toBeOneOf([0, 1]);
+  });
+
+  it("does so when 'holdfast run' is stopped after the keeper was killed", async () => {
+    const { run, stopped, mountPath } = await startRun();
+    await fs.promises.writeFile(`/proc/${run.pid}/root${mountPath}/typed/left`, 'last words');
+    const mount = mountPoint(mountPath);
+    const [keeper, daemon] = [keeperPid(mount), daemonPid(mount)];
+    onTestFinished(() => {
+      if (daemonPid(mount) !== undefined) process.kill(Number(daemon), 'SIGKILL');
+    });
+    process.kill(Number(keeper), 'SIGKILL');
+    run.kill('SIGTERM');
+    await stopped;
+    expect(daemonPid(mount)).toBeUndefined();
+    expect(await fs.promises.readFile(inVolume('typed', 'left'), 'utf8')).toBe('last words');
   });
 
   it('leaves nothing where containers get their volumes when it comes before the daemon is ready', async () => {

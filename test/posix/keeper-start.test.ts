@@ -5,7 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, it, onTestFinished } from 'vitest';
-import { endKeeper, startKeeper } from '../../packages/host/src/mounts/keeper.ts';
+import { endKeeper, endOrphanedMount, startKeeper } from '../../packages/host/src/mounts/keeper.ts';
+import { daemonPid } from '../../packages/host/src/mounts/mount-point.ts';
 
 const KEEPER = fileURLToPath(import.meta.resolve('@holdfast/fuse-mount/keeper'));
 
@@ -58,11 +59,12 @@ it('is not taken to have mounted because a killed keeper left its mount', async 
   await expect(started).rejects.toThrow(/mounting at .* failed/);
 });
 
-/** Leaves a daemon whose keeper was killed. It sends nothing, and ends with its input. */
+/** Leaves a daemon whose keeper was killed. It ends with its input, and sends nothing unless it gets USR2. */
 async function orphan() {
   const { root, mountpoint } = place();
   const stateDirectory = join(root, 'state');
-  const script = 'until [ -s "$0/daemon.pid" ]; do :; done; kill -KILL $PPID; read -r _ <&5';
+  const script = `trap 'echo >"$0/sent"; exit' USR2
+    until [ -s "$0/daemon.pid" ]; do :; done; kill -KILL $PPID; read -r _ <&5`;
   const args = [KEEPER, mountpoint, stateDirectory, 'sh', '-c', script, stateDirectory];
   const keeper = spawn('sh', args, {
     stdio: ['ignore', 'ignore', 'ignore', 'ignore', 'ignore', 'pipe'],
@@ -85,4 +87,13 @@ it('leaves its state to the daemon of a killed keeper that is unmounted, and may
   spawnSync('umount', ['-c', '-l', mount.path]);
   const args = [KEEPER, mount.path, mount.stateDirectory, 'true'];
   expect(spawnSync('sh', args, { encoding: 'utf8' }).stderr).toMatch(/has not ended yet/);
+});
+
+it('cuts off what keeps the daemon of a killed keeper, when it is told to hurry', async () => {
+  const { mount } = await orphan();
+  const hurry = new AbortController();
+  const ended = endOrphanedMount(mount, hurry.signal);
+  hurry.abort();
+  await expect(ended).resolves.toBeUndefined();
+  expect(daemonPid(mount)).toBeUndefined();
 });

@@ -12,15 +12,20 @@ const PART = `${IMPORTS}
   clearInterval(alive);`;
 const RUN = `${IMPORTS}
   const [stopped, supervisor] = [stopSignal(), new Supervisor(() => {})];
-  for (const name of ['peer', 'mount'])
-    supervisor.start({ name, command: process.execPath, args: ['-e', process.argv[1], name] });
+  for (const name of ['peer', 'mount']) {
+    const endOrphans = async () => {
+      console.log(name, 'orphans');
+      throw new Error('which holds up no other part');
+    };
+    supervisor.start({ name, command: process.execPath, args: ['-e', process.argv[1], name], endOrphans });
+  }
   await stopped;
   const ended = supervisor.stop();
   process.kill(process.pid, 'SIGINT'); // somebody is impatient
   await ended;
   console.log('ended');`;
 
-it('stops its parts in order at Ctrl-C, which all of them get', async () => {
+it('stops its parts, and what they left, in order at Ctrl-C, which all of them get', async () => {
   const run = spawn(process.execPath, ['-e', RUN, PART], {
     detached: true,
     stdio: ['ignore', 'pipe', 'ignore'],
@@ -32,5 +37,11 @@ it('stops its parts in order at Ctrl-C, which all of them get', async () => {
   const lines: string[] = [];
   for await (const line of createInterface({ input: run.stdout }))
     if (lines.push(line) === 2) process.kill(group, 'SIGINT');
-  expect(lines.slice(2)).toEqual(['mount SIGTERM', 'peer SIGTERM', 'ended']);
+  expect(lines.slice(2)).toEqual([
+    'mount SIGTERM',
+    'mount orphans',
+    'peer SIGTERM',
+    'peer orphans',
+    'ended',
+  ]);
 });

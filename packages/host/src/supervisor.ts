@@ -18,6 +18,11 @@ export interface Part {
   readonly args: readonly string[];
   /** Sent when the part still runs halfway to being killed. It tells the part to stop waiting for others, and to end in order. */
   readonly hurry?: NodeJS.Signals;
+  /**
+   * Ends the processes that a killed part has left, at the stop and before the next part's turn. It bounds its time
+   * itself; `hurry` aborts when the signal above is due. Not called when the part took so long that it had to be killed.
+   */
+  readonly endOrphans?: (hurry: AbortSignal) => Promise<void>;
 }
 
 type Report = (event: string, fields: Record<string, unknown>) => void;
@@ -106,11 +111,29 @@ export class Supervisor {
     for (const entry of [...this.#running].reverse()) {
       const { child, part } = entry;
       child?.kill('SIGTERM');
-      const timer = setTimeout(() => child?.kill('SIGKILL'), STOP_MS_MAX);
-      const halfTime = setTimeout(() => part.hurry && child?.kill(part.hurry), STOP_MS_MAX / 2);
+      let isOverdue = false;
+      const timer = setTimeout(() => {
+        isOverdue = true;
+        child?.kill('SIGKILL');
+      }, STOP_MS_MAX);
+      const hurry = new AbortController();
+      const halfTime = setTimeout(() => {
+        if (part.hurry) child?.kill(part.hurry);
+        hurry.abort();
+      }, STOP_MS_MAX / 2);
       await entry.ended;
       clearTimeout(timer);
+      if (!isOverdue) await this.#endOrphans(part, hurry.signal);
       clearTimeout(halfTime);
+    }
+  }
+
+  /** A failure is reported: the other parts have to be stopped all the same. */
+  async #endOrphans(part: Part, hurry: AbortSignal): Promise<void> {
+    try {
+      await part.endOrphans?.(hurry);
+    } catch (error) {
+      this.#report('part.stop-failed', { part: part.name, reason: String(error) });
     }
   }
 }

@@ -6,10 +6,11 @@ import {
   openDriverFront,
 } from '@holdfast/host/driver-sockets';
 import { LAUNCHER } from '@holdfast/host/launcher';
+import { endOrphanedMount } from '@holdfast/host/mounts/keeper';
 import { mountPoint, volumesPath } from '@holdfast/host/mounts/mount-point';
 import { canonicalPath, prepareMountTarget } from '@holdfast/host/mounts/mount-target';
 import { stopSignal } from '@holdfast/host/stop-signal';
-import { Supervisor } from '@holdfast/host/supervisor';
+import { type Part, Supervisor } from '@holdfast/host/supervisor';
 import { HoldfastError } from '@holdfast/protocol';
 import { type Command, Option } from 'commander';
 import { contextOf } from '../context.ts';
@@ -103,18 +104,27 @@ async function runHost(
 }
 
 function startParts(supervisor: Supervisor, dataDirectory: string, options: RunOptions): void {
-  const part = (name: string, args: readonly string[], hurry?: NodeJS.Signals): void =>
+  const part = (
+    name: string,
+    args: readonly string[],
+    ending?: Pick<Part, 'hurry' | 'endOrphans'>,
+  ): void =>
     supervisor.start({
       name,
       command: LAUNCHER,
       args: ['--data', dataDirectory, ...args],
-      ...(hurry && { hurry }),
+      ...ending,
     });
   part('node', ['node', HOST_NOTE_FLAG]);
+  const mount = options.mount ? mountPoint(options.mountPath) : undefined;
   // A mount by others is served to containers as it is.
-  const volumes = options.mount ? volumesPath(mountPoint(options.mountPath)) : options.mountPath;
+  const volumes = mount === undefined ? options.mountPath : volumesPath(mount);
   // Containers that still run keep the mount. It has to cut them off, and send what they wrote, before the peer stops.
-  if (options.mount) part('mount', ['mount', ...mountArguments(options, volumes)], 'SIGUSR2');
+  if (mount !== undefined)
+    part('mount', ['mount', ...mountArguments(options, volumes)], {
+      hurry: 'SIGUSR2',
+      endOrphans: (hurry) => endOrphanedMount(mount, hurry),
+    });
   if (options.driver)
     part('volume-driver', [
       'volume-driver',

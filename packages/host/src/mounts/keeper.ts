@@ -1,10 +1,11 @@
 /** Starts and ends the keeper, the process that keeps a mount and starts its daemon again. */
 import { spawn } from 'node:child_process';
+import { addAbortListener } from 'node:events';
 import { existsSync, mkdirSync, openSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { HoldfastError } from '@holdfast/protocol';
-import { hasDaemon, keeperPid, type MountPoint, unmountArguments } from './mount-point.ts';
+import { daemonPid, keeperPid, type MountPoint, unmountArguments } from './mount-point.ts';
 import { isMounted } from './mount-target.ts';
 
 /** Milliseconds for a mount to appear. */
@@ -74,10 +75,34 @@ export async function startKeeper(mount: MountPoint, args: readonly string[]): P
 export async function endKeeper(mount: MountPoint): Promise<void> {
   const pid = keeperPid(mount);
   const isSent = await (pid === undefined ? endWithoutKeeper(mount) : endByKeeper(mount, pid));
-  if (isSent) return;
-  throw new HoldfastError(
+  if (!isSent) throw unsent(mount);
+}
+
+/**
+ * Ends what a killed keeper has left, like {@link endKeeper}; does nothing when it left nothing, or a keeper lives.
+ * Containers that still have a volume are cut off when `hurry` aborts.
+ */
+export async function endOrphanedMount(mount: MountPoint, hurry: AbortSignal): Promise<void> {
+  if (keeperPid(mount) !== undefined || daemonPid(mount) === undefined) return;
+  const cutOff = addAbortListener(hurry, () => {
+    const daemon = daemonPid(mount);
+    try {
+      if (daemon !== undefined) process.kill(daemon, 'SIGUSR2');
+    } catch {
+      // It has ended just now.
+    }
+  });
+  try {
+    if (!(await endWithoutKeeper(mount))) throw unsent(mount);
+  } finally {
+    cutOff[Symbol.dispose]();
+  }
+}
+
+function unsent({ path }: MountPoint): HoldfastError {
+  return new HoldfastError(
     'UNKNOWN_OUTCOME',
-    `${mount.path} is unmounted, but the cluster may not have got its last changes; check what programs wrote last without fsync`,
+    `${path} is unmounted, but the cluster may not have got its last changes; check what programs wrote last without fsync`,
   );
 }
 
@@ -93,7 +118,7 @@ async function endWithoutKeeper(mount: MountPoint): Promise<boolean> {
   if (args === undefined)
     throw new HoldfastError('NOT_FOUND', `nothing of Holdfast is mounted at ${mount.path}`);
   spawn('/bin/sh', args, { detached: true, stdio: 'ignore' }).unref();
-  await untilUnmounted(mount, () => !hasDaemon(mount));
+  await untilUnmounted(mount, () => daemonPid(mount) === undefined);
   return existsSync(join(mount.stateDirectory, 'sent'));
 }
 

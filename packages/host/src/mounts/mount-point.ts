@@ -124,9 +124,9 @@ export function keeperPid(mount: MountPoint): number | undefined {
   return processIn(mount, 'keeper.pid')?.pid;
 }
 
-/** Whether the mount's daemon lives. It does when only its keeper was killed. */
-export function hasDaemon(mount: MountPoint): boolean {
-  return processIn(mount, 'daemon.pid') !== undefined;
+/** The mount's daemon, if it lives. It does when only its keeper was killed. */
+export function daemonPid(mount: MountPoint): number | undefined {
+  return processIn(mount, 'daemon.pid')?.pid;
 }
 
 /** The command line of a keeper that only unmounts what the daemon serves; undefined when no daemon lives. */
