@@ -168,6 +168,8 @@ describe('the end of a mount', () => {
     await fs.promises.writeFile(join(peer.mountPath, 'typed', 'orphan'), 'last words');
     process.kill(peer.keeperPid, 'SIGKILL');
     await peer.stopMount(); // waits until it is gone
+    // No process is known for this path, and yet it is not dead.
+    await expect(peer.holdfast('umount', volumes)).rejects.toThrow(/nothing of Holdfast/);
     expect(await peer.holdfast('umount', peer.mountPath)).toMatch(/^unmounted/);
     expect(await fs.promises.readFile(inVolume('typed', 'orphan'), 'utf8')).toBe('last words');
     expect(fs.readFileSync('/proc/mounts', 'utf8')).not.toContain(volumes);

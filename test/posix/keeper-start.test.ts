@@ -1,12 +1,16 @@
-import { spawn, spawnSync } from 'node:child_process';
+import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { endKeeper, endOrphanedMount, startKeeper } from '../../packages/host/src/mounts/keeper.ts';
-import { daemonPid } from '../../packages/host/src/mounts/mount-point.ts';
+import {
+  daemonPid,
+  type MountPoint,
+  volumesPath,
+} from '../../packages/host/src/mounts/mount-point.ts';
 
 const KEEPER = fileURLToPath(import.meta.resolve('@holdfast/fuse-mount/keeper'));
 
@@ -64,7 +68,7 @@ async function orphan() {
   const { root, mountpoint } = place();
   const stateDirectory = join(root, 'state');
   const script = `trap 'echo >"$0/sent"; exit' USR2
-    until [ -s "$0/daemon.pid" ]; do :; done; kill -KILL $PPID; read -r _ <&5`;
+    until [ -s "$0/daemon.pid" ]; do :; done; kill -KILL $PPID; cat <&5 3>&- & wait`;
   const args = [KEEPER, mountpoint, stateDirectory, 'sh', '-c', script, stateDirectory];
   const keeper = spawn('sh', args, {
     stdio: ['ignore', 'ignore', 'ignore', 'ignore', 'ignore', 'pipe'],
@@ -96,4 +100,39 @@ it('cuts off what keeps the daemon of a killed keeper, when it is told to hurry'
   hurry.abort();
   await expect(ended).resolves.toBeUndefined();
   expect(daemonPid(mount)).toBeUndefined();
+});
+
+it('names no loss when all was sent, though the next keeper has cleared the state by then', async () => {
+  const { mount } = await orphan();
+  const daemon = String(daemonPid(mount));
+  const ended = endKeeper(mount);
+  // Without a turn of the event loop, so that all this lies between two looks at the daemon.
+  const script = `while grep -qF " $1 " /proc/mounts; do :; done; kill -USR2 $0
+    while [ -e /proc/$0/fd/3 ]; do :; done`;
+  spawnSync('sh', ['-c', script, daemon, mount.path]);
+  const next = [KEEPER, mount.path, mount.stateDirectory, 'umount', '-c', '-l', mount.path];
+  expect(spawnSync('sh', next).status).toBe(0);
+  await expect(ended).resolves.toBeUndefined();
+});
+
+it.each([
+  ['umount', endKeeper],
+  [
+    'the stop of a host',
+    (mount: MountPoint) => endOrphanedMount(mount, new AbortController().signal),
+  ],
+])('removes a mount whose keeper and daemon are dead at %s, and names the loss', async (_, end) => {
+  const { root, mountpoint } = place();
+  vi.stubEnv('HOLDFAST_RUNTIME', root);
+  const mount = { path: mountpoint, stateDirectory: join(root, 'state') };
+  const volumes = volumesPath(mount);
+  mkdirSync(volumes, { recursive: true });
+  onTestFinished(() => {
+    vi.unstubAllEnvs();
+    spawnSync('umount', ['-l', volumes]);
+  });
+  spawnSync('sh', [KEEPER, mountpoint, mount.stateDirectory, 'sh', '-c', 'kill -KILL $PPID']);
+  execFileSync('mount', ['-c', '--bind', mountpoint, volumes]);
+  await expect(end(mount)).rejects.toThrow(/may not have got its last changes/);
+  expect(readFileSync('/proc/mounts', 'utf8')).not.toContain(root);
 });

@@ -1,7 +1,7 @@
 /**
  * The mount daemon: serves /dev/fuse, which the keeper passes as a descriptor, with the cluster's
  * namespace. Exit status: 0 after an unmount, 74 when changes could not be sent then, 75 to be started again, 78 when
- * that is useless. Before 0 it leaves the file 'sent', since a killed keeper cannot pass the status on.
+ * that is useless. Before 0 it writes to the file 'sent', since a killed keeper cannot pass the status on.
  * Signals: TERM hands over to the next daemon; USR2 ends as after an unmount, though files are still open.
  * INT is left to the keeper.
  */
@@ -123,7 +123,7 @@ async function run(options: DaemonOptions): Promise<number> {
 
 function noteSent(stateDirectory: string): void {
   try {
-    writeFileSync(join(stateDirectory, 'sent'), '');
+    writeFileSync(join(stateDirectory, 'sent'), 'all\n');
   } catch (error) {
     // A keeper needs only the exit status, which must stay 0.
     log.warn({ event: 'mount.end-not-noted', ...describe({ error }) });

@@ -18,7 +18,7 @@ export type MountProbe = (path: string) => Promise<'well' | 'silence' | { readon
  * Asks the file system, by statfs(2), which no kernel cache answers. In a process of its own: a call
  * into a mount that hangs would keep this one from ending.
  */
-const probeMount: MountProbe = (path) => probeBy('stat', ['-f', path], ANSWER_MS);
+export const probeMount: MountProbe = (path) => probeBy('stat', ['-f', path], ANSWER_MS);
 
 /** {@link probeMount} with another program and limit. */
 export function probeBy(

@@ -1,11 +1,18 @@
 /** Starts and ends the keeper, the process that keeps a mount and starts its daemon again. */
-import { spawn } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import { addAbortListener } from 'node:events';
-import { existsSync, mkdirSync, openSync } from 'node:fs';
+import { closeSync, existsSync, fstatSync, mkdirSync, openSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { HoldfastError } from '@holdfast/protocol';
-import { daemonPid, keeperPid, type MountPoint, unmountArguments } from './mount-point.ts';
+import { probeMount } from '../doctor/mount-check.ts';
+import {
+  daemonPid,
+  keeperPid,
+  type MountPoint,
+  unmountArguments,
+  volumesPath,
+} from './mount-point.ts';
 import { isMounted } from './mount-target.ts';
 
 /** Milliseconds for a mount to appear. */
@@ -69,8 +76,8 @@ export async function startKeeper(mount: MountPoint, args: readonly string[]): P
 }
 
 /**
- * Ends the keeper, which unmounts; or the daemon that a killed keeper left. NOT_FOUND when there is neither, DEADLINE while
- * the mount is in use, UNKNOWN_OUTCOME when the last changes could not be sent.
+ * Ends the keeper, which unmounts; or the daemon, or the dead mount, that a killed keeper left. NOT_FOUND when there is
+ * none of these, DEADLINE while the mount is in use, UNKNOWN_OUTCOME when the last changes could not be sent.
  */
 export async function endKeeper(mount: MountPoint): Promise<void> {
   const pid = keeperPid(mount);
@@ -83,7 +90,8 @@ export async function endKeeper(mount: MountPoint): Promise<void> {
  * Containers that still have a volume are cut off when `hurry` aborts.
  */
 export async function endOrphanedMount(mount: MountPoint, hurry: AbortSignal): Promise<void> {
-  if (keeperPid(mount) !== undefined || daemonPid(mount) === undefined) return;
+  if (keeperPid(mount) !== undefined) return;
+  if (daemonPid(mount) === undefined && !(await isDead(mount.path))) return;
   const cutOff = addAbortListener(hurry, () => {
     const daemon = daemonPid(mount);
     try {
@@ -114,12 +122,50 @@ async function endByKeeper(mount: MountPoint, pid: number): Promise<boolean> {
 }
 
 async function endWithoutKeeper(mount: MountPoint): Promise<boolean> {
-  const args = unmountArguments(mount);
-  if (args === undefined)
+  const [daemon, args] = [daemonPid(mount), unmountArguments(mount)];
+  if (args === undefined) return removeDeadMount(mount);
+  // Opened before the daemon writes to it: once that is gone, the next keeper may remove the file at any moment.
+  const sent = openSync(sentFile(mount), 'a');
+  try {
+    spawn('/bin/sh', args, { detached: true, stdio: 'ignore' }).unref();
+    await untilUnmounted(mount, () => daemonPid(mount) !== daemon);
+    return fstatSync(sent).size > 0;
+  } finally {
+    closeSync(sent);
+  }
+}
+
+async function removeDeadMount(mount: MountPoint): Promise<boolean> {
+  if (!(await isDead(mount.path)))
     throw new HoldfastError('NOT_FOUND', `nothing of Holdfast is mounted at ${mount.path}`);
-  spawn('/bin/sh', args, { detached: true, stdio: 'ignore' }).unref();
-  await untilUnmounted(mount, () => daemonPid(mount) === undefined);
-  return existsSync(join(mount.stateDirectory, 'sent'));
+  const isSent = (statSync(sentFile(mount), { throwIfNoEntry: false })?.size ?? 0) > 0;
+  const volumes = volumesPath(mount);
+  if (await isDead(volumes)) unmountLazily(volumes);
+  unmountLazily(mount.path);
+  return isSent;
+}
+
+/** The mount itself is asked: its processes may live where this one does not see them, as in a container. */
+async function isDead(path: string): Promise<boolean> {
+  if (!isMounted(path)) return false;
+  const answer = await probeMount(path);
+  // ENOTCONN; or ECONNABORTED, when its last process ends during the question.
+  return typeof answer === 'object' && /not connected|connection abort/i.test(answer.error);
+}
+
+function unmountLazily(path: string): void {
+  const { status, stderr, error } = spawnSync('umount', ['-l', path], { encoding: 'utf8' });
+  if (status === 0 || !isMounted(path)) return;
+  const reason = error?.message ?? stderr.trim();
+  throw new HoldfastError(
+    'EPERM',
+    `${path} is dead, and cannot be unmounted (${reason}); run it as root`,
+  );
+}
+
+/** Not empty when a daemon has ended with all its changes sent. */
+function sentFile({ stateDirectory }: MountPoint): string {
+  return join(stateDirectory, 'sent');
 }
 
 function untilUnmounted({ path }: MountPoint, hasEnded: () => boolean): Promise<void> {
