@@ -39,6 +39,8 @@ export interface LogDisk {
 
 /** Linux caches a file in pieces as large as its writes were, and goes through a whole piece at each later flush. */
 const ZERO_BYTES = new Uint8Array(128 * 1024);
+/** Of the zeros of a new file: a flush of the log waits behind all that is on its way to the disk. */
+const UNFLUSHED_BYTES_MAX = 16 * ZERO_BYTES.length;
 
 class DirectoryFile implements LogFile {
   readonly #handle: FileHandle;
@@ -172,6 +174,7 @@ export function directoryDisk(path: string): LogDisk {
         // Zeros are written, not only reserved: fdatasync then has no block to convert or allocate.
         for (let at = 0; at < length; at += ZERO_BYTES.length) {
           await handle.write(ZERO_BYTES, 0, Math.min(ZERO_BYTES.length, length - at), at);
+          if (at > 0 && at % UNFLUSHED_BYTES_MAX === 0) await handle.datasync();
         }
         if ((await handle.stat()).size !== length) {
           throw Object.assign(new RangeError('the disk took fewer bytes'), { code: 'ENOSPC' });
