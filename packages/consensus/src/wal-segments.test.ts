@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { membershipOf } from '@holdfast/raft';
 import { expect, it } from 'vitest';
 import { directoryDisk } from './log-disk.ts';
+import { FaultyDisk } from './testing/faulty-disk.ts';
 import { Wal } from './wal.ts';
 
 const MIB = 2 ** 20;
@@ -38,4 +39,37 @@ it('a log goes on in smaller files while a disk has little room, and says so bef
   } finally {
     await rm(directory, { recursive: true });
   }
+});
+
+it('a log takes entries while an old file is being removed, and removes one at a time', async () => {
+  const disk = new FaultyDisk();
+  const slow = Promise.withResolvers<void>();
+  const begun: string[] = [];
+  const wal = await Wal.open({ disk, onFatal, segmentBytes: 16_384 });
+  const remove = disk.remove.bind(disk);
+  disk.remove = async (name) => {
+    begun.push(name);
+    await slow.promise;
+    await remove(name);
+  };
+  const membership = membershipOf([1]);
+  await wal.create(1, membership);
+  let index = 0;
+  const append = async (): Promise<void> => {
+    index += 1;
+    const entry = { index, term: 1, kind: 'normal', data: new Uint8Array(1_000) } as const;
+    await wal.append({ group: 1, entries: [entry], mustSync: true });
+    wal.compact(1, { index, term: 1, membership });
+  };
+  while (begun.length === 0) await append();
+  const files = disk.files.size;
+  while (disk.files.size === files) await append();
+  await new Promise(setImmediate);
+  expect(begun).toHaveLength(1);
+  const crashed = await Wal.open({ disk: disk.afterCrash(), onFatal });
+  expect(crashed.groups.get(1)?.lastIndex()).toBe(index);
+  await crashed.close();
+  slow.resolve();
+  await wal.close();
+  expect(begun.filter((name) => disk.files.has(name))).toEqual([]);
 });

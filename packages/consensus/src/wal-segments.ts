@@ -43,6 +43,7 @@ export class SegmentSet {
   end: number;
   #spare: { readonly file: LogFile; readonly length: number } | undefined;
   #making: Promise<void> | undefined;
+  #removing: Promise<void> | undefined;
   /** A spare could not be made. */
   #hasNoSpare = false;
   /** Others have nearly filled the disk. */
@@ -185,11 +186,21 @@ export class SegmentSet {
     });
   }
 
+  /**
+   * Begins to remove the oldest segment; errors go to `onError`. That takes as long as many flushes, so it waits only for
+   * the removal before: a crash must leave no gap between the files.
+   */
   async removeOldest(): Promise<void> {
+    await this.#removing;
     const segment = this.#segments.shift();
     if (segment === undefined) return;
-    await segment.file.close();
-    await this.#options.disk.remove(segmentName(segment.header.number));
+    this.#removing = this.#remove(segment);
+    this.#removing.catch(this.#options.onError);
+  }
+
+  async #remove({ file, header }: Segment): Promise<void> {
+    await file.close();
+    await this.#options.disk.remove(segmentName(header.number));
   }
 
   /** Nothing waits any longer for space. */
@@ -201,6 +212,7 @@ export class SegmentSet {
   async close(): Promise<void> {
     this.stop();
     await this.#making?.catch(() => {});
+    await this.#removing?.catch(() => {});
     await this.#spare?.file.close();
     for (const { file } of this.#segments) await file.close();
     this.#segments = [];
