@@ -1,4 +1,4 @@
-import { existsSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { mkdir, mkdtemp, readdir, readFile, rm, truncate, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -107,6 +107,30 @@ describe('the log of a peer that alone has it', () => {
     expect(await count()).toBe(ENTRIES + 2);
     isOnlyCopy = true;
     expect(await count()).toBe(ENTRIES + 2);
+  });
+
+  it.each([
+    ['made', 'wal'],
+    ['made in the copy', 'wal.copy'],
+  ])('gives its copy up while the next file is being %s', async (_when, watched) => {
+    let isWatching = false;
+    const failures: Error[] = [];
+    const wal = await openLog({
+      directory,
+      isOnlyCopy: () => !isWatching || readdirSync(join(parent, watched)).length === 1,
+      onMended: () => {},
+      onFatal: (error) => failures.push(error),
+    });
+    await wal.create(1, membershipOf([1]));
+    isWatching = true;
+    let index = 0;
+    while (existsSync(`${directory}.copy`)) await append(wal, ++index, index);
+    // These need the next file.
+    const data = new Uint8Array(3 * 2 ** 20);
+    const entries = [1, 2].map((more) => ({ ...entry(index + more), data }));
+    await wal.append({ group: 1, entries, mustSync: true });
+    await wal.close();
+    expect(failures).toEqual([]);
   });
 
   it('notices damage to its copy, and mends it, before it needs it', async () => {

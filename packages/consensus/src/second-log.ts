@@ -140,6 +140,8 @@ class TwoDisks implements LogDisk {
   readonly #first: LogDisk;
   readonly #second: LogDisk;
   readonly #need: { readonly isWanted: () => boolean; readonly look: () => Promise<void> };
+  /** Files that are being made, opened or removed in the second directory. */
+  readonly #underWay = new Set<Promise<unknown>>();
   #removed: Promise<void> | undefined;
 
   /** `need.look` is awaited before files are made: is there room for two? */
@@ -159,10 +161,24 @@ class TwoDisks implements LogDisk {
 
   /** Whether the second directory is to be written, too. If not, it is gone when this resolves. */
   async isDouble(): Promise<boolean> {
-    if (this.#removed === undefined && this.#need.isWanted()) return true;
-    this.#removed ??= removeDurably(this.#second.place);
-    await this.#removed;
-    return false;
+    return (await this.#inSecond(() => Promise.resolve(true))) ?? false;
+  }
+
+  /** Does something in the second directory, which stays for so long. Undefined: it is gone, and nothing was done. */
+  async #inSecond<T>(act: (second: LogDisk) => Promise<T>): Promise<T | undefined> {
+    if (this.#removed !== undefined || !this.#need.isWanted()) {
+      const { place } = this.#second;
+      this.#removed ??= Promise.allSettled(this.#underWay).then(() => removeDurably(place));
+      await this.#removed;
+      return undefined;
+    }
+    const acting = act(this.#second);
+    this.#underWay.add(acting);
+    try {
+      return await acting;
+    } finally {
+      this.#underWay.delete(acting);
+    }
   }
 
   list(): Promise<string[]> {
@@ -175,11 +191,11 @@ class TwoDisks implements LogDisk {
 
   async create(name: string, length: number): Promise<LogFile> {
     await this.#need.look();
-    const isDouble = await this.isDouble();
+    await this.isDouble(); // a copy that is not wanted any more makes room first
     const first = await this.#first.create(name, length);
-    if (!isDouble) return first;
     try {
-      return new TwoFiles(this, first, await this.#second.create(name, length));
+      const second = await this.#inSecond((disk) => disk.create(name, length));
+      return second === undefined ? first : new TwoFiles(this, first, second);
     } catch (error) {
       await first.close();
       await this.#first.remove(name);
@@ -189,13 +205,12 @@ class TwoDisks implements LogDisk {
 
   async open(name: string): Promise<LogFile> {
     const first = await this.#first.open(name);
-    return (await this.isDouble())
-      ? new TwoFiles(this, first, await this.#second.open(name))
-      : first;
+    const second = await this.#inSecond((disk) => disk.open(name));
+    return second === undefined ? first : new TwoFiles(this, first, second);
   }
 
   async remove(name: string): Promise<void> {
-    if (await this.isDouble()) await this.#second.remove(name);
+    await this.#inSecond((disk) => disk.remove(name));
     await this.#first.remove(name);
   }
 }
