@@ -37,8 +37,9 @@ export interface CpuRow extends CpuCost {
 const { O_CREAT, O_RDONLY, O_RDWR, O_WRONLY } = constants;
 const MIB = Buffer.alloc(2 ** 20, 7);
 const PAGE = Buffer.alloc(4096, 'y');
-/** Passes after the first one. */
+/** Passes after the first one; and the same where a ratio of a fifth has to stand out from chance. */
 const WARM_PASSES = 3;
+const COMPARED_PASSES = 9;
 /** Operations between two turns in which the cluster's logs are read. */
 const STEPS_PER_TURN = 50;
 /** Parts of an operation that clusters do in turn: a virtual machine's speed changes from second to second. */
@@ -110,8 +111,9 @@ interface Subject {
 export async function measureCpu(clusters: readonly LocalCluster[]): Promise<CpuRow[][]> {
   const subjects = await Promise.all(clusters.map(subjectOf));
   const passes: CpuCost[][][] = [];
-  for (let pass = 0; pass <= WARM_PASSES; pass++) {
-    console.error(pass === 0 ? 'bench: first pass' : `bench: warm pass ${pass} of ${WARM_PASSES}`);
+  const warm = clusters.length === 1 ? WARM_PASSES : COMPARED_PASSES;
+  for (let pass = 0; pass <= warm; pass++) {
+    console.error(pass === 0 ? 'bench: first pass' : `bench: warm pass ${pass} of ${warm}`);
     passes.push(await measurePass(subjects.map((subject) => new Pass(subject, `pass-${pass}`))));
   }
   return subjects.map((_, index) => rowsOf(passes.map((costs) => costs[index] ?? [])));
