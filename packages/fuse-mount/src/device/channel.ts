@@ -12,8 +12,6 @@ import { type Readiness, watch } from './readiness.ts';
 
 /** Requests read before the event loop turns, so that timers and sockets have their share. */
 const DRAIN_MAX = 32;
-/** After a read that found no second request, so many come without a look for one: a single program has none. */
-const UNLOOKED_MAX = 7;
 const NOTIFIER = new URL('./notifier.main.ts', import.meta.url);
 
 /** A reply: encoded bytes with room for the header in front, or file data to follow a header. */
@@ -47,8 +45,6 @@ export class Channel {
   });
   #notifications = 0;
   #listener: ChannelListener | undefined;
-  /** Requests after which there is no look for another one. */
-  #unlooked = 0;
   #isPaused = false;
   #isEnded = false;
   /** Told when a read finds nothing. */
@@ -200,7 +196,6 @@ export class Channel {
       const isOwnRead = length === 0;
       if (isOwnRead) length = readInto(this.#descriptor, this.#buffer);
       if (length === -DEVICE_ERRNO.EAGAIN) {
-        if (turn === 1) this.#unlooked = UNLOOKED_MAX;
         for (const resolve of this.#waitingForEnd.splice(0)) resolve();
         return;
       }
@@ -210,17 +205,9 @@ export class Channel {
       }
       if (length > 0) this.#listener?.onRequest(this.#buffer.subarray(0, length));
       if (this.#isPaused) return;
-      if (!isOwnRead && this.#leavesOutLook()) return;
       length = 0;
     }
     if (this.#waitingForEnd.length > 0) this.#drainSoon();
-  }
-
-  /** The event loop tells of further requests in any case. */
-  #leavesOutLook(): boolean {
-    if (this.#unlooked === 0 || this.#waitingForEnd.length > 0) return false;
-    this.#unlooked -= 1;
-    return true;
   }
 
   #end(errno: number): void {
