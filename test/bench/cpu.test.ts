@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { type CpuCost, dearerThan, rowsOf } from './cpu.ts';
+import { type CpuCost, ratiosOf, rowsOf } from './cpu.ts';
 
 function cost(operation: string, total: number): CpuCost {
   return { operation, perSecond: 1, ms: { mount: total }, total };
@@ -14,9 +14,8 @@ describe('processor time', () => {
     ]);
   });
 
-  it('has become dearer when it grew by more than a fifth', () => {
-    const before = [cost('rename', 1), cost('mkdir', 1)];
-    const now = [cost('rename', 1.2), cost('mkdir', 1.21), cost('unlink', 5)];
-    expect(dearerThan(before, now)).toEqual(['mkdir: 1.21 ms of processor time, 1 before']);
+  it('is compared pass by pass, since the speed of the machine changes between them', () => {
+    const passes = (totals: number[]) => totals.map((ms) => [cost('rename', ms)]);
+    expect(ratiosOf(passes([90, 1.5, 6, 3]), passes([1, 1, 4, 5]))).toEqual({ rename: 1.5 });
   });
 });

@@ -34,6 +34,9 @@ export interface CpuRow extends CpuCost {
   readonly firstPassTotal: number;
 }
 
+/** What each operation cost in each pass, the first one included. */
+type Passes = readonly (readonly CpuCost[])[];
+
 const { O_CREAT, O_RDONLY, O_RDWR, O_WRONLY } = constants;
 const MIB = Buffer.alloc(2 ** 20, 7);
 const PAGE = Buffer.alloc(4096, 'y');
@@ -45,7 +48,7 @@ const STEPS_PER_TURN = 50;
 /** Parts of an operation that clusters do in turn: a virtual machine's speed changes from second to second. */
 const PARTS = 8;
 /** A change that makes an operation dearer by more than this is worth a look. */
-const DEARER = 1.2;
+export const DEARER = 1.2;
 
 /**
  * Milliseconds of processor time that the threads of a process have had; those of Node.js live as long as it does.
@@ -104,11 +107,11 @@ interface Subject {
 }
 
 /**
- * Measures all operations on a volume of each cluster, several times; resolves with the rows of each. The first pass has
+ * Measures all operations on a volume of each cluster, several times; resolves with the passes of each. The first pass has
  * Node.js compile what they use, and counts only as a figure of its own. Several clusters take turns, and each pays for
  * lying idle in between: only their ratios count then.
  */
-export async function measureCpu(clusters: readonly LocalCluster[]): Promise<CpuRow[][]> {
+export async function measureCpu(clusters: readonly LocalCluster[]): Promise<Passes[]> {
   const subjects = await Promise.all(clusters.map(subjectOf));
   const passes: CpuCost[][][] = [];
   const warm = clusters.length === 1 ? WARM_PASSES : COMPARED_PASSES;
@@ -116,7 +119,7 @@ export async function measureCpu(clusters: readonly LocalCluster[]): Promise<Cpu
     console.error(pass === 0 ? 'bench: first pass' : `bench: warm pass ${pass} of ${warm}`);
     passes.push(await measurePass(subjects.map((subject) => new Pass(subject, `pass-${pass}`))));
   }
-  return subjects.map((_, index) => rowsOf(passes.map((costs) => costs[index] ?? [])));
+  return subjects.map((_, index) => passes.map((costs) => costs[index] ?? []));
 }
 
 async function subjectOf(cluster: LocalCluster): Promise<Subject> {
@@ -202,7 +205,7 @@ class Pass {
 }
 
 /** Of each operation the warm pass whose total is the median, so that its parts add up, and the total of the first. */
-export function rowsOf([first = [], ...warm]: readonly (readonly CpuCost[])[]): CpuRow[] {
+export function rowsOf([first = [], ...warm]: Passes): CpuRow[] {
   return first.flatMap(({ total: firstPassTotal }, index) => {
     const costs = warm.flatMap((pass) => pass[index] ?? []).sort((a, b) => a.total - b.total);
     const median = costs[Math.floor(costs.length / 2)];
@@ -210,13 +213,18 @@ export function rowsOf([first = [], ...warm]: readonly (readonly CpuCost[])[]): 
   });
 }
 
-/** What became dearer than in figures of the same run. */
-export function dearerThan(before: readonly CpuCost[], now: readonly CpuCost[]): string[] {
-  return now.flatMap(({ operation, total }) => {
-    const was = before.find((row) => row.operation === operation)?.total;
-    if (was === undefined || total <= was * DEARER) return [];
-    return `${operation}: ${total} ms of processor time, ${was} before`;
+/** By operation: the median of what each warm pass cost, divided by what the other cluster's cost at the same time. */
+export function ratiosOf(
+  [first = [], ...warm]: Passes,
+  [, ...others]: Passes,
+): Record<string, number> {
+  const ratios = first.map(({ operation }, index) => {
+    const totalIn = (costs: readonly CpuCost[] = []): number => costs[index]?.total ?? Number.NaN;
+    const all = warm.map((costs, pass) => totalIn(costs) / totalIn(others[pass]));
+    const median = all.sort((a, b) => a - b)[Math.floor(all.length / 2)];
+    return [operation, round(median ?? Number.NaN)] as const;
   });
+  return Object.fromEntries(ratios);
 }
 
 function round(value: number): number {

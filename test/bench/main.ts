@@ -15,7 +15,7 @@ import type { Figure } from '@holdfast/host/bench/figures';
 import { startLocalCluster } from '../demo/local-cluster.ts';
 import { compareSystems, SYSTEMS } from './against/main.ts';
 import { withCluster } from './cluster.ts';
-import { dearerThan, measureCpu } from './cpu.ts';
+import { DEARER, measureCpu, ratiosOf, rowsOf } from './cpu.ts';
 import { CURVES } from './growth.ts';
 import { chosen, WrongUsage } from './names.ts';
 import { SCALES } from './scale.ts';
@@ -102,22 +102,23 @@ async function mainTasks(): Promise<void> {
 
 async function mainCpu(): Promise<void> {
   const startOther = options.beside === undefined ? undefined : await starterIn(options.beside);
-  const [rows = [], beside] = await withCluster(3, (cluster) =>
+  const [passes = [], beside] = await withCluster(3, (cluster) =>
     startOther === undefined
       ? measureCpu([cluster])
       : withCluster(3, (other) => measureCpu([cluster, other]), startOther),
   );
-  for (const [index, { operation, total, ms, perSecond, firstPassTotal }] of rows.entries()) {
+  const rows = rowsOf(passes);
+  for (const { operation, total, ms, perSecond, firstPassTotal } of rows) {
     const parts = Object.entries(ms).map(([name, part]) => `${name} ${part}`);
     const warm = `${total} ms (${parts.join(', ')}), ${perSecond}/s`;
-    const other = beside?.[index]?.total;
-    const ratio = other === undefined ? '' : `; ${round(total / other)} times the other's`;
-    console.error(`  ${operation}: ${warm}; first pass ${firstPassTotal} ms${ratio}`);
+    console.error(`  ${operation}: ${warm}; first pass ${firstPassTotal} ms`);
   }
-  console.log(JSON.stringify({ machine: machine(), rows, beside }, null, 2));
-  const dearer = dearerThan(beside ?? [], rows);
-  for (const line of dearer) console.error(`dearer: ${line}`);
-  if (dearer.length > 0) process.exitCode = 1;
+  const ratios = beside && ratiosOf(passes, beside);
+  console.log(JSON.stringify({ machine: machine(), rows, ratios }, null, 2));
+  for (const [operation, ratio] of Object.entries(ratios ?? {})) {
+    console.error(`${ratio > DEARER ? 'dearer:' : ' '} ${operation}: ${ratio} times the other's`);
+    if (ratio > DEARER) process.exitCode = 1;
+  }
 }
 
 /** What starts a cluster with the code of another working copy. */
