@@ -104,11 +104,11 @@ export class ClusterClient {
   readonly cluster: Cluster;
   readonly volumes: Volumes;
   readonly snapshots: Snapshots;
-  /** Each `fsync` asks for them. */
-  readonly #voters = new Map<ShardId, { map: ClusterMap; peers: readonly PeerNumber[] }>();
   readonly repositories: Repositories;
   readonly jobs: BackupRuns;
   readonly #options: ClusterClientOptions;
+  /** The voters of each shard, kept until the map changes: each `fsync` asks for them. */
+  readonly #voters = new Map<ShardId, { map: ClusterMap; peers: readonly PeerNumber[] }>();
   #session: Session | undefined;
   #writeBehind: WriteBehind | undefined;
   #fileSystem: ClusterFileSystem | undefined;

@@ -17,7 +17,7 @@ export const LIMITS = {
   chunkBytesMax: 4 * 1024 * 1024,
   /** Bytes that one checksum covers, in a chunk and on the wire. */
   checksumBlockBytes: 64 * 1024,
-  /** Bytes of a write that ride in the log as an inline extent. Never to be lowered: shards count on it for those that they have. */
+  /** Bytes of a write that ride in the log as an inline extent. Never lower it: shards rely on it for the extents they have stored. */
   inlineBytesMax: 32 * 1024,
   /** Bytes of one FUSE read or write. */
   ioBytesMax: 1024 * 1024,

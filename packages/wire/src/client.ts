@@ -46,7 +46,7 @@ const RETRY_AFTER_MS = 200;
 export class WireClient {
   readonly #options: WireClientOptions;
   #connection: Promise<WireConnection> | undefined;
-  /** What that resolved with last. */
+  /** The same connection, for use without waiting while the state is 'open'. */
   #open: WireConnection | undefined;
   #state: 'idle' | 'connecting' | 'open' | 'closed' = 'idle';
   #failedAt = Number.NEGATIVE_INFINITY;

@@ -335,7 +335,7 @@ export class WireConnection {
       return;
     }
     if (!this.#calls.has(head.id)) return; // given up meanwhile
-    // First: when it cannot be decoded, the call has to fail with the connection.
+    // Decoded before the call is forgotten: if this throws, the call has to fail with the connection.
     const header = decode(payload);
     const failure = head.type === FRAME.failure ? fromWireError(header as WireError) : undefined;
     const call = this.#finish(head.id);

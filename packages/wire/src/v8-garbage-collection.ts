@@ -74,7 +74,7 @@ function leaveRoomForGarbage(): void {
   }).observe({ entryTypes: ['gc'] });
 }
 
-/** The type of all entries does not tell what that of a collection has. */
+/** Node.js's types do not have the `detail` of a collection. */
 function isOfWholeHeap(collection: PerformanceEntry): boolean {
   const { detail } = collection as { readonly detail?: { readonly kind: number } };
   return detail?.kind === constants.NODE_PERFORMANCE_GC_MAJOR;

@@ -49,7 +49,7 @@ interface OpenLog {
   /** Position of the next entry. */
   next: number;
   readonly unsettled: Map<number, Unsettled>;
-  /** Of these entries. */
+  /** The volumes that have such entries. */
   readonly volumes: Set<VolumeNumber>;
   bytes: number;
 }
