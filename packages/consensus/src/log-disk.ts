@@ -39,7 +39,7 @@ export interface LogDisk {
 
 /** Linux caches a file in pieces as large as its writes were, and goes through a whole piece at each later flush. */
 const ZERO_BYTES = new Uint8Array(128 * 1024);
-/** Of the zeros of a new file: a flush of the log waits behind all that is on its way to the disk. */
+/** A new file is flushed after each so many zeros. All at once, they would hold up the flushes of the log. */
 const UNFLUSHED_BYTES_MAX = 16 * ZERO_BYTES.length;
 
 class DirectoryFile implements LogFile {

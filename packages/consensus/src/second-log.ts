@@ -164,7 +164,7 @@ class TwoDisks implements LogDisk {
     return (await this.#inSecond(() => Promise.resolve(true))) ?? false;
   }
 
-  /** Does something in the second directory, which stays for so long. Undefined: it is gone, and nothing was done. */
+  /** Runs `act` on the second directory, which is not removed meanwhile. Undefined: it is gone, and `act` was not run. */
   async #inSecond<T>(act: (second: LogDisk) => Promise<T>): Promise<T | undefined> {
     if (this.#removed !== undefined || !this.#need.isWanted()) {
       const { place } = this.#second;

@@ -187,8 +187,8 @@ export class SegmentSet {
   }
 
   /**
-   * Begins to remove the oldest segment; errors go to `onError`. That takes as long as many flushes, so it waits only for
-   * the removal before: a crash must leave no gap between the files.
+   * Begins to remove the oldest segment; errors go to `onError`. A removal is slow, so the log does not wait for it.
+   * It does wait for the previous one, because a crash must leave no gap between the files.
    */
   async removeOldest(): Promise<void> {
     await this.#removing;

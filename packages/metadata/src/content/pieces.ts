@@ -174,7 +174,7 @@ export function exchanged(
   old: readonly Piece[],
   young: readonly Piece[],
 ): { readonly gone: Piece[]; readonly added: Piece[] } {
-  // The ends that both have are passed over without a look into their pieces.
+  // Skip the pieces that both lists begin and end with.
   let next = 0;
   while (next < old.length && old[next] === young[next]) next++;
   let [oldEnd, youngEnd] = [old.length, young.length];
@@ -194,8 +194,8 @@ export function exchanged(
 }
 
 /**
- * Numbers of the blobs that some pieces showed which are `gone`, and that none of `pieces` shows. Bytes never move in a
- * file, so all pieces of a blob lie within its greatest length from where it begins.
+ * Numbers of the blobs that occur in `gone` and no longer in `pieces`. Only nearby pieces are looked at: bytes never move
+ * in a file, and a blob is at most LIMITS.inlineBytesMax long.
  */
 export function unshownBlobs(gone: readonly Piece[], pieces: readonly Piece[]): Set<number> {
   const blobs = new Set<number>();
