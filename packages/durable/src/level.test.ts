@@ -97,3 +97,11 @@ it('takes it for damage that a table was cut', async () => {
   const failure = await keys(path).catch((error: unknown) => error);
   expect(isLevelDamage(failure)).toBe(true);
 });
+
+it('takes it for damage that CURRENT begins with zeros, and so names the directory', async () => {
+  const path = join(parent, 'zeros');
+  await put(path, 'a');
+  writeFileSync(join(path, 'CURRENT'), '\0\0\0\0FEST-000002\n');
+  const failure = await open(path).catch((error: unknown) => error);
+  expect(isLevelDamage(failure)).toBe(true);
+});

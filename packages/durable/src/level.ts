@@ -4,7 +4,7 @@
  * seconds, a cut may leave a CURRENT that names an empty manifest, and nothing opens that again.
  */
 import { randomBytes } from 'node:crypto';
-import { mkdir, open, readdir, rename, rm } from 'node:fs/promises';
+import { mkdir, open, readdir, readFile, rename, rm } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { type DatabaseOptions, Level } from 'level';
 import { makeDirectory, syncDirectory } from './files.ts';
@@ -36,7 +36,7 @@ export async function openDurableLevel<K = string, V = string>(
 
 async function ensureDurable(path: string): Promise<void> {
   const names = await namesIn(path);
-  if (names.includes('CURRENT')) return;
+  if (names.includes('CURRENT')) return checkCurrent(join(path, 'CURRENT'));
   if (names.length > 0) throw new Error(`${join(path, 'CURRENT')} is missing`);
   const parent = dirname(path);
   await makeDirectory(parent, 0o700);
@@ -55,6 +55,12 @@ async function ensureDurable(path: string): Promise<void> {
     if (!isUnfinishedLevel(name, basename(path))) continue;
     await rm(join(parent, name), { recursive: true, force: true });
   }
+}
+
+/** LevelDB opens whatever the file names. That may be a directory, and the error then reads like one of the disk. */
+async function checkCurrent(path: string): Promise<void> {
+  if (!/^MANIFEST-\d+\n$/.test(await readFile(path, 'latin1')))
+    throw new Error(`corruption: ${path} names no manifest`);
 }
 
 async function makeEmptyLevel(path: string): Promise<void> {
