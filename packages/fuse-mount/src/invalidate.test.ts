@@ -4,9 +4,9 @@ import {
   SNAPSHOT_NUMBERS_FROM,
   type VolumeNumber,
 } from '@holdfast/protocol';
-import { beforeEach, describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { OpenHandles } from './handles.ts';
-import { Invalidator } from './invalidate.ts';
+import { Invalidator, TICKS_MS } from './invalidate.ts';
 import { VALID_MS_MAX } from './kernel/encode.ts';
 import { encodeInvalidateEntry, encodeInvalidateInode } from './kernel/notify.ts';
 
@@ -24,11 +24,14 @@ describe('Invalidator', () => {
   let handles: OpenHandles;
   let nowMs: number;
   let isCached: boolean;
+  /** A notice that the kernel holds up for ever. */
+  let stuck: Buffer | undefined;
   const make = (isRestart = false, runnableTicksOf = (): number | undefined => undefined) =>
     new Invalidator({
       channel: {
         notify: async (message) => {
           sent.push(message.toString('hex'));
+          if (stuck?.equals(message) === true) await new Promise(() => {});
         },
         async notifyAll(messages) {
           for (const message of messages) await this.notify(message);
@@ -48,12 +51,37 @@ describe('Invalidator', () => {
     handles = new OpenHandles();
     nowMs = 1000;
     isCached = true;
+    stuck = undefined;
+  });
+
+  it('waits for names in a directory that is being changed until all have run out, counted from when they were taken in', async () => {
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+    onTestFinished(() => void vi.useRealTimers());
+    const awake = Promise.withResolvers<void>();
+    let ticks: number | undefined = 0;
+    const invalidator = make(false, () => {
+      if (ticks === undefined) awake.resolve();
+      return ticks;
+    });
+    stuck = encodeInvalidateEntry(node(1), 'short');
+    invalidator.absenceAnswered(asked(1), 'long', 700);
+    nowMs += VALID_MS_MAX + 1;
+    invalidator.nameAnswered(asked(1), 'short', answer(2, 200));
+    const done = vi.fn<() => void>();
+    void invalidator.invalidate(volume).then(done);
+    await vi.advanceTimersByTimeAsync(5_000);
+    ticks = undefined;
+    await awake.promise;
+    await vi.advanceTimersByTimeAsync(700 + TICKS_MS - 1);
+    expect(done).not.toHaveBeenCalled();
+    await vi.advanceTimersByTimeAsync(1);
+    expect(done).toHaveBeenCalled();
   });
 
   it('expires names that were absent, and lets the kernel keep a bounded number of them', async () => {
     const invalidator = make();
     let kept = 0;
-    while (kept < 100_000 && invalidator.absenceAnswered(asked(1), `name ${kept}`)) kept += 1;
+    while (kept < 100_000 && invalidator.absenceAnswered(asked(1), `name ${kept}`, 1000)) kept += 1;
     expect(kept).toBe(16_384);
     await invalidator.invalidate(volume);
     expect(sent).toHaveLength(kept);

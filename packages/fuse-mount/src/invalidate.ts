@@ -30,12 +30,20 @@ interface AnsweredName {
   readonly name: string;
 }
 
+/** A request for a name: its directory, and the thread that waits for the answer. */
+interface Asker {
+  readonly node: NodeReference;
+  readonly pid: number;
+}
+
 /** What the kernel may cache of one volume. */
 interface MetadataCache {
   readonly nodes: Map<number, AnsweredNode>;
   readonly names: Map<string, AnsweredName>;
   /** When each thread (pid) was last answered a name. */
   readonly callers: Map<number, number>;
+  /** Milliseconds for which the most lasting of these names was valid. */
+  validMs: number;
 }
 
 /** Set-user-id and set-group-id. */
@@ -46,6 +54,9 @@ const ACLS_MAX = 65_536;
 
 /** Names of a volume beyond which the kernel is not let remember absent ones: each lengthens a recall. */
 const NAMES_MAX = 16_384;
+
+/** Milliseconds that the kernel may keep a name longer than it was told: it counts in ticks of up to 10 ms, and a few may be late. */
+export const TICKS_MS = 100;
 
 type Generation = Map<VolumeNumber, MetadataCache>;
 
@@ -110,28 +121,29 @@ export class Invalidator {
   }
 
   /** Remembers a name that is about to be answered. */
-  nameAnswered(
-    { node: parent, pid }: { readonly node: NodeReference; readonly pid: number },
-    name: string,
-    answer: NodeAnswer,
-  ): void {
+  nameAnswered(asker: Asker, name: string, answer: NodeAnswer): void {
     if (!canChange(answer)) return;
     this.attributesAnswered(answer);
-    const { names, callers } = this.#metadataCache(answer.node.volume);
-    names.set(keyOf(parent, name), { parent, name });
-    callers.set(pid, this.#nowMs());
+    this.#keepName(this.#metadataCache(answer.node.volume), asker, name, answer.validMs);
   }
 
   /** Remembers a name of which the kernel is about to hear that it is absent. False: it must not keep that. */
-  absenceAnswered(
-    { node: parent, pid }: { readonly node: NodeReference; readonly pid: number },
-    name: string,
-  ): boolean {
-    const { names, callers } = this.#metadataCache(parent.volume);
-    if (names.size >= NAMES_MAX) return false;
-    names.set(keyOf(parent, name), { parent, name });
-    callers.set(pid, this.#nowMs());
+  absenceAnswered(asker: Asker, name: string, validMs: number): boolean {
+    const metadataCache = this.#metadataCache(asker.node.volume);
+    if (metadataCache.names.size >= NAMES_MAX) return false;
+    this.#keepName(metadataCache, asker, name, validMs);
     return true;
+  }
+
+  #keepName(
+    cache: MetadataCache,
+    { node: parent, pid }: Asker,
+    name: string,
+    validMs: number,
+  ): void {
+    cache.names.set(keyOf(parent, name), { parent, name });
+    cache.callers.set(pid, this.#nowMs());
+    cache.validMs = Math.max(cache.validMs, validMs);
   }
 
   /**
@@ -198,12 +210,14 @@ export class Invalidator {
     const nodes = new Map<number, NodeReference>();
     const names = new Map<string, AnsweredName>();
     const callers = new Map<number, number>();
+    let validMs = 0;
     for (const generation of [this.#previous, this.#current]) {
       const metadataCache = generation.get(volume);
       if (metadataCache === undefined) continue;
       for (const [ino, { node }] of metadataCache.nodes) nodes.set(ino, node);
       for (const [key, name] of metadataCache.names) names.set(key, name);
       for (const [pid, atMs] of metadataCache.callers) callers.set(pid, atMs);
+      validMs = Math.max(validMs, metadataCache.validMs);
       generation.delete(volume);
     }
     // Pages of mapped files stay however long ago they were read.
@@ -219,11 +233,21 @@ export class Invalidator {
     // First, because a caller that takes its answer in may sleep on the same pages, and would seem to have gone on.
     await this.#channel.notifyAll(messages);
     await Promise.all([...callers].map(([pid, atMs]) => takenIn(pid, atMs, this.#watch)));
-    await this.#channel.notifyAll(
-      [...names.values()].map(({ parent, name }) => encodeInvalidateEntry(parent, name)),
-    );
+    await this.#expire([...names.values()], validMs);
     const waitMs = this.#unknownUntilMs - this.#nowMs();
     if (waitMs > 0) await sleep(waitMs);
+  }
+
+  /**
+   * The kernel cannot expire a name while a program changes its directory. That change may wait for another host, whose own
+   * change waits for this one. So it is enough when the names have run out by themselves.
+   */
+  async #expire(names: readonly AnsweredName[], validMs: number): Promise<void> {
+    const ranOut = Promise.withResolvers<void>();
+    const timer = setTimeout(ranOut.resolve, validMs + TICKS_MS);
+    const messages = names.map(({ parent, name }) => encodeInvalidateEntry(parent, name));
+    await Promise.race([this.#channel.notifyAll(messages), ranOut.promise]);
+    clearTimeout(timer);
   }
 
   #metadataCache(volume: VolumeNumber): MetadataCache {
@@ -234,7 +258,7 @@ export class Invalidator {
     }
     let metadataCache = this.#current.get(volume);
     if (metadataCache === undefined) {
-      metadataCache = { nodes: new Map(), names: new Map(), callers: new Map() };
+      metadataCache = { nodes: new Map(), names: new Map(), callers: new Map(), validMs: 0 };
       this.#current.set(volume, metadataCache);
     }
     return metadataCache;

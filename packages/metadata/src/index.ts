@@ -43,4 +43,11 @@ export type { StateReader, StateScanner, StateSource, StateWriter } from './stat
 export { homeOf, treeShownBy } from './trees.ts';
 export { checkCommand, checkOperation, checkView } from './validate.ts';
 export type { ViewRequest } from './view-request.ts';
-export { exclusiveHolderOf, holdsInTheWay, lockHolders, view, writerToAsk } from './views.ts';
+export {
+  delegationsOf,
+  exclusiveHolderOf,
+  holdsInTheWay,
+  lockHolders,
+  view,
+  writerToAsk,
+} from './views.ts';

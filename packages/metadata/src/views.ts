@@ -131,6 +131,12 @@ export function exclusiveHolderOf(state: StateReader, home: VolumeNumber): Sessi
   return isThere ? exclusiveHolder({ transaction, volume }) : undefined;
 }
 
+/** How many sessions have a delegation of a volume; some may have ended. */
+export function delegationsOf(state: StateReader, home: VolumeNumber): number {
+  const transaction = new Transaction(state);
+  return transaction.read(VOLUME, volumeKey(presentTree(transaction, home)))?.holders.length ?? 0;
+}
+
 function isOfShard(request: ViewRequest): request is ViewRequest<KnownChunksView> {
   return request.view.view === 'known-chunks';
 }

@@ -284,7 +284,7 @@ export type Operation =
        * it of what others hold. `delegation.directories` are all that the session holds so. Others may use all else.
        */
       readonly around?: InodeNumber;
-      /** With `around`: directories that others are known to use, heldDirectoriesMax at most. One below them is preferred. */
+      /** With `around`: directories and files that others are known to use, heldDirectoriesMax at most. One beside or below them is preferred. */
       readonly shared?: readonly InodeNumber[];
       /** With `around`: that file by itself is held where its directory is not to be had, or is used by others. */
       readonly orFile?: boolean;
@@ -358,6 +358,12 @@ export function mayBeSentLater(operation: Operation): boolean {
   return HELD_OPERATIONS.has(operation.op);
 }
 
+/** An inode that an operation is about, or the directory of its name. */
+export function placeOf(operation: Operation): InodeNumber | undefined {
+  if ('parent' in operation) return operation.parent;
+  return 'ino' in operation ? operation.ino : undefined;
+}
+
 /** An operation that {@link mayBeSentLater}, with the time at which it was done. */
 export interface BatchStep {
   readonly timeNs: bigint;
@@ -400,7 +406,11 @@ export interface OperationAnswer {
   readonly delegation?: {
     readonly granted: boolean;
     readonly directories?: readonly InodeNumber[];
+    /** Added by the leader: other sessions have one too. */
+    readonly isShared?: boolean;
   };
+  /** Added by the leader to a change of files: the {@link placeOf} of what other sessions have changed just now. */
+  readonly othersAt?: readonly InodeNumber[];
   /** leave-volume: see there. */
   readonly isUsed?: boolean;
   /** use-alone: see there. */

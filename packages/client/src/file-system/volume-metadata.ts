@@ -121,7 +121,9 @@ export class VolumeMetadata {
 
   /** The volume of a node that is being used; asks for its delegation. Throws ESTALE when it is gone. */
   async volume(node: NodeReference, context: RequestContext): Promise<VolumeRecord> {
-    this.#delegations.used(node.volume, this.#session.isBehind(node.volume));
+    const session = this.#session;
+    if (!session.isBehind(node.volume)) this.#delegations.used(node.volume);
+    else this.#delegations.used(node.volume, session.isWhole(node.volume) ? 'all' : 'directory');
     return this.volumeBeside(node, context);
   }
 

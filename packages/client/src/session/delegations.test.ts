@@ -11,6 +11,7 @@ function bench() {
     now: 1_000,
     trustedUntil: 10_000,
     grant: true,
+    isShared: false,
     fail: false,
     forgotten: 0,
     silences: 0,
@@ -20,7 +21,7 @@ function bench() {
     acquire: async () => {
       events.push('acquire');
       if (world.fail) throw new HoldfastError('NO_QUORUM');
-      return { delegation: { granted: world.grant } };
+      return { delegation: { granted: world.grant, isShared: world.isShared } };
     },
     forget: (_, validMs) => {
       events.push('forget');
@@ -80,6 +81,35 @@ describe('delegations', () => {
     expect(delegations.validMs(VOLUME)).toBe(LIMITS.sessionTrustMs);
     delegations.recalled(VOLUME);
     expect(world.forgotten).toBe(LIMITS.sessionTrustMs);
+  });
+
+  it('let it cache only shortly while another host came first, until this one has had all of the volume', async () => {
+    const { delegations, world, settle } = bench();
+    world.isShared = true;
+    world.trustedUntil = Number.POSITIVE_INFINITY;
+    delegations.used(VOLUME);
+    await settle();
+    const times = [0, 2_000, 60_000].map((laterMs) => {
+      world.now += laterMs;
+      delegations.used(VOLUME, 'directory');
+      return delegations.validMs(VOLUME);
+    });
+    expect(times).toEqual([200, 400, 1_000]);
+    delegations.used(VOLUME, 'all');
+    expect(delegations.validMs(VOLUME)).toBe(LIMITS.sessionTrustMs);
+  });
+
+  it('are soon asked for again by a host that has a directory to itself', async () => {
+    const { delegations, events, world, settle } = bench();
+    world.grant = false;
+    const asked = [];
+    for (const laterMs of [0, 99, 1]) {
+      world.now += laterMs;
+      delegations.used(VOLUME, 'directory');
+      await settle();
+      asked.push(events.length);
+    }
+    expect(asked).toEqual([1, 1, 2]);
   });
 
   it('reckon with what an earlier process has told the kernel', () => {

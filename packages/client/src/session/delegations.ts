@@ -7,9 +7,19 @@ import { HoldfastError, LIMITS, type OperationAnswer, type VolumeNumber } from '
  */
 const VALID_MS_MIN = 1_000;
 export const VALID_MS_MAX = LIMITS.sessionTrustMs;
+/**
+ * The same for a host that came to a volume which another one had cached: at first, and at most. When both change it at the same
+ * moment, they wait until the names of one have run out. That is likeliest just after they have started.
+ */
+const SHARED_VALID_MS_MIN = 200;
+const SHARED_VALID_MS_MAX = 1_000;
+/** Milliseconds of holding for each that it grows by. */
+const SHARED_GROWTH = 10;
 /** Milliseconds after a recall before the volume is asked for again: at first, and at most. */
 const COOL_MS_MIN = 500;
 const COOL_MS_MAX = 16_000;
+/** The same for a host that changes a directory of its own. That disturbs nobody, and it needs the way there in its cache. */
+const OWN_DIRECTORY_COOL_MS = 100;
 /** Milliseconds that a delegation must have been held for the next pause to be short again. */
 const WORTH_IT_MS = 1_000;
 /** Milliseconds after which it has been held for long. */
@@ -26,6 +36,8 @@ interface Hold {
   number: number;
   /** Of the session, when it was asked for. */
   silences: number;
+  /** Another session had one first, and may still have it. */
+  isShared: boolean;
 }
 
 /** What {@link Delegations} works with. */
@@ -66,14 +78,12 @@ export class Delegations {
     this.#inheritedUntilMs = options.nowMs() + VALID_MS_MAX;
   }
 
-  /**
-   * Tells that the volume is in use; asks for its delegation when that is worth a try. It is sooner when this host changes
-   * a directory of its own, which disturbs nobody.
-   */
-  used(volume: VolumeNumber, hasOwnDirectory = false): void {
+  /** Tells that the volume is in use, and what of it is held exclusively; asks for its delegation when that is worth a try. */
+  used(volume: VolumeNumber, own: 'nothing' | 'directory' | 'all' = 'nothing'): void {
     const hold = this.#of(volume);
+    if (own === 'all') hold.isShared = false;
     if (hold.state === 'held' && this.#isDoubtful(volume, hold)) this.recalled(volume);
-    const sooner = hasOwnDirectory ? hold.coolMs - COOL_MS_MIN : 0;
+    const sooner = own === 'nothing' ? 0 : hold.coolMs - OWN_DIRECTORY_COOL_MS;
     if (hold.state !== 'none' || this.#options.nowMs() < hold.askAtMs - sooner) return;
     hold.state = 'acquiring';
     void this.#acquire(volume, hold);
@@ -103,18 +113,16 @@ export class Delegations {
     return silences !== this.#options.silences(volume);
   }
 
-  #isCalm({ heldAtMs }: Hold): boolean {
-    return this.#options.nowMs() - heldAtMs > CALM_MS;
-  }
-
   /** Milliseconds for which an answer may be cached at most. */
-  #longestMs(hold: Hold): number {
-    return this.#isCalm(hold) ? VALID_MS_MAX : VALID_MS_MIN;
+  #longestMs({ heldAtMs, isShared }: Hold): number {
+    const heldMs = this.#options.nowMs() - heldAtMs;
+    if (!isShared) return heldMs > CALM_MS ? VALID_MS_MAX : VALID_MS_MIN;
+    return Math.min(SHARED_VALID_MS_MAX, SHARED_VALID_MS_MIN + heldMs / SHARED_GROWTH);
   }
 
   #forget(volume: VolumeNumber, hold: Hold): Promise<void> {
     const inheritedMs = this.#inheritedUntilMs - this.#options.nowMs();
-    return this.#options.forget(volume, Math.max(this.#longestMs(hold), inheritedMs));
+    return this.#options.forget(volume, Math.max(VALID_MS_MIN, this.#longestMs(hold), inheritedMs));
   }
 
   /** Another session is about to change the volume. */
@@ -153,6 +161,7 @@ export class Delegations {
       const now = this.#options.nowMs();
       hold.state = delegation?.granted === true ? 'held' : 'none';
       hold.heldAtMs = now;
+      hold.isShared = delegation?.isShared === true;
       hold.number = ++this.#grants;
       hold.askAtMs = now + hold.coolMs;
     } catch (error) {
@@ -185,6 +194,7 @@ export class Delegations {
         heldAtMs: 0,
         number: 0,
         silences: 0,
+        isShared: false,
       };
       this.#holds.set(volume, hold);
     }

@@ -1,4 +1,4 @@
-import type { InodeNumber } from '@holdfast/protocol';
+import type { Attributes, InodeNumber, Operation } from '@holdfast/protocol';
 import { expect, it } from 'vitest';
 import { LastChanges } from './last-changes.ts';
 
@@ -18,4 +18,12 @@ it('wishes for a file only when it is changed again and again', () => {
   changes.add({ op: 'unlink', parent: DIRECTORY, name: 'other' });
   change(changes, 7);
   expect(changes.takeWish()).toEqual({ around: FILE });
+});
+
+it('wishes for a directory that was just made, and not for the one in which it lies', () => {
+  const changes = new LastChanges();
+  const made = 4 as InodeNumber;
+  const mkdir = { op: 'create', kind: 'directory', parent: DIRECTORY } as Operation;
+  changes.add(mkdir, { attributes: { ino: made } as Attributes });
+  expect(changes.takeWish()).toEqual({ around: made });
 });

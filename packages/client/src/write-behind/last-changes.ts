@@ -1,6 +1,11 @@
 /** Tells from the changes that the shard had to do itself what would be worth holding. */
-import type { InodeNumber, Operation } from '@holdfast/protocol';
-import { OF_LOCKS, placeOf } from './steps.ts';
+import {
+  type InodeNumber,
+  type Operation,
+  type OperationAnswer,
+  placeOf,
+} from '@holdfast/protocol';
+import { OF_LOCKS } from './steps.ts';
 
 /** After so many changes of one file in a row, more are expected. Making a small file takes fewer. */
 const IN_A_ROW_MIN = 8;
@@ -18,8 +23,10 @@ export class LastChanges {
   #isNew = false;
 
   /** The shard has done it. */
-  add(operation: Operation): void {
-    const place = placeOf(operation);
+  add(operation: Operation, { attributes }: OperationAnswer = {}): void {
+    // Who makes a directory mostly goes on in it.
+    const isMkdir = operation.op === 'create' && operation.kind === 'directory';
+    const place = isMkdir ? attributes?.ino : placeOf(operation);
     // Who only reads takes locks too: a hold for that would cost all other readers their caches.
     if (place === undefined || OF_LOCKS.has(operation.op)) return;
     this.#inARow = place === this.#place ? this.#inARow + 1 : 1;

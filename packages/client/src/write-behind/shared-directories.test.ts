@@ -27,4 +27,7 @@ it('names no more of them than a shard takes', () => {
   }
   expect(shared.all).toHaveLength(LIMITS.heldDirectoriesMax);
   expect(shared.all).toContain(99);
+  shared.othersAt([100 as InodeNumber]);
+  expect(shared.all).toHaveLength(LIMITS.heldDirectoriesMax);
+  expect(shared.all).toContain(100);
 });

@@ -8,12 +8,17 @@ const AVOIDED_MS = 10_000;
 /** Milliseconds for which it is remembered that a directory was found to be shared. */
 const REMEMBERED_MS = 120_000;
 
-/** Tasks in `/jobs/1` and `/jobs/2` first take the volume from each other, then `/jobs`, and then each asks for its own. */
+/**
+ * The leader tells where others make changes. Where they only look shows when they want back what was just granted: a task in
+ * `/jobs/1` then loses the volume, then `/jobs`, and then asks for its own directory.
+ */
 export class SharedDirectories {
   readonly #nowMs: () => number;
   #grantedAtMs = new Map<InodeNumber, number>();
   /** The one that was wanted longest ago first. */
   readonly #wantedAtMs = new Map<InodeNumber, number>();
+  #others: readonly InodeNumber[] = [];
+  #othersAtMs = Number.NEGATIVE_INFINITY;
 
   /** `nowMs`: milliseconds of a clock that never goes back. */
   constructor(nowMs: () => number) {
@@ -23,7 +28,23 @@ export class SharedDirectories {
   /** LIMITS.heldDirectoriesMax at most. */
   get all(): readonly InodeNumber[] {
     const sinceMs = this.#nowMs() - AVOIDED_MS;
-    return [...this.#wantedAtMs].flatMap(([ino, atMs]) => (atMs > sinceMs ? [ino] : []));
+    const wanted = [...this.#wantedAtMs].flatMap(([ino, atMs]) => (atMs > sinceMs ? [ino] : []));
+    const others = this.areOthersAtWork ? this.#others : [];
+    return [...new Set([...wanted, ...others])].slice(-LIMITS.heldDirectoriesMax);
+  }
+
+  /** Whether the leader has just told of changes by other hosts. */
+  get areOthersAtWork(): boolean {
+    return this.#nowMs() - this.#othersAtMs < AT_WORK_MS;
+  }
+
+  /** The leader says where other hosts make changes. True: it has told of none for some seconds. */
+  othersAt(places: readonly InodeNumber[]): boolean {
+    if (places.length === 0) return false;
+    const isNew = this.#nowMs() - this.#othersAtMs > AVOIDED_MS;
+    this.#others = places;
+    this.#othersAtMs = this.#nowMs();
+    return isNew;
   }
 
   /** These are all that the session holds now; the root stands for the whole volume. */

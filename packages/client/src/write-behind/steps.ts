@@ -3,7 +3,6 @@ import {
   type BatchStep,
   type ChunkId,
   type ExtentWrite,
-  type InodeNumber,
   LIMITS,
   mayBeSentLater,
   type Operation,
@@ -34,12 +33,6 @@ export const OF_LOCKS: ReadonlySet<OperationName> = new Set<OperationName>([
   'set-lock',
   'release-locks',
 ]);
-
-/** An inode that an operation is about, or the directory of its name. */
-export function placeOf(operation: Operation): InodeNumber | undefined {
-  if ('parent' in operation) return operation.parent;
-  return 'ino' in operation ? operation.ino : undefined;
-}
 
 /** Bytes of a file that extents fill. */
 export function bytesOf(extents: readonly ExtentWrite[]): number {

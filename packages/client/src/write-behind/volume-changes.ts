@@ -8,6 +8,7 @@ import {
   mayBeSentLater,
   type Operation,
   type OperationAnswer,
+  placeOf,
   type RequestContext,
   ROOT_INODE,
   type View,
@@ -22,7 +23,7 @@ import { NextBatch } from './next-batch.ts';
 import { answerOf, isConflict, isOutage, leaveRefusal } from './outcomes.ts';
 import { RETRY_MS, sendAll } from './send-all.ts';
 import { SequentialWrites } from './sequential-writes.ts';
-import { isStep, OF_LOCKS, placeOf } from './steps.ts';
+import { isStep, OF_LOCKS } from './steps.ts';
 import type { VolumeChangesOptions } from './volume-changes-options.ts';
 import { type AttributesView, VolumeHold } from './volume-hold.ts';
 import { VolumeIntents } from './volume-intents.ts';
@@ -222,7 +223,7 @@ export class VolumeChanges {
     options: ExecuteOptions,
   ): Promise<OperationAnswer> {
     const answer = await this.#gate.run('in-shard', () => this.#tell(operation, context, options));
-    if (mayBeSentLater(operation)) this.#wish(operation);
+    if (mayBeSentLater(operation)) this.#wish(operation, answer);
     return answer;
   }
 
@@ -425,9 +426,10 @@ export class VolumeChanges {
   }
 
   /** The volume is being changed: holding it exclusively would be worth it, or that part of it. */
-  #wish(operation: Operation): void {
+  #wish(operation: Operation, answer: OperationAnswer): void {
     const { session, address } = this.#options;
-    this.#lastChanges.add(operation);
+    this.#lastChanges.add(operation, answer);
+    this.#hold.othersAt(answer.othersAt ?? []);
     if (placeOf(operation) === undefined || this.#gate.isClosed || !this.#hold.isDue) return;
     // The word that others may look could arrive later, and end what was granted.
     if (this.#sharing !== undefined || !session.hasAmpleRoom(address.shard)) return;

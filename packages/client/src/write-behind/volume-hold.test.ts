@@ -1,5 +1,6 @@
 import {
   type InodeNumber,
+  type Operation,
   ROOT_INODE,
   type SessionId,
   type ShardId,
@@ -11,15 +12,20 @@ import { VolumeHold } from './volume-hold.ts';
 let hold: VolumeHold;
 let granted: boolean;
 let answerMs: number;
+let isCached: boolean;
+let asked: Operation[];
 beforeEach(() => {
   granted = true;
   answerMs = 0;
+  isCached = true;
+  asked = [];
   vi.useFakeTimers({ toFake: ['performance'] });
   hold = new VolumeHold({
     address: { shard: 1 as ShardId, volume: 1 as VolumeNumber },
-    isCached: () => true,
+    isCached: () => isCached,
     session: {
-      execute: async () => {
+      execute: async (_, operation) => {
+        asked.push(operation);
         vi.advanceTimersByTime(answerMs);
         return { delegation: { granted } };
       },
@@ -89,4 +95,20 @@ it('asks again soon after many changes in a short time, unless another host want
   for (const meanwhile of [changeAndLose, changeAndLose, change, undefined])
     pauses.push(await pauseAfter(10, meanwhile));
   expect(pauses).toEqual([500, 1_000, 250, 500]);
+});
+
+it('asks at once for a directory beside those of others when it first hears of them, and then with pauses', async () => {
+  const [own, theirs] = [2, 3] as [InodeNumber, InodeNumber];
+  await hold.acquire(undefined);
+  hold.end();
+  isCached = false;
+  hold.othersAt([]);
+  expect(hold.isDue).toBe(false);
+  hold.othersAt([theirs]);
+  expect(hold.isDue).toBe(true);
+  granted = false;
+  await hold.acquire({ around: own });
+  expect(asked.at(-1)).toMatchObject({ around: own, shared: [theirs] });
+  hold.othersAt([theirs]);
+  expect(hold.isDue).toBe(false);
 });

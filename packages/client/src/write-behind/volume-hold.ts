@@ -97,6 +97,7 @@ export class VolumeHold {
   get isDue(): boolean {
     const now = performance.now();
     if (this.isWhole || now < this.#askAtMs) return false;
+    if (this.#shared.areOthersAtWork) return true;
     if (this.#options.isCached()) this.#besideOthersSinceMs = undefined;
     else this.#besideOthersSinceMs ??= now;
     return now - (this.#besideOthersSinceMs ?? Number.NEGATIVE_INFINITY) > BESIDE_OTHERS_MS;
@@ -171,6 +172,13 @@ export class VolumeHold {
     if (directory === undefined || spent?.isSpent !== true) return;
     await this.#ask({ around: directory }, { mayBeWhole: false });
     if (this.#known === spent) await this.giveBack();
+  }
+
+  /** See OperationAnswer.othersAt. When that is news, a part of the volume is asked for at once, whatever was refused before. */
+  othersAt(places: readonly InodeNumber[]): void {
+    if (!this.#shared.othersAt(places)) return;
+    this.#pauseMs = PAUSE_MS_MIN;
+    this.#askAtMs = 0;
   }
 
   /** A change was done here, to be sent later. */

@@ -26,7 +26,7 @@ export const NAME_HANDLERS: HandlerTable<Names> = {
       answer = await state.fileSystem.lookup(request.node, name, request);
     } catch (error) {
       const validMs = absentForMs(error);
-      if (validMs === 0 || !state.invalidator.absenceAnswered(request, name)) throw error;
+      if (validMs === 0 || !state.invalidator.absenceAnswered(request, name, validMs)) throw error;
       return encodeAbsence(request.node, validMs);
     }
     await state.movedNames.found(name, answer, request);

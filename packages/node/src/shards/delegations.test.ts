@@ -1,4 +1,11 @@
-import { type InodeNumber, type Operation, ROOT_INODE, type SessionId } from '@holdfast/protocol';
+import { setImmediate } from 'node:timers/promises';
+import {
+  type Command,
+  type InodeNumber,
+  type Operation,
+  ROOT_INODE,
+  type SessionId,
+} from '@holdfast/protocol';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { DelegationRecalls } from './delegations.ts';
 import { start, stop, VOLUME, VolumeSession } from './testing/volume-peers.ts';
@@ -64,4 +71,22 @@ describe('hosts that hold directories of a volume', () => {
     await waited;
     expect(asked).toEqual([undefined, undefined]);
   });
+});
+
+it('of two hosts that have cached a volume and change it, each waits only for the other', async () => {
+  const [a, b] = ['a', 'b'] as [SessionId, SessionId];
+  const recalls = new DelegationRecalls(() => {});
+  onTestFinished(() => recalls.release());
+  const patience = { waitMs: 60_000, signal: undefined };
+  const goOn: SessionId[] = [];
+  void recalls.wait({ volume: VOLUME }, [b], patience).then(() => goOn.push(a));
+  void recalls.wait({ volume: VOLUME }, [a], patience).then(() => goOn.push(b));
+  const giveBack = async (session: SessionId): Promise<void> => {
+    recalls.applied({ volume: VOLUME, session, operation: { op: 'return-delegation' } } as Command);
+    await setImmediate();
+  };
+  await giveBack(b);
+  expect([goOn, recalls.isWanted(VOLUME)]).toEqual([[a], true]);
+  await giveBack(a);
+  expect([goOn, recalls.isWanted(VOLUME)]).toEqual([[a, b], false]);
 });

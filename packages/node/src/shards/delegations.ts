@@ -18,19 +18,24 @@ export interface Recallable {
   readonly directory?: InodeNumber | undefined;
 }
 
+interface Waiter {
+  /** The sessions that are still in its way. */
+  readonly holders: Set<SessionId>;
+  readonly wake: () => void;
+}
+
 interface Recall {
   readonly what: Recallable;
-  readonly free: Promise<void>;
-  readonly resolve: () => void;
   /** Sessions that have not given their delegation back yet. */
   readonly holders: Set<SessionId>;
-  waiting: number;
+  readonly waiters: Set<Waiter>;
   timer: NodeJS.Timeout | undefined;
 }
 
 /**
- * Gets delegations back for sessions that change the volume. All that change the same one wait for
- * one recall; they go on when all of its holders have given theirs back, or one has ended.
+ * Gets delegations back for sessions that change the volume. All that change the same one share
+ * one recall. Each goes on when the holders in its own way have given theirs back, or one has ended. It must not
+ * wait for all: it may be a holder itself, whose kernel cannot drop its cache before the change is over.
  */
 export class DelegationRecalls {
   readonly #recall: (session: SessionId, what: Recallable) => void;
@@ -47,18 +52,17 @@ export class DelegationRecalls {
   async wait(what: Recallable, holders: readonly SessionId[], o: Patience): Promise<void> {
     const recall = this.#recalls.get(keyOf(what)) ?? this.#begin(what);
     for (const holder of holders) this.#ask(recall, holder);
-    recall.waiting += 1;
-    let stop = () => {};
-    const stopped = new Promise<void>((resolve) => {
-      stop = resolve;
-    });
-    const timer = setTimeout(stop, Math.max(0, o.waitMs));
-    o.signal?.addEventListener('abort', stop, { once: true });
-    await Promise.race([recall.free, stopped]);
+    const woken = Promise.withResolvers<void>();
+    const wake = (): void => woken.resolve();
+    const waiter = { holders: new Set(holders), wake };
+    recall.waiters.add(waiter);
+    const timer = setTimeout(wake, Math.max(0, o.waitMs));
+    o.signal?.addEventListener('abort', wake, { once: true });
+    await woken.promise;
     clearTimeout(timer);
-    o.signal?.removeEventListener('abort', stop);
-    recall.waiting -= 1;
-    if (recall.waiting === 0) this.#end(recall);
+    o.signal?.removeEventListener('abort', wake);
+    recall.waiters.delete(waiter);
+    if (recall.waiters.size === 0) this.#end(recall);
   }
 
   /**
@@ -87,9 +91,8 @@ export class DelegationRecalls {
   }
 
   #begin(what: Recallable): Recall {
-    const { promise, resolve } = Promise.withResolvers<void>();
     const holders = new Set<SessionId>();
-    const recall: Recall = { what, free: promise, resolve, holders, waiting: 0, timer: undefined };
+    const recall: Recall = { what, holders, waiters: new Set(), timer: undefined };
     this.#recalls.set(keyOf(what), recall);
     recall.timer = setInterval(() => {
       for (const holder of holders) this.#recall(holder, what);
@@ -106,7 +109,7 @@ export class DelegationRecalls {
 
   #end(recall: Recall): void {
     clearInterval(recall.timer);
-    recall.resolve();
+    for (const { wake } of recall.waiters) wake();
     const key = keyOf(recall.what);
     if (this.#recalls.get(key) === recall) this.#recalls.delete(key);
   }
@@ -130,8 +133,11 @@ export class DelegationRecalls {
   }
 
   #returned(recall: Recall | undefined, holder: SessionId): void {
-    recall?.holders.delete(holder);
-    if (recall?.holders.size === 0) this.#end(recall);
+    if (recall === undefined) return;
+    recall.holders.delete(holder);
+    for (const { holders, wake } of recall.waiters)
+      if (holders.delete(holder) && holders.size === 0) wake();
+    if (recall.holders.size === 0) this.#end(recall);
   }
 
   /** Lets all that wait look again: a session has ended, or leadership has. */

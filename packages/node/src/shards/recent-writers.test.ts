@@ -2,6 +2,7 @@ import {
   type Command,
   decode,
   INTERNAL_SESSION,
+  type InodeNumber,
   type Operation,
   ROOT_INODE,
   type SessionId,
@@ -116,4 +117,34 @@ it('a leader counts a change from its arrival on, not only once it is committed'
   mayCommit.resolve();
   await created;
   expect(asked).toMatchObject({ answer: { delegation: { granted: false } } });
+});
+
+it('a leader tells a host where others are at work, and lets it cache the volume when all have their directories', async () => {
+  const on = await start(1, { now: () => nowMs });
+  onTestFinished(stop);
+  const [one, other] = [
+    await new VolumeSession(on, 'a').open(),
+    await new VolumeSession(on, 'b').open(),
+  ];
+  const [first, second] = [2, 3] as [InodeNumber, InodeNumber];
+  const mkdir = async (session: VolumeSession, parent: InodeNumber, name: string) => {
+    const kind = { kind: 'directory', mode: 0o755, uid: 0, gid: 0, rdev: 0, target: '' } as const;
+    const result = await session.execute({ op: 'create', parent, name, ...kind, exclusive: true });
+    return result.ok ? result.answer.othersAt : result.code;
+  };
+  const delegation = async (session: VolumeSession, around?: InodeNumber) => {
+    const part = around !== undefined && { exclusive: true, around };
+    const result = await session.execute({ op: 'acquire-delegation', ...part });
+    return result.ok ? result.answer.delegation : result.code;
+  };
+  expect(await mkdir(one, ROOT_INODE, 'first')).toBeUndefined();
+  nowMs += AT_WORK_MS;
+  expect(await mkdir(other, ROOT_INODE, 'second')).toBeUndefined();
+  expect(await mkdir(one, first, 'x')).toEqual([ROOT_INODE]);
+  expect(await mkdir(other, second, 'x')).toEqual([first]);
+  await delegation(one, first);
+  expect(await delegation(one)).toEqual({ granted: false });
+  await delegation(other, second);
+  expect(await delegation(one)).toEqual({ granted: true });
+  expect(await delegation(other)).toEqual({ granted: true, isShared: true });
 });

@@ -2,7 +2,10 @@
 import {
   type Command,
   INTERNAL_SESSION,
+  type InodeNumber,
+  LIMITS,
   type OperationName,
+  placeOf,
   type SessionId,
   type VolumeNumber,
 } from '@holdfast/protocol';
@@ -26,11 +29,17 @@ const CHANGES: ReadonlySet<OperationName> = new Set<OperationName>([
   'write-extents',
 ]);
 
+type Noted = Pick<Command, 'operation' | 'volume' | 'session'>;
+
 const NEVER = Number.NEGATIVE_INFINITY;
 
 /** When a session last did something to a volume. */
 interface Work {
   changedAtMs: number;
+  /** Of that change. */
+  place?: InodeNumber | undefined;
+  /** It has got a directory to itself since then, so its next changes will disturb nobody. */
+  hasMovedOn?: boolean;
   batchAtMs: number;
   /** It was changing the volume by itself, and had to let others look. */
   interruptedAtMs: number;
@@ -52,7 +61,7 @@ export class RecentWriters {
   }
 
   /** To be told of each command of a session when it comes, and when it is over, which may be seconds later. */
-  note({ operation, volume, session }: Pick<Command, 'operation' | 'volume' | 'session'>): void {
+  note({ operation, volume, session }: Noted): void {
     const isShared = operation.op === 'acquire-delegation' && operation.exclusive === false;
     if (!CHANGES.has(operation.op) && operation.op !== 'batch' && !isShared) return;
     const nowMs = this.#nowMs();
@@ -65,19 +74,40 @@ export class RecentWriters {
     };
     this.#volumes.set(volume, writers.set(session, work));
     if (operation.op === 'batch') work.batchAtMs = nowMs;
-    else if (!isShared) work.changedAtMs = nowMs;
-    else if (nowMs - work.batchAtMs < AT_WORK_MS) work.interruptedAtMs = nowMs;
+    else if (!isShared) {
+      work.changedAtMs = nowMs;
+      work.place = placeOf(operation);
+      work.hasMovedOn = false;
+    } else if (nowMs - work.batchAtMs < AT_WORK_MS) work.interruptedAtMs = nowMs;
+  }
+
+  /** A session has got a directory to itself. */
+  movedOn({ volume, session }: Pick<Command, 'volume' | 'session'>): void {
+    const work = this.#volumes.get(volume)?.get(session);
+    if (work !== undefined) work.hasMovedOn = true;
+  }
+
+  /** For a change of files: where other hosts are at work. LIMITS.heldDirectoriesMax places at most. */
+  othersAt({ operation, volume, session }: Noted): readonly InodeNumber[] {
+    if (!CHANGES.has(operation.op)) return [];
+    const sinceMs = this.#nowMs() - AT_WORK_MS;
+    const places = [...(this.#volumes.get(volume) ?? [])]
+      .filter(([other]) => other !== session && other !== INTERNAL_SESSION)
+      .flatMap(([, { changedAtMs, place }]) => (changedAtMs > sinceMs ? (place ?? []) : []));
+    return places.slice(0, LIMITS.heldDirectoriesMax);
   }
 
   /** Whether a session and another one are both at work in a volume, or the other is about to change it again. */
   isBesideAnother({ volume, session }: Pick<Command, 'volume' | 'session'>): boolean {
     const nowMs = this.#nowMs();
     const writers = this.#volumes.get(volume) ?? new Map<SessionId, Work>();
-    const isAtWork = (work?: Work): boolean => nowMs - (work?.changedAtMs ?? NEVER) < AT_WORK_MS;
+    const changedAtMs = (work?: Work): number =>
+      work === undefined || work.hasMovedOn === true ? NEVER : work.changedAtMs;
+    const isAtWork = (work?: Work): boolean => nowMs - changedAtMs(work) < AT_WORK_MS;
     return writers.entries().some(([other, work]) => {
       if (other === session) return false;
       if (isAtWork(work) && isAtWork(writers.get(session))) return true;
-      const lastMs = Math.max(work.changedAtMs, work.interruptedAtMs);
+      const lastMs = Math.max(changedAtMs(work), work.interruptedAtMs);
       return other !== INTERNAL_SESSION && nowMs - lastMs < GOES_ON_MS;
     });
   }

@@ -2,7 +2,7 @@
 import type { LeaderChange, ShardCallOptions, ShardHost } from '@holdfast/consensus';
 import {
   BaseMemory,
-  type DirectoryHold,
+  delegationsOf,
   exclusiveHolderOf,
   type FreedPlace,
   holdsInTheWay,
@@ -19,7 +19,6 @@ import {
   type ChunkId,
   type Command,
   type CommandResult,
-  type ErrorCode,
   encode,
   HoldfastError,
   INTERNAL_SESSION,
@@ -30,7 +29,6 @@ import {
   ROOT_VOLUME,
   type SessionId,
   type ShardId,
-  type UsedBy,
   type View,
   type ViewAnswers,
   type VolumeNumber,
@@ -42,6 +40,7 @@ import { Housekeeping } from './housekeeping.ts';
 import { LockWaits } from './lock-waits.ts';
 import { toldAsOutage } from './look-at-base.ts';
 import { RecentWriters } from './recent-writers.ts';
+import { isDelegated, type Refusal, refusalOf } from './refusals.ts';
 import {
   expireSilent,
   type ReplayOptions,
@@ -273,13 +272,25 @@ export class VolumeService {
     const { operation } = command;
     const isWanted = this.#recalls.isWanted(command.volume);
     if (operation.op === 'acquire-delegation' && operation.exclusive === true)
-      return this.#acquireAlone(command, { isWanted, signal });
+      return this.#advised(command, await this.#acquireAlone(command, { isWanted, signal }));
     const isToCache = operation.op === 'acquire-delegation' && operation.exclusive !== false;
     if (isToCache && (isWanted || this.#writers.isBesideAnother(command))) return NOT_GRANTED;
     const waitMs = operation.op === 'attach-volume' ? ATTACH_WAIT_MS : undefined;
     this.#writers.note(command);
     const result = this.#execute(command, data, { signal, waitMs });
-    return result.finally(() => this.#writers.note(command));
+    return this.#advised(command, await result.finally(() => this.#writers.note(command)));
+  }
+
+  /** Adds to an answer what the session should know of others. Nothing that is promised rests on it. */
+  #advised(command: Command, result: CommandResult): CommandResult {
+    if (!result.ok) return result;
+    const { answer } = result;
+    const { delegation } = answer;
+    if (delegation?.directories !== undefined) this.#writers.movedOn(command);
+    else if (delegation?.granted === true && delegationsOf(this.#shard.state, command.volume) > 1)
+      return { ok: true, answer: { ...answer, delegation: { ...delegation, isShared: true } } };
+    const othersAt = this.#writers.othersAt(command);
+    return othersAt.length === 0 ? result : { ok: true, answer: { ...answer, othersAt } };
   }
 
   /**
@@ -469,15 +480,6 @@ export class VolumeService {
   }
 }
 
-function isDelegated(error: unknown): error is HoldfastError {
-  return error instanceof HoldfastError && error.code === 'DELEGATED';
-}
-
-/** What a refusal with DELEGATED names as being in the way. */
-interface Refusal extends UsedBy {
-  readonly holds: readonly DirectoryHold[];
-}
-
 /** Milliseconds that a Mount for containers waits for the host that uses the volume: the driver asks again. */
 const ATTACH_WAIT_MS = 3_000;
 
@@ -488,9 +490,3 @@ const ACQUIRE_WAIT_MS = 1_000;
 
 /** Proposals of one command: after the first, what it lacks is there. */
 const ADOPTIONS_MAX = 8;
-
-function refusalOf(result: Extract<CommandResult, { ok: false }>): HoldfastError {
-  return new HoldfastError(result.code as ErrorCode, result.message, {
-    detail: result.detail ?? {},
-  });
-}

@@ -1,0 +1,20 @@
+/** Refusals of the state machine, as the errors that a leader throws and catches. */
+import type { DirectoryHold } from '@holdfast/metadata';
+import { type CommandResult, type ErrorCode, HoldfastError, type UsedBy } from '@holdfast/protocol';
+
+/** What a refusal with DELEGATED names as being in the way. */
+export interface Refusal extends UsedBy {
+  readonly holds: readonly DirectoryHold[];
+}
+
+/** Whether something has to be recalled first. */
+export function isDelegated(error: unknown): error is HoldfastError {
+  return error instanceof HoldfastError && error.code === 'DELEGATED';
+}
+
+/** The error of a command that was refused. */
+export function refusalOf(result: Extract<CommandResult, { ok: false }>): HoldfastError {
+  return new HoldfastError(result.code as ErrorCode, result.message, {
+    detail: result.detail ?? {},
+  });
+}
