@@ -25,6 +25,9 @@ export class Volumes {
   readonly #byName = new Map<string, VolumeRecord>();
   readonly #byNumber = new Map<VolumeNumber, VolumeRecord>();
   readonly #policyAskedMs = new Map<VolumeNumber, number>();
+  /** Names this process in its tries to attach, which it counts. */
+  readonly #by = randomUUID();
+  #attempts = 0;
 
   constructor(cluster: Pick<Cluster, 'callLeader'>) {
     this.#cluster = cluster;
@@ -185,12 +188,12 @@ export class Volumes {
 
   /**
    * Notes that a host's container engine uses the volume, so that no other host removes it. Answers a number for
-   * {@link detach}.
+   * {@link detach}. Once it is answered, earlier tries of this process for that volume have no effect any more.
    */
   async attach(name: string, host: string, signal?: AbortSignal): Promise<number> {
     const answer = await this.#call<{ use: number }>(
       'registry.volume-attach',
-      { name, host },
+      () => ({ name, host, attempt: { by: this.#by, count: ++this.#attempts } }),
       signal,
     );
     return answer.use;

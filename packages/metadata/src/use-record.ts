@@ -11,6 +11,8 @@ export interface VolumeUse {
   readonly aloneUser: number;
   /** And the hosts that have it mounted for containers, those that have lost it included. */
   readonly attached: readonly string[];
+  /** And the last hosts that have detached it, each with the registry's turn of that, the newest at the end. */
+  readonly detached: readonly (readonly [host: string, turn: number])[];
   /** And sessions that may have files open from when it was for many hosts. They have not used it since, nor has another host. */
   readonly earlier: readonly number[];
   /** Those that were earlier when another host got it. They stay when it is for many hosts again. */
@@ -30,13 +32,14 @@ export const FOR_MANY_HOSTS = {
   users: [],
   aloneUser: 0,
   attached: [],
+  detached: [],
   earlier: [],
 } as const;
 
 /** Just that part of a record. */
 export function useIn(record: VolumeUse): VolumeUse {
-  const { isSingle, users, aloneUser, attached, earlier, displaced } = record;
-  return { isSingle, users, aloneUser, attached, earlier, displaced };
+  const { isSingle, users, aloneUser, attached, detached, earlier, displaced } = record;
+  return { isSingle, users, aloneUser, attached, detached, earlier, displaced };
 }
 
 /** {@link VolumeUse} in bytes. */
@@ -45,6 +48,7 @@ export const USE_FIELDS: Fields<VolumeUse> = {
   users: { short: 'us', absent: [] },
   aloneUser: { short: 'al', absent: 0 },
   attached: { short: 'at', absent: [] },
+  detached: { short: 'dt', absent: [] },
   earlier: { short: 'ea', absent: [] },
   displaced: {
     short: 'di',

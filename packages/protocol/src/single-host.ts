@@ -19,14 +19,21 @@ export type UseOperation =
     }
   /**
    * A host is about to mount the volume for containers. DELEGATED, with {@link UsedBy} in its detail, while
-   * another host uses a volume with access 'single'.
+   * another host uses a volume with access 'single'. Without effect when a 'detach-volume' of that host and of a later
+   * `turn` is noted.
    */
-  | { readonly op: 'attach-volume'; readonly host: string }
+  | { readonly op: 'attach-volume'; readonly host: string; readonly turn?: number }
   /**
    * A host has no container left that has the volume mounted, as the registry said in that `turn`. Without effect after
-   * a 'set-access' of a later turn, which has told who is attached: the host may be again.
+   * a 'set-access' of a later turn, which has told who is attached: the host may be again. `isNoted`: the turn is kept
+   * either way. Entries of older logs lack that, and must lead to the same state as they did.
    */
-  | { readonly op: 'detach-volume'; readonly host: string; readonly turn?: number }
+  | {
+      readonly op: 'detach-volume';
+      readonly host: string;
+      readonly turn?: number;
+      readonly isNoted?: boolean;
+    }
   /**
    * Before a look at a volume with access 'single': the session's host uses it from now on, until
    * 'leave-volume' or the end of its sessions. Refused as 'attach-volume' is. Changes do this by themselves.

@@ -152,8 +152,16 @@ export type RegistryChange =
   | { readonly op: 'volume-destroyed'; readonly volume: VolumeNumber }
   /** Nothing of the volume is left. Its number is never used again. */
   | { readonly op: 'finish-remove'; readonly volume: VolumeNumber }
-  /** Notes that a host's engine has the volume mounted; answers `use`, a number that only grows. */
-  | { readonly op: 'attach'; readonly name: string; readonly host: string }
+  /**
+   * Notes that a host's engine has the volume mounted; answers `use`, a number that only grows. CONFLICT when a later
+   * `attempt` of the same process has come first, whether it was detached since or not: nobody waits for this one.
+   */
+  | {
+      readonly op: 'attach';
+      readonly name: string;
+      readonly host: string;
+      readonly attempt?: AttachAttempt;
+    }
   /**
    * The end of what the attach that answered `use` began. Without effect when the host has attached the volume
    * again since: a detach whose caller gave up waiting may come late. Without `use` it ends whatever there is.
@@ -305,6 +313,14 @@ export interface RegistryCommand {
   readonly change: RegistryChange;
 }
 
+/** Tells which of two tries to attach a volume was sent later. */
+export interface AttachAttempt {
+  /** Names the process that sent it. */
+  readonly by: string;
+  /** Grows with each try of that process. */
+  readonly count: number;
+}
+
 /** What a change answers when it is not refused. Unused fields are absent. */
 export interface RegistryAnswer {
   readonly peer?: PeerRecord;
@@ -345,6 +361,8 @@ export const REGISTRY_LIMITS = {
   revokedMax: 10_000,
   /** Hosts that have one volume attached. */
   attachmentsMax: 4_096,
+  /** Hosts whose last try to attach a volume is remembered: a late try is seconds behind, not many hosts. */
+  attemptsMax: 16,
   /** Volume shards made by init-cluster. */
   volumeShardsMax: 64,
   /** A clone leaves the shard of its snapshot when that has more volumes than this many times those of the emptiest, and this many more. */

@@ -1,4 +1,5 @@
 export {
+  type AttachAttempt,
   type PeerChanges,
   type PeerFacts,
   REGISTRY_LIMITS,

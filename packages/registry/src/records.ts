@@ -50,6 +50,12 @@ export interface StoredVolume {
   readonly record: VolumeRecord;
   /** For each host in `attachedTo`, the number of its last attach. */
   readonly uses?: readonly { readonly host: string; readonly use: number }[];
+  /** The last try to attach of each of the hosts that tried last, the newest at the end. It outlives the use. */
+  readonly attempts?: readonly {
+    readonly host: string;
+    readonly by: string;
+    readonly count: number;
+  }[];
   /** Present from begin-remove on. */
   readonly removal?: Removal;
   /** The turn since which its shard may hold it to another quota or access than its policy says: policy-turns.ts. */

@@ -296,6 +296,8 @@ export function attach(records: RegistryRecords, change: ChangeOf<'attach'>): Re
   }
   const incomplete = whyIncomplete(volume.record);
   if (incomplete !== undefined) return refuse('CONFLICT', incomplete, { restoring: true });
+  if (isOvertaken(volume, change))
+    return refuse('CONFLICT', `a later try to attach volume '${name}' has come first`);
   const isKnown = attachedTo.includes(change.host);
   if (!isKnown && attachedTo.length >= REGISTRY_LIMITS.attachmentsMax) {
     return refuse('CONFLICT', `at most ${REGISTRY_LIMITS.attachmentsMax} hosts use one volume`);
@@ -304,8 +306,25 @@ export function attach(records: RegistryRecords, change: ChangeOf<'attach'>): Re
   const hosts = isKnown ? attachedTo : [...attachedTo, change.host].sort();
   const record = { ...volume.record, attachedTo: hosts };
   const uses = [...usesWithout(volume, change.host), { host: change.host, use }];
-  records.putVolume({ ...volume, record, uses });
+  records.putVolume({ ...volume, record, uses, ...attemptsWith(volume, change) });
   return done({ volume: record, use });
+}
+
+function isOvertaken(
+  { attempts = [] }: StoredVolume,
+  { host, attempt }: ChangeOf<'attach'>,
+): boolean {
+  const last = attempts.find((one) => one.host === host);
+  return attempt !== undefined && last?.by === attempt.by && last.count >= attempt.count;
+}
+
+function attemptsWith(
+  { attempts = [] }: StoredVolume,
+  { host, attempt }: ChangeOf<'attach'>,
+): Pick<StoredVolume, 'attempts'> {
+  if (attempt === undefined) return {};
+  const all = [...attempts.filter((one) => one.host !== host), { host, ...attempt }];
+  return { attempts: all.slice(-REGISTRY_LIMITS.attemptsMax) };
 }
 
 function usesWithout({ uses = [] }: StoredVolume, host: string): NonNullable<StoredVolume['uses']> {

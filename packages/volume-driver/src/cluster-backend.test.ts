@@ -1,6 +1,6 @@
 import type { ClusterClient } from '@holdfast/client';
 import { HoldfastError } from '@holdfast/protocol';
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { ClusterBackend } from './cluster-backend.ts';
 
 /** The cluster's record of one host's use of a volume; every call is numbered. */
@@ -35,6 +35,20 @@ it('ends its own use of a volume, also one that it no longer has the number of',
   await record.attach();
   await backendOver(record).detach('v', 'h');
   expect(record.current).toBeUndefined();
+});
+
+it('is in doubt from a try to attach that was not answered, until one is', async () => {
+  const record = new UseRecord();
+  const backend = backendOver(record);
+  const failing = (code: 'NO_QUORUM' | 'EINTR' | 'EBUSY'): Promise<unknown> => {
+    vi.spyOn(record, 'attach').mockRejectedValueOnce(new HoldfastError(code));
+    return backend.attach('v', 'h').catch(() => backend.isInDoubt('v'));
+  };
+  for (const code of ['NO_QUORUM', 'EINTR'] as const)
+    expect([await failing(code), await failing('EBUSY')]).toEqual([true, false]);
+  await failing('NO_QUORUM');
+  await backend.detach('v', 'h');
+  expect(backend.isInDoubt('v')).toBe(false);
 });
 
 it('has ended its use of a volume that another host has taken over', async () => {

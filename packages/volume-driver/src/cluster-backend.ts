@@ -28,6 +28,8 @@ export class ClusterBackend implements VolumeBackend {
   readonly #voidFiles: (volume: VolumeNumber) => number;
   /** Numbers of this host's last attaches, by volume. */
   readonly #uses = new Map<string, number>();
+  /** Volumes whose last attach was not answered. */
+  readonly #doubted = new Set<string>();
 
   /** `voidFiles`: how many files of a volume programs of this host have open that are void. */
   constructor(
@@ -95,7 +97,25 @@ export class ClusterBackend implements VolumeBackend {
   async attach(name: string, host: string, signal?: AbortSignal): Promise<void> {
     // Unknown until it is answered: what is given up here may still happen.
     this.#uses.delete(name);
-    this.#uses.set(name, await this.#client.volumes.attach(name, host, signal));
+    this.#uses.set(name, await this.#attach(name, host, signal));
+  }
+
+  async #attach(name: string, host: string, signal?: AbortSignal): Promise<number> {
+    try {
+      const use = await this.#client.volumes.attach(name, host, signal);
+      this.#doubted.delete(name);
+      return use;
+    } catch (error) {
+      const isRefused =
+        error instanceof HoldfastError && error.kind === 'refusal' && error.code !== 'EINTR';
+      if (isRefused) this.#doubted.delete(name);
+      else this.#doubted.add(name);
+      throw error;
+    }
+  }
+
+  isInDoubt(name: string): boolean {
+    return this.#doubted.has(name);
   }
 
   async detach(name: string, host: string, signal?: AbortSignal): Promise<void> {
@@ -120,7 +140,7 @@ export class ClusterBackend implements VolumeBackend {
   /** Undefined: another host has taken the volume over, which ended every use here. */
   async #useAnew(name: string, host: string, signal?: AbortSignal): Promise<number | undefined> {
     try {
-      return await this.#client.volumes.attach(name, host, signal);
+      return await this.#attach(name, host, signal);
     } catch (error) {
       if (error instanceof HoldfastError && error.detail['usedBy'] !== undefined) return undefined;
       throw error;

@@ -113,6 +113,16 @@ describe('reconciliation', () => {
     expect(users()).toEqual([]);
   });
 
+  it('detaches what is not recorded yet, when a try to attach may still be on its way', async () => {
+    mounts.release('v', 'a');
+    await reconciliation.look();
+    const detach = vi.spyOn(backend, 'detach');
+    vi.spyOn(backend, 'isInDoubt').mockReturnValueOnce(true);
+    await reconciliation.look();
+    await reconciliation.look();
+    expect(detach).toHaveBeenCalledOnce();
+  });
+
   it('attaches what is in use and not recorded, and never touches other hosts', async () => {
     await backend.detach('v', 'h1');
     await backend.attach('v', 'h2');

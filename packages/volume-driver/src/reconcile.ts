@@ -125,7 +125,8 @@ export class Reconciliation {
       });
       for (const { name, inUseBy } of volumes) {
         const isUsed = (): boolean => mounts.count(name) > 0 || used.has(name);
-        const isWrong = inUseBy.includes(host) !== isUsed();
+        // What looks right may not stay so, while a try that was given up is on its way.
+        const isWrong = inUseBy.includes(host) !== isUsed() || backend.isInDoubt(name);
         if (isWrong) isSettled = (await this.#settle(name, isUsed)) && isSettled;
         // No Unmount will end a use that is not counted. Mostly it has come already, and the container is just ending.
         if (mounts.count(name) === 0 && used.has(name)) {

@@ -1,9 +1,10 @@
 import { type AddressInfo, createServer as createPlainServer, type Server } from 'node:net';
 import { createServer } from 'node:tls';
-import { type ClusterMap, HoldfastError, type ShardId } from '@holdfast/protocol';
+import { type ClusterMap, HoldfastError, type ShardId, SYSTEM_SHARD } from '@holdfast/protocol';
 import { WireServer } from '@holdfast/wire';
 import { TestAuthority } from '@holdfast/wire/testing';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { Volumes } from '../volumes.ts';
 import { Cluster } from './cluster.ts';
 
 const any = (value: unknown): unknown => value;
@@ -42,7 +43,11 @@ describe('the cluster as a client sees it', () => {
     const address = `127.0.0.1:${port}`;
     const peer = { number: 1, name: 'n1', state: 'up', wireAddress: address };
     const dead = { number: 2, name: 'n2', state: 'down', wireAddress: await listenAsDead() };
-    const map = { epoch: 1, peers: [dead, peer], shards: [{ shard: SHARD, members: [2, 1] }] };
+    const shards = [
+      { shard: SYSTEM_SHARD, members: [1] },
+      { shard: SHARD, members: [2, 1] },
+    ];
+    const map = { epoch: 1, peers: [dead, peer], shards };
     server.handle('registry.map', ['client'], any, async () => ({
       header: { map: map as unknown as ClusterMap },
     }));
@@ -63,6 +68,17 @@ describe('the cluster as a client sees it', () => {
     await server.close();
     silent.close();
     authority.close();
+  });
+
+  it('counts each try to attach a volume, also those of one call', async () => {
+    const tries: unknown[] = [];
+    server.handle('registry.volume-attach', ['client'], any, async ({ header }) => {
+      if (tries.push(header) === 1) throw new HoldfastError('NO_QUORUM');
+      return { header: { use: 1 } };
+    });
+    const volumes = new Volumes(cluster);
+    for (const name of ['v', 'w']) await volumes.attach(name, 'h1');
+    expect(tries).toMatchObject([1, 2, 3].map((count) => ({ attempt: { count } })));
   });
 
   it('connects to nobody any more once it is closed, also not for a call under way', async () => {

@@ -141,7 +141,7 @@ export class Cluster {
    * Calls a method of the shard's leader, following hints and waiting out elections within the
    * bounded wait. Refusals are thrown at once; outages when the wait is over. Safe for reads and
    * for commands, which are exactly-once by (session, sequence). After {@link close}, also when it is
-   * called meanwhile: UNREACHABLE or SHUTTING_DOWN.
+   * called meanwhile: UNREACHABLE or SHUTTING_DOWN. A `header` that is a function makes that of each try.
    */
   async callLeader<T>(
     shard: ShardId,
@@ -173,7 +173,8 @@ export class Cluster {
       const client = this.connections.to(peer, 'meta');
       if (client === undefined)
         throw new HoldfastError('NO_QUORUM', `shard ${shard} has no known member`);
-      const answer = await client.call<T>(method, header, {
+      const sent: unknown = typeof header === 'function' ? header() : header;
+      const answer = await client.call<T>(method, sent, {
         deadlineMs: wait.remainingMs(TRY_MS_MAX),
         connectMs: CONNECT_MS_MAX,
         ...(signal !== undefined && { signal }),

@@ -20,6 +20,9 @@ import { returnDelegation } from './volumes.ts';
 
 type Of<Name extends Operation['op']> = Extract<Operation, { op: Name }>;
 
+/** Hosts whose last detach is kept: the record is written with most changes, and a late attach is seconds behind. */
+const DETACHED_MAX = 4;
+
 /** See the operation; likewise all below. */
 export function setAccess(
   context: Context,
@@ -76,18 +79,30 @@ function allSessions({ transaction }: Context): HostSession[] {
   return openAmong(transaction, transaction.read(LIVE_SESSIONS, liveSessionsKey())?.ordinals ?? []);
 }
 
-export function attachVolume(context: Context, { host }: Of<'attach-volume'>): OperationAnswer {
+export function attachVolume(
+  context: Context,
+  { host, turn }: Of<'attach-volume'>,
+): OperationAnswer {
   const { isSingle, attached } = volumeOf(context);
+  if (turn !== undefined && isDetachedAfter(context, host, turn)) return {};
   if (isSingle) refuseBesideOthers(context, host);
   if (!attached.includes(host)) changeVolume(context, { attached: [...attached, host] });
   return {};
 }
 
+function isDetachedAfter(context: Context, host: string, turn: number): boolean {
+  return volumeOf(context).detached.some(([other, at]) => other === host && at > turn);
+}
+
 export function detachVolume(
   context: Context,
-  { host, turn }: Of<'detach-volume'>,
+  { host, turn, isNoted }: Of<'detach-volume'>,
 ): OperationAnswer {
-  const { attached, accessTurn } = volumeOf(context);
+  const { attached, detached, accessTurn } = volumeOf(context);
+  if (isNoted === true && turn !== undefined && !isDetachedAfter(context, host, turn)) {
+    const all = [...detached.filter(([other]) => other !== host), [host, turn] as const];
+    changeVolume(context, { detached: all.slice(-DETACHED_MAX) });
+  }
   if (turn !== undefined && turn < accessTurn) return {};
   if (attached.includes(host))
     changeVolume(context, { attached: attached.filter((other) => other !== host) });

@@ -282,6 +282,64 @@ describe('a change of options', () => {
   });
 });
 
+describe.each(['many', 'single'] as const)(
+  'a try to attach that comes late, access=%s',
+  (access) => {
+    const nth = (count: number, by = 'driver') => ({ by, count });
+    const users = (cluster: FallingCluster): unknown =>
+      cluster.registry.volumeNamed('v')?.record.attachedTo;
+
+    it('does not keep the volume for a host that has detached it since', async () => {
+      const cluster = await begun({ access });
+      const use = await cluster.lifecycle().attach('v', 'a', nth(2));
+      await cluster.lifecycle().detach('v', 'a', use);
+      await Promise.allSettled([cluster.lifecycle().attach('v', 'a', nth(1))]);
+      expect([users(cluster), cluster.attached]).toEqual([[], []]);
+      await cluster.lifecycle().remove('v', true);
+    });
+
+    it('does not end the use that a later try has begun', async () => {
+      const cluster = await begun({ access });
+      const use = await cluster.lifecycle().attach('v', 'a', nth(2));
+      cluster.refuse = 'attach-volume';
+      await Promise.allSettled([cluster.lifecycle().attach('v', 'a', nth(1))]);
+      expect(users(cluster)).toEqual(['a']);
+      await cluster.lifecycle().detach('v', 'a', use);
+      expect(users(cluster)).toEqual([]);
+    });
+
+    it('is not mistaken for one of another host, of a new driver, or of one that does not count', async () => {
+      const cluster = await begun({ access });
+      await cluster.lifecycle().attach('v', 'a', nth(5));
+      await cluster.lifecycle().attach('v', 'b', nth(1));
+      await cluster.lifecycle().attach('v', 'a', nth(1, 'next driver'));
+      await cluster.lifecycle().attach('v', 'a');
+      expect(users(cluster)).toEqual(['a', 'b']);
+    });
+  },
+);
+
+describe('a volume for one host at a time', () => {
+  it('is free for programs of other hosts when an attach reaches the shard after its detach', async () => {
+    const cluster = await begun({ access: 'single' });
+    const goOn = await cluster.heldUp('attach-volume', (lifecycle) => lifecycle.attach('v', 'a'));
+    await cluster.lifecycle().detach('v', 'a', await cluster.lifecycle().attach('v', 'a'));
+    await goOn();
+    expect(cluster.attached).toEqual([]);
+    await cluster.lifecycle().attach('v', 'a');
+    expect(cluster.attached).toEqual(['a']);
+  });
+
+  it("is kept for a host whose attach reaches the shard after another host's detach", async () => {
+    const cluster = await begun({ access: 'single' });
+    const use = await cluster.lifecycle().attach('v', 'a');
+    const goOn = await cluster.heldUp('attach-volume', (lifecycle) => lifecycle.attach('v', 'b'));
+    await cluster.lifecycle().detach('v', 'a', use);
+    await goOn();
+    expect(cluster.attached).toEqual(['b']);
+  });
+});
+
 describe('a volume for one host at a time, when containers of another host want it', () => {
   it('is not kept for a host whose attach came after its detach', async () => {
     const cluster = await begun({ access: 'single' });

@@ -14,7 +14,7 @@ import {
   type VolumePolicy,
   type VolumeRecord,
 } from '@holdfast/protocol';
-import type { RegistryAnswer, Removal, StoredVolume } from '@holdfast/registry';
+import type { AttachAttempt, RegistryAnswer, Removal, StoredVolume } from '@holdfast/registry';
 import { writtenPolicy } from '@holdfast/volume-options';
 import type { RunInShard } from '../leaders/shard-calls.ts';
 import type { Registry } from '../membership/registry.ts';
@@ -336,17 +336,19 @@ export class VolumeLifecycle {
 
   /**
    * A host is about to mount a volume for containers; gives the number of this use. CONFLICT; EBUSY, with the
-   * host's name, while another one uses a volume with access 'single'.
+   * host's name, while another one uses a volume with access 'single'. For `attempt` see the registry's change.
    */
-  async attach(name: string, host: string): Promise<number | undefined> {
-    const answer = await this.#registry.execute({ op: 'attach', name, host });
+  async attach(name: string, host: string, attempt?: AttachAttempt): Promise<number | undefined> {
+    const change = { op: 'attach', name, host, ...(attempt !== undefined && { attempt }) } as const;
+    const answer = await this.#registry.execute(change);
     const { use } = answer;
+    const turn = use ?? 0;
     const volume = recordOf(answer);
     if (volume.policy.access !== 'single') return use;
     try {
       // Whoever changed the policy may have died before the shard knew.
-      await this.#setAccess(volume, use ?? 0);
-      await this.#run(volume.shard, volume.number, { op: 'attach-volume', host });
+      await this.#setAccess(volume, turn);
+      await this.#run(volume.shard, volume.number, { op: 'attach-volume', host, turn });
     } catch (error) {
       const isRefused = error instanceof HoldfastError && error.kind === 'refusal';
       if (isRefused) await this.detach(name, host, use);
@@ -375,7 +377,7 @@ export class VolumeLifecycle {
       await this.#run(shard, number, {
         op: 'detach-volume',
         host,
-        ...(turn !== undefined && { turn }),
+        ...(turn !== undefined && { turn, isNoted: true }),
       });
     return volume;
   }

@@ -103,6 +103,10 @@ export class MemoryBackend implements VolumeBackend {
     this.#volume(name).users.delete(host);
   }
 
+  isInDoubt(): boolean {
+    return false;
+  }
+
   async noteDatabase(name: string): Promise<void> {
     await this.#enter(`database ${name}`);
   }

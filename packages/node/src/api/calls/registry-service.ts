@@ -60,8 +60,11 @@ const REMOVE = z.object({
   forGood: z.boolean().optional(),
   request: z.uuid().optional(),
 });
-const ATTACH = z.object({ name: z.string(), host: z.string() });
-const DETACH = ATTACH.extend({ use: z.number().int().nonnegative() });
+const ON_HOST = z.object({ name: z.string(), host: z.string() });
+const ATTACH = ON_HOST.extend({
+  attempt: z.object({ by: z.uuid(), count: z.int().nonnegative() }).optional(),
+});
+const DETACH = ON_HOST.extend({ use: z.number().int().nonnegative() });
 const OF_VOLUME = z.object({ volume: z.string() });
 const SNAPSHOT = z.object({ volume: z.string(), name: z.string() });
 const NEW_SNAPSHOT = z.object({
@@ -139,10 +142,10 @@ export function serveRegistry(server: WireServer, options: RegistryServiceOption
     return volumes.remove(name, force, wishes);
   });
   on('registry.trash', z.unknown(), () => registry.viewHere({ view: 'trash' }));
-  on('registry.volume-attach', ATTACH, async ({ name, host }, peer) => {
+  on('registry.volume-attach', ATTACH, async ({ name, host, attempt }, peer) => {
     checkActsFor(peer, host);
     registry.assertLeader();
-    return { use: await volumes.attach(name, host) };
+    return { use: await volumes.attach(name, host, attempt) };
   });
   on('registry.volume-detach', DETACH, async ({ name, host, use }, peer) => {
     checkActsFor(peer, host);
