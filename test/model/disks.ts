@@ -171,6 +171,8 @@ export class Disks implements Courier {
         }
       },
       nowMs: () => second * 1000,
+      steadyMs: () => 0,
+      clocksOf: async () => [],
       ageMs: 0,
       onFreed: () => {},
       signal: new AbortController().signal,

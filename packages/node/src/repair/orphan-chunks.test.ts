@@ -52,7 +52,7 @@ describe('a search for chunks that nobody names', () => {
       volume: ROOT_VOLUME,
       view: { view: 'known-chunks', chunks },
     });
-  const search = (parts: Partial<OrphanSearchParts> = {}): Promise<void> =>
+  const searcher = (parts: Partial<OrphanSearchParts> = {}): OrphanSearch =>
     new OrphanSearch({
       store,
       shards: () => SHARDS,
@@ -67,13 +67,16 @@ describe('a search for chunks that nobody names', () => {
       },
       deleteChunks: async () => {},
       nowMs: () => NOW * 1000,
+      steadyMs: () => 0,
+      clocksOf: async () => [],
       ageMs: AGE * 1000,
       onFreed: (chunks) => {
         freed += chunks.length;
       },
       signal: new AbortController().signal,
       ...parts,
-    }).run();
+    });
+  const search = (parts: Partial<OrphanSearchParts> = {}): Promise<void> => searcher(parts).run();
 
   it('frees those that are old enough, and has all shards refuse them first', async () => {
     const old = await put(NOW - AGE - 1);
@@ -84,6 +87,37 @@ describe('a search for chunks that nobody names', () => {
     expect(fences).toEqual(SHARDS.map((shard) => [shard, NOW - AGE]));
     await search();
     expect(fences).toHaveLength(SHARDS.length);
+  });
+
+  it("spares what is about to be committed when this peer's clock is ahead of a voter's", async () => {
+    const [old, young] = [await put(NOW - AGE - 1), await put(NOW)];
+    const ahead = NOW + 100 * AGE;
+    await search({
+      nowMs: () => ahead * 1000,
+      clocksOf: async (shard) => [ahead, shard === 2 ? NOW : ahead],
+    });
+    expect([store.length(old), store.length(young)]).toEqual([undefined, 5]);
+    expect(fences).toEqual(SHARDS.map((shard) => [shard, NOW - AGE]));
+  });
+
+  it('spares it when all clocks jump ahead, until it is really old', async () => {
+    let [passed, jump] = [0, 0];
+    const now = (): number => NOW + passed + jump;
+    const one = searcher({
+      nowMs: () => now() * 1000,
+      steadyMs: () => passed * 1000,
+      clocksOf: async () => [now()],
+    });
+    passed = 2 * AGE;
+    const before = await put(now());
+    jump = 100 * AGE;
+    const after = await put(now());
+    for (; passed < 3 * AGE; passed++) await one.run();
+    expect([fences, store.length(before)]).toEqual([[], 5]);
+    // The new time counts from here on.
+    passed++;
+    await one.run();
+    expect([store.length(before), store.length(after)]).toEqual([undefined, undefined]);
   });
 
   it('goes through more than one question takes', async () => {

@@ -8,6 +8,7 @@ import type { Log } from '../process/log.ts';
 import { REPAIR_LIMITS } from './limits.ts';
 import { listing } from './listings.ts';
 import { OrphanMetrics } from './metrics.ts';
+import { WaryClock } from './wary-clock.ts';
 
 type Look = (shard: ShardId, chunks: readonly ChunkId[]) => Promise<ViewAnswers['known-chunks']>;
 
@@ -26,6 +27,10 @@ export interface OrphanSearchParts {
   readonly deleteChunks: (chunks: readonly ChunkId[]) => Promise<unknown>;
   /** Milliseconds since the epoch; decides only which chunks are worth a look. */
   readonly nowMs: () => number;
+  /** Milliseconds on a clock that never jumps. */
+  readonly steadyMs: () => number;
+  /** Seconds since the epoch by the clocks of all voters of a shard. Throws an outage. */
+  readonly clocksOf: (shard: ShardId) => Promise<readonly number[]>;
   /** Milliseconds after which a chunk is looked for. */
   readonly ageMs: number;
   readonly onFreed: (chunks: readonly ListedChunk[]) => void;
@@ -35,15 +40,17 @@ export interface OrphanSearchParts {
 /** One search after the other. See README.md for why what it deletes is needed by nobody. */
 export class OrphanSearch {
   readonly #parts: OrphanSearchParts;
+  readonly #clock: WaryClock;
 
   constructor(parts: OrphanSearchParts) {
     this.#parts = parts;
+    this.#clock = new WaryClock(parts, parts.ageMs);
   }
 
   /** Goes once through all chunks here that are old enough. Rejects in an outage: nothing is freed in doubt. */
   async run(): Promise<void> {
-    const { store, nowMs, ageMs, signal } = this.#parts;
-    const before = Math.floor((nowMs() - ageMs) / 1000);
+    const { store, ageMs, signal } = this.#parts;
+    const before = Math.floor((this.#clock.nowMs() - ageMs) / 1000);
     let batch: ListedChunk[] = [];
     const all = listing((after) => store.list('all', after, REPAIR_LIMITS.pageCount));
     for await (const listed of all) {
@@ -57,10 +64,13 @@ export class OrphanSearch {
     await this.#judge(batch, before);
   }
 
-  async #judge(chunks: readonly ListedChunk[], before: number): Promise<void> {
+  async #judge(chunks: readonly ListedChunk[], ownBefore: number): Promise<void> {
     const { shards, look, lookAtAll, fence, deleteChunks, store, onFreed } = this.#parts;
-    const { unknown } = await this.#lookFor(chunks, look);
+    const { unknown: unnamed } = await this.#lookFor(chunks, look);
     // Where nothing is left over, nobody need be fenced.
+    if (unnamed.length === 0) return;
+    const before = Math.min(ownBefore, await this.#oldToAllBefore());
+    const unknown = unnamed.filter(({ chunk }) => madeAtOf(chunk) < before);
     if (unknown.length === 0) return;
     await Promise.all(shards().map((shard) => fence(shard, before)));
     // What a command has named meanwhile is known by now; from here on none can. A leader whose state is
@@ -73,6 +83,13 @@ export class OrphanSearch {
     await store.delete(ids);
     onFreed(orphans);
     await deleteChunks(ids);
+  }
+
+  /** The second before which chunks are old by the clock of every voter: a fence never comes down again. */
+  async #oldToAllBefore(): Promise<number> {
+    const { shards, clocksOf, ageMs } = this.#parts;
+    const clocks = await Promise.all(shards().map((shard) => clocksOf(shard)));
+    return Math.floor(Math.min(...clocks.flat()) - ageMs / 1000);
   }
 
   /** Those that no shard knows; of these, those made before `fencedBefore` none ever will. */

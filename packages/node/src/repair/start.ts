@@ -183,6 +183,11 @@ function searchOrphans(parts: ChunkParts, store: ChunkStore): Orphans {
     fence: (shard, before) => parts.runInShard(shard, ROOT_VOLUME, { op: 'fence-chunks', before }),
     deleteChunks: (chunks) => collector.delete(chunks),
     nowMs: Date.now,
+    steadyMs: () => performance.now(),
+    clocksOf: async (shard) => {
+      const words = await askReplicas(parts.askReplica, { shard, chunks: [], freed: [] }, 'all');
+      return words.flatMap(({ second }) => second ?? []);
+    },
     ageMs: config.orphanAgeMs,
     registry: metrics,
     log,

@@ -1,6 +1,7 @@
 import { type ChunkId, HoldfastError, type PeerNumber, type ShardId } from '@holdfast/protocol';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { type AskReplica, askReplicas, freedByAll, knownToAny } from './replica-answers.ts';
+import { SHARD, start, stop } from './testing/volume-peers.ts';
 
 const CHUNK = 'a' as ChunkId;
 const LEADER = 2;
@@ -78,4 +79,15 @@ describe('what replicas say of a chunk', () => {
     const two = replicas('has freed', 'has freed', 'is away');
     await expect(askReplicas(two, question, 'all')).rejects.toMatchObject({ code: 'NO_QUORUM' });
   });
+});
+
+it("a replica says what time it is by its peer's clock", async () => {
+  const on = await start(1);
+  onTestFinished(stop);
+  const clock = vi.spyOn(Date, 'now').mockReturnValue(4_000_000_000_999);
+  onTestFinished(() => clock.mockRestore());
+  const question = { shard: SHARD, applied: 0, chunks: [], freed: [] };
+  const replica = on.shards.get(1 as PeerNumber)!;
+  const word = await replica.replicaWord(question, new AbortController().signal);
+  expect(word.second).toBe(4_000_000_000);
 });

@@ -30,6 +30,8 @@ export interface ReplicaWord {
   readonly chunks: ViewAnswers['known-chunks'];
   /** Places of the chunks that it has given up. */
   readonly freed: readonly number[];
+  /** Seconds since the epoch by its peer's clock; older versions do not say. */
+  readonly second?: number;
 }
 
 /** Asks a replica on a peer; 0: the one that leads. Throws an outage. */

@@ -233,6 +233,7 @@ export class VolumeShards {
         view: { view: 'known-chunks', chunks },
       }),
       freed: freed.filter((one) => isFreedHere(state, one)).map(({ place }) => place),
+      second: Math.floor(Date.now() / 1000),
     };
     // A state that is void, or was taken away meanwhile, knows nothing.
     const isThere = this.#open.get(shard)?.machine === machine && !host.stateless().includes(shard);
