@@ -1,9 +1,20 @@
-import { closeSync, mkdtempSync, openSync, rmSync, writeSync } from 'node:fs';
+import {
+  closeSync,
+  cpSync,
+  mkdirSync,
+  mkdtempSync,
+  openSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+  writeSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type ChunkId, makeChunkId, type PartitionId } from '@holdfast/protocol';
 import { Registry } from 'prom-client';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { CHUNK_STORE_LIMITS } from './limits.ts';
 import { PromisedRoom, type RoomClaim } from './promised-room.ts';
 import { recordBytes } from './record.ts';
 import { RecordReader } from './record-reader.ts';
@@ -79,7 +90,7 @@ describe('a store that has promised room', () => {
   let store: ChunkStore;
   let made = 0;
 
-  async function open(options: Partial<ChunkStoreOptions> = {}): Promise<void> {
+  async function reopen(options: Partial<ChunkStoreOptions> = {}): Promise<void> {
     store = await ChunkStore.open(directory, {
       registry: new Registry(),
       capacityBytes: 16 * RECORD,
@@ -89,6 +100,10 @@ describe('a store that has promised room', () => {
       promises: { ampleBytes: 8 * RECORD, promisedBytes: 4 * RECORD },
       ...options,
     });
+  }
+
+  async function open(options: Partial<ChunkStoreOptions> = {}): Promise<void> {
+    await reopen(options);
     await store.grantRoom('mount');
   }
 
@@ -114,6 +129,45 @@ describe('a store that has promised room', () => {
     expect((await store.space()).freeBytes).toBe(16 * RECORD);
     expect(await stored(20)).toHaveLength(12);
     expect(await stored(4, of('mount'))).toHaveLength(4);
+  });
+
+  it('keeps it from others after a crash, before its holder is heard again', async () => {
+    await open();
+    const crashed = `${directory}-crashed`;
+    cpSync(directory, crashed, { recursive: true });
+    await store.close();
+    rmSync(directory, { recursive: true });
+    renameSync(crashed, directory);
+    await reopen();
+    expect(await stored(20)).toHaveLength(12);
+    expect(await stored(4, of('mount'))).toHaveLength(4);
+  });
+
+  it('sets nothing aside after a restart for a holder whose share had lapsed', async () => {
+    await open();
+    const laterMs = performance.now() + CHUNK_STORE_LIMITS.promisedMs;
+    const clock = vi.spyOn(performance, 'now').mockReturnValue(laterMs);
+    await store.close().finally(() => clock.mockRestore());
+    await reopen();
+    expect(await stored(16)).toHaveLength(16);
+  });
+
+  it('promises nothing that it cannot write down', async () => {
+    await open();
+    const file = join(directory, 'shares.json');
+    rmSync(file, { force: true });
+    mkdirSync(file);
+    expect(await Promise.all([store.grantRoom('b'), store.grantRoom('b')])).toEqual([false, false]);
+    rmSync(file, { recursive: true });
+    expect(await store.grantRoom('b')).toBe(true);
+  });
+
+  it('opens when the list of holders is damaged', async () => {
+    await open();
+    await store.close();
+    writeFileSync(join(directory, 'shares.json'), '{"holders":["mount"],"checksum":1}');
+    await reopen();
+    expect(await stored(16)).toHaveLength(16);
   });
 
   /** Damages chunks, and writes them anew all at once, as repair does; answers how many can be read then. */

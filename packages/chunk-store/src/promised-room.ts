@@ -19,7 +19,7 @@ interface Share {
   readonly untilMs: number;
 }
 
-/** A share for each holder, in memory only. In every `freeBytes`, the shares count as free. */
+/** A share for each holder. In every `freeBytes`, the shares count as free. */
 export class PromisedRoom {
   readonly #nowMs: () => number;
   readonly #limits: PromiseLimits;
@@ -27,20 +27,35 @@ export class PromisedRoom {
   readonly #shares = new Map<string, Share>();
   #bytes = 0;
 
-  /** `nowMs`: a clock that never goes back. */
-  constructor(nowMs: () => number, limits: Partial<PromiseLimits> = {}) {
+  /** `nowMs`: a clock that never goes back. `earlier`: holders from before a restart, which get a whole share anew. */
+  constructor(
+    nowMs: () => number,
+    limits: Partial<PromiseLimits> = {},
+    earlier: readonly string[] = [],
+  ) {
     this.#nowMs = nowMs;
     this.#limits = { ...CHUNK_STORE_LIMITS, ...limits };
+    for (const holder of earlier) this.#begin(holder);
   }
 
   /** Bytes that are set aside now. */
   get bytes(): number {
+    this.#endLapsed();
+    return this.#bytes;
+  }
+
+  /** Those that have a share now. */
+  get holders(): string[] {
+    this.#endLapsed();
+    return [...this.#shares.keys()];
+  }
+
+  #endLapsed(): void {
     const nowMs = this.#nowMs();
     for (const [holder, { untilMs }] of this.#shares) {
       if (untilMs > nowMs) break;
       this.#end(holder);
     }
-    return this.#bytes;
   }
 
   /**
@@ -48,15 +63,13 @@ export class PromisedRoom {
    * If not, it keeps what it had until that lapses: it may have promised it.
    */
   grant(freeBytes: number, holder: string | undefined): boolean {
-    const { ampleBytes, promisedBytes, promisedMs, holdersMax } = this.#limits;
+    const { ampleBytes, holdersMax } = this.#limits;
     const { bytes } = this;
     const own = holder === undefined ? undefined : this.#shares.get(holder);
     if (freeBytes - bytes + (own?.leftBytes ?? 0) < ampleBytes) return false;
     if (holder === undefined) return true;
     if (own === undefined && this.#shares.size >= holdersMax) return false;
-    this.#end(holder);
-    this.#shares.set(holder, { leftBytes: promisedBytes, untilMs: this.#nowMs() + promisedMs });
-    this.#bytes += promisedBytes;
+    this.#begin(holder);
     return true;
   }
 
@@ -83,6 +96,13 @@ export class PromisedRoom {
   /** The part of `bytes` that has no room beside the shares. */
   #lacking(freeBytes: number, bytes: number): number {
     return Math.max(0, bytes - Math.max(0, freeBytes - this.bytes));
+  }
+
+  #begin(holder: string): void {
+    const { promisedBytes, promisedMs } = this.#limits;
+    this.#end(holder);
+    this.#shares.set(holder, { leftBytes: promisedBytes, untilMs: this.#nowMs() + promisedMs });
+    this.#bytes += promisedBytes;
   }
 
   #end(holder: string): void {

@@ -2,6 +2,7 @@
 import type { StatsFs } from 'node:fs';
 import { stat, statfs } from 'node:fs/promises';
 import { HoldfastError } from '@holdfast/protocol';
+import type { HolderFile } from './holder-file.ts';
 import { CHUNK_STORE_LIMITS } from './limits.ts';
 import { PromisedRoom, type PromiseLimits, type RoomClaim } from './promised-room.ts';
 import type { SegmentFiles } from './segment-files.ts';
@@ -32,6 +33,13 @@ interface Look {
   readonly appendedBytes: number;
 }
 
+interface RoomParts {
+  readonly files: SegmentFiles;
+  readonly space: SegmentSpace;
+  readonly writer: SegmentWriter;
+  readonly holders: HolderFile;
+}
+
 interface Bounds {
   readonly capacityBytes: number;
   readonly reserveBytes: number;
@@ -44,7 +52,7 @@ interface Bounds {
  */
 export class Room {
   readonly #directory: string;
-  readonly #parts: { files: SegmentFiles; space: SegmentSpace; writer: SegmentWriter };
+  readonly #parts: RoomParts;
   readonly #bounds: Bounds;
   readonly #promised: PromisedRoom;
   #look: Look | undefined;
@@ -52,15 +60,15 @@ export class Room {
   #isDoubted = false;
   #looking: Promise<Look> | undefined;
 
-  constructor(
-    directory: string,
-    parts: { files: SegmentFiles; space: SegmentSpace; writer: SegmentWriter },
-    bounds: Bounds,
-  ) {
+  constructor(directory: string, parts: RoomParts, bounds: Bounds) {
     this.#directory = directory;
     this.#parts = parts;
     this.#bounds = bounds;
-    this.#promised = new PromisedRoom(() => performance.now(), bounds.promises);
+    this.#promised = new PromisedRoom(
+      () => performance.now(),
+      bounds.promises,
+      parts.holders.found,
+    );
   }
 
   /** What is promised counts as free: it comes and goes with the writers. */
@@ -74,10 +82,18 @@ export class Room {
     return { ...space, freeBytes: Math.max(0, space.freeBytes - this.#promised.bytes) };
   }
 
-  /** See PromisedRoom.grant. */
+  /** See PromisedRoom.grant. True only when the share outlives a restart. */
   async grant(holder: string | undefined): Promise<boolean> {
     const { freeBytes } = this.#spaceBy(await this.#recentLook());
-    return this.#promised.grant(freeBytes, holder);
+    if (!this.#promised.grant(freeBytes, holder)) return false;
+    return (
+      holder === undefined || this.#parts.holders.include(holder, () => this.#promised.holders)
+    );
+  }
+
+  /** Has the next start set nothing aside for those whose share has lapsed. Never rejects. */
+  async forgetLapsed(): Promise<void> {
+    await this.#parts.holders.keep(this.#promised.holders);
   }
 
   #spaceBy(look: Look): StoreSpace {

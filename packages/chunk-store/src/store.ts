@@ -15,6 +15,7 @@ import { Compaction } from './compaction.ts';
 import { PartitionDigests } from './digests.ts';
 import { Retention } from './freed-chunk-retention.ts';
 import { FreedChunks } from './freed-chunks.ts';
+import { HolderFile } from './holder-file.ts';
 import { Ledger } from './ledger.ts';
 import { CHUNK_STORE_LIMITS } from './limits.ts';
 import { ChunkMetrics } from './metrics.ts';
@@ -56,6 +57,7 @@ interface Parts {
   readonly space: SegmentSpace;
   readonly digests: PartitionDigests;
   readonly damaged: Set<ChunkId>;
+  readonly holders: HolderFile;
   readonly segment: number;
   readonly offset: number;
 }
@@ -113,7 +115,7 @@ export class ChunkStore {
     const { capacityBytes = 0, reserveBytes = CHUNK_STORE_LIMITS.reserveBytes } = options;
     this.#room = new Room(
       directory,
-      { files, space, writer: this.#writer },
+      { files, space, writer: this.#writer, holders: parts.holders },
       { capacityBytes, reserveBytes, promises: options.promises },
     );
     this.#compaction = new Compaction({
@@ -144,7 +146,10 @@ export class ChunkStore {
     });
     this.#scrub = this.#scrubber(parts);
     index.onDamage = (error) => options.onIndexDamage?.(error);
-    this.#looking = setInterval(() => this.#compaction.soon(), CHUNK_STORE_LIMITS.compactionLookMs);
+    this.#looking = setInterval(() => {
+      this.#compaction.soon();
+      void this.#room.forgetLapsed(); // never rejects
+    }, CHUNK_STORE_LIMITS.compactionLookMs);
     this.#looking.unref();
   }
 
@@ -208,6 +213,7 @@ export class ChunkStore {
       space: new SegmentSpace(),
       digests: new PartitionDigests(),
       damaged: new Set<ChunkId>(),
+      holders: await HolderFile.open(directory, onDamage),
     };
     try {
       await parts.index.verify();
@@ -399,7 +405,7 @@ export class ChunkStore {
     return this.#room.space();
   }
 
-  /** Whether there is ample room. If so, some is set aside for `holder`, until it lapses or the store is closed. */
+  /** Whether there is ample room. If so, some is set aside for `holder`, until it lapses, also over a restart. */
   grantRoom(holder: string | undefined): Promise<boolean> {
     return this.#room.grant(holder);
   }
@@ -414,6 +420,7 @@ export class ChunkStore {
     await this.#scrub.close();
     await this.#compaction.close();
     await this.#writer.settled();
+    await this.#room.forgetLapsed();
     try {
       await this.#checkpoint();
     } catch (error) {
