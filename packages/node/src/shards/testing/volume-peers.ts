@@ -72,6 +72,7 @@ export async function start(
       const volumes = await VolumeShards.open(join(directory, 'volumes'), {
         host: peer.driver,
         intents: logs,
+        takeIntents: (from, id, index) => intents.get(from)!.take(id, index),
         deleteChunks: async (chunks) => {
           for (const chunk of chunks) deleted.add(chunk);
           return chunks;

@@ -1,0 +1,59 @@
+import {
+  type BatchStep,
+  encode,
+  type InodeNumber,
+  type Intent,
+  LIMITS,
+  type PeerNumber,
+  ROOT_INODE,
+  ROOT_VOLUME,
+} from '@holdfast/protocol';
+import { afterEach, expect, it } from 'vitest';
+import { SHARD, start, stop, VOLUME, VolumeSession } from './testing/volume-peers.ts';
+
+afterEach(stop);
+
+const FILE = (ROOT_INODE + 1) as InodeNumber;
+/** Writes of a batch: the 896 KiB that a mount may have of one in its intent logs. */
+const WRITES = 28;
+
+function write(index: number): BatchStep {
+  const length = LIMITS.inlineBytesMax;
+  const source = { kind: 'inline', bytes: new Uint8Array(length).fill(index) } as const;
+  const extents = [{ offset: index * length, length, source }];
+  const how = { append: false, killPrivileges: false };
+  return { timeNs: 1n, operation: { op: 'write-extents', ino: FILE, extents, ...how } };
+}
+
+it('replays two full batches of a dead host, though no command of a session may be so large', async () => {
+  // The clock runs only while the session is to be silent.
+  let now = (): number => 0;
+  const on = await start(3, { now: () => now(), leaseMs: 100 });
+  const dead = await new VolumeSession(on, 'a').open();
+  await dead.create('file');
+  await dead.execute({ op: 'acquire-delegation', exclusive: true });
+  const peers = [1, 2] as PeerNumber[];
+  const logs = peers.map((peer) => on.intents.get(peer)!);
+  const id = { shard: SHARD, session: dead.id, turn: 1 };
+  await Promise.all(logs.map((log) => log.begin(id)));
+  await dead.execute({ op: 'keep-intents', peers, turn: 1 }, ROOT_VOLUME);
+  // One was on its way, and the next one was filling.
+  const intents = [0, 1].map((batch) => {
+    const steps = Array.from({ length: WRITES }, (_, n) => write(batch * WRITES + n));
+    const intent: Intent = { volume: VOLUME, sequence: 100 + batch, steps, nextInode: FILE + 1 };
+    return encode(intent);
+  });
+  expect(Buffer.concat(intents).length).toBeGreaterThan(LIMITS.entryBytesMax);
+  for (const [n, intent] of intents.entries())
+    await Promise.all(logs.map((log) => log.append(id, { index: n + 1, settled: 1, intent })));
+
+  const silentFromMs = performance.now();
+  now = () => performance.now() - silentFromMs;
+  await on.cluster.until(() => logs.every(({ sessions }) => sessions.length === 0));
+  const endMs = now();
+  now = () => endMs;
+  const other = await new VolumeSession(on, 'b').open();
+  expect(await other.view({ view: 'attributes', ino: FILE })).toMatchObject({
+    attributes: { size: 2 * WRITES * LIMITS.inlineBytesMax },
+  });
+});
