@@ -14,11 +14,13 @@ let granted: boolean;
 let answerMs: number;
 let isCached: boolean;
 let asked: Operation[];
+let directories: InodeNumber[] | undefined;
 beforeEach(() => {
   granted = true;
   answerMs = 0;
   isCached = true;
   asked = [];
+  directories = undefined;
   vi.useFakeTimers({ toFake: ['performance'] });
   hold = new VolumeHold({
     address: { shard: 1 as ShardId, volume: 1 as VolumeNumber },
@@ -27,7 +29,7 @@ beforeEach(() => {
       execute: async (_, operation) => {
         asked.push(operation);
         vi.advanceTimersByTime(answerMs);
-        return { delegation: { granted } };
+        return { delegation: { granted, ...(directories && { directories }) } };
       },
       view: () => Promise.reject(new Error('nothing is looked at')),
       idWith: () => 's' as SessionId,
@@ -72,8 +74,8 @@ it('leaves another host that has looked more time when the shard is slow', async
 it('asks again soon after a first refusal, and seldom after further ones', async () => {
   granted = false;
   const pauses = [];
-  for (let refusal = 0; refusal < 3; refusal++) pauses.push(await pauseAfter(0));
-  expect(pauses).toEqual([300, 2_000, 2_000]);
+  for (let refusal = 0; refusal < 6; refusal++) pauses.push(await pauseAfter(0));
+  expect(pauses).toEqual([150, 300, 600, 1_200, 2_000, 2_000]);
 });
 
 it('asks ever later while it loses the volume at once, and soon again when that is over', async () => {
@@ -111,4 +113,24 @@ it('asks at once for a directory beside those of others when it first hears of t
   expect(asked.at(-1)).toMatchObject({ around: own, shared: [theirs] });
   hold.othersAt([theirs]);
   expect(hold.isDue).toBe(false);
+});
+
+it('asks for the directory of a second task at once, but not again and again for one that others want', async () => {
+  const [first, second] = [2, 3] as [InodeNumber, InodeNumber];
+  directories = [first];
+  await hold.acquire({ around: first });
+  expect(hold.isDue).toBe(true);
+  const pauses = [];
+  for (let turn = 0; turn < 3; turn++) {
+    directories = [first, second];
+    await hold.acquire({ around: second });
+    hold.wanted(ROOT_INODE);
+    expect(hold.isDue).toBe(true);
+    hold.wanted(second);
+    await hold.giveBack([second]);
+    const endedAtMs = performance.now();
+    while (!hold.isDue) vi.advanceTimersByTime(50);
+    pauses.push(performance.now() - endedAtMs);
+  }
+  expect(pauses).toEqual([250, 2_000, 2_000]);
 });

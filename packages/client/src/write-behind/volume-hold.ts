@@ -13,9 +13,9 @@ import type { Session, VolumeAddress } from '../session/session.ts';
 import type { Wish } from './last-changes.ts';
 import { SharedDirectories } from './shared-directories.ts';
 
-/** Milliseconds until it is asked again; sooner after a first refusal, which is mostly for a hold that is about to end. */
+/** Milliseconds until it is asked again. After refusals they double up to that: the first are mostly for a recall that is about to end. */
 const ASK_AGAIN_MS = 2_000;
-const ASK_AGAIN_MS_FIRST = 300;
+const ASK_AGAIN_MS_FIRST = 150;
 /**
  * Milliseconds until it is asked again after a hold has ended. A host that looks in now and then costs the shortest pause each
  * time. Beside one that is at work there, pauses grow to the longest.
@@ -59,8 +59,8 @@ export class VolumeHold {
   /** Since then. */
   #changes = 0;
   #wasWanted = false;
-  /** Whether the last wish was refused. */
-  #wasRefused = false;
+  /** Wishes that were refused in a row. */
+  #refusals = 0;
   /** Since when it is being changed without a delegation of the volume. */
   #besideOthersSinceMs: number | undefined;
   /** Grows whenever something else is held than before. */
@@ -110,11 +110,15 @@ export class VolumeHold {
   async acquire(wish: Wish | undefined): Promise<void> {
     this.#askAtMs = performance.now() + ASK_AGAIN_MS;
     const turn = this.#turn;
+    const before = this.#directories.size;
     await this.#ask(wish, { mayBeWhole: true });
-    const isRefused = turn === this.#turn;
-    if (isRefused && !this.#wasRefused)
-      this.#askAtMs = Math.min(this.#askAtMs, performance.now() + ASK_AGAIN_MS_FIRST);
-    this.#wasRefused = isRefused;
+    // Other tasks on this host may be waiting for theirs.
+    if (this.#directories.size > before) this.#askAtMs = 0;
+    if (turn !== this.#turn) this.#refusals = 0;
+    else {
+      const soonMs = ASK_AGAIN_MS_FIRST * 2 ** this.#refusals++;
+      this.#askAtMs = Math.min(this.#askAtMs, performance.now() + soonMs);
+    }
   }
 
   async #ask(
@@ -206,6 +210,9 @@ export class VolumeHold {
   /** Another host wants a directory; the root stands for the volume. If it works there too, a lower one is asked for soon. */
   wanted(directory: InodeNumber): void {
     this.#wasWanted = true;
+    // The hold of other directories may go on, and then no pause begins.
+    if (this.#directories.size > 1 && this.#directories.has(directory))
+      this.#askAtMs = Math.max(this.#askAtMs, this.#heldAtMs + ASK_AGAIN_MS);
     if (!this.#shared.recalled(directory)) return;
     this.#pauseMs = PAUSE_MS_MIN;
     this.#askAtMs = Math.min(this.#askAtMs, performance.now() + PAUSE_MS_MIN);

@@ -10,15 +10,15 @@ import {
 const numbered = (count: number): Buffer[] =>
   Array.from({ length: count }, (_, n) => Buffer.from(`${n}`));
 
-/** A daemon in which each notification in the pool takes `turnMs`. Threads end with `threadEnd`. */
-function daemon(turnMs: number, threadEnd = Promise.resolve(true)) {
+/** A daemon in which each notification in the pool takes `turnMs`, or only the first ones do. Threads end with `threadEnd`. */
+function daemon(turnMs: number | readonly number[], threadEnd = Promise.resolve(true)) {
   let nowMs = 0;
   const pool: Buffer[] = [];
   const threads: (readonly Buffer[])[] = [];
   const many = new ManyNotifications({
     byPool: async (message) => {
       await Promise.resolve();
-      nowMs += turnMs;
+      nowMs += typeof turnMs === 'number' ? turnMs : (turnMs[pool.length] ?? 0);
       pool.push(message);
     },
     byThread: (messages) => {
@@ -48,7 +48,14 @@ describe('the notifications of a recall', () => {
   it('are left to a thread when the pool is slow', async () => {
     const { many, pool, threads } = daemon(SLOW_MS);
     await many.send(numbered(100));
-    expect([pool, ...threads]).toEqual([numbered(2), numbered(100).slice(2)]);
+    expect(pool.length).toBeLessThan(16);
+    expect([...pool, ...threads.flat()]).toEqual(numbered(100));
+  });
+
+  it('stay in the pool when the kernel has held up two of them', async () => {
+    const { many, pool } = daemon([1_000, 1_000]);
+    await many.send(numbered(100));
+    expect(pool).toEqual(numbered(100));
   });
 
   it('stay in a slow pool when few are left', async () => {

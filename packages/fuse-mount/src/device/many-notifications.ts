@@ -4,6 +4,8 @@
 export const MANY_NOTIFICATIONS = 4_096;
 /** Milliseconds after which the pool has taken about as long as the start of a thread. */
 export const SLOW_MS = 50;
+/** Milliseconds that one notification counts for at most. It may have waited in the kernel, where a thread would wait too. */
+const TURN_MS_MAX = 10;
 /** Notifications that have to be left then for a thread to be worth it. */
 export const LEFT_MIN = 16;
 /** Threads at a time that make up for a slow pool: many volumes may be recalled at once, and each thread takes memory. */
@@ -43,10 +45,15 @@ export class ManyNotifications {
   /** Sends by the pool while that is fast; resolves with what is left. */
   async #untilSlow(messages: readonly Buffer[]): Promise<readonly Buffer[]> {
     const { byPool, nowMs } = this.#ways;
-    const untilMs = nowMs() + SLOW_MS;
+    let lastMs = nowMs();
+    let spentMs = 0;
     let sent = 0;
     const oneByOne = async (): Promise<void> => {
-      while (sent < messages.length && nowMs() < untilMs) await byPool(messages[sent++] as Buffer);
+      while (sent < messages.length && spentMs < SLOW_MS) {
+        await byPool(messages[sent++] as Buffer);
+        spentMs += Math.min(TURN_MS_MAX, nowMs() - lastMs);
+        lastMs = nowMs();
+      }
     };
     await Promise.all(Array.from({ length: NOTIFICATIONS_MAX }, oneByOne));
     return messages.slice(sent);
