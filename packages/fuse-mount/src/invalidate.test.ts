@@ -26,11 +26,14 @@ describe('Invalidator', () => {
   let isCached: boolean;
   /** A notice that the kernel holds up for ever. */
   let stuck: Buffer | undefined;
+  /** What happens while the kernel takes a notice. */
+  let meanwhile: (message: Buffer) => void;
   const make = (isRestart = false, runnableTicksOf = (): number | undefined => undefined) =>
     new Invalidator({
       channel: {
         notify: async (message) => {
           sent.push(message.toString('hex'));
+          meanwhile(message);
           if (stuck?.equals(message) === true) await new Promise(() => {});
         },
         async notifyAll(messages) {
@@ -52,6 +55,7 @@ describe('Invalidator', () => {
     nowMs = 1000;
     isCached = true;
     stuck = undefined;
+    meanwhile = () => {};
   });
 
   it('waits for names in a directory that is being changed until all have run out, counted from when they were taken in', async () => {
@@ -103,6 +107,37 @@ describe('Invalidator', () => {
     await invalidator.invalidate(volume);
     expect(sent).toEqual(
       hex([encodeInvalidateEntry(node(1), 'f'), encodeInvalidateEntry(node(2), 'g')]),
+    );
+  });
+
+  it.each([
+    ['attributes', encodeInvalidateInode(node(5), 0)],
+    ['names', encodeInvalidateEntry(node(1), 'a')],
+  ])('follows an entry that moves while %s are being dropped', async (_, notice) => {
+    const invalidator = make();
+    invalidator.nameAnswered(asked(1), 'a', answer(5, 1000));
+    meanwhile = (message) => {
+      if (!message.equals(notice)) return;
+      meanwhile = () => {};
+      invalidator.namesMoving({ parent: node(1), name: 'a' }, { parent: node(1), name: 'b' });
+      invalidator.namesMoving({ parent: node(1), name: 'b' }, { parent: node(2), name: 'c' });
+    };
+    await invalidator.invalidate(volume);
+    expect(sent).toContain(encodeInvalidateEntry(node(2), 'c').toString('hex'));
+  });
+
+  it('does not follow an entry that the kernel has asked for again', async () => {
+    const invalidator = make();
+    invalidator.nameAnswered(asked(1), 'a', answer(5, 1000));
+    meanwhile = (message) => {
+      if (!message.equals(encodeInvalidateEntry(node(1), 'a'))) return;
+      meanwhile = () => {};
+      invalidator.nameAnswered(asked(1), 'a', answer(5, 0));
+      invalidator.namesMoving({ parent: node(1), name: 'a' }, { parent: node(1), name: 'b' });
+    };
+    await invalidator.invalidate(volume);
+    expect(sent).toEqual(
+      hex([encodeInvalidateInode(node(5), 0), encodeInvalidateEntry(node(1), 'a')]),
     );
   });
 

@@ -46,6 +46,14 @@ interface MetadataCache {
   validMs: number;
 }
 
+/** The names of a volume that is being dropped. A rename may take an entry away from its notice, with the time that it has left. */
+interface Expiry {
+  /** Those for which a notice has yet to be sent. */
+  readonly names: Map<string, AnsweredName>;
+  /** Keys of those that may still have time left. Undefined before the first notices: any may. */
+  valid?: Set<string>;
+}
+
 /** Set-user-id and set-group-id. */
 const SET_ID = 0o6000;
 
@@ -77,6 +85,7 @@ export class Invalidator {
   #rotatedAtMs: number;
   /** Volumes that are being dropped: who comes second finds nothing left to drop, and has to wait all the same. */
   readonly #dropping = new Map<VolumeNumber, Promise<unknown>>();
+  readonly #expiries = new Map<Expiry, VolumeNumber>();
   /** Inodes of which the kernel may keep ACLs: these have no time. By volume and inode. */
   readonly #acls = new Map<string, NodeReference>();
   readonly #isCached: (volume: VolumeNumber) => boolean;
@@ -122,7 +131,10 @@ export class Invalidator {
 
   /** Remembers a name that is about to be answered. */
   nameAnswered(asker: Asker, name: string, answer: NodeAnswer): void {
-    if (!canChange(answer)) return;
+    if (!canChange(answer)) {
+      for (const { valid } of this.#expiries.keys()) valid?.delete(keyOf(asker.node, name));
+      return;
+    }
     this.attributesAnswered(answer);
     this.#keepName(this.#metadataCache(answer.node.volume), asker, name, answer.validMs);
   }
@@ -150,11 +162,19 @@ export class Invalidator {
    * Remembers the names of a rename that is about to be done. Within the kernel an entry moves, with the
    * time for which it may be cached, without any answer naming its new place.
    */
-  namesMoving(
-    ...names: readonly { readonly parent: NodeReference; readonly name: string }[]
-  ): void {
-    for (const { parent, name } of names)
-      this.#metadataCache(parent.volume).names.set(keyOf(parent, name), { parent, name });
+  namesMoving(from: AnsweredName, to: AnsweredName): void {
+    const following = [...this.#expiries].flatMap(([expiry, volume]) => {
+      const hasTime = expiry.valid?.has(keyOf(from.parent, from.name)) ?? true;
+      return volume === from.parent.volume && hasTime ? [expiry] : [];
+    });
+    for (const moving of [from, to]) {
+      const key = keyOf(moving.parent, moving.name);
+      this.#metadataCache(moving.parent.volume).names.set(key, moving);
+      for (const { names, valid } of following) {
+        names.set(key, moving);
+        valid?.add(key);
+      }
+    }
   }
 
   /**
@@ -230,10 +250,16 @@ export class Invalidator {
       this.#acls.delete(key);
       if (!nodes.has(node.ino)) messages.push(encodeInvalidateInode(node, NO_PAGES));
     }
-    // First, because a caller that takes its answer in may sleep on the same pages, and would seem to have gone on.
-    await this.#channel.notifyAll(messages);
-    await Promise.all([...callers].map(([pid, atMs]) => takenIn(pid, atMs, this.#watch)));
-    await this.#expire([...names.values()], validMs);
+    const expiry: Expiry = { names };
+    this.#expiries.set(expiry, volume);
+    try {
+      // First, because a caller that takes its answer in may sleep on the same pages, and would seem to have gone on.
+      await this.#channel.notifyAll(messages);
+      await Promise.all([...callers].map(([pid, atMs]) => takenIn(pid, atMs, this.#watch)));
+      await this.#expire(expiry, validMs);
+    } finally {
+      this.#expiries.delete(expiry);
+    }
     const waitMs = this.#unknownUntilMs - this.#nowMs();
     if (waitMs > 0) await sleep(waitMs);
   }
@@ -242,11 +268,19 @@ export class Invalidator {
    * The kernel cannot expire a name while a program changes its directory. That change may wait for another host, whose own
    * change waits for this one. So it is enough when the names have run out by themselves.
    */
-  async #expire(names: readonly AnsweredName[], validMs: number): Promise<void> {
-    const ranOut = Promise.withResolvers<void>();
-    const timer = setTimeout(ranOut.resolve, validMs + TICKS_MS);
-    const messages = names.map(({ parent, name }) => encodeInvalidateEntry(parent, name));
-    await Promise.race([this.#channel.notifyAll(messages), ranOut.promise]);
+  async #expire(expiry: Expiry, validMs: number): Promise<void> {
+    const { names } = expiry;
+    const ranOut = Promise.withResolvers<'ran out'>();
+    const timer = setTimeout(() => ranOut.resolve('ran out'), validMs + TICKS_MS);
+    while (names.size > 0) {
+      const messages = [...names.values()].map((one) =>
+        encodeInvalidateEntry(one.parent, one.name),
+      );
+      expiry.valid = new Set(names.keys());
+      names.clear();
+      const end = await Promise.race([this.#channel.notifyAll(messages), ranOut.promise]);
+      if (end === 'ran out') break;
+    }
     clearTimeout(timer);
   }
 

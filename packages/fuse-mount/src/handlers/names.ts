@@ -86,6 +86,7 @@ export const NAME_HANDLERS: HandlerTable<Names> = {
     const flag = renameFlag(flags);
     // Before: while it is under way the kernel holds back who wants to drop these names.
     invalidator.namesMoving(from, to);
+    if (flag === 'exchange') invalidator.namesMoving(to, from);
     await fileSystem.rename(from, to, flag, request);
     return done();
   },
