@@ -290,7 +290,8 @@ export class VolumeMetadata {
   /** Another session wants a volume of which we hold a delegation, or a directory of it that we hold exclusively. */
   recalled(volume: VolumeNumber, directory?: InodeNumber): void {
     if (directory !== undefined) void this.#giveBack(volume, directory);
-    else if (!this.#session.share(volume)) this.#delegations.recalled(volume);
+    else if (!this.#session.share(volume, () => this.recalled(volume)))
+      this.#delegations.recalled(volume);
   }
 
   /** See {@link Delegations.leave}. */

@@ -15,6 +15,7 @@ function bench() {
     fail: false,
     forgotten: 0,
     silences: 0,
+    givenBack: Promise.resolve(),
   };
   let release: (() => void) | undefined;
   const delegations = new Delegations({
@@ -31,7 +32,10 @@ function bench() {
       });
     },
     leave: async () => false,
-    giveBack: async () => events.push('give back'),
+    giveBack: () => {
+      events.push('give back');
+      return world.givenBack;
+    },
     trustedUntilMs: () => world.trustedUntil,
     silences: () => world.silences,
     nowMs: () => world.now,
@@ -70,6 +74,20 @@ describe('delegations', () => {
     await settle();
     expect(events).toEqual(['acquire', 'forget', 'give back', 'acquire']);
     expect(delegations.validMs(VOLUME)).toBe(1_000);
+  });
+
+  it('are given back again when they are recalled after that word was sent', async () => {
+    const { delegations, world, events, settle, forgotten } = bench();
+    const answer = Promise.withResolvers<void>();
+    world.givenBack = answer.promise;
+    delegations.used(VOLUME);
+    await settle();
+    delegations.recalled(VOLUME);
+    await forgotten();
+    delegations.recalled(VOLUME);
+    answer.resolve();
+    await settle();
+    expect(events).toEqual(['acquire', 'forget', 'give back', 'give back']);
   });
 
   it('let the kernel cache for longer once they have been held for long', async () => {

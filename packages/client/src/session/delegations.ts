@@ -38,6 +38,8 @@ interface Hold {
   silences: number;
   /** Another session had one first, and may still have it. */
   isShared: boolean;
+  /** A recall has come since it was last given back. The shard may have had that word already, and waits for another. */
+  isWanted: boolean;
 }
 
 /** What {@link Delegations} works with. */
@@ -128,6 +130,7 @@ export class Delegations {
   /** Another session is about to change the volume. */
   recalled(volume: VolumeNumber): void {
     const hold = this.#of(volume);
+    hold.isWanted = true;
     if (hold.state === 'returning') return;
     const wasWorthIt = hold.state === 'held' && this.#options.nowMs() - hold.heldAtMs > WORTH_IT_MS;
     hold.state = 'returning';
@@ -175,7 +178,10 @@ export class Delegations {
   async #giveBack(volume: VolumeNumber, hold: Hold): Promise<void> {
     try {
       await this.#forget(volume, hold);
-      await this.#options.giveBack(volume);
+      do {
+        hold.isWanted = false;
+        await this.#options.giveBack(volume);
+      } while (hold.isWanted);
     } catch (error) {
       if (!(error instanceof HoldfastError)) throw error;
     } finally {
@@ -195,6 +201,7 @@ export class Delegations {
         number: 0,
         silences: 0,
         isShared: false,
+        isWanted: false,
       };
       this.#holds.set(volume, hold);
     }

@@ -60,7 +60,7 @@ export class VolumeChanges {
   /** Grows when unsent changes are lost. */
   #losses = 0;
   /** Others want to look: the right to write behind is being given back. */
-  #sharing: Promise<void> | undefined;
+  #sharing: Promise<boolean> | undefined;
   readonly #lostFiles = new LostFiles();
   readonly #intents: VolumeIntents;
 
@@ -347,18 +347,18 @@ export class VolumeChanges {
     });
   }
 
-  /** Others want to look at the volume: they may when this resolves, and what is cached here stays valid. */
-  share(): Promise<void> {
+  /** Others want to look at the volume: they may when this resolves, and what is cached here stays valid. See VolumeHold.share. */
+  share(): Promise<boolean> {
+    this.#hold.lookedAt();
     this.#sharing ??= this.#share().finally(() => {
       this.#sharing = undefined;
     });
     return this.#sharing;
   }
 
-  async #share(): Promise<void> {
-    this.#hold.lookedAt();
+  async #share(): Promise<boolean> {
     await this.end();
-    await this.#hold.share();
+    return this.#hold.share();
   }
 
   /** What is known of the volume may be old: the shard moves bytes without telling. */

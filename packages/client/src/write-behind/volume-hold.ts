@@ -59,6 +59,8 @@ export class VolumeHold {
   /** Since then. */
   #changes = 0;
   #wasWanted = false;
+  /** How often other hosts have wanted the volume. */
+  #looks = 0;
   /** Wishes that were refused in a row. */
   #refusals = 0;
   /** Since when it is being changed without a delegation of the volume. */
@@ -192,11 +194,13 @@ export class VolumeHold {
 
   /** Another host wants the volume, perhaps only to look at it. */
   lookedAt(): void {
+    this.#looks += 1;
     this.#wasWanted = true;
   }
 
-  /** Tells the shard that others may look, after the hold has ended. Throws outages. */
-  async share(): Promise<void> {
+  /** Tells the shard that others may look, after the hold has ended. True: it was wanted again meanwhile. Throws outages. */
+  async share(): Promise<boolean> {
+    const looks = this.#looks;
     const { session, address } = this.#options;
     const operation = { op: 'acquire-delegation', exclusive: false } as const;
     const askedAtMs = performance.now();
@@ -205,6 +209,7 @@ export class VolumeHold {
     const now = performance.now();
     const pauseMs = Math.min(PAUSE_MS_MAX, PAUSE_ANSWERS * (now - askedAtMs));
     this.#askAtMs = Math.max(this.#askAtMs, now + pauseMs);
+    return looks !== this.#looks;
   }
 
   /** Another host wants a directory; the root stands for the volume. If it works there too, a lower one is asked for soon. */

@@ -261,12 +261,26 @@ describe('what a program syncs in a volume that its host has to itself', () => {
     expect(last?.answeredBelow).toBe(last?.sequence);
   });
 
+  it('leaves a recall to be heard again that comes after the word that others may look', async () => {
+    const again = vi.fn<() => void>();
+    const sent = Promise.withResolvers<void>();
+    shard.before = async ({ operation }) => {
+      if (operation.op !== 'acquire-delegation' || operation.exclusive !== false) return;
+      expect(behind.share(volume, again)).toBe(true);
+      sent.resolve();
+    };
+    behind.share(volume, () => {});
+    await sent.promise;
+    await vi.waitUntil(() => !behind.isWhole(volume));
+    expect(again).toHaveBeenCalledOnce();
+  });
+
   it('reaches the shard when the word that others may look was long on its way', async () => {
     const arrival = Promise.withResolvers<void>();
     shard.before = async ({ operation }) => {
       if (operation.op === 'acquire-delegation' && !operation.exclusive) await arrival.promise;
     };
-    behind.share(volume);
+    behind.share(volume, () => {});
     await vi.waitUntil(() => operations().includes('acquire-delegation'));
     // It is time to ask for the volume again, and a sign of life is answered.
     vi.spyOn(performance, 'now').mockReturnValue(performance.now() + 60_000);

@@ -137,7 +137,7 @@ it.each(['NO_QUORUM', 'ENOSPC'] as const)(
     const behind = begin(true, new HoldfastError(code));
     const work = behind.inBulk(ADDRESS.volume, async () => {
       await makeThreeFiles(behind);
-      behind.share(ADDRESS.volume);
+      behind.share(ADDRESS.volume, () => {});
       await behind.execute(ADDRESS, create('next'), request(8));
     });
     await expect(work).rejects.toMatchObject({ code });

@@ -299,14 +299,20 @@ export class WriteBehind {
 
   /**
    * Others want the volume. True when it was held exclusively: what they want may be only to look, which they can
-   * now, and the delegation stays. An outage is left to the next time that they ask.
+   * now, and the delegation stays. An outage is left to the next time that they ask. `again` is called when a
+   * recall came after the shard was told: that one is for more than a look.
    */
-  share(volume: VolumeNumber): boolean {
+  share(volume: VolumeNumber, again: () => void): boolean {
     const changes = this.#volumes.get(volume);
     if (changes?.isWhole !== true) return false;
-    changes.share().catch((error: unknown) => {
-      if (!(error instanceof HoldfastError)) throw error;
-    });
+    changes.share().then(
+      (isWanted) => {
+        if (isWanted) again();
+      },
+      (error: unknown) => {
+        if (!(error instanceof HoldfastError)) throw error;
+      },
+    );
     return true;
   }
 
