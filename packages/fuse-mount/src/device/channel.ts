@@ -6,8 +6,9 @@ import { HoldfastError } from '@holdfast/protocol';
 import { REPLY_HEADER_BYTES, REQUEST_BYTES_MAX } from '../kernel/abi.ts';
 import { emptyReply, finishReply } from '../kernel/encode.ts';
 import type { RequestHeader } from '../kernel/requests.ts';
-import { ManyNotifications, NOTIFICATIONS_MAX } from './many-notifications.ts';
+import { ManyNotifications } from './many-notifications.ts';
 import { DEVICE_ERRNO, readInto, setCloseOnExec, setNonBlocking } from './native.ts';
+import { NotificationPool } from './notification-pool.ts';
 import { type Readiness, watch } from './readiness.ts';
 
 /** Requests read before the event loop turns, so that timers and sockets have their share. */
@@ -37,13 +38,14 @@ export class Channel {
   readonly #descriptor: number;
   readonly #buffer = Buffer.allocUnsafeSlow(REQUEST_BYTES_MAX);
   readonly #readiness: Readiness;
-  readonly #waitingNotifications: (() => void)[] = [];
+  readonly #pool = new NotificationPool(
+    (message) => new Promise((resolve) => write(this.#descriptor, message, () => resolve())),
+  );
   readonly #many = new ManyNotifications({
     byPool: (message) => this.notify(message),
     byThread: (messages) => this.#isSentByThread(messages),
     nowMs: () => performance.now(),
   });
-  #notifications = 0;
   #listener: ChannelListener | undefined;
   #isPaused = false;
   #isEnded = false;
@@ -135,16 +137,8 @@ export class Channel {
    * it must never be awaited before a reply. Never rejects: what the kernel does not know needs no
    * notice (ENOENT), and a connection that ended has no caches.
    */
-  async notify(message: Buffer): Promise<void> {
-    if (this.#notifications >= NOTIFICATIONS_MAX) {
-      await new Promise<void>((resolve) => this.#waitingNotifications.push(resolve));
-    }
-    this.#notifications += 1;
-    await new Promise<void>((resolve) => {
-      write(this.#descriptor, message, () => resolve());
-    });
-    this.#notifications -= 1;
-    this.#waitingNotifications.shift()?.();
+  notify(message: Buffer): Promise<void> {
+    return this.#pool.send(message);
   }
 
   /** As {@link notify}, for any number of notifications. */

@@ -1,4 +1,5 @@
 /** Chooses how the notifications of a recall reach the kernel: by the pool, or by a thread that is started for them. */
+import { NOTIFICATIONS_MAX } from './notification-pool.ts';
 
 /** Notifications from which on starting a thread for them is faster than waking one of the pool for each. */
 export const MANY_NOTIFICATIONS = 4_096;
@@ -10,8 +11,6 @@ const TURN_MS_MAX = 10;
 export const LEFT_MIN = 16;
 /** Threads at a time that make up for a slow pool: many volumes may be recalled at once, and each thread takes memory. */
 export const THREADS_MAX = 4;
-/** Notifications under way in the pool: each holds one of its threads and may wait for requests we answer. */
-export const NOTIFICATIONS_MAX = 2;
 
 /** The ways to the kernel. None rejects. */
 export interface NotificationWays {

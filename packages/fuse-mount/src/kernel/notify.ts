@@ -30,6 +30,11 @@ export function encodeInvalidateEntry(parent: NodeReference, name: string): Buff
   return message;
 }
 
+/** Whether a notification is of {@link encodeInvalidateEntry}. */
+export function isAboutName(message: Buffer): boolean {
+  return message.readInt32LE(4) === NOTIFY.invalidateEntry;
+}
+
 /** Asks the kernel to send every unanswered request again (INIT flag `resend`). */
 export function encodeResend(): Buffer {
   return notification(NOTIFY.resend, 0);
