@@ -13,12 +13,12 @@ export const VALID_MS_MAX = LIMITS.sessionTrustMs;
  */
 const SHARED_VALID_MS_MIN = 200;
 const SHARED_VALID_MS_MAX = 1_000;
-/** Milliseconds of holding for each that it grows by. */
+/** It grows by 1 ms for each so many that the delegation has lasted. */
 const SHARED_GROWTH = 10;
 /** Milliseconds after a recall before the volume is asked for again: at first, and at most. */
 const COOL_MS_MIN = 500;
 const COOL_MS_MAX = 16_000;
-/** The same for a host that changes a directory of its own. That disturbs nobody, and it needs the way there in its cache. */
+/** The same for a host that changes a directory of its own. It disturbs nobody, and needs the names above it cached. */
 const OWN_DIRECTORY_COOL_MS = 100;
 /** Milliseconds that a delegation must have been held for the next pause to be short again. */
 const WORTH_IT_MS = 1_000;
@@ -38,7 +38,7 @@ interface Hold {
   silences: number;
   /** Another session had one first, and may still have it. */
   isShared: boolean;
-  /** A recall has come since it was last given back. The shard may have had that word already, and waits for another. */
+  /** A recall has come since it was last given back. The shard may be waiting anew, so it is given back once more. */
   isWanted: boolean;
 }
 
@@ -124,6 +124,7 @@ export class Delegations {
 
   #forget(volume: VolumeNumber, hold: Hold): Promise<void> {
     const inheritedMs = this.#inheritedUntilMs - this.#options.nowMs();
+    // Shorter names do not shorten this: ACLs and pages have to be dropped in that time too.
     return this.#options.forget(volume, Math.max(VALID_MS_MIN, this.#longestMs(hold), inheritedMs));
   }
 

@@ -24,7 +24,7 @@ export class LastChanges {
 
   /** The shard has done it. */
   add(operation: Operation, { attributes }: OperationAnswer = {}): void {
-    // Who makes a directory mostly goes on in it.
+    // A program that makes a directory mostly works in it next.
     const isMkdir = operation.op === 'create' && operation.kind === 'directory';
     const place = isMkdir ? attributes?.ino : placeOf(operation);
     // Who only reads takes locks too: a hold for that would cost all other readers their caches.

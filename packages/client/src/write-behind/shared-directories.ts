@@ -9,8 +9,8 @@ const AVOIDED_MS = 10_000;
 const REMEMBERED_MS = 120_000;
 
 /**
- * The leader tells where others make changes. Where they only look shows when they want back what was just granted: a task in
- * `/jobs/1` then loses the volume, then `/jobs`, and then asks for its own directory.
+ * The leader tells where others make changes, but not where they read. That is found out by trying: a task in
+ * `/jobs/1` first loses the volume to a reader, then `/jobs`, and then asks for its own directory.
  */
 export class SharedDirectories {
   readonly #nowMs: () => number;
@@ -38,7 +38,7 @@ export class SharedDirectories {
     return this.#nowMs() - this.#othersAtMs < AT_WORK_MS;
   }
 
-  /** The leader says where other hosts make changes. True: it has told of none for some seconds. */
+  /** The leader says where other hosts make changes. True: before this, it had told of none for some seconds. */
   othersAt(places: readonly InodeNumber[]): boolean {
     if (places.length === 0) return false;
     const isNew = this.#nowMs() - this.#othersAtMs > AVOIDED_MS;

@@ -13,8 +13,9 @@ import type { Session, VolumeAddress } from '../session/session.ts';
 import type { Wish } from './last-changes.ts';
 import { SharedDirectories } from './shared-directories.ts';
 
-/** Milliseconds until it is asked again. After refusals they double up to that: the first are mostly for a recall that is about to end. */
+/** Milliseconds until it is asked again. */
 const ASK_AGAIN_MS = 2_000;
+/** The same after a first refusal, which is mostly for a recall that is about to end. It doubles with each further one. */
 const ASK_AGAIN_MS_FIRST = 150;
 /**
  * Milliseconds until it is asked again after a hold has ended. A host that looks in now and then costs the shortest pause each
@@ -215,7 +216,7 @@ export class VolumeHold {
   /** Another host wants a directory; the root stands for the volume. If it works there too, a lower one is asked for soon. */
   wanted(directory: InodeNumber): void {
     this.#wasWanted = true;
-    // The hold of other directories may go on, and then no pause begins.
+    // Other directories stay held, so `end` will set no pause.
     if (this.#directories.size > 1 && this.#directories.has(directory))
       this.#askAtMs = Math.max(this.#askAtMs, this.#heldAtMs + ASK_AGAIN_MS);
     if (!this.#shared.recalled(directory)) return;
