@@ -42,11 +42,11 @@ interface MetadataCache {
   readonly names: Map<string, AnsweredName>;
   /** When each thread (pid) was last answered a name. */
   readonly callers: Map<number, number>;
-  /** Milliseconds for which the most lasting of these names was valid. */
+  /** The longest time for which one of these names was valid, in milliseconds. */
   validMs: number;
 }
 
-/** The names of a volume that is being dropped. A rename may take an entry away from its notice, with the time that it has left. */
+/** The names of a volume that is being dropped. A rename may move a cached entry to another name before its notice arrives. */
 interface Expiry {
   /** Those for which a notice has yet to be sent. */
   readonly names: Map<string, AnsweredName>;

@@ -115,6 +115,18 @@ describe('changes of a volume', () => {
     return (await session.view(ADDRESS, view)).entries.map(({ name }) => name);
   }
 
+  it('ask for a part beside the places where the leader says that others work', async () => {
+    const { session, changes } = start();
+    const othersAt = [9 as InodeNumber];
+    const execute = session.execute.bind(session);
+    vi.spyOn(session, 'execute').mockImplementationOnce(async (...call) => {
+      return { ...(await execute(...call)), othersAt };
+    });
+    await changes.execute(create('first'), request(2));
+    await changes.view({ view: 'attributes', ino: ROOT_INODE });
+    expect(shard.commands[1]?.operation).toMatchObject({ exclusive: true, shared: othersAt });
+  });
+
   it('are answered at once and sent together, by the time that someone waits for them', async () => {
     const daemon = await holding();
     const { changes } = daemon;

@@ -1,4 +1,4 @@
-/** Tells the time, and does not believe at once that it has jumped ahead. */
+/** Tells the time. A jump ahead counts only when it has lasted. */
 
 /** Milliseconds since the epoch, and on a clock that never jumps. */
 interface Clocks {

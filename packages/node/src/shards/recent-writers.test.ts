@@ -73,13 +73,16 @@ it('expects one of a host that lets others look just after a batch, and not of o
   expect(besideAnother()).toEqual([]);
 });
 
-it('a leader lets a host cache a volume soon after others have changed it, and later when it has too', async () => {
+/** On a real leader that goes by `nowMs`. */
+async function twoSessions() {
   const on = await start(1, { now: () => nowMs });
   onTestFinished(stop);
-  const [one, other] = [
-    await new VolumeSession(on, 'a').open(),
-    await new VolumeSession(on, 'b').open(),
-  ];
+  const one = await new VolumeSession(on, 'a').open();
+  return { on, one, other: await new VolumeSession(on, 'b').open() };
+}
+
+it('a leader lets a host cache a volume soon after others have changed it, and later when it has too', async () => {
+  const { one, other } = await twoSessions();
   const answered = (granted: boolean) => ({ answer: { delegation: { granted } } });
   await other.create('x');
   expect(await one.execute({ op: 'acquire-delegation' })).toMatchObject(answered(false));
@@ -94,12 +97,7 @@ it('a leader lets a host cache a volume soon after others have changed it, and l
 });
 
 it('a leader counts a change from its arrival on, not only once it is committed', async () => {
-  const on = await start(1, { now: () => nowMs });
-  onTestFinished(stop);
-  const [one, other] = [
-    await new VolumeSession(on, 'a').open(),
-    await new VolumeSession(on, 'b').open(),
-  ];
+  const { on, one, other } = await twoSessions();
   const { driver } = await on.cluster.leader(SHARD);
   const propose = driver.propose.bind(driver);
   const [arrived, mayCommit] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
@@ -120,12 +118,7 @@ it('a leader counts a change from its arrival on, not only once it is committed'
 });
 
 it('a leader tells a host where others are at work, and lets it cache the volume when all have their directories', async () => {
-  const on = await start(1, { now: () => nowMs });
-  onTestFinished(stop);
-  const [one, other] = [
-    await new VolumeSession(on, 'a').open(),
-    await new VolumeSession(on, 'b').open(),
-  ];
+  const { one, other } = await twoSessions();
   const [first, second] = [2, 3] as [InodeNumber, InodeNumber];
   const mkdir = async (session: VolumeSession, parent: InodeNumber, name: string) => {
     const kind = { kind: 'directory', mode: 0o755, uid: 0, gid: 0, rdev: 0, target: '' } as const;

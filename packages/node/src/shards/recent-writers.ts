@@ -62,8 +62,8 @@ export class RecentWriters {
 
   /** To be told of each command of a session when it comes, and when it is over, which may be seconds later. */
   note({ operation, volume, session }: Noted): void {
-    const isShared = operation.op === 'acquire-delegation' && operation.exclusive === false;
-    if (!CHANGES.has(operation.op) && operation.op !== 'batch' && !isShared) return;
+    const letsOthersLook = operation.op === 'acquire-delegation' && operation.exclusive === false;
+    if (!CHANGES.has(operation.op) && operation.op !== 'batch' && !letsOthersLook) return;
     const nowMs = this.#nowMs();
     if (nowMs - this.#prunedAtMs > AT_WORK_MS) this.#prune(nowMs);
     const writers = this.#volumes.get(volume) ?? new Map<SessionId, Work>();
@@ -74,7 +74,7 @@ export class RecentWriters {
     };
     this.#volumes.set(volume, writers.set(session, work));
     if (operation.op === 'batch') work.batchAtMs = nowMs;
-    else if (!isShared) {
+    else if (!letsOthersLook) {
       work.changedAtMs = nowMs;
       work.place = placeOf(operation);
       work.hasMovedOn = false;

@@ -272,17 +272,17 @@ export class VolumeService {
     const { operation } = command;
     const isWanted = this.#recalls.isWanted(command.volume);
     if (operation.op === 'acquire-delegation' && operation.exclusive === true)
-      return this.#advised(command, await this.#acquireAlone(command, { isWanted, signal }));
+      return this.#withHints(command, await this.#acquireAlone(command, { isWanted, signal }));
     const isToCache = operation.op === 'acquire-delegation' && operation.exclusive !== false;
     if (isToCache && (isWanted || this.#writers.isBesideAnother(command))) return NOT_GRANTED;
     const waitMs = operation.op === 'attach-volume' ? ATTACH_WAIT_MS : undefined;
     this.#writers.note(command);
     const result = this.#execute(command, data, { signal, waitMs });
-    return this.#advised(command, await result.finally(() => this.#writers.note(command)));
+    return this.#withHints(command, await result.finally(() => this.#writers.note(command)));
   }
 
   /** Adds to an answer what the session should know of others. Nothing that is promised rests on it. */
-  #advised(command: Command, result: CommandResult): CommandResult {
+  #withHints(command: Command, result: CommandResult): CommandResult {
     if (!result.ok) return result;
     const { answer } = result;
     const { delegation } = answer;

@@ -1,0 +1,37 @@
+import type { NodeReference } from '@holdfast/protocol';
+import { expect, it } from 'vitest';
+import { OpenHandles } from '../handles.ts';
+import { Invalidator } from '../invalidate.ts';
+import { RENAME_FLAG } from '../kernel/flags.ts';
+import { encodeInvalidateEntry } from '../kernel/notify.ts';
+import type { PendingRequest } from '../pending-request.ts';
+import type { MountState } from './handler.ts';
+import { NAME_HANDLERS } from './names.ts';
+
+const DIRECTORY = { volume: 1, ino: 1 } as NodeReference;
+
+it('a recall follows a cached entry that an exchange moves from the second name to the first', async () => {
+  const request = { node: DIRECTORY, pid: 7 } as PendingRequest;
+  const exchange = { name: 'a', newParent: DIRECTORY, newName: 'b', flags: RENAME_FLAG.exchange };
+  const sent: Buffer[] = [];
+  const invalidator: Invalidator = new Invalidator({
+    channel: {
+      notify: async () => {},
+      notifyNow: () => true,
+      notifyAll: async (messages) => {
+        const isFirst = sent.length === 0 && messages.length > 0;
+        sent.push(...messages);
+        if (isFirst) await NAME_HANDLERS.rename({ op: 'rename', ...exchange }, request, state);
+      },
+    },
+    handles: new OpenHandles(),
+    isCached: () => true,
+    isRestart: false,
+    runnableTicksOf: () => undefined,
+    nowMs: () => 0,
+  });
+  const state = { invalidator, fileSystem: { rename: async () => {} } } as unknown as MountState;
+  invalidator.absenceAnswered(request, 'b', 60_000);
+  await invalidator.invalidate({ what: 'volume', volume: DIRECTORY.volume });
+  expect(sent).toContainEqual(encodeInvalidateEntry(DIRECTORY, 'a'));
+});
