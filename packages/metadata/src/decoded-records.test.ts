@@ -78,6 +78,14 @@ describe('records that stay values', () => {
     expect(kept).toStrictEqual({ text: 'a', marks: [] });
   });
 
+  it('are not spoilt by who reads their key as another type', () => {
+    const { state } = stateWithValues();
+    state.put(KEY, NOTE.encode({ text: 'a', marks: [] }));
+    const other = recordType<{ size: number }>('other', { size: { short: 's', absent: 0 } });
+    expect(new Transaction(state).read(other, KEY)).toEqual({ size: 0 });
+    expect(new Transaction(state).read(NOTE, KEY)).toEqual({ text: 'a', marks: [] });
+  });
+
   it('give way to other bytes for their key', () => {
     const { state, decoded } = stateWithValues();
     state.put(KEY, NOTE.encode({ text: 'old', marks: [] }));

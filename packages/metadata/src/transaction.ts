@@ -65,7 +65,9 @@ export class Transaction {
   #recordOf<T>(type: RecordType<T>, key: Uint8Array, name: string): T | undefined {
     const { decoded } = this.#state;
     const known = decoded?.find(name);
-    if (known !== undefined) return known.record as T | undefined;
+    // A look at volume 0 reads keys of the shard as those of a volume. What that gives must not reach a command.
+    if (known !== undefined && (known.type === type || known.record === undefined))
+      return known.record as T | undefined;
     const bytes = this.#state.get(key);
     const record = bytes === undefined ? undefined : type.decode(bytes);
     const remembered = { key, type: type as RecordType<unknown>, record };

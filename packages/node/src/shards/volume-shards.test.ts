@@ -146,6 +146,17 @@ describe('volume shards', () => {
     expect(await session.create('after')).toMatchObject({ ok: true });
   });
 
+  it('numbers sessions rightly after a look at volume 0, whose keys are those of the shard', async () => {
+    const on = await start(1);
+    const first = await new VolumeSession(on, 'a').open();
+    // The listing has all records written, and so decoded anew.
+    await first.names();
+    const look = { session: first.id, volume: 0, view: { view: 'attributes', ino: ROOT_INODE } };
+    await expect(first.call('meta.view', look)).rejects.toMatchObject({ code: 'ENOENT' });
+    const second = await new VolumeSession(on, 'b').open();
+    expect(await second.execute({ op: 'acquire-delegation' })).toMatchObject({ ok: true });
+  });
+
   it('tells nobody but its sender of a command that was refused or answered before', async () => {
     const on = await start(1);
     const [a, b] = [
