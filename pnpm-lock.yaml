@@ -27,6 +27,9 @@ catalogs:
     level:
       specifier: 10.0.0
       version: 10.0.0
+    lru-cache:
+      specifier: 11.6.6
+      version: 11.6.6
     msgpackr:
       specifier: 2.1.3
       version: 2.1.3
@@ -232,7 +235,7 @@ importers:
         specifier: workspace:*
         version: link:../wire
       lru-cache:
-        specifier: 11.6.6
+        specifier: 'catalog:'
         version: 11.6.6
     devDependencies:
       fast-check:
@@ -420,6 +423,9 @@ importers:
       libp2p:
         specifier: 3.3.11
         version: 3.3.11
+      lru-cache:
+        specifier: 'catalog:'
+        version: 11.6.6
       pino:
         specifier: 'catalog:'
         version: 10.4.0

@@ -16,6 +16,7 @@ catalog:
   fastify: 5.12.8
   koffi: 3.3.4
   level: 10.0.0
+  lru-cache: 11.6.6
   msgpackr: 2.1.3
   pino: 10.4.0
   prom-client: 15.1.3

@@ -30,6 +30,7 @@ export function metricsPage(): string {
       unsentChanges: 0,
       dirtyBytes: 0,
       recalls: 0,
+      uncachedAnswers: 0,
     })).registry,
   );
   const driver = metricFacts(new DriverMetrics(() => 0).registry);

@@ -19,6 +19,7 @@ import { DEARER, measureCpu, ratiosOf, rowsOf } from './cpu.ts';
 import { CURVES } from './growth.ts';
 import { chosen, WrongUsage } from './names.ts';
 import { SCALES } from './scale.ts';
+import { measureSharedDirectory } from './shared-directory.ts';
 import { measureTasks } from './tasks.ts';
 import { WORKLOADS, type Workload, workloadsFor } from './workloads.ts';
 
@@ -56,7 +57,9 @@ if (options.help) {
   console.log(
     'pnpm bench --cpu [--beside WORKING-COPY]: processor time for each operation and process',
   );
-  console.log('pnpm bench --tasks: tasks on three hosts, each in a directory of its own');
+  console.log(
+    'pnpm bench --tasks: tasks on three hosts, each in a directory of its own, then all in one',
+  );
   console.log(
     `pnpm bench --growth [--files N] [--only NAME,...]: how costs grow. Names: ${Object.keys(CURVES).join(', ')}`,
   );
@@ -96,8 +99,11 @@ async function mainGrowth(): Promise<void> {
 }
 
 async function mainTasks(): Promise<void> {
-  const rows = await withCluster(3, (cluster) => measureTasks(cluster, 'bench'));
-  console.log(JSON.stringify({ machine: machine(), rows }, null, 2));
+  const figures = await withCluster(3, async (cluster) => ({
+    rows: await measureTasks(cluster, 'bench'),
+    sharedDirectory: await measureSharedDirectory(cluster, 'site'),
+  }));
+  console.log(JSON.stringify({ machine: machine(), ...figures }, null, 2));
 }
 
 async function mainCpu(): Promise<void> {

@@ -25,6 +25,7 @@ import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Acknowledger } from '../applications/processes.ts';
 import { type LocalCluster, startLocalCluster } from '../demo/local-cluster.ts';
+import { waitFor } from '../lab/processes.ts';
 import { Probe } from '../posix/support/probe.ts';
 import { SEED, useAtRandom } from '../posix/support/random-use.ts';
 import { nameAtRandom } from './names-at-random.ts';
@@ -108,6 +109,40 @@ describe('one truth on every host', () => {
     expect(readSync(here, buffer, 0, 64, 0)).toBe(3);
     closeSync(here);
     closeSync(there);
+  });
+
+  it('shows the same of a directory that all keep changing, and goes on caching beside it', async () => {
+    await cluster.volume('site');
+    const at = (peer: number, name: string): string =>
+      join(cluster.peer(peer % 3).mountPath, 'site', name);
+    mkdirSync(at(0, 'uploads'));
+    writeFileSync(at(0, 'code'), 'old');
+    let round = 0;
+    const upload = (): void => {
+      const [a, b] = [++round, round + 1];
+      expect(existsSync(at(b, `uploads/${round}`))).toBe(false);
+      writeFileSync(at(a, `uploads/${round}`), 'a');
+      expect(readFileSync(at(b, `uploads/${round}`), 'utf8')).toBe('a');
+      appendFileSync(at(a, `uploads/${round}`), 'b');
+      renameSync(at(a, `uploads/${round}`), at(a, 'uploads/last'));
+      expect(readFileSync(at(b, 'uploads/last'), 'utf8')).toBe('ab');
+      expect(readdirSync(at(b, 'uploads'))).toEqual(['last']);
+    };
+    const reader = cluster.peer(1);
+    const requests = (): Promise<number> =>
+      reader.mountMetric('holdfast_mount_request_seconds_count');
+    const isCached = async (): Promise<boolean> => {
+      upload();
+      const before = await requests();
+      for (let i = 0; i < 100; i++) statSync(at(1, 'code'));
+      const hasUncached = (await reader.mountMetric('holdfast_mount_uncached_answers_total')) > 0;
+      return hasUncached && (await requests()) - before < 100;
+    };
+    await waitFor('the code to be cached', isCached, 120_000);
+    for (let i = 0; i < 6; i++) upload();
+    writeFileSync(at(0, 'code'), 'newer');
+    expect(statSync(at(1, 'code')).size).toBe(5);
+    await reader.holdfast('volume', 'rm', 'site', '--force');
   });
 
   it('lets exactly one of three hosts create, link or make the same name', async () => {

@@ -240,7 +240,6 @@ export class ClusterClient {
       lengths: log.chunkLengths,
     });
     const chunks = { sink: contents, source: contents };
-    const isCached = (volume: VolumeNumber): boolean => this.#fileSystem?.isCached(volume) === true;
     const session = new WriteBehind({
       session: this.#beginSession(),
       log,
@@ -250,7 +249,7 @@ export class ClusterClient {
         votersOf: (shard) => this.#votersOf(shard),
       },
       contents,
-      isCached,
+      isCached: (volume) => this.#fileSystem?.caching.hasDelegation(volume) === true,
       onLost: (volume) => void this.#fileSystem?.voided(volume, 'session-ended'),
       nowNs: wallClockNs,
     });
@@ -262,7 +261,7 @@ export class ClusterClient {
       data: new FileData({
         ...chunks,
         session,
-        isCached,
+        isCached: (node) => this.#fileSystem?.isCached(node) === true,
         refresh,
         isHeld: (volume) => session.isWhole(volume),
         isWrittenBehind: (volume, node) =>
@@ -372,10 +371,14 @@ export class ClusterClient {
     if (notice.notice === 'orphans') this.#fileSystem?.orphansAnnounced(notice.volume, notice.inos);
   }
 
-  /** What only this host has now, and how often the cluster asked for something of it. */
-  get holdings(): WriteBehindStatus & { readonly recalls: number } {
+  /** What only this host has now, how often the cluster asked for something of it, and how many answers nobody may cache. */
+  get holdings(): WriteBehindStatus & {
+    readonly recalls: number;
+    readonly uncachedAnswers: number;
+  } {
     const none = { heldVolumes: 0, unsentChanges: 0, dirtyBytes: 0 };
-    return { ...(this.#writeBehind?.holdings ?? none), recalls: this.#recalls };
+    const uncachedAnswers = this.#fileSystem?.caching.uncachedAnswers ?? 0;
+    return { ...(this.#writeBehind?.holdings ?? none), recalls: this.#recalls, uncachedAnswers };
   }
 
   /** Resolves when all that was done to files has taken effect in the cluster. Throws outages, and SESSION_EXPIRED when it is lost. */

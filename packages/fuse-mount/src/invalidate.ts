@@ -88,7 +88,7 @@ export class Invalidator {
   readonly #expiries = new Map<Expiry, VolumeNumber>();
   /** Inodes of which the kernel may keep ACLs: these have no time. By volume and inode. */
   readonly #acls = new Map<string, NodeReference>();
-  readonly #isCached: (volume: VolumeNumber) => boolean;
+  readonly #isCached: (node: NodeReference) => boolean;
 
   /** `isRestart`: an earlier daemon has answered on this connection. */
   constructor(
@@ -96,7 +96,7 @@ export class Invalidator {
       readonly channel: Pick<Channel, 'notify' | 'notifyAll' | 'notifyNow'>;
       readonly handles: OpenHandles;
       /** FileSystem.isCached. */
-      readonly isCached: (volume: VolumeNumber) => boolean;
+      readonly isCached: (node: NodeReference) => boolean;
       readonly isRestart: boolean;
     },
   ) {
@@ -193,11 +193,11 @@ export class Invalidator {
       this.#acls.delete(oldest);
       void this.#channel.notify(encodeInvalidateInode(other, NO_PAGES));
     }
-    const wasCached = this.#isCached(node.volume);
+    const wasCached = this.#isCached(node);
     try {
       return await ask();
     } finally {
-      if (!wasCached || !this.#isCached(node.volume)) {
+      if (!wasCached || !this.#isCached(node)) {
         this.#acls.delete(key);
         this.#channel.notifyNow(encodeInvalidateInode(node, NO_PAGES));
       }

@@ -8,7 +8,14 @@ import { STATE_FILE } from './restart.ts';
 
 const metricsOf = (openFiles: number): MountMetrics =>
   new MountMetrics(() => {
-    return { openFiles, heldVolumes: 0, unsentChanges: 0, dirtyBytes: 0, recalls: 0 };
+    return {
+      openFiles,
+      heldVolumes: 0,
+      unsentChanges: 0,
+      dirtyBytes: 0,
+      recalls: 0,
+      uncachedAnswers: 0,
+    };
   });
 
 describe('the metrics of a mount daemon', () => {

@@ -2,7 +2,14 @@ import type { AddressInfo } from 'node:net';
 import { describe, expect, it } from 'vitest';
 import { MountMetrics } from './metrics.ts';
 
-const FACTS = { openFiles: 7, heldVolumes: 2, unsentChanges: 30, dirtyBytes: 4096, recalls: 5 };
+const FACTS = {
+  openFiles: 7,
+  heldVolumes: 2,
+  unsentChanges: 30,
+  dirtyBytes: 4096,
+  recalls: 5,
+  uncachedAnswers: 6,
+};
 
 describe('MountMetrics', () => {
   it('counts requests by operation and what failed in them, and shows what is counted elsewhere', async () => {
@@ -26,6 +33,7 @@ describe('MountMetrics', () => {
         'holdfast_mount_unsent_changes 30',
         'holdfast_mount_dirty_bytes 4096',
         'holdfast_mount_recalls_total 5',
+        'holdfast_mount_uncached_answers_total 6',
         'holdfast_mount_read_bytes_total 100',
         'holdfast_mount_written_bytes_total 50',
       ]),

@@ -16,6 +16,7 @@ export interface MountFacts {
   readonly unsentChanges: number;
   readonly dirtyBytes: number;
   readonly recalls: number;
+  readonly uncachedAnswers: number;
 }
 
 /** Metrics of one mount. */
@@ -89,6 +90,11 @@ export class MountMetrics implements MountObserver {
       'holdfast_mount_recalls_total',
       'Times that the cluster asked for a volume that this host holds or has cached, since another host wants it.',
       () => facts().recalls,
+    );
+    counter(
+      'holdfast_mount_uncached_answers_total',
+      'Answers about files and directories that no host caches, because several hosts keep changing them.',
+      () => facts().uncachedAnswers,
     );
     counter(
       'holdfast_mount_read_bytes_total',

@@ -95,13 +95,13 @@ export class MountServer {
     this.#invalidator = new Invalidator({
       channel: this.#channel,
       handles: this.#handles,
-      isCached: (volume) => options.fileSystem.isCached(volume),
+      isCached: (node) => options.fileSystem.isCached(node),
       isRestart: saved !== undefined,
       runnableTicksOf,
       nowMs: () => performance.now(),
     });
     this.#mappedPages = new MappedPages({
-      isCached: ({ volume }) => options.fileSystem.isCached(volume),
+      isCached: (node) => options.fileSystem.isCached(node),
       drop: (node, range) => this.#invalidator.dropPages(node, range),
       onFailure: (error) => options.observer.onProblem?.('pages.kept', { error }),
     });

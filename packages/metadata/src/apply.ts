@@ -13,7 +13,7 @@ import {
   type OperationAnswer,
 } from '@holdfast/protocol';
 import { type Context, volumeOf } from './context.ts';
-import { isInOwnHold, whereIs } from './held/held-directories.ts';
+import { isAllUncached, isInOwnHold, whereIs } from './held/held-directories.ts';
 import { isHolderGone, skipLostNumbers } from './held/lost-numbers.ts';
 import { nextNumberOf, ownHold } from './held/own-hold.ts';
 import { attributesOf, inodeOf } from './inodes.ts';
@@ -29,6 +29,7 @@ import type { StateWriter } from './state.ts';
 import { Transaction } from './transaction.ts';
 import { checkReachable } from './trash.ts';
 import { checkFence, presentTree } from './trees.ts';
+import { answerWithCaching } from './uncached.ts';
 import { checkCommand, checkOperation } from './validate.ts';
 
 /** What became of a command. */
@@ -224,7 +225,10 @@ function run(
     const answer =
       operation.op === 'batch'
         ? performBatch(context, operation, steps)
-        : withDirectories(context, operation, perform(context, operation));
+        : answerWithCaching(
+            context,
+            withDirectories(context, operation, perform(context, operation)),
+          );
     transaction.commit(state);
     return { ok: true, answer };
   } catch (error) {
@@ -296,6 +300,8 @@ const INTERNAL: ReadonlySet<Operation['op']> = new Set<Operation['op']>([
   'enter-volume',
   'trash-volume',
   'untrash-volume',
+  'stop-caching',
+  'resume-caching',
 ]);
 
 /** Operations on a volume that is not there yet, or not any more. */
@@ -321,6 +327,7 @@ const BESIDE_EXCLUSIVE: ReadonlySet<Operation['op']> = new Set<Operation['op']>(
   'release-locks',
   'release-snapshot',
   'move-inline',
+  'resume-caching',
 ]);
 
 /** The same for directories that others hold. */
@@ -354,7 +361,8 @@ function checkDoor(context: Context, operation: Operation): void {
     op === 'batch'
       ? ownHold(context) !== undefined
       : !BESIDE_DIRECTORIES.has(op) && isInOwnHold(context, operation);
-  if (!isOwn && !isInternal && !BESIDE_DELEGATION.has(op)) checkDelegation(context);
+  if (isOwn || isInternal || BESIDE_DELEGATION.has(op)) return;
+  if (!isAllUncached(context, operation)) checkDelegation(context);
 }
 
 /** Spares who changed a name the question what became of its directory. */

@@ -38,6 +38,7 @@ export {
   planAdoption,
   viewWithBase,
 } from './partial-clones.ts';
+export { changesUncached, type Position, positionOf, uncachedPartsOf } from './positions.ts';
 export { SortedKeys } from './sorted-keys.ts';
 export type { StateReader, StateScanner, StateSource, StateWriter } from './state.ts';
 export { homeOf, treeShownBy } from './trees.ts';

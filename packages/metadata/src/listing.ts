@@ -5,6 +5,7 @@ import { inodeKey, type KeyRange, listingKey, parseKey } from './keys.ts';
 import { recordsAt } from './past-scan.ts';
 import { INODE, LISTING, type ListingRecord } from './records.ts';
 import type { StateSource } from './state.ts';
+import { withCaching } from './uncached.ts';
 
 type ReadDirectory = Extract<View, { view: 'read-directory' }>;
 type Listing = ViewAnswers['read-directory'];
@@ -50,11 +51,13 @@ export async function listEntries(
   return { entries, end: end && present.length <= wanted };
 }
 
-function entriesOf({ transaction, volume }: Context, page: readonly Placed[]): Listing['entries'] {
+function entriesOf(context: Context, page: readonly Placed[]): Listing['entries'] {
+  const { transaction, volume } = context;
   return page.flatMap(([key, { name, ino }]) => {
     const record = transaction.read(INODE, inodeKey(volume, ino));
     if (record === undefined) return [];
-    return [{ name, cookie: parseKey(key).number, attributes: attributesOf({ ino, record }) }];
+    const attributes = withCaching(context, attributesOf({ ino, record }));
+    return [{ name, cookie: parseKey(key).number, attributes }];
   });
 }
 

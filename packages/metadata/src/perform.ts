@@ -10,6 +10,7 @@ import {
   useAlone,
 } from './operations/access.ts';
 import { noteAccesses, setAttributes } from './operations/attributes.ts';
+import { resumeCaching, stopCaching } from './operations/caching.ts';
 import { cloneVolume } from './operations/clones.ts';
 import { fallocate, moveInline, writeExtents } from './operations/extents.ts';
 import { fenceChunks } from './operations/fences.ts';
@@ -94,6 +95,8 @@ const OPERATIONS: {
   },
   'acquire-delegation': acquireDelegation,
   'return-delegation': returnDelegation,
+  'stop-caching': stopCaching,
+  'resume-caching': resumeCaching,
   batch: () => {
     throw new HoldfastError('INTERNAL', 'a batch is done step by step');
   },

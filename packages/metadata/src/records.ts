@@ -2,7 +2,13 @@
  * Records of a volume: their fields, short keys and meaning. All are versioned MessagePack maps; a
  * field that is not stored has the value given as `absent`. Keys: keys.ts.
  */
-import type { ChunkId, FileKind, InodeNumber, VolumeNumber } from '@holdfast/protocol';
+import type {
+  ChunkId,
+  FileKind,
+  InodeNumber,
+  UncachedPart,
+  VolumeNumber,
+} from '@holdfast/protocol';
 import { packPieces, unpackPieces } from './content/piece-codec.ts';
 import type { Piece } from './content/pieces.ts';
 import type { HeldDirectories } from './held/held-record.ts';
@@ -43,6 +49,8 @@ export interface ShardVolumeRecord extends VolumeUse {
   readonly isExclusive: boolean;
   /** None while the volume is held exclusively as a whole. */
   readonly heldDirectories: readonly HeldDirectories[];
+  /** What no host caches, likewise none then: uncached.ts. */
+  readonly uncached: readonly UncachedPart[];
   /**
    * Cuts whose regions were deleted while the volume, or a part of it, was held exclusively. An inode without the cut must not be
    * put beside a region from before: what was cut off would be there again.
@@ -67,9 +75,6 @@ export interface ShardVolumeRecord extends VolumeUse {
   readonly trashTurn: number;
 }
 
-/** A volume that was never in the trash. */
-const NEVER_TRASHED = { isTrashed: false, trashTurn: 0 } as const;
-
 /** What all volumes begin with that are neither clones nor trees of rollbacks. */
 export const NEW_VOLUME = {
   generation: 1,
@@ -81,6 +86,7 @@ export const NEW_VOLUME = {
   holders: [],
   isExclusive: false,
   heldDirectories: [],
+  uncached: [],
   finishedCuts: 0,
   baseVolume: 0 as VolumeNumber,
   baseGeneration: 0,
@@ -89,7 +95,8 @@ export const NEW_VOLUME = {
   home: 0 as VolumeNumber,
   isClosed: false,
   isRemoteBase: false,
-  ...NEVER_TRASHED,
+  isTrashed: false,
+  trashTurn: 0,
   ...FOR_MANY_HOSTS,
   displaced: [],
 } as const;
@@ -109,6 +116,7 @@ export const VOLUME = recordType<ShardVolumeRecord>('volume', {
   holders: { short: 'h', absent: [] },
   isExclusive: { short: 'ex', absent: false },
   heldDirectories: { short: 'hd', absent: [] },
+  uncached: { short: 'uc', absent: [] },
   finishedCuts: { short: 'fc', absent: 0 },
   baseVolume: { short: 'bv', absent: 0 as VolumeNumber },
   baseGeneration: { short: 'bg', absent: 0 },

@@ -232,6 +232,8 @@ const OPERATIONS: {
   'enter-volume': { of: session },
   'leave-volume': {},
   'use-alone': {},
+  'stop-caching': { ino, isTree: optional(flag) },
+  'resume-caching': { ino },
   'destroy-volume': { force: flag, turn: optional(quota) },
   'trash-volume': { force: flag, turn: quota },
   'untrash-volume': { name: latin1(LIMITS.volumeNameBytesMax), turn: quota },

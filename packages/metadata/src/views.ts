@@ -35,6 +35,7 @@ import { storedBytes } from './stored-bytes.ts';
 import { Transaction } from './transaction.ts';
 import { checkReachable } from './trash.ts';
 import { checkFence, presentTree, treeAt } from './trees.ts';
+import { withCaching } from './uncached.ts';
 import { checkView } from './validate.ts';
 import type { ViewRequest } from './view-request.ts';
 import { volumeChunks } from './volume-chunks.ts';
@@ -204,7 +205,7 @@ function answerOf(
     case 'lookup':
       return lookup(context, wanted);
     case 'attributes':
-      return { attributes: attributesOf(inodeOf(context, wanted.ino)) };
+      return { attributes: withCaching(context, attributesOf(inodeOf(context, wanted.ino))) };
     case 'read-directory':
       return listEntries(state, context, wanted);
     case 'read-link':
@@ -257,7 +258,7 @@ function lookup(context: Context, { parent, name }: Of<'lookup'>): Answer<'looku
   directoryOf(context, parent);
   checkName(name);
   const entry = entryOf(context, { parent, name });
-  return { attributes: attributesOf(inodeOf(context, entry.ino)) };
+  return { attributes: withCaching(context, attributesOf(inodeOf(context, entry.ino))) };
 }
 
 function readLink(context: Context, { ino }: Of<'read-link'>): Answer<'read-link'> {
@@ -286,7 +287,7 @@ function extents(context: Context, { ino, offset, length }: Of<'extents'>): Answ
     offset >= to
       ? []
       : extentsBetween(transaction, { volume, inode: inode.record }, { from: offset, to });
-  return { attributes: attributesOf(inode), extents: found, contentVersion };
+  return { attributes: withCaching(context, attributesOf(inode)), extents: found, contentVersion };
 }
 
 function space(context: Context): Answer<'space'> {

@@ -28,4 +28,6 @@ export interface Attributes {
   readonly acls?: number;
   /** Whether it has extended attributes, ACLs among them; absent: none. */
   readonly hasXattrs?: true;
+  /** Other hosts change it without a recall: nothing of it may be cached, nor its name, nor that a name is absent in it. */
+  readonly isUncached?: true;
 }

@@ -256,10 +256,10 @@ export interface FileSystem {
    */
   resumed(isUnderWay: (requestId: number) => boolean): void;
   /**
-   * Whether what is read of a volume now may be cached until {@link onInvalidate} tells otherwise; of a
+   * Whether what is read of an inode now may be cached until {@link onInvalidate} tells otherwise; of a
    * snapshot always.
    */
-  isCached(volume: VolumeNumber): boolean;
+  isCached(node: NodeReference): boolean;
   /** What the kernel may cache must be dropped: the mount invalidates and then resolves. Asynchronous by nature (fuse.md: never before a reply). */
   onInvalidate(listener: (what: Invalidation) => Promise<void>): void;
   /**

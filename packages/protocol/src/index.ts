@@ -27,6 +27,7 @@ export * from './single-host.ts';
 export * from './snapshot-names.ts';
 export { bytesText, countText, durationText } from './texts.ts';
 export * from './trash.ts';
+export * from './uncached.ts';
 export * from './versions.ts';
 export * from './views.ts';
 export { checkVolumeName } from './volume-names.ts';

@@ -73,6 +73,8 @@ export const LIMITS = {
   delegationHoldersMax: 64,
   /** Directories of one volume that a session holds by themselves: all are in one record. */
   heldDirectoriesMax: 16,
+  /** Files, directories and trees of one volume that no host caches: all are in one record. */
+  uncachedPartsMax: 32,
   /** Ended sessions that a shard remembers, so that a late command cannot revive one. */
   sessionsEndedMax: 65_536,
   /** Locks on one inode, of both families: they are one record. */

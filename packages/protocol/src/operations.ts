@@ -6,6 +6,7 @@ import type { LockRequest } from './lock-request.ts';
 import type { HeldSnapshot, RemoteCloneOperation } from './remote-clones.ts';
 import type { UseOperation } from './single-host.ts';
 import type { TrashOperation } from './trash.ts';
+import type { UncachedOperation } from './uncached.ts';
 
 /** A time stamp given by the caller, or the command's own time. */
 export type TimeStamp = bigint | 'now';
@@ -229,6 +230,7 @@ export type Operation =
   | { readonly op: 'remove-xattr'; readonly ino: InodeNumber; readonly name: string }
   | AccessOperation
   | UseOperation
+  | UncachedOperation
   /**
    * Never waits: EAGAIN with the holder in detail (`session`, `lock`) when it conflicts. As in
    * flock(2), a refused conversion of a flock has given up the lock held before.
@@ -408,6 +410,8 @@ export interface OperationAnswer {
     readonly directories?: readonly InodeNumber[];
     /** Added by the leader: other sessions have one too. */
     readonly isShared?: boolean;
+    /** Some answers may say `isUncached` while it lasts. */
+    readonly hasUncached?: boolean;
   };
   /** Added by the leader to a change of files: the {@link placeOf} of what other sessions have changed just now. */
   readonly othersAt?: readonly InodeNumber[];

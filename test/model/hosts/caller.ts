@@ -24,6 +24,9 @@ const LOOK_AGAIN_MS = 200;
 const WORK_CALLS = 24;
 const WORK_PAUSE_MS = 500;
 const LOG_PAUSE_MS = 400;
+/** The same in a directory that all hosts change: enough for it to become uncached, and for the rest to be cached again. */
+const SHARED_CALLS = 120;
+const SHARED_PAUSE_MS = 120;
 
 /** What {@link Caller} works with. */
 export interface CallerOptions {
@@ -91,6 +94,37 @@ export class Caller {
       if (file !== undefined) await this.#write(file, { append: false });
       if (call >= WORK_CALLS - 6 && random.chance(0.4)) await this.act();
     }
+  }
+
+  /** Keeps using a directory that all hosts change, as an application does with its uploads, and looks beside it. */
+  async share(): Promise<void> {
+    const { random } = this.#options;
+    const top = { parent: 1, name: 'a' };
+    await this.#names({ op: 'create', ...top, kind: 'directory' });
+    await this.#names({ op: 'create', parent: 1, name: 'b', kind: 'file' });
+    const parent = Number(await this.#names({ op: 'lookup', ...top }));
+    const inside = (): Place => ({ parent, name: random.pick(NAMES) });
+    for (let call = 0; call < SHARED_CALLS && !Number.isNaN(parent); call += 1) {
+      await pause(random.around(SHARED_PAUSE_MS));
+      const lot = random.unit();
+      const file = this.#open.at(-1);
+      const beside = { parent: 1, name: random.pick(NAMES.slice(1)) };
+      if (lot < 0.005) await this.#names({ op: 'rename', ...beside, to: inside() });
+      else if (lot < 0.01) await this.#names({ op: 'rename', ...inside(), to: beside });
+      else if (lot < 0.25) await this.#names({ op: 'lookup', ...beside });
+      else if (lot < 0.35 || file === undefined) await this.#openOne(inside());
+      else if (lot < 0.6) await this.#content(file);
+      else await this.#names(this.#callIn(inside));
+    }
+  }
+
+  /** A call on names of files in one directory. */
+  #callIn(place: () => Place): NameCall {
+    const lot = this.#options.random.between(0, 9);
+    if (lot < 3) return { op: 'create', ...place(), kind: 'file' };
+    if (lot < 4) return { op: 'unlink', ...place() };
+    if (lot < 5) return { op: 'rename', ...place(), to: place() };
+    return lot < 6 ? { op: 'list', parent: place().parent } : { op: 'lookup', ...place() };
   }
 
   /** Lists the directory that is for all and looks at what it has. */

@@ -11,6 +11,9 @@ const FOUND_WITHIN = 60;
 /** In which much is synced that the shard does not have yet. */
 const TURNS_AND_CUTS = { turnMs: 3_000, cutEveryMs: 3_000 };
 
+/** Seldom enough for hosts to get delegations in between. */
+const UNCACHED = { uncacheEveryMs: 3_000 };
+
 async function expectOrder(faults: Faults): Promise<void> {
   for (let seed = SEED; seed < SEED + RUNS; seed += 1)
     expect(await useAtRandom(seed, faults), `HOLDFAST_SEED=${seed}`).toBeUndefined();
@@ -35,6 +38,14 @@ describe('hosts that use one volume at random have one order that explains every
     await expectOrder({ ...NO_FAULTS, cutEveryMs: 3_000 });
   });
 
+  it('while all keep changing one directory', async () => {
+    await expectOrder({ ...NO_FAULTS, isShared: true });
+  });
+
+  it('while parts of the volume are uncached, and leaders and mount daemons change', async () => {
+    await expectOrder({ ...NO_FAULTS, ...UNCACHED, leaderEveryMs: 10_000, killEveryMs: 10_000 });
+  });
+
   it('while each has the volume to itself for some seconds, and is cut off or killed', async () => {
     await expectOrder({ ...NO_FAULTS, ...TURNS_AND_CUTS, killEveryMs: 2_000 });
   });
@@ -52,7 +63,7 @@ describe('the search for that order finds out', { timeout: 0 }, () => {
   });
 
   it('when the kernel does', async () => {
-    await expectFound('keeps-in-kernel');
+    await expectFound('keeps-in-kernel', { isShared: true });
   });
 
   it('when what was synced is not taken from the intent logs', async () => {

@@ -36,6 +36,11 @@ export class KnownInodes {
     return [ROOT, ...all.slice(-count)];
   }
 
+  /** The same of all kinds. */
+  newest(count: number): readonly number[] {
+    return [ROOT, ...[...this.#kinds.keys()].slice(-count)];
+  }
+
   /** The session has ended. */
   forget(): void {
     this.#made.length = 0;

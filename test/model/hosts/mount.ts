@@ -100,7 +100,6 @@ export class Mount {
       policyOf: async () => POLICY,
       lengths: log.chunkLengths,
     });
-    const isCached = (): boolean => this.#cluster.isCached(VOLUME);
     this.writeBehind = new WriteBehind({
       session,
       log,
@@ -108,7 +107,7 @@ export class Mount {
       runBytesMin: random.chance(0.5) ? 0 : undefined,
       intents: { call: this.wire.callPeer, votersOf: () => shard.peers },
       contents,
-      isCached,
+      isCached: () => this.#cluster.caching.hasDelegation(VOLUME),
       onLost: (volume) => void this.#cluster.voided(volume, 'session-ended'),
       nowNs: wallClockNs,
     });
@@ -121,7 +120,7 @@ export class Mount {
       data: new FileData({
         ...chunksHere,
         session: this.writeBehind,
-        isCached,
+        isCached: (node) => this.#cluster.isCached(node),
         refresh,
         // At random: files here are so small that no write would get a chunk of its own otherwise.
         isWrittenBehind: (volume) => contents.isWrittenBehind(volume) && random.chance(0.5),

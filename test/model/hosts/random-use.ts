@@ -2,7 +2,7 @@
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { PeerNumber } from '@holdfast/protocol';
+import type { InodeNumber, PeerNumber } from '@holdfast/protocol';
 import { Random } from '../../simulation/random.ts';
 import { Caller } from './caller.ts';
 import { ChunkRoom } from './chunk-room.ts';
@@ -27,14 +27,24 @@ export interface Faults {
   readonly killEveryMs: number;
   /** A host is cut off, for longer than its lease or not. */
   readonly cutEveryMs: number;
+  /** The leader has some part of the volume uncached, however it is used. */
+  readonly uncacheEveryMs: number;
   /** Only one host works at a time, for so long; 0: all do. */
   readonly turnMs: number;
+  /** At first all hosts keep changing one directory. */
+  readonly isShared?: boolean;
   /** What all hosts do wrong. */
   readonly mistake?: Mistake;
 }
 
 /** Nothing goes wrong. */
-export const NO_FAULTS: Faults = { leaderEveryMs: 0, killEveryMs: 0, cutEveryMs: 0, turnMs: 0 };
+export const NO_FAULTS: Faults = {
+  leaderEveryMs: 0,
+  killEveryMs: 0,
+  cutEveryMs: 0,
+  uncacheEveryMs: 0,
+  turnMs: 0,
+};
 
 /** Runs one seed. Undefined when one order explains every answer; else where it ends. */
 export function useAtRandom(seed: number, faults = NO_FAULTS): Promise<string | undefined> {
@@ -112,13 +122,15 @@ class World {
       this.#every(faults.leaderEveryMs, () => this.#changeLeader()),
       this.#every(faults.killEveryMs, async () => this.#random.pick(this.#hosts).restart()),
       this.#every(faults.cutEveryMs, () => this.#cutOff(this.#random.pick(this.#hosts))),
+      this.#every(faults.uncacheEveryMs, () => this.#uncache()),
       this.#every(faults.turnMs, async () => {
         this.#host = (this.#host + 1) % HOSTS;
       }),
     ]);
     const tasks = this.#callers.slice(0, HOSTS);
     const lot = this.#random.unit();
-    if (lot < 0.4) await Promise.all(tasks.map((caller, host) => caller.moveIn(host)));
+    if (faults.isShared === true) await Promise.all(tasks.map((caller) => caller.share()));
+    else if (lot < 0.4) await Promise.all(tasks.map((caller, host) => caller.moveIn(host)));
     else if (lot < 0.7) await Promise.all(tasks.map((caller, host) => caller.keepLog(host)));
     await Promise.all(this.#callers.map((caller, number) => this.#work(caller, number % HOSTS)));
     this.#isOver = true;
@@ -155,6 +167,12 @@ class World {
     this.#shard.lead(0);
     await pause(this.#random.around(200));
     this.#shard.lead(this.#random.pick(this.#shard.peers));
+  }
+
+  async #uncache(): Promise<void> {
+    const known = this.#random.pick(this.#known);
+    const ino = this.#random.pick(known.newest(6)) as InodeNumber;
+    await this.#shard.run({ op: 'stop-caching', ino, isTree: this.#random.chance(0.3) });
   }
 
   async #cutOff(host: TestHost): Promise<void> {

@@ -5,6 +5,7 @@ import {
   encode,
   HoldfastError,
   INTERNAL_SESSION,
+  type Operation,
   type PeerNumber,
   type ShardId,
   type VolumeNumber,
@@ -97,6 +98,15 @@ export class TestShard {
     const service = this.#services[peer - 1];
     if (service === undefined || this.#leader !== peer) throw this.#notLeader();
     return service;
+  }
+
+  /** Has the leader do an operation of its own, if there is one and it can. */
+  async run(operation: Operation): Promise<void> {
+    try {
+      await this.service(this.#leader as PeerNumber).run(VOLUME, operation);
+    } catch (error) {
+      if (!(error instanceof HoldfastError)) throw error;
+    }
   }
 
   /** Another peer leads from now on, or none does. */

@@ -262,8 +262,7 @@ export class ClusterFileSystem implements FileSystem {
     context: RequestContext,
   ): Promise<readonly Uint8Array[]> {
     const volume = await this.#metadata.volume(node, context);
-    // Most programs read until they get nothing.
-    if (offset >= (this.#metadata.known(node.volume, node.ino)?.size ?? Infinity)) return [];
+    if (await this.#metadata.isBehindEnd(volume, { ino: node.ino, offset }, context)) return [];
     return this.#data.read(volume, node, offset, length, context);
   }
 
@@ -312,18 +311,14 @@ export class ClusterFileSystem implements FileSystem {
   }
 
   async allocate(node: NodeReference, options: Allocation, context: RequestContext): Promise<void> {
-    const operation = { op: 'fallocate', ino: node.ino } as const;
-    if (isOneStep(options)) {
-      await this.#change(node, { ...operation, ...options }, context);
-      return;
-    }
     const room = async (): Promise<number> => {
       const { freeBytes } = await this.space(node, context);
       return freeBytes + (await this.getAttributes(node, context)).attributes.allocatedBytes;
     };
-    const step = (part: Allocation): Promise<OperationAnswer> =>
-      this.#change(node, { ...operation, ...part }, this.#session.internalContext());
-    await allocateInSteps(options, { room, step }, context);
+    const step = (part: Allocation, by = this.#session.internalContext()): Promise<unknown> =>
+      this.#change(node, { op: 'fallocate', ino: node.ino, ...part }, by);
+    if (isOneStep(options)) await step(options, context);
+    else await allocateInSteps(options, { room, step }, context);
   }
 
   async seek(
@@ -404,8 +399,13 @@ export class ClusterFileSystem implements FileSystem {
     this.#session.resumed(isUnderWay);
   }
 
-  isCached(volume: VolumeNumber): boolean {
-    return this.#metadata.isCached(volume);
+  isCached(node: NodeReference): boolean {
+    return this.#metadata.isCached(node);
+  }
+
+  /** What may be cached, for who works beside the file system or watches it. */
+  get caching(): Pick<VolumeMetadata, 'hasDelegation' | 'uncachedAnswers'> {
+    return this.#metadata;
   }
 
   onInvalidate(listener: (what: Invalidation) => Promise<void>): void {

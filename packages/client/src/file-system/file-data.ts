@@ -52,8 +52,8 @@ export interface FileDataOptions {
   readonly session: Pick<Session, 'view'>;
   readonly sink: ChunkSink;
   readonly source: ChunkSource;
-  /** Whether what was learned of a volume may be cached now without asking. */
-  readonly isCached: (volume: VolumeNumber) => boolean;
+  /** Whether what was learned of a file may be cached now without asking. */
+  readonly isCached: (node: NodeReference) => boolean;
   /** Whether `session` answers questions about a volume by itself, without the shard. */
   readonly isHeld?: (volume: VolumeNumber) => boolean;
   /** Whether what is written to a file now is sent later, and the peers have room for it. */
@@ -70,7 +70,7 @@ export class FileData {
   readonly #session: Pick<Session, 'view'>;
   readonly #sink: ChunkSink;
   readonly #source: ChunkSource;
-  readonly #isCached: (volume: VolumeNumber) => boolean;
+  readonly #isCached: (node: NodeReference) => boolean;
   readonly #isHeld: FileDataOptions['isHeld'];
   readonly #isWrittenBehind: FileDataOptions['isWrittenBehind'];
   readonly #refresh: FileDataOptions['refresh'];
@@ -105,7 +105,7 @@ export class FileData {
     length: number,
     context: RequestContext,
   ): Promise<readonly Uint8Array[]> {
-    if (!this.#isCached(node.volume)) {
+    if (!this.#isCached(node)) {
       const pieces = await this.#readOnce(volume, node, offset, length, context);
       // Reading ahead costs the shard another question. So it is left out at the start of a file and at its end.
       if (offset > 0 && lengthOf(pieces) === length) this.#readAhead(volume, node, offset, length);
@@ -208,7 +208,7 @@ export class FileData {
     try {
       for (let at = from; at < to; at = windowEnd(at)) {
         const part = { from: at, to: Math.min(to, windowEnd(at)) };
-        const { size, extents } = this.#isCached(node.volume)
+        const { size, extents } = this.#isCached(node)
           ? (this.#extents.get(node, at) ?? (await this.#fetchWindow(volume, node, at, undefined)))
           : await this.#ask(volume, node, part, undefined);
         if (at >= size) return;

@@ -2,6 +2,7 @@
 
 import {
   type Attributes,
+  HoldfastError,
   type InodeNumber,
   LIMITS,
   type Operation,
@@ -20,6 +21,9 @@ const BOUND = { maxSize: KEPT_MAX, sizeCalculation: () => 1 };
 
 /** Entries of listings that are kept of one volume; with more of them all are dropped. */
 const LISTED_MAX = 8_192;
+
+/** Inodes of which it is remembered that they are uncached. */
+const UNCACHED_MAX = 4_096;
 
 /** In place of attributes that have changed. */
 const UNKNOWN = 'unknown';
@@ -59,6 +63,8 @@ export class MetadataCache {
   });
   /** Directories of which every name is known: made here, and followed since. */
   readonly #whole = new Set<InodeNumber>();
+  /** Inodes of which the last answer said `isUncached`. They may have become cached since. */
+  readonly #uncached = new LRUCache<InodeNumber, true>({ ...BOUND, maxSize: UNCACHED_MAX });
   /** Answers that hold until anything at all is changed, by what was asked; and the entries of their listings. */
   readonly #answers = new Map<string, unknown>();
   #listed = 0;
@@ -83,6 +89,17 @@ export class MetadataCache {
     return found === UNKNOWN ? undefined : found;
   }
 
+  /** Whether the last answer about an inode said that it may not be cached. */
+  wasUncached(ino: InodeNumber): boolean {
+    return this.#uncached.size > 0 && this.#uncached.get(ino) === true;
+  }
+
+  /** To be told of the attributes in each answer, whether they are kept or not. */
+  told({ ino, isUncached }: Attributes): void {
+    if (isUncached === true) this.#uncached.set(ino, true);
+    else if (this.#uncached.size > 0) this.#uncached.delete(ino);
+  }
+
   /** The inode under a name; 0: it is known that there is none. */
   inodeAt(name: Name): InodeNumber | 0 | undefined {
     const key = nameKey(name);
@@ -104,11 +121,11 @@ export class MetadataCache {
   async lookUp(
     name: Name,
     ask: () => Promise<Attributes | undefined>,
-    mayKeep: () => boolean,
+    mayKeep: (found: Attributes | undefined) => boolean,
   ): Promise<Attributes | undefined> {
     const isQuiet = this.#quiet();
     return this.#look(nameKey(name), ask, (found) => {
-      if (!mayKeep()) return;
+      if (!mayKeep(found) || found?.isUncached === true) return;
       this.#keepName(name, found?.ino ?? 0);
       // Which inode it would be was not known, so that no change of it could be told apart.
       if (found !== undefined && isQuiet()) this.#keepInode(found);
@@ -132,7 +149,7 @@ export class MetadataCache {
     return found as ViewAnswers[V['view']] | undefined;
   }
 
-  /** Asks for many at once; kept only when nothing at all has changed meanwhile. */
+  /** Asks for many at once, of a directory that is cached; kept only when nothing at all has changed meanwhile. */
   async lookAround<V extends View>(
     view: V,
     ask: () => Promise<ViewAnswers[V['view']]>,
@@ -143,13 +160,14 @@ export class MetadataCache {
     const answer = await ask();
     if (isQuiet() && mayKeep()) {
       const all = found(answer);
-      for (const [name, attributes] of all) {
+      const cached = all.filter(([, { isUncached }]) => isUncached !== true);
+      for (const [name, attributes] of cached) {
         this.#keepName(name, attributes.ino);
         this.#keepInode(attributes);
       }
       this.#listed += 1 + all.length;
       if (this.#listed > LISTED_MAX) this.#dropAnswers();
-      else this.#keepAnswer(view, answer);
+      else if (cached.length === all.length) this.#keepAnswer(view, answer);
     }
     return answer;
   }
@@ -196,6 +214,7 @@ export class MetadataCache {
     act: () => Promise<OperationAnswer>,
     mayKeep: () => boolean,
   ): Promise<OperationAnswer> {
+    if (this.#seemsUncached(operation)) return this.#changeUncached(act);
     this.#changes += 1;
     this.#dropAnswers();
     const writeSet = writeSetOf(operation, (name) => this.inodeAt(name));
@@ -217,6 +236,34 @@ export class MetadataCache {
       if (answer !== undefined && mayKeep()) this.#learn(operation, answer, alone);
       this.#dropUnknown(writeSet);
       if (operation.op === 'create' && --this.#creating === 0) this.#changedMeanwhile.clear();
+    }
+  }
+
+  /** Whether nothing that is kept here is expected to change. */
+  #seemsUncached(operation: Operation): boolean {
+    if (this.#uncached.size === 0) return false;
+    const { inos = [] } = writeSetOf(operation, (name) => this.inodeAt(name) ?? 0) ?? {};
+    return inos.length > 0 && inos.every((ino) => this.wasUncached(ino));
+  }
+
+  /**
+   * Else a host that keeps changing an uncached directory would cache nothing: no name there is known, so each removal could
+   * touch anything. The answer tells whether it was as expected.
+   */
+  async #changeUncached(act: () => Promise<OperationAnswer>): Promise<OperationAnswer> {
+    let isAsExpected = false;
+    try {
+      const answer = await act();
+      const { attributes, replaced, directories = [], created } = answer;
+      const changed = [...directories, created === true ? undefined : attributes, replaced];
+      isAsExpected =
+        attributes !== undefined && changed.every((one) => one === undefined || one.isUncached);
+      return answer;
+    } catch (error) {
+      isAsExpected = error instanceof HoldfastError && error.kind === 'refusal';
+      throw error;
+    } finally {
+      if (!isAsExpected) this.forget();
     }
   }
 
@@ -270,7 +317,7 @@ export class MetadataCache {
   #learn(operation: Operation, answer: OperationAnswer, alone: ReadonlySet<string>): void {
     const { attributes, replaced, directories = [] } = answer;
     for (const one of [...directories, attributes, replaced]) {
-      if (one === undefined) continue;
+      if (one === undefined || one.isUncached === true) continue;
       const isNew =
         operation.op === 'create' &&
         answer.created === true &&
@@ -280,8 +327,9 @@ export class MetadataCache {
       if (isNew || alone.has(inodeKey(one.ino))) this.#keepInode(one);
       if (isNew && one.kind === 'directory') this.#whole.add(one.ino);
     }
-    for (const [name, ino] of namesAfter(operation, answer)) {
-      if (alone.has(nameKey(name))) this.#keepName(name, ino);
+    for (const [name, named] of namesAfter(operation, answer)) {
+      const { isUncached } = named ?? directories.find(({ ino }) => ino === name.parent) ?? {};
+      if (isUncached !== true && alone.has(nameKey(name))) this.#keepName(name, named?.ino ?? 0);
     }
   }
 
@@ -293,7 +341,8 @@ export class MetadataCache {
   }
 
   #keepInode(attributes: Attributes): void {
-    const { ino, kind, nlink } = attributes;
+    const { ino, kind, nlink, isUncached } = attributes;
+    if (isUncached === true) return;
     if (kind === 'directory' && nlink === 0) this.#whole.delete(ino);
     this.#attributes.set(ino, attributes);
   }
@@ -307,6 +356,7 @@ export class MetadataCache {
     if (this.#attributes.size > 0) this.#attributes.clear();
     if (this.#names.size > 0) this.#names.clear();
     this.#whole.clear();
+    if (this.#uncached.size > 0) this.#uncached.clear();
     this.#dropAnswers();
     for (const looks of this.#looks.values()) for (const look of looks) look.isStale = true;
     for (const busy of this.#busy.values()) busy.isAlone = false;
@@ -314,27 +364,27 @@ export class MetadataCache {
   }
 }
 
-/** What the names of an operation that succeeded stand for now. */
+/** What the names of an operation that succeeded stand for now; undefined: for nothing. */
 function namesAfter(
   operation: Operation,
   { attributes, replaced, whiteout }: OperationAnswer,
-): readonly (readonly [Name, InodeNumber | 0])[] {
+): readonly (readonly [Name, Attributes | undefined])[] {
   if (attributes === undefined) return [];
   switch (operation.op) {
     case 'create':
     case 'link':
-      return [[operation, attributes.ino]];
+      return [[operation, attributes]];
     case 'unlink':
     case 'rmdir':
-      return [[operation, 0]];
+      return [[operation, undefined]];
     case 'rename': {
       const to = { parent: operation.newParent, name: operation.newName };
       // Two names of one inode both stay.
       const isSame = replaced?.ino === attributes.ino;
       const left = isSame || operation.flag === 'exchange' ? replaced : whiteout;
       return [
-        [operation, left?.ino ?? 0],
-        [to, attributes.ino],
+        [operation, left],
+        [to, attributes],
       ];
     }
     default:

@@ -47,6 +47,8 @@ export class VolumeMetadata {
   readonly #removing = new Set<VolumeNumber>();
   readonly #reopened = new Set<VolumeNumber>();
   readonly alone: VolumesAlone;
+  /** How many answers were about something that no host caches. */
+  uncachedAnswers = 0;
 
   /** `forget` drops what else was learned of a volume, in this process and in the kernel. */
   constructor(
@@ -151,9 +153,11 @@ export class VolumeMetadata {
         throw error;
       }
     };
-    const found =
-      known ?? (await this.#metadataCache.of(number).lookUp(name, ask, this.#mayKeep(number)));
-    if (found === undefined) throw this.#noSuchName(number, ticket);
+    const ofAbsence = this.#ticketIn(number, name.parent);
+    const mayKeep = (found: Attributes | undefined): boolean =>
+      this.#delegations.validMs(number, found === undefined ? ofAbsence : ticket) > 0;
+    const found = known ?? (await this.#metadataCache.of(number).lookUp(name, ask, mayKeep));
+    if (found === undefined) throw this.#noSuchName(number, ofAbsence);
     return this.answer(number, found, ticket);
   }
 
@@ -220,7 +224,7 @@ export class VolumeMetadata {
           listing.entries.map(
             ({ name, attributes }) => [{ parent: page.ino, name }, attributes] as const,
           ),
-        this.#mayKeep(number),
+        this.#mayKeep(number, this.#ticketIn(number, page.ino)),
       ));
     const listed = entries.map(({ attributes, name, cookie }) => {
       return { ...this.answer(number, attributes, ticket), name, cookie };
@@ -241,7 +245,8 @@ export class VolumeMetadata {
     const ask = (): Promise<{ parent: InodeNumber }> =>
       this.#session.view(addressOf(volume), view, signal);
     const cache = this.#metadataCache.of(number);
-    return (await cache.lookAround(view, ask, () => [], this.#mayKeep(number))).parent;
+    const mayKeep = this.#mayKeep(number, this.#ticketIn(number, ino));
+    return (await cache.lookAround(view, ask, () => [], mayKeep)).parent;
   }
 
   /** Has the shard apply an operation; what it may touch is not trusted from before until after. */
@@ -270,9 +275,19 @@ export class VolumeMetadata {
     return this.#delegations.ticket(volume);
   }
 
-  /** An answer that may be cached for as long as the volume is held. */
+  /** The same for answers that do not say themselves whether an inode is uncached. */
+  #ticketIn(volume: VolumeNumber, ino: InodeNumber): number {
+    return this.isCached({ volume, ino }) ? this.ticket(volume) : 0;
+  }
+
+  /** An answer that may be cached for as long as the volume is held, unless it says otherwise. */
   answer(volume: VolumeNumber, attributes: Attributes, ticket: number): NodeAnswer {
-    const validMs = this.#delegations.validMs(volume, ticket);
+    if (attributes.isUncached) {
+      this.uncachedAnswers += 1;
+      this.#delegations.foundUncached(volume);
+    }
+    if (this.#delegations.hasUncached(volume)) this.#held(volume)?.told(attributes);
+    const validMs = attributes.isUncached ? 0 : this.#delegations.validMs(volume, ticket);
     const node = { volume, ino: attributes.ino };
     return { node, attributes: this.#accessTimes.shown(volume, attributes), validMs };
   }
@@ -282,9 +297,28 @@ export class VolumeMetadata {
     return this.alone.has(await this.#volumes.byNumber(volume, signal));
   }
 
-  /** Whether what was learned of a volume may be cached now. */
-  isCached(volume: VolumeNumber): boolean {
+  /** Whether the delegation of a volume is held, and may be counted on now. */
+  hasDelegation(volume: VolumeNumber): boolean {
     return this.#delegations.validMs(volume) > 0;
+  }
+
+  /** Whether what is learned of an inode may be cached now. Beside uncached parts, only its attributes can tell. */
+  isCached({ volume, ino }: NodeReference): boolean {
+    if (!this.#delegations.hasUncached(volume)) return this.hasDelegation(volume);
+    return this.known(volume, ino) !== undefined;
+  }
+
+  /** Whether a read at an offset of a file is known to bring nothing. Most programs read until they get that. */
+  async isBehindEnd(
+    volume: VolumeRecord,
+    { ino, offset }: { readonly ino: InodeNumber; readonly offset: number },
+    context: RequestContext,
+  ): Promise<boolean> {
+    const cache = this.#held(volume.number);
+    // The kernel does not ask for the attributes of an open file, so it would never be found to be cached.
+    if (this.#delegations.hasUncached(volume.number) && cache?.wasUncached(ino) === false)
+      await this.lookAt(volume, ino, context);
+    return offset >= (this.known(volume.number, ino)?.size ?? Infinity);
   }
 
   /** Another session wants a volume of which we hold a delegation, or a directory of it that we hold exclusively. */
@@ -322,12 +356,11 @@ export class VolumeMetadata {
   }
 
   #held(volume: VolumeNumber): MetadataCache | undefined {
-    return this.isCached(volume) ? this.#metadataCache.of(volume) : undefined;
+    return this.hasDelegation(volume) ? this.#metadataCache.of(volume) : undefined;
   }
 
   /** To be taken before a question: whether its answer, once it is here, may be cached. */
-  #mayKeep(volume: VolumeNumber): () => boolean {
-    const ticket = this.#delegations.ticket(volume);
+  #mayKeep(volume: VolumeNumber, ticket = this.ticket(volume)): () => boolean {
     return () => this.#delegations.validMs(volume, ticket) > 0;
   }
 

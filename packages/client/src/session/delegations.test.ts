@@ -16,13 +16,16 @@ function bench() {
     forgotten: 0,
     silences: 0,
     givenBack: Promise.resolve(),
+    answered: Promise.resolve(),
   };
   let release: (() => void) | undefined;
   const delegations = new Delegations({
     acquire: async () => {
       events.push('acquire');
       if (world.fail) throw new HoldfastError('NO_QUORUM');
-      return { delegation: { granted: world.grant, isShared: world.isShared } };
+      const delegation = { granted: world.grant, isShared: world.isShared };
+      await world.answered;
+      return { delegation };
     },
     forget: (_, validMs) => {
       events.push('forget');
@@ -178,6 +181,32 @@ describe('delegations', () => {
     }
     delegations.used(VOLUME);
     expect(events).toEqual(['acquire']);
+  });
+
+  it('are asked for at once when a part of the volume is first found uncached', async () => {
+    const { delegations, world, events, settle } = bench();
+    world.grant = false;
+    for (const _ of ['refused', 'news', 'no news']) {
+      delegations.used(VOLUME);
+      await settle();
+      delegations.foundUncached(VOLUME);
+    }
+    expect(events).toEqual(['acquire', 'acquire']);
+  });
+
+  it('are not taken for granted by a late answer about one that was given back', async () => {
+    const { delegations, world, settle, forgotten } = bench();
+    const late = Promise.withResolvers<void>();
+    world.answered = late.promise;
+    delegations.used(VOLUME);
+    delegations.recalled(VOLUME);
+    await forgotten();
+    world.now += 5_000;
+    world.answered = new Promise(() => {});
+    delegations.used(VOLUME);
+    late.resolve();
+    await settle();
+    expect(delegations.validMs(VOLUME)).toBe(0);
   });
 
   it('are not trusted when none is granted or the cluster does not answer', async () => {

@@ -32,12 +32,14 @@ interface Hold {
   askAtMs: number;
   coolMs: number;
   heldAtMs: number;
-  /** Different for each time that it was granted. */
+  /** Different for each time that it was asked for. */
   number: number;
   /** Of the session, when it was asked for. */
   silences: number;
   /** Another session had one first, and may still have it. */
   isShared: boolean;
+  /** Parts of the volume may not be cached all the same. */
+  hasUncached: boolean;
   /** A recall has come since it was last given back. The shard may be waiting anew, so it is given back once more. */
   isWanted: boolean;
 }
@@ -71,7 +73,7 @@ export interface DelegationsOptions {
 export class Delegations {
   readonly #options: DelegationsOptions;
   readonly #holds = new Map<VolumeNumber, Hold>();
-  #grants = 0;
+  #asks = 0;
   /** Until then the kernel may have what an earlier process told it. */
   readonly #inheritedUntilMs: number;
 
@@ -108,6 +110,20 @@ export class Delegations {
     if (this.#isDoubtful(volume, hold)) return 0;
     const leftMs = this.#options.trustedUntilMs(volume) - this.#options.nowMs();
     return Math.max(0, Math.min(this.#longestMs(hold), leftMs));
+  }
+
+  /** Whether answers may say `isUncached` under the present delegation. */
+  hasUncached(volume: VolumeNumber): boolean {
+    return this.#holds.get(volume)?.hasUncached === true;
+  }
+
+  /** An answer has said `isUncached`. If that is news, the recalls that made the pause long are over. */
+  foundUncached(volume: VolumeNumber): void {
+    const hold = this.#of(volume);
+    if (hold.hasUncached || hold.state !== 'none') return;
+    hold.hasUncached = true;
+    hold.coolMs = COOL_MS_MIN;
+    hold.askAtMs = 0;
   }
 
   /** Whether the shard may have taken it back, without a word. */
@@ -159,17 +175,21 @@ export class Delegations {
 
   async #acquire(volume: VolumeNumber, hold: Hold): Promise<void> {
     hold.silences = this.#options.silences(volume);
+    const number = ++this.#asks;
+    hold.number = number;
+    // It may be recalled before the answer comes, and even be asked for anew.
+    const isAwaited = (): boolean => hold.state === 'acquiring' && hold.number === number;
     try {
       const { delegation } = await this.#options.acquire(volume);
-      if (hold.state !== 'acquiring') return; // recalled before the answer came
+      if (!isAwaited()) return;
       const now = this.#options.nowMs();
       hold.state = delegation?.granted === true ? 'held' : 'none';
       hold.heldAtMs = now;
       hold.isShared = delegation?.isShared === true;
-      hold.number = ++this.#grants;
+      if (hold.state === 'held') hold.hasUncached = delegation?.hasUncached === true;
       hold.askAtMs = now + hold.coolMs;
     } catch (error) {
-      if (hold.state === 'acquiring') hold.state = 'none';
+      if (isAwaited()) hold.state = 'none';
       hold.askAtMs = this.#options.nowMs() + hold.coolMs;
       if (!(error instanceof HoldfastError)) throw error;
     }
@@ -202,6 +222,7 @@ export class Delegations {
         number: 0,
         silences: 0,
         isShared: false,
+        hasUncached: false,
         isWanted: false,
       };
       this.#holds.set(volume, hold);

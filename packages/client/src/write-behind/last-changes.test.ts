@@ -27,3 +27,15 @@ it('wishes for a directory that was just made, and not for the one in which it l
   changes.add(mkdir, { attributes: { ino: made } as Attributes });
   expect(changes.takeWish()).toEqual({ around: made });
 });
+
+it('wishes for a place in an uncached part only when it keeps to that place', () => {
+  const changes = new LastChanges();
+  const unlinkIn = (parent: number): unknown => {
+    const directories = [{ isUncached: true } as Attributes];
+    changes.add({ op: 'unlink', parent: parent as InodeNumber, name: 'a' }, { directories });
+    return changes.takeWish();
+  };
+  for (let i = 0; i < 100; i++) expect(unlinkIn(10 + (i % 8))).toBeUndefined();
+  for (let i = 0; i < 14; i++) expect(unlinkIn(2 + (i % 2))).toBeUndefined();
+  expect(unlinkIn(2)).toEqual({ around: 2 });
+});

@@ -9,9 +9,11 @@ import {
   HoldfastError,
   type InodeNumber,
   LIMITS,
+  mayBeSentLater,
   type Operation,
   ROOT_INODE,
   type SessionId,
+  type UncachedPart,
   type View,
 } from '@holdfast/protocol';
 import { type Context, changeVolume, type InVolume, volumeOf } from '../context.ts';
@@ -20,6 +22,7 @@ import { inodeKey, ordinalKey } from '../keys.ts';
 import { isOpen } from '../open-sessions.ts';
 import { INODE, type InodeRecord } from '../records.ts';
 import { SESSION_ID } from '../shard-records.ts';
+import { partWith } from '../uncached.ts';
 import type { HeldDirectories } from './held-record.ts';
 import { ownHold, type Visitor } from './own-hold.ts';
 import { newShare } from './quota-shares.ts';
@@ -122,6 +125,14 @@ export function isInOwnHold(context: Visitor, operation: Operation): boolean {
   return around.every((directory) => directory !== undefined);
 }
 
+/** Whether an operation changes files, and only such as no host caches. */
+export function isAllUncached(context: Visitor, operation: Operation): boolean {
+  if (volumeOf(context).uncached.length === 0 || !mayBeSentLater(operation)) return false;
+  const about = aboutOf(operation);
+  const isUncached = (ino: InodeNumber): boolean => partWith(context, ino) !== undefined;
+  return about !== undefined && inodesOf(context, about).every(isUncached);
+}
+
 /** The held directories that an operation moves or removes, by themselves or with one in which they lie. */
 function movedBy(
   context: InVolume,
@@ -180,6 +191,13 @@ export function checkNothingHeld(context: InVolume): void {
   refuse(context, held(context).flatMap(placesOf));
 }
 
+/** The same for what any session holds in a part of the volume. */
+export function checkHeldIn(context: InVolume, part: UncachedPart): void {
+  const isIn = ({ directory }: HeldPlace): boolean =>
+    partWith(context, directory, [part]) !== undefined;
+  refuse(context, held(context).flatMap(placesOf).filter(isIn));
+}
+
 /** What has to be given back before another session may see what a look asks for. */
 export function holdsToAsk(context: Visitor, wanted: View): readonly DirectoryHold[] {
   const places = held(context).flatMap(placesOf).filter(isOfOthers(context));
@@ -228,7 +246,7 @@ export function holdDirectory(
   const own = new Set([...beside, chosen]);
   if (own.size > LIMITS.heldDirectoriesMax || others.length >= LIMITS.delegationHoldersMax)
     return undefined;
-  if (isNew) checkCaches();
+  if (isNew && partWith(context, chosen) === undefined) checkCaches();
   const numbers = { next: nextInode, end: nextInode + NUMBERS };
   const bounds = Object.keys(share).length > 0 && { share };
   changeVolume(context, {
@@ -249,7 +267,7 @@ interface HoldWish {
 
 /**
  * Goes up from an inode as far as it can without taking in a directory that others hold or use. If they use even the inode's
- * own directory, it is that one all the same, or with `orFile` the file.
+ * own directory, it is that one all the same, or with `orFile` the file. It never takes in all of an uncached part.
  */
 function choose(context: Visitor, { around, shared, orFile }: HoldWish): InodeNumber | undefined {
   const way = [...wayUp(context, around)];
@@ -257,7 +275,8 @@ function choose(context: Visitor, { around, shared, orFile }: HoldWish): InodeNu
   const inside = holds.find(({ directory }) => way.includes(directory));
   if (inside !== undefined) return inside.holder === context.ordinal ? inside.directory : undefined;
   const ofOthers = holds.filter(isOfOthers(context)).map(({ directory }) => directory);
-  const aboveOthers = withAllAround(context, ofOthers);
+  const uncached = volumeOf(context).uncached.map(({ ino }) => ino);
+  const aboveOthers = withAllAround(context, [...ofOthers, ...uncached]);
   const aboveShared = withAllAround(context, shared);
   const free = way.filter(
     (ino) => !aboveOthers.has(ino) && (orFile || recordOf(context, ino)?.kind === 'directory'),

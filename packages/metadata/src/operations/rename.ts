@@ -25,6 +25,7 @@ import {
   inodeOf,
   namedDirectoryOf,
 } from '../inodes.ts';
+import { keepingCached } from '../uncached.ts';
 import { create, dropLink } from './names.ts';
 
 /** The two names of a rename and the inode under the old one. */
@@ -92,7 +93,8 @@ function moved(context: Context, { ino, record }: Inode, parent: InodeNumber): I
   const ctimeNs = context.nowNs;
   // Of several names none says where it is.
   const isNamedOnce = record.kind === 'directory' || record.nlink === 1;
-  return changeInode(context, ino, { ctimeNs, parent: isNamedOnce ? parent : (0 as InodeNumber) });
+  const change = { ctimeNs, parent: isNamedOnce ? parent : (0 as InodeNumber) };
+  return keepingCached(context, ino, () => changeInode(context, ino, change));
 }
 
 function exchange(context: Context, { from, to, source }: Move, target: Inode): OperationAnswer {

@@ -77,6 +77,7 @@ export function rollbackVolume(
     holders: [],
     isExclusive: false,
     heldDirectories: [],
+    uncached: [],
     finishedCuts: 0,
     baseVolume: base,
     baseGeneration: generation,

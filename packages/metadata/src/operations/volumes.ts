@@ -161,13 +161,13 @@ export function acquireDelegation(
   const { ordinal } = context;
   if (ordinal === 0) throw new HoldfastError('FORBIDDEN', 'only a session holds a delegation');
   if (!mayCache(context)) return { delegation: { granted: false } };
-  const { holders: held, isExclusive } = volumeOf(context);
+  const { holders: held, isExclusive, uncached } = volumeOf(context);
   const others = held.filter((other) => other !== ordinal && isOpen(context, other));
   if (exclusive === true) {
     // A batch must not wait for another shard.
     if (context.transaction.restsOnPart(context.volume)) return { delegation: { granted: false } };
     if (around === undefined) {
-      const granted = others.length === 0 && !isHeldByOthers(context);
+      const granted = others.length === 0 && !isHeldByOthers(context) && uncached.length === 0;
       if (granted)
         changeVolume(context, { holders: [ordinal], isExclusive: true, heldDirectories: [] });
       return { delegation: { granted } };
@@ -176,13 +176,14 @@ export function acquireDelegation(
     const directories = holdDirectory(context, wish, () => checkDelegation(context));
     return { delegation: directories ? { granted: true, directories } : { granted: false } };
   }
+  const delegation = { granted: true, ...(uncached.length > 0 && { hasUncached: true }) };
   if (held.includes(ordinal)) {
     if (isExclusive && exclusive === false) changeVolume(context, { isExclusive: false });
-    return { delegation: { granted: true } };
+    return { delegation };
   }
   if (others.length >= LIMITS.delegationHoldersMax) return { delegation: { granted: false } };
   changeVolume(context, { holders: [...others, ordinal], isExclusive: false });
-  return { delegation: { granted: true } };
+  return { delegation };
 }
 
 /** Gives a session's delegation back, the sender's own by default; without effect when it holds none. */

@@ -2,7 +2,7 @@
 import type { LeaderChange, ShardCallOptions, ShardHost } from '@holdfast/consensus';
 import {
   BaseMemory,
-  delegationsOf,
+  changesUncached,
   exclusiveHolderOf,
   type FreedPlace,
   holdsInTheWay,
@@ -36,6 +36,7 @@ import {
 import { type InlineDestination, InlineMover } from '../inline/inline-mover.ts';
 import { BaseCopier } from './base-copier.ts';
 import { DelegationRecalls, type Recallable } from './delegations.ts';
+import { withHints } from './hints.ts';
 import { Housekeeping } from './housekeeping.ts';
 import { LockWaits } from './lock-waits.ts';
 import { toldAsOutage } from './look-at-base.ts';
@@ -52,6 +53,7 @@ import { type SessionChannel, SessionLeases, SWEEP_MS } from './sessions.ts';
 import type { VolumeShard } from './shard.ts';
 import { waitUntilLeft } from './single-host.ts';
 import { takesRoom } from './takes-room.ts';
+import { UncachedParts } from './uncached-parts.ts';
 
 /** Options of {@link VolumeService}. */
 export interface VolumeServiceOptions {
@@ -92,6 +94,7 @@ export class VolumeService {
   readonly leases: SessionLeases;
   readonly #recalls: DelegationRecalls;
   readonly #writers = new RecentWriters(() => this.#now());
+  readonly #uncached: UncachedParts;
   readonly #questions: SessionQuestions;
   readonly #replay: ReplayOptions;
   readonly #lockWaits: LockWaits;
@@ -128,6 +131,7 @@ export class VolumeService {
       ...(leaseMs !== undefined && { leaseMs }),
     });
     this.#recalls = new DelegationRecalls((session, what) => this.#recall(session, what));
+    this.#uncached = new UncachedParts({ state, run: this.run.bind(this), nowMs: this.#now });
     this.#questions = new SessionQuestions((session, notice) =>
       this.leases.notify(session, notice),
     );
@@ -208,6 +212,7 @@ export class VolumeService {
     clearInterval(this.#sweeping);
     this.leases.resign();
     this.#recalls.release();
+    this.#uncached.forget();
     this.#questions.release();
     this.#lockWaits.release();
     void this.#housekeeping.stop();
@@ -271,26 +276,18 @@ export class VolumeService {
     // Else one that changes could wait for ever, while ever more hosts begin to look.
     const { operation } = command;
     const isWanted = this.#recalls.isWanted(command.volume);
+    const sources = { state: this.#shard.state, writers: this.#writers };
     if (operation.op === 'acquire-delegation' && operation.exclusive === true)
-      return this.#withHints(command, await this.#acquireAlone(command, { isWanted, signal }));
+      return withHints(sources, command, await this.#acquireAlone(command, { isWanted, signal }));
     const isToCache = operation.op === 'acquire-delegation' && operation.exclusive !== false;
     if (isToCache && (isWanted || this.#writers.isBesideAnother(command))) return NOT_GRANTED;
     const waitMs = operation.op === 'attach-volume' ? ATTACH_WAIT_MS : undefined;
+    if (isLeader) this.#uncached.changed(command);
+    const result = () => this.#execute(command, data, { signal, waitMs });
+    // It disturbs nobody.
+    if (isLeader && changesUncached(this.#shard.state, command)) return result();
     this.#writers.note(command);
-    const result = this.#execute(command, data, { signal, waitMs });
-    return this.#withHints(command, await result.finally(() => this.#writers.note(command)));
-  }
-
-  /** Adds to an answer what the session should know of others. Nothing that is promised rests on it. */
-  #withHints(command: Command, result: CommandResult): CommandResult {
-    if (!result.ok) return result;
-    const { answer } = result;
-    const { delegation } = answer;
-    if (delegation?.directories !== undefined) this.#writers.movedOn(command);
-    else if (delegation?.granted === true && delegationsOf(this.#shard.state, command.volume) > 1)
-      return { ok: true, answer: { ...answer, delegation: { ...delegation, isShared: true } } };
-    const othersAt = this.#writers.othersAt(command);
-    return othersAt.length === 0 ? result : { ok: true, answer: { ...answer, othersAt } };
+    return withHints(sources, command, await result().finally(() => this.#writers.note(command)));
   }
 
   /**
@@ -368,6 +365,7 @@ export class VolumeService {
     const { volume, session, view } = call;
     const answer = await this.#retryAfterRecall({ volume, signal }, async () => {
       await this.#options.host.readBarrier(this.#id, signal === undefined ? {} : { signal });
+      this.#uncached.looked(volume, session, view);
       const writer = writerToAsk(this.#shard.state, call);
       if (writer !== undefined)
         throw new HoldfastError('DELEGATED', undefined, { detail: { sessions: [writer] } });

@@ -19,7 +19,6 @@ import {
   SNAPSHOTS_INODE,
   SNAPSHOTS_NAME,
   type SpaceAnswer,
-  type VolumeNumber,
   type XattrOptions,
 } from '@holdfast/protocol';
 import { type ReadOnlyPlace, readOnly } from './read-only-place.ts';
@@ -331,8 +330,8 @@ export class BrowsableFileSystem implements FileSystem {
     this.#live.resumed(isUnderWay);
   }
 
-  isCached(volume: VolumeNumber): boolean {
-    return volume >= SNAPSHOT_NUMBERS_FROM || this.#live.isCached(volume);
+  isCached(node: NodeReference): boolean {
+    return node.volume >= SNAPSHOT_NUMBERS_FROM || this.#live.isCached(node);
   }
 
   onInvalidate(listener: (what: Invalidation) => Promise<void>): void {

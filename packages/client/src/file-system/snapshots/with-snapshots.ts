@@ -1,5 +1,5 @@
 /** Puts together the file system that shows `.snapshots` in each volume. */
-import type { FileSystem, VolumeNumber } from '@holdfast/protocol';
+import type { FileSystem, NodeReference } from '@holdfast/protocol';
 import type { Session } from '../../session/session.ts';
 import type { Volumes } from '../../volumes.ts';
 import { FileData, type FileDataOptions } from '../file-data.ts';
@@ -24,7 +24,7 @@ export interface WithSnapshotsOptions extends Pick<FileDataOptions, 'sink' | 'so
 export function withSnapshots(options: WithSnapshotsOptions): FileSystem {
   const { live, session, volumes, numbers, sink, source, nowMs } = options;
   const views = new SnapshotViews({ session, volumes, numbers, nowMs });
-  const isCached = (number: VolumeNumber): boolean => views.isTrusted(number);
+  const isCached = ({ volume }: NodeReference): boolean => views.isTrusted(volume);
   const data = new FileData({ session: views, sink, source, isCached });
   return new BrowsableFileSystem({
     live,

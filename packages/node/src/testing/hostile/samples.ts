@@ -45,6 +45,8 @@ const OPERATIONS: readonly object[] = [
   { op: 'enter-volume', of: SESSION },
   { op: 'leave-volume' },
   { op: 'use-alone' },
+  { op: 'stop-caching', ino: 1, isTree: true },
+  { op: 'resume-caching', ino: 1 },
   { op: 'acknowledge-rollback' },
   { op: 'close-session' },
   { op: 'init-volume', name: 'v', ...OWNER, ...QUOTAS },

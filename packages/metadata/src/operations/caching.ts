@@ -1,0 +1,30 @@
+/** Operations that say which parts of a volume no host caches: see uncached.ts. */
+import { LIMITS, type Operation, type OperationAnswer } from '@holdfast/protocol';
+import { type Context, changeVolume, volumeOf } from '../context.ts';
+import { checkHeldIn } from '../held/held-directories.ts';
+import { checkDelegation } from './volumes.ts';
+
+type Of<Name extends Operation['op']> = Extract<Operation, { op: Name }>;
+
+/** See the operation; likewise below. */
+export function stopCaching(
+  context: Context,
+  { ino, isTree }: Of<'stop-caching'>,
+): OperationAnswer {
+  const others = volumeOf(context).uncached.filter((part) => part.ino !== ino);
+  // Where an inode lies could not be told without asking another shard.
+  if (others.length >= LIMITS.uncachedPartsMax || context.transaction.restsOnPart(context.volume))
+    return {};
+  const part = { ino, ...(isTree === true && { isTree }) };
+  checkDelegation(context);
+  // A holder answers from its own copy of the volume's record, which would not have the part.
+  checkHeldIn(context, part);
+  changeVolume(context, { uncached: [...others, part] });
+  return {};
+}
+
+export function resumeCaching(context: Context, { ino }: Of<'resume-caching'>): OperationAnswer {
+  const uncached = volumeOf(context).uncached.filter((part) => part.ino !== ino);
+  changeVolume(context, { uncached });
+  return {};
+}

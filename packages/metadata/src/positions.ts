@@ -1,0 +1,52 @@
+/** Tells a leader where in a volume sessions are at work, and what of it is uncached. */
+import type { Command, InodeNumber, UncachedPart, VolumeNumber } from '@holdfast/protocol';
+import type { InVolume } from './context.ts';
+import { isAllUncached } from './held/held-directories.ts';
+import { volumeKey } from './keys.ts';
+import { VOLUME } from './records.ts';
+import type { StateReader } from './state.ts';
+import { Transaction } from './transaction.ts';
+import { presentTree } from './trees.ts';
+import { directoriesAbove, isDirectory, partWith } from './uncached.ts';
+
+/** Where an inode is. */
+export interface Position {
+  readonly ino: InodeNumber;
+  readonly isDirectory: boolean;
+  /** The directories in which it lies, the nearest first. */
+  readonly above: readonly InodeNumber[];
+  /** The uncached part that has it. */
+  readonly part: UncachedPart | undefined;
+}
+
+/** Undefined: there is no such volume, or some of its records are still in another shard. */
+function inVolume(state: StateReader, home: VolumeNumber): InVolume | undefined {
+  const transaction = new Transaction(state);
+  const volume = presentTree(transaction, home);
+  const isThere = home !== 0 && transaction.read(VOLUME, volumeKey(volume)) !== undefined;
+  return isThere && !transaction.restsOnPart(volume) ? { transaction, volume } : undefined;
+}
+
+/** The parts of a volume that no host caches. */
+export function uncachedPartsOf(state: StateReader, home: VolumeNumber): readonly UncachedPart[] {
+  const transaction = new Transaction(state);
+  return transaction.read(VOLUME, volumeKey(presentTree(transaction, home)))?.uncached ?? [];
+}
+
+/** Undefined for a volume that can have no uncached parts. */
+export function positionOf(
+  state: StateReader,
+  home: VolumeNumber,
+  ino: InodeNumber,
+): Position | undefined {
+  const context = inVolume(state, home);
+  if (context === undefined) return undefined;
+  const above = [...directoriesAbove(context, ino)];
+  return { ino, isDirectory: isDirectory(context, ino), above, part: partWith(context, ino) };
+}
+
+/** Whether a command would now change only what no host caches. */
+export function changesUncached(state: StateReader, { volume, operation }: Command): boolean {
+  const context = inVolume(state, volume);
+  return context !== undefined && isAllUncached({ ...context, ordinal: 0 }, operation);
+}

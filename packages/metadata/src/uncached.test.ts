@@ -1,0 +1,129 @@
+import {
+  INTERNAL_SESSION,
+  type InodeNumber,
+  LIMITS,
+  type Operation,
+  ROOT_INODE,
+  type SessionId,
+} from '@holdfast/protocol';
+import { beforeEach, describe, expect, it } from 'vitest';
+import { uncachedPartsOf } from './positions.ts';
+import { inlineExtent, TestShard } from './test-shard.ts';
+
+let shard: TestShard;
+let other: SessionId;
+/** `/top/file`, `/top/sub/deep` and `/beside`. */
+let top: InodeNumber;
+let file: InodeNumber;
+let sub: InodeNumber;
+let deep: InodeNumber;
+let beside: InodeNumber;
+
+beforeEach(() => {
+  shard = new TestShard();
+  other = shard.open(2);
+  top = shard.mkdir('top');
+  sub = shard.mkdir('sub', top);
+  file = shard.create('file', { parent: top }).ino;
+  deep = shard.create('deep', { parent: sub }).ino;
+  beside = shard.create('beside').ino;
+});
+
+const stop = (ino: InodeNumber, isTree = false): string =>
+  shard.code({ op: 'stop-caching', ino, isTree }, { session: INTERNAL_SESSION });
+const otherCaches = (): unknown =>
+  shard.do({ op: 'acquire-delegation' }, { session: other }).delegation;
+const hold = (around: InodeNumber): unknown =>
+  shard.do({ op: 'acquire-delegation', exclusive: true, around, orFile: true }).delegation;
+const chmod = (ino: InodeNumber): string => shard.code({ op: 'set-attributes', ino, mode: 1 });
+const parts = (): unknown => uncachedPartsOf(shard.state, shard.volume).map(({ ino }) => ino);
+
+function move(parent: InodeNumber, name: string, newParent: InodeNumber): Operation {
+  return { op: 'rename', parent, name, newParent, newName: 'moved', flag: 'replace' };
+}
+
+describe('an uncached part', () => {
+  it.each([
+    ['a file', () => stop(file), () => [file]],
+    ['a directory', () => stop(top), () => [top, file]],
+    ['a tree', () => stop(top, true), () => [top, file, sub, deep]],
+  ])('that is %s says so of just what is changed without a recall', async (_, act, expected) => {
+    act();
+    expect(otherCaches()).toEqual({ granted: true, hasUncached: true });
+    for (const ino of [ROOT_INODE, top, file, sub, deep, beside]) {
+      const isIn = expected().includes(ino);
+      expect((await shard.attributes(ino)).isUncached === true).toBe(isIn);
+      expect(chmod(ino)).toBe(isIn ? 'ok' : 'DELEGATED');
+    }
+  });
+
+  it('begins only when nobody has a delegation or holds some of it, and only by the leader', () => {
+    expect(shard.code({ op: 'stop-caching', ino: top })).toBe('FORBIDDEN');
+    expect(hold(top)).toMatchObject({ directories: [top] });
+    expect([stop(sub), stop(ROOT_INODE, true), stop(beside)]).toEqual([
+      'DELEGATED',
+      'DELEGATED',
+      'ok',
+    ]);
+    shard.do({ op: 'return-delegation', directory: top });
+    otherCaches();
+    expect(stop(top)).toBe('DELEGATED');
+  });
+
+  it('ends without a recall', () => {
+    stop(top);
+    otherCaches();
+    shard.internal({ op: 'resume-caching', ino: top });
+    expect(chmod(file)).toBe('DELEGATED');
+  });
+
+  it('keeps a file that has lost its name, but not one with two names', () => {
+    stop(top);
+    const second = shard.create('second', { parent: top }).ino;
+    otherCaches();
+    expect(shard.do({ op: 'unlink', parent: top, name: 'file' })).toMatchObject({
+      attributes: { isUncached: true },
+      directories: [{ isUncached: true }],
+    });
+    expect(shard.write(file, inlineExtent(0, 'a')).attributes?.isUncached).toBe(true);
+    shard.do({ op: 'link', ino: second, parent: top, name: 'link' });
+    expect(shard.code({ op: 'unlink', parent: top, name: 'link' })).toBe('DELEGATED');
+  });
+
+  it('ends when something that may be cached is moved into it', () => {
+    stop(top);
+    shard.do(move(top, 'file', top));
+    shard.do(move(top, 'moved', sub));
+    expect(parts()).toEqual([top]);
+    shard.do(move(sub, 'deep', top));
+    expect(parts()).toEqual([]);
+  });
+
+  it('likewise as a tree, by a directory that is uncached and has others that are not', () => {
+    const tree = shard.mkdir('tree');
+    stop(top);
+    stop(tree, true);
+    shard.do(move(ROOT_INODE, 'top', tree));
+    expect(parts()).toEqual([top]);
+  });
+
+  it('is not held as a whole; a file of it is, and nobody has to drop anything for that', () => {
+    stop(top);
+    expect(shard.do({ op: 'acquire-delegation', exclusive: true }).delegation?.granted).toBe(false);
+    otherCaches();
+    expect(hold(top)).toEqual({ granted: false });
+    expect(hold(file)).toEqual({ granted: true, directories: [file] });
+  });
+
+  it('is cached in snapshots', async () => {
+    stop(top);
+    const at = shard.do({ op: 'create-snapshot', name: 's' }).snapshot?.generation ?? 0;
+    const { attributes } = await shard.view({ view: 'attributes', ino: file, at });
+    expect(attributes.isUncached).toBeUndefined();
+  });
+
+  it('is one of a bounded number', () => {
+    for (let count = 0; count <= LIMITS.uncachedPartsMax; count++) stop(shard.mkdir(`${count}`));
+    expect(parts()).toHaveLength(LIMITS.uncachedPartsMax);
+  });
+});

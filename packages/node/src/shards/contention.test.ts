@@ -1,0 +1,108 @@
+import type { Position } from '@holdfast/metadata';
+import type { InodeNumber, SessionId, UncachedPart } from '@holdfast/protocol';
+import { beforeEach, describe, expect, it } from 'vitest';
+import {
+  Contention,
+  IN_A_ROW_MAX,
+  TREE_BRANCHES_MIN,
+  TURN_MS,
+  TURNS_TO_STOP,
+  WINDOW_MS,
+} from './contention.ts';
+
+const [A, B] = ['a', 'b'] as unknown as [SessionId, SessionId];
+const SITE = 2 as InodeNumber;
+const VAR = 3 as InodeNumber;
+const PART = { ino: VAR };
+
+const at = (isDirectory: boolean, ino: number, ...above: number[]): Position =>
+  ({ ino, isDirectory, above: [...above, SITE, 1], part: undefined }) as unknown as Position;
+const DIRECTORY = at(true, VAR);
+const file = (ino: number): Position => at(false, ino, VAR);
+
+let contention: Contention;
+let nowMs: number;
+
+beforeEach(() => {
+  contention = new Contention();
+  nowMs = 0;
+});
+
+/** Two sessions change something in turn, until something is to be uncached. */
+function inTurn(
+  count: number,
+  where: (index: number) => Position,
+  everyMs = TURN_MS,
+): UncachedPart | undefined {
+  for (let index = 0; index < count; index++) {
+    nowMs += everyMs;
+    const part = contention.changed(index % 2 === 0 ? A : B, where(index), nowMs);
+    if (part !== undefined) return part;
+  }
+  return undefined;
+}
+
+describe('what is to be uncached', () => {
+  it('is a directory that two hosts keep changing', () => {
+    expect(inTurn(TURNS_TO_STOP, () => DIRECTORY)).toBeUndefined();
+    expect(inTurn(1, () => DIRECTORY)).toEqual(PART);
+  });
+
+  it('is only the file when they keep changing one, else its directory', () => {
+    expect(inTurn(100, () => file(9))).toEqual({ ino: 9 });
+    expect(inTurn(100, (index) => file(10 + index))).toEqual(PART);
+  });
+
+  it('is the tree when they change many directories of it', () => {
+    const where = (index: number): Position => at(true, 100 + index, 10 + (index % 32), VAR);
+    expect(inTurn(100, where)).toEqual({ ino: VAR, isTree: true });
+  });
+
+  it('is nothing while each keeps to a few directories of its own, or they only share the root', () => {
+    const own = (index: number): Position => at(true, 10 + (index % (TREE_BRANCHES_MIN - 2)), VAR);
+    expect(inTurn(100, own)).toBeUndefined();
+    const inRoot = (index: number) => ({ ...at(true, 100 + index), above: [1 as InodeNumber] });
+    expect(inTurn(100, inRoot)).toBeUndefined();
+  });
+
+  it('is nothing after a short rush, or when changes are seldom', () => {
+    expect(inTurn(100, () => DIRECTORY, 10)).toBeUndefined();
+    nowMs += WINDOW_MS;
+    expect(inTurn(100, () => DIRECTORY, 1_500)).toBeUndefined();
+  });
+
+  it('is a directory that one host changes and another one watches, unless holding it serves better', () => {
+    const watched = (between: () => void): UncachedPart | undefined => {
+      contention = new Contention();
+      for (let turn = 0; turn < 100; turn++) {
+        contention.looked(B, DIRECTORY);
+        nowMs += TURN_MS;
+        const part = contention.changed(A, DIRECTORY, nowMs);
+        if (part !== undefined) return part;
+        between();
+      }
+      return undefined;
+    };
+    expect(watched(() => {})).toEqual(PART);
+    expect(watched(() => contention.held([VAR]))).toBeUndefined();
+  });
+});
+
+describe('what is uncached', () => {
+  const inside = { ...file(9), part: PART };
+  const isCalm = (): boolean => contention.calmAmong([PART], nowMs).length > 0;
+
+  it('stays so for a while with a new leader, and as long as hosts take turns', () => {
+    expect(isCalm()).toBe(false);
+    inTurn(100, () => inside);
+    expect(isCalm()).toBe(false);
+    nowMs += WINDOW_MS;
+    expect(isCalm()).toBe(true);
+  });
+
+  it('is cached again as soon as one host has it to itself', () => {
+    expect(isCalm()).toBe(false);
+    for (let change = 0; change < IN_A_ROW_MAX; change++) contention.changed(A, inside, nowMs);
+    expect(isCalm()).toBe(true);
+  });
+});

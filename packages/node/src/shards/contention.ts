@@ -1,0 +1,146 @@
+/** Finds the parts of a volume that hosts keep taking from each other, and that are better not cached at all. */
+import type { Position } from '@holdfast/metadata';
+import type { InodeNumber, SessionId, UncachedPart } from '@holdfast/protocol';
+import { LRUCache } from 'lru-cache';
+
+/**
+ * A turn is a change in a place that another session has used since the last turn. At most one is counted in so many
+ * milliseconds: tasks that start together collide often for a second, and then each has its own directory.
+ */
+export const TURN_MS = 200;
+/** Milliseconds for which turns count. */
+export const WINDOW_MS = 8_000;
+/** Turns after which a place is not cached any more. With fewer than one a second, caches are still worth their recalls. */
+export const TURNS_TO_STOP = 8;
+/** The same for a whole tree, and in how many of its directories' subtrees the changes must lie. */
+const TREE_TURNS_TO_STOP = 16;
+export const TREE_BRANCHES_MIN = 8;
+/** With fewer turns than this it is cached again. */
+const TURNS_TO_KEEP = 5;
+/** Changes of one session in a row that show it to be alone in a place: it should hold it. */
+export const IN_A_ROW_MAX = 128;
+/** Places that are watched; the longest unused is dropped first. */
+const PLACES_MAX = 1_024;
+
+/** What has lately happened in one place. */
+class Turns {
+  #atMs: number[] = [];
+  #user: SessionId | undefined;
+  #isShared = false;
+  #inARow = 0;
+  /** Of a tree: when there was last a change below each directory in its top. */
+  readonly branches = new Map<InodeNumber, number>();
+
+  used(session: SessionId): void {
+    if (this.#user === session) return;
+    this.#isShared = this.#user !== undefined;
+    this.#user = session;
+    this.#inARow = 0;
+  }
+
+  changed(session: SessionId, nowMs: number): void {
+    this.used(session);
+    this.#inARow += 1;
+    if (this.#inARow >= IN_A_ROW_MAX) this.reset();
+    if (!this.#isShared || nowMs - (this.#atMs.at(-1) ?? -TURN_MS) < TURN_MS) return;
+    this.#isShared = false;
+    this.#atMs.push(nowMs);
+  }
+
+  count(nowMs: number): number {
+    while ((this.#atMs[0] ?? nowMs) < nowMs - WINDOW_MS) this.#atMs.shift();
+    return this.#atMs.length;
+  }
+
+  /** Counts as contended for a whole window. */
+  fill(nowMs: number): this {
+    this.#atMs = Array.from({ length: TURNS_TO_KEEP }, () => nowMs);
+    return this;
+  }
+
+  reset(): void {
+    this.#atMs = [];
+  }
+}
+
+/** What the leader has seen of one volume. Nothing that is promised rests on it. All times are of a clock that never goes back. */
+export class Contention {
+  readonly #places = new LRUCache<string, Turns>({ maxSize: PLACES_MAX, sizeCalculation: () => 1 });
+  readonly #parts = new Map<InodeNumber, Turns>();
+
+  /** A session has asked the leader about an inode, or for a name in it. */
+  looked(session: SessionId, position: Position): void {
+    if (position.part !== undefined) this.#parts.get(position.part.ino)?.used(session);
+    else for (const ino of placesOf(position)) this.#places.peek(String(ino))?.used(session);
+  }
+
+  /** A session has the leader change an inode, or a name in it. Returns what should not be cached any more. */
+  changed(session: SessionId, position: Position, nowMs: number): UncachedPart | undefined {
+    if (position.part !== undefined) {
+      this.#parts.get(position.part.ino)?.changed(session, nowMs);
+      return undefined;
+    }
+    const [own = 0, ofParent = 0] = placesOf(position).map((ino) => {
+      const turns = this.#of(String(ino));
+      turns.changed(session, nowMs);
+      return turns.count(nowMs);
+    });
+    const tree = this.#changedBelow(session, position, nowMs);
+    if (tree !== undefined || Math.max(own, ofParent) < TURNS_TO_STOP) return tree;
+    // One busy file is no reason against those beside it.
+    const [parent = position.ino] = position.above;
+    this.#places.delete(String(position.isDirectory ? position.ino : parent));
+    return { ino: own >= TURNS_TO_STOP / 2 ? position.ino : parent };
+  }
+
+  /** The lowest directory below which hosts change many others, as in a cache. Never the root: that would leave nothing. */
+  #changedBelow(session: SessionId, position: Position, nowMs: number): UncachedPart | undefined {
+    const way = position.isDirectory ? [position.ino, ...position.above] : position.above;
+    let branch = way[0] as InodeNumber;
+    for (const ino of way.slice(1, -1)) {
+      const turns = this.#of(`below ${ino}`);
+      turns.changed(session, nowMs);
+      const { branches } = turns;
+      branches.delete(branch);
+      branches.set(branch, nowMs);
+      for (const [oldest, atMs] of branches)
+        if (branches.size > TREE_BRANCHES_MIN || nowMs - atMs > WINDOW_MS) branches.delete(oldest);
+      if (turns.count(nowMs) >= TREE_TURNS_TO_STOP && branches.size >= TREE_BRANCHES_MIN) {
+        for (const above of way) this.#places.delete(`below ${above}`);
+        return { ino, isTree: true };
+      }
+      branch = ino;
+    }
+    return undefined;
+  }
+
+  /** A session has made many changes in places that it holds. That serves it better, also when others look in now and then. */
+  held(places: Iterable<InodeNumber>): void {
+    for (const ino of places) this.#places.peek(String(ino))?.reset();
+  }
+
+  /** Of all parts that are uncached now, those that should be cached again. One that is new gets a whole window. */
+  calmAmong(parts: readonly UncachedPart[], nowMs: number): readonly UncachedPart[] {
+    for (const known of this.#parts.keys())
+      if (!parts.some(({ ino }) => ino === known)) this.#parts.delete(known);
+    return parts.filter(({ ino }) => {
+      const turns = this.#parts.get(ino) ?? new Turns().fill(nowMs);
+      this.#parts.set(ino, turns);
+      return turns.count(nowMs) < TURNS_TO_KEEP;
+    });
+  }
+
+  #of(key: string): Turns {
+    let turns = this.#places.get(key);
+    if (turns === undefined) {
+      turns = new Turns();
+      this.#places.set(key, turns);
+    }
+    return turns;
+  }
+}
+
+/** What is done to a file counts for its directory too. */
+function placesOf({ ino, isDirectory, above }: Position): readonly InodeNumber[] {
+  return isDirectory ? [ino] : [ino, ...above.slice(0, 1)];
+}

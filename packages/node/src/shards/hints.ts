@@ -1,0 +1,20 @@
+/** Adds to an answer what the session should know of others. Nothing that is promised rests on it. */
+import { delegationsOf, type StateReader } from '@holdfast/metadata';
+import type { Command, CommandResult } from '@holdfast/protocol';
+import type { RecentWriters } from './recent-writers.ts';
+
+/** The result with `delegation.isShared` or `othersAt`, where they apply. */
+export function withHints(
+  { state, writers }: { readonly state: StateReader; readonly writers: RecentWriters },
+  command: Command,
+  result: CommandResult,
+): CommandResult {
+  if (!result.ok) return result;
+  const { answer } = result;
+  const { delegation } = answer;
+  if (delegation?.directories !== undefined) writers.movedOn(command);
+  else if (delegation?.granted === true && delegationsOf(state, command.volume) > 1)
+    return { ok: true, answer: { ...answer, delegation: { ...delegation, isShared: true } } };
+  const othersAt = writers.othersAt(command);
+  return othersAt.length === 0 ? result : { ok: true, answer: { ...answer, othersAt } };
+}

@@ -1,0 +1,116 @@
+/** Has hosts stop caching what they keep taking from each other, and cache it again when that is over. */
+import { positionOf, type StateReader, uncachedPartsOf } from '@holdfast/metadata';
+import {
+  BESIDE_DELEGATION,
+  type Command,
+  HoldfastError,
+  type InodeNumber,
+  LIMITS,
+  mayBeSentLater,
+  type Operation,
+  placeOf,
+  type SessionId,
+  type View,
+  type VolumeNumber,
+} from '@holdfast/protocol';
+import { LRUCache } from 'lru-cache';
+import { Contention, IN_A_ROW_MAX, WINDOW_MS } from './contention.ts';
+
+/** Volumes that are watched; the longest unused is dropped first. */
+const VOLUMES_MAX = 256;
+
+/** What {@link UncachedParts} works with. */
+export interface UncachedPartsOptions {
+  readonly state: StateReader;
+  /** Applies an operation of the leader's own, after the recalls that it needs. */
+  readonly run: (volume: VolumeNumber, operation: Operation) => Promise<unknown>;
+  /** Milliseconds of a clock that never goes back. */
+  readonly nowMs: () => number;
+}
+
+interface Watched {
+  readonly contention: Contention;
+  changedAtMs: number;
+  /** An operation is under way: one at a time is enough, and each stop costs all hosts their caches. */
+  isBusy: boolean;
+}
+
+/** Acts only when a session uses the volume. What an idle volume leaves uncached costs nothing. */
+export class UncachedParts {
+  readonly #options: UncachedPartsOptions;
+  readonly #volumes = new LRUCache<VolumeNumber, Watched>({ max: VOLUMES_MAX });
+
+  constructor(options: UncachedPartsOptions) {
+    this.#options = options;
+  }
+
+  /** To be told of each look of a session. */
+  looked(volume: VolumeNumber, session: SessionId, view: View): void {
+    const ino = 'parent' in view ? view.parent : 'ino' in view ? view.ino : undefined;
+    if (ino === undefined || view.at !== undefined) return;
+    const { state, nowMs } = this.#options;
+    const isChanged = nowMs() - (this.#volumes.peek(volume)?.changedAtMs ?? -Infinity) < WINDOW_MS;
+    if (!isChanged && uncachedPartsOf(state, volume).length === 0) return;
+    const position = positionOf(state, volume, ino);
+    const watched = this.#reviewed(volume);
+    if (position !== undefined) watched.contention.looked(session, position);
+  }
+
+  /** To be told of each command when it comes. */
+  changed({ volume, session, operation }: Command): void {
+    if (operation.op === 'batch' && operation.steps.length >= IN_A_ROW_MAX / 2) {
+      const places = operation.steps.values().flatMap((step) => placesOf(step.operation));
+      this.#volumes.peek(volume)?.contention.held(places);
+    }
+    if (!mayBeSentLater(operation) || BESIDE_DELEGATION.has(operation.op)) return;
+    const { state, nowMs } = this.#options;
+    const watched = this.#reviewed(volume);
+    watched.changedAtMs = nowMs();
+    for (const ino of placesOf(operation)) {
+      const position = positionOf(state, volume, ino);
+      const part = position && watched.contention.changed(session, position, nowMs());
+      if (part !== undefined && uncachedPartsOf(state, volume).length < LIMITS.uncachedPartsMax)
+        this.#run(volume, watched, { op: 'stop-caching', ...part });
+    }
+  }
+
+  /** Leadership has ended. */
+  forget(): void {
+    this.#volumes.clear();
+  }
+
+  /** What is known of a volume, after a look whether something of it should be cached again. */
+  #reviewed(volume: VolumeNumber): Watched {
+    const { state, nowMs } = this.#options;
+    let watched = this.#volumes.get(volume);
+    if (watched === undefined) {
+      watched = { contention: new Contention(), changedAtMs: -Infinity, isBusy: false };
+      this.#volumes.set(volume, watched);
+    }
+    const [calm] = watched.contention.calmAmong(uncachedPartsOf(state, volume), nowMs());
+    if (calm !== undefined) this.#run(volume, watched, { op: 'resume-caching', ino: calm.ino });
+    return watched;
+  }
+
+  /** A refusal or an outage is left to the next time that it is due. */
+  #run(volume: VolumeNumber, watched: Watched, operation: Operation): void {
+    if (watched.isBusy) return;
+    watched.isBusy = true;
+    void this.#options
+      .run(volume, operation)
+      .catch((error: unknown) => {
+        if (!(error instanceof HoldfastError)) throw error;
+      })
+      .finally(() => {
+        watched.isBusy = false;
+      });
+  }
+}
+
+/** The inode that an operation is about, or the directories of its names. */
+function placesOf(operation: Operation): readonly InodeNumber[] {
+  const place = placeOf(operation);
+  if (place === undefined) return [];
+  const isAcross = operation.op === 'rename' && operation.newParent !== place;
+  return isAcross ? [place, operation.newParent] : [place];
+}

@@ -1,0 +1,248 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type {
+  FileKind,
+  FileSystem,
+  NodeReference,
+  PeerNumber,
+  RequestContext,
+} from '@holdfast/protocol';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { Random } from '../../simulation/random.ts';
+import { ChunkRoom } from './chunk-room.ts';
+import { Mount, nodeOf } from './mount.ts';
+import { TestShard } from './shard.ts';
+import { inVirtualTime, pause } from './virtual-time.ts';
+
+const ROOT = nodeOf(1);
+/** Milliseconds after which a host has a delegation again. */
+const SETTLE_MS = 1_500;
+/** Milliseconds without changes after which the next look has an uncached part cached again. */
+const CALM_MS = 10_000;
+
+/** A host whose kernel caches nothing, and that names files by their paths. */
+class PathHost {
+  readonly mount: Mount;
+  readonly files: FileSystem;
+  /** How often it had to drop its cache. */
+  recalls = 0;
+  #requests = 0;
+
+  constructor(mount: Mount) {
+    this.mount = mount;
+    this.files = mount.fileSystem;
+    this.files.onInvalidate(async () => void this.recalls++);
+  }
+
+  async call<T>(act: (context: RequestContext) => Promise<T>): Promise<T> {
+    const requestId = ++this.#requests * 2;
+    return act({ uid: 0, gid: 0, pid: 1, requestId }).finally(() => this.files.answered(requestId));
+  }
+
+  async stat(path: string) {
+    let answer = await this.call((context) => this.files.getAttributes(ROOT, context));
+    for (const name of path.split('/').filter(Boolean))
+      answer = await this.call((context) => this.files.lookup(answer.node, name, context));
+    return answer;
+  }
+
+  async node(path: string): Promise<NodeReference> {
+    return (await this.stat(path)).node;
+  }
+
+  async place(path: string): Promise<{ parent: NodeReference; name: string }> {
+    const at = path.lastIndexOf('/');
+    return { parent: await this.node(path.slice(0, at)), name: path.slice(at + 1) };
+  }
+
+  async make(path: string, kind: FileKind = 'file'): Promise<void> {
+    const { parent, name } = await this.place(path);
+    const how = { kind, mode: 0o755, rdev: 0, target: '', exclusive: true };
+    await this.call((context) => this.files.create(parent, name, how, context));
+  }
+
+  async move(from: string, to: string): Promise<void> {
+    const [source, target] = [await this.place(from), await this.place(to)];
+    await this.call((context) => this.files.rename(source, target, 'replace', context));
+  }
+
+  async write(path: string, text: string): Promise<void> {
+    const [node, how] = [await this.node(path), { append: false, killPrivileges: false }];
+    await this.call((context) => this.files.write(node, 0, Buffer.from(text), how, context));
+  }
+
+  async read(node: NodeReference): Promise<string> {
+    const pieces = await this.call((context) => this.files.read(node, 0, 100, context));
+    return Buffer.concat(pieces).toString();
+  }
+
+  /** Names, with the sizes of files. */
+  async list(path: string): Promise<string[]> {
+    const node = await this.node(path);
+    const { entries } = await this.call((one) => this.files.readDirectory(node, 0, 1000, one));
+    return entries.map(({ name, attributes: { kind, size } }) =>
+      kind === 'file' ? `${name}:${size}` : name,
+    );
+  }
+}
+
+interface Scene {
+  readonly a: PathHost;
+  readonly b: PathHost;
+  /** Resolves when both hosts have a delegation again. */
+  readonly uncache: (path: string, isTree?: boolean) => Promise<void>;
+}
+
+/** Two hosts, with `/app/code`, `/var/file` and the empty `/var/sub`. */
+function onTwoHosts(play: (scene: Scene) => Promise<void>): Promise<void> {
+  return inVirtualTime(async () => {
+    const random = new Random(1);
+    const chunks = new ChunkRoom(random.fork());
+    const shard = new TestShard(1, random.fork(), { deleteChunks() {}, areIntentsLost: false });
+    shard.lead(1 as PeerNumber);
+    const [a, b] = ['a', 'b'].map((host) => {
+      const directory = mkdtempSync(join(tmpdir(), 'holdfast-hosts-'));
+      onTestFinished(() => rmSync(directory, { recursive: true }));
+      const options = { host, directory, shard, chunks, random: random.fork(), onLost() {} };
+      return new PathHost(new Mount(options));
+    }) as [PathHost, PathHost];
+    const settle = async (): Promise<void> => {
+      for (const _ of ['asks', 'has']) {
+        await pause(SETTLE_MS);
+        for (const host of [a, b]) await host.stat('/app');
+      }
+      for (const host of [a, b]) host.recalls = 0;
+    };
+    for (const path of ['/app', '/var', '/var/sub']) await a.make(path, 'directory');
+    for (const path of ['/app/code', '/var/file']) await a.make(path);
+    const uncache = async (path: string, isTree = false): Promise<void> => {
+      await shard.run({ op: 'stop-caching', ino: (await b.node(path)).ino, isTree });
+      await settle();
+    };
+    await settle();
+    await play({ a, b, uncache });
+    await Promise.all([a.mount.close(), b.mount.close()]);
+    await shard.close();
+  });
+}
+
+describe('an uncached part of a volume', () => {
+  it('is changed without a recall, and seen at once on a host that caches the rest', async () => {
+    await onTwoHosts(async ({ a, b, uncache }) => {
+      await uncache('/var');
+      const file = await a.node('/var/file');
+      const seen = async () => [await a.list('/var'), await a.read(file)];
+      expect(await seen()).toEqual([['sub', 'file:0'], '']);
+      await expect(a.stat('/var/new')).rejects.toMatchObject({ detail: { validMs: 0 } });
+      await b.write('/var/file', 'one');
+      expect(await seen()).toEqual([['sub', 'file:3'], 'one']);
+      await b.write('/var/file', 'two');
+      await b.move('/var/file', '/var/new');
+      expect(await seen()).toEqual([['sub', 'new:3'], 'two']);
+      await expect(a.stat('/var/file')).rejects.toMatchObject({ code: 'ENOENT' });
+      expect(await a.stat('/var/new')).toMatchObject({ node: file, validMs: 0 });
+      for (const path of ['/app/code', '/var/sub'])
+        expect((await a.stat(path)).validMs).toBeGreaterThan(0);
+      expect(a.recalls).toBe(0);
+    });
+  });
+
+  it('has left no old name behind when it is cached again', async () => {
+    await onTwoHosts(async ({ a, b, uncache }) => {
+      await uncache('/var');
+      await a.stat('/var/file');
+      await b.move('/var/file', '/var/new');
+      await pause(CALM_MS);
+      await a.stat('/var');
+      await pause(SETTLE_MS);
+      expect((await a.stat('/var/new')).validMs).toBeGreaterThan(0);
+      await expect(a.stat('/var/file')).rejects.toMatchObject({ code: 'ENOENT' });
+    });
+  });
+
+  it('is not taken for empty because it once was', async () => {
+    await onTwoHosts(async ({ a, b, uncache }) => {
+      await uncache('/var/sub');
+      expect(await a.list('/var/sub')).toEqual([]);
+      await b.make('/var/sub/new');
+      expect(await a.list('/var/sub')).toEqual(['new:0']);
+    });
+  });
+
+  it('shows in the listing of a directory that is cached', async () => {
+    await onTwoHosts(async ({ a, b, uncache }) => {
+      await uncache('/app/code');
+      expect(await a.list('/app')).toEqual(['code:0']);
+      await b.write('/app/code', 'one');
+      expect(await a.list('/app')).toEqual(['code:3']);
+      expect(a.recalls).toBe(0);
+    });
+  });
+
+  it('may be a tree, in which directories move without a recall', async () => {
+    await onTwoHosts(async ({ a, b, uncache }) => {
+      await b.make('/var/other', 'directory');
+      await uncache('/var', true);
+      const sub = await a.node('/var/sub');
+      const parent = () => a.call((context) => a.files.parentOf(sub, context));
+      expect(await parent()).toEqual(await a.node('/var'));
+      await b.move('/var/sub', '/var/other/sub');
+      expect(await parent()).toEqual(await a.node('/var/other'));
+      expect(a.recalls).toBe(0);
+    });
+  });
+
+  it('is cached again when a host moves a file into it that it has cached', async () => {
+    await onTwoHosts(async ({ a, b, uncache }) => {
+      await uncache('/var');
+      await a.move('/app/code', '/var/code');
+      await b.write('/var/code', 'one');
+      expect(a.recalls).toBe(1);
+    });
+  });
+
+  it('leaves a host its cache while that host changes it, but not what a change makes wrong', async () => {
+    await onTwoHosts(async ({ a, uncache }) => {
+      const code = await a.node('/app/code');
+      const parent = await a.node('/var');
+      await a.call((context) => a.files.link(code, parent, 'link', context));
+      await uncache('/var');
+      await a.stat('/app/code');
+      await a.move('/var/file', '/var/moved');
+      expect(a.files.isCached(code)).toBe(true);
+      await a.call((context) => a.files.unlink(parent, 'link', context));
+      expect((await a.stat('/app/code')).attributes.nlink).toBe(1);
+    });
+  });
+
+  it('leaves a file cached that was open before', async () => {
+    await onTwoHosts(async ({ a, uncache }) => {
+      const code = await a.node('/app/code');
+      await uncache('/var');
+      await a.read(code);
+      expect(a.files.isCached(code)).toBe(true);
+    });
+  });
+});
+
+describe('the leader', () => {
+  it('has a directory uncached that two hosts keep changing, and cached again after', async () => {
+    await onTwoHosts(async ({ a, b }) => {
+      const work = async (rounds: number, from: number): Promise<void> => {
+        for (let round = from; round < from + rounds; round++) {
+          await Promise.all([a.make(`/var/a${round}`), b.make(`/var/b${round}`), pause(150)]);
+        }
+      };
+      await work(60, 0);
+      const recalls = a.recalls + b.recalls;
+      await work(100, 60);
+      expect((await a.stat('/app/code')).validMs).toBeGreaterThan(0);
+      expect(a.recalls + b.recalls).toBe(recalls);
+      await pause(CALM_MS);
+      await a.stat('/var');
+      await pause(SETTLE_MS);
+      expect((await a.stat('/var')).validMs).toBeGreaterThan(0);
+    });
+  });
+});
