@@ -29,6 +29,7 @@ describe.each(Object.entries(IMPLEMENTATIONS))('%s', (_name, make) => {
     expect(await file.size()).toBe(5000);
     expect(Buffer.from(await file.read(0, 5000)).every((byte) => byte === 0)).toBe(true);
     await file.close();
+    await expect(disk.create('a.wal', 10)).rejects.toMatchObject({ code: 'EEXIST' });
     await (await disk.create('b.wal', 10)).close();
     expect((await disk.list()).sort()).toEqual(['a.wal', 'b.wal']);
     await disk.remove('b.wal');

@@ -2,7 +2,7 @@ import { mkdtemp, readdir, rm, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { membershipOf } from '@holdfast/raft';
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { directoryDisk } from './log-disk.ts';
 import { FaultyDisk } from './testing/faulty-disk.ts';
 import { Wal } from './wal.ts';
@@ -72,4 +72,40 @@ it('a log takes entries while an old file is being removed, and removes one at a
   slow.resolve();
   await wal.close();
   expect(begun.filter((name) => disk.files.has(name))).toEqual([]);
+});
+
+/** A log on a disk that was full a moment ago. Time passes only when a test says so. */
+async function afterFullDisk(): Promise<{ disk: FaultyDisk; wal: Wal; failures: Error[] }> {
+  vi.useFakeTimers({ toFake: ['setTimeout'] });
+  onTestFinished(() => void vi.useRealTimers());
+  const disk = new FaultyDisk();
+  disk.fault = 'full';
+  const failures: Error[] = [];
+  const wal = await Wal.open({ disk, onFatal: (error) => failures.push(error) });
+  onTestFinished(() => wal.abandon());
+  await new Promise(setImmediate);
+  disk.fault = 'none';
+  return { disk, wal, failures };
+}
+
+it('a log goes on when it looks for room again just while it begins a new file', async () => {
+  const { disk, wal, failures } = await afterFullDisk();
+  disk.beforeSync = async () => void (await vi.runOnlyPendingTimersAsync());
+  await wal.create(1, membershipOf([1]));
+  expect(failures).toEqual([]);
+});
+
+it('a log waits when a disk that copies on write has no room for the header of a new file', async () => {
+  const { disk, wal, failures } = await afterFullDisk();
+  disk.afterWrite = () => {
+    throw Object.assign(new Error('disk full'), { code: 'ENOSPC' });
+  };
+  const created = wal.create(1, membershipOf([1]));
+  await new Promise(setImmediate);
+  disk.afterWrite = () => {};
+  await Promise.all([created, vi.runOnlyPendingTimersAsync()]);
+  expect(failures).toEqual([]);
+  const crashed = await Wal.open({ disk: disk.afterCrash(), onFatal });
+  expect([...crashed.groups.keys()]).toEqual([1]);
+  await crashed.close();
 });

@@ -123,15 +123,18 @@ export class SegmentSet {
       await this.prepare();
     }
     const { file, length } = this.#spare;
-    this.#spare = undefined;
     const header = {
       number: (this.current?.header.number ?? 0) + 1,
       firstBatch,
       length,
       salt: randomInt(2 ** 32),
     };
-    await file.write([encodeSegmentHeader(header)], 0);
+    while (!(await isWritten(file, encodeSegmentHeader(header)))) {
+      if (!(await this.#pause())) return false;
+    }
     await file.sync();
+    // Not earlier: until it is the present segment, the next spare would get its name.
+    this.#spare = undefined;
     this.#segments.push({ header, file });
     this.end = SEGMENT_HEADER_BYTES;
     return true;
@@ -216,6 +219,17 @@ export class SegmentSet {
     await this.#spare?.file.close();
     for (const { file } of this.#segments) await file.close();
     this.#segments = [];
+  }
+}
+
+/** Writes the beginning of a file. False: no room, as on a disk that copies on write. */
+async function isWritten(file: LogFile, bytes: Uint8Array): Promise<boolean> {
+  try {
+    await file.write([bytes], 0);
+    return true;
+  } catch (error) {
+    if (!isNoSpace(error)) throw error;
+    return false;
   }
 }
 

@@ -62,6 +62,7 @@ export class FaultyDisk implements LogDisk {
   async create(name: string, length: number): Promise<LogFile> {
     await Promise.resolve();
     if (this.fault === 'full') throw Object.assign(new Error('disk full'), { code: 'ENOSPC' });
+    if (this.files.has(name)) throw Object.assign(new Error('exists'), { code: 'EEXIST' });
     const durable = Buffer.alloc(length);
     const content = { bytes: Buffer.alloc(length), durable, dirty: new Set<number>() };
     this.files.set(name, content);
