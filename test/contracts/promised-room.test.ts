@@ -12,7 +12,7 @@ import {
   type VolumeNumber,
   type VolumeRecord,
 } from '@holdfast/protocol';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { Cluster } from '../../packages/client/src/cluster/cluster.ts';
 import { DirtyChunks } from '../../packages/client/src/write-behind/dirty-chunks.ts';
 import { TestChunkPeers } from '../../packages/node/src/repair/testing/chunk-cluster.ts';
@@ -149,6 +149,14 @@ describe('room that peers have promised to a mount', () => {
     await fill(() => later.write(BYTES, POLICY));
     await synced(mount('one').contents, chunk);
     expect(peers.holders(chunk)).toEqual([1, 2]);
+  });
+
+  it('is not claimed as for a promise by a chunk that is waited for, also when nothing is owed', async () => {
+    const write = vi.spyOn(peers.peer(1).store, 'write');
+    const writer = new ChunkWriter(cluster, () => 0, { holder: 'one', owedBytes: () => 0 });
+    await writer.write(BYTES, POLICY);
+    await writer.store(BYTES, POLICY, { isPromised: true });
+    expect(write.mock.calls.map((call) => call[4]?.keepBytes === 0)).toEqual([false, true]);
   });
 
   it('lets it fill them to the end, also after clients that came and went', async () => {

@@ -77,6 +77,12 @@ describe('the count of promised room', () => {
     expect([51, 50].map((bytes) => room.fits(100, bytes, of('a', 40)))).toEqual([false, true]);
   });
 
+  it('keeps the shares of others from chunks that were not promised, when a restart has made all whole', () => {
+    room = new PromisedRoom(() => nowMs, LIMITS, ['a', 'b']);
+    expect([6, 5].map((bytes) => room.fits(110, bytes, of('a', 4)))).toEqual([false, true]);
+    expect(room.take(110, 100, of('b'))).toBe(true);
+  });
+
   it('serves who comes first when other programs have filled the disk', () => {
     for (const holder of ['a', 'b']) room.grant(9_000, holder);
     expect([61, 60].map((bytes) => room.fits(60, bytes, of('a')))).toEqual([false, true]);

@@ -5,7 +5,7 @@ import { CHUNK_STORE_LIMITS } from './limits.ts';
 export interface RoomClaim {
   /** Names a mount. It stays the same over its connections, and over restarts of its daemon. */
   readonly holder: string;
-  /** Bytes of other chunks whose room this one must not take. 0 for a chunk that a program was told of. */
+  /** Bytes of other chunks whose room this one must not take. 0 only for a chunk that a program was told of. */
   readonly keepBytes: number;
 }
 
@@ -79,7 +79,9 @@ export class PromisedRoom {
     if (lacking === 0) return true;
     if (claim === undefined || freeBytes < bytes) return false;
     const leftBytes = this.#shares.get(claim.holder)?.leftBytes ?? 0;
-    return lacking <= leftBytes - claim.keepBytes * CHUNK_STORE_LIMITS.recordFactor;
+    // The shares can be more than is free, as after a restart. What is there then is for promised chunks first.
+    const excess = claim.keepBytes === 0 ? 0 : Math.max(0, this.#bytes - freeBytes);
+    return lacking <= leftBytes - excess - claim.keepBytes * CHUNK_STORE_LIMITS.recordFactor;
   }
 
   /** As {@link fits}, for a record that is written now. The share shrinks by what the record takes of it. */

@@ -269,7 +269,8 @@ export class ChunkWriter {
   #claim(isPromised: boolean): { claim?: { holder: string; keepBytes: number } } {
     if (this.#promiser === undefined) return {};
     const { holder, owedBytes } = this.#promiser;
-    return { claim: { holder, keepBytes: isPromised ? 0 : owedBytes() } };
+    // Peers know a promised chunk by the 0.
+    return { claim: { holder, keepBytes: isPromised ? 0 : Math.max(1, owedBytes()) } };
   }
 
   async #copy(
