@@ -173,6 +173,7 @@ export class Disks implements Courier {
       nowMs: () => second * 1000,
       steadyMs: () => 0,
       clocksOf: async () => [],
+      onClockBehind: () => {},
       ageMs: 0,
       onFreed: () => {},
       signal: new AbortController().signal,

@@ -11,15 +11,20 @@ import {
   LIMITS,
   makeChunkId,
   type PartitionId,
+  type PeerNumber,
   ROOT_VOLUME,
   type ShardId,
 } from '@holdfast/protocol';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { OrphanSearch, type OrphanSearchParts } from './orphan-chunks.ts';
+import { OrphanSearch, type OrphanSearchParts, type VoterClock } from './orphan-chunks.ts';
 
 const SHARDS = [1, 2] as ShardId[];
 const NOW = 100;
 const AGE = 10;
+
+/** Of the peers 1, 2, … */
+const clocks = (...seconds: number[]): VoterClock[] =>
+  seconds.map((second, at) => ({ peer: (at + 1) as PeerNumber, second }));
 
 /** A store, and two shards that know nothing. */
 describe('a search for chunks that nobody names', () => {
@@ -70,6 +75,7 @@ describe('a search for chunks that nobody names', () => {
       steadyMs: () => 0,
       clocksOf: async () => [],
       ageMs: AGE * 1000,
+      onClockBehind: () => {},
       onFreed: (chunks) => {
         freed += chunks.length;
       },
@@ -94,10 +100,19 @@ describe('a search for chunks that nobody names', () => {
     const ahead = NOW + 100 * AGE;
     await search({
       nowMs: () => ahead * 1000,
-      clocksOf: async (shard) => [ahead, shard === 2 ? NOW : ahead],
+      clocksOf: async (shard) => clocks(ahead, shard === 2 ? NOW : ahead),
     });
     expect([store.length(old), store.length(young)]).toEqual([undefined, 5]);
     expect(fences).toEqual(SHARDS.map((shard) => [shard, NOW - AGE]));
+  });
+
+  it('names a voter whose clock is far behind, once a search, and none that is a little behind', async () => {
+    await Promise.all(Array.from({ length: LIMITS.knownChunksMax + 1 }, (_, i) => put(50, i)));
+    const told: unknown[] = [];
+    const onClockBehind = (behind: unknown): void => void told.push(behind);
+    const ageMs = 30_000;
+    await search({ onClockBehind, ageMs, clocksOf: async () => clocks(NOW, NOW - 25, NOW - 70) });
+    expect([told, freed]).toEqual([[{ voter: 3, behindSeconds: 70 }], 0]);
   });
 
   it('spares it when all clocks jump ahead, until it is really old', async () => {
@@ -106,7 +121,7 @@ describe('a search for chunks that nobody names', () => {
     const one = searcher({
       nowMs: () => now() * 1000,
       steadyMs: () => passed * 1000,
-      clocksOf: async () => [now()],
+      clocksOf: async () => clocks(now()),
     });
     passed = 2 * AGE;
     const before = await put(now());

@@ -1,7 +1,14 @@
 /** Finds chunks on this peer's disk that no shard knows and none ever will, and frees them everywhere. */
 
 import type { ChunkStore, ListedChunk } from '@holdfast/chunk-store';
-import { type ChunkId, LIMITS, madeAtOf, type ShardId, type ViewAnswers } from '@holdfast/protocol';
+import {
+  type ChunkId,
+  LIMITS,
+  madeAtOf,
+  type PeerNumber,
+  type ShardId,
+  type ViewAnswers,
+} from '@holdfast/protocol';
 import { pause } from '@holdfast/waiting';
 import type { Registry } from 'prom-client';
 import type { Log } from '../process/log.ts';
@@ -11,6 +18,12 @@ import { OrphanMetrics } from './metrics.ts';
 import { WaryClock } from './wary-clock.ts';
 
 type Look = (shard: ShardId, chunks: readonly ChunkId[]) => Promise<ViewAnswers['known-chunks']>;
+
+/** Seconds since the epoch by the clock of a peer. */
+export interface VoterClock {
+  readonly peer: PeerNumber;
+  readonly second: number;
+}
 
 /** What {@link OrphanSearch} works with. */
 export interface OrphanSearchParts {
@@ -29,8 +42,10 @@ export interface OrphanSearchParts {
   readonly nowMs: () => number;
   /** Milliseconds on a clock that never jumps. */
   readonly steadyMs: () => number;
-  /** Seconds since the epoch by the clocks of all voters of a shard. Throws an outage. */
-  readonly clocksOf: (shard: ShardId) => Promise<readonly number[]>;
+  /** The clocks of all voters of a shard. Throws an outage. */
+  readonly clocksOf: (shard: ShardId) => Promise<readonly VoterClock[]>;
+  /** A voter's clock is behind this peer's by more than `ageMs`, so chunks stay over twice as long. Told once a search. */
+  readonly onClockBehind: (behind: { voter: PeerNumber; behindSeconds: number }) => void;
   /** Milliseconds after which a chunk is looked for. */
   readonly ageMs: number;
   readonly onFreed: (chunks: readonly ListedChunk[]) => void;
@@ -41,6 +56,8 @@ export interface OrphanSearchParts {
 export class OrphanSearch {
   readonly #parts: OrphanSearchParts;
   readonly #clock: WaryClock;
+  /** Voters whose clocks this search has reported. */
+  readonly #reported = new Set<PeerNumber>();
 
   constructor(parts: OrphanSearchParts) {
     this.#parts = parts;
@@ -51,6 +68,7 @@ export class OrphanSearch {
   async run(): Promise<void> {
     const { store, ageMs, signal } = this.#parts;
     const before = Math.floor((this.#clock.nowMs() - ageMs) / 1000);
+    this.#reported.clear();
     let batch: ListedChunk[] = [];
     const all = listing((after) => store.list('all', after, REPAIR_LIMITS.pageCount));
     for await (const listed of all) {
@@ -87,9 +105,16 @@ export class OrphanSearch {
 
   /** The second before which chunks are old by the clock of every voter: a fence never comes down again. */
   async #oldToAllBefore(): Promise<number> {
-    const { shards, clocksOf, ageMs } = this.#parts;
-    const clocks = await Promise.all(shards().map((shard) => clocksOf(shard)));
-    return Math.floor(Math.min(...clocks.flat()) - ageMs / 1000);
+    const { shards, clocksOf, nowMs, ageMs, onClockBehind } = this.#parts;
+    // Before the question: a slow answer must not look like a clock that is behind.
+    const own = Math.floor(nowMs() / 1000);
+    const clocks = (await Promise.all(shards().map((shard) => clocksOf(shard)))).flat();
+    for (const { peer, second } of clocks) {
+      if (own - second <= ageMs / 1000 || this.#reported.has(peer)) continue;
+      this.#reported.add(peer);
+      onClockBehind({ voter: peer, behindSeconds: own - second });
+    }
+    return Math.floor(Math.min(...clocks.map(({ second }) => second)) - ageMs / 1000);
   }
 
   /** Those that no shard knows; of these, those made before `fencedBefore` none ever will. */
@@ -113,7 +138,8 @@ export class OrphanSearch {
 }
 
 /** Options of {@link Orphans}. */
-export interface OrphansOptions extends Omit<OrphanSearchParts, 'onFreed' | 'signal'> {
+export interface OrphansOptions
+  extends Omit<OrphanSearchParts, 'onFreed' | 'onClockBehind' | 'signal'> {
   readonly registry: Registry;
   readonly log: Log;
 }
@@ -132,6 +158,7 @@ export class Orphans {
     this.#search = new OrphanSearch({
       ...options,
       onFreed: (chunks) => this.#note(chunks),
+      onClockBehind: (behind) => options.log.warn({ event: 'orphans.clock.behind', ...behind }),
       signal: this.#stop.signal,
     });
   }

@@ -186,7 +186,7 @@ function searchOrphans(parts: ChunkParts, store: ChunkStore): Orphans {
     steadyMs: () => performance.now(),
     clocksOf: async (shard) => {
       const words = await askReplicas(parts.askReplica, { shard, chunks: [], freed: [] }, 'all');
-      return words.flatMap(({ second }) => second ?? []);
+      return words.flatMap(({ peer, second }) => (second === undefined ? [] : { peer, second }));
     },
     ageMs: config.orphanAgeMs,
     registry: metrics,
