@@ -184,4 +184,29 @@ describe('a host that was cut off', () => {
     expect(await codeOf(other.call('lock', wanted, 'set', 'write', 0, 0))).toBe('EAGAIN');
     expect(await codeOf(silent.call('write', held, Buffer.from('x'), 0))).toMatch(VOID);
   });
+
+  it('fences a volume of which it has lost changes, also when no file was open', async () => {
+    const mount = mounts[2];
+    await Promise.all(probes.splice(0).map((one) => one.close()));
+    await mount.stopMount();
+    await mount.startMount('--volumes', join(cluster.root, 'volumes'));
+    await Promise.all([cluster.volume('lost'), cluster.volume('whole')]);
+    const [lost, whole] = [at(2, 'lost', 'f'), at(2, 'whole', 'f')];
+    await until('both volumes are held, and all is sent', async () => {
+      for (const path of [lost, whole]) await fs.writeFile(path, 'sent');
+      await command('sync', [at(2)]);
+      return (await mount.mountMetric('holdfast_mount_held_volumes')) === 2;
+    });
+    network.cut();
+    await fs.appendFile(lost, ', and more');
+    // Answered when the session has ended.
+    for (const name of ['lost', 'whole'])
+      expect(await fs.readFile(at(0, name, 'f'), 'utf8')).toBe('sent');
+    network.mend();
+    await until('the end is noticed', async () => {
+      return (await mount.mountMetric('holdfast_mount_held_volumes')) === 0;
+    });
+    expect(await codeOf(fs.writeFile(at(2, 'lost', 'next'), ''))).toMatch(VOID);
+    await fs.writeFile(at(2, 'whole', 'next'), '');
+  });
 });

@@ -381,6 +381,11 @@ export class ClusterClient {
     return { ...(this.#writeBehind?.holdings ?? none), recalls: this.#recalls, uncachedAnswers };
   }
 
+  /** Whether only this host has some changes of a volume. To a listener for void handles: whether these are being lost. */
+  hasUnsent(volume: VolumeNumber): boolean {
+    return this.#writeBehind?.hasUnsent(volume) === true;
+  }
+
   /** Resolves when all that was done to files has taken effect in the cluster. Throws outages, and SESSION_EXPIRED when it is lost. */
   async sync(): Promise<void> {
     await this.#writeBehind?.syncAll();

@@ -183,14 +183,15 @@ function showForContainers(path: string, { mountpoint, stateDirectory }: DaemonO
   }
 }
 
-/** When a session ends: fences its volumes that had files open, and those for one host at a time. */
+/** When a session ends: fences its volumes that had files open or unsent changes, and those for one host at a time. */
 function fenceLostVolumes(fences: VolumeFences, server: MountServer, client: ClusterClient): void {
   // The server listens since before, so it has made the files void by now.
   client.fileSystem().onInvalidate(async (what) => {
     if (what.what !== 'handles' || what.why !== 'session-ended') return;
     const isSingle = client.volumes.knownByNumber(what.volume)?.policy.access === 'single';
+    const isInUse = server.voidFiles.has(what.volume) || client.hasUnsent(what.volume);
     try {
-      if (isSingle || server.voidFiles.has(what.volume)) fences.raise(what.volume);
+      if (isSingle || isInUse) fences.raise(what.volume);
     } catch (error) {
       // /run is full. Open files are void all the same, and the next daemon would fare no better.
       log.error({ event: 'fence.failed', volume: what.volume, ...describe({ error }) });

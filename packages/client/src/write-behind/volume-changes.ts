@@ -472,8 +472,8 @@ export class VolumeChanges {
       }
       session.answered(request);
       if (losses === this.#losses) {
-        this.lost();
         this.#options.onLost(error);
+        this.lost();
       }
       throw error;
     }

@@ -48,7 +48,7 @@ export interface WriteBehindOptions {
   readonly runBytesMin?: number | undefined;
   /** Whether a delegation of the volume is held. */
   readonly isCached: (volume: VolumeNumber) => boolean;
-  /** What programs were told of a volume is lost. */
+  /** What programs were told of a volume is lost. Called while {@link WriteBehind.hasUnsent} still shows it. */
   readonly onLost: (volume: VolumeNumber) => void;
   /** Nanoseconds since the epoch. */
   readonly nowNs: () => bigint;
@@ -324,6 +324,11 @@ export class WriteBehind {
   /** Where bytes are is asked of the shard anew. */
   async refresh(volume: VolumeNumber): Promise<void> {
     await this.#volumes.get(volume)?.refresh();
+  }
+
+  /** Whether programs were told of changes of a volume that its shard may not have. */
+  hasUnsent(volume: VolumeNumber): boolean {
+    return (this.#options.log?.unsent(volume).count ?? 0) > 0;
   }
 
   /** What was not sent of a volume is void. */
