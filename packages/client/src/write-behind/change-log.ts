@@ -27,6 +27,7 @@ import {
   type VolumeNumber,
 } from '@holdfast/protocol';
 import type { VolumeAddress } from '../session/session.ts';
+import { AbandonedSessions } from './abandoned-sessions.ts';
 import { allocatedBy, chunkLengths } from './steps.ts';
 
 /** A change that programs were told of, and the shard may not have been. */
@@ -73,7 +74,6 @@ type LogRecord =
   | readonly ['sending', VolumeNumber, count: number, request: number]
   | readonly ['sent', VolumeNumber]
   | readonly ['lost', VolumeNumber]
-  | readonly ['abandoned', ShardId, SessionId]
   | readonly ['answer', request: number, OperationAnswer];
 
 type StepRecord = readonly ['step', ShardId, VolumeNumber, Omit<LoggedStep, 'bytes'>];
@@ -120,8 +120,7 @@ export class ChangeLog {
   #nextBatch = FIRST_BATCH + Math.floor(Date.now() / 1000) * BATCHES_PER_SECOND;
   /** There was no room for a record: the file has no steps, and none is written until all is sent. */
   #isBroken = false;
-  /** Sessions whose intent logs have what this log has lost: see {@link abandoned}. */
-  readonly #abandoned = new Map<ShardId, SessionId>();
+  readonly #abandoned: AbandonedSessions;
   /** The present session with a shard. */
   sessionOf: (shard: ShardId) => SessionId | undefined = () => undefined;
   /** An answer may come later than that: whoever opens the log next finds out again. */
@@ -134,6 +133,7 @@ export class ChangeLog {
   /** Opens or makes `<directory>/changes`. Without a directory nothing is kept for a successor. Throws CORRUPT when it is something else. */
   constructor(directory: string | undefined, writeTo: WriteTo = writeSync) {
     this.#writeTo = writeTo;
+    this.#abandoned = new AbandonedSessions(directory);
     this.#path = directory === undefined ? devNull : join(directory, 'changes');
     this.#descriptor = openSync(this.#path, 'a+', 0o600);
     this.#load(readFileSync(this.#path));
@@ -147,11 +147,11 @@ export class ChangeLog {
   }
 
   /**
-   * Sessions that must not be continued: only their intent logs have what was synced last, and the shard looks there when the
-   * session falls silent.
+   * Sessions that must not be continued, because an earlier process had changes that this log lacks. What was synced of
+   * these is in intent logs, and the shard looks there when the session falls silent.
    */
-  get abandoned(): ReadonlyMap<ShardId, SessionId> {
-    return this.#abandoned;
+  get abandoned(): AbandonedSessions['found'] {
+    return this.#abandoned.found;
   }
 
   /** The answer that a request was, or was about to be, given. */
@@ -272,10 +272,11 @@ export class ChangeLog {
     if (this.#isClosed || !this.#volumes.has(volume)) return;
     this.#note(['sent', volume]);
     if (this.#isBroken) {
-      // Until then the file says which sessions must not be continued.
       if (this.#volumes.size > 0) return;
       this.#isBroken = false;
-      ftruncateSync(this.#descriptor);
+      // First the answers: a request that the kernel sends again must not be carried out twice.
+      this.#rewrite();
+      this.#abandoned.clear();
     }
     if (this.#fileBytes > Math.max(REWRITE_BYTES_MIN, 4 * this.unsentBytes)) this.#rewrite();
   }
@@ -324,20 +325,17 @@ export class ChangeLog {
     const bytes = framed(record);
     if (!this.#isClosed && !this.#isBroken && !this.#isWritten(bytes)) {
       this.#isBroken = true;
+      // Before their steps are gone from the file.
+      for (const { shard } of this.#volumes.values()) this.#abandon(shard);
       ftruncateSync(this.#descriptor);
-      this.#noteAbandoned();
     }
+    if (this.#isBroken && !this.#isClosed && record[0] === 'step') this.#abandon(record[1]);
     this.#fileBytes += bytes.length;
     return bytes.length;
   }
 
-  /** If this process is killed before all is sent. There is room now: the file is empty. */
-  #noteAbandoned(): void {
-    for (const { shard, intended, sending } of this.#volumes.values()) {
-      const session = this.sessionOf(shard);
-      if (session !== undefined && intended + sending > 0)
-        this.#isWritten(framed(['abandoned', shard, session]));
-    }
+  #abandon(shard: ShardId): void {
+    this.#abandoned.add(shard, this.sessionOf(shard));
   }
 
   #isWritten(bytes: Uint8Array, descriptor = this.#descriptor): boolean {
@@ -371,10 +369,6 @@ export class ChangeLog {
       log.unsentBytes += bytes;
       log.allocatedBytes += allocatedBy(step.operation);
       if (step.request > 0) this.#answers.set(step.request, step.answer);
-      return;
-    }
-    if (record[0] === 'abandoned') {
-      this.#abandoned.set(record[1], record[2]);
       return;
     }
     const log = this.#volumes.get(record[1]);
@@ -437,7 +431,6 @@ export class ChangeLog {
   }
 
   *#ofUse(): Generator<LogRecord> {
-    for (const [shard, session] of this.#abandoned) yield ['abandoned', shard, session];
     for (const [request, answer] of this.#answers) yield ['answer', request, answer];
     for (const [volume, log] of this.#volumes) {
       const { shard, steps, sending, request, intended, nextRequest } = log;

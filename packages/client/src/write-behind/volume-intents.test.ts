@@ -186,6 +186,35 @@ describe('what a program syncs in a volume that its host has to itself', () => {
     expect([...shard.sessions].at(-1)).not.toBe(before);
   });
 
+  it.each([
+    ['forgotten a change that was answered', 1],
+    ['no note of a change on its way', 0],
+  ])('has another session after a kill when the full log has %s', async (_, answered) => {
+    if (answered > 0) await change('answered', 6);
+    shard.before = () => new Promise(() => {});
+    room = 0;
+    void change('never answered', 8);
+    await new Promise((resolve) => setImmediate(resolve));
+    behind.abandon();
+    shard.before = async () => {};
+    behind = start();
+    await behind.view(ADDRESS, { view: 'space' });
+    expect(shard.sessions.size).toBe(2);
+  });
+
+  it('keeps its session after a kill, and the last answer, when all was sent that the log had no room for', async () => {
+    room = 0;
+    shard.before = async () => {
+      room = Number.POSITIVE_INFINITY;
+    };
+    const { attributes } = await change('once', 6);
+    behind.abandon();
+    behind = start();
+    expect((await change('once', 6)).attributes?.ino).toBe(attributes?.ino);
+    await behind.view(ADDRESS, { view: 'space' });
+    expect(shard.sessions.size).toBe(1);
+  });
+
   it('is sent by the third mount daemon when the second one had no room', async () => {
     await change('synced', 6);
     await behind.secure(volume);
