@@ -197,8 +197,12 @@ describe('a host that was cut off', () => {
       await command('sync', [at(2)]);
       return (await mount.mountMetric('holdfast_mount_held_volumes')) === 2;
     });
+    // So that the mount need not ask about this name.
+    await fs.link(lost, at(2, 'lost', 'made'));
+    await fs.unlink(at(2, 'lost', 'made'));
     network.cut();
     await fs.appendFile(lost, ', and more');
+    await fs.link(lost, at(2, 'lost', 'made'));
     // Answered when the session has ended.
     for (const name of ['lost', 'whole'])
       expect(await fs.readFile(at(0, name, 'f'), 'utf8')).toBe('sent');
@@ -208,5 +212,13 @@ describe('a host that was cut off', () => {
     });
     expect(await codeOf(fs.writeFile(at(2, 'lost', 'next'), ''))).toMatch(VOID);
     await fs.writeFile(at(2, 'whole', 'next'), '');
+    // As the volume driver does. Who opens the file or its directory again, to sync it, hears of the loss once.
+    await fs.rm(join(cluster.root, 'volumes.fences'), { recursive: true });
+    const codes: string[] = [];
+    for (const path of [lost, at(2, 'lost')]) {
+      await using file = await fs.open(path);
+      codes.push(await codeOf(file.sync()), await codeOf(file.sync()));
+    }
+    expect(codes).toEqual(['EIO', 'done', 'EIO', 'done']);
   });
 });

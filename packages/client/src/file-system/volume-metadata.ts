@@ -187,6 +187,8 @@ export class VolumeMetadata {
     // Of what is cached here nobody else has anything to send.
     if (this.known(volume, ino) !== undefined) await this.#session.secure(volume);
     else await this.#session.secure(volume, ino);
+    // It may have been closed, and opened again, since its changes were lost.
+    this.#session.tellLoss({ volume, ino });
   }
 
   /** An inode's attributes, where they are known and may be cached. */

@@ -10,6 +10,8 @@ export class LostFiles {
   add({ operation, answer }: LoggedStep): void {
     const ino = 'ino' in operation ? operation.ino : answer.attributes?.ino;
     if (ino !== undefined) this.#inos.add(ino);
+    if ('parent' in operation) this.#inos.add(operation.parent);
+    if ('newParent' in operation) this.#inos.add(operation.newParent);
   }
 
   /** Throws SESSION_EXPIRED, once, when something that was done to a file is lost. */

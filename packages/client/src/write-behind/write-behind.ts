@@ -337,7 +337,7 @@ export class WriteBehind {
     this.#volumes.get(volume)?.lost();
   }
 
-  /** To be called when a file is closed. Throws SESSION_EXPIRED, once, when something that was done to it is lost. */
+  /** To be called when a file is closed or synced. Throws SESSION_EXPIRED, once, when something that was done to it is lost. */
   tellLoss({ volume, ino }: NodeReference): void {
     this.#volumes.get(volume)?.tellLoss(ino);
   }
