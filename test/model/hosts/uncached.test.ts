@@ -92,6 +92,7 @@ interface Scene {
   readonly b: PathHost;
   /** Resolves when both hosts have a delegation again. */
   readonly uncache: (path: string, isTree?: boolean) => Promise<void>;
+  readonly cacheAgain: (path: string) => Promise<void>;
 }
 
 /** Two hosts, with `/app/code`, `/var/file` and the empty `/var/sub`. */
@@ -120,8 +121,10 @@ function onTwoHosts(play: (scene: Scene) => Promise<void>): Promise<void> {
       await shard.run({ op: 'stop-caching', ino: (await b.node(path)).ino, isTree });
       await settle();
     };
+    const cacheAgain = async (path: string): Promise<void> =>
+      shard.run({ op: 'resume-caching', ino: (await b.node(path)).ino });
     await settle();
-    await play({ a, b, uncache });
+    await play({ a, b, uncache, cacheAgain });
     await Promise.all([a.mount.close(), b.mount.close()]);
     await shard.close();
   });
@@ -222,6 +225,43 @@ describe('an uncached part of a volume', () => {
       await uncache('/var');
       await a.read(code);
       expect(a.files.isCached(code)).toBe(true);
+    });
+  });
+});
+
+describe('a host that holds some of an uncached part, and has not heard of its end', () => {
+  /** Does a change until the host holds the place of it. */
+  async function keepAt(change: (round: number) => Promise<void>): Promise<void> {
+    for (let round = 0; round < 40; round++) await Promise.all([change(round), pause(50)]);
+  }
+
+  it('sees what it wrote during a listing', async () => {
+    await onTwoHosts(async ({ a, uncache, cacheAgain }) => {
+      await uncache('/var');
+      await keepAt(() => a.write('/var/file', 'a'));
+      await cacheAgain('/var');
+      const [directory, file] = [await a.node('/var'), await a.node('/var/file')];
+      await a.call((context) => a.files.sync(file, { dataOnly: false }, context));
+      await pause(SETTLE_MS);
+      const listing = a.call((context) => a.files.readDirectory(directory, 0, 10, context));
+      await pause(0);
+      const how = { append: true, killPrivileges: false };
+      await a.call((context) => a.files.write(file, 0, Buffer.from('b'), how, context));
+      await listing;
+      expect((await a.stat('/var/file')).attributes.size).toBe(2);
+    });
+  });
+
+  it('finds a name that it has made', async () => {
+    await onTwoHosts(async ({ a, uncache, cacheAgain }) => {
+      await uncache('/var', true);
+      await keepAt((round) => a.make(`/var/sub/${round}`));
+      await cacheAgain('/var');
+      await a.list('/var');
+      await expect(a.stat('/var/sub/second')).rejects.toMatchObject({ code: 'ENOENT' });
+      await a.make('/var/sub/first');
+      await a.make('/var/sub/second');
+      await expect(a.stat('/var/sub/second')).resolves.toBeDefined();
     });
   });
 });

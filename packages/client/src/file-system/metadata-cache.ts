@@ -65,6 +65,8 @@ export class MetadataCache {
   readonly #whole = new Set<InodeNumber>();
   /** Inodes of which the last answer said `isUncached`. They may have become cached since. */
   readonly #uncached = new LRUCache<InodeNumber, true>({ ...BOUND, maxSize: UNCACHED_MAX });
+  /** For each listing under way: the inodes that were changed meanwhile as uncached ones. */
+  readonly #listings = new Set<Set<InodeNumber>>();
   /** Answers that hold until anything at all is changed, by what was asked; and the entries of their listings. */
   readonly #answers = new Map<string, unknown>();
   #listed = 0;
@@ -157,10 +159,17 @@ export class MetadataCache {
     mayKeep: () => boolean,
   ): Promise<ViewAnswers[V['view']]> {
     const isQuiet = this.#quiet();
-    const answer = await ask();
+    const changed = new Set<InodeNumber>();
+    this.#listings.add(changed);
+    let answer: ViewAnswers[V['view']];
+    try {
+      answer = await ask();
+    } finally {
+      this.#listings.delete(changed);
+    }
     if (isQuiet() && mayKeep()) {
       const all = found(answer);
-      const cached = all.filter(([, { isUncached }]) => isUncached !== true);
+      const cached = all.filter(([, one]) => one.isUncached !== true && !changed.has(one.ino));
       for (const [name, attributes] of cached) {
         this.#keepName(name, attributes.ino);
         this.#keepInode(attributes);
@@ -214,7 +223,7 @@ export class MetadataCache {
     act: () => Promise<OperationAnswer>,
     mayKeep: () => boolean,
   ): Promise<OperationAnswer> {
-    if (this.#seemsUncached(operation)) return this.#changeUncached(act);
+    if (this.#seemsUncached(operation)) return this.#changeUncached(operation, act);
     this.#changes += 1;
     this.#dropAnswers();
     const writeSet = writeSetOf(operation, (name) => this.inodeAt(name));
@@ -250,14 +259,22 @@ export class MetadataCache {
    * Else a host that keeps changing an uncached directory would cache nothing: no name there is known, so each removal could
    * touch anything. The answer tells whether it was as expected.
    */
-  async #changeUncached(act: () => Promise<OperationAnswer>): Promise<OperationAnswer> {
+  async #changeUncached(
+    operation: Operation,
+    act: () => Promise<OperationAnswer>,
+  ): Promise<OperationAnswer> {
     let isAsExpected = false;
     try {
       const answer = await act();
       const { attributes, replaced, directories = [], created } = answer;
-      const changed = [...directories, created === true ? undefined : attributes, replaced];
+      const all = [...directories, created === true ? undefined : attributes, replaced];
+      const changed = all.filter((one) => one !== undefined);
+      const inos = changed.map(({ ino }) => ino);
+      const names = namesAfter(operation, answer).map(([name]) => name);
       isAsExpected =
-        attributes !== undefined && changed.every((one) => one === undefined || one.isUncached);
+        attributes !== undefined &&
+        changed.every(({ isUncached }) => isUncached) &&
+        this.#keepsNoneOf({ inos, names });
       return answer;
     } catch (error) {
       isAsExpected = error instanceof HoldfastError && error.kind === 'refusal';
@@ -265,6 +282,20 @@ export class MetadataCache {
     } finally {
       if (!isAsExpected) this.forget();
     }
+  }
+
+  /**
+   * Whether nothing is kept of what a change has touched; nor will it be from questions under way. What this host holds may
+   * still say `isUncached` after the shard has stopped saying so.
+   */
+  #keepsNoneOf({ inos, names }: WriteSet): boolean {
+    for (const changed of this.#listings) for (const ino of inos) changed.add(ino);
+    for (const key of [...inos.map(inodeKey), ...names.map(nameKey)])
+      for (const look of this.#looks.get(key) ?? []) look.isStale = true;
+    return (
+      inos.every((ino) => (this.#attributes.peek(ino) ?? UNKNOWN) === UNKNOWN) &&
+      !names.some((name) => this.#names.has(nameKey(name)))
+    );
   }
 
   /** A change of which it is not known what it touches: nothing is cached from before until after. */
