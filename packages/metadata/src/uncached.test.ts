@@ -70,6 +70,10 @@ describe('an uncached part', () => {
     expect(stop(top)).toBe('DELEGATED');
   });
 
+  it('is no inode that is yet to be made: who holds a directory would make it unaware', () => {
+    expect(stop((beside + 1) as InodeNumber)).toBe('ESTALE');
+  });
+
   it('ends without a recall', () => {
     stop(top);
     otherCaches();

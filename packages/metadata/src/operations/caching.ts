@@ -2,6 +2,7 @@
 import { LIMITS, type Operation, type OperationAnswer } from '@holdfast/protocol';
 import { type Context, changeVolume, volumeOf } from '../context.ts';
 import { checkHeldIn } from '../held/held-directories.ts';
+import { inodeOf } from '../inodes.ts';
 import { checkDelegation } from './volumes.ts';
 
 type Of<Name extends Operation['op']> = Extract<Operation, { op: Name }>;
@@ -15,6 +16,8 @@ export function stopCaching(
   // Where an inode lies could not be told without asking another shard.
   if (others.length >= LIMITS.uncachedPartsMax || context.transaction.restsOnPart(context.volume))
     return {};
+  // Else it could be made later in a held directory, whose holder would not know of the part.
+  inodeOf(context, ino);
   const part = { ino, ...(isTree === true && { isTree }) };
   checkDelegation(context);
   // A holder answers from its own copy of the volume's record, which would not have the part.
