@@ -12,6 +12,7 @@ import {
 } from '@holdfast/protocol';
 import { describe, expect, it } from 'vitest';
 import { isStep } from '../write-behind/steps.ts';
+import { WINDOW_BYTES } from './extent-cache.ts';
 import { FileData } from './file-data.ts';
 
 const NODE: NodeReference = { volume: 1 as VolumeNumber, ino: 2 as InodeNumber };
@@ -73,6 +74,35 @@ describe('reading while other hosts change the volume', () => {
     expect(await brought.promise).toEqual([OLD, 12]);
     [chunk, size] = [NEW, 14];
     expect(await read(12)).toBe('11');
+  });
+
+  it('keeps nothing of a window that a read reaches after a recall', async () => {
+    let [chunk, isCached] = [OLD, true];
+    const size = 2 * WINDOW_BYTES;
+    const view = async () => {
+      const source = { kind: 'chunk', chunk, chunkOffset: 0, chunkLength: size } as const;
+      return { attributes: { size }, extents: [{ offset: 0, length: size, source }] } as never;
+    };
+    const data = new FileData({
+      session: { view },
+      sink: { write: () => Promise.reject(new RangeError('not used')), fenced: () => {} },
+      source: {
+        read: async (id, _chunkLength, offset, length) => {
+          if (offset < WINDOW_BYTES) {
+            isCached = false;
+            data.forget(NODE.volume);
+          }
+          return [Buffer.from(id.slice(0, length))];
+        },
+        ahead: () => {},
+      },
+      isCached: () => isCached,
+    });
+    const read = async (offset: number): Promise<string> =>
+      Buffer.concat(await data.read(VOLUME, NODE, offset, 2, CONTEXT)).toString();
+    expect(await read(WINDOW_BYTES - 1)).toBe('00');
+    [chunk, isCached] = [NEW, true];
+    expect(await read(WINDOW_BYTES)).toBe('11');
   });
 });
 

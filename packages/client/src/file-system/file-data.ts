@@ -182,7 +182,9 @@ export class FileData {
     signal: AbortSignal | undefined,
   ): Promise<ExtentWindow> {
     const whole = { from: windowEnd(offset) - WINDOW_BYTES, to: windowEnd(offset) };
-    return this.#extents.fetch(node, offset, () => this.#ask(volume, node, whole, signal));
+    const ask = (): Promise<ExtentWindow> => this.#ask(volume, node, whole, signal);
+    // A recall may have come since the read began.
+    return this.#isCached(node) ? this.#extents.fetch(node, offset, ask) : ask();
   }
 
   async #ask(
