@@ -5,7 +5,7 @@ import { inodeKey, type KeyRange, listingKey, parseKey } from './keys.ts';
 import { recordsAt } from './past-scan.ts';
 import { INODE, LISTING, type ListingRecord } from './records.ts';
 import type { StateSource } from './state.ts';
-import { withCaching } from './uncached.ts';
+import { withCachingOfMany } from './uncached.ts';
 
 type ReadDirectory = Extract<View, { view: 'read-directory' }>;
 type Listing = ViewAnswers['read-directory'];
@@ -53,10 +53,11 @@ export async function listEntries(
 
 function entriesOf(context: Context, page: readonly Placed[]): Listing['entries'] {
   const { transaction, volume } = context;
+  const withCaching = withCachingOfMany(context);
   return page.flatMap(([key, { name, ino }]) => {
     const record = transaction.read(INODE, inodeKey(volume, ino));
     if (record === undefined) return [];
-    const attributes = withCaching(context, attributesOf({ ino, record }));
+    const attributes = withCaching(attributesOf({ ino, record }), record.parent);
     return [{ name, cookie: parseKey(key).number, attributes }];
   });
 }

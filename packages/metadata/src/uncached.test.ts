@@ -6,9 +6,10 @@ import {
   ROOT_INODE,
   type SessionId,
 } from '@holdfast/protocol';
-import { beforeEach, describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { uncachedPartsOf } from './positions.ts';
 import { inlineExtent, TestShard } from './test-shard.ts';
+import { Transaction } from './transaction.ts';
 
 let shard: TestShard;
 let other: SessionId;
@@ -124,6 +125,19 @@ describe('an uncached part', () => {
     const at = shard.do({ op: 'create-snapshot', name: 's' }).snapshot?.generation ?? 0;
     const { attributes } = await shard.view({ view: 'attributes', ino: file, at });
     expect(attributes.isUncached).toBeUndefined();
+  });
+
+  it('costs a listing one way to the root, however many names there are', async () => {
+    const [depth, names] = [100, 50];
+    let ino = top;
+    for (let level = 0; level < depth; level++) ino = shard.mkdir('below', ino);
+    for (let count = 0; count < names; count++) shard.create(`${count}`, { parent: ino });
+    stop(top, true);
+    const read = vi.spyOn(Transaction.prototype, 'read');
+    onTestFinished(() => read.mockRestore());
+    const { entries } = await shard.view({ view: 'read-directory', ino, after: 0, count: names });
+    expect(entries.filter(({ attributes }) => attributes.isUncached)).toHaveLength(names);
+    expect(read.mock.calls.length).toBeLessThan((depth * names) / 4);
   });
 
   it('is one of a bounded number', () => {

@@ -75,6 +75,23 @@ export function withCaching(
   return isUncached ? { ...attributes, isUncached } : attributes;
 }
 
+/** {@link withCaching} for the many inodes of a listing: the way to the root, which may be long, is not gone for each. */
+export function withCachingOfMany(
+  context: InVolume & { readonly at?: number },
+): (attributes: Attributes, parent: InodeNumber) => Attributes {
+  const parts = context.at === undefined ? volumeOf(context).uncached : [];
+  if (parts.length === 0) return (attributes) => attributes;
+  const byPlace = new Map<string, boolean>();
+  return (attributes, parent) => {
+    const { ino, kind } = attributes;
+    const place = `${parent} ${kind}`;
+    const isBelow = byPlace.get(place) ?? partsAbove(context, ino, parts).length > 0;
+    byPlace.set(place, isBelow);
+    const isUncached = isBelow || parts.some((part) => part.ino === ino);
+    return isUncached ? { ...attributes, isUncached } : attributes;
+  };
+}
+
 /** {@link withCaching} of all attributes in the answer to a change of files. */
 export function answerWithCaching(context: InVolume, answer: OperationAnswer): OperationAnswer {
   const { attributes, replaced, whiteout, directories } = answer;
