@@ -9,11 +9,14 @@ import { Transaction } from './transaction.ts';
 import { presentTree } from './trees.ts';
 import { directoriesAbove, isDirectory, partWith } from './uncached.ts';
 
+/** Directories above an inode that are told: each change is looked up so, and trees may be thousands deep. */
+const ABOVE_MAX = 8;
+
 /** Where an inode is. */
 export interface Position {
   readonly ino: InodeNumber;
   readonly isDirectory: boolean;
-  /** The directories in which it lies, the nearest first. */
+  /** The directories in which it lies, the nearest first; ABOVE_MAX at most. */
   readonly above: readonly InodeNumber[];
   /** The uncached part that has it. */
   readonly part: UncachedPart | undefined;
@@ -41,7 +44,7 @@ export function positionOf(
 ): Position | undefined {
   const context = inVolume(state, home);
   if (context === undefined) return undefined;
-  const above = [...directoriesAbove(context, ino)];
+  const above = [...directoriesAbove(context, ino).take(ABOVE_MAX)];
   return { ino, isDirectory: isDirectory(context, ino), above, part: partWith(context, ino) };
 }
 

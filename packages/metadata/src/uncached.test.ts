@@ -75,6 +75,14 @@ describe('an uncached part', () => {
     expect(stop((beside + 1) as InodeNumber)).toBe('ESTALE');
   });
 
+  it('has its access times moved without a recall', () => {
+    stop(top);
+    otherCaches();
+    const read = (ino: InodeNumber): string =>
+      shard.code({ op: 'note-accesses', accesses: [{ ino, readNs: 1_000n }] });
+    expect([read(file), read(beside)]).toEqual(['ok', 'DELEGATED']);
+  });
+
   it('ends without a recall', () => {
     stop(top);
     otherCaches();

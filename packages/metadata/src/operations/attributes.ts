@@ -9,7 +9,7 @@ import {
 } from '@holdfast/protocol';
 import { ContentEditor } from '../content/content-editor.ts';
 import type { Context } from '../context.ts';
-import { isInOwnHold } from '../held/held-directories.ts';
+import { isAllUncached, isInOwnHold } from '../held/held-directories.ts';
 import {
   attributesOf,
   changeInode,
@@ -63,8 +63,9 @@ export function noteAccesses(
     const record = context.transaction.read(INODE, inodeKey(context.volume, ino));
     return record !== undefined && movesAccessTime(record, readNs);
   });
-  const isOwn = isInOwnHold(context, { op: 'note-accesses', accesses: moving });
-  if (moving.length > 0 && !isOwn) checkDelegation(context);
+  const change = { op: 'note-accesses', accesses: moving } as const;
+  const isUnseen = isInOwnHold(context, change) || isAllUncached(context, change);
+  if (moving.length > 0 && !isUnseen) checkDelegation(context);
   for (const { ino, readNs } of moving) changeInode(context, ino, { atimeNs: readNs });
   return {};
 }
