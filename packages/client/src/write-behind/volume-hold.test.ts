@@ -81,9 +81,20 @@ it('asks again soon after a first refusal, and seldom after further ones', async
 it('asks ever later while it loses the volume at once, and soon again when that is over', async () => {
   const pauses = [];
   for (let look = 0; look < 6; look++) pauses.push(await pauseAfter(10));
-  expect(pauses).toEqual([500, 1_000, 2_000, 4_000, 8_000, 8_000]);
+  expect(pauses).toEqual([600, 1_300, 2_300, 4_300, 7_300, 7_300]);
   expect(await pauseAfter(1_000)).toBe(250);
 });
+
+it.each([1, 2, 3, 4, 5])(
+  'gets back to short pauses beside a host that looks once a second, after %i long ones',
+  async (losses) => {
+    let pauseMs = 0;
+    for (let loss = 0; loss < losses; loss++) pauseMs = await pauseAfter(10);
+    for (let look = 0; look < 2; look++)
+      pauseMs = await pauseAfter((1_000 - (pauseMs % 1_000)) % 1_000);
+    expect(pauseMs).toBe(250);
+  },
+);
 
 it('asks again soon after many changes in a short time, unless another host wanted it', async () => {
   const change = (): void => {
@@ -96,7 +107,7 @@ it('asks again soon after many changes in a short time, unless another host want
   const pauses = [];
   for (const meanwhile of [changeAndLose, changeAndLose, change, undefined])
     pauses.push(await pauseAfter(10, meanwhile));
-  expect(pauses).toEqual([500, 1_000, 250, 500]);
+  expect(pauses).toEqual([600, 1_300, 250, 600]);
 });
 
 it('asks at once for a directory beside those of others when it first hears of them, and then with pauses', async () => {

@@ -23,6 +23,11 @@ const ASK_AGAIN_MS_FIRST = 150;
  */
 const PAUSE_MS_MIN = 250;
 const PAUSE_MS_MAX = 8_000;
+/**
+ * The steps in between. None is a whole number of seconds: beside a host that looks once a second, as `tail -f` does, each
+ * hold would then begin just before the next look, and never be worth it.
+ */
+const PAUSES_MS = [600, 1_300, 2_300, 4_300, 7_300];
 /** After another host has looked, the pause is at least this many times as long as the shard took to answer. */
 const PAUSE_ANSWERS = 8;
 /** Milliseconds that a hold must have lasted for the next pause to be the shortest. */
@@ -275,7 +280,8 @@ export class VolumeHold {
     const now = performance.now();
     const hasServed = !this.#wasWanted && this.#changes >= WORTH_IT_CHANGES;
     const wasWorthIt = hasServed || now - this.#heldAtMs > WORTH_IT_MS;
-    this.#pauseMs = wasWorthIt ? PAUSE_MS_MIN : Math.min(PAUSE_MS_MAX, 2 * this.#pauseMs);
+    const longerMs = PAUSES_MS.find((ms) => ms > this.#pauseMs) ?? this.#pauseMs;
+    this.#pauseMs = wasWorthIt ? PAUSE_MS_MIN : longerMs;
     this.#askAtMs = now + this.#pauseMs;
   }
 

@@ -28,7 +28,7 @@ beforeEach(() => {
   nowMs = 0;
 });
 
-/** Two sessions change something in turn, until something is to be uncached. */
+/** Two sessions look at something and change it in turn, until something is to be uncached. */
 function inTurn(
   count: number,
   where: (index: number) => Position,
@@ -36,7 +36,9 @@ function inTurn(
 ): UncachedPart | undefined {
   for (let index = 0; index < count; index++) {
     nowMs += everyMs;
-    const part = contention.changed(index % 2 === 0 ? A : B, where(index), nowMs);
+    const session = index % 2 === 0 ? A : B;
+    contention.looked(session, where(index));
+    const part = contention.changed(session, where(index), nowMs);
     if (part !== undefined) return part;
   }
   return undefined;
@@ -85,6 +87,8 @@ describe('what is to be uncached', () => {
     };
     expect(watched(() => {})).toEqual(PART);
     expect(watched(() => contention.held([VAR]))).toBeUndefined();
+    // More changes than looks.
+    expect(watched(() => contention.changed(A, DIRECTORY, nowMs))).toBeUndefined();
   });
 });
 

@@ -19,6 +19,8 @@ export const TREE_BRANCHES_MIN = 8;
 const TURNS_TO_KEEP = 5;
 /** Changes of one session in a row that show it to be alone in a place: it should hold it. */
 export const IN_A_ROW_MAX = 128;
+/** How many more looks than changes are remembered, or the other way round. */
+const SURPLUS_MAX = 256;
 /** Places that are watched; the longest unused is dropped first. */
 const PLACES_MAX = 1_024;
 
@@ -67,15 +69,22 @@ class Turns {
 export class Contention {
   readonly #places = new LRUCache<string, Turns>({ maxSize: PLACES_MAX, sizeCalculation: () => 1 });
   readonly #parts = new Map<InodeNumber, Turns>();
+  /**
+   * Looks less changes, of late. An uncached part saves looks elsewhere, but each change in it costs several. So it is
+   * not worth it while hosts mostly change.
+   */
+  #surplus = 0;
 
   /** A session has asked the leader about an inode, or for a name in it. */
   looked(session: SessionId, position: Position): void {
+    this.#surplus = Math.min(SURPLUS_MAX, this.#surplus + 1);
     if (position.part !== undefined) this.#parts.get(position.part.ino)?.used(session);
     else for (const ino of placesOf(position)) this.#places.peek(String(ino))?.used(session);
   }
 
   /** A session has the leader change an inode, or a name in it. Returns what should not be cached any more. */
   changed(session: SessionId, position: Position, nowMs: number): UncachedPart | undefined {
+    this.#surplus = Math.max(-SURPLUS_MAX, this.#surplus - 1);
     if (position.part !== undefined) {
       this.#parts.get(position.part.ino)?.changed(session, nowMs);
       return undefined;
@@ -86,7 +95,8 @@ export class Contention {
       return turns.count(nowMs);
     });
     const tree = this.#changedBelow(session, position, nowMs);
-    if (tree !== undefined || Math.max(own, ofParent) < TURNS_TO_STOP) return tree;
+    if (tree !== undefined) return tree;
+    if (this.#surplus < 0 || Math.max(own, ofParent) < TURNS_TO_STOP) return undefined;
     // One busy file is no reason against those beside it.
     const [parent = position.ino] = position.above;
     this.#places.delete(String(position.isDirectory ? position.ino : parent));
@@ -105,7 +115,8 @@ export class Contention {
       branches.set(branch, nowMs);
       for (const [oldest, atMs] of branches)
         if (branches.size > TREE_BRANCHES_MIN || nowMs - atMs > WINDOW_MS) branches.delete(oldest);
-      if (turns.count(nowMs) >= TREE_TURNS_TO_STOP && branches.size >= TREE_BRANCHES_MIN) {
+      const isWide = branches.size >= TREE_BRANCHES_MIN;
+      if (turns.count(nowMs) >= TREE_TURNS_TO_STOP && isWide && this.#surplus >= 0) {
         for (const above of way) this.#places.delete(`below ${above}`);
         return { ino, isTree: true };
       }
