@@ -52,13 +52,16 @@ function fileIn(first: ChunkId) {
 }
 
 describe('reading while other hosts change the volume', () => {
+  /** What a shard answers about a file that is one chunk. */
+  function fileOf(chunk: typeof OLD, size: number): never {
+    const source = { kind: 'chunk', chunk, chunkOffset: 0, chunkLength: size } as const;
+    return { attributes: { size }, extents: [{ offset: 0, length: size, source }] } as never;
+  }
+
   it('brings ahead what follows, and still asks the shard for each read', async () => {
     let [chunk, size] = [OLD, 2 ** 20];
     const brought = Promise.withResolvers<readonly unknown[]>();
-    const view = async () => {
-      const source = { kind: 'chunk', chunk, chunkOffset: 0, chunkLength: size } as const;
-      return { attributes: { size }, extents: [{ offset: 0, length: size, source }] } as never;
-    };
+    const view = async () => fileOf(chunk, size);
     const data = new FileData({
       session: { view },
       sink: { write: () => Promise.reject(new RangeError('not used')), fenced: () => {} },
@@ -79,10 +82,7 @@ describe('reading while other hosts change the volume', () => {
   it('keeps nothing of a window that a read reaches after a recall', async () => {
     let [chunk, isCached] = [OLD, true];
     const size = 2 * WINDOW_BYTES;
-    const view = async () => {
-      const source = { kind: 'chunk', chunk, chunkOffset: 0, chunkLength: size } as const;
-      return { attributes: { size }, extents: [{ offset: 0, length: size, source }] } as never;
-    };
+    const view = async () => fileOf(chunk, size);
     const data = new FileData({
       session: { view },
       sink: { write: () => Promise.reject(new RangeError('not used')), fenced: () => {} },

@@ -285,7 +285,7 @@ export class MetadataCache {
   }
 
   /**
-   * Whether nothing is kept of what a change has touched; nor will it be from questions under way. What this host holds may
+   * Whether nothing of a change's write set is kept. Questions under way will keep none of it either. What this host holds may
    * still say `isUncached` after the shard has stopped saying so.
    */
   #keepsNoneOf({ inos, names }: WriteSet): boolean {

@@ -169,19 +169,23 @@ describe('what a program syncs in a volume that its host has to itself', () => {
     expect([1, 2, 3].map(namesAt)).toEqual([['f8'], ['f8'], ['f8']]);
   });
 
-  it('is left to the intent logs when the next mount daemon cannot be told of it', async () => {
-    await change('synced', 6);
-    await behind.secure(volume);
-    const [before] = shard.sessions;
-    // The shard is away, and the log of changes full, when the mount daemon is killed.
+  /** The mount daemon is killed while the shard is away, and the log of changes has room for so many bytes. */
+  async function killWithFullLog(bytes: number): Promise<void> {
     shard.before = () => new Promise(() => {});
-    room = 100;
+    room = bytes;
     void change('never answered', 8);
     await new Promise((resolve) => setImmediate(resolve));
     behind.abandon();
     shard.before = async () => {};
     behind = start();
     await behind.view(ADDRESS, { view: 'space' });
+  }
+
+  it('is left to the intent logs when the next mount daemon cannot be told of it', async () => {
+    await change('synced', 6);
+    await behind.secure(volume);
+    const [before] = shard.sessions;
+    await killWithFullLog(100);
     expect(shard.sessions.size).toBe(2);
     expect([...shard.sessions].at(-1)).not.toBe(before);
   });
@@ -191,14 +195,7 @@ describe('what a program syncs in a volume that its host has to itself', () => {
     ['no note of a change on its way', 0],
   ])('has another session after a kill when the full log has %s', async (_, answered) => {
     if (answered > 0) await change('answered', 6);
-    shard.before = () => new Promise(() => {});
-    room = 0;
-    void change('never answered', 8);
-    await new Promise((resolve) => setImmediate(resolve));
-    behind.abandon();
-    shard.before = async () => {};
-    behind = start();
-    await behind.view(ADDRESS, { view: 'space' });
+    await killWithFullLog(0);
     expect(shard.sessions.size).toBe(2);
   });
 

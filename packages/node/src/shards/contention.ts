@@ -12,10 +12,11 @@ export const TURN_MS = 200;
 export const WINDOW_MS = 8_000;
 /** Turns after which a place is not cached any more. With fewer than one a second, caches are still worth their recalls. */
 export const TURNS_TO_STOP = 8;
-/** The same for a whole tree, and in how many of its directories' subtrees the changes must lie. */
+/** The same for a whole tree. */
 const TREE_TURNS_TO_STOP = 16;
+/** A tree's changes must lie below so many of the directories in its top. */
 export const TREE_BRANCHES_MIN = 8;
-/** With fewer turns than this it is cached again. */
+/** With fewer turns than this, a part is cached again. */
 const TURNS_TO_KEEP = 5;
 /** Changes of one session in a row that show it to be alone in a place: it should hold it. */
 export const IN_A_ROW_MAX = 128;
@@ -70,7 +71,7 @@ export class Contention {
   readonly #places = new LRUCache<string, Turns>({ maxSize: PLACES_MAX, sizeCalculation: () => 1 });
   readonly #parts = new Map<InodeNumber, Turns>();
   /**
-   * Looks less changes, of late. An uncached part saves looks elsewhere, but each change in it costs several. So it is
+   * Looks minus changes, of late. An uncached part saves looks elsewhere, but each change in it costs several. So it is
    * not worth it while hosts mostly change.
    */
   #surplus = 0;
@@ -97,9 +98,9 @@ export class Contention {
     const tree = this.#changedBelow(session, position, nowMs);
     if (tree !== undefined) return tree;
     if (this.#surplus < 0 || Math.max(own, ofParent) < TURNS_TO_STOP) return undefined;
-    // One busy file is no reason against those beside it.
+    // The directory starts anew too: these turns may all have been of one busy file.
+    for (const ino of placesOf(position)) this.#places.delete(String(ino));
     const [parent = position.ino] = position.above;
-    this.#places.delete(String(position.isDirectory ? position.ino : parent));
     return { ino: own >= TURNS_TO_STOP / 2 ? position.ino : parent };
   }
 
