@@ -22,12 +22,12 @@ export interface Position {
   readonly part: UncachedPart | undefined;
 }
 
-/** Undefined: there is no such volume, or some of its records are still in another shard. */
+/** Undefined: there is no such volume, it is for one host at a time, or some of its records are still in another shard. */
 function inVolume(state: StateReader, home: VolumeNumber): InVolume | undefined {
   const transaction = new Transaction(state);
   const volume = presentTree(transaction, home);
-  const isThere = home !== 0 && transaction.read(VOLUME, volumeKey(volume)) !== undefined;
-  return isThere && !transaction.restsOnPart(volume) ? { transaction, volume } : undefined;
+  const isForMany = home !== 0 && transaction.read(VOLUME, volumeKey(volume))?.isSingle === false;
+  return isForMany && !transaction.restsOnPart(volume) ? { transaction, volume } : undefined;
 }
 
 /** The parts of a volume that no host caches. */

@@ -7,7 +7,7 @@ import {
   type SessionId,
 } from '@holdfast/protocol';
 import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { uncachedPartsOf } from './positions.ts';
+import { positionOf, uncachedPartsOf } from './positions.ts';
 import { inlineExtent, TestShard } from './test-shard.ts';
 import { Transaction } from './transaction.ts';
 
@@ -126,6 +126,14 @@ describe('an uncached part', () => {
     otherCaches();
     expect(hold(top)).toEqual({ granted: false });
     expect(hold(file)).toEqual({ granted: true, directories: [file] });
+  });
+
+  it('is not in a volume for one host at a time, which could not hold all of it', () => {
+    stop(top);
+    shard.internal({ op: 'set-access', access: 'single', attached: [] });
+    stop(beside);
+    expect(parts()).toEqual([]);
+    expect(positionOf(shard.state, shard.volume, file)).toBeUndefined();
   });
 
   it('is cached in snapshots', async () => {

@@ -12,7 +12,7 @@ export type UncachedOperation =
   /**
    * From now on, answers about the part say `isUncached`, and changes within such parts recall no delegations. DELEGATED
    * until all delegations are back, and what is held in the part. Without effect when the volume has
-   * LIMITS.uncachedPartsMax already, or is a clone that is still being copied.
+   * LIMITS.uncachedPartsMax already, is for one host at a time, or is a clone that is still being copied.
    */
   | ({ readonly op: 'stop-caching' } & UncachedPart)
   /** The part may be cached again. Nobody has to be told. */

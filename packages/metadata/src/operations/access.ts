@@ -46,7 +46,7 @@ export function setAccess(
   const earlier = (isUnused ? [] : allSessions(context))
     .map(({ ordinal }) => ordinal)
     .filter((ordinal) => !users.includes(ordinal));
-  changeVolume(context, { isSingle, users, attached, earlier });
+  changeVolume(context, { isSingle, users, attached, earlier, uncached: [] });
   const [user] = openAmong(context.transaction, users);
   if (user !== undefined) displaceOthers(context, user);
   return {};

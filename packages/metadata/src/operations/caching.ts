@@ -12,7 +12,9 @@ export function stopCaching(
   context: Context,
   { ino, isTree }: Of<'stop-caching'>,
 ): OperationAnswer {
-  const others = volumeOf(context).uncached.filter((part) => part.ino !== ino);
+  const { uncached, isSingle } = volumeOf(context);
+  if (isSingle) return {};
+  const others = uncached.filter((part) => part.ino !== ino);
   // Where an inode lies could not be told without asking another shard.
   if (others.length >= LIMITS.uncachedPartsMax || context.transaction.restsOnPart(context.volume))
     return {};
