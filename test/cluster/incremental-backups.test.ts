@@ -146,6 +146,8 @@ describe('a backup after another one', () => {
     fs.writeFileSync(at('v', 'young'), 'y');
     await bothWays('v', 't');
     await done('snapshot', 'rollback', 'v@s');
+    // As many bytes as were undone, at the same place.
+    fs.writeFileSync(at('v', 'd', 'f'), 'latest');
     fs.writeFileSync(at('v', 'other'), 'o');
     const { looked } = await bothWays('v', 'u');
     expect(looked.files).toBe(2);

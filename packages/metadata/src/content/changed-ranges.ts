@@ -50,7 +50,7 @@ export async function changedRanges(
     const base = index * REGION_BYTES;
     if (base >= size) break;
     if (ranges.length >= count) return { ranges, next: base };
-    for (const [start, end] of differing(was, is)) {
+    for (const [start, end] of differing(was, is, { isSameTree: old.tree === young.tree })) {
       const range = { offset: base + start, length: Math.min(end + base, size) - base - start };
       if (range.length > 0) ranges.push(range);
     }

@@ -147,9 +147,14 @@ function isSameSource(a: PieceSource, b: PieceSource): boolean {
 
 /**
  * Half-open ranges of which two lists may show different bytes; neighbours are one. Holes and zeros
- * are the same bytes.
+ * are the same bytes. Inline bytes of two trees always differ: each tree counts blobs and versions
+ * on its own, so after a rollback the same numbers can stand for other bytes.
  */
-export function differing(old: readonly Piece[], young: readonly Piece[]): [number, number][] {
+export function differing(
+  old: readonly Piece[],
+  young: readonly Piece[],
+  { isSameTree }: { readonly isSameTree: boolean },
+): [number, number][] {
   const isData = ({ source }: Piece): boolean => source.kind !== 'zero';
   const before = old.filter(isData);
   const after = young.filter(isData);
@@ -161,7 +166,8 @@ export function differing(old: readonly Piece[], young: readonly Piece[]): [numb
     const to = sorted[index + 1] as number;
     const a = within(before, from, to)[0];
     const b = within(after, from, to)[0];
-    if (a === b || (a !== undefined && b !== undefined && showsSame(a, b))) continue;
+    const isComparable = a !== undefined && (isSameTree || a.source.kind !== 'blob');
+    if (b === undefined ? a === undefined : isComparable && showsSame(a, b)) continue;
     const last = found.at(-1);
     if (last !== undefined && last[1] === from) last[1] = to;
     else found.push([from, to]);

@@ -319,4 +319,17 @@ describe('a rollback', () => {
     const since = await shard.look({ view: 'difference', from: 1, after: '', count: 9 });
     expect(since.changes).toEqual([]);
   });
+
+  it('differs in inline bytes that were written at one place before it and after it', async () => {
+    const shard = new RolledBack();
+    const { ino } = shard.create('small');
+    shard.do({ op: 'create-snapshot', name: 'empty' });
+    shard.write(ino, inlineExtent(0, 'undone'));
+    shard.do({ op: 'create-snapshot', name: 'backed-up' });
+    shard.back('empty').write(ino, inlineExtent(0, 'newest'));
+    const { snapshots } = await shard.look({ view: 'snapshots', after: 0, count: 9 });
+    const from = snapshots.find(({ name }) => name === 'backed-up')?.generation ?? 0;
+    const { ranges } = await shard.look({ view: 'changed-ranges', ino, from, offset: 0, count: 9 });
+    expect(ranges).toEqual([{ offset: 0, length: 6 }]);
+  });
 });
