@@ -223,7 +223,18 @@ describe('a volume that goes to another cluster', () => {
       await expect(forDocker).rejects.toMatchObject({ code: 'CONFLICT' });
       await recovers('killed', 'killed.b');
     };
-    await Promise.all([whole(), change()]);
+    /** The other way out: the volume is rolled back by hand, and used. That is no half of a receive. */
+    const used = async (): Promise<void> => {
+      await receive('used', 'killed.a');
+      await kill('used', 'killed.b', 'd');
+      const back = (): Promise<Ended> => attempt(there, 'snapshot', 'rollback', 'used@a');
+      await until('the lock to end', async () => (await back()).status === 0);
+      fs.writeFileSync(at(there, 'used', 'mine'), 'mine');
+      const { stderr } = await attempt(there, 'volume', 'receive', 'used', '-i', file('killed.b'));
+      expect(fs.readdirSync(at(there, 'used'))).toContain('mine');
+      expect(stderr).toContain('was changed since used@a');
+    };
+    await Promise.all([whole(), change(), used()]);
     await same('killed');
     expect(await snapshots(there, 'killed')).toEqual(['a', 'b']);
     expect(await snapshots(there, 'whole')).toEqual(['a']);

@@ -85,6 +85,17 @@ export function presentOf({ number }: VolumeRecord): NodeReference {
   return { volume: number, ino: ROOT_INODE };
 }
 
+/** Whether the root of a volume, or of a snapshot, has the hidden directory of a receive, a restore or an import. */
+export async function isHalfFilled(fileSystem: FileSystem, root: NodeReference): Promise<boolean> {
+  const half = await fileSystem.lookup(root, RECEIVING_NAME, asRoot()).catch((error: unknown) => {
+    if (error instanceof HoldfastError && error.code === 'ENOENT') return undefined;
+    throw error;
+  });
+  // A stage is older than all beside it.
+  const { entries } = await fileSystem.readDirectory(root, 0, STAGE_AMONG, asRoot());
+  return half !== undefined || entries.some((one) => one.name.startsWith(STAGE_PREFIX));
+}
+
 /** The root of a snapshot, without a look at the present of its volume: who uses that is not disturbed. */
 async function rootAt(
   client: ClusterClient,
@@ -95,15 +106,7 @@ async function rootAt(
   const list = { volume, ino: SNAPSHOTS_INODE };
   const fileSystem = client.fileSystem();
   const { node } = await fileSystem.lookup(list, text, asRoot());
-  const half = await fileSystem.lookup(node, RECEIVING_NAME, asRoot()).catch((error: unknown) => {
-    if (error instanceof HoldfastError && error.code === 'ENOENT') return undefined;
-    throw error;
-  });
-  // A stage is older than all beside it.
-  const { entries } = await fileSystem.readDirectory(node, 0, STAGE_AMONG, asRoot());
-  const isIncomplete =
-    half !== undefined || entries.some((one) => one.name.startsWith(STAGE_PREFIX));
-  if (!isIncomplete) return node;
+  if (!(await isHalfFilled(fileSystem, node))) return node;
   throw new HoldfastError(
     'CONFLICT',
     `the volume was being filled when snapshot '${name}' was taken: the snapshot is incomplete; choose another one`,

@@ -3,7 +3,8 @@
  * Its name is `holdfast-receive-`, the generation of the base (0: none), and random digits; its origin says
  * what is to be received. It is removed when the receive ends. A receive that is at work has a lock on the
  * volume's root. So where there is such a snapshot and no lock, the receive was killed: what it has written
- * does not count, and the volume goes back to the snapshot.
+ * does not count, and the volume goes back to the snapshot. That holds only while the root has the receive's
+ * hidden directory. Without it the volume is open to all, and what it shows may be somebody's work.
  */
 import { randomBytes } from 'node:crypto';
 import type { ClusterClient } from '@holdfast/client';
@@ -14,7 +15,7 @@ import {
   type Snapshot,
   type VolumeRecord,
 } from '@holdfast/protocol';
-import { presentOf, setLock } from '../snapshot-hold.ts';
+import { isHalfFilled, presentOf, setLock } from '../snapshot-hold.ts';
 
 const FORM = /^holdfast-receive-(\d+)-[0-9a-f]{10}$/;
 
@@ -70,8 +71,10 @@ export class ReceiveHold {
     const all = await this.#client.snapshots.list(this.#volume.name);
     for (const mark of all.filter(({ name }) => FORM.test(name))) {
       const isDone = all.some(({ name, origin }) => origin === mark.origin && name !== mark.name);
-      if (isDone) await this.unmark(mark);
-      else await this.undo(mark);
+      const isHalf =
+        !isDone && (await isHalfFilled(this.#client.fileSystem(), presentOf(this.#volume)));
+      if (isHalf) await this.undo(mark);
+      else await this.unmark(mark);
     }
   }
 }
