@@ -135,4 +135,19 @@ describe('a removed volume', () => {
     expect(await fs.readFile(at(1, 'old', 'row'), 'utf8')).toBe('first');
     expect(await fs.readFile(at(1, 'clone', 'row'), 'utf8')).toBe('first and more');
   });
+
+  it('is not found by its old name on a host that looked away until it came back under another', async () => {
+    await fs.mkdir(at(0, 'site'));
+    await fs.writeFile(at(1, 'site', 'page'), 'old');
+    await fs.readFile(at(2, 'site', 'page'));
+    await cluster.peer(0).holdfast('volume', 'rm', 'site', '--force');
+    await fs.mkdir(at(0, 'site'));
+    await cluster.peer(0).holdfast('trash', 'restore', 'site', '--as', 'former');
+    // This host caches the volume again before it hears the old name.
+    await fs.readFile(at(2, 'former', 'page'));
+    expect(await fs.readdir(at(2, 'site'))).toEqual([]);
+    await fs.writeFile(at(1, 'site', 'page'), 'new');
+    expect(await fs.readFile(at(0, 'former', 'page'), 'utf8')).toBe('old');
+    expect(await fs.readFile(at(0, 'site', 'page'), 'utf8')).toBe('new');
+  });
 });

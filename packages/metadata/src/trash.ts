@@ -22,6 +22,12 @@ export function checkReachable(context: InVolume, op?: Operation['op']): void {
   throw new HoldfastError('ENOENT', 'the volume was removed');
 }
 
+/** ENOENT for a volume that is asked for by a name that it had before it was in the trash. */
+export function checkVolumeName(context: InVolume, name: string | undefined): void {
+  if (name === undefined || name === volumeOf(context).name) return;
+  throw new HoldfastError('ENOENT', 'the volume has another name by now');
+}
+
 /** Throws CONFLICT for what comes too late: the volume went into the trash, came out, or was refused, since. */
 export function checkTurn(context: InVolume, turn: number): void {
   if (turn >= volumeOf(context).trashTurn) return;

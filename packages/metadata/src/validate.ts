@@ -369,7 +369,7 @@ const VIEWS: {
   readonly [Name in View['view']]: ChecksOf<Omit<Extract<View, { view: Name }>, 'view' | 'at'>>;
 } = {
   lookup: place,
-  attributes: { ino },
+  attributes: { ino, volumeName: optional(latin1(LIMITS.volumeNameBytesMax)) },
   'read-directory': {
     ino,
     after: whole(Number.MAX_SAFE_INTEGER),

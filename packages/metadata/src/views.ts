@@ -33,7 +33,7 @@ import { listSnapshots, snapshotRecordOf } from './snapshots.ts';
 import type { StateReader, StateSource } from './state.ts';
 import { storedBytes } from './stored-bytes.ts';
 import { Transaction } from './transaction.ts';
-import { checkReachable } from './trash.ts';
+import { checkReachable, checkVolumeName } from './trash.ts';
 import { checkFence, presentTree, treeAt } from './trees.ts';
 import { withCaching } from './uncached.ts';
 import { checkView } from './validate.ts';
@@ -205,6 +205,7 @@ function answerOf(
     case 'lookup':
       return lookup(context, wanted);
     case 'attributes':
+      checkVolumeName(context, wanted.volumeName);
       return { attributes: withCaching(context, attributesOf(inodeOf(context, wanted.ino))) };
     case 'read-directory':
       return listEntries(state, context, wanted);

@@ -21,7 +21,8 @@ export type View = LookAt & { readonly at?: number };
 
 type LookAt =
   | { readonly view: 'lookup'; readonly parent: InodeNumber; readonly name: string }
-  | { readonly view: 'attributes'; readonly ino: InodeNumber }
+  /** With `volumeName`: ENOENT unless that is the volume's name. It can come out of the trash under another one. */
+  | { readonly view: 'attributes'; readonly ino: InodeNumber; readonly volumeName?: string }
   | {
       readonly view: 'read-directory';
       readonly ino: InodeNumber;

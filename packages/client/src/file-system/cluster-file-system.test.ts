@@ -54,7 +54,7 @@ function bench(known: { readonly acls?: number; readonly hasXattrs?: true } = {}
     silences: () => 0,
     trustedUntilMs: () => Number.POSITIVE_INFINITY,
   };
-  const record = { number: V, shard: 1 as ShardId } as VolumeRecord;
+  const record = { number: V, name: 'v', shard: 1 as ShardId } as VolumeRecord;
   const volumes = {
     byNumber: async () => record,
     byName: async () => record,

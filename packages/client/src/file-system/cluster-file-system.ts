@@ -86,7 +86,7 @@ export class ClusterFileSystem implements FileSystem {
     });
     this.#list = new VolumeList(
       options.volumes,
-      (volume, context) => this.#metadata.lookAt(volume, ROOT_INODE, context),
+      (volume, context) => this.#metadata.lookAtRoot(volume, context),
       options.listAccess,
     );
   }

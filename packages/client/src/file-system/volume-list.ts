@@ -14,7 +14,7 @@ import {
 } from '@holdfast/protocol';
 import type { Volumes } from '../volumes.ts';
 
-/** Looks at a volume's root directory. Throws ENOENT or ESTALE when the volume is gone. */
+/** Looks at a volume's root directory. Throws ENOENT or ESTALE when the volume is gone, or has another name. */
 export type LookAtRoot = (volume: VolumeRecord, context: RequestContext) => Promise<NodeAnswer>;
 
 /** Who may enter the list of volumes, by mode and group; its owner is root. */
@@ -72,7 +72,7 @@ export class VolumeList {
       return await this.#lookAtRoot(volume, context);
     } catch (error) {
       if (!isGone(error)) throw error;
-      // Remembered, but removed meanwhile; perhaps made again under the same name.
+      // Remembered, but removed or renamed meanwhile; perhaps another one has the name.
       this.#volumes.forget(volume);
       return this.#lookAtRoot(
         await this.#volumes.byName(fileNameToText(name), context.signal),

@@ -12,6 +12,7 @@ import {
   type Operation,
   type OperationAnswer,
   type RequestContext,
+  ROOT_INODE,
   type VolumeNumber,
   type VolumeRecord,
 } from '@holdfast/protocol';
@@ -46,6 +47,8 @@ export class VolumeMetadata {
   readonly #accessTimes: AccessTimes;
   readonly #removing = new Set<VolumeNumber>();
   readonly #reopened = new Set<VolumeNumber>();
+  /** The name that the shard last confirmed, and the ticket of the question. */
+  readonly #confirmed = new Map<VolumeNumber, { name: string; ticket: number }>();
   readonly alone: VolumesAlone;
   /** How many answers were about something that no host caches. */
   uncachedAnswers = 0;
@@ -179,6 +182,25 @@ export class VolumeMetadata {
     const attributes =
       this.#held(number)?.attributes(ino) ??
       (await this.#metadataCache.of(number).lookAt(ino, ask, this.#mayKeep(number)));
+    return this.answer(number, attributes, ticket);
+  }
+
+  /**
+   * The root of a volume that was found by its name. ENOENT when it has another one by now. It only gets one in the trash,
+   * which ends all delegations: so the shard is asked once under each.
+   */
+  async lookAtRoot(volume: VolumeRecord, context: RequestContext): Promise<NodeAnswer> {
+    const { number, name } = volume;
+    const confirmed = this.#confirmed.get(number);
+    if (confirmed?.name === name && this.#delegations.validMs(number, confirmed.ticket) > 0)
+      return this.lookAt(volume, ROOT_INODE, context);
+    const ticket = this.ticket(number);
+    const view = { view: 'attributes', ino: ROOT_INODE, volumeName: name } as const;
+    const ask = async (): Promise<Attributes> =>
+      (await this.#session.view(addressOf(volume), view, context.signal)).attributes;
+    const cache = this.#metadataCache.of(number);
+    const attributes = await cache.lookAt(ROOT_INODE, ask, this.#mayKeep(number));
+    this.#confirmed.set(number, { name, ticket });
     return this.answer(number, attributes, ticket);
   }
 
@@ -403,6 +425,7 @@ export class VolumeMetadata {
   /** Drops what this process and the kernel cache of a volume. */
   async #forget(volume: VolumeNumber, validMs: number): Promise<void> {
     this.#metadataCache.forget(volume);
+    this.#confirmed.delete(volume);
     // The kernel may have to finish a call that waits for us first; what it has cached ends by itself.
     const ended = Promise.withResolvers<void>();
     if (this.#removing.has(volume)) ended.resolve();
