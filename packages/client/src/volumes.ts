@@ -270,9 +270,18 @@ export class Volumes {
       return known.policy;
     // Before the answer: others need not wait for it.
     this.#policyAskedMs.set(number, nowMs);
-    const asked = this.get(known.name, AbortSignal.timeout(POLICY_WAIT_MS));
-    const volume = await asked.catch(() => undefined);
-    return volume?.number === number ? volume.policy : known.policy;
+    const asked = this.#askAgain(known, AbortSignal.timeout(POLICY_WAIT_MS));
+    return ((await asked.catch(() => undefined)) ?? known).policy;
+  }
+
+  /** The present record of a volume, which may have come out of the trash under another name. */
+  async #askAgain(
+    { name, number }: VolumeRecord,
+    signal: AbortSignal,
+  ): Promise<VolumeRecord | undefined> {
+    const named = await this.get(name, signal);
+    if (named?.number === number) return named;
+    return (await this.list(signal)).find((volume) => volume.number === number);
   }
 
   /** Drops what is remembered of a volume, so that the next use asks. */
@@ -288,7 +297,8 @@ export class Volumes {
   #forget(name: string): void {
     const volume = this.#byName.get(name);
     this.#byName.delete(name);
-    if (volume === undefined) return;
+    // It may be known under another name by now.
+    if (volume === undefined || this.#byNumber.get(volume.number)?.name !== name) return;
     this.#byNumber.delete(volume.number);
     this.#policyAskedMs.delete(volume.number);
   }
