@@ -6,7 +6,7 @@ import {
   type VolumeNumber,
 } from '@holdfast/protocol';
 import { type SinkEntry, VolumeSource, VolumeStage } from '@holdfast/tree';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { MemoryFileSystem } from '../posix/support/memory-file-system.ts';
 import { seeTree } from '../trees/whole-tree.ts';
 
@@ -169,6 +169,24 @@ describe('a volume that is filled', () => {
       seen.add(String(after.length));
     }
     expect(seen.size).toBe(2);
+  });
+
+  it('loses nothing when it is given up after a part was moved up', async () => {
+    const fileSystem = new MemoryFileSystem();
+    const stage = await begin(fileSystem, 'one');
+    await fill(stage);
+    const made = { kind: 'directory', mode: 0o700, rdev: 0, target: '', exclusive: true } as const;
+    const rename = fileSystem.rename.bind(fileSystem);
+    // Somebody takes a name at the last moment.
+    vi.spyOn(fileSystem, 'rename').mockImplementationOnce(async (...told) => {
+      await fileSystem.create(ROOT, 'b', made, CONTEXT);
+      return rename(...told);
+    });
+    await expect(stage.publish()).rejects.toMatchObject({ code: 'EEXIST' });
+    await stage.discard().catch(() => {});
+    await fileSystem.removeDirectory(ROOT, 'b', CONTEXT);
+    expect(await VolumeStage.resume(fileSystem, ROOT, { id: 'one' })).toBeUndefined();
+    expect(await paths(fileSystem)).toEqual(COMPLETE);
   });
 
   it('that is gone on with is complete in the end, wherever it was killed, and begins nothing anew', async () => {

@@ -8,14 +8,12 @@ import {
   HoldfastError,
   type ListedEntry,
   type NodeReference,
+  STAGE_COMPLETE,
   STAGE_PREFIX,
 } from '@holdfast/protocol';
 import { StageFiles } from './stage-files.ts';
 import { isStageName } from './stage-names.ts';
 import { VolumeSink, type VolumeSinkOptions } from './volume-sink.ts';
-
-/** Ends the name of a stage whose content is complete and is being moved up. */
-const COMPLETE = '-complete';
 
 /** A place to build the content of a volume in. */
 export class VolumeStage {
@@ -74,7 +72,7 @@ export class VolumeStage {
     const files = new StageFiles(fileSystem, root);
     const name = `${STAGE_PREFIX}${id}`;
     const there = await files.list(root);
-    if (there.some((entry) => entry.name === `${name}${COMPLETE}`)) {
+    if (there.some((entry) => entry.name === `${name}${STAGE_COMPLETE}`)) {
       await recover(files);
       return undefined;
     }
@@ -92,7 +90,7 @@ export class VolumeStage {
   static async isThere(fileSystem: FileSystem, root: NodeReference, id: string): Promise<boolean> {
     const name = `${STAGE_PREFIX}${id}`;
     const there = await new StageFiles(fileSystem, root).list(root);
-    return there.some((entry) => entry.name === name || entry.name === `${name}${COMPLETE}`);
+    return there.some((entry) => entry.name === name || entry.name === `${name}${STAGE_COMPLETE}`);
   }
 
   /** Moves everything up: the volume is complete when this resolves. */
@@ -100,7 +98,7 @@ export class VolumeStage {
     await this.#checkAlone();
     const { fileSystem, root } = this.#files;
     await this.#files.keepTimes(this.#stage.node);
-    const name = `${this.#stage.name}${COMPLETE}`;
+    const name = `${this.#stage.name}${STAGE_COMPLETE}`;
     await fileSystem.rename(
       { parent: root, name: this.#stage.name },
       { parent: root, name },
@@ -115,9 +113,11 @@ export class VolumeStage {
     return this.#stage.node;
   }
 
-  /** Removes what was built so far. */
+  /** Removes what was built so far. ENOENT when it is being moved up: the rest is for the next one to move. */
   async discard(): Promise<void> {
-    await this.#files.remove(this.#files.root, this.#stage);
+    const { fileSystem, root } = this.#files;
+    await fileSystem.lookup(root, this.#stage.name, this.#files.context());
+    await this.#files.remove(root, this.#stage);
   }
 
   async #checkAlone(): Promise<void> {
@@ -157,7 +157,7 @@ async function recover(files: StageFiles, own?: string): Promise<void> {
   for (const entry of await files.list(files.root)) {
     if (!isStageName(entry.name) || entry.name === own) continue;
     if (!(await files.lock(entry.node))) throw beingFilled();
-    if (entry.name.endsWith(COMPLETE)) await files.moveUp(entry);
+    if (entry.name.endsWith(STAGE_COMPLETE)) await files.moveUp(entry);
     else await files.remove(files.root, entry);
   }
 }

@@ -2,7 +2,13 @@
 import { lstat, open, opendir, readFile, stat, statfs } from 'node:fs/promises';
 import { constants } from 'node:os';
 import { dirname, join } from 'node:path';
-import { HoldfastError, RECEIVING_NAME, STAGE_AMONG, STAGE_PREFIX } from '@holdfast/protocol';
+import {
+  HoldfastError,
+  RECEIVING_NAME,
+  STAGE_AMONG,
+  STAGE_COMPLETE,
+  STAGE_PREFIX,
+} from '@holdfast/protocol';
 import { Turns } from './turns.ts';
 
 /** linux/magic.h FUSE_SUPER_MAGIC, as statfs(2) tells it. */
@@ -165,9 +171,12 @@ async function refuseStage(volume: string, folder: string): Promise<void> {
     await directory.close();
   }
   if (stage === undefined) return;
+  const advice = stage.endsWith(STAGE_COMPLETE)
+    ? `do it again: '${stage}' has the rest of its content`
+    : `do it again, or remove '${stage}' from the volume's root`;
   throw new HoldfastError(
     'CONFLICT',
-    `volume '${volume}' is being filled by an import, a restore or a receive; try again when that has ended. If it was killed do it again, or remove '${stage}' from the volume's root`,
+    `volume '${volume}' is being filled by an import, a restore or a receive; try again when that has ended. If it was killed ${advice}`,
   );
 }
 

@@ -69,7 +69,7 @@ describe('a volume that is incomplete', () => {
   it.each([
     [RECEIVING_NAME, RECEIVES_AT, /is receiving a change.*when that has ended/, /killed; run/],
     [`${STAGE_PREFIX}0a`, 'flock', /being filled by an import/, /killed; do it again, or remove/],
-    [`${STAGE_PREFIX}0a-complete`, 'flock', /being filled/, /killed; do it again, or remove/],
+    [`${STAGE_PREFIX}0a-complete`, 'flock', /being filled/, /killed; do it again: .* rest/],
   ] as const)(
     'by what makes %s is neither snapshotted nor rolled back',
     async (name, at, alive, dead) => {
