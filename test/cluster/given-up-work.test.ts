@@ -1,10 +1,11 @@
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { readFile, writeFile } from 'node:fs/promises';
+import { readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ClusterClient } from '@holdfast/client';
 import { HoldfastError } from '@holdfast/protocol';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { takeOverVolume } from '../../packages/volume-jobs/src/restore/take-over.ts';
+import { restoreClaimed } from '../../packages/volume-jobs/src/restore/volume-restorer.ts';
 import {
   copyFromSnapshot,
   parseCopyDestination,
@@ -37,7 +38,7 @@ describe('work on a volume that is given up', () => {
   });
 
   /** Takes the local volume over, which is found in use when all is copied. */
-  const failToTakeOver = (name: string, meanwhile = async () => {}): Promise<void> => {
+  const failToTakeOver = (name: string, meanwhile = async () => {}, policy = {}): Promise<void> => {
     let looks = 0;
     const localVolume = async (): Promise<string> => {
       if (++looks < 3) return local;
@@ -45,7 +46,7 @@ describe('work on a volume that is given up', () => {
       throw new HoldfastError('CONFLICT', 'a container uses it');
     };
     const options = { localVolume, report: () => {}, signal: new AbortController().signal };
-    return takeOverVolume(client, { name, localVolume: 'old', policy: {} }, options);
+    return takeOverVolume(client, { name, localVolume: 'old', policy }, options);
   };
 
   it('leaves nothing of an import that fails, not even in the trash', async () => {
@@ -65,6 +66,51 @@ describe('work on a volume that is given up', () => {
     await holdfast('volume', 'rm', 'written');
     await holdfast('trash', 'restore', 'written');
     expect(readFileSync(at('written', 'mine'), 'utf8')).toBe('mine');
+  });
+
+  it('leaves a failed import that somebody has written to, when it has no trash', async () => {
+    const write = (): Promise<void> => writeFile(at('untrashed', 'mine'), 'mine');
+    await expect(failToTakeOver('untrashed', write, { trashMs: 0 })).rejects.toThrow('uses it');
+    expect(await client.volumes.get('untrashed')).toBeDefined();
+    expect(await readFile(at('untrashed', 'mine'), 'utf8')).toBe('mine');
+  });
+
+  it('does not take what somebody has written for the content of an import that is tried again', async () => {
+    const host = client.cluster.identity.name;
+    const source = { repository: '', volume: 'old', backup: '', host };
+    let looks = 0;
+    const localVolume = async (): Promise<string> => {
+      if (++looks === 2) await writeFile(at('again', 'mine'), 'mine');
+      return local;
+    };
+    const options = { localVolume, report: () => {}, signal: new AbortController().signal };
+    const fill = async (): Promise<string> => {
+      await client.volumes.createRestored('again', { source, withPolicy: false });
+      return restoreClaimed(client, 'again', options);
+    };
+    expect([await fill(), await fill()]).toEqual(['failed', 'failed']);
+    await rm(at('again', 'mine'));
+    expect(await fill()).toBe('done');
+    expect(await readdir(at('again'))).toEqual(['old']);
+  });
+
+  it('completes an import that ended before it could note that all is there', async () => {
+    const host = client.cluster.identity.name;
+    const source = { repository: '', volume: 'old', backup: '', host };
+    const { signal } = new AbortController();
+    const options = { localVolume: async () => local, report: () => {}, signal };
+    const fill = async (): Promise<string> => {
+      await client.volumes.createRestored('unnoted', { source, withPolicy: false });
+      return restoreClaimed(client, 'unnoted', options);
+    };
+    const note = client.volumes.noteRestore.bind(client.volumes);
+    const notes = vi.spyOn(client.volumes, 'noteRestore').mockImplementation(async (...told) => {
+      if (told[1].isComplete === true) throw new HoldfastError('INTERNAL', 'killed');
+      await note(...told);
+    });
+    onTestFinished(() => notes.mockRestore());
+    expect([await fill(), await fill()]).toEqual(['failed', 'done']);
+    expect(await readdir(at('unnoted'))).toEqual(['old']);
   });
 
   it('goes on with an import when only a sign of life gets no answer in time', async () => {

@@ -93,8 +93,17 @@ export class VolumeStage {
     return there.some((entry) => entry.name === name || entry.name === `${name}${STAGE_COMPLETE}`);
   }
 
-  /** Moves everything up: the volume is complete when this resolves. */
-  async publish(): Promise<void> {
+  /** Whether the stage of this `id` is complete and is being moved up. */
+  static async isMoving(fileSystem: FileSystem, root: NodeReference, id: string): Promise<boolean> {
+    const there = await new StageFiles(fileSystem, root).list(root);
+    return there.some((entry) => entry.name === `${STAGE_PREFIX}${id}${STAGE_COMPLETE}`);
+  }
+
+  /**
+   * Moves everything up: the volume is complete when this resolves. `beforeMoving` runs when nobody would
+   * remove the stage any more. CONFLICT when the volume has got other content.
+   */
+  async publish(beforeMoving?: () => Promise<void>): Promise<void> {
     await this.#checkAlone();
     const { fileSystem, root } = this.#files;
     await this.#files.keepTimes(this.#stage.node);
@@ -105,6 +114,7 @@ export class VolumeStage {
       'noreplace',
       this.#files.context(),
     );
+    await beforeMoving?.();
     await this.#files.moveUp({ name, node: this.#stage.node });
   }
 

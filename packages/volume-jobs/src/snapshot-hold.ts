@@ -96,6 +96,12 @@ export async function isHalfFilled(fileSystem: FileSystem, root: NodeReference):
   return half !== undefined || entries.some((one) => one.name.startsWith(STAGE_PREFIX));
 }
 
+/** Whether the root of a volume, or of a snapshot, has anything but a stage. */
+export async function hasContent(fileSystem: FileSystem, root: NodeReference): Promise<boolean> {
+  const { entries } = await fileSystem.readDirectory(root, 0, STAGE_AMONG, asRoot());
+  return entries.some((one) => !one.name.startsWith(STAGE_PREFIX));
+}
+
 /** The root of a snapshot, without a look at the present of its volume: who uses that is not disturbed. */
 async function rootAt(
   client: ClusterClient,

@@ -1,8 +1,9 @@
 /** Makes a volume with the content of a local Docker volume of this host, completely or not at all. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ClusterClient } from '@holdfast/client';
-import { codeOf, HoldfastError, type RemovedVolume, type VolumePolicy } from '@holdfast/protocol';
+import { codeOf, HoldfastError, type VolumePolicy } from '@holdfast/protocol';
 import { DEAD_WAIT_MS } from '../fill-volume.ts';
+import { hasContent, presentOf } from '../snapshot-hold.ts';
 import { whyStopped } from '../why-stopped.ts';
 import { type RestorerOptions, restoreClaimed } from './volume-restorer.ts';
 
@@ -42,22 +43,27 @@ export async function takeOverVolume(
   const outcome = await whenFree(() => restoreClaimed(client, name, options), signal);
   if (outcome === 'done') return;
   const trouble = (await client.volumes.get(name))?.restore?.trouble ?? 'it did not go on';
-  const { until } = await removeFailed(client, name);
-  if (until === undefined) throw whyStopped(new HoldfastError('CONFLICT', trouble), signal);
-  const left = `what was in '${name}' is in the trash`;
+  const left = await removeFailed(client, name);
+  if (left === undefined) throw whyStopped(new HoldfastError('CONFLICT', trouble), signal);
   throw signal.aborted
     ? new HoldfastError('EINTR', `stopped; ${left}`)
     : new HoldfastError('CONFLICT', `${trouble}; ${left}`);
 }
 
-/** For good only when it is empty: somebody may have put files into it meanwhile. */
-async function removeFailed({ volumes }: ClusterClient, name: string): Promise<RemovedVolume> {
+/** For good only when nobody has put files into it meanwhile. Answers where those are, for people. */
+async function removeFailed(client: ClusterClient, name: string): Promise<string | undefined> {
+  const { volumes } = client;
   try {
-    return await volumes.remove(name, { force: false, forGood: true });
+    await volumes.remove(name, { force: false, forGood: true });
+    return undefined;
   } catch (error) {
     if (codeOf(error) !== 'ENOTEMPTY') throw error;
-    return volumes.remove(name, { force: true });
   }
+  const volume = await volumes.get(name);
+  if (volume?.policy.trashMs === 0 && (await hasContent(client.fileSystem(), presentOf(volume))))
+    return `'${name}' has files and no trash, so it stays: 'holdfast volume rm ${name}' deletes it`;
+  const { until } = await volumes.remove(name, { force: true });
+  return until === undefined ? undefined : `what was in '${name}' is in the trash`;
 }
 
 /** Waits while another process has claimed the volume: if it is dead, its claim ends. */

@@ -175,7 +175,8 @@ class Restorer {
     const fileSystem = this.#client.fileSystem();
     const root = await rootOf(fileSystem, name);
     const restore = (await this.#client.volumes.get(name, signal))?.restore ?? this.#restore;
-    const isComplete = restore.isComplete === true;
+    const isComplete =
+      restore.isComplete === true || (await VolumeStage.isMoving(fileSystem, root, STAGE_ID));
     const { isResumable, write } = await open(this, restore, signal);
     const stage = await this.#stage(fileSystem, root, { isComplete, isResumable, signal });
     if (stage === undefined) return;
@@ -188,8 +189,10 @@ class Restorer {
       throw error;
     }
     signal.throwIfAborted();
-    await this.#client.volumes.noteRestore(number, { by: this.#by, isComplete: true });
-    await stage.publish();
+    // Not sooner: from then on, whatever is found in the root is taken for the content.
+    await stage.publish(() =>
+      this.#client.volumes.noteRestore(number, { by: this.#by, isComplete: true }),
+    );
   }
 
   async openBackup(
