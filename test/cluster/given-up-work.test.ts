@@ -3,9 +3,11 @@ import { readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ClusterClient } from '@holdfast/client';
 import { HoldfastError } from '@holdfast/protocol';
-import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { receiveVolume } from '../../packages/volume-jobs/src/receive/receive-volume.ts';
 import { takeOverVolume } from '../../packages/volume-jobs/src/restore/take-over.ts';
 import { restoreClaimed } from '../../packages/volume-jobs/src/restore/volume-restorer.ts';
+import { sendVolume } from '../../packages/volume-jobs/src/send-volume.ts';
 import {
   copyFromSnapshot,
   parseCopyDestination,
@@ -13,30 +15,167 @@ import {
 } from '../../packages/volume-jobs/src/snapshot-copy.ts';
 import { type LocalCluster, startLocalCluster } from '../demo/local-cluster.ts';
 
-describe('work on a volume that is given up', () => {
-  let cluster: LocalCluster;
-  let client: ClusterClient;
-  let local: string;
-  const at = (...names: string[]): string => join(cluster.peer(0).mountPath, ...names);
-  const holdfast = (...args: string[]): Promise<string> => cluster.peer(0).holdfast(...args);
-  const connect = (operationWaitMs?: number): Promise<ClusterClient> =>
-    ClusterClient.connect({
-      dataDirectory: cluster.peer(0).dataDirectory,
-      ...(operationWaitMs !== undefined && { operationWaitMs }),
-    });
+let cluster: LocalCluster;
+let client: ClusterClient;
+let local: string;
+const at = (...names: string[]): string => join(cluster.peer(0).mountPath, ...names);
+const holdfast = (...args: string[]): Promise<string> => cluster.peer(0).holdfast(...args);
+const connect = (operationWaitMs?: number): Promise<ClusterClient> =>
+  ClusterClient.connect({
+    dataDirectory: cluster.peer(0).dataDirectory,
+    ...(operationWaitMs !== undefined && { operationWaitMs }),
+  });
+
+beforeAll(async () => {
+  cluster = await startLocalCluster({ peers: 1 });
+  client = await connect();
+  local = join(cluster.root, 'local');
+  mkdirSync(local);
+  writeFileSync(join(local, 'old'), 'old');
+});
+afterAll(async () => {
+  await client?.close();
+  await cluster?.close();
+});
+
+// Never the calls that block here: the mount may need an answer of this process's client.
+describe('a receive that does not end', () => {
+  let warnings: string[] = [];
+  const report = {
+    onDone() {},
+    onExpected() {},
+    onWarning: (_path: string, text: string) => void warnings.push(text),
+    signal: new AbortController().signal,
+  };
+  const receive = (volume: string, stream: 'whole' | 'change', force = false) => {
+    const input = join(cluster.root, stream);
+    const request = { volume, input, policy: {}, takesPolicy: true, isResumable: false, force };
+    return receiveVolume(client, request, report);
+  };
+  const snapshots = async (volume: string): Promise<string[]> =>
+    (await client.snapshots.list(volume)).map(({ name }) => name);
 
   beforeAll(async () => {
-    cluster = await startLocalCluster({ peers: 1 });
-    client = await connect();
-    local = join(cluster.root, 'local');
-    mkdirSync(local);
-    writeFileSync(join(local, 'old'), 'old');
+    await client.volumes.create('sent', {});
+    for (const name of ['old', 'other']) await writeFile(at('sent', name), name);
+    await client.snapshots.create('sent', 'a');
+    await writeFile(at('sent', 'new'), 'new');
+    await client.snapshots.create('sent', 'b');
+    const to = (name: string) => ({ output: join(cluster.root, name), isCompressed: false });
+    await sendVolume(client, { name: 'sent@a', ...to('whole') }, report);
+    await sendVolume(client, { name: 'sent@b', from: 'a', ...to('change') }, report);
   });
-  afterAll(async () => {
-    await client?.close();
-    await cluster?.close();
+  afterEach(() => {
+    vi.restoreAllMocks();
+    warnings = [];
   });
 
+  /** Runs a step just before the receive makes a file. */
+  const before = (file: string, step: () => Promise<void>): void => {
+    const fileSystem = client.fileSystem();
+    const create = fileSystem.create.bind(fileSystem);
+    vi.spyOn(fileSystem, 'create').mockImplementation(async (parent, name, ...rest) => {
+      if (name === file) await step();
+      return create(parent, name, ...rest);
+    });
+  };
+  /** Nothing that would tidy up reaches the cluster any more. */
+  const die = async (): Promise<never> => {
+    const dead = new HoldfastError('SESSION_EXPIRED', 'killed');
+    vi.spyOn(client.snapshots, 'rollBack').mockRejectedValue(dead);
+    vi.spyOn(client.snapshots, 'remove').mockRejectedValue(dead);
+    vi.spyOn(client.fileSystem(), 'unlink').mockRejectedValue(dead);
+    vi.spyOn(client.fileSystem(), 'removeDirectory').mockRejectedValue(dead);
+    throw dead;
+  };
+  const killed = async (volume: string, stream: 'whole' | 'change'): Promise<void> => {
+    await expect(receive(volume, stream)).rejects.toThrow('killed');
+    vi.restoreAllMocks();
+  };
+  const dieBeforeSnapshot = (): void => {
+    const create = client.snapshots.create.bind(client.snapshots);
+    vi.spyOn(client.snapshots, 'create').mockImplementation((volume, name, options) =>
+      options?.byFiller === true ? create(volume, name, options) : die(),
+    );
+  };
+  /** What a file holds in the snapshot that the warning names. */
+  const keptIn = (volume: string, file: string): Promise<string> => {
+    const [, name = 'none'] = /kept as \S+@([\w.-]+)/.exec(warnings.join()) ?? [];
+    return readFile(at(volume, '.snapshots', name, file), 'utf8');
+  };
+
+  it('leaves a file that was written beside a whole snapshot while it arrived', async () => {
+    before('old', () => writeFile(at('beside', 'mine'), 'mine'));
+    await expect(receive('beside', 'whole')).rejects.toThrow('not empty');
+    expect(await readdir(at('beside'))).toEqual(['mine']);
+    expect(await snapshots('beside')).toEqual([]);
+  });
+
+  it('leaves a file that was written beside a whole snapshot after it was killed', async () => {
+    before('old', die);
+    await killed('later', 'whole');
+    await writeFile(at('later', 'mine'), 'mine');
+    await expect(receive('later', 'whole')).rejects.toThrow('not empty');
+    expect(await readdir(at('later'))).toEqual(['mine']);
+    expect(await snapshots('later')).toEqual([]);
+  });
+
+  it('keeps in a snapshot what was written after it was killed while it moved up', async () => {
+    const fileSystem = client.fileSystem();
+    const rename = fileSystem.rename.bind(fileSystem);
+    vi.spyOn(fileSystem, 'rename').mockImplementation((from, ...rest) =>
+      from.name === 'other' ? die() : rename(from, ...rest),
+    );
+    await killed('moving', 'whole');
+    await writeFile(at('moving', 'mine'), 'mine');
+    await receive('moving', 'whole');
+    expect((await readdir(at('moving'))).sort()).toEqual(['old', 'other']);
+    expect(await keptIn('moving', 'mine')).toBe('mine');
+  });
+
+  it('keeps in a snapshot what was written after a change was killed', async () => {
+    await receive('half', 'whole');
+    before('new', die);
+    await killed('half', 'change');
+    await writeFile(at('half', 'old'), 'mine');
+    await receive('half', 'change');
+    expect(await keptIn('half', 'old')).toBe('mine');
+  });
+
+  it('keeps in a snapshot what was written while a change arrived that fails', async () => {
+    await receive('cut', 'whole');
+    before('new', async () => {
+      await writeFile(at('cut', 'old'), 'mine');
+      throw new HoldfastError('CORRUPT', 'cut off');
+    });
+    await expect(receive('cut', 'change')).rejects.toThrow('cut off');
+    expect(await readFile(at('cut', 'old'), 'utf8')).toBe('old');
+    expect(await keptIn('cut', 'old')).toBe('mine');
+  });
+
+  it('keeps no snapshot of a change that fails, when nobody else has written', async () => {
+    await receive('alone', 'whole');
+    vi.spyOn(client.fileSystem(), 'write').mockRejectedValue(new HoldfastError('ENOSPC', 'full'));
+    await expect(receive('alone', 'change')).rejects.toThrow('full');
+    expect([await snapshots('alone'), warnings]).toEqual([['a'], []]);
+  });
+
+  it('is done again as the message says, when it was killed just before its snapshot', async () => {
+    dieBeforeSnapshot();
+    await killed('late', 'whole');
+    await expect(receive('late', 'whole', true)).rejects.toThrow('or empty it first');
+    for (const name of await readdir(at('late'))) await rm(at('late', name));
+    await receive('late', 'whole');
+    dieBeforeSnapshot();
+    await killed('late', 'change');
+    await expect(receive('late', 'change')).rejects.toThrow(/changed since late@a.*--force/);
+    const { kept } = await receive('late', 'change', true);
+    expect(await snapshots('late')).toEqual(['a', kept, 'b']);
+    expect(await readFile(at('late', 'new'), 'utf8')).toBe('new');
+  });
+});
+
+describe('work on a volume that is given up', () => {
   /** Takes the local volume over, which is found in use when all is copied. */
   const failToTakeOver = (name: string, meanwhile = async () => {}, policy = {}): Promise<void> => {
     let looks = 0;

@@ -236,7 +236,8 @@ describe('a volume that goes to another cluster', () => {
     };
     await Promise.all([whole(), change(), used()]);
     await same('killed');
-    expect(await snapshots(there, 'killed')).toEqual(['a', 'b']);
+    const kept = expect.stringMatching(/^before-rollback-/);
+    expect(await snapshots(there, 'killed')).toEqual(['a', kept, 'b']);
     expect(await snapshots(there, 'whole')).toEqual(['a']);
     expect(fs.readdirSync(at(there, 'whole'))).toHaveLength(20);
   });

@@ -32,6 +32,8 @@ export interface ApplyTarget {
     readonly bytes: number;
     readonly note: (position: StreamPosition) => Promise<void>;
   };
+  /** Told each inode that the stream has made or names. */
+  readonly onInode?: (node: NodeReference) => void;
   readonly onAttributeProblem: AttributeProblem;
   readonly signal?: AbortSignal;
 }
@@ -209,6 +211,7 @@ class Application {
     if (this.#inodes.size >= STREAM_LIMITS.idsMax)
       throw new HoldfastError('TOO_LARGE', 'the stream has more inodes than fit into memory');
     this.#inodes.set(id, inode);
+    inode.node.then(this.#target.onInode).catch(() => {}); // its step tells what has failed
   }
 
   async #locate({ id, parent, name, kind }: Of<'locate'>): Promise<void> {

@@ -103,15 +103,23 @@ export async function hasContent(fileSystem: FileSystem, root: NodeReference): P
 }
 
 /** The root of a snapshot, without a look at the present of its volume: who uses that is not disturbed. */
-async function rootAt(
-  client: ClusterClient,
+export async function snapshotRoot(
+  fileSystem: FileSystem,
   { volume }: NodeReference,
   name: string,
 ): Promise<NodeReference> {
   const text = Buffer.from(name, 'utf8').toString('latin1');
-  const list = { volume, ino: SNAPSHOTS_INODE };
+  return (await fileSystem.lookup({ volume, ino: SNAPSHOTS_INODE }, text, asRoot())).node;
+}
+
+/** The root of a snapshot that is complete. CONFLICT. */
+async function rootAt(
+  client: ClusterClient,
+  present: NodeReference,
+  name: string,
+): Promise<NodeReference> {
   const fileSystem = client.fileSystem();
-  const { node } = await fileSystem.lookup(list, text, asRoot());
+  const node = await snapshotRoot(fileSystem, present, name);
   if (!(await isHalfFilled(fileSystem, node))) return node;
   throw new HoldfastError(
     'CONFLICT',

@@ -5,26 +5,34 @@
  * volume's root. So where there is such a snapshot and no lock, the receive was killed: what it has written
  * does not count, and the volume goes back to the snapshot. That holds only while the root has the receive's
  * hidden directory. Without it the volume is open to all, and what it shows may be somebody's work.
+ * Even with it, nothing keeps people from writing under the mount: what may be theirs stays as a snapshot.
  */
 import { randomBytes } from 'node:crypto';
 import type { ClusterClient } from '@holdfast/client';
 import {
   HoldfastError,
+  type InodeDifference,
   RECEIVE_SNAPSHOTS,
   RECEIVES_AT,
   type Snapshot,
+  STAGE_COMPLETE,
+  STAGE_PREFIX,
   type VolumeRecord,
 } from '@holdfast/protocol';
-import { isHalfFilled, presentOf, setLock } from '../snapshot-hold.ts';
+import { hasContent, isHalfFilled, presentOf, setLock, snapshotRoot } from '../snapshot-hold.ts';
 
 const FORM = /^holdfast-receive-(\d+)-[0-9a-f]{10}$/;
+
+type Warn = (path: string, text: string) => void;
 
 /** A receive into a volume that nobody else is at. */
 export class ReceiveHold {
   readonly #client: ClusterClient;
   readonly #volume: VolumeRecord;
+  readonly #warn: Warn;
 
-  constructor(client: ClusterClient, volume: VolumeRecord) {
+  constructor(client: ClusterClient, volume: VolumeRecord, warn: Warn) {
+    this.#warn = warn;
     this.#client = client;
     this.#volume = volume;
   }
@@ -42,16 +50,53 @@ export class ReceiveHold {
 
   /**
    * Shows the volume as it was before a receive. It goes back to the base where it can: going back to the
-   * same snapshot again and again costs no depth. EINVAL, ENOSPC when it was rolled back too often.
+   * same snapshot again and again costs no depth. What it was until now stays as a snapshot, with a warning, unless
+   * all of it is the receive's. `own`: the inodes that the receive has written, where they are known.
+   * EINVAL, ENOSPC when it was rolled back too often.
    */
-  async undo(mark: Snapshot): Promise<void> {
+  async undo(mark: Snapshot, own?: ReadonlySet<number>): Promise<void> {
     const all = await this.#client.snapshots.list(this.#volume.name);
     const base = Number(FORM.exec(mark.name)?.[1]);
     const to = all.find(({ generation }) => generation === base) ?? mark;
-    const { name: kept } = await this.goBack(to.name, true);
-    // Half of something: of no use to anybody.
-    await this.#client.snapshots.remove(this.#volume.name, kept);
+    const kept = await this.goBack(to.name, true);
+    const { name } = this.#volume;
+    if (await this.#mayHaveOthersWork(kept, mark, own))
+      this.#warn(
+        name,
+        `a receive that did not end was undone; what the volume had until now is kept as ${name}@${kept.name}: remove that if nobody else has written to it`,
+      );
+    else await this.#client.snapshots.remove(name, kept.name);
     await this.unmark(mark);
+  }
+
+  async #mayHaveOthersWork(
+    kept: Snapshot,
+    mark: Snapshot,
+    own: ReadonlySet<number> | undefined,
+  ): Promise<boolean> {
+    if (own === undefined) {
+      const fileSystem = this.#client.fileSystem();
+      const root = await snapshotRoot(fileSystem, presentOf(this.#volume), kept.name);
+      return hasContent(fileSystem, root);
+    }
+    const isOthers = (change: InodeDifference): boolean =>
+      change.kind !== 'removed' && !own.has(change.ino) && isRealChange(change);
+    const span = { from: mark.generation, to: kept.generation };
+    for await (const page of this.#client.snapshots.changes(this.#volume, span))
+      if (page.some(isOthers)) return true;
+    return false;
+  }
+
+  /** Whether the root has a stage of which nothing was moved up, and something else: that is not the receive's. */
+  async #hasWorkBesideStage(): Promise<boolean> {
+    const context = { uid: 0, gid: 0, pid: 0, requestId: 0 };
+    const root = presentOf(this.#volume);
+    // A stage is older than all beside it.
+    const { entries } = await this.#client.fileSystem().readDirectory(root, 0, 2, context);
+    const [first = '', second] = entries.map(({ name }) => name);
+    return (
+      first.startsWith(STAGE_PREFIX) && !first.endsWith(STAGE_COMPLETE) && second !== undefined
+    );
   }
 
   /** Rolls the volume back; answers what keeps the state until now. CONFLICT while hosts use it and it is not forced. */
@@ -73,7 +118,7 @@ export class ReceiveHold {
       const isDone = all.some(({ name, origin }) => origin === mark.origin && name !== mark.name);
       const isHalf =
         !isDone && (await isHalfFilled(this.#client.fileSystem(), presentOf(this.#volume)));
-      if (isHalf) await this.undo(mark);
+      if (isHalf && !(await this.#hasWorkBesideStage())) await this.undo(mark);
       else await this.unmark(mark);
     }
   }
@@ -88,6 +133,7 @@ export function isReceiveMark({ name }: Snapshot): boolean {
 export async function withReceiveHold<T>(
   client: ClusterClient,
   volume: VolumeRecord,
+  warn: Warn,
   task: (hold: ReceiveHold) => Promise<T>,
 ): Promise<T> {
   const fileSystem = client.fileSystem();
@@ -101,8 +147,19 @@ export async function withReceiveHold<T>(
     );
   });
   try {
-    return await task(new ReceiveHold(client, volume));
+    return await task(new ReceiveHold(client, volume, warn));
   } finally {
     await setLock(fileSystem, root, { start: RECEIVES_AT, type: 'unlock' }).catch(() => {});
   }
+}
+
+/**
+ * Whether a user changed it: each change of a file sets its time, but for reading it, and for the cluster
+ * moving small files out of its metadata.
+ */
+export function isRealChange(change: InodeDifference): boolean {
+  if (change.kind !== 'changed') return true;
+  const { before, after } = change;
+  const fields = ['mode', 'uid', 'gid', 'nlink', 'size', 'mtimeNs', 'ctimeNs'] as const;
+  return fields.some((field) => before[field] !== after[field]);
 }

@@ -6,7 +6,7 @@ import type { ClusterClient } from '@holdfast/client';
 import {
   BACKUP_SNAPSHOTS,
   HoldfastError,
-  type InodeDifference,
+  type NodeReference,
   RECEIVE_SNAPSHOTS,
   type Snapshot,
   type VolumePolicy,
@@ -31,7 +31,7 @@ import { identityOf, type StreamReport } from '../send-volume.ts';
 import { presentOf } from '../snapshot-hold.ts';
 import { policyElsewhere } from '../volume-record.ts';
 import { whyStopped } from '../why-stopped.ts';
-import { isReceiveMark, type ReceiveHold, withReceiveHold } from './hold.ts';
+import { isRealChange, isReceiveMark, type ReceiveHold, withReceiveHold } from './hold.ts';
 import { goesOnFrom, noteReceived, RECEIVE_STAGE, receivedSoFar } from './progress.ts';
 
 /** What a receive tells while it goes on. */
@@ -84,6 +84,8 @@ interface Receiving {
   readonly report: ReceiveReport;
 }
 
+/** Inodes that a receive remembers as written by itself; further ones count as somebody else's. */
+const OWN_INODES_MAX = 1_000_000;
 const ZSTD_MAGIC = Buffer.of(0x28, 0xb5, 0x2f, 0xfd);
 
 /** The bytes of a stream, unpacked where they are packed. */
@@ -162,7 +164,7 @@ async function receiveFrom(
     );
   const volume = found ?? (await client.volumes.create(name, policyFor(header, request)));
   try {
-    return await withReceiveHold(client, volume, async (hold) => {
+    return await withReceiveHold(client, volume, report.onWarning, async (hold) => {
       const receiving = { client, volume, incoming, request, report };
       if (header.resume === undefined) await hold.recover();
       const there = await snapshotOf(receiving, header.snapshot.id);
@@ -305,7 +307,9 @@ async function receiveWhole(
     const snapshot = await complete(receiving, hold, mark);
     return resultOf(receiving, snapshot, { wasThere: false });
   } catch (error) {
-    if (isPublished) throw await undone(error, hold, mark);
+    // Refused for what somebody has put beside it, nothing was moved up: that stays where it is.
+    const isRefused = error instanceof HoldfastError && error.detail['notEmpty'] === true;
+    if (isPublished && !isRefused) throw await undone(error, hold, mark);
     if (isKept) {
       const how = `'holdfast volume receive ${volume.name} --resume-token' prints what to send it with, to go on`;
       report.onWarning(volume.name, `what was received so far is kept; ${how}`);
@@ -318,9 +322,14 @@ async function receiveWhole(
 }
 
 /** Puts the volume back; answers what is to be thrown. */
-async function undone(error: unknown, hold: ReceiveHold, mark: Snapshot): Promise<unknown> {
+async function undone(
+  error: unknown,
+  hold: ReceiveHold,
+  mark: Snapshot,
+  own?: ReadonlySet<number>,
+): Promise<unknown> {
   try {
-    await hold.undo(mark);
+    await hold.undo(mark, own);
     return error;
   } catch (failed) {
     const [why, whyNot] = [error, failed].map((each) =>
@@ -349,20 +358,25 @@ async function receiveChange(
   await refuseName(receiving);
   await refuseInUse(receiving);
   const { mark, kept } = await markAtBase(receiving, hold, base);
+  const own = new Set<number>();
+  const onInode = ({ ino }: NodeReference): void => {
+    if (own.size < OWN_INODES_MAX) own.add(ino);
+  };
   try {
     const fileSystem = receiving.client.fileSystem();
     const root = presentOf(volume);
     const holdNode = await makeHold(fileSystem, root);
+    for (const node of [root, holdNode]) onInode(node);
     // From here on nobody else attaches it: who did before is seen now.
     await refuseInUse(receiving);
     const { signal } = receiving.report;
     const onAttributeProblem = attributeWarning(receiving.report.onWarning);
-    const target = { fileSystem, root, hold: holdNode, onAttributeProblem, signal };
+    const target = { fileSystem, root, hold: holdNode, onInode, onAttributeProblem, signal };
     await applyStream(target, incoming.frames);
     const snapshot = await complete(receiving, hold, mark);
     return resultOf(receiving, snapshot, { wasThere: false, ...(kept && { kept }) });
   } catch (error) {
-    throw await undone(error, hold, mark);
+    throw await undone(error, hold, mark, own);
   }
 }
 
@@ -404,15 +418,4 @@ async function markAtBase(
     await hold.unmark(mark).catch(() => {});
     throw error;
   }
-}
-
-/**
- * Whether a user changed it: each change of a file sets its time, but for reading it, and for the cluster
- * moving small files out of its metadata.
- */
-function isRealChange(change: InodeDifference): boolean {
-  if (change.kind !== 'changed') return true;
-  const { before, after } = change;
-  const fields = ['mode', 'uid', 'gid', 'nlink', 'size', 'mtimeNs', 'ctimeNs'] as const;
-  return fields.some((field) => before[field] !== after[field]);
 }
