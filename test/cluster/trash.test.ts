@@ -1,11 +1,17 @@
-import { type ChildProcess, spawn } from 'node:child_process';
+import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import * as fs from 'node:fs/promises';
 import { join } from 'node:path';
+import { ClusterClient } from '@holdfast/client';
+import { HoldfastError } from '@holdfast/protocol';
 import { DirectorySource } from '@holdfast/tree';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { callPlugin } from '../../packages/volume-driver/src/testing/plugin-client.ts';
+import { fillVolume } from '../../packages/volume-jobs/src/fill-volume.ts';
+import { receiveVolume } from '../../packages/volume-jobs/src/receive/receive-volume.ts';
+import { takeOverVolume } from '../../packages/volume-jobs/src/restore/take-over.ts';
+import { sendVolume } from '../../packages/volume-jobs/src/send-volume.ts';
 import {
   type LocalCluster,
   type LocalPeer,
@@ -20,6 +26,16 @@ import { codeOf } from './error-code.ts';
 interface Named {
   readonly name: string;
 }
+
+const NOTHING = (): void => {};
+/** Nobody listens to what a job tells, and nobody stops it. */
+const UNHEARD = {
+  report: NOTHING,
+  onDone: NOTHING,
+  onExpected: NOTHING,
+  onWarning: NOTHING,
+  signal: new AbortController().signal,
+};
 
 describe('a removed volume', () => {
   let cluster: LocalCluster;
@@ -149,5 +165,82 @@ describe('a removed volume', () => {
     await fs.writeFile(at(1, 'site', 'page'), 'new');
     expect(await fs.readFile(at(0, 'former', 'page'), 'utf8')).toBe('old');
     expect(await fs.readFile(at(0, 'site', 'page'), 'utf8')).toBe('new');
+  });
+
+  describe('whose name another volume gets', () => {
+    let client: ClusterClient;
+    beforeAll(async () => {
+      client = await ClusterClient.connect({ dataDirectory: cluster.peer(0).dataDirectory });
+    });
+    afterAll(() => client?.close());
+
+    const replace = async (name: string): Promise<void> => {
+      await client.volumes.remove(name, { force: true });
+      await client.volumes.create(name);
+    };
+    /** Takes a local volume over; `meanwhile` happens once, when the new volume has been made. */
+    const takeOver = async (name: string, meanwhile: () => Promise<void>): Promise<void> => {
+      const directory = await fs.mkdtemp(join(cluster.root, 'local-'));
+      await fs.writeFile(join(directory, 'unwanted'), 'old');
+      let looks = 0;
+      const localVolume = async (): Promise<string> => {
+        if (++looks === 2) await meanwhile();
+        return directory;
+      };
+      const request = { name, localVolume: 'local', policy: {} };
+      await takeOverVolume(client, request, { ...UNHEARD, localVolume });
+    };
+
+    it('does not have that one rolled back by a receive that fails', async () => {
+      const file = (name: string): string => join(cluster.root, name);
+      const wishes = { policy: {}, takesPolicy: false, isResumable: false, force: false };
+      const receive = (input: string): Promise<unknown> =>
+        receiveVolume(client, { volume: 'copy', input: file(input), ...wishes }, UNHEARD);
+      await client.volumes.create('sent');
+      for (const name of ['a', 'b']) await client.snapshots.create('sent', name);
+      const whole = { name: 'sent@a', output: file('a'), isCompressed: false };
+      await sendVolume(client, whole, UNHEARD);
+      await sendVolume(client, { ...whole, name: 'sent@b', from: 'a', output: file('b') }, UNHEARD);
+      await receive('a');
+      execFileSync('mkfifo', [file('pipe')]);
+      const stalled = receive('pipe').catch((error: unknown) => error);
+      const pipe = await fs.open(file('pipe'), 'w');
+      await pipe.write((await fs.readFile(file('b'))).subarray(0, -1));
+      await until('the receive', async () => (await fs.readdir(at(0, 'copy'))).length > 0);
+
+      await client.volumes.remove('copy', { force: true });
+      await receive('a');
+      await fs.writeFile(at(0, 'copy', 'work'), 'mine');
+      await pipe.close();
+      expect(await stalled).toBeInstanceOf(HoldfastError);
+      expect(await fs.readdir(at(0, 'copy'))).toEqual(['work']);
+    });
+
+    it('does not have that one removed by an import that fails', async () => {
+      const filled = fillVolume(client, { name: 'import', policy: {} }, UNHEARD, async () => {
+        await replace('import');
+        throw new HoldfastError('CORRUPT', 'the archive is cut off');
+      });
+      await expect(filled).rejects.toThrow('cut off');
+      expect(await client.volumes.get('import')).toBeDefined();
+    });
+
+    it('does not have that one removed by a take-over that fails', async () => {
+      const taken = takeOver('taken', async () => {
+        await replace('taken');
+        await fs.writeFile(at(0, 'taken', 'work'), 'mine');
+      });
+      await expect(taken).rejects.toThrow(HoldfastError);
+      expect(await fs.readdir(at(0, 'taken'))).toEqual(['work']);
+    });
+
+    it('does not have that one filled by a restore that tries again', async () => {
+      const outcome = await takeOver('filled', async () => {
+        await replace('filled');
+        throw new HoldfastError('UNREACHABLE', 'the source is away');
+      }).catch((error: unknown) => error);
+      expect(await fs.readdir(at(0, 'filled'))).toEqual([]);
+      expect(outcome).toBeInstanceOf(HoldfastError);
+    });
   });
 });

@@ -5,6 +5,8 @@ import {
   type InodeDifference,
   type InodeNumber,
   LIMITS,
+  type MeantVolume,
+  nameAndNumber,
   ROOT_INODE,
   type Snapshot,
   SYSTEM_SHARD,
@@ -50,7 +52,7 @@ export class Snapshots {
    * LIMITS.snapshotsMax.
    */
   async create(
-    volume: string,
+    volume: MeantVolume,
     name?: string,
     {
       origin,
@@ -65,7 +67,7 @@ export class Snapshots {
     // Tells this request, however often it is sent, from others for the same name.
     const timeNs = BigInt(Date.now()) * 1_000_000n + BigInt(randomInt(1_000_000));
     const header = {
-      volume,
+      ...ofVolume(volume),
       timeNs,
       ...(name !== undefined && { name }),
       ...(origin !== undefined && { origin }),
@@ -75,12 +77,12 @@ export class Snapshots {
   }
 
   /** All snapshots of a volume, oldest first. NOT_FOUND. */
-  async list(volume: string, signal?: AbortSignal): Promise<readonly Snapshot[]> {
+  async list(volume: MeantVolume, signal?: AbortSignal): Promise<readonly Snapshot[]> {
     const { cluster } = this.#options;
     const { header } = await cluster.callLeader<{ snapshots: Snapshot[] }>(
       SYSTEM_SHARD,
       'registry.snapshots',
-      { volume },
+      ofVolume(volume),
       signal,
     );
     return header.snapshots;
@@ -97,8 +99,8 @@ export class Snapshots {
   }
 
   /** Removes a snapshot; while it has clones, its space stays with them. NOT_FOUND. */
-  async remove(volume: string, name: string, signal?: AbortSignal): Promise<void> {
-    await this.#call('remove', { volume, name }, signal);
+  async remove(volume: MeantVolume, name: string, signal?: AbortSignal): Promise<void> {
+    await this.#call('remove', { ...ofVolume(volume), name }, signal);
   }
 
   /**
@@ -107,13 +109,13 @@ export class Snapshots {
    * attached and it is not forced, or somebody fills it who is not asking (`byFiller`); ENOSPC, EINVAL.
    */
   async rollBack(
-    volume: string,
+    volume: MeantVolume,
     name: string,
     { force, byFiller = false }: { readonly force: boolean; readonly byFiller?: boolean },
     signal?: AbortSignal,
   ): Promise<Snapshot> {
     const timeNs = BigInt(Date.now()) * 1_000_000n + BigInt(randomInt(1_000_000));
-    const header = { volume, name, force, byFiller, timeNs };
+    const header = { ...ofVolume(volume), name, force, byFiller, timeNs };
     return (await this.#call<{ snapshot: Snapshot }>('rollback', header, signal)).snapshot;
   }
 
@@ -259,6 +261,11 @@ export class Snapshots {
     }
     return paths;
   }
+}
+
+function ofVolume(meant: MeantVolume): { volume: string; number?: number } {
+  const { name, ...number } = nameAndNumber(meant);
+  return { volume: name, ...number };
 }
 
 function at<V extends View>(view: V, generation: number | undefined): V {

@@ -6,6 +6,8 @@ import {
   HoldfastError,
   type LastBackup,
   type LastVerification,
+  type MeantVolume,
+  nameAndNumber,
   type RemovedVolume,
   type RestoreProgress,
   SYSTEM_SHARD,
@@ -170,14 +172,14 @@ export class Volumes {
    * not at all, as is right for what was only just made.
    */
   async remove(
-    name: string,
+    volume: MeantVolume,
     { force, forGood = false }: { readonly force: boolean; readonly forGood?: boolean },
     signal?: AbortSignal,
   ): Promise<RemovedVolume> {
     // The same in all tries: a later one must not remove what has the name by then.
-    const header = { name, force, forGood, request: randomUUID() };
+    const header = { ...nameAndNumber(volume), force, forGood, request: randomUUID() };
     const removed = await this.#call<RemovedVolume>('registry.volume-remove', header, signal);
-    this.#forget(name);
+    this.#forget(header.name);
     return removed;
   }
 

@@ -30,5 +30,5 @@ export * from './trash.ts';
 export * from './uncached.ts';
 export * from './versions.ts';
 export * from './views.ts';
-export { checkVolumeName } from './volume-names.ts';
+export { checkVolumeName, type MeantVolume, nameAndNumber, replacedText } from './volume-names.ts';
 export * from './volume-policy.ts';

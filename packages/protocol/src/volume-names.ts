@@ -1,5 +1,26 @@
 /** Which names volumes may have: those that Docker and a file system allow. */
+import type { VolumeNumber } from './ids.ts';
 import { LIMITS } from './limits.ts';
+
+/**
+ * Which volume a call is for. A name alone means whichever has it now. With a number it means only that volume, and the
+ * call fails with NOT_FOUND when another one has the name by now. Work that takes a while gives the record that it began with.
+ */
+export type MeantVolume =
+  | string
+  | { readonly name: string; readonly number?: VolumeNumber | undefined };
+
+/** The name of the volume that is meant, and its number if that is said. */
+export function nameAndNumber(volume: MeantVolume): { name: string; number?: VolumeNumber } {
+  if (typeof volume === 'string') return { name: volume };
+  const { name, number } = volume;
+  return number === undefined ? { name } : { name, number };
+}
+
+/** Why a call for a {@link MeantVolume} is refused when its name has gone to another one. */
+export function replacedText(name: string): string {
+  return `volume '${name}' was removed meanwhile, and another one has its name now`;
+}
 
 /** First a letter or digit, then also underscore, point and hyphen. */
 const VOLUME_NAME = /^[a-zA-Z0-9][a-zA-Z0-9_.-]*$/;

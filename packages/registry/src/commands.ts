@@ -142,6 +142,8 @@ export type RegistryChange =
   | {
       readonly op: 'begin-remove';
       readonly name: string;
+      /** NOT_FOUND unless this is the volume that has the name. */
+      readonly number?: VolumeNumber;
       readonly force: boolean;
       readonly forGood?: boolean;
     }

@@ -6,6 +6,7 @@ import {
   POLICY_FIELDS,
   type PolicyKey,
   policyField,
+  replacedText,
   type ShardId,
   type SnapshotRuns,
   SYSTEM_SHARD,
@@ -218,6 +219,8 @@ export function beginRemove(
   const volume = records.volumeNamed(change.name);
   if (volume === undefined) return noVolume(`'${change.name}'`);
   const { record } = volume;
+  if (change.number !== undefined && change.number !== record.number)
+    return refuse('NOT_FOUND', replacedText(change.name));
   if (record.state === 'creating') {
     return refuse('CONFLICT', `volume '${record.name}' is still being made; try again in a moment`);
   }

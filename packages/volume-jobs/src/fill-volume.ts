@@ -9,6 +9,7 @@ import {
   POLICY_KEYS,
   policyField,
   type VolumePolicy,
+  type VolumeRecord,
   valueText,
 } from '@holdfast/protocol';
 import { isBeingFilled, type TreeSink, type VolumeSinkOptions, VolumeStage } from '@holdfast/tree';
@@ -46,7 +47,7 @@ export async function fillVolume<T>(
   write: (sink: TreeSink) => Promise<T>,
 ): Promise<T> {
   const { name } = request;
-  const isNew = await makeToFill(client, request);
+  const made = await makeToFill(client, request);
   let isLeft = false;
   try {
     const { fileSystem, root } = await placeToFill(client, name);
@@ -66,8 +67,7 @@ export async function fillVolume<T>(
       throw error;
     }
   } catch (error) {
-    // Refused when somebody has put something into it meanwhile: then it is not ours any more.
-    if (isNew) await client.volumes.remove(name, { force: false, forGood: true }).catch(() => {});
+    await removeMade(client, made);
     if (isLeft && report.signal.aborted)
       throw new HoldfastError(
         'EINTR',
@@ -77,15 +77,21 @@ export async function fillVolume<T>(
   }
 }
 
-/** Makes the volume, or sees that the one that is there fits. True: it was made. */
+/** Makes the volume, or sees that the one that is there fits. Answers it if it was made. */
 async function makeToFill(
   client: ClusterClient,
   { name, policy, policyIfNew = {} }: FillRequest,
-): Promise<boolean> {
+): Promise<VolumeRecord | undefined> {
   const isNew = (await client.volumes.get(name)) === undefined;
-  if (isNew) await client.volumes.create(name, { ...policyIfNew, ...policy });
-  else if (Object.keys(policy).length > 0) await client.volumes.create(name, policy);
-  return isNew;
+  if (isNew) return client.volumes.create(name, { ...policyIfNew, ...policy });
+  if (Object.keys(policy).length > 0) await client.volumes.create(name, policy);
+  return undefined;
+}
+
+/** Refused when somebody has put something into it meanwhile: then it is not ours any more. */
+async function removeMade(client: ClusterClient, made: VolumeRecord | undefined): Promise<void> {
+  if (made === undefined) return;
+  await client.volumes.remove(made, { force: false, forGood: true }).catch(() => {});
 }
 
 async function placeToFill(
@@ -145,8 +151,8 @@ export async function fillOrGoOn<T>(
   write: (sink: TreeSink) => Promise<T>,
 ): Promise<T | undefined> {
   const { name, stageId: id, isForNew } = request;
-  const isBegun = await wasBegun(client, request);
-  const isOurs = isBegun ? isForNew : await makeToFill(client, request);
+  const begun = await findBegun(client, request);
+  const made = begun === undefined ? await makeToFill(client, request) : undefined;
   let stage: VolumeStage | undefined;
   try {
     const { fileSystem, root } = await placeToFill(client, name);
@@ -158,21 +164,21 @@ export async function fillOrGoOn<T>(
     const reason = whyStopped(error, report.signal);
     if (stage !== undefined && isPassing(reason)) throw withWayOn(reason, name);
     await stage?.discard().catch(() => {}); // what cannot be removed now, the next one removes
-    if (isOurs) await client.volumes.remove(name, { force: false, forGood: true }).catch(() => {});
+    await removeMade(client, made ?? (isForNew ? begun : undefined));
     throw reason;
   }
 }
 
 /**
- * Whether an earlier attempt has left something. CONFLICT when it was asked for other options, or when the
+ * The volume, if an earlier attempt has left something. CONFLICT when it was asked for other options, or when the
  * volume is to be new and there is one without it.
  */
-async function wasBegun(
+async function findBegun(
   client: ClusterClient,
   { name, stageId, policy, isForNew }: ResumableFill,
-): Promise<boolean> {
+): Promise<VolumeRecord | undefined> {
   const volume = await client.volumes.get(name);
-  if (volume === undefined) return false;
+  if (volume === undefined) return undefined;
   const { fileSystem, root } = await placeToFill(client, name);
   const isBegun = await VolumeStage.isThere(fileSystem, root, stageId);
   if (!isBegun && isForNew)
@@ -190,7 +196,7 @@ async function wasBegun(
       'CONFLICT',
       `volume '${name}' is being filled by an attempt that was asked for another ${policyField(other).option}: give the same options to go on with it, or give it up with 'holdfast volume rm --force ${name}'`,
     );
-  return isBegun;
+  return isBegun ? volume : undefined;
 }
 
 /** Stopped by the user, or fenced. */

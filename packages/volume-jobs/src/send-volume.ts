@@ -105,7 +105,7 @@ export async function sendVolume(
         : sendSince(client, { volume, held, request, from: request.from }, report),
     );
   } catch (error) {
-    if (own !== undefined) await client.snapshots.remove(volume.name, own).catch(() => {});
+    if (own !== undefined) await client.snapshots.remove(volume, own).catch(() => {});
     throw whyStopped(error, report.signal);
   }
 }

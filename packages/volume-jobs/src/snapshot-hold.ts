@@ -60,7 +60,7 @@ function byteOf(name: string): number {
 /** Removes snapshots of backups that nobody needs (any more); who is alive has a lock on what it uses. */
 async function removeUnused(
   client: ClusterClient,
-  volume: string,
+  volume: VolumeRecord,
   root: NodeReference,
   isUnused: (snapshot: Snapshot) => boolean,
 ): Promise<void> {
@@ -133,7 +133,7 @@ interface Named {
 }
 
 async function findNamed(client: ClusterClient, { volume, name }: Named): Promise<Snapshot> {
-  const all = await client.snapshots.list(volume.name);
+  const all = await client.snapshots.list(volume);
   const snapshot = all.find((found) => found.name === name);
   if (snapshot !== undefined) return snapshot;
   throw new HoldfastError(
@@ -177,17 +177,17 @@ export async function withSnapshot<T>(
   if (name !== undefined) return withNamed(client, { volume, name }, task);
   const fileSystem = client.fileSystem();
   const present = presentOf(volume);
-  await removeUnused(client, volume.name, present, (snapshot) => NAME.test(snapshot.name));
+  await removeUnused(client, volume, present, (snapshot) => NAME.test(snapshot.name));
   const own = `${BACKUP_SNAPSHOTS}${randomBytes(5).toString('hex')}`;
   // Before the snapshot is there: nobody may find it without its lock.
   const start = byteOf(own);
   await setLock(fileSystem, present, { start, type: 'write' });
-  const snapshot = await client.snapshots.create(volume.name, own);
+  const snapshot = await client.snapshots.create(volume, own);
   try {
     return await task({ snapshot, root: await rootAt(client, present, own) });
   } finally {
     // What cannot be removed now, the next backup removes.
-    await client.snapshots.remove(volume.name, own).catch(() => {});
+    await client.snapshots.remove(volume, own).catch(() => {});
     await setLock(fileSystem, present, { start, type: 'unlock' }).catch(() => {});
   }
 }
@@ -231,7 +231,7 @@ export async function withBackupSnapshot<T>(
     locked.push(start);
   };
   const find = async (generation: number): Promise<Snapshot | undefined> =>
-    (await client.snapshots.list(volume.name)).find((one) => one.generation === generation);
+    (await client.snapshots.list(volume)).find((one) => one.generation === generation);
   const run = async (held: SnapshotInUse): Promise<T> => {
     const isOlder = (one: Snapshot): boolean =>
       KEPT_NAME.exec(one.name)?.[1] === repository.slice(0, 8) &&
@@ -243,26 +243,26 @@ export async function withBackupSnapshot<T>(
         base = await find(generation); // it may have gone before the lock was there
       }
       const isLeft = (one: Snapshot): boolean => isOlder(one) && one.generation !== generation;
-      await removeUnused(client, volume.name, present, isLeft);
+      await removeUnused(client, volume, present, isLeft);
       return base;
     };
     const result = await task({ ...held, holdBase });
     // The backup is good: what cannot be tidied up now, the next one does.
-    await removeUnused(client, volume.name, present, isOlder).catch(() => {});
+    await removeUnused(client, volume, present, isOlder).catch(() => {});
     return result;
   };
   try {
     if (name !== undefined) return await withNamed(client, { volume, name }, run);
-    await removeUnused(client, volume.name, present, (one) => NAME.test(one.name));
+    await removeUnused(client, volume, present, (one) => NAME.test(one.name));
     const random = randomBytes(5).toString('hex');
     const own = `${BACKUP_SNAPSHOTS}${repository.slice(0, 8)}-${random}`;
     // Before the snapshot is there: nobody may find it without its lock.
     await lock(byteOf(own), 'write');
     try {
-      const snapshot = await take(() => client.snapshots.create(volume.name, own));
+      const snapshot = await take(() => client.snapshots.create(volume, own));
       return await run({ snapshot, root: await rootAt(client, present, own) });
     } catch (error) {
-      await client.snapshots.remove(volume.name, own).catch(() => {});
+      await client.snapshots.remove(volume, own).catch(() => {});
       throw error;
     }
   } finally {

@@ -5,7 +5,10 @@ import {
   describeFailure,
   HoldfastError,
   type LockRequest,
+  type MeantVolume,
+  nameAndNumber,
   ROOT_INODE,
+  replacedText,
   SNAPSHOT_HOLDS_AT,
   type Snapshot,
   type ViewAnswers,
@@ -59,7 +62,7 @@ export class VolumeSnapshots {
    * CONFLICT while the volume is incomplete, but for who fills it.
    */
   async create(
-    volume: string,
+    volume: MeantVolume,
     name?: string,
     { timeNs = nowNs(), origin, byFiller = false }: SnapshotWishes = {},
   ): Promise<Snapshot> {
@@ -77,7 +80,10 @@ export class VolumeSnapshots {
       if (!byFiller) await this.#dropIncomplete(record, taken);
       return taken;
     } catch (error) {
-      throw inDoubt(error, 'the snapshot may still be taken', { volume, shown: wanted });
+      throw inDoubt(error, 'the snapshot may still be taken', {
+        volume: record.name,
+        shown: wanted,
+      });
     }
   }
 
@@ -152,12 +158,12 @@ export class VolumeSnapshots {
   }
 
   /** All snapshots of a volume, oldest first. NOT_FOUND. */
-  async list(volume: string): Promise<readonly Snapshot[]> {
+  async list(volume: MeantVolume): Promise<readonly Snapshot[]> {
     return this.#list(await this.#volume(volume));
   }
 
   /** One snapshot with what removing it would give back; costs the versions that died after it. NOT_FOUND. */
-  async measure(volume: string, name: string): Promise<MeasuredSnapshot> {
+  async measure(volume: MeantVolume, name: string): Promise<MeasuredSnapshot> {
     const record = await this.#volume(volume);
     return this.#measure(record, await this.#get(record, name));
   }
@@ -195,7 +201,7 @@ export class VolumeSnapshots {
    * Gives a snapshot up; its space comes back behind that, or, while it has clones, with the last of
    * them. Answers what it was. NOT_FOUND.
    */
-  async remove(volume: string, name: string): Promise<Snapshot> {
+  async remove(volume: MeantVolume, name: string): Promise<Snapshot> {
     const record = await this.#volume(volume);
     const snapshot = await this.#get(record, name);
     const { generation } = snapshot;
@@ -216,7 +222,7 @@ export class VolumeSnapshots {
    * an incomplete volume; ENOSPC, EINVAL too many upon each other, or an outage.
    */
   async rollBack(
-    volume: string,
+    volume: MeantVolume,
     name: string,
     {
       force,
@@ -233,11 +239,11 @@ export class VolumeSnapshots {
     // Of what was killed in the middle it is the way out.
     if (found?.isUnderWay === true) throw incompleteError(found);
     // Asked again: the looks may have waited for a holder, while containers started.
-    const { attachedTo } = await this.#volume(volume);
+    const { attachedTo } = await this.#volume(record);
     if (attachedTo.length > 0 && !force) {
       throw new HoldfastError(
         'CONFLICT',
-        `volume '${volume}' is in use on ${attachedTo.join(', ')}; stop what uses it first, or force it (--force): files that are open then fail with ESTALE`,
+        `volume '${record.name}' is in use on ${attachedTo.join(', ')}; stop what uses it first, or force it (--force): files that are open then fail with ESTALE`,
         { detail: { attachedTo } },
       );
     }
@@ -245,7 +251,10 @@ export class VolumeSnapshots {
     const { snapshot } = await this.#options
       .run(record.shard, record.number, operation, timeNs)
       .catch((error: unknown) => {
-        throw inDoubt(error, 'the volume may still be rolled back', { volume, shown: keep });
+        throw inDoubt(error, 'the volume may still be rolled back', {
+          volume: record.name,
+          shown: keep,
+        });
       });
     if (snapshot !== undefined) return snapshot;
     throw new HoldfastError('INTERNAL', 'the shard answered without a snapshot');
@@ -272,8 +281,11 @@ export class VolumeSnapshots {
     return { volume: record.number, volumeName: record.name, snapshot: name, generation };
   }
 
-  async #volume(name: string): Promise<VolumeRecord> {
+  async #volume(meant: MeantVolume): Promise<VolumeRecord> {
+    const { name, number } = nameAndNumber(meant);
     const { volume } = await this.#options.registry.view({ view: 'volume', name });
+    if (volume !== undefined && number !== undefined && volume.number !== number)
+      throw new HoldfastError('NOT_FOUND', replacedText(name));
     if (volume?.state === 'ready') return volume;
     if (volume?.state === 'creating')
       throw new HoldfastError('CONFLICT', `volume '${name}' is still being made; try again`);

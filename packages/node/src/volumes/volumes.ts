@@ -4,6 +4,8 @@ import {
   type BackupSource,
   describeFailure,
   HoldfastError,
+  type MeantVolume,
+  nameAndNumber,
   type Operation,
   type OperationAnswer,
   parseWholeSnapshotName,
@@ -154,14 +156,14 @@ export class VolumeLifecycle {
    * removal, whatever has the name by now.
    */
   async remove(
-    name: string,
+    meant: MeantVolume,
     force: boolean,
     {
       forGood = false,
       request,
     }: { readonly forGood?: boolean | undefined; readonly request?: string | undefined } = {},
   ): Promise<RemovedVolume> {
-    const change = { op: 'begin-remove', name, force, forGood } as const;
+    const change = { op: 'begin-remove', ...nameAndNumber(meant), force, forGood } as const;
     // Whoever asks chooses it, and must not get the answer of another kind of command.
     const id = request === undefined ? undefined : `remove-${request}`;
     const { volume, removal } = await this.#registry.execute(change, id);

@@ -40,12 +40,12 @@ export class ReceiveHold {
   /** Takes the snapshot to go back to. */
   async mark(base: Snapshot | undefined, origin: string): Promise<Snapshot> {
     const name = `${RECEIVE_SNAPSHOTS}${base?.generation ?? 0}-${randomBytes(5).toString('hex')}`;
-    return this.#client.snapshots.create(this.#volume.name, name, { origin, byFiller: true });
+    return this.#client.snapshots.create(this.#volume, name, { origin, byFiller: true });
   }
 
   /** The receive is done, or it never changed anything. */
   async unmark(mark: Snapshot): Promise<void> {
-    await this.#client.snapshots.remove(this.#volume.name, mark.name);
+    await this.#client.snapshots.remove(this.#volume, mark.name);
   }
 
   /**
@@ -55,7 +55,7 @@ export class ReceiveHold {
    * EINVAL, ENOSPC when it was rolled back too often.
    */
   async undo(mark: Snapshot, own?: ReadonlySet<number>): Promise<void> {
-    const all = await this.#client.snapshots.list(this.#volume.name);
+    const all = await this.#client.snapshots.list(this.#volume);
     const base = Number(FORM.exec(mark.name)?.[1]);
     const to = all.find(({ generation }) => generation === base) ?? mark;
     const kept = await this.goBack(to.name, true);
@@ -65,7 +65,7 @@ export class ReceiveHold {
         name,
         `a receive that did not end was undone; what the volume had until now is kept as ${name}@${kept.name}: remove that if nobody else has written to it`,
       );
-    else await this.#client.snapshots.remove(name, kept.name);
+    else await this.#client.snapshots.remove(this.#volume, kept.name);
     await this.unmark(mark);
   }
 
@@ -101,7 +101,7 @@ export class ReceiveHold {
 
   /** Rolls the volume back; answers what keeps the state until now. CONFLICT while hosts use it and it is not forced. */
   async goBack(name: string, force: boolean): Promise<Snapshot> {
-    const kept = await this.#client.snapshots.rollBack(this.#volume.name, name, {
+    const kept = await this.#client.snapshots.rollBack(this.#volume, name, {
       force,
       byFiller: true,
     });
@@ -113,7 +113,7 @@ export class ReceiveHold {
 
   /** Puts the volume back, or ends what is done, where an earlier receive was killed. */
   async recover(): Promise<void> {
-    const all = await this.#client.snapshots.list(this.#volume.name);
+    const all = await this.#client.snapshots.list(this.#volume);
     for (const mark of all.filter(({ name }) => FORM.test(name))) {
       const isDone = all.some(({ name, origin }) => origin === mark.origin && name !== mark.name);
       const isHalf =

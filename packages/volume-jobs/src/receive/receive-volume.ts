@@ -177,7 +177,7 @@ async function receiveFrom(
   } catch (error) {
     // Refused when somebody has put something into it meanwhile: then it is not ours any more.
     if (found === undefined)
-      await client.volumes.remove(name, { force: false, forGood: true }).catch(() => {});
+      await client.volumes.remove(volume, { force: false, forGood: true }).catch(() => {});
     throw error;
   }
 }
@@ -191,7 +191,7 @@ async function snapshotOf(
   { client, volume }: Pick<Receiving, 'client' | 'volume'>,
   id: string,
 ): Promise<Snapshot | undefined> {
-  const all = await client.snapshots.list(volume.name);
+  const all = await client.snapshots.list(volume);
   return all.find((one) => !isReceiveMark(one) && identityOf(client, volume, one).id === id);
 }
 
@@ -222,7 +222,7 @@ function nameHere({ snapshot: { name } }: StreamHeader): string {
 
 async function refuseName({ client, volume, incoming }: Receiving): Promise<void> {
   const name = nameHere(incoming.header);
-  const all = await client.snapshots.list(volume.name);
+  const all = await client.snapshots.list(volume);
   if (all.every((one) => one.name !== name)) return;
   throw new HoldfastError(
     'CONFLICT',
@@ -237,7 +237,7 @@ async function complete(
 ): Promise<Snapshot> {
   const { header } = incoming;
   const origin = header.snapshot.id;
-  const snapshot = await client.snapshots.create(volume.name, nameHere(header), { origin });
+  const snapshot = await client.snapshots.create(volume, nameHere(header), { origin });
   await hold.unmark(mark).catch(() => {}); // what cannot be removed now, the next one removes
   return snapshot;
 }
@@ -251,7 +251,7 @@ async function goOn(
   const { client, volume, incoming } = receiving;
   const { id } = incoming.header.snapshot;
   const left = await receivedSoFar(client, volume);
-  const all = await client.snapshots.list(volume.name);
+  const all = await client.snapshots.list(volume);
   const mark = all.find((one) => isReceiveMark(one) && one.origin === id);
   if (mark !== undefined && left !== undefined && goesOnFrom(left, id, position))
     return receiveWhole(receiving, hold, mark);

@@ -1,7 +1,7 @@
 /** Makes a volume with the content of a local Docker volume of this host, completely or not at all. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ClusterClient } from '@holdfast/client';
-import { codeOf, HoldfastError, type VolumePolicy } from '@holdfast/protocol';
+import { codeOf, HoldfastError, type VolumePolicy, type VolumeRecord } from '@holdfast/protocol';
 import { DEAD_WAIT_MS } from '../fill-volume.ts';
 import { hasContent, presentOf } from '../snapshot-hold.ts';
 import { whyStopped } from '../why-stopped.ts';
@@ -43,7 +43,7 @@ export async function takeOverVolume(
   const outcome = await whenFree(() => restoreClaimed(client, name, options), signal);
   if (outcome === 'done') return;
   const trouble = (await client.volumes.get(name))?.restore?.trouble ?? 'it did not go on';
-  const left = await removeFailed(client, name);
+  const left = await removeFailed(client, made);
   if (left === undefined) throw whyStopped(new HoldfastError('CONFLICT', trouble), signal);
   throw signal.aborted
     ? new HoldfastError('EINTR', `stopped; ${left}`)
@@ -51,18 +51,22 @@ export async function takeOverVolume(
 }
 
 /** For good only when nobody has put files into it meanwhile. Answers where those are, for people. */
-async function removeFailed(client: ClusterClient, name: string): Promise<string | undefined> {
+async function removeFailed(
+  client: ClusterClient,
+  made: VolumeRecord,
+): Promise<string | undefined> {
   const { volumes } = client;
+  const { name } = made;
   try {
-    await volumes.remove(name, { force: false, forGood: true });
+    await volumes.remove(made, { force: false, forGood: true });
     return undefined;
   } catch (error) {
     if (codeOf(error) !== 'ENOTEMPTY') throw error;
   }
   const volume = await volumes.get(name);
-  if (volume?.policy.trashMs === 0 && (await hasContent(client.fileSystem(), presentOf(volume))))
+  if (volume?.policy.trashMs === 0 && (await hasContent(client.fileSystem(), presentOf(made))))
     return `'${name}' has files and no trash, so it stays: 'holdfast volume rm ${name}' deletes it`;
-  const { until } = await volumes.remove(name, { force: true });
+  const { until } = await volumes.remove(made, { force: true });
   return until === undefined ? undefined : `what was in '${name}' is in the trash`;
 }
 

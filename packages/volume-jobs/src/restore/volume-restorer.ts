@@ -20,7 +20,7 @@ import {
   restoreInto,
 } from '../backup/backup-volume.ts';
 import { knownPlace, openAt } from '../backup/repository-place.ts';
-import { rootOf } from '../volume-root.ts';
+import { presentOf } from '../snapshot-hold.ts';
 import { copyDirectory } from './directory-copy.ts';
 import { policyOfThen } from './policy.ts';
 
@@ -173,8 +173,12 @@ class Restorer {
   async #fill(open: OpenContent, signal: AbortSignal): Promise<void> {
     const { name, number } = this.#volume;
     const fileSystem = this.#client.fileSystem();
-    const root = await rootOf(fileSystem, name);
-    const restore = (await this.#client.volumes.get(name, signal))?.restore ?? this.#restore;
+    const now = await this.#client.volumes.get(name, signal);
+    // The claim lasts in the trash, and another volume may have the name by the next try.
+    if (now?.number !== number)
+      throw new HoldfastError('NOT_FOUND', `volume '${name}' was removed`);
+    const root = presentOf(now);
+    const restore = now.restore ?? this.#restore;
     const isComplete =
       restore.isComplete === true || (await VolumeStage.isMoving(fileSystem, root, STAGE_ID));
     const { isResumable, write } = await open(this, restore, signal);

@@ -54,8 +54,11 @@ const CREATE = NAMED.extend({
   shard: z.number().optional(),
 });
 const DATABASE = NAMED.extend({ database: z.enum(DATABASES) });
+/** Only this volume is meant, whichever has its name by now. */
+const MEANT = z.custom<VolumeNumber>(Number.isSafeInteger).optional();
 const REMOVE = z.object({
   name: z.string(),
+  number: MEANT,
   force: z.boolean(),
   forGood: z.boolean().optional(),
   request: z.uuid().optional(),
@@ -65,10 +68,9 @@ const ATTACH = ON_HOST.extend({
   attempt: z.object({ by: z.uuid(), count: z.int().nonnegative() }).optional(),
 });
 const DETACH = ON_HOST.extend({ use: z.number().int().nonnegative() });
-const OF_VOLUME = z.object({ volume: z.string() });
-const SNAPSHOT = z.object({ volume: z.string(), name: z.string() });
-const NEW_SNAPSHOT = z.object({
-  volume: z.string(),
+const OF_VOLUME = z.object({ volume: z.string(), number: MEANT });
+const SNAPSHOT = OF_VOLUME.extend({ name: z.string() });
+const NEW_SNAPSHOT = OF_VOLUME.extend({
   name: z.string().optional(),
   timeNs: z.bigint(),
   origin: z.string().max(128).optional(),
@@ -137,9 +139,9 @@ export function serveRegistry(server: WireServer, options: RegistryServiceOption
     registry.assertLeader();
     return created(volumes, name, { policy, beginning });
   });
-  on('registry.volume-remove', REMOVE, async ({ name, force, ...wishes }) => {
+  on('registry.volume-remove', REMOVE, async ({ name, number, force, ...wishes }) => {
     registry.assertLeader();
-    return volumes.remove(name, force, wishes);
+    return volumes.remove({ name, number }, force, wishes);
   });
   on('registry.trash', z.unknown(), () => registry.viewHere({ view: 'trash' }));
   on('registry.volume-attach', ATTACH, async ({ name, host, attempt }, peer) => {
@@ -177,25 +179,25 @@ function checkActsFor(peer: PeerIdentity, host: string): void {
 }
 
 function serveSnapshots(on: RegisterMethod, { registry, snapshots }: RegistryServiceOptions): void {
-  on('registry.snapshot-create', NEW_SNAPSHOT, async ({ volume, name, ...wishes }) => {
+  on('registry.snapshot-create', NEW_SNAPSHOT, async ({ volume, number, name, ...wishes }) => {
     registry.assertLeader();
-    return { snapshot: await snapshots.create(volume, name, wishes) };
+    return { snapshot: await snapshots.create({ name: volume, number }, name, wishes) };
   });
-  on('registry.snapshots', OF_VOLUME, async ({ volume }) => {
+  on('registry.snapshots', OF_VOLUME, async ({ volume, number }) => {
     registry.assertLeader();
-    return { snapshots: await snapshots.list(volume) };
+    return { snapshots: await snapshots.list({ name: volume, number }) };
   });
-  on('registry.snapshot-measure', SNAPSHOT, async ({ volume, name }) => {
+  on('registry.snapshot-measure', SNAPSHOT, async ({ volume, number, name }) => {
     registry.assertLeader();
-    return { snapshot: await snapshots.measure(volume, name) };
+    return { snapshot: await snapshots.measure({ name: volume, number }, name) };
   });
-  on('registry.snapshot-rollback', ROLLBACK, async ({ volume, name, ...wishes }) => {
+  on('registry.snapshot-rollback', ROLLBACK, async ({ volume, number, name, ...wishes }) => {
     registry.assertLeader();
-    return { snapshot: await snapshots.rollBack(volume, name, wishes) };
+    return { snapshot: await snapshots.rollBack({ name: volume, number }, name, wishes) };
   });
-  on('registry.snapshot-remove', SNAPSHOT, async ({ volume, name }) => {
+  on('registry.snapshot-remove', SNAPSHOT, async ({ volume, number, name }) => {
     registry.assertLeader();
-    return { snapshot: await snapshots.remove(volume, name) };
+    return { snapshot: await snapshots.remove({ name: volume, number }, name) };
   });
 }
 
