@@ -3,8 +3,9 @@ import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import * as fs from 'node:fs/promises';
 import { join } from 'node:path';
+import { DirectoryStore, initRepository, listSnapshots } from '@holdfast/backup';
 import { ClusterClient } from '@holdfast/client';
-import { HoldfastError } from '@holdfast/protocol';
+import { HoldfastError, type VolumeRecord } from '@holdfast/protocol';
 import { DirectorySource } from '@holdfast/tree';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { callPlugin } from '../../packages/volume-driver/src/testing/plugin-client.ts';
@@ -12,6 +13,8 @@ import { fillVolume } from '../../packages/volume-jobs/src/fill-volume.ts';
 import { receiveVolume } from '../../packages/volume-jobs/src/receive/receive-volume.ts';
 import { takeOverVolume } from '../../packages/volume-jobs/src/restore/take-over.ts';
 import { sendVolume } from '../../packages/volume-jobs/src/send-volume.ts';
+import { HeldRun } from '../../packages/volume-jobs/src/worker/held-run.ts';
+import { doRun } from '../../packages/volume-jobs/src/worker/runs.ts';
 import {
   type LocalCluster,
   type LocalPeer,
@@ -241,6 +244,31 @@ describe('a removed volume', () => {
       }).catch((error: unknown) => error);
       expect(await fs.readdir(at(0, 'filled'))).toEqual([]);
       expect(outcome).toBeInstanceOf(HoldfastError);
+    });
+
+    it('keeps its scheduled backups, whatever rule that one has', async () => {
+      const place = join(cluster.root, 'repository');
+      const secrets = { password: 'secret', credentials: {} };
+      const cost = { N: 1024, r: 8, p: 1 };
+      const opened = await initRepository({ store: new DirectoryStore(place), ...secrets, cost });
+      const plain = { hosts: [], verifyParts: 0, credentialNames: [], createdAt: '' };
+      const repository = { name: 'r', place, id: opened.config.id, ...plain };
+      const backUp = async (of: VolumeRecord, due: string): Promise<void> => {
+        const volume = { ...of, policy: { ...of.policy, backupKeep: 'last=1' } };
+        const job = { kind: 'backup', volume: volume.number } as const;
+        const order = { job, due, volume, volumes: [], repository, secrets };
+        const jobs = { renew: async () => [] };
+        const held = new HeldRun({ jobs, worker: 'w', order, clock: () => 0 });
+        await doRun(order, { client, held, ...UNHEARD }).finally(() => held.close());
+      };
+      await backUp(await client.volumes.create('kept'), 'monday');
+      await client.volumes.remove('kept', { force: true });
+      const next = await client.volumes.create('kept');
+      for (const due of ['tuesday', 'wednesday']) await backUp(next, due);
+      const left = (await listSnapshots(opened)).map(
+        ({ tags }) => tags.join().match(/\w+day/)?.[0],
+      );
+      expect(left).toEqual(['monday', 'wednesday']);
     });
   });
 });

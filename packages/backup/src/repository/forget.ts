@@ -13,6 +13,8 @@ export interface ForgetOptions {
   readonly path?: string;
   /** Only snapshots that carry all of these. */
   readonly tags?: readonly string[];
+  /** Only snapshots with a tag that begins so. */
+  readonly tagPrefix?: string;
   readonly dryRun?: boolean;
   /** Told of snapshots that cannot be read: no rule removes them. Without it they are CORRUPT. */
   readonly onDamaged?: ReportDamaged;
@@ -28,7 +30,7 @@ export async function forget(
   readonly removed: readonly BackupSnapshot[];
   readonly kept: readonly BackupSnapshot[];
 }> {
-  const { hostname, path, tags = [], signal, onDamaged } = options;
+  const { hostname, path, tags = [], tagPrefix, signal, onDamaged } = options;
   const lock = {
     exclusive: true,
     waitMs: options.lockWaitMs ?? 0,
@@ -39,6 +41,7 @@ export async function forget(
       (snapshot) =>
         (hostname === undefined || snapshot.hostname === hostname) &&
         (path === undefined || snapshot.paths.includes(path)) &&
+        (tagPrefix === undefined || snapshot.tags.some((tag) => tag.startsWith(tagPrefix))) &&
         tags.every((tag) => snapshot.tags.includes(tag)),
     );
     const groups = Map.groupBy(all, ({ hostname, paths }) =>

@@ -52,9 +52,14 @@ function damagedIn(
   return (backup, problem) => report('backup.damaged', { place, backup, problem });
 }
 
+/** What the tags of all runs of a volume begin with. Its name may have been another volume's before. */
+function runsOf({ number }: VolumeRecord): string {
+  return `holdfast-run=${number}/`;
+}
+
 /** What a run's backup is known by: made once, whoever takes the run up. */
-function runTag({ number }: VolumeRecord, due: string): string {
-  return `holdfast-run=${number}/${due}`;
+function runTag(volume: VolumeRecord, due: string): string {
+  return `${runsOf(volume)}${due}`;
 }
 
 async function backUp(order: JobOrder, repository: Repository, parts: RunParts): Promise<void> {
@@ -146,6 +151,7 @@ async function applyKeep(
     hostname: backupHost(client.cluster.map.clusterId),
     path: volumePath(volume.name),
     tags: [SCHEDULE_TAG],
+    tagPrefix: runsOf(volume),
     lockWaitMs: waitMs,
     signal,
     onDamaged,
