@@ -243,12 +243,16 @@ describe('work on a volume that is given up', () => {
       return restoreClaimed(client, 'unnoted', options);
     };
     const note = client.volumes.noteRestore.bind(client.volumes);
+    let tries = 0;
     const notes = vi.spyOn(client.volumes, 'noteRestore').mockImplementation(async (...told) => {
-      if (told[1].isComplete === true) throw new HoldfastError('INTERNAL', 'killed');
+      if (told[1].isComplete === true && ++tries === 1)
+        throw new HoldfastError('INTERNAL', 'killed');
       await note(...told);
     });
     onTestFinished(() => notes.mockRestore());
     expect([await fill(), await fill()]).toEqual(['failed', 'done']);
+    // Else a third try, after all was moved up, would take the content for somebody else's.
+    expect(tries).toBe(2);
     expect(await readdir(at('unnoted'))).toEqual(['old']);
   });
 

@@ -179,8 +179,12 @@ class Restorer {
       throw new HoldfastError('NOT_FOUND', `volume '${name}' was removed`);
     const root = presentOf(now);
     const restore = now.restore ?? this.#restore;
-    const isComplete =
-      restore.isComplete === true || (await VolumeStage.isMoving(fileSystem, root, STAGE_ID));
+    const noteComplete = (): Promise<void> =>
+      this.#client.volumes.noteRestore(number, { by: this.#by, isComplete: true });
+    const isMoving = await VolumeStage.isMoving(fileSystem, root, STAGE_ID);
+    // The last try may have ended before it could note that.
+    if (isMoving) await noteComplete();
+    const isComplete = isMoving || restore.isComplete === true;
     const { isResumable, write } = await open(this, restore, signal);
     const stage = await this.#stage(fileSystem, root, { isComplete, isResumable, signal });
     if (stage === undefined) return;
@@ -194,9 +198,7 @@ class Restorer {
     }
     signal.throwIfAborted();
     // Not sooner: from then on, whatever is found in the root is taken for the content.
-    await stage.publish(() =>
-      this.#client.volumes.noteRestore(number, { by: this.#by, isComplete: true }),
-    );
+    await stage.publish(noteComplete);
   }
 
   async openBackup(
