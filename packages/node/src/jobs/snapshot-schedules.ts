@@ -185,7 +185,7 @@ export class SnapshotSchedules {
     try {
       const plan = await this.#make({ record, progress });
       this.#failures.delete(number);
-      if (plan !== undefined) await this.#removeAll(name, plan);
+      if (plan !== undefined) await this.#removeAll(record, plan);
     } catch (error) {
       // Another leads: it does the run, and tells of it.
       if (!registry.isLeader) return;
@@ -207,7 +207,7 @@ export class SnapshotSchedules {
   /** Makes the snapshot that is due and notes it. */
   async #make({ record, progress }: Scheduled): Promise<RunPlan | undefined> {
     const { snapshots, registry, now, log } = this.#options;
-    const present = await snapshots.list(record.name);
+    const present = await snapshots.list(record);
     const keep = parseKeep(record.policy.snapshotKeep ?? 'last=all').policy;
     const plan = planRun(
       { ...progress, keep },
@@ -231,7 +231,7 @@ export class SnapshotSchedules {
   }
 
   /** What cannot be removed now goes with a later run: the snapshot of this one is made. */
-  async #removeAll(volume: string, { remove, held }: RunPlan): Promise<void> {
+  async #removeAll(volume: VolumeRecord, { remove, held }: RunPlan): Promise<void> {
     const { snapshots, log } = this.#options;
     this.#metrics.held.inc(held.length);
     for (const name of remove) {
@@ -244,7 +244,8 @@ export class SnapshotSchedules {
         this.#metrics.removed.inc();
       } catch (error) {
         const isGone = error instanceof HoldfastError && error.code === 'NOT_FOUND';
-        if (!isGone) log.warn({ event: 'schedule.unremoved', volume, snapshot: name, error });
+        if (!isGone)
+          log.warn({ event: 'schedule.unremoved', volume: volume.name, snapshot: name, error });
       }
     }
   }

@@ -264,7 +264,7 @@ export class VolumeSnapshots {
    * Whether someone reads the snapshot and wants it to stay: told by a lock on the volume's root, at
    * the byte {@link SNAPSHOT_HOLDS_AT} and its generation. NOT_FOUND.
    */
-  async isHeld(volume: string, name: string): Promise<boolean> {
+  async isHeld(volume: MeantVolume, name: string): Promise<boolean> {
     const record = await this.#volume(volume);
     const { generation } = await this.#get(record, name);
     const start = SNAPSHOT_HOLDS_AT + generation;

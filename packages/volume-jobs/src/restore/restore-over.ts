@@ -7,12 +7,12 @@ import {
   isIncompleteError,
   type NodeReference,
   RESTORES_AT,
+  type VolumeRecord,
 } from '@holdfast/protocol';
 import { type SinkDirectory, type SinkEntry, type TreeSink, VolumeSink } from '@holdfast/tree';
 import { attributeWarning } from '../attribute-warning.ts';
 import { DEAD_WAIT_MS } from '../fill-volume.ts';
-import { setLock } from '../snapshot-hold.ts';
-import { rootOf } from '../volume-root.ts';
+import { presentOf, setLock } from '../snapshot-hold.ts';
 
 /** Milliseconds between two looks whether who fills the volume has ended. */
 const PAUSE_MS = 1_000;
@@ -104,13 +104,13 @@ export async function restoreOver<T>(
       { detail: { attachedTo: record.attachedTo } },
     );
   const fileSystem = client.fileSystem();
-  const root: NodeReference = await rootOf(fileSystem, volume);
+  const root = presentOf(record);
   const sink = new VolumeSink(fileSystem, root, {
     signal: report.signal,
     onAttributeProblem: attributeWarning(report.onWarning),
   });
   if (!mayOverwrite) await refuseContent(sink, { volume, names });
-  const kept = await begin(client, { volume, fileSystem, root }, report.signal);
+  const kept = await begin(client, { volume: record, fileSystem, root }, report.signal);
   try {
     return { result: await write(new PlaceInVolume(sink, names)), kept };
   } catch (error) {
@@ -131,7 +131,7 @@ async function begin(
     fileSystem,
     root,
   }: {
-    readonly volume: string;
+    readonly volume: VolumeRecord;
     readonly fileSystem: FileSystem;
     readonly root: NodeReference;
   },
