@@ -48,5 +48,13 @@ export const RECEIVING_NAME = '.holdfast-receive';
 export const STAGE_PREFIX = '.holdfast-import-';
 /** Ends the name of such a directory when its content is complete and is being moved up. */
 export const STAGE_COMPLETE = '-complete';
+
+/** What to do about a stage whose filling was killed. Removing one that is complete would lose a part of the content. */
+export function stageAdvice(stage: string): string {
+  return stage.endsWith(STAGE_COMPLETE)
+    ? `do it again: '${stage}' has the rest of its content`
+    : `do it again, or remove '${stage}' from the volume's root`;
+}
+
 /** Entries of a root, in the order in which they were made, that are looked at to find one. */
 export const STAGE_AMONG = 16;

@@ -100,8 +100,8 @@ export class VolumeStage {
   }
 
   /**
-   * Moves everything up: the volume is complete when this resolves. `beforeMoving` runs when nobody would
-   * remove the stage any more. CONFLICT when the volume has got other content.
+   * Moves everything up: the volume is complete when this resolves. `beforeMoving` runs once the stage
+   * is marked as complete. CONFLICT when the volume has got other content.
    */
   async publish(beforeMoving?: () => Promise<void>): Promise<void> {
     await this.#checkAlone();
@@ -123,7 +123,7 @@ export class VolumeStage {
     return this.#stage.node;
   }
 
-  /** Removes what was built so far. ENOENT when it is being moved up: the rest is for the next one to move. */
+  /** Removes what was built so far. ENOENT once it is being moved up: the next attempt moves the rest. */
   async discard(): Promise<void> {
     const { fileSystem, root } = this.#files;
     await fileSystem.lookup(root, this.#stage.name, this.#files.context());

@@ -6,8 +6,8 @@ import {
   HoldfastError,
   RECEIVING_NAME,
   STAGE_AMONG,
-  STAGE_COMPLETE,
   STAGE_PREFIX,
+  stageAdvice,
 } from '@holdfast/protocol';
 import { Turns } from './turns.ts';
 
@@ -171,12 +171,9 @@ async function refuseStage(volume: string, folder: string): Promise<void> {
     await directory.close();
   }
   if (stage === undefined) return;
-  const advice = stage.endsWith(STAGE_COMPLETE)
-    ? `do it again: '${stage}' has the rest of its content`
-    : `do it again, or remove '${stage}' from the volume's root`;
   throw new HoldfastError(
     'CONFLICT',
-    `volume '${volume}' is being filled by an import, a restore or a receive; try again when that has ended. If it was killed ${advice}`,
+    `volume '${volume}' is being filled by an import, a restore or a receive; try again when that has ended. If it was killed ${stageAdvice(stage)}`,
   );
 }
 

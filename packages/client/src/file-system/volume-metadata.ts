@@ -186,8 +186,8 @@ export class VolumeMetadata {
   }
 
   /**
-   * The root of a volume that was found by its name. ENOENT when it has another one by now. It only gets one in the trash,
-   * which ends all delegations: so the shard is asked once under each.
+   * The root of a volume that was found by its name. ENOENT when its name has changed. A volume can only get a new name
+   * by going through the trash, which ends all delegations. So one question to the shard is enough for each delegation.
    */
   async lookAtRoot(volume: VolumeRecord, context: RequestContext): Promise<NodeAnswer> {
     const { number, name } = volume;

@@ -166,8 +166,9 @@ export function differing(
     const to = sorted[index + 1] as number;
     const a = within(before, from, to)[0];
     const b = within(after, from, to)[0];
-    const isComparable = a !== undefined && (isSameTree || a.source.kind !== 'blob');
-    if (b === undefined ? a === undefined : isComparable && showsSame(a, b)) continue;
+    if (a === undefined && b === undefined) continue;
+    const isComparable = isSameTree || a?.source.kind !== 'blob';
+    if (isComparable && a !== undefined && b !== undefined && showsSame(a, b)) continue;
     const last = found.at(-1);
     if (last !== undefined && last[1] === from) last[1] = to;
     else found.push([from, to]);

@@ -13,8 +13,8 @@ import {
   ROOT_INODE,
   restoreText,
   STAGE_AMONG,
-  STAGE_COMPLETE,
   STAGE_PREFIX,
+  stageAdvice,
   type VolumeRecord,
 } from '@holdfast/protocol';
 import type { LookInShard } from '../leaders/shard-calls.ts';
@@ -92,12 +92,9 @@ function receiving({ name }: VolumeRecord, isUnderWay: boolean): Incompleteness 
 }
 
 function staged({ name }: VolumeRecord, stage: string, isUnderWay: boolean): Incompleteness {
-  const advice = stage.endsWith(STAGE_COMPLETE)
-    ? `do it again: '${stage}' has the rest of its content`
-    : `do it again, or remove '${stage}' from the volume's root`;
   const message = isUnderWay
     ? `volume '${name}' is being filled by an import, a restore or a receive; try again when that has ended`
-    : `what filled volume '${name}' was killed; ${advice}`;
+    : `what filled volume '${name}' was killed; ${stageAdvice(stage)}`;
   return { message, isUnderWay };
 }
 

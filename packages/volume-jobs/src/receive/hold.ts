@@ -3,9 +3,10 @@
  * Its name is `holdfast-receive-`, the generation of the base (0: none), and random digits; its origin says
  * what is to be received. It is removed when the receive ends. A receive that is at work has a lock on the
  * volume's root. So where there is such a snapshot and no lock, the receive was killed: what it has written
- * does not count, and the volume goes back to the snapshot. That holds only while the root has the receive's
- * hidden directory. Without it the volume is open to all, and what it shows may be somebody's work.
- * Even with it, nothing keeps people from writing under the mount: what may be theirs stays as a snapshot.
+ * does not count, and the volume goes back to the snapshot.
+ *
+ * People can write to the volume under the mount at any time. So a receive is undone only while the root has its
+ * hidden directory, and whatever may be their work is kept as a snapshot.
  */
 import { randomBytes } from 'node:crypto';
 import type { ClusterClient } from '@holdfast/client';
@@ -50,8 +51,8 @@ export class ReceiveHold {
 
   /**
    * Shows the volume as it was before a receive. It goes back to the base where it can: going back to the
-   * same snapshot again and again costs no depth. What it was until now stays as a snapshot, with a warning, unless
-   * all of it is the receive's. `own`: the inodes that the receive has written, where they are known.
+   * same snapshot again and again costs no depth. If others may have written to it, the state until now is kept as
+   * a snapshot, with a warning. `own`: the inodes that the receive has written, where they are known.
    * EINVAL, ENOSPC when it was rolled back too often.
    */
   async undo(mark: Snapshot, own?: ReadonlySet<number>): Promise<void> {

@@ -50,7 +50,7 @@ export async function takeOverVolume(
     : new HoldfastError('CONFLICT', `${trouble}; ${left}`);
 }
 
-/** For good only when nobody has put files into it meanwhile. Answers where those are, for people. */
+/** Removes the volume, for good only if it is empty. Otherwise answers a sentence that says where its files are now. */
 async function removeFailed(
   client: ClusterClient,
   made: VolumeRecord,
