@@ -223,7 +223,7 @@ describe('a volume that goes to another cluster', () => {
       await expect(forDocker).rejects.toMatchObject({ code: 'CONFLICT' });
       await recovers('killed', 'killed.b');
     };
-    /** The other way out: the volume is rolled back by hand, and used. That is no half of a receive. */
+    /** The other way out: the volume is rolled back by hand, and used. A later receive must not undo that. */
     const used = async (): Promise<void> => {
       await receive('used', 'killed.a');
       await kill('used', 'killed.b', 'd');

@@ -86,14 +86,16 @@ export function presentOf({ number }: VolumeRecord): NodeReference {
 }
 
 /** Whether the root of a volume, or of a snapshot, has the hidden directory of a receive, a restore or an import. */
-export async function isHalfFilled(fileSystem: FileSystem, root: NodeReference): Promise<boolean> {
-  const half = await fileSystem.lookup(root, RECEIVING_NAME, asRoot()).catch((error: unknown) => {
-    if (error instanceof HoldfastError && error.code === 'ENOENT') return undefined;
-    throw error;
-  });
+export async function isIncomplete(fileSystem: FileSystem, root: NodeReference): Promise<boolean> {
+  const receiving = await fileSystem
+    .lookup(root, RECEIVING_NAME, asRoot())
+    .catch((error: unknown) => {
+      if (error instanceof HoldfastError && error.code === 'ENOENT') return undefined;
+      throw error;
+    });
   // A stage is older than all beside it.
   const { entries } = await fileSystem.readDirectory(root, 0, STAGE_AMONG, asRoot());
-  return half !== undefined || entries.some((one) => one.name.startsWith(STAGE_PREFIX));
+  return receiving !== undefined || entries.some((one) => one.name.startsWith(STAGE_PREFIX));
 }
 
 /** Whether the root of a volume, or of a snapshot, has anything but a stage. */
@@ -120,7 +122,7 @@ async function rootAt(
 ): Promise<NodeReference> {
   const fileSystem = client.fileSystem();
   const node = await snapshotRoot(fileSystem, present, name);
-  if (!(await isHalfFilled(fileSystem, node))) return node;
+  if (!(await isIncomplete(fileSystem, node))) return node;
   throw new HoldfastError(
     'CONFLICT',
     `the volume was being filled when snapshot '${name}' was taken: the snapshot is incomplete; choose another one`,

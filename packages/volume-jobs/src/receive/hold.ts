@@ -20,7 +20,7 @@ import {
   STAGE_PREFIX,
   type VolumeRecord,
 } from '@holdfast/protocol';
-import { hasContent, isHalfFilled, presentOf, setLock, snapshotRoot } from '../snapshot-hold.ts';
+import { hasContent, isIncomplete, presentOf, setLock, snapshotRoot } from '../snapshot-hold.ts';
 
 const FORM = /^holdfast-receive-(\d+)-[0-9a-f]{10}$/;
 
@@ -88,7 +88,13 @@ export class ReceiveHold {
     return false;
   }
 
-  /** Whether the root has a stage of which nothing was moved up, and something else: that is not the receive's. */
+  /** Whether a killed receive has left something that a rollback should take away. */
+  async #needsUndo(): Promise<boolean> {
+    if (!(await isIncomplete(this.#client.fileSystem(), presentOf(this.#volume)))) return false;
+    return !(await this.#hasWorkBesideStage());
+  }
+
+  /** Whether files lie beside a stage that is not complete. The receive has moved none up yet, so they are somebody else's. */
   async #hasWorkBesideStage(): Promise<boolean> {
     const context = { uid: 0, gid: 0, pid: 0, requestId: 0 };
     const root = presentOf(this.#volume);
@@ -117,9 +123,7 @@ export class ReceiveHold {
     const all = await this.#client.snapshots.list(this.#volume);
     for (const mark of all.filter(({ name }) => FORM.test(name))) {
       const isDone = all.some(({ name, origin }) => origin === mark.origin && name !== mark.name);
-      const isHalf =
-        !isDone && (await isHalfFilled(this.#client.fileSystem(), presentOf(this.#volume)));
-      if (isHalf && !(await this.#hasWorkBesideStage())) await this.undo(mark);
+      if (!isDone && (await this.#needsUndo())) await this.undo(mark);
       else await this.unmark(mark);
     }
   }
@@ -155,8 +159,8 @@ export async function withReceiveHold<T>(
 }
 
 /**
- * Whether a user changed it: each change of a file sets its time, but for reading it, and for the cluster
- * moving small files out of its metadata.
+ * Whether a user changed the inode. Reading a file does not count, nor does the cluster moving a small file out of
+ * its metadata.
  */
 export function isRealChange(change: InodeDifference): boolean {
   if (change.kind !== 'changed') return true;
