@@ -1,10 +1,7 @@
 /** Writes past the kernel's page cache (O_DIRECT of open(2)), where the file system and the disk allow it. */
 import { constants } from 'node:fs';
 import { type FileHandle, open } from 'node:fs/promises';
-import koffi from 'koffi';
-
-/** What the address of the bytes is a multiple of: enough for any disk. */
-const PAGE_BYTES = 4096;
+import { DirectMemory } from './direct-memory.ts';
 
 /**
  * Writes to one file after the other. Filling the page cache and writing it back costs the kernel up to ten times the
@@ -12,7 +9,7 @@ const PAGE_BYTES = 4096;
  */
 export class DirectWriter {
   #file: { readonly path: string; readonly handle: FileHandle } | undefined;
-  #memory: Buffer = Buffer.alloc(0);
+  readonly #memory = new DirectMemory();
   #isRefused = false;
 
   /**
@@ -28,7 +25,7 @@ export class DirectWriter {
     if (this.#isRefused) return undefined;
     try {
       const file = await this.#opened(path);
-      const bytes = this.#joined(parts);
+      const bytes = this.#memory.joined(parts, position);
       return (await file.write(bytes, 0, bytes.length, position)).bytesWritten;
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'EINVAL') throw error;
@@ -46,27 +43,10 @@ export class DirectWriter {
     return handle;
   }
 
-  #joined(parts: readonly Uint8Array[]): Buffer {
-    const length = parts.reduce((sum, part) => sum + part.length, 0);
-    if (length > this.#memory.length) this.#memory = alignedMemory(length);
-    let at = 0;
-    for (const part of parts) {
-      this.#memory.set(part, at);
-      at += part.length;
-    }
-    return this.#memory.subarray(0, length);
-  }
-
   /** Closes the file that was written last. */
   async close(): Promise<void> {
     const file = this.#file;
     this.#file = undefined;
     await file?.handle.close();
   }
-}
-
-/** At least so many bytes, from the beginning of a page on. */
-function alignedMemory(bytes: number): Buffer {
-  const memory = Buffer.allocUnsafeSlow(2 ** Math.ceil(Math.log2(bytes)) + PAGE_BYTES);
-  return memory.subarray(PAGE_BYTES - Number(koffi.address(memory) % BigInt(PAGE_BYTES)));
 }
