@@ -21,8 +21,8 @@ export function numberIn(key: Uint8Array, at: number, width: number): number {
   return value;
 }
 
-/** Parts of a key: [width, value] of numbers, or bytes. */
-export type KeyPart = readonly [number, number] | Uint8Array;
+/** Parts of a key: [width, value] of numbers, bytes, or latin1 text. */
+export type KeyPart = readonly [number, number] | Uint8Array | string;
 
 /** The key of a kind, with its parts one behind the other. */
 export function keyOf(
@@ -31,21 +31,27 @@ export function keyOf(
   ...parts: readonly KeyPart[]
 ): Uint8Array {
   let length = WIDTH.volume + 1;
-  for (const part of parts) length += part instanceof Uint8Array ? part.length : part[0];
+  for (const part of parts) length += isNumber(part) ? part[0] : part.length;
   const key = new RecordKey(length);
   putNumber(key, 0, WIDTH.volume, volume);
   key[WIDTH.volume] = kind;
   let at = WIDTH.volume + 1;
   for (const part of parts) {
-    if (part instanceof Uint8Array) {
-      key.set(part, at);
-      at += part.length;
-    } else {
+    if (isNumber(part)) {
       putNumber(key, at, part[0], part[1]);
       at += part[0];
+    } else if (typeof part === 'string') {
+      for (let index = 0; index < part.length; index++) key[at++] = part.charCodeAt(index);
+    } else {
+      key.set(part, at);
+      at += part.length;
     }
   }
   return key;
+}
+
+function isNumber(part: KeyPart): part is readonly [number, number] {
+  return Array.isArray(part);
 }
 
 /** Keys of one kind that are remembered; with more, all are forgotten. */

@@ -63,6 +63,7 @@ const inodeKeys = remembered((volume, ino: number) => keyOf(volume, KIND.inode, 
 const chunkKeys = remembered((volume, chunk: ChunkId) =>
   keyOf(volume, KIND.chunk, Buffer.from(chunk, 'hex')),
 );
+const lockKeys = remembered((volume, ino: InodeNumber) => perInodeKey('locks', volume, ino));
 const sessionKeys = remembered((volume, session: SessionId) =>
   keyOf(volume, SHARD_KIND.session, Buffer.from(session, 'hex')),
 );
@@ -79,7 +80,7 @@ export function inodeKey(volume: VolumeNumber, ino: InodeNumber): Uint8Array {
 
 /** A name in a directory; the name is latin1 text, a byte a character. */
 export function dentryKey(volume: VolumeNumber, parent: InodeNumber, name: string): Uint8Array {
-  return keyOf(volume, KIND.dentry, inode(parent), Buffer.from(name, 'latin1'));
+  return keyOf(volume, KIND.dentry, inode(parent), name);
 }
 
 /** A directory's entries in the order in which they were made. */
@@ -258,6 +259,11 @@ type PerInode = 'locks' | 'orphan' | 'inlineFile';
 /** A shard-wide table of inodes: those with locks, orphans, files with inline bytes. */
 export function perInodeKey(kind: PerInode, volume: VolumeNumber, ino: InodeNumber): Uint8Array {
   return keyOf(SHARD, SHARD_KIND[kind], [WIDTH.volume, volume], inode(ino));
+}
+
+/** All locks of an inode. */
+export function locksKey(volume: VolumeNumber, ino: InodeNumber): Uint8Array {
+  return lockKeys(volume, ino);
 }
 
 /** A content whose regions are to be deleted. */

@@ -43,6 +43,7 @@ const BLOB_JOIN_BYTES_MAX = 4096;
 
 interface OpenRegion {
   readonly index: number;
+  readonly key: Uint8Array;
   /** As stored, dead pieces included: what allocated bytes and live bytes count. */
   readonly stored: readonly Piece[];
   readonly isStored: boolean;
@@ -229,13 +230,15 @@ export class ContentEditor {
     const open = this.#regions.get(index);
     if (open !== undefined) return open;
     const { transaction, volume } = this.#context;
-    const record = transaction.read(REGION, regionKey(volume, this.#content, index));
+    const key = regionKey(volume, this.#content, index);
+    const record = transaction.read(REGION, key);
     const cutIn = record === undefined ? Infinity : cutOffIn(this.#cuts, index, record);
     const isDead = cutIn < Infinity;
     const { death = Infinity } = outOfSight(this.#inode);
     const firstDeath = Math.min(death, cutIn);
     const region: OpenRegion = {
       index,
+      key,
       stored: record?.pieces ?? [],
       isStored: record !== undefined,
       newBlobs: new Map(),
@@ -334,7 +337,7 @@ export class ContentEditor {
   }
 
   #finishRegion(region: OpenRegion, counts: Map<ChunkId, number>): void {
-    const { index, stored, pieces, isStored } = region;
+    const { index, key, stored, pieces, isStored } = region;
     if (pieces.length > REGION_PIECES_MAX && this.#context.isDone !== true) {
       const detail = { crowdedRegion: index };
       throw new HoldfastError('OVERLOADED', 'a part of the file is in too many pieces', { detail });
@@ -352,7 +355,7 @@ export class ContentEditor {
     }
     this.#finishBlobs(region, unshownBlobs(gone, pieces), after.blobs);
     const { transaction, volume } = this.#context;
-    const head = { volume, key: regionKey(volume, this.#content, index), ...region.death };
+    const head = { volume, key, ...region.death };
     if (pieces.length === 0) {
       if (isStored) removeHead(transaction, REGION, head);
       return;
@@ -382,9 +385,9 @@ export class ContentEditor {
   #finishChunks(counts: ReadonlyMap<ChunkId, number>): void {
     const { transaction, volume, nowNs } = this.#context;
     for (const [chunk, delta] of counts) countChunk(transaction, { volume, chunk }, delta);
-    for (const chunk of new Set([...counts.keys(), ...this.#namedChunks])) {
-      freeUnused(transaction, { volume, chunk }, nowNs);
-    }
+    for (const chunk of counts.keys()) freeUnused(transaction, { volume, chunk }, nowNs);
+    for (const chunk of this.#namedChunks)
+      if (!counts.has(chunk)) freeUnused(transaction, { volume, chunk }, nowNs);
   }
 
   #finishUse(isBeyondQuota: boolean): void {
@@ -397,12 +400,12 @@ export class ContentEditor {
       const change = { usedBytes: usedBytes + delta, orphanBytes: orphanBytes + ofOrphan };
       changeVolume(this.#context, change);
     }
-    const mark = perInodeKey('inlineFile', volume, this.#ino);
+    const mark = (): Uint8Array => perInodeKey('inlineFile', volume, this.#ino);
     const { baseVolume } = volumeOf(this.#context);
     // A clone takes over inline bytes, but no marks of them.
     if (this.#inlineBytes > 0 && (this.#inode.inlineBytes === 0 || baseVolume !== 0)) {
-      transaction.write(MARK, mark, { timeNs: nowNs });
+      transaction.write(MARK, mark(), { timeNs: nowNs });
     }
-    if (this.#inlineBytes === 0 && this.#inode.inlineBytes > 0) transaction.remove(MARK, mark);
+    if (this.#inlineBytes === 0 && this.#inode.inlineBytes > 0) transaction.remove(MARK, mark());
   }
 }

@@ -20,46 +20,66 @@ const KIND = { zero: 0, chunk: 1, blob: 2 } as const;
 const CHUNK_ID_BYTES = 16;
 const CHUNK_BYTES = CHUNK_ID_BYTES + 4;
 const BLOB_BYTES = 17;
-const BODY_BYTES = { zero: 0, chunk: CHUNK_BYTES, blob: BLOB_BYTES } as const;
+const UINT32 = 2 ** 32;
 const UINT48 = 2 ** 48;
+const DIGIT_0 = 0x30;
+const LETTER_A = 0x61;
 
 /** Pieces to bytes. */
 export function packPieces(pieces: readonly Piece[]): Uint8Array {
   let length = 0;
-  for (const { source } of pieces) length += HEAD_BYTES + BODY_BYTES[source.kind];
+  for (const { source } of pieces) length += HEAD_BYTES + bodyBytes(source);
   const bytes = Buffer.allocUnsafe(length);
+  const view = viewOf(bytes);
   let at = 0;
   for (const piece of pieces) {
-    bytes.writeUInt32BE(piece.at, at);
-    bytes.writeUInt32BE(piece.length, at + 4);
-    bytes.writeUInt8(KIND[piece.source.kind], at + 8);
-    packSource(bytes, at + HEAD_BYTES, piece.source);
-    at += HEAD_BYTES + BODY_BYTES[piece.source.kind];
+    view.setUint32(at, piece.at);
+    view.setUint32(at + 4, piece.length);
+    packSource(view, at + HEAD_BYTES, piece.source);
+    at += HEAD_BYTES + bodyBytes(piece.source);
   }
   return bytes;
 }
 
-function packSource(bytes: Buffer, at: number, source: PieceSource): void {
-  if (source.kind === 'chunk') {
-    bytes.write(source.chunk, at, 'hex');
-    bytes.writeUInt32BE(source.offset, at + CHUNK_ID_BYTES);
-  } else if (source.kind === 'blob') {
-    bytes.writeUIntBE(source.blob, at, 6);
-    bytes.writeUInt32BE(source.offset, at + 6);
-    bytes.writeUInt8(Math.floor(source.version / UINT48), at + 10);
-    bytes.writeUIntBE(source.version % UINT48, at + 11, 6);
+function bodyBytes({ kind }: PieceSource): number {
+  if (kind === 'zero') return 0;
+  return kind === 'chunk' ? CHUNK_BYTES : BLOB_BYTES;
+}
+
+/** The body at `at`, and its kind in the byte before. */
+function packSource(view: DataView, at: number, source: PieceSource): void {
+  if (source.kind === 'zero') view.setUint8(at - 1, KIND.zero);
+  else if (source.kind === 'chunk') {
+    view.setUint8(at - 1, KIND.chunk);
+    const { chunk } = source;
+    for (let index = 0; index < CHUNK_ID_BYTES; index++)
+      view.setUint8(at + index, 16 * hexDigit(chunk, 2 * index) + hexDigit(chunk, 2 * index + 1));
+    view.setUint32(at + CHUNK_ID_BYTES, source.offset);
+  } else {
+    view.setUint8(at - 1, KIND.blob);
+    setUint48(view, at, source.blob);
+    view.setUint32(at + 6, source.offset);
+    view.setUint8(at + 10, Math.floor(source.version / UINT48));
+    setUint48(view, at + 11, source.version);
   }
+}
+
+/** Of lower-case text. For so few digits, a call into Node.js costs several times as much. */
+function hexDigit(text: string, index: number): number {
+  const code = text.charCodeAt(index);
+  return code < LETTER_A ? code - DIGIT_0 : code - LETTER_A + 10;
 }
 
 /** Bytes to pieces. Throws CORRUPT for an unknown kind and for bytes that end too early. */
 export function unpackPieces(stored: Uint8Array): Piece[] {
   const bytes = Buffer.from(stored.buffer, stored.byteOffset, stored.byteLength);
+  const view = viewOf(bytes);
   const pieces: Piece[] = [];
   try {
     for (let at = 0; at < bytes.length; ) {
-      const source = unpackSource(bytes, at + HEAD_BYTES, bytes.readUInt8(at + 8));
-      pieces.push({ at: bytes.readUInt32BE(at), length: bytes.readUInt32BE(at + 4), source });
-      at += HEAD_BYTES + BODY_BYTES[source.kind];
+      const source = unpackSource(bytes, view, at + HEAD_BYTES);
+      pieces.push({ at: view.getUint32(at), length: view.getUint32(at + 4), source });
+      at += HEAD_BYTES + bodyBytes(source);
     }
   } catch (cause) {
     throw new HoldfastError('CORRUPT', 'the pieces of a region cannot be decoded', { cause });
@@ -69,20 +89,34 @@ export function unpackPieces(stored: Uint8Array): Piece[] {
 
 const ZERO: PieceSource = { kind: 'zero' };
 
-function unpackSource(bytes: Buffer, at: number, kind: number): PieceSource {
+function unpackSource(bytes: Buffer, view: DataView, at: number): PieceSource {
+  const kind = view.getUint8(at - 1);
   switch (kind) {
     case KIND.zero:
       return ZERO;
     case KIND.chunk: {
       const chunk = bytes.toString('hex', at, at + CHUNK_ID_BYTES) as ChunkId;
-      return { kind: 'chunk', chunk, offset: bytes.readUInt32BE(at + CHUNK_ID_BYTES) };
+      return { kind: 'chunk', chunk, offset: view.getUint32(at + CHUNK_ID_BYTES) };
     }
     case KIND.blob: {
-      const version = bytes.readUInt8(at + 10) * UINT48 + bytes.readUIntBE(at + 11, 6);
-      const blob = bytes.readUIntBE(at, 6);
-      return { kind: 'blob', blob, offset: bytes.readUInt32BE(at + 6), version };
+      const version = view.getUint8(at + 10) * UINT48 + getUint48(view, at + 11);
+      return { kind: 'blob', blob: getUint48(view, at), offset: view.getUint32(at + 6), version };
     }
     default:
       throw new HoldfastError('CORRUPT', `a piece of kind ${kind} is unknown`);
   }
+}
+
+function viewOf({ buffer, byteOffset, byteLength }: Uint8Array): DataView {
+  return new DataView(buffer, byteOffset, byteLength);
+}
+
+/** The low 48 bits of a safe integer. */
+function setUint48(view: DataView, at: number, value: number): void {
+  view.setUint16(at, Math.floor(value / UINT32));
+  view.setUint32(at + 2, value);
+}
+
+function getUint48(view: DataView, at: number): number {
+  return view.getUint16(at) * UINT32 + view.getUint32(at + 2);
 }

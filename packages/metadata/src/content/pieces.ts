@@ -101,24 +101,24 @@ function continues(first: Piece, second: Piece): boolean {
 /** The pieces with `piece` in place of what it covers; neighbours that continue each other are one. */
 export function placed(pieces: readonly Piece[], piece: Piece): Piece[] {
   const [first, last] = overlap(pieces, piece.at, endOf(piece));
-  // Only the neighbours can change: the whole list is copied once.
-  const from = Math.max(0, first - 1);
-  const near = pieces.slice(from, last + 1);
-  return pieces.toSpliced(from, near.length, ...placedAmong(near, piece));
+  // The neighbours, or what stays of the pieces that it covers in part.
+  const from = (pieces[first]?.at ?? Infinity) < piece.at ? first : first - 1;
+  const covered = last > first ? pieces[last - 1] : undefined;
+  const to = covered !== undefined && endOf(covered) > endOf(piece) ? last - 1 : last;
+  const before = from < 0 ? undefined : pieces[from];
+  const after = pieces[to];
+  const near = before === undefined ? [] : [clipped(before, before.at, piece.at)];
+  addJoined(near, piece);
+  if (after !== undefined) addJoined(near, clipped(after, endOf(piece), endOf(after)));
+  const start = Math.max(0, from);
+  return pieces.toSpliced(start, to + 1 - start, ...near);
 }
 
-function placedAmong(pieces: readonly Piece[], piece: Piece): Piece[] {
-  const rest = without(pieces, piece.at, endOf(piece));
-  const at = indexAt(rest, piece.at);
-  const before = rest[at - 1];
-  const after = rest[at];
-  const joinsBefore = before !== undefined && continues(before, piece);
-  const middle = joinsBefore ? { ...before, length: before.length + piece.length } : piece;
-  const joinsAfter = after !== undefined && continues(middle, after);
-  const whole = joinsAfter ? { ...middle, length: middle.length + after.length } : middle;
-  const first = joinsBefore ? at - 1 : at;
-  rest.splice(first, at - first + (joinsAfter ? 1 : 0), whole);
-  return rest;
+/** Adds a piece at the end, or makes the last one longer. */
+function addJoined(pieces: Piece[], piece: Piece): void {
+  const last = pieces.at(-1);
+  if (last === undefined || !continues(last, piece)) pieces.push(piece);
+  else pieces[pieces.length - 1] = { ...last, length: last.length + piece.length };
 }
 
 /** The holes between pieces in [from, to), as half-open ranges. */

@@ -9,7 +9,7 @@ import {
 } from '@holdfast/protocol';
 import type { Context } from '../context.ts';
 import { inodeOf } from '../inodes.ts';
-import { ordinalKey, perInodeKey } from '../keys.ts';
+import { locksKey, ordinalKey } from '../keys.ts';
 import { isOpen } from '../open-sessions.ts';
 import { CommittedRefusal } from '../refusal.ts';
 import { type HeldLock, LOCKS, type LocksRecord, SESSION_ID } from '../shard-records.ts';
@@ -21,14 +21,14 @@ const NO_LOCKS: LocksRecord = { posix: [], flock: [] };
 
 /** Locks on an inode that are in force: those of open sessions. */
 function locksOf(context: Context, ino: Of<'set-lock'>['ino']): LocksRecord {
-  const key = perInodeKey('locks', context.volume, ino);
+  const key = locksKey(context.volume, ino);
   const record = context.transaction.read(LOCKS, key) ?? NO_LOCKS;
   const inForce = ({ holder }: HeldLock): boolean => isOpen(context, holder);
   return { posix: record.posix.filter(inForce), flock: record.flock.filter(inForce) };
 }
 
 function putLocks(context: Context, ino: Of<'set-lock'>['ino'], record: LocksRecord): void {
-  const key = perInodeKey('locks', context.volume, ino);
+  const key = locksKey(context.volume, ino);
   const count = record.posix.length + record.flock.length;
   if (count > LIMITS.locksPerInodeMax) throw new HoldfastError('ENOLCK');
   if (count === 0) context.transaction.remove(LOCKS, key);
