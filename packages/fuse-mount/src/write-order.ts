@@ -57,8 +57,11 @@ export class WriteOrder {
       committed.resolve(range);
       if (range.end > range.start) await this.#options.dropPages(node, range);
       return result;
+    } catch (error) {
+      // Not in `finally`: V8 reports to Node.js each promise that is resolved twice, which is slow.
+      committed.resolve(undefined);
+      throw error;
     } finally {
-      committed.resolve(undefined); // of no effect after a success
       file.writes.delete(committed.promise);
       this.#forgetIdle(key, file);
     }

@@ -297,7 +297,7 @@ export class ClusterFileSystem implements FileSystem {
     return this.#metadata.withRoom(volume, (index) => {
       const commit = (operation: Operation): Promise<OperationAnswer> =>
         this.#metadata.execute(volume, operation, context, { moment, index });
-      return this.#data.write(volume, node, pieces, { ...options, commit }, context);
+      return this.#data.write(volume, node, pieces, { commit, ...options }, context);
     });
   }
 

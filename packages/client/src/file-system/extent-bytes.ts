@@ -29,13 +29,15 @@ export async function bytesBetween(
   const parts: Promise<readonly Uint8Array[]>[] = [];
   let at = from;
   for (const extent of extents) {
+    if (at >= to) break;
     const part = cut(extent, at, to);
     if (part === undefined) continue;
     if (part.offset > at) break;
     parts.push(bytesOf(source, part, done));
     at += part.length;
   }
-  const pieces = (await Promise.all(parts)).flat();
+  const [first] = parts;
+  const pieces = first && parts.length === 1 ? await first : (await Promise.all(parts)).flat();
   if (at < to) throw new HoldfastError('CORRUPT', `no extent covers byte ${at} of the file`);
   return pieces;
 }

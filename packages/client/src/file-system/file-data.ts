@@ -234,12 +234,19 @@ export class FileData {
   ): Promise<OperationAnswer> {
     if (pieces.some(({ offset, bytes }) => offset + bytes.length > LIMITS.fileBytesMax))
       throw new HoldfastError('EFBIG');
-    const { commit, mayKeep = false, ...flags } = options;
+    const { commit, append, killPrivileges, keepSize = false, mayKeep = false } = options;
     for (let anew = 0; ; anew++) {
       const extents =
         this.#withoutChunks(volume, node, pieces, mayKeep) ??
         (await Promise.all(pieces.map((piece) => this.#store(volume, piece, context)))).flat();
-      const operation = { op: 'write-extents', ino: node.ino, extents, ...flags } as const;
+      const plain = {
+        op: 'write-extents',
+        ino: node.ino,
+        extents,
+        append,
+        killPrivileges,
+      } as const;
+      const operation = keepSize ? { ...plain, keepSize } : plain;
       try {
         return await this.#extents.changing(node, () => commit(operation));
       } catch (error) {

@@ -11,6 +11,7 @@ import {
   type ViewAnswers,
 } from '@holdfast/protocol';
 import { LRUCache } from 'lru-cache';
+import { OF_LOCKS } from '../write-behind/steps.ts';
 import { type Name, type WriteSet, writeSetOf } from './write-set.ts';
 
 /** Attributes, and names, that are kept of one volume; the longest unused is dropped first. */
@@ -223,6 +224,8 @@ export class MetadataCache {
     act: () => Promise<OperationAnswer>,
     mayKeep: () => boolean,
   ): Promise<OperationAnswer> {
+    // Locks change nothing that is kept here.
+    if (OF_LOCKS.has(operation.op)) return await act();
     if (this.#seemsUncached(operation)) return this.#changeUncached(operation, act);
     this.#changes += 1;
     this.#dropAnswers();

@@ -125,7 +125,7 @@ export class VolumeMetadata {
   }
 
   /** The volume of a node that is being used; asks for its delegation. Throws ESTALE when it is gone. */
-  async volume(node: NodeReference, context: RequestContext): Promise<VolumeRecord> {
+  volume(node: NodeReference, context: RequestContext): Promise<VolumeRecord> {
     const session = this.#session;
     if (!session.isBehind(node.volume)) this.#delegations.used(node.volume);
     else this.#delegations.used(node.volume, session.isWhole(node.volume) ? 'all' : 'directory');
@@ -136,12 +136,14 @@ export class VolumeMetadata {
    * {@link volume} for requests of which nothing is kept: they are no reason for a delegation, which
    * others who change the volume would have to wait for.
    */
-  async volumeBeside(node: NodeReference, context: RequestContext): Promise<VolumeRecord> {
-    return this.#volumes.byNumber(node.volume, context.signal);
+  volumeBeside({ volume }: NodeReference, context: RequestContext): Promise<VolumeRecord> {
+    const known = this.#volumes.knownByNumber(volume);
+    // A signal is made when it is first asked for, and that is dear.
+    return known ? Promise.resolve(known) : this.#volumes.byNumber(volume, context.signal);
   }
 
   /** What a name stands for. ENOENT as FileSystem.lookup says. */
-  async lookUp(volume: VolumeRecord, name: Name, { signal }: RequestContext): Promise<NodeAnswer> {
+  async lookUp(volume: VolumeRecord, name: Name, context: RequestContext): Promise<NodeAnswer> {
     const { number } = volume;
     const ticket = this.ticket(number);
     const cached = this.#held(number)?.inodeAt(name);
@@ -150,7 +152,7 @@ export class VolumeMetadata {
     const ask = async (): Promise<Attributes | undefined> => {
       try {
         const view = { view: 'lookup', ...name } as const;
-        return (await this.#session.view(addressOf(volume), view, signal)).attributes;
+        return (await this.#session.view(addressOf(volume), view, context.signal)).attributes;
       } catch (error) {
         if (error instanceof HoldfastError && error.code === 'ENOENT') return undefined;
         throw error;
@@ -173,12 +175,13 @@ export class VolumeMetadata {
   async lookAt(
     volume: VolumeRecord,
     ino: InodeNumber,
-    { signal }: RequestContext,
+    context: RequestContext,
   ): Promise<NodeAnswer> {
     const { number } = volume;
     const ticket = this.ticket(number);
     const ask = async (): Promise<Attributes> =>
-      (await this.#session.view(addressOf(volume), { view: 'attributes', ino }, signal)).attributes;
+      (await this.#session.view(addressOf(volume), { view: 'attributes', ino }, context.signal))
+        .attributes;
     const attributes =
       this.#held(number)?.attributes(ino) ??
       (await this.#metadataCache.of(number).lookAt(ino, ask, this.#mayKeep(number)));
@@ -317,8 +320,8 @@ export class VolumeMetadata {
   }
 
   /** Whether only this session changes the volume of a file that is being opened. */
-  async isAlone({ volume }: NodeReference, { signal }: RequestContext): Promise<boolean> {
-    return this.alone.has(await this.#volumes.byNumber(volume, signal));
+  async isAlone(node: NodeReference, context: RequestContext): Promise<boolean> {
+    return this.alone.has(await this.volumeBeside(node, context));
   }
 
   /** Whether the delegation of a volume is held, and may be counted on now. */

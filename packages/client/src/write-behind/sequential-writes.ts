@@ -50,17 +50,20 @@ export class SequentialWrites {
     this.#runBytesMin = options.runBytesMin ?? RUN_BYTES_MIN;
   }
 
-  /** Begins a chunk if the operation needs one; else it returns nothing to wait for. Throws as DirtyChunks.grow. */
-  prepare(operation: Operation, signal: AbortSignal | undefined): Promise<void> | undefined {
-    if (!this.#isLong(operation) || this.#openFor(operation) !== undefined) return undefined;
+  /** Whether it is a write for which a chunk is to be begun. */
+  needsChunk(operation: Operation): operation is WriteExtents {
+    return this.#isLong(operation) && this.#openFor(operation) === undefined;
+  }
+
+  /** Begins a chunk for the next writes to a file. Throws as DirtyChunks.grow. */
+  async begin(ino: InodeNumber, signal: AbortSignal | undefined): Promise<void> {
     this.#close();
     const { contents, address } = this.#options;
-    return contents.grow(address.volume, signal).then((growing) => {
-      if (growing === undefined) return;
-      this.#close();
-      const timer = setTimeout(() => this.#close(), OPEN_MS_MAX).unref();
-      this.#open = { ino: operation.ino, growing, timer, length: 0 };
-    });
+    const growing = await contents.grow(address.volume, signal);
+    if (growing === undefined) return;
+    this.#close();
+    const timer = setTimeout(() => this.#close(), OPEN_MS_MAX).unref();
+    this.#open = { ino, growing, timer, length: 0 };
   }
 
   /**

@@ -120,7 +120,8 @@ export class VolumeChanges {
     const known = this.#options.log.answerOf(context.requestId);
     if (known !== undefined) return known;
     if (this.#hold.known !== undefined) await this.#room();
-    if (this.isBehind) await this.#writes.prepare(operation, context.signal);
+    if (this.#writes.needsChunk(operation) && this.isBehind)
+      await this.#writes.begin(operation.ino, context.signal);
     while (this.#gate.isClosed) await this.#gate.opened();
     const result =
       this.isBehind && isStep(operation)

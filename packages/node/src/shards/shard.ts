@@ -75,7 +75,8 @@ export class VolumeShard implements StateMachine {
     }
     const { result, isRepeated, steps } = this.#outcomeOf(command);
     if (!result.ok || isRepeated) return result;
-    for (const { answer, ...step } of steps ?? []) this.#tell({ ...command, ...step }, answer);
+    for (const { timeNs, operation, answer } of steps ?? [])
+      this.#tell({ ...command, timeNs, operation }, answer);
     const isOnlySteps = command.operation.op === 'batch' && steps !== undefined;
     if (!isOnlySteps) this.#tell(command, result.answer);
     return result;

@@ -337,7 +337,7 @@ export class VolumeService {
     const { host } = this.#options;
     try {
       // The log keeps the bytes; a second try needs its own.
-      const copy = Uint8Array.from(data);
+      const copy = new Uint8Array(data);
       return (await host.propose(this.#id, copy, options)) as CommandResult;
     } catch (error) {
       if (!(error instanceof HoldfastError) || error.code !== 'UNKNOWN_OUTCOME') throw error;
