@@ -1,7 +1,7 @@
 import type { Digest } from '@holdfast/chunk-store';
 import type { ClusterMap, PartitionId, PeerNumber } from '@holdfast/protocol';
 import { beforeEach, describe, expect, it } from 'vitest';
-import { type DigestSource, ReplicaComparison } from './comparison.ts';
+import { type Difference, type DigestSource, lasting, ReplicaComparison } from './comparison.ts';
 import type { Holding, Holdings } from './holdings.ts';
 import { Settlement } from './settlement.ts';
 
@@ -83,5 +83,22 @@ describe('a comparison of digests', () => {
     theirs.digest = MORE;
     own = { ...SOME, high: 11 };
     expect(found()).toEqual([partition]);
+  });
+});
+
+describe('a second look', () => {
+  const differing = (held: Holding): Map<PartitionId, Difference> =>
+    new Map([[partition, { holding: held, peers: [two], estimate: 1 }]]);
+  const settled = differing({ partition, place: 0, others: [two] });
+  const agreed = { found: new Map(), answered: new Set([two]) };
+
+  it('puts off what arose since the first', () => {
+    expect(lasting(agreed, settled).size).toBe(0);
+  });
+
+  it('keeps what differed before, was not compared before, or moves', () => {
+    expect(lasting({ ...agreed, found: settled }, settled)).toEqual(settled);
+    expect(lasting({ ...agreed, answered: new Set() }, settled)).toEqual(settled);
+    expect(lasting(agreed, differing(holding))).toEqual(differing(holding));
   });
 });

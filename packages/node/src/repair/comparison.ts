@@ -89,6 +89,27 @@ export class ReplicaComparison {
   }
 }
 
+/** What a comparison found, and with which peers. */
+interface Look {
+  readonly found: ReadonlyMap<PartitionId, Difference>;
+  readonly answered: ReadonlySet<PeerNumber>;
+}
+
+/**
+ * The differences of a second look, without those that arose since the first. Their chunks are mostly still on the way from
+ * the writer; if not, the next round finds them. A partition that moves is never put off: the map waits for it.
+ */
+export function lasting(
+  { found, answered }: Look,
+  second: ReadonlyMap<PartitionId, Difference>,
+): Map<PartitionId, Difference> {
+  const isPutOff = ({ holding, peers }: Difference): boolean =>
+    holding.move === undefined &&
+    !found.has(holding.partition) &&
+    peers.every((peer) => answered.has(peer));
+  return new Map([...second].filter(([, difference]) => !isPutOff(difference)));
+}
+
 function isSame(a: Digest, b: Digest): boolean {
   return a.count === b.count && a.high === b.high && a.low === b.low;
 }

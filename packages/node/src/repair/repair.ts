@@ -13,7 +13,7 @@ import { forEachOf, pause } from '@holdfast/waiting';
 import type { Registry } from 'prom-client';
 import type { Log } from '../process/log.ts';
 import { CatchUp } from './catch-up.ts';
-import { type Difference, ReplicaComparison } from './comparison.ts';
+import { type Difference, lasting, ReplicaComparison } from './comparison.ts';
 import type { Review } from './freed-chunk-review.ts';
 import { HandOver } from './hand-over.ts';
 import { type Holdings, holdingsOf, isNamed, mostEndangeredFirst } from './holdings.ts';
@@ -226,9 +226,10 @@ export class Repair {
     let found = this.#comparison.differences(holdings, this.#peers);
     const fresh = keysOf(found.values()).filter((key) => !this.#confirmed.has(key));
     if (fresh.length > 0) {
+      const answered = new Set([...peers].filter((peer) => this.#peers.hasAnswered(peer)));
       await pause(this.#limits.confirmMs, this.#stop.signal);
       await this.#peers.ask(peers, this.#stop.signal);
-      found = this.#comparison.differences(holdings, this.#peers);
+      found = lasting({ found, answered }, this.#comparison.differences(holdings, this.#peers));
     }
     this.#confirmed = new Set(keysOf(found.values()));
     this.#catchUp.expect(found, holdings);
