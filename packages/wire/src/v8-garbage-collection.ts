@@ -35,8 +35,6 @@ export function bodyPassed(body: Uint8Array): void {
     // dozen megabytes of them have come: a third of a mount's processor time for a large file.
     // Not at the start: with another flag V8 refuses the compile cache, and all modules after this one are compiled anew.
     setFlagsFromString('--external-memory-accounted-in-global-limit');
-    // Several threads need more processor time for young objects than one does.
-    setFlagsFromString('--no-parallel-scavenge');
     collect = collector();
     leaveRoomForGarbage();
   }
