@@ -20,7 +20,7 @@ import { type ChunkId, isChunkId } from '@holdfast/protocol';
 const REUSED_BYTES_MIN = 2 ** 19;
 const REUSED_BYTES_MAX = 2 ** 20;
 /** Files that are kept for the next chunks, and milliseconds after the last chunk until they are removed. */
-const SPARES_MAX = 32;
+const SPARES_MAX = 16;
 const SPARE_MS = 2_000;
 
 /** A chunk as its file has it. */
