@@ -27,6 +27,18 @@ describe('pieces in bytes', () => {
     expect(unpackPieces(packPieces([]))).toEqual([]);
   });
 
+  it.each<Partial<Piece>>([
+    { at: -1 },
+    { length: 2 ** 32 },
+    { source: { kind: 'chunk', chunk: chunkId(1), offset: 2 ** 32 } },
+    { source: { kind: 'blob', blob: 2 ** 48, offset: 0, version: 0 } },
+    { source: { kind: 'blob', blob: 0, offset: 2 ** 32, version: 0 } },
+    { source: { kind: 'blob', blob: 0, offset: 0, version: 2 ** 56 } },
+  ])('are not made of a number that does not fit: %j', (wrong) => {
+    const piece: Piece = { at: 0, length: 1, source: { kind: 'zero' }, ...wrong };
+    expect(() => packPieces([piece])).toThrow(/does not fit/);
+  });
+
   it('are refused when they end too early or are of no known kind', () => {
     const refused = (bytes: Uint8Array): string => {
       try {

@@ -22,10 +22,11 @@ const CHUNK_BYTES = CHUNK_ID_BYTES + 4;
 const BLOB_BYTES = 17;
 const UINT32 = 2 ** 32;
 const UINT48 = 2 ** 48;
+const UINT56 = 2 ** 56;
 const DIGIT_0 = 0x30;
 const LETTER_A = 0x61;
 
-/** Pieces to bytes. */
+/** Pieces to bytes. Throws INTERNAL for a number that does not fit its field. */
 export function packPieces(pieces: readonly Piece[]): Uint8Array {
   let length = 0;
   for (const { source } of pieces) length += HEAD_BYTES + bodyBytes(source);
@@ -33,8 +34,8 @@ export function packPieces(pieces: readonly Piece[]): Uint8Array {
   const view = viewOf(bytes);
   let at = 0;
   for (const piece of pieces) {
-    view.setUint32(at, piece.at);
-    view.setUint32(at + 4, piece.length);
+    view.setUint32(at, below(UINT32, piece.at));
+    view.setUint32(at + 4, below(UINT32, piece.length));
     packSource(view, at + HEAD_BYTES, piece.source);
     at += HEAD_BYTES + bodyBytes(piece.source);
   }
@@ -54,14 +55,20 @@ function packSource(view: DataView, at: number, source: PieceSource): void {
     const { chunk } = source;
     for (let index = 0; index < CHUNK_ID_BYTES; index++)
       view.setUint8(at + index, 16 * hexDigit(chunk, 2 * index) + hexDigit(chunk, 2 * index + 1));
-    view.setUint32(at + CHUNK_ID_BYTES, source.offset);
+    view.setUint32(at + CHUNK_ID_BYTES, below(UINT32, source.offset));
   } else {
     view.setUint8(at - 1, KIND.blob);
-    setUint48(view, at, source.blob);
-    view.setUint32(at + 6, source.offset);
-    view.setUint8(at + 10, Math.floor(source.version / UINT48));
+    setUint48(view, at, below(UINT48, source.blob));
+    view.setUint32(at + 6, below(UINT32, source.offset));
+    view.setUint8(at + 10, Math.floor(below(UINT56, source.version) / UINT48));
     setUint48(view, at + 11, source.version);
   }
+}
+
+/** The value, checked: a DataView would drop its high bits without an error. */
+function below(limit: number, value: number): number {
+  if (value >= 0 && value < limit) return value;
+  throw new HoldfastError('INTERNAL', `${value} does not fit its field of a piece`);
 }
 
 /** Of lower-case text. For so few digits, a call into Node.js costs several times as much. */
