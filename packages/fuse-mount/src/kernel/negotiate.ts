@@ -45,6 +45,7 @@ const WANTED =
   INIT_FLAG.asyncDirectIo |
   INIT_FLAG.parallelDirectoryOperations |
   INIT_FLAG.maxPages |
+  INIT_FLAG.cacheSymlinks |
   INIT_FLAG.handleKillPrivilegesV2 |
   INIT_FLAG.initExtended |
   INIT_FLAG.directIoAllowMmap |
