@@ -263,6 +263,7 @@ export class ClusterClient {
         session,
         isCached: (node) => this.#fileSystem?.isCached(node) === true,
         refresh,
+        cachedAttributes: ({ volume, ino }) => this.#fileSystem?.caching.known(volume, ino),
         isHeld: (volume) => session.isWhole(volume),
         isWrittenBehind: (volume, node) =>
           contents.isWrittenBehind(volume) && session.mayGather(node, volume.policy.minReplicas),

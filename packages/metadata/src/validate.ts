@@ -374,6 +374,7 @@ const VIEWS: {
     ino,
     after: whole(Number.MAX_SAFE_INTEGER),
     count: whole(Number.MAX_SAFE_INTEGER, 1),
+    isAhead: optional(flag),
   },
   'read-link': { ino },
   xattr: { ino, name },

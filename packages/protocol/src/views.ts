@@ -6,7 +6,7 @@ import type { LockRequest, LockView } from './lock-request.ts';
 import type { Extent, Snapshot } from './operations.ts';
 import type { BaseRecords, BaseView } from './remote-clones.ts';
 
-/** One name in a directory. `cookie` is opaque, never 0; a listing goes on after it. */
+/** One name in a directory. A listing goes on after its `cookie`, which is above 0 and above those before it. */
 export interface DirectoryEntry {
   readonly name: string;
   readonly cookie: number;
@@ -28,6 +28,8 @@ type LookAt =
       readonly ino: InodeNumber;
       readonly after: number;
       readonly count: number;
+      /** No program has asked for it. Where another session would have to give something back, the page is empty and not the last. */
+      readonly isAhead?: boolean;
     }
   | { readonly view: 'read-link'; readonly ino: InodeNumber }
   | { readonly view: 'xattr'; readonly ino: InodeNumber; readonly name: string }

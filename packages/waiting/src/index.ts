@@ -3,3 +3,4 @@ export { Budget, forEachOf, Pace } from './budget.ts';
 export { followLeader, type LeaderSearch } from './follow-leader.ts';
 export { pause, withDeadline } from './pause.ts';
 export { Rounds } from './rounds.ts';
+export { unlessAborted } from './unless-aborted.ts';

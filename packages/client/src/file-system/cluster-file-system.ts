@@ -134,14 +134,14 @@ export class ClusterFileSystem implements FileSystem {
   async parentOf(node: NodeReference, context: RequestContext): Promise<NodeReference> {
     if (isRoot(node) || node.ino === ROOT_INODE) return ROOT_NODE;
     const volume = await this.#metadata.volume(node, context);
-    const ino = await this.#metadata.parentOf(volume, node.ino, context);
-    return { volume: node.volume, ino };
+    const view = { view: 'parent', ino: node.ino } as const;
+    return { ...node, ino: (await this.#metadata.detail(volume, view, context)).parent };
   }
 
   async readLink(node: NodeReference, context: RequestContext): Promise<string> {
     const volume = await this.#metadata.volume(node, context);
     const view = { view: 'read-link', ino: node.ino } as const;
-    return (await this.#session.view(addressOf(volume), view, context.signal)).target;
+    return (await this.#metadata.detail(volume, view, context)).target;
   }
 
   async create(
@@ -329,7 +329,7 @@ export class ClusterFileSystem implements FileSystem {
   ): Promise<number> {
     const volume = await this.#metadata.volume(node, context);
     const view = { view: 'seek', ino: node.ino, offset, whence } as const;
-    return (await this.#session.view(addressOf(volume), view, context.signal)).offset;
+    return (await this.#metadata.detail(volume, view, context)).offset;
   }
 
   async getXattr(node: NodeReference, name: string, context: RequestContext): Promise<Uint8Array> {
@@ -338,7 +338,7 @@ export class ClusterFileSystem implements FileSystem {
     if (this.#metadata.lacksXattr(volume.number, node.ino, name))
       throw new HoldfastError('ENODATA');
     const view = { view: 'xattr', ino: node.ino, name } as const;
-    return (await this.#session.view(addressOf(volume), view, context.signal)).value;
+    return (await this.#metadata.detail(volume, view, context)).value;
   }
 
   async listXattrs(node: NodeReference, context: RequestContext): Promise<readonly string[]> {
@@ -346,7 +346,7 @@ export class ClusterFileSystem implements FileSystem {
     const volume = await this.#metadata.volume(node, context);
     if (this.#metadata.lacksXattr(volume.number, node.ino)) return [];
     const view = { view: 'xattr-names', ino: node.ino } as const;
-    return (await this.#session.view(addressOf(volume), view, context.signal)).names;
+    return (await this.#metadata.detail(volume, view, context)).names;
   }
 
   async setXattr(
@@ -404,7 +404,7 @@ export class ClusterFileSystem implements FileSystem {
   }
 
   /** What may be cached, for who works beside the file system or watches it. */
-  get caching(): Pick<VolumeMetadata, 'hasDelegation' | 'uncachedAnswers'> {
+  get caching(): Pick<VolumeMetadata, 'hasDelegation' | 'known' | 'uncachedAnswers'> {
     return this.#metadata;
   }
 

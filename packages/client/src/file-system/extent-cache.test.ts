@@ -1,6 +1,6 @@
 import type { InodeNumber, NodeReference, VolumeNumber } from '@holdfast/protocol';
 import { describe, expect, it } from 'vitest';
-import { ExtentCache, type ExtentWindow } from './extent-cache.ts';
+import { ExtentCache, type ExtentWindow, WINDOW_BYTES } from './extent-cache.ts';
 
 const FILE: NodeReference = { volume: 1 as VolumeNumber, ino: 2 as InodeNumber };
 
@@ -18,7 +18,7 @@ describe('kept extents', () => {
     expect(bytes?.buffer.byteLength).toBe(10);
   });
 
-  it('have 64 MiB of inline bytes at most, of the files that were used last', async () => {
+  it('take 64 MiB at most, of the files that were used last', async () => {
     const length = 2 ** 20;
     const source = { kind: 'inline' as const, bytes: new Uint8Array(length) };
     const window: ExtentWindow = { size: length, extents: [{ offset: 0, length, source }] };
@@ -31,6 +31,52 @@ describe('kept extents', () => {
       cache.get(FILE, 0);
     }
     const kept = files.filter((file) => cache.get(file, 0) !== undefined);
-    expect(kept).toEqual([FILE, ...files.slice(-63)]);
+    expect(kept).toEqual([FILE, ...files.slice(-62)]);
+  });
+
+  it('take no more than that of one large file', async () => {
+    const source = { kind: 'zero', allocated: true } as const;
+    const extents = Array.from({ length: 512 }, (_, offset) => ({ offset, length: 1, source }));
+    const cache = new ExtentCache();
+    for (let i = 0; i < 600; i++)
+      await cache.fetch(FILE, i * WINDOW_BYTES, async () => ({ size: 2 ** 40, extents }));
+    expect(cache.get(FILE, 0)).toBeUndefined();
+    expect(cache.get(FILE, 599 * WINDOW_BYTES)).toBeDefined();
+  });
+});
+
+describe('a reader of a window that is on its way', () => {
+  const { signal } = new AbortController();
+  const own = async (): Promise<ExtentWindow> => ({ size: 2, extents: [] });
+  function onItsWay(by?: AbortSignal) {
+    const cache = new ExtentCache();
+    const { promise, resolve } = Promise.withResolvers<ExtentWindow>();
+    void cache.fetch(FILE, 0, () => promise, by);
+    return { cache, arrive: () => resolve({ size: 1, extents: [] }) };
+  }
+
+  it('waits for it, but not for another window, nor after a change', async () => {
+    const { cache, arrive } = onItsWay();
+    const reads = [cache.fetch(FILE, 9, own, signal), cache.fetch(FILE, WINDOW_BYTES, own, signal)];
+    await cache.changing(FILE, async () => {});
+    reads.push(cache.fetch(FILE, 9, own, signal));
+    arrive();
+    expect((await Promise.all(reads)).map(({ size }) => size)).toEqual([1, 2, 2]);
+  });
+
+  it('does not wait for a reader who may give up', async () => {
+    expect(await onItsWay(signal).cache.fetch(FILE, 0, own)).toMatchObject({ size: 2 });
+  });
+
+  it('can give up itself', async () => {
+    const killed = new AbortController();
+    const read = onItsWay().cache.fetch(
+      FILE,
+      0,
+      () => Promise.reject(killed.signal.reason),
+      killed.signal,
+    );
+    killed.abort('killed');
+    await expect(read).rejects.toBe('killed');
   });
 });

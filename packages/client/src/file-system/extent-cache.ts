@@ -1,13 +1,16 @@
 /** Remembers where the bytes of files are stored. */
 import { type Extent, type NodeReference, ownBytes, type VolumeNumber } from '@holdfast/protocol';
+import { unlessAborted } from '@holdfast/waiting';
 import { LRUCache } from 'lru-cache';
 
 /** Bytes of a file whose extents are fetched and kept together; with inline bytes they fit one answer. */
 export const WINDOW_BYTES = 2 * 2 ** 20;
 /** Files of which extents are kept; the longest unused is dropped first. */
-const FILES_MAX = 4_096;
-/** Inline bytes that are kept in all. */
-const INLINE_BYTES_MAX = 64 * 2 ** 20;
+const FILES_MAX = 32_768;
+/** Bytes of memory for extents, with their inline bytes. */
+const BYTES_MAX = 64 * 2 ** 20;
+/** What an extent or a window costs beside inline bytes, about. */
+const OVERHEAD_BYTES = 250;
 
 /** The extents of one window of a file, and how long the file is. */
 export interface ExtentWindow {
@@ -17,12 +20,15 @@ export interface ExtentWindow {
 
 interface CachedFile {
   readonly windows: Map<number, ExtentWindow>;
-  inlineBytes: number;
+  bytes: number;
 }
 
 /** A window that is being fetched; it is not kept when the file changes meanwhile. */
 interface Fetch {
   isStale: boolean;
+  readonly index: number;
+  /** For others to wait for. Undefined when who asked may give up, and would fail them too. */
+  readonly arrival: Promise<ExtentWindow> | undefined;
 }
 
 /**
@@ -32,31 +38,48 @@ interface Fetch {
 export class ExtentCache {
   readonly #files = new LRUCache<string, CachedFile>({
     max: FILES_MAX,
-    dispose: ({ inlineBytes }) => {
-      this.#inlineBytes -= inlineBytes;
+    dispose: ({ bytes }) => {
+      this.#bytes -= bytes;
     },
   });
   readonly #changing = new Map<string, number>();
   readonly #fetching = new Map<string, Set<Fetch>>();
-  #inlineBytes = 0;
+  #bytes = 0;
 
   /** The window of a file that holds an offset. */
   get(node: NodeReference, offset: number): ExtentWindow | undefined {
     return this.#files.get(keyOf(node))?.windows.get(Math.floor(offset / WINDOW_BYTES));
   }
 
-  /** Fetches a window and keeps it, unless the file was changed meanwhile. */
+  /** Whether anything of a file is kept, or on its way. */
+  has(node: NodeReference): boolean {
+    const key = keyOf(node);
+    return this.#files.has(key) || this.#fetching.has(key);
+  }
+
+  /**
+   * Fetches a window and keeps it, unless the file was changed meanwhile. `signal` is the one at which `ask` gives up. When
+   * the window is being read ahead, this waits for that instead.
+   */
   async fetch(
     node: NodeReference,
     offset: number,
     ask: () => Promise<ExtentWindow>,
+    signal?: AbortSignal,
   ): Promise<ExtentWindow> {
     const key = keyOf(node);
-    const fetch: Fetch = { isStale: this.#changing.has(key) };
+    const index = Math.floor(offset / WINDOW_BYTES);
     const others = this.#fetching.get(key) ?? new Set();
+    for (const other of others) {
+      if (other.index === index && !other.isStale && other.arrival !== undefined)
+        return (await unlessAborted(other.arrival, signal)) ?? ask();
+    }
+    const asked = ask();
+    const arrival = signal === undefined ? asked : undefined;
+    const fetch: Fetch = { isStale: this.#changing.has(key), index, arrival };
     this.#fetching.set(key, others.add(fetch));
     try {
-      const window = await ask();
+      const window = await asked;
       if (!fetch.isStale) this.#put(node, offset, window);
       return window;
     } finally {
@@ -96,16 +119,16 @@ export class ExtentCache {
     const key = keyOf(node);
     let file = this.#files.get(key);
     if (file === undefined) {
-      file = { windows: new Map(), inlineBytes: 0 };
+      file = { windows: new Map(), bytes: 0 };
       this.#files.set(key, file);
     }
     const index = Math.floor(offset / WINDOW_BYTES);
     const before = file.windows.get(index);
-    const more = inlineBytes(window) - (before === undefined ? 0 : inlineBytes(before));
+    const more = bytesOf(window) - (before === undefined ? 0 : bytesOf(before));
     file.windows.set(index, { ...window, extents: window.extents.map(ownExtent) });
-    file.inlineBytes += more;
-    this.#inlineBytes += more;
-    while (this.#inlineBytes > INLINE_BYTES_MAX && this.#files.size > 1) this.#files.pop();
+    file.bytes += more;
+    this.#bytes += more;
+    while (this.#bytes > BYTES_MAX) this.#files.pop();
   }
 
   #outdate(key: string): void {
@@ -114,10 +137,11 @@ export class ExtentCache {
   }
 }
 
-function inlineBytes({ extents }: ExtentWindow): number {
+function bytesOf({ extents }: ExtentWindow): number {
   return extents.reduce(
-    (sum, { source }) => sum + (source.kind === 'inline' ? source.bytes.length : 0),
-    0,
+    (sum, { source }) =>
+      sum + OVERHEAD_BYTES + (source.kind === 'inline' ? source.bytes.length : 0),
+    OVERHEAD_BYTES,
   );
 }
 

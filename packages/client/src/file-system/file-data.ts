@@ -1,5 +1,6 @@
 /** Reads and writes the contents of files. */
 import {
+  type Attributes,
   type ChunkId,
   type ExtentWrite,
   fenceOf,
@@ -16,6 +17,7 @@ import {
 import type { Session, VolumeAddress } from '../session/session.ts';
 import { bringAhead, bytesBetween, type ChunkSource } from './extent-bytes.ts';
 import { ExtentCache, type ExtentWindow, WINDOW_BYTES } from './extent-cache.ts';
+import { NextFiles, SMALL_FILE_BYTES_MAX } from './next-files.ts';
 import { Readers, type Stretch } from './read-ahead.ts';
 
 /** Stores bytes as one chunk: durable on enough replicas before a shard hears of it. */
@@ -39,6 +41,9 @@ const ANEW_MAX = 16;
  */
 const GATHERED_BYTES_MAX = 256 * 1024;
 
+/** Small files that may be on their way because a reader will probably want them. */
+const FILES_AHEAD_MAX = 64;
+
 /** The options of FileSystem.write. `keepSize`: what lies behind the end of the file is left out. */
 export interface WriteOptions {
   readonly append: boolean;
@@ -54,6 +59,8 @@ export interface FileDataOptions {
   readonly source: ChunkSource;
   /** Whether what was learned of a file may be cached now without asking. */
   readonly isCached: (node: NodeReference) => boolean;
+  /** A file's attributes, when they are cached. Without it, no files are read ahead. */
+  readonly cachedAttributes?: (node: NodeReference) => Attributes | undefined;
   /** Whether `session` answers questions about a volume by itself, without the shard. */
   readonly isHeld?: (volume: VolumeNumber) => boolean;
   /** Whether what is written to a file now is sent later, and the peers have room for it. */
@@ -76,6 +83,8 @@ export class FileData {
   readonly #refresh: FileDataOptions['refresh'];
   readonly #extents = new ExtentCache();
   readonly #readers = new Readers();
+  readonly #nextFiles: NextFiles;
+  #filesAhead = 0;
 
   constructor(options: FileDataOptions) {
     this.#session = options.session;
@@ -85,6 +94,7 @@ export class FileData {
     this.#isHeld = options.isHeld;
     this.#isWrittenBehind = options.isWrittenBehind;
     this.#refresh = options.refresh;
+    this.#nextFiles = new NextFiles((node) => options.cachedAttributes?.(node));
   }
 
   /** Runs a change of a file's contents that is not a write: truncation, allocation. */
@@ -111,6 +121,7 @@ export class FileData {
       if (offset > 0 && lengthOf(pieces) === length) this.#readAhead(volume, node, offset, length);
       return pieces;
     }
+    if (offset === 0) this.#readNextFiles(volume, node);
     const pieces: Uint8Array[] = [];
     for (let at = offset; at < offset + length; ) {
       const end = Math.min(offset + length, windowEnd(at));
@@ -126,6 +137,20 @@ export class FileData {
   #readAhead(volume: VolumeRecord, node: NodeReference, offset: number, length: number): void {
     const ahead = this.#readers.read(node, offset, length);
     if (ahead !== undefined) void this.#bringAhead(volume, node, ahead);
+  }
+
+  /** Questions that are sent together cost much less than one after the other: they share a message, and the leader's call to its quorum. */
+  #readNextFiles(volume: VolumeRecord, node: NodeReference): void {
+    if (this.#isHeld?.(node.volume) === true) return;
+    this.#nextFiles.read(node);
+    if (this.#extents.has(node)) return;
+    for (const next of this.#nextFiles.after(node)) {
+      if (this.#filesAhead >= FILES_AHEAD_MAX || this.#extents.has(next)) continue;
+      this.#filesAhead += 1;
+      void this.#bringAhead(volume, next, { from: 0, to: SMALL_FILE_BYTES_MAX }).finally(() => {
+        this.#filesAhead -= 1;
+      });
+    }
   }
 
   /** Asks the shard where the bytes are, every time. */
@@ -182,9 +207,9 @@ export class FileData {
     signal: AbortSignal | undefined,
   ): Promise<ExtentWindow> {
     const whole = { from: windowEnd(offset) - WINDOW_BYTES, to: windowEnd(offset) };
-    const ask = (): Promise<ExtentWindow> => this.#ask(volume, node, whole, signal);
     // A recall may have come since the read began.
-    return this.#isCached(node) ? this.#extents.fetch(node, offset, ask) : ask();
+    if (!this.#isCached(node)) return this.#ask(volume, node, whole, signal);
+    return this.#extents.fetch(node, offset, () => this.#ask(volume, node, whole, signal), signal);
   }
 
   async #ask(

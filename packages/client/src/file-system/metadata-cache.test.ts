@@ -17,6 +17,7 @@ import {
 } from '@holdfast/protocol';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { ListingCache } from './listing-cache.ts';
 import { MetadataCache } from './metadata-cache.ts';
 import type { Name } from './write-set.ts';
 
@@ -28,8 +29,8 @@ const RUNS = Number(process.env['HOLDFAST_RUNS'] ?? 200);
 
 type Listing = ViewAnswers['read-directory'];
 
-function listOf(ino: InodeNumber, after = 0): Extract<View, { view: 'read-directory' }> {
-  return { view: 'read-directory', ino, after, count: 10 };
+function listOf(ino: InodeNumber): Extract<View, { view: 'read-directory' }> {
+  return { view: 'read-directory', ino, after: 0, count: 10 };
 }
 
 /** The real state machine, which is told of each call before or after its caller is. */
@@ -153,6 +154,7 @@ type Step = typeof STEP extends fc.Arbitrary<infer T> ? T : never;
 class Run {
   readonly shard = new Shard();
   readonly metadataCache = new MetadataCache();
+  readonly #listings = new ListingCache();
   readonly #calls = new Set<Promise<unknown>>();
   readonly #inos = new Set<InodeNumber>([ROOT_INODE]);
   cached = 0;
@@ -195,18 +197,7 @@ class Run {
           () => true,
         );
     }
-    if (step.step === 'list') {
-      return () =>
-        this.metadataCache.lookAround(
-          listOf(at.parent),
-          () => this.shard.list(at.parent),
-          ({ entries }) =>
-            entries.map(
-              ({ name, attributes }) => [{ parent: at.parent, name }, attributes] as const,
-            ),
-          () => true,
-        );
-    }
+    if (step.step === 'list') return () => this.#list(at.parent);
     const operation = operationOf(step, { at, to: 'to' in step ? nameOf(step.to) : at, ino });
     return () =>
       this.metadataCache.change(
@@ -214,6 +205,28 @@ class Run {
         () => this.shard.execute(operation),
         () => true,
       );
+  }
+
+  async #list(ino: InodeNumber): Promise<void> {
+    const { metadataCache: cache, shard } = this;
+    if (cache.attributes(ino) === undefined)
+      await cache.lookAt(
+        ino,
+        () => shard.attributes(ino),
+        () => true,
+      );
+    const attributes = cache.attributes(ino);
+    const page = await cache.list(
+      ino,
+      () => shard.list(ino),
+      () => true,
+    );
+    if (attributes === undefined) return;
+    this.#listings.add({ volume: VOLUME, attributes }, 0, page);
+    cache.listedWhole(
+      attributes,
+      page.entries.map(({ name }) => name),
+    );
   }
 
   #follow(call: () => Promise<unknown>): void {
@@ -238,14 +251,12 @@ class Run {
       expect(cached).toEqual(await this.shard.attributes(ino));
     }
     for (const parent of await this.directories()) {
-      const listed = this.metadataCache.answered(listOf(parent));
+      const cachedOf = (ino: InodeNumber) => this.metadataCache.attributes(ino);
+      const attributes = cachedOf(parent);
+      const listed =
+        attributes && this.#listings.page({ volume: VOLUME, attributes }, listOf(parent), cachedOf);
       if (listed !== undefined) {
         expect(listed).toEqual(await this.shard.listing(parent));
-        const last = listed.entries.at(-1)?.cookie;
-        if (last !== undefined)
-          expect(
-            this.metadataCache.answered({ ...listOf(parent, last), count: 3 })?.entries,
-          ).toEqual([]);
         this.listed += 1;
       }
       for (const name of NAMES) {

@@ -7,11 +7,10 @@ import {
   LIMITS,
   type Operation,
   type OperationAnswer,
-  type View,
-  type ViewAnswers,
 } from '@holdfast/protocol';
 import { LRUCache } from 'lru-cache';
 import { OF_LOCKS } from '../write-behind/steps.ts';
+import type { Page } from './listing-cache.ts';
 import { type Name, type WriteSet, writeSetOf } from './write-set.ts';
 
 /** Attributes, and names, that are kept of one volume; the longest unused is dropped first. */
@@ -19,9 +18,6 @@ const KEPT_MAX = 131_072;
 
 /** By size and not by count, for which all memory would be taken at once. */
 const BOUND = { maxSize: KEPT_MAX, sizeCalculation: () => 1 };
-
-/** Entries of listings that are kept of one volume; with more of them all are dropped. */
-const LISTED_MAX = 8_192;
 
 /** Inodes of which it is remembered that they are uncached. */
 const UNCACHED_MAX = 4_096;
@@ -55,22 +51,25 @@ interface Entry {
  * announced here: from before a change until after it nothing is cached of what it touches.
  */
 export class MetadataCache {
-  readonly #attributes = new LRUCache<InodeNumber, Attributes | typeof UNKNOWN>(BOUND);
+  readonly #attributes = new LRUCache<InodeNumber, Attributes | typeof UNKNOWN>({
+    ...BOUND,
+    // Else there would be no bound on empty directories.
+    dispose: (_attributes, ino, why) => {
+      if (why === 'evict') this.#whole.delete(ino);
+    },
+  });
   readonly #names = new LRUCache<string, Entry>({
     ...BOUND,
     dispose: ({ parent }, _key, why) => {
       if (why === 'evict') this.#whole.delete(parent);
     },
   });
-  /** Directories of which every name is known: made here, and followed since. */
+  /** Directories of which every name is known: made here or listed, and followed since. */
   readonly #whole = new Set<InodeNumber>();
   /** Inodes of which the last answer said `isUncached`. They may have become cached since. */
   readonly #uncached = new LRUCache<InodeNumber, true>({ ...BOUND, maxSize: UNCACHED_MAX });
   /** For each listing under way: the inodes that were changed meanwhile as uncached ones. */
   readonly #listings = new Set<Set<InodeNumber>>();
-  /** Answers that hold until anything at all is changed, by what was asked; and the entries of their listings. */
-  readonly #answers = new Map<string, unknown>();
-  #listed = 0;
   readonly #busy = new Map<string, Busy>();
   readonly #looks = new Map<string, Set<Look>>();
   /** Changes under way that may touch anything. */
@@ -86,7 +85,10 @@ export class MetadataCache {
     return Math.max(this.#names.size, this.#attributes.size);
   }
 
-  /** What is known of an inode. */
+  /**
+   * What is known of an inode. Once it changes or is forgotten, that object is never answered again. So whatever else was
+   * asked of the inode after this call is true for as long as this answers the same object.
+   */
   attributes(ino: InodeNumber): Attributes | undefined {
     const found = this.#isBusy(inodeKey(ino)) ? undefined : this.#attributes.get(ino);
     return found === UNKNOWN ? undefined : found;
@@ -146,55 +148,30 @@ export class MetadataCache {
     });
   }
 
-  /** What {@link lookAround} was answered, when nothing at all has changed since. */
-  answered<V extends View>(view: V): ViewAnswers[V['view']] | undefined {
-    const found = this.#answers.get(questionOf(view)) ?? this.#answers.get(questionOf(view, 0));
-    return found as ViewAnswers[V['view']] | undefined;
-  }
-
-  /** Asks for many at once, of a directory that is cached; kept only when nothing at all has changed meanwhile. */
-  async lookAround<V extends View>(
-    view: V,
-    ask: () => Promise<ViewAnswers[V['view']]>,
-    found: (answer: ViewAnswers[V['view']]) => readonly (readonly [Name, Attributes])[],
-    mayKeep: () => boolean,
-  ): Promise<ViewAnswers[V['view']]> {
+  /** Asks for a page of a directory that is cached. Its names and attributes are kept when nothing at all has changed meanwhile. */
+  async list(parent: InodeNumber, ask: () => Promise<Page>, mayKeep: () => boolean): Promise<Page> {
     const isQuiet = this.#quiet();
     const changed = new Set<InodeNumber>();
     this.#listings.add(changed);
-    let answer: ViewAnswers[V['view']];
     try {
-      answer = await ask();
+      const page = await ask();
+      for (const { name, attributes } of isQuiet() && mayKeep() ? page.entries : []) {
+        const { ino, isUncached } = attributes;
+        if (isUncached === true || changed.has(ino)) continue;
+        this.#keepName({ parent, name }, ino);
+        if (this.attributes(ino) === undefined) this.#keepInode(attributes);
+      }
+      return page;
     } finally {
       this.#listings.delete(changed);
     }
-    if (isQuiet() && mayKeep()) {
-      const all = found(answer);
-      const cached = all.filter(([, one]) => one.isUncached !== true && !changed.has(one.ino));
-      for (const [name, attributes] of cached) {
-        this.#keepName(name, attributes.ino);
-        this.#keepInode(attributes);
-      }
-      this.#listed += 1 + all.length;
-      if (this.#listed > LISTED_MAX) this.#dropAnswers();
-      else if (cached.length === all.length) this.#keepAnswer(view, answer);
-    }
-    return answer;
   }
 
-  #keepAnswer(view: View, answer: ViewAnswers[View['view']]): void {
-    this.#answers.set(questionOf(view), answer);
-    if (view.view !== 'read-directory') return;
-    const { entries, end } = answer as ViewAnswers['read-directory'];
-    const last = entries.at(-1);
-    if (!end || last === undefined) return;
-    // Whoever reads a directory asks until there is nothing more, which is so for any count.
-    this.#answers.set(questionOf({ ...view, after: last.cookie }, 0), { entries: [], end });
-  }
-
-  #dropAnswers(): void {
-    if (this.#answers.size > 0) this.#answers.clear();
-    this.#listed = 0;
+  /** A directory had just these names while {@link attributes} answered `directory`: all others are absent. */
+  listedWhole(directory: Attributes, names: readonly string[]): void {
+    const parent = directory.ino;
+    if (this.attributes(parent) !== directory || directory.nlink === 0) return;
+    if (names.every((name) => this.#names.has(nameKey({ parent, name })))) this.#whole.add(parent);
   }
 
   /** Tells, when asked later, whether nothing at all was being changed from now until then. */
@@ -228,7 +205,6 @@ export class MetadataCache {
     if (OF_LOCKS.has(operation.op)) return await act();
     if (this.#seemsUncached(operation)) return this.#changeUncached(operation, act);
     this.#changes += 1;
-    this.#dropAnswers();
     const writeSet = writeSetOf(operation, (name) => this.inodeAt(name));
     if (writeSet === undefined) return this.#sweep(act);
     const keys = [...writeSet.inos.map(inodeKey), ...writeSet.names.map(nameKey)];
@@ -297,7 +273,7 @@ export class MetadataCache {
       for (const look of this.#looks.get(key) ?? []) look.isStale = true;
     return (
       inos.every((ino) => (this.#attributes.peek(ino) ?? UNKNOWN) === UNKNOWN) &&
-      !names.some((name) => this.#names.has(nameKey(name)))
+      !names.some((name) => this.#names.has(nameKey(name)) || this.#whole.has(name.parent))
     );
   }
 
@@ -391,7 +367,6 @@ export class MetadataCache {
     if (this.#names.size > 0) this.#names.clear();
     this.#whole.clear();
     if (this.#uncached.size > 0) this.#uncached.clear();
-    this.#dropAnswers();
     for (const looks of this.#looks.values()) for (const look of looks) look.isStale = true;
     for (const busy of this.#busy.values()) busy.isAlone = false;
     this.#changes += 1;
@@ -424,10 +399,6 @@ function namesAfter(
     default:
       return [];
   }
-}
-
-function questionOf(view: View, count?: number): string {
-  return JSON.stringify(count === undefined ? view : { ...view, count });
 }
 
 function inodeKey(ino: InodeNumber): string {

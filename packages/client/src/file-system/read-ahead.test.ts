@@ -41,11 +41,12 @@ describe('who reads on and on', () => {
     expect(readers.read(FILE, 9 * MIB, KIB)).toBeUndefined();
   });
 
-  it('may begin anew from the front', () => {
+  it('may begin anew from the front, and has to go on from there', () => {
     const readers = new Readers();
     readers.read(FILE, 0, MIB);
     readers.read(FILE, MIB, MIB);
-    expect(readers.read(FILE, 0, MIB)?.from).toBe(MIB);
+    expect(readers.read(FILE, 0, MIB)).toBeUndefined();
+    expect(readers.read(FILE, MIB, MIB)?.from).toBe(2 * MIB);
   });
 
   it('is remembered for each file, the last thousand', () => {

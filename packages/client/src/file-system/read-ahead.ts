@@ -36,7 +36,8 @@ export class Readers {
     const end = offset + length;
     const last = this.#readers.get(key);
     const goesOn = last?.end === offset;
-    if (!goesOn && offset !== 0) {
+    // Who comes back to the front may only want a header, as databases do again and again.
+    if (!goesOn && (offset !== 0 || last !== undefined)) {
       this.#readers.set(key, { end, ahead: end, span: 0 });
       return undefined;
     }

@@ -5,6 +5,7 @@ import {
   type FileAccess,
   HoldfastError,
   type InodeNumber,
+  LIMITS,
   type ListedEntry,
   movesAccessTime,
   type NodeAnswer,
@@ -13,6 +14,8 @@ import {
   type OperationAnswer,
   type RequestContext,
   ROOT_INODE,
+  type View,
+  type ViewAnswers,
   type VolumeNumber,
   type VolumeRecord,
 } from '@holdfast/protocol';
@@ -22,8 +25,11 @@ import type { Volumes } from '../volumes.ts';
 import { wallClockNs } from '../wall-clock.ts';
 import type { WriteBehind } from '../write-behind/write-behind.ts';
 import { AccessTimes } from './access-times.ts';
+import { DetailCache, type DetailView } from './detail-cache.ts';
 import { addressOf } from './file-data.ts';
 import { withFreedSpace } from './freed-space.ts';
+import { ListAhead } from './list-ahead.ts';
+import { ListingCache, type Page } from './listing-cache.ts';
 import type { MetadataCache } from './metadata-cache.ts';
 import { MetadataCaches } from './metadata-caches.ts';
 import { VolumesAlone } from './volumes-alone.ts';
@@ -44,6 +50,9 @@ export class VolumeMetadata {
   readonly #forgetElsewhere: (volume: VolumeNumber) => Promise<void>;
   readonly #delegations: Delegations;
   readonly #metadataCache = new MetadataCaches();
+  readonly #details = new DetailCache();
+  readonly #listings = new ListingCache();
+  readonly #listAhead = new ListAhead();
   readonly #accessTimes: AccessTimes;
   readonly #removing = new Set<VolumeNumber>();
   readonly #reopened = new Set<VolumeNumber>();
@@ -145,8 +154,12 @@ export class VolumeMetadata {
   /** What a name stands for. ENOENT as FileSystem.lookup says. */
   async lookUp(volume: VolumeRecord, name: Name, context: RequestContext): Promise<NodeAnswer> {
     const { number } = volume;
+    let cached = this.#held(number)?.inodeAt(name);
+    if (cached === undefined && !this.#session.isBehind(number)) {
+      await this.#missed(volume, name.parent, context);
+      cached = this.#held(number)?.inodeAt(name);
+    }
     const ticket = this.ticket(number);
-    const cached = this.#held(number)?.inodeAt(name);
     if (cached === 0) throw this.#noSuchName(number, ticket);
     const known = cached === undefined ? undefined : this.#held(number)?.attributes(cached);
     const ask = async (): Promise<Attributes | undefined> => {
@@ -164,6 +177,14 @@ export class VolumeMetadata {
     const found = known ?? (await this.#metadataCache.of(number).lookUp(name, ask, mayKeep));
     if (found === undefined) throw this.#noSuchName(number, ofAbsence);
     return this.answer(number, found, ticket);
+  }
+
+  async #missed(volume: VolumeRecord, ino: InodeNumber, context: RequestContext): Promise<void> {
+    const directory = this.known(volume.number, ino);
+    if (directory === undefined) return;
+    await this.#listAhead.missed(directory, (page) =>
+      this.#askPage(volume, { view: 'read-directory', ino, ...page, isAhead: true }, context),
+    );
   }
 
   #noSuchName(volume: VolumeNumber, ticket: number): HoldfastError {
@@ -236,44 +257,59 @@ export class VolumeMetadata {
   async list(
     volume: VolumeRecord,
     page: { readonly ino: InodeNumber; readonly after: number; readonly count: number },
-    { signal }: RequestContext,
+    context: RequestContext,
   ): Promise<{ entries: readonly ListedEntry[]; end: boolean }> {
     const { number } = volume;
     const ticket = this.ticket(number);
-    const view = { view: 'read-directory', ...page } as const;
-    const known = this.#held(number)?.answered(view);
-    const { entries, end } =
-      known ??
-      (await this.#metadataCache.of(number).lookAround(
-        view,
-        () => this.#session.view(addressOf(volume), view, signal),
-        (listing) =>
-          listing.entries.map(
-            ({ name, attributes }) => [{ parent: page.ino, name }, attributes] as const,
-          ),
-        this.#mayKeep(number, this.#ticketIn(number, page.ino)),
-      ));
-    const listed = entries.map(({ attributes, name, cookie }) => {
-      return { ...this.answer(number, attributes, ticket), name, cookie };
+    const count = Math.min(page.count, LIMITS.directoryEntriesMax);
+    const view = { view: 'read-directory', ...page, count } as const;
+    const cache = this.#held(number);
+    const own = cache?.attributes(page.ino);
+    const known =
+      own &&
+      this.#listings.page({ volume: number, attributes: own }, view, (ino) =>
+        cache?.attributes(ino),
+      );
+    const { entries, end } = known ?? (await this.#askPage(volume, view, context));
+    const cachedMs = this.#delegations.validMs(number, ticket);
+    const listed = entries.map((entry) => {
+      const { node, attributes, validMs } = this.#answerFor(number, entry.attributes, cachedMs);
+      return { node, attributes, validMs, name: entry.name, cookie: entry.cookie };
     });
     return { entries: listed, end };
   }
 
-  /** The directory that has a directory. */
-  async parentOf(
+  /** Asks for a page, and caches what may be cached of it. */
+  async #askPage(
     volume: VolumeRecord,
-    ino: InodeNumber,
+    view: Extract<View, { view: 'read-directory' }>,
     { signal }: RequestContext,
-  ): Promise<InodeNumber> {
+  ): Promise<Page> {
     const { number } = volume;
-    const view = { view: 'parent', ino } as const;
-    const known = this.#held(number)?.answered(view);
-    if (known !== undefined) return known.parent;
-    const ask = (): Promise<{ parent: InodeNumber }> =>
-      this.#session.view(addressOf(volume), view, signal);
+    const attributes = this.known(number, view.ino);
     const cache = this.#metadataCache.of(number);
-    const mayKeep = this.#mayKeep(number, this.#ticketIn(number, ino));
-    return (await cache.lookAround(view, ask, () => [], mayKeep)).parent;
+    const page = await cache.list(
+      view.ino,
+      () => this.#session.view(addressOf(volume), view, signal),
+      this.#mayKeep(number, this.#ticketIn(number, view.ino)),
+    );
+    if (attributes === undefined) return page;
+    const directory = { volume: number, attributes };
+    this.#listings.add(directory, view.after, page);
+    const names = page.end ? this.#listings.allNames(directory) : undefined;
+    if (names !== undefined) cache.listedWhole(attributes, names);
+    return page;
+  }
+
+  /** Something of an inode that its attributes do not tell. Throws the view's refusals. */
+  detail<V extends DetailView>(
+    volume: VolumeRecord,
+    view: V,
+    context: RequestContext,
+  ): Promise<ViewAnswers[V['view']]> {
+    return this.#details.look(volume.number, view, this.known(volume.number, view.ino), () =>
+      this.#session.view(addressOf(volume), view, context.signal),
+    );
   }
 
   /** Has the shard apply an operation; what it may touch is not trusted from before until after. */
@@ -309,12 +345,16 @@ export class VolumeMetadata {
 
   /** An answer that may be cached for as long as the volume is held, unless it says otherwise. */
   answer(volume: VolumeNumber, attributes: Attributes, ticket: number): NodeAnswer {
+    return this.#answerFor(volume, attributes, this.#delegations.validMs(volume, ticket));
+  }
+
+  #answerFor(volume: VolumeNumber, attributes: Attributes, cachedMs: number): NodeAnswer {
     if (attributes.isUncached) {
       this.uncachedAnswers += 1;
       this.#delegations.foundUncached(volume);
     }
     if (this.#delegations.hasUncached(volume)) this.#held(volume)?.told(attributes);
-    const validMs = attributes.isUncached ? 0 : this.#delegations.validMs(volume, ticket);
+    const validMs = attributes.isUncached ? 0 : cachedMs;
     const node = { volume, ino: attributes.ino };
     return { node, attributes: this.#accessTimes.shown(volume, attributes), validMs };
   }

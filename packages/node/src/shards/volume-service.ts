@@ -367,10 +367,12 @@ export class VolumeService {
       await this.#options.host.readBarrier(this.#id, signal === undefined ? {} : { signal });
       this.#uncached.looked(volume, session, view);
       const writer = writerToAsk(this.#shard.state, call);
-      if (writer !== undefined)
-        throw new HoldfastError('DELEGATED', undefined, { detail: { sessions: [writer] } });
       const holds = holdsInTheWay(this.#shard.state, call);
-      if (holds.length > 0) throw new HoldfastError('DELEGATED', undefined, { detail: { holds } });
+      if (writer !== undefined || holds.length > 0) {
+        if ('isAhead' in view && view.isAhead) return { entries: [], end: false };
+        const detail = writer === undefined ? { holds } : { sessions: [writer] };
+        throw new HoldfastError('DELEGATED', undefined, { detail });
+      }
       try {
         return await viewWithBase(this.#base, call);
       } catch (error) {

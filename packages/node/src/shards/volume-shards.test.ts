@@ -371,6 +371,15 @@ describe('volume shards', () => {
     const ask = { op: 'acquire-delegation', exclusive: true, around } as const;
     const granted = { answer: { delegation: { granted: true, directories: [around] } } };
     expect(await holder.execute(ask, VOLUME, 500)).toMatchObject(granted);
+    // Listing ahead does not count as wanting it.
+    const ahead = {
+      view: 'read-directory',
+      ino: ROOT_INODE,
+      after: 0,
+      count: 9,
+      isAhead: true,
+    } as const;
+    expect(await other.view(ahead)).toEqual({ entries: [], end: false });
     const answers: unknown[] = [];
     holder.onRecall = () => {
       void (async () => {

@@ -44,12 +44,14 @@ export class SnapshotWorld {
   readonly views: View[] = [];
   readonly session: Session;
   readonly fileSystem: FileSystem;
+  /** The same without snapshots. */
+  readonly live: ClusterFileSystem;
   /** Called when a look was answered, before its answer arrives. */
   afterView: (view: View) => void = () => {};
   nowMs = 0;
   #sequence = 0;
 
-  constructor() {
+  constructor({ cachesExtents = false } = {}) {
     const policy = { mode: 0o750, uid: 5, gid: 6, quotaBytes: 0, quotaInodes: 0 };
     this.say({ op: 'init-volume', name: 'v', ...policy });
     const volumes = new Volumes({ callLeader: this.#call });
@@ -77,10 +79,16 @@ export class SnapshotWorld {
         nowNs: () => 1n,
       }),
       volumes,
-      data: new FileData({ ...chunks, session, isCached: () => false }),
+      data: new FileData({
+        ...chunks,
+        session,
+        isCached: (node) => cachesExtents && this.live.isCached(node),
+        cachedAttributes: ({ volume, ino }) => this.live.caching.known(volume, ino),
+      }),
       clusterSpace: () => Promise.resolve({ totalBytes: 100, freeBytes: 100 }),
       close: () => session.close(),
     });
+    this.live = live;
     const numbers = new SnapshotNumbers();
     const nowMs = (): number => this.nowMs;
     this.fileSystem = withSnapshots({ ...chunks, live, session, volumes, numbers, nowMs });

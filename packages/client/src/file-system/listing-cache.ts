@@ -1,0 +1,108 @@
+/** Caches which names a directory has, in the order of its listing. */
+import type {
+  Attributes,
+  DirectoryEntry,
+  InodeNumber,
+  ViewAnswers,
+  VolumeNumber,
+} from '@holdfast/protocol';
+import { LRUCache } from 'lru-cache';
+
+/** Entries of listings that a mount keeps; those of the longest unused directory are dropped first. */
+const ENTRIES_MAX = 131_072;
+/** A directory takes about as much memory as so many of its entries. */
+const DIRECTORY_ENTRIES = 4;
+
+/** Some entries of a directory, and whether they are its last. */
+export type Page = ViewAnswers['read-directory'];
+
+/** A directory, with the very object that is cached as its attributes (see MetadataCache.attributes). */
+export interface CachedDirectory {
+  readonly volume: VolumeNumber;
+  readonly attributes: Attributes;
+}
+
+/** Without attributes: those change while the directory stays the same. */
+interface Entry {
+  readonly name: string;
+  readonly cookie: number;
+  readonly ino: InodeNumber;
+}
+
+/** Entries that follow the cookie `after`, without a gap. */
+interface Run {
+  readonly of: Attributes;
+  readonly after: number;
+  readonly entries: Entry[];
+  readonly end: boolean;
+}
+
+/** Joins the pages of a listing, and answers any page within them until the directory changes. */
+export class ListingCache {
+  readonly #runs = new LRUCache<string, Run>({
+    maxSize: ENTRIES_MAX,
+    sizeCalculation: ({ entries }) => DIRECTORY_ENTRIES + entries.length,
+  });
+
+  /** `count` entries after a cookie, fewer only at the end. Undefined when one of them, or its attributes, is not cached. */
+  page(
+    directory: CachedDirectory,
+    { after, count }: { readonly after: number; readonly count: number },
+    attributesOf: (ino: InodeNumber) => Attributes | undefined,
+  ): Page | undefined {
+    const run = this.#runWith(directory, after);
+    if (run === undefined) return undefined;
+    const first = indexAfter(run.entries, after);
+    const left = run.entries.length - first;
+    if (left < count && !run.end) return undefined;
+    const entries: DirectoryEntry[] = [];
+    for (const { name, cookie, ino } of run.entries.slice(first, first + count)) {
+      const attributes = attributesOf(ino);
+      if (attributes === undefined) return undefined;
+      entries.push({ name, cookie, attributes });
+    }
+    return { entries, end: run.end && left <= count };
+  }
+
+  /** Keeps the page after a cookie. `directory` is what was cached before it was asked for. */
+  add(directory: CachedDirectory, after: number, page: Page): void {
+    const empty: Run = { of: directory.attributes, after, entries: [], end: false };
+    const run = this.#runWith(directory, after) ?? empty;
+    const last = lastCookie(run);
+    for (const { name, cookie, attributes } of page.entries)
+      if (cookie > last) run.entries.push({ name, cookie, ino: attributes.ino });
+    // A new object, or its size would not be counted again.
+    this.#runs.set(keyOf(directory), { ...run, end: run.end || page.end });
+  }
+
+  /** All names of a directory, when it has been listed from its start to its end. */
+  allNames(directory: CachedDirectory): readonly string[] | undefined {
+    const run = this.#runWith(directory, 0);
+    return run?.end === true ? run.entries.map(({ name }) => name) : undefined;
+  }
+
+  #runWith(directory: CachedDirectory, cookie: number): Run | undefined {
+    const run = this.#runs.get(keyOf(directory));
+    if (run?.of !== directory.attributes || cookie < run.after) return undefined;
+    return run.end || cookie <= lastCookie(run) ? run : undefined;
+  }
+}
+
+function lastCookie({ entries, after }: Run): number {
+  return entries.at(-1)?.cookie ?? after;
+}
+
+/** Cookies grow along a listing. */
+function indexAfter(entries: readonly Entry[], cookie: number): number {
+  let [low, high] = [0, entries.length];
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if ((entries[middle] as Entry).cookie <= cookie) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}
+
+function keyOf({ volume, attributes }: CachedDirectory): string {
+  return `${volume}/${attributes.ino}`;
+}
