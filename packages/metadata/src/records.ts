@@ -172,7 +172,7 @@ export interface InodeRecord extends HeadRecord {
   readonly target: string;
   /**
    * The directory that holds it; the root holds itself. 0 for what is no directory: not known, since it
-   * has, or had, several names, or is older than this.
+   * has, or had, names in several directories, or is older than this.
    */
   readonly parent: InodeNumber;
   /** Directory: its entries. */

@@ -100,7 +100,8 @@ describe('an uncached part', () => {
     });
     expect(shard.write(file, inlineExtent(0, 'a')).attributes?.isUncached).toBe(true);
     shard.do({ op: 'link', ino: second, parent: top, name: 'link' });
-    expect(shard.code({ op: 'unlink', parent: top, name: 'link' })).toBe('DELEGATED');
+    expect(shard.do({ op: 'unlink', parent: top, name: 'link' }).attributes?.isUncached).toBe(true);
+    expect(shard.code({ op: 'link', ino: second, parent: sub, name: 'link' })).toBe('DELEGATED');
   });
 
   it('ends when something that may be cached is moved into it', () => {

@@ -13,7 +13,7 @@ import { changeVolume, type InVolume, volumeOf } from './context.ts';
 import { inodeKey } from './keys.ts';
 import { INODE } from './records.ts';
 
-/** The directories in which an inode lies or lay last, the nearest first. None for a file that has, or had, several names. */
+/** The directories in which an inode lies or lay last, the nearest first. None for a file that has, or had, names in several. */
 export function* directoriesAbove(context: InVolume, ino: InodeNumber): Generator<InodeNumber> {
   let at = ino;
   for (let left = volumeOf(context).usedInodes; at !== ROOT_INODE && left > 0; left--) {

@@ -103,7 +103,23 @@ describe('a directory that one session holds', () => {
     expect(send()).toBe('CONFLICT');
   });
 
-  it('leaves files to the shard that have, or had, several names', async () => {
+  it('keeps a file whose names lie side by side, until one of them moves away', async () => {
+    const { ino } = shard.create('first', { parent: mine });
+    const move = { op: 'rename', parent: mine, flag: 'replace' } as const;
+    const changes: Operation[] = [
+      { op: 'link', ino, parent: mine, name: 'second' },
+      { ...move, name: 'second', newParent: mine, newName: 'third' },
+      { op: 'unlink', parent: mine, name: 'first' },
+      { op: 'link', ino, parent: mine, name: 'fourth' },
+    ];
+    for (const change of changes) expect(await execute(change)).toMatchObject({ ok: true });
+    send();
+    expect(inTheWay({ view: 'attributes', ino })).toHaveLength(1);
+    shard.do({ ...move, name: 'fourth', newParent: theirs, newName: 'away' });
+    expect(inTheWay({ view: 'attributes', ino })).toEqual([]);
+  });
+
+  it('leaves files to the shard that have, or had, names in several directories', async () => {
     const { ino } = shard.create('linked', { parent: mine });
     shard.do({ op: 'link', ino, parent: theirs, name: 'linked' });
     expect(await execute({ op: 'set-attributes', ino, mode: 0o600 })).toBe('outside');

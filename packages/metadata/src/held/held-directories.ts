@@ -2,7 +2,7 @@
  * Directories that one session each changes without telling at once, while other hosts use the rest of the volume. None
  * lies in another one. What lies below one is told by the parents that inodes know.
  * A single file can be held too. It counts as a directory with nothing in it, wherever directories are named as held.
- * A file that has, or had, several names knows none, and one that was removed may be gone for others: they belong to no
+ * A file that has, or had, names in several directories knows none, and one that was removed may be gone for others: they belong to no
  * directory here, and so only the shard changes them.
  */
 import {

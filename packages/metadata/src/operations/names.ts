@@ -12,6 +12,7 @@ import { addEntry, checkName, entryOf, findEntry, removeEntry } from '../dentrie
 import {
   attributesOf,
   changeInode,
+  commonParent,
   type Inode,
   inodeOf,
   namedDirectoryOf,
@@ -138,7 +139,7 @@ export function link(context: Context, { ino, parent, name }: Of<'link'>): Opera
   const inode = changeInode(context, ino, {
     nlink: record.nlink + 1,
     ctimeNs: context.nowNs,
-    parent: 0 as InodeNumber,
+    parent: commonParent(record, parent),
   });
   addEntry(context, directory, name, inode);
   return { attributes: attributesOf(inode) };

@@ -20,6 +20,7 @@ import {
 import {
   attributesOf,
   changeInode,
+  commonParent,
   directoryOf,
   type Inode,
   inodeOf,
@@ -91,9 +92,8 @@ function moveTo(context: Context, { from, to, source }: Move): OperationAnswer {
 /** The inode under its new name: it has another parent, where it has one, and a new ctime. */
 function moved(context: Context, { ino, record }: Inode, parent: InodeNumber): Inode {
   const ctimeNs = context.nowNs;
-  // Of several names none says where it is.
   const isNamedOnce = record.kind === 'directory' || record.nlink === 1;
-  const change = { ctimeNs, parent: isNamedOnce ? parent : (0 as InodeNumber) };
+  const change = { ctimeNs, parent: isNamedOnce ? parent : commonParent(record, parent) };
   return keepingCached(context, ino, () => changeInode(context, ino, change));
 }
 
