@@ -252,7 +252,7 @@ export class VolumeHold {
   }
 
   /**
-   * Has the shard answer a look at a name elsewhere. That is the way to directories that are held, of which the shard may
+   * Has the shard answer a look elsewhere. A name there may lead to directories that are held, of which the shard may
    * know less than `lookHere`.
    */
   async lookOutside<V extends View>(

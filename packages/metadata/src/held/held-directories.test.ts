@@ -103,6 +103,21 @@ describe('a directory that one session holds', () => {
     expect(send()).toBe('CONFLICT');
   });
 
+  it('lets its holder look elsewhere without sending, unless unsent changes could show there', async () => {
+    const at = (ino: InodeNumber) => held.view({ view: 'attributes', ino });
+    const list = (ino: InodeNumber) =>
+      held.view({ view: 'read-directory', ino, after: 0, count: 9 });
+    const below = shard.create('below', { parent: mine, kind: 'directory' }).ino;
+    const linked = shard.create('linked', { parent: mine }).ino;
+    const removed = shard.create('removed', { parent: mine }).ino;
+    await execute({ op: 'link', ino: linked, parent: below, name: 'second' });
+    await execute({ op: 'unlink', parent: mine, name: 'removed' });
+    for (const look of [at(ROOT_INODE), at(theirs), list(theirs)])
+      expect(await look).toBe('outside');
+    for (const look of [at(linked), at(removed), list(ROOT_INODE)])
+      expect(await look).toBe('across');
+  });
+
   it('keeps a file whose names lie side by side, until one of them moves away', async () => {
     const { ino } = shard.create('first', { parent: mine });
     const move = { op: 'rename', parent: mine, flag: 'replace' } as const;

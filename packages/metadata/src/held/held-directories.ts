@@ -329,13 +329,20 @@ export function whereIs(context: Visitor, operation: Operation): Whereabouts {
 }
 
 /**
- * The same for what a look sees. 'outside' is only said of names: the shard knows all of them, whatever the session has
- * not sent yet.
+ * The same for what a look sees. 'outside': the shard can answer it, whatever the session has not sent yet. Only a name may
+ * then still lead to something that is held.
  */
 export function whereIsSeen(context: Visitor, wanted: View): Whereabouts {
   const isInside = insideOf(context);
   if (wanted.view === 'lookup' && !isInside(wanted.parent)) return 'outside';
-  return seenBy(context, wanted)?.every(isInside) === true ? 'inside' : 'across';
+  if (seenBy(context, wanted)?.every(isInside) === true) return 'inside';
+  if (!('ino' in wanted)) return 'across';
+  const record = recordOf(context, wanted.ino);
+  // What lies in no directory may have been inside until a change that is not sent yet.
+  if (record === undefined || record.parent === 0 || record.nlink === 0) return 'across';
+  // A listing has the attributes of all that it names.
+  const own = wanted.view === 'read-directory' ? (ownHold(context)?.directories ?? []) : [];
+  return own.some((one) => recordOf(context, one)?.parent === wanted.ino) ? 'across' : 'outside';
 }
 
 function insideOf(context: Visitor): (ino: InodeNumber) => boolean {
