@@ -112,10 +112,39 @@ describe('a directory that one session holds', () => {
     const removed = shard.create('removed', { parent: mine }).ino;
     await execute({ op: 'link', ino: linked, parent: below, name: 'second' });
     await execute({ op: 'unlink', parent: mine, name: 'removed' });
+    await execute({ op: 'release-orphans', inos: [removed] });
     for (const look of [at(ROOT_INODE), at(theirs), list(theirs)])
       expect(await look).toBe('outside');
     for (const look of [at(linked), at(removed), list(ROOT_INODE)])
       expect(await look).toBe('across');
+  });
+
+  it('keeps a removed file while it is open there, and no longer', async () => {
+    const { ino } = shard.create('temporary', { parent: mine });
+    const read: Operation = { op: 'note-accesses', accesses: [{ ino, readNs: 2n ** 60n }] };
+    await execute({ op: 'unlink', parent: mine, name: 'temporary' });
+    expect(await execute(read)).toMatchObject({ ok: true });
+    expect(send()).toBe('ok');
+    expect(inTheWay({ view: 'attributes', ino })).toHaveLength(1);
+    shard.do({ op: 'release-orphans', inos: [ino] }, { session: other });
+    await execute({ op: 'release-orphans', inos: [ino] });
+    expect(await execute(read)).toBe('outside');
+    expect(send()).toBe('ok');
+  });
+
+  it('does not keep a removed file whose directory is removed too', async () => {
+    const parent = shard.create('below', { parent: mine, kind: 'directory' }).ino;
+    const { ino } = shard.create('temporary', { parent });
+    await execute({ op: 'unlink', parent, name: 'temporary' });
+    await execute({ op: 'rmdir', parent: mine, name: 'below' });
+    expect(await execute({ op: 'set-attributes', ino, mode: 0o600 })).toBe('outside');
+  });
+
+  it('is never a removed file', () => {
+    const { ino } = shard.create('temporary');
+    shard.do({ op: 'unlink', parent: ROOT_INODE, name: 'temporary' });
+    const wish = { op: 'acquire-delegation', exclusive: true, around: ino, orFile: true } as const;
+    expect(shard.do(wish).delegation).toEqual({ granted: false });
   });
 
   it('keeps a file whose names lie side by side, until one of them moves away', async () => {
@@ -128,7 +157,7 @@ describe('a directory that one session holds', () => {
       { op: 'link', ino, parent: mine, name: 'fourth' },
     ];
     for (const change of changes) expect(await execute(change)).toMatchObject({ ok: true });
-    send();
+    expect(send()).toBe('ok');
     expect(inTheWay({ view: 'attributes', ino })).toHaveLength(1);
     shard.do({ ...move, name: 'fourth', newParent: theirs, newName: 'away' });
     expect(inTheWay({ view: 'attributes', ino })).toEqual([]);

@@ -2,8 +2,8 @@
  * Directories that one session each changes without telling at once, while other hosts use the rest of the volume. None
  * lies in another one. What lies below one is told by the parents that inodes know.
  * A single file can be held too. It counts as a directory with nothing in it, wherever directories are named as held.
- * A file that has, or had, names in several directories knows none, and one that was removed may be gone for others: they belong to no
- * directory here, and so only the shard changes them.
+ * A file that has, or had, names in several directories knows no parent, so only the shard changes it.
+ * A removed file that is still open stays in its last directory, until that is removed too.
  */
 import {
   HoldfastError,
@@ -20,6 +20,7 @@ import { type Context, changeVolume, type InVolume, volumeOf } from '../context.
 import { findEntry, type Place } from '../dentries.ts';
 import { inodeKey, ordinalKey } from '../keys.ts';
 import { isOpen } from '../open-sessions.ts';
+import { isLeftToOthers } from '../orphan-inodes.ts';
 import { INODE, type InodeRecord } from '../records.ts';
 import { SESSION_ID } from '../shard-records.ts';
 import { partWith } from '../uncached.ts';
@@ -49,7 +50,8 @@ function* wayUp(context: InVolume, ino: InodeNumber): Generator<InodeNumber> {
   let at = ino;
   for (let depth = 0; at !== ROOT_INODE && depth <= LIMITS.directoryDepthMax; depth++) {
     const inode = recordOf(context, at);
-    if (inode === undefined || inode.nlink === 0 || inode.parent === 0) return;
+    if (inode === undefined || inode.parent === 0) return;
+    if (inode.nlink === 0 && inode.kind === 'directory') return;
     yield at;
     at = inode.parent;
   }
@@ -270,7 +272,8 @@ interface HoldWish {
  * own directory, it is that one all the same, or with `orFile` the file. It never takes in all of an uncached part.
  */
 function choose(context: Visitor, { around, shared, orFile }: HoldWish): InodeNumber | undefined {
-  const way = [...wayUp(context, around)];
+  // A removed file is not held by itself: it could be gone before it is given back.
+  const way = [...wayUp(context, around)].filter((ino) => recordOf(context, ino)?.nlink !== 0);
   const holds = held(context).flatMap(placesOf);
   const inside = holds.find(({ directory }) => way.includes(directory));
   if (inside !== undefined) return inside.holder === context.ordinal ? inside.directory : undefined;
@@ -338,7 +341,7 @@ export function whereIsSeen(context: Visitor, wanted: View): Whereabouts {
   if (seenBy(context, wanted)?.every(isInside) === true) return 'inside';
   if (!('ino' in wanted)) return 'across';
   const record = recordOf(context, wanted.ino);
-  // What lies in no directory may have been inside until a change that is not sent yet.
+  // What has no parent or no name may have been inside until a change that is not sent yet.
   if (record === undefined || record.parent === 0 || record.nlink === 0) return 'across';
   // A listing has the attributes of all that it names.
   const own = wanted.view === 'read-directory' ? (ownHold(context)?.directories ?? []) : [];
@@ -347,5 +350,7 @@ export function whereIsSeen(context: Visitor, wanted: View): Whereabouts {
 
 function insideOf(context: Visitor): (ino: InodeNumber) => boolean {
   const { directories = [] } = ownHold(context) ?? {};
-  return (ino) => oneAround(context, ino, directories) !== undefined;
+  // What is left to others may be gone when the shard judges the batch.
+  return (ino) =>
+    oneAround(context, ino, directories) !== undefined && !isLeftToOthers(context, ino);
 }
