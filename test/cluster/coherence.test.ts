@@ -200,18 +200,12 @@ describe('one truth on every host', () => {
     expect((await waiter).stdout).toBe('mine\n');
   });
 
-  it('asks once where a symbolic link leads, and sees when another host replaces it', async () => {
-    const asked = (): Promise<number> =>
-      cluster.peer(1).mountMetric('holdfast_mount_request_seconds_count{op="readlink"}');
+  it('shows where a symbolic link leads after another host has replaced it', () => {
     for (const target of ['first', 'other', 'a-longer-one', 'x']) {
       symlinkSync(target, on(0, 'next'));
       renameSync(on(0, 'next'), on(0, 'current'));
       expect(readlinkSync(on(1, 'current'))).toBe(target);
     }
-    const before = await asked();
-    for (let i = 0; i < 20; i++) expect(readlinkSync(on(1, 'current'))).toBe('x');
-    expect(before).toBeGreaterThan(0);
-    expect((await asked()) - before).toBeLessThan(20);
   });
 
   it('keeps hard links, symbolic links and directories the same everywhere', () => {

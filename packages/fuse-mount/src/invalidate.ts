@@ -22,7 +22,6 @@ const NO_PAGES = -1;
 interface AnsweredNode {
   readonly node: NodeReference;
   readonly mode: number;
-  readonly isLink: boolean;
 }
 
 /** A name that the kernel may have. */
@@ -114,12 +113,7 @@ export class Invalidator {
   attributesAnswered(answer: NodeAnswer): void {
     if (!canChange(answer)) return;
     const { node, attributes } = answer;
-    const { mode, kind } = attributes;
-    this.#metadataCache(node.volume).nodes.set(node.ino, {
-      node,
-      mode,
-      isLink: kind === 'symlink',
-    });
+    this.#metadataCache(node.volume).nodes.set(node.ino, { node, mode: attributes.mode });
   }
 
   /**
@@ -233,14 +227,14 @@ export class Invalidator {
   }
 
   async #invalidateVolume(volume: VolumeNumber): Promise<void> {
-    const nodes = new Map<number, Omit<AnsweredNode, 'mode'>>();
+    const nodes = new Map<number, NodeReference>();
     const names = new Map<string, AnsweredName>();
     const callers = new Map<number, number>();
     let validMs = 0;
     for (const generation of [this.#previous, this.#current]) {
       const metadataCache = generation.get(volume);
       if (metadataCache === undefined) continue;
-      for (const [ino, answered] of metadataCache.nodes) nodes.set(ino, answered);
+      for (const [ino, { node }] of metadataCache.nodes) nodes.set(ino, node);
       for (const [key, name] of metadataCache.names) names.set(key, name);
       for (const [pid, atMs] of metadataCache.callers) callers.set(pid, atMs);
       validMs = Math.max(validMs, metadataCache.validMs);
@@ -248,12 +242,9 @@ export class Invalidator {
     }
     // Pages of mapped files stay however long ago they were read.
     for (const [, { node }] of this.#handles.entries()) {
-      if (node.volume === volume) nodes.set(node.ino, { node, isLink: false });
+      if (node.volume === volume) nodes.set(node.ino, node);
     }
-    // A link's page has its target, which stays. To drop it, the kernel would wait for whoever is just reading it.
-    const messages = [...nodes.values()].map(({ node, isLink }) =>
-      encodeInvalidateInode(node, isLink ? NO_PAGES : 0),
-    );
+    const messages = [...nodes.values()].map((node) => encodeInvalidateInode(node, 0));
     for (const [key, node] of this.#acls) {
       if (node.volume !== volume) continue;
       this.#acls.delete(key);

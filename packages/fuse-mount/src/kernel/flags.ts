@@ -17,8 +17,6 @@ export const INIT_FLAG = {
   /** The kernel judges by ACLs that it asks the daemon for. */
   posixAcls: 1n << 20n,
   maxPages: 1n << 22n,
-  /** The kernel keeps a link's target with its inode. No target ever changes, and no inode number is given twice. */
-  cacheSymlinks: 1n << 23n,
   /** Linux 5.11 */
   handleKillPrivilegesV2: 1n << 28n,
   /** Linux 5.14: SETXATTR has flags of its own */

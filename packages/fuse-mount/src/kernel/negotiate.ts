@@ -35,6 +35,10 @@ export interface MountWishes {
   readonly clusterLocks: boolean;
 }
 
+/**
+ * Not CACHE_SYMLINKS: the kernel then locks a link's page while it asks for the target. Without a quorum, all who read that link
+ * wait one after the other, and cannot be killed meanwhile (P4).
+ */
 const WANTED =
   INIT_FLAG.asyncRead |
   INIT_FLAG.atomicTruncate |
@@ -45,7 +49,6 @@ const WANTED =
   INIT_FLAG.asyncDirectIo |
   INIT_FLAG.parallelDirectoryOperations |
   INIT_FLAG.maxPages |
-  INIT_FLAG.cacheSymlinks |
   INIT_FLAG.handleKillPrivilegesV2 |
   INIT_FLAG.initExtended |
   INIT_FLAG.directIoAllowMmap |
