@@ -132,6 +132,25 @@ describe('a directory that one session holds', () => {
     expect(send()).toBe('ok');
   });
 
+  it('is not recalled for a removed file that only others have open', () => {
+    const { ino } = shard.create('log', { parent: mine });
+    shard.do({ op: 'unlink', parent: mine, name: 'log' });
+    shard.do({ op: 'release-orphans', inos: [ino] });
+    const change = { op: 'set-attributes', ino, mode: 0o600 } as const;
+    expect(inTheWay({ view: 'attributes', ino })).toEqual([]);
+    expect(shard.code(change, { session: other })).toBe('ok');
+    shard.do({ op: 'acquire-delegation' }, { session: other });
+    expect(shard.code(change)).toBe('DELEGATED');
+  });
+
+  it('has the end of a file sent before the shard is asked about that file', async () => {
+    const { ino } = shard.create('gone', { parent: mine });
+    shard.do({ op: 'unlink', parent: mine, name: 'gone' });
+    shard.do({ op: 'release-orphans', inos: [ino] }, { session: other });
+    await execute({ op: 'release-orphans', inos: [ino] });
+    expect(await held.view({ view: 'attributes', ino })).toBe('across');
+  });
+
   it('does not keep a removed file whose directory is removed too', async () => {
     const parent = shard.create('below', { parent: mine, kind: 'directory' }).ino;
     const { ino } = shard.create('temporary', { parent });

@@ -3,7 +3,7 @@
  * lies in another one. What lies below one is told by the parents that inodes know.
  * A single file can be held too. It counts as a directory with nothing in it, wherever directories are named as held.
  * A file that has, or had, names in several directories knows no parent, so only the shard changes it.
- * A removed file that is still open stays in its last directory, until that is removed too.
+ * A removed file that the holder still has open stays in its last directory, until that is removed too.
  */
 import {
   HoldfastError,
@@ -66,6 +66,23 @@ function oneAround(
   return wayUp(context, ino).find((at) => directories.includes(at));
 }
 
+/**
+ * Which of some holds has an inode. None has a removed file that its holder has closed: that may be gone by the time the shard
+ * judges a batch, and others who still use it are not to disturb the holder.
+ */
+function holdWith(
+  { transaction, volume }: InVolume,
+  ino: InodeNumber,
+  holds: readonly HeldPlace[],
+): HeldPlace | undefined {
+  for (const at of wayUp({ transaction, volume }, ino)) {
+    const hold = holds.find(({ directory }) => directory === at);
+    if (hold === undefined) continue;
+    return isLeftToOthers({ transaction, volume, ordinal: hold.holder }, ino) ? undefined : hold;
+  }
+  return undefined;
+}
+
 function recordOf({ transaction, volume }: InVolume, ino: InodeNumber): InodeRecord | undefined {
   return transaction.read(INODE, inodeKey(volume, ino));
 }
@@ -117,14 +134,13 @@ export function isInOwnHold(context: Visitor, operation: Operation): boolean {
     refuse(context, holds.filter(isOfOthers(context)));
     return false;
   }
-  const directories = holds.map(({ directory }) => directory);
-  const around = [...inodesOf(context, about)].map((ino) => oneAround(context, ino, directories));
-  const touched = holds.filter(({ directory }) => around.includes(directory));
+  const around = [...inodesOf(context, about)].map((ino) => holdWith(context, ino, holds));
+  const touched = holds.filter((hold) => around.includes(hold));
   const moved = movedBy(context, operation, holds);
   refuse(context, [...new Set([...touched, ...moved])].filter(isOfOthers(context)));
   // Who moves or removes one gives it back before, or has forgotten that it holds it. It must not come to lie in another.
   for (const { holder, directory } of moved) returnDirectories(context, holder, directory);
-  return around.every((directory) => directory !== undefined);
+  return around.every((hold) => hold !== undefined);
 }
 
 /** Whether an operation changes files, and only such as no host caches. */
@@ -204,8 +220,7 @@ export function checkHeldIn(context: InVolume, part: UncachedPart): void {
 export function holdsToAsk(context: Visitor, wanted: View): readonly DirectoryHold[] {
   const places = held(context).flatMap(placesOf).filter(isOfOthers(context));
   if (places.length === 0) return [];
-  const directories = places.map(({ directory }) => directory);
-  const seen = seenBy(context, wanted)?.map((ino) => oneAround(context, ino, directories));
+  const seen = seenBy(context, wanted)?.map((ino) => holdWith(context, ino, places)?.directory);
   // A listing has the attributes of all that it names.
   const listed = wanted.view === 'read-directory' ? wanted.ino : undefined;
   const isSeen = ({ directory }: HeldPlace): boolean =>
@@ -349,8 +364,7 @@ export function whereIsSeen(context: Visitor, wanted: View): Whereabouts {
 }
 
 function insideOf(context: Visitor): (ino: InodeNumber) => boolean {
-  const { directories = [] } = ownHold(context) ?? {};
-  // What is left to others may be gone when the shard judges the batch.
-  return (ino) =>
-    oneAround(context, ino, directories) !== undefined && !isLeftToOthers(context, ino);
+  const own = ownHold(context);
+  const holds = own === undefined ? [] : placesOf(own);
+  return (ino) => holdWith(context, ino, holds) !== undefined;
 }
