@@ -70,6 +70,25 @@ describe('a directory that was listed', () => {
     expect(asked()).toEqual(['lookup', 'read-directory']);
   });
 
+  it('has no gap where a program has skipped entries', async () => {
+    await files(6);
+    const { entries } = await world.live.readDirectory(ROOT, 0, 4, CONTEXT);
+    await recall();
+    await world.live.readDirectory(ROOT, 0, 2, CONTEXT);
+    await world.live.readDirectory(ROOT, entries[3]?.cookie ?? 0, 9, CONTEXT);
+    expect(await list(9)).toHaveLength(6);
+  });
+
+  it('is not kept when it changed while the answer was on its way', async () => {
+    await recall();
+    world.afterView = () => {
+      world.afterView = () => {};
+      return world.live.create(ROOT, 'new', FILE, CONTEXT);
+    };
+    expect(await list(9)).toEqual([]);
+    expect(await list(9)).toEqual(['new:0']);
+  });
+
   it('tells which names are absent, but only when it was listed from start to end', async () => {
     const nodes = await files(4);
     const { entries } = await world.live.readDirectory(ROOT, 0, 2, CONTEXT);
@@ -101,6 +120,13 @@ describe('names that are looked up one after the other', () => {
     expect(asked()).not.toContain('read-directory');
   });
 
+  it('wait only once in an outage', async () => {
+    await files(4);
+    for (const name of '012') await lookUp(name);
+    vi.spyOn(world.session, 'view').mockRejectedValueOnce(new HoldfastError('NO_QUORUM'));
+    expect(await lookUp('3')).toBe('NO_QUORUM');
+  });
+
   it('are found when the page is refused, which is then not asked for again', async () => {
     const nodes = await files(20);
     world.afterView = ({ view }) => {
@@ -112,8 +138,8 @@ describe('names that are looked up one after the other', () => {
 });
 
 describe('small files', () => {
-  it('are read ahead once two have been read in a row, and each is asked for once', async () => {
-    const nodes = await files(50);
+  it('are read ahead, ever more of them, and each is asked for once', async () => {
+    const nodes = await files(120);
     await list(99);
     asked();
     const counts: number[] = [];
@@ -121,7 +147,7 @@ describe('small files', () => {
       expect(await world.read(node)).toBe(`${i}`);
       counts.push(asked().length);
     }
-    expect(counts.filter((count) => count > 0)).toEqual([1, 33, 16]);
+    expect(counts.filter((count) => count > 0)).toEqual([1, 3, 9, 27, 33, 33, 14]);
   });
 
   it('are not read ahead when nobody here has looked at them: another host may hold them', async () => {
@@ -152,6 +178,18 @@ describe('what attributes do not tell', () => {
     await lookUp('0');
     await details();
     expect(asked()).toHaveLength(4);
+  });
+
+  it('includes the target of a symbolic link', async () => {
+    await recall();
+    const { node } = await world.live.create(
+      ROOT,
+      'link',
+      { ...FILE, kind: 'symlink', target: 'there' },
+      CONTEXT,
+    );
+    for (let i = 0; i < 2; i++) expect(await world.live.readLink(node, CONTEXT)).toBe('there');
+    expect(asked()).toEqual(['read-link']);
   });
 
   it('follows a directory that moves', async () => {

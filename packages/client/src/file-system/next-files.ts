@@ -31,10 +31,13 @@ export class NextFiles {
 
   /** The small files that will probably be read after this one. None unless it follows one that was just read. */
   after({ volume, ino }: NodeReference): NodeReference[] {
-    const isBefore = (one: NodeReference): boolean =>
-      one.volume === volume && one.ino < ino && ino - one.ino <= NEAR_INODES;
-    if (!this.#recent.some(isBefore)) return [];
-    const next = Array.from({ length: FILES_MAX }, (_, index) => ({
+    const distances = this.#recent.flatMap((one) =>
+      one.volume === volume && one.ino < ino ? [ino - one.ino] : [],
+    );
+    if (Math.min(...distances) > NEAR_INODES) return [];
+    // Twice as many as were read in a row, so that little is fetched in vain for who stops soon.
+    const inARow = new Set(distances.filter((distance) => distance <= FILES_MAX)).size;
+    const next = Array.from({ length: Math.min(FILES_MAX, 2 * inARow) }, (_, index) => ({
       volume,
       ino: (ino + 1 + index) as InodeNumber,
     }));

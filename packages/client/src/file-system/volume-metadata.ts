@@ -155,7 +155,7 @@ export class VolumeMetadata {
   async lookUp(volume: VolumeRecord, name: Name, context: RequestContext): Promise<NodeAnswer> {
     const { number } = volume;
     let cached = this.#held(number)?.inodeAt(name);
-    if (cached === undefined && !this.#session.isWhole(number)) {
+    if (cached === undefined && !this.#session.holds({ volume: number, ino: name.parent })) {
       await this.#missed(volume, name.parent, context);
       cached = this.#held(number)?.inodeAt(name);
     }

@@ -238,6 +238,11 @@ export class WriteBehind {
     return minReplicas <= majority && (log?.unsentBytes ?? 0) < GATHERED_BYTES_MAX;
   }
 
+  /** Whether an inode is known to lie in what is held exclusively. */
+  holds({ volume, ino }: NodeReference): boolean {
+    return this.#volumes.get(volume)?.holds(ino) === true;
+  }
+
   /** Whether all of a volume is held exclusively. */
   isWhole(volume: VolumeNumber): boolean {
     return this.#volumes.get(volume)?.isWhole === true;

@@ -47,7 +47,7 @@ export class SnapshotWorld {
   /** The same without snapshots. */
   readonly live: ClusterFileSystem;
   /** Called when a look was answered, before its answer arrives. */
-  afterView: (view: View) => void = () => {};
+  afterView: (view: View) => unknown = () => {};
   nowMs = 0;
   #sequence = 0;
 
@@ -141,7 +141,7 @@ export class SnapshotWorld {
     const call = header as Parameters<typeof view>[1];
     this.views.push(call.view);
     const found = await view(this.state, call);
-    this.afterView(call.view);
+    await this.afterView(call.view);
     return answer(found);
   };
 
