@@ -19,6 +19,7 @@ import { DEARER, measureCpu, ratiosOf, rowsOf } from './cpu.ts';
 import { CURVES } from './growth.ts';
 import { chosen, WrongUsage } from './names.ts';
 import { SCALES } from './scale.ts';
+import { measureSecondHost } from './second-host.ts';
 import { measureSharedDirectory } from './shared-directory.ts';
 import { measureTasks } from './tasks.ts';
 import { WORKLOADS, type Workload, workloadsFor } from './workloads.ts';
@@ -58,7 +59,7 @@ if (options.help) {
     'pnpm bench --cpu [--beside WORKING-COPY]: processor time for each operation and process',
   );
   console.log(
-    'pnpm bench --tasks: tasks on three hosts, each in a directory of its own, then all in one',
+    'pnpm bench --tasks: tasks on three hosts, each in a directory of its own, then all in one; a host that comes second',
   );
   console.log(
     `pnpm bench --growth [--files N] [--only NAME,...]: how costs grow. Names: ${Object.keys(CURVES).join(', ')}`,
@@ -102,6 +103,7 @@ async function mainTasks(): Promise<void> {
   const figures = await withCluster(3, async (cluster) => ({
     rows: await measureTasks(cluster, 'bench'),
     sharedDirectory: await measureSharedDirectory(cluster, 'site'),
+    secondHost: await measureSecondHost(cluster, 'second'),
   }));
   console.log(JSON.stringify({ machine: machine(), ...figures }, null, 2));
 }

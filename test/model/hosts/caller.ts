@@ -27,6 +27,8 @@ const LOG_PAUSE_MS = 400;
 /** The same in a directory that all hosts change: enough for it to become uncached, and for the rest to be cached again. */
 const SHARED_CALLS = 120;
 const SHARED_PAUSE_MS = 120;
+/** Calls on files of a host that has moved in. */
+const FILE_CALLS = 150;
 
 /** What {@link Caller} works with. */
 export interface CallerOptions {
@@ -64,7 +66,7 @@ export class Caller {
   }
 
   /** Makes a directory for its host in one that is for all, and works in it for a while, as a task of a service does. */
-  async moveIn(host: number): Promise<void> {
+  async moveIn(host: number, { withFiles = false } = {}): Promise<void> {
     const { random } = this.#options;
     const top = { parent: 1, name: 'a' };
     await this.#names({ op: 'create', ...top, kind: 'directory' });
@@ -80,6 +82,49 @@ export class Caller {
         call % 2 === 0 ? { op: 'create', ...made, kind: 'directory' } : { op: 'rmdir', ...made },
       );
     }
+    if (withFiles && !Number.isNaN(parent)) await this.#useFiles(all, parent);
+  }
+
+  /** Works mostly in its own directory, sometimes in one below that, and seldom in that of another host. */
+  async #useFiles(all: number, own: number): Promise<void> {
+    const { random } = this.#options;
+    const below = { parent: own, name: 's' };
+    for (let call = 0; call < FILE_CALLS; call += 1) {
+      await pause(random.around(random.chance(0.08) ? 1_500 : 20));
+      const lot = random.unit();
+      if (lot < 0.04) await this.#names({ op: 'create', ...below, kind: 'directory' });
+      else if (lot < 0.07) await this.#names({ op: 'rmdir', ...below });
+      else if (lot < 0.12) await this.#names({ op: 'list', parent: 1 });
+      else if (lot < 0.15) await this.#names({ op: 'links', ino: all });
+      else if (lot < 0.18)
+        for (const name of 'uvwx') await this.#names({ op: 'lookup', parent: all, name });
+      else if (lot < 0.8) await this.#useFileIn(own);
+      else {
+        const place = lot < 0.97 ? below : { parent: all, name: random.pick(NAMES) };
+        const parent = Number(await this.#names({ op: 'lookup', ...place }));
+        if (!Number.isNaN(parent)) await this.#useFileIn(parent);
+      }
+    }
+  }
+
+  /** Open files often get a second name here, or lose their last. */
+  async #useFileIn(parent: number): Promise<void> {
+    const { random } = this.#options;
+    const place = (): Place => ({ parent, name: random.pick(NAMES) });
+    const lot = random.unit();
+    const file = this.#open.length > 0 ? random.pick(this.#open) : undefined;
+    if (lot < 0.2 || file === undefined) {
+      const at = place();
+      await this.#names({ op: 'create', ...at, kind: 'file' });
+      await this.#openOne(at);
+      if (random.chance(0.4)) await this.#names({ op: 'unlink', ...at });
+    } else if (lot < 0.3) await this.#names({ op: 'link', ...place(), ino: file });
+    else if (lot < 0.4) await this.#names({ op: 'unlink', ...place() });
+    else if (lot < 0.5) await this.#names(this.#callIn(place));
+    else if (lot < 0.55) await this.#names({ op: 'links', ino: file });
+    else if (lot < 0.6) await this.#sync();
+    else if (lot < 0.67) await this.#lock(file);
+    else await this.#content(file);
   }
 
   /** Makes a file for its host beside those of the others, and keeps writing it, as a task does with its log. */

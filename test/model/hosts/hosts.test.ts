@@ -42,6 +42,10 @@ describe('hosts that use one volume at random have one order that explains every
     await expectOrder({ ...NO_FAULTS, isShared: true });
   });
 
+  it('while each links and removes open files in its own directory, and mount daemons are killed', async () => {
+    await expectOrder({ ...NO_FAULTS, withFiles: true, killEveryMs: 15_000 });
+  });
+
   it('while parts of the volume are uncached, and leaders and mount daemons change', async () => {
     await expectOrder({ ...NO_FAULTS, ...UNCACHED, leaderEveryMs: 10_000, killEveryMs: 10_000 });
   });

@@ -33,6 +33,8 @@ export interface Faults {
   readonly turnMs: number;
   /** At first all hosts keep changing one directory. */
   readonly isShared?: boolean;
+  /** At first each host links, removes and writes open files in a directory of its own. */
+  readonly withFiles?: boolean;
   /** What all hosts do wrong. */
   readonly mistake?: Mistake;
 }
@@ -130,7 +132,8 @@ class World {
     const tasks = this.#callers.slice(0, HOSTS);
     const lot = this.#random.unit();
     if (faults.isShared === true) await Promise.all(tasks.map((caller) => caller.share()));
-    else if (lot < 0.4) await Promise.all(tasks.map((caller, host) => caller.moveIn(host)));
+    else if (lot < 0.4 || faults.withFiles === true)
+      await Promise.all(tasks.map((caller, host) => caller.moveIn(host, faults)));
     else if (lot < 0.7) await Promise.all(tasks.map((caller, host) => caller.keepLog(host)));
     await Promise.all(this.#callers.map((caller, number) => this.#work(caller, number % HOSTS)));
     this.#isOver = true;
