@@ -27,7 +27,7 @@ interface CachedFile {
 interface Fetch {
   isStale: boolean;
   readonly index: number;
-  /** For others to wait for. Undefined when who asked may give up, and would fail them too. */
+  /** Other readers may wait for this. Undefined when the fetch can be interrupted: they would get that error too. */
   readonly arrival: Promise<ExtentWindow> | undefined;
 }
 

@@ -86,8 +86,8 @@ export class MetadataCache {
   }
 
   /**
-   * What is known of an inode. Once it changes or is forgotten, that object is never answered again. So whatever else was
-   * asked of the inode after this call is true for as long as this answers the same object.
+   * The cached attributes of an inode. Each change of the inode replaces this object. So other caches remember it, and
+   * compare it later to see whether their own entry is still valid.
    */
   attributes(ino: InodeNumber): Attributes | undefined {
     const found = this.#isBusy(inodeKey(ino)) ? undefined : this.#attributes.get(ino);

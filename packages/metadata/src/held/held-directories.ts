@@ -75,12 +75,14 @@ function holdWith(
   ino: InodeNumber,
   holds: readonly HeldPlace[],
 ): HeldPlace | undefined {
-  for (const at of wayUp({ transaction, volume }, ino)) {
-    const hold = holds.find(({ directory }) => directory === at);
-    if (hold === undefined) continue;
-    return isLeftToOthers({ transaction, volume, ordinal: hold.holder }, ino) ? undefined : hold;
-  }
-  return undefined;
+  const around = oneAround(
+    { transaction, volume },
+    ino,
+    holds.map(({ directory }) => directory),
+  );
+  const hold = holds.find(({ directory }) => directory === around);
+  if (hold === undefined) return undefined;
+  return isLeftToOthers({ transaction, volume, ordinal: hold.holder }, ino) ? undefined : hold;
 }
 
 function recordOf({ transaction, volume }: InVolume, ino: InodeNumber): InodeRecord | undefined {
