@@ -12,19 +12,17 @@
  * A region of small synced writes has hundreds of pieces and is rewritten with each of them: this
  * form takes a fraction of the time of nested MessagePack arrays.
  */
-import { type ChunkId, HoldfastError } from '@holdfast/protocol';
+import { HoldfastError } from '@holdfast/protocol';
+import { CHUNK_ID_BYTES, getChunkId, setChunkId } from './chunk-id-codec.ts';
 import type { Piece, PieceSource } from './pieces.ts';
 
 const HEAD_BYTES = 9;
 const KIND = { zero: 0, chunk: 1, blob: 2 } as const;
-const CHUNK_ID_BYTES = 16;
 const CHUNK_BYTES = CHUNK_ID_BYTES + 4;
 const BLOB_BYTES = 17;
 const UINT32 = 2 ** 32;
 const UINT48 = 2 ** 48;
 const UINT56 = 2 ** 56;
-const DIGIT_0 = 0x30;
-const LETTER_A = 0x61;
 
 /** Pieces to bytes. Throws INTERNAL for a number that does not fit its field. */
 export function packPieces(pieces: readonly Piece[]): Uint8Array {
@@ -52,9 +50,7 @@ function packSource(view: DataView, at: number, source: PieceSource): void {
   if (source.kind === 'zero') view.setUint8(at - 1, KIND.zero);
   else if (source.kind === 'chunk') {
     view.setUint8(at - 1, KIND.chunk);
-    const { chunk } = source;
-    for (let index = 0; index < CHUNK_ID_BYTES; index++)
-      view.setUint8(at + index, 16 * hexDigit(chunk, 2 * index) + hexDigit(chunk, 2 * index + 1));
+    setChunkId(view, at, source.chunk);
     view.setUint32(at + CHUNK_ID_BYTES, below(UINT32, source.offset));
   } else {
     view.setUint8(at - 1, KIND.blob);
@@ -71,20 +67,13 @@ function below(limit: number, value: number): number {
   throw new HoldfastError('INTERNAL', `${value} does not fit its field of a piece`);
 }
 
-/** Of lower-case text. For so few digits, a call into Node.js costs several times as much. */
-function hexDigit(text: string, index: number): number {
-  const code = text.charCodeAt(index);
-  return code < LETTER_A ? code - DIGIT_0 : code - LETTER_A + 10;
-}
-
 /** Bytes to pieces. Throws CORRUPT for an unknown kind and for bytes that end too early. */
-export function unpackPieces(stored: Uint8Array): Piece[] {
-  const bytes = Buffer.from(stored.buffer, stored.byteOffset, stored.byteLength);
+export function unpackPieces(bytes: Uint8Array): Piece[] {
   const view = viewOf(bytes);
   const pieces: Piece[] = [];
   try {
     for (let at = 0; at < bytes.length; ) {
-      const source = unpackSource(bytes, view, at + HEAD_BYTES);
+      const source = unpackSource(view, at + HEAD_BYTES);
       pieces.push({ at: view.getUint32(at), length: view.getUint32(at + 4), source });
       at += HEAD_BYTES + bodyBytes(source);
     }
@@ -96,13 +85,13 @@ export function unpackPieces(stored: Uint8Array): Piece[] {
 
 const ZERO: PieceSource = { kind: 'zero' };
 
-function unpackSource(bytes: Buffer, view: DataView, at: number): PieceSource {
+function unpackSource(view: DataView, at: number): PieceSource {
   const kind = view.getUint8(at - 1);
   switch (kind) {
     case KIND.zero:
       return ZERO;
     case KIND.chunk: {
-      const chunk = bytes.toString('hex', at, at + CHUNK_ID_BYTES) as ChunkId;
+      const chunk = getChunkId(view, at);
       return { kind: 'chunk', chunk, offset: view.getUint32(at + CHUNK_ID_BYTES) };
     }
     case KIND.blob: {
