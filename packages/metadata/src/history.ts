@@ -40,7 +40,7 @@ function preserve<T extends HeadRecord>(
   const volume = transaction.read(VOLUME, volumeKey(head.volume));
   if (volume === undefined) throw new HoldfastError('INTERNAL', 'a head record without a volume');
   const { generation, newestPin } = volume;
-  if (newestPin === 0) return generation;
+  if (newestPin === 0 || transaction.isOfHolder) return generation;
   const present = transaction.read(type, head.key);
   if (present === undefined || present.birth > newestPin) return generation;
   const { birth } = present;
@@ -106,7 +106,8 @@ export function removeHead<T extends HeadRecord>(
   head: Head,
 ): void {
   const present = preserve(transaction, type, head);
-  const isThere = transaction.read(type, head.key) !== undefined;
+  // A holder makes no whiteouts, and would have to ask for the record.
+  const isThere = !transaction.isOfHolder && transaction.read(type, head.key) !== undefined;
   transaction.remove(type, head.key);
   if (isThere) whiteOut(transaction, type, head, present);
 }

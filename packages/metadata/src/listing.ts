@@ -69,7 +69,7 @@ async function* placesIn(
   wanted: number,
 ): AsyncGenerator<[Uint8Array, ListingRecord]> {
   const { at } = context;
-  const isOnBase = state.isFlat !== true && volumeOf(context).baseVolume !== 0;
+  const isOnBase = state.isOfHolder !== true && volumeOf(context).baseVolume !== 0;
   if (at !== undefined || isOnBase) {
     yield* recordsAt(state, LISTING, range, at ?? Number.MAX_SAFE_INTEGER, wanted + 1);
     return;

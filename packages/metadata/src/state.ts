@@ -3,14 +3,20 @@
  * Keys are compared as unsigned bytes. Contract tests: memory-state.test.ts.
  */
 
+import type { ChunkId } from '@holdfast/protocol';
 import type { DecodedRecords } from './decoded-records.ts';
 
 /** Point reads. */
 export interface StateReader {
   /** Where a state keeps records as values for a while; `get` and scans know of them. */
   readonly decoded?: DecodedRecords;
-  /** A clone has under its own keys what it takes over from its snapshot, too. */
-  readonly isFlat?: boolean;
+  /**
+   * Set for the copy that a host has of a volume that it holds. That has only the present: no history, and no counts of
+   * chunks. A clone has under its own keys what it takes over from its snapshot, too.
+   */
+  readonly isOfHolder?: boolean;
+  /** Bytes of chunks, as far as they are known without reading a record. */
+  readonly chunkLengths?: ReadonlyMap<ChunkId, number>;
   /** The value of a key, staged changes included. The caller must not change the bytes. */
   get(key: Uint8Array): Uint8Array | undefined;
 }

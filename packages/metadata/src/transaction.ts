@@ -47,6 +47,16 @@ export class Transaction {
     else this.#later.push(judge);
   }
 
+  /** See {@link StateReader.isOfHolder}. */
+  get isOfHolder(): boolean {
+    return this.#state.isOfHolder === true;
+  }
+
+  /** See {@link StateReader.chunkLengths}. */
+  get chunkLengths(): StateReader['chunkLengths'] {
+    return this.#state.chunkLengths;
+  }
+
   /** A reader of what the state holds now, whatever this one has read. */
   fresh(): Transaction {
     return new Transaction(this.#state);
@@ -104,7 +114,7 @@ export class Transaction {
 
   /** What a clone has of its snapshot, whatever it wrote itself; undefined for all but head keys of clones. */
   takenOver<T>(type: RecordType<T>, key: Uint8Array): T | undefined {
-    if (this.#state.isFlat === true || !isHeadKey(key)) return undefined;
+    if (this.isOfHolder || !isHeadKey(key)) return undefined;
     const volume = this.read(VOLUME, volumeKey(volumeIn(key)));
     if (volume === undefined || volume.baseVolume === 0) return undefined;
     const head = type as unknown as RecordType<HeadRecord>;

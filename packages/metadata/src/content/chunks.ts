@@ -1,6 +1,8 @@
 /**
  * Liveness of chunks. A chunk's live bytes are the sum over all pieces that refer to it; at zero it
  * goes on the list of freed chunks and is never taken back: the leader may be deleting it already.
+ *
+ * Only the shard counts. A host that holds a volume frees nothing, and would have to ask for each chunk that it overwrites.
  */
 import { type ChunkId, HoldfastError, madeAtOf, type VolumeNumber } from '@holdfast/protocol';
 import { changeCounters, countersOf } from '../counters.ts';
@@ -18,16 +20,19 @@ export interface ChunkOfVolume {
 
 /**
  * Makes a chunk known before pieces refer to it. CHUNK_FREED when it was given up or is fenced, EINVAL
- * when it is known with another length. `mayGrow`: a greater one replaces it.
+ * when it is known with another length.
  */
 export function registerChunk(
   transaction: Transaction,
   { volume, chunk }: ChunkOfVolume,
   length: number,
-  mayGrow: boolean,
 ): void {
-  const key = chunkKey(volume, chunk);
-  const known = transaction.read(CHUNK, key);
+  // A host names only chunks that it has just made. It may name one again, longer, while it fills it.
+  if (transaction.isOfHolder) {
+    addChunk(transaction, { volume, chunk }, length);
+    return;
+  }
+  const known = transaction.read(CHUNK, chunkKey(volume, chunk));
   if (known === undefined) {
     // Its snapshot may not show it, and then nothing would keep it for the clone.
     const elsewhere =
@@ -37,16 +42,23 @@ export function registerChunk(
         detail: { chunk },
       });
     }
-    checkFence(transaction, chunk);
-    transaction.write(CHUNK, key, { length, liveBytes: 0, freed: 0 });
+    addChunk(transaction, { volume, chunk }, length);
     return;
   }
   if (known.freed !== 0) throw new HoldfastError('CHUNK_FREED', undefined, { detail: { chunk } });
-  if (mayGrow && length > known.length) transaction.write(CHUNK, key, { ...known, length });
-  else if (known.length !== length) {
+  if (known.length !== length) {
     const detail = { chunk, length: known.length };
     throw new HoldfastError('EINVAL', 'the chunk is known with another length', { detail });
   }
+}
+
+function addChunk(
+  transaction: Transaction,
+  { volume, chunk }: ChunkOfVolume,
+  length: number,
+): void {
+  checkFence(transaction, chunk);
+  transaction.write(CHUNK, chunkKey(volume, chunk), { length, liveBytes: 0, freed: 0 });
 }
 
 /** Peers may be deleting it already: see packages/node/src/repair/README.md. */
@@ -109,7 +121,7 @@ export function countChunk(
   { volume, chunk }: ChunkOfVolume,
   delta: number,
 ): void {
-  if (delta === 0) return;
+  if (delta === 0 || transaction.isOfHolder) return;
   const key = chunkKey(volume, chunk);
   const known = transaction.read(CHUNK, key);
   // The pin that holds a clone's snapshot keeps what the clone takes over: nothing to count.
@@ -154,7 +166,7 @@ export function releasePieces(
  * of its steps does.
  */
 export function freeUnused(transaction: Transaction, of: ChunkOfVolume, nowNs: bigint): void {
-  transaction.judge(() => freeIfUnused(transaction, of, nowNs));
+  if (!transaction.isOfHolder) transaction.judge(() => freeIfUnused(transaction, of, nowNs));
 }
 
 function freeIfUnused(

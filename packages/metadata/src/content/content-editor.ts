@@ -260,11 +260,8 @@ export class ContentEditor {
   }
 
   #name({ chunk, chunkLength }: ExtentSource & { kind: 'chunk' }): void {
-    const { transaction, volume, isHolder, isDone } = this.#context;
-    // The host that holds a volume fills a chunk by and by. The shard only hears of the whole.
-    const mayGrow = isHolder === true && isDone !== true;
-    if (!this.#namedChunks.has(chunk))
-      registerChunk(transaction, { volume, chunk }, chunkLength, mayGrow);
+    const { transaction, volume } = this.#context;
+    if (!this.#namedChunks.has(chunk)) registerChunk(transaction, { volume, chunk }, chunkLength);
     this.#namedChunks.add(chunk);
   }
 

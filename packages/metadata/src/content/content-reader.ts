@@ -74,9 +74,12 @@ class ExtentReader {
     if (source.kind === 'zero') return { kind: 'zero', allocated: true };
     if (source.kind === 'chunk') {
       const { chunk, offset } = source;
-      const known = shownChunk(this.#transaction, { volume: this.#volume, chunk });
-      if (known === undefined) throw new HoldfastError('CORRUPT', 'an extent of an unknown chunk');
-      return { kind: 'chunk', chunk, chunkOffset: offset, chunkLength: known.length };
+      const chunkLength =
+        this.#transaction.chunkLengths?.get(chunk) ??
+        shownChunk(this.#transaction, { volume: this.#volume, chunk })?.length;
+      if (chunkLength === undefined)
+        throw new HoldfastError('CORRUPT', 'an extent of an unknown chunk');
+      return { kind: 'chunk', chunk, chunkOffset: offset, chunkLength };
     }
     const key = blobKey(this.#volume, this.#inode.content, index, source.blob);
     const blob = this.#transaction.read(BLOB, key);

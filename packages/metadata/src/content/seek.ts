@@ -72,7 +72,8 @@ async function nextRegionAt(
 ): Promise<number> {
   const { volume, at } = context;
   const range = { ...contentRange(volume, content), from: regionKey(volume, content, index) };
-  const isPlain = at === undefined && (state.isFlat === true || volumeOf(context).baseVolume === 0);
+  const isPlain =
+    at === undefined && (state.isOfHolder === true || volumeOf(context).baseVolume === 0);
   const regions = isPlain
     ? state.scan(range.from, range.to, 1)
     : recordsAt(state, REGION, range, at ?? Number.MAX_SAFE_INTEGER);

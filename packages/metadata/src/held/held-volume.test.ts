@@ -84,8 +84,9 @@ describe('a held volume', () => {
     const { ino } = shard.create('small');
     shard.write(ino, inlineExtent(0, 'bytes'));
     const { ino: other } = shard.create('other');
+    shard.write(other, chunkExtent(0, 10, 1));
     hold();
-    expect(await execute(write(other, chunkExtent(0, 10, 1)))).toMatchObject({ ok: true });
+    await extents(other); // now it knows all chunks that there are
     const moved = [chunkExtent(0, 5, 2)];
     shard.internal({ op: 'move-inline', ino, contentVersion: 1, extents: moved });
     expect(await extents(ino)).toMatchObject([{ length: 5, source: moved[0]?.source }]);
@@ -132,15 +133,18 @@ describe('a held volume', () => {
     expect(await freedChunks(shard.state, 0, 9)).toHaveLength(1);
   });
 
-  it('leaves to the shard what would be done to bytes moved meanwhile', async () => {
+  it('overwrites bytes that were moved into a chunk meanwhile', async () => {
     const { ino } = shard.create('small');
     shard.write(ino, inlineExtent(0, 'bytes'));
-    const { ino: other } = shard.create('other');
     hold();
-    await execute(write(other, chunkExtent(0, 10, 1)));
-    const extents = [chunkExtent(0, 5, 2)];
-    shard.internal({ op: 'move-inline', ino, contentVersion: 1, extents });
-    expect(await execute(write(ino, inlineExtent(1, 'YTE')))).toBeUndefined();
+    await look({ view: 'attributes', ino });
+    shard.internal({ op: 'move-inline', ino, contentVersion: 1, extents: [chunkExtent(0, 5, 2)] });
+    expect(await execute(write(ino, inlineExtent(1, 'YTE')))).toMatchObject({ ok: true });
+    const shown = [{ length: 1 }, { source: { kind: 'inline' } }, { source: { chunkOffset: 4 } }];
+    expect(await extents(ino)).toMatchObject(shown);
+    send();
+    held.forget();
+    expect(await extents(ino)).toMatchObject(shown);
   });
 
   it('leaves to the shard what is done to a removed file that only others have open', async () => {

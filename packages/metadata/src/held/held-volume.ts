@@ -148,7 +148,7 @@ export class HeldVolume {
   /** Forgets what is known. Only when all that was done has been sent, and applied. */
   forget(): void {
     this.#basis = Symbol();
-    this.#state = new KnownState(this.#options.ask);
+    this.#state = this.#state.emptied();
   }
 
   /**

@@ -1,19 +1,23 @@
 /** The part of a shard's state that a session knows. What is missing is asked for. */
-import { HoldfastError, type KnownRecords } from '@holdfast/protocol';
+import { type ChunkId, HoldfastError, type KnownRecords } from '@holdfast/protocol';
 import { recordMissing } from '../ask-until-known.ts';
 import { DecodedRecords } from '../decoded-records.ts';
 import { keyFromText, keyText } from '../key-text.ts';
-import { isHeadKey, parseKey } from '../keys.ts';
+import { chunkIn, isHeadKey, KIND, parseKey } from '../keys.ts';
 import { MemoryState } from '../memory-state.ts';
+import { CHUNK } from '../records.ts';
 import type { StateScanner, StateWriter } from '../state.ts';
 import { KeyRanges } from './key-ranges.ts';
+import { PAGE_RECORDS, type Page, PageChoice } from './page-choice.ts';
 
 /** Asks the shard for its records from a key on. Throws outages. */
 export type AskRecords = (from: Uint8Array, count: number) => Promise<KnownRecords>;
 
-/** Records that are asked for at a time: at first, and in a row of questions that go on. */
-const ASKED_MIN = 64;
+/** Records that are asked for at a time, in a row of questions that go on. */
 const ASKED_MAX = 1024;
+/** Chunks whose lengths are kept when all else is forgotten, and the bytes that one of them takes, about. */
+const CHUNK_LENGTHS_MAX = 131_072;
+const CHUNK_LENGTH_BYTES = 100;
 
 /** What a record costs beside its bytes, about. */
 const RECORD_OVERHEAD_BYTES = 200;
@@ -26,9 +30,11 @@ const VALUES_MAX = 1024;
  */
 export class KnownState implements StateWriter, StateScanner {
   readonly decoded = new DecodedRecords();
-  readonly isFlat = true;
+  readonly isOfHolder = true;
+  readonly chunkLengths: Map<ChunkId, number>;
   readonly #records = new MemoryState();
   readonly #known = new KeyRanges();
+  readonly #pages = new PageChoice(this.#known);
   /** Keys outside these ranges that were written here. */
   readonly #written = new Set<string>();
   readonly #ask: AskRecords;
@@ -36,14 +42,21 @@ export class KnownState implements StateWriter, StateScanner {
   readonly #asking = new Set<{ readonly from: Uint8Array; readonly told: Promise<boolean> }>();
   #bytes = 0;
   #askedUpTo = '';
-  #askedCount = ASKED_MIN;
+  #askedCount = PAGE_RECORDS;
   #finishedCuts: number | undefined;
 
-  constructor(ask: AskRecords) {
+  constructor(ask: AskRecords, chunkLengths = new Map<ChunkId, number>()) {
     this.#ask = ask;
+    this.chunkLengths = chunkLengths;
   }
 
-  /** Bytes of records that were put: at least those that are kept. */
+  /** A state that knows only the lengths of chunks: these never change. */
+  emptied(): KnownState {
+    const isTooMany = this.chunkLengths.size > CHUNK_LENGTHS_MAX;
+    return new KnownState(this.#ask, isTooMany ? undefined : this.chunkLengths);
+  }
+
+  /** Bytes of memory that it takes, about; without the lengths of chunks that it has taken over. */
   get bytes(): number {
     return this.#bytes;
   }
@@ -66,12 +79,13 @@ export class KnownState implements StateWriter, StateScanner {
   }
 
   #put(key: Uint8Array, value: Uint8Array): void {
+    this.#bytes += bytesOf(key, value) - bytesOf(key, this.#records.get(key));
     this.#records.put(key, value);
-    this.#bytes += key.length + value.length + RECORD_OVERHEAD_BYTES;
   }
 
   delete(key: Uint8Array): void {
     this.#change(key);
+    this.#bytes -= bytesOf(key, this.#records.get(key));
     this.#records.delete(key);
   }
 
@@ -89,15 +103,23 @@ export class KnownState implements StateWriter, StateScanner {
   }
 
   /**
-   * Has the records from a key on told, and keeps them. What is known already may be newer here.
+   * Has the records around a key told, and keeps them. What is known already may be newer here.
    * False: they do not go with what is known. Nothing is kept, and it is time for a new state.
    */
-  async ask(from: Uint8Array): Promise<boolean> {
-    while (this.#known.endFrom(keyText(from)) === undefined) {
+  async ask(key: Uint8Array): Promise<boolean> {
+    for (const page of this.#pages.pagesFor(key)) {
+      if (!(await this.#askFor(page, key))) return false;
+    }
+    return true;
+  }
+
+  async #askFor(page: Page, wanted: Uint8Array): Promise<boolean> {
+    const { from } = page;
+    while ([from, wanted].every((key) => this.#known.endFrom(keyText(key)) === undefined)) {
       // Deleted files are released side by side: each would ask for nearly the same records.
       const near = this.#asking.values().find((other) => isCloseBehind(from, other.from));
       if (near === undefined) {
-        const question = { from, told: this.#learn(from) };
+        const question = { from, told: this.#learn(page) };
         this.#asking.add(question);
         try {
           return await question.told;
@@ -110,17 +132,22 @@ export class KnownState implements StateWriter, StateScanner {
     return true;
   }
 
-  async #learn(from: Uint8Array): Promise<boolean> {
+  async #learn({ from, count }: Page): Promise<boolean> {
     const first = keyText(from);
     const isNext = first === this.#askedUpTo;
-    this.#askedCount = isNext ? Math.min(ASKED_MAX, this.#askedCount * 2) : ASKED_MIN;
+    this.#askedCount = isNext ? Math.min(ASKED_MAX, this.#askedCount * 2) : count;
     const answer = await this.#ask(Uint8Array.from(from), this.#askedCount);
     const { records, to, finishedCuts } = answer;
     this.#finishedCuts ??= finishedCuts;
     if (finishedCuts !== this.#finishedCuts) return false;
-    this.decoded.moveInto(this);
+    const areChunks = parseKey(from).kind === KIND.chunk;
     for (const [key, value] of records) {
-      if (!this.#isKnown(keyText(key))) this.#put(key, value);
+      if (this.#isKnown(keyText(key))) continue;
+      // A change that is still in `decoded` hides this, and replaces it later.
+      this.#put(key, value);
+      if (!areChunks) continue;
+      this.chunkLengths.set(chunkIn(key), CHUNK.decode(value).length);
+      this.#bytes += CHUNK_LENGTH_BYTES;
     }
     this.#askedUpTo = keyText(to);
     this.#known.add(first, this.#askedUpTo);
@@ -157,10 +184,15 @@ export class KnownState implements StateWriter, StateScanner {
   }
 }
 
-/** Whether a key is of one of the next files, so that the records from `first` on will most likely have it. */
+function bytesOf(key: Uint8Array, value: Uint8Array | undefined): number {
+  return value === undefined ? 0 : key.length + value.length + RECORD_OVERHEAD_BYTES;
+}
+
+/** Whether a key is `first`, or of one of the next files, so that the records from `first` on will most likely have it. */
 function isCloseBehind(key: Uint8Array, first: Uint8Array): boolean {
+  if (keyText(key) === keyText(first)) return true;
   if (!isHeadKey(key) || !isHeadKey(first)) return false;
   const [wanted, asked] = [parseKey(key), parseKey(first)];
   const distance = wanted.ino - asked.ino;
-  return wanted.kind === asked.kind && distance > 0 && distance < ASKED_MIN;
+  return wanted.kind === asked.kind && distance > 0 && distance < PAGE_RECORDS;
 }

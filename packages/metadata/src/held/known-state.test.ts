@@ -1,0 +1,97 @@
+import { type InodeNumber, type Operation, ROOT_INODE } from '@holdfast/protocol';
+import { beforeEach, describe, expect, it } from 'vitest';
+import { freedChunks } from '../background.ts';
+import { inodeKey, KIND, parseKey } from '../keys.ts';
+import { chunkExtent, inlineExtent, TestShard } from '../test-shard.ts';
+import { HeldVolume } from './held-volume.ts';
+import { type AskRecords, KnownState } from './known-state.ts';
+
+const MiB = 2 ** 20;
+
+let shard: TestShard;
+let kindsAsked: number[];
+beforeEach(() => {
+  shard = new TestShard();
+  kindsAsked = [];
+});
+
+const ask: AskRecords = (from, count) => {
+  const { volume, kind } = parseKey(from);
+  if (volume !== 0) kindsAsked.push(kind);
+  return shard.view({ view: 'records', from, count });
+};
+const timesAsked = (kind: number): number => kindsAsked.filter((one) => one === kind).length;
+const byteAt = (ino: InodeNumber, offset: number) =>
+  ({ view: 'extents', ino, offset, length: 1 }) as const;
+
+function hold(): HeldVolume {
+  shard.do({ op: 'acquire-delegation', exclusive: true });
+  return new HeldVolume({ session: shard.session, volume: shard.volume, ask });
+}
+
+describe('what a holder asks for', () => {
+  it('is few pages when a program goes through files backwards', async () => {
+    const names = Array.from({ length: 600 }, (_, file) => String(1000 + file));
+    const inos = names.map((name) => shard.create(name).ino);
+    for (const ino of inos) shard.write(ino, chunkExtent(0, 1, 1));
+    const held = hold();
+    const lookups = names.map((name) => ({ view: 'lookup', parent: ROOT_INODE, name }) as const);
+    for (const look of [...lookups, ...inos.map((ino) => byteAt(ino, 0))].reverse())
+      expect(await held.view(look)).toEqual(await shard.view(look));
+    for (const kind of [KIND.dentry, KIND.inode, KIND.region])
+      expect(timesAsked(kind)).toBeLessThanOrEqual(10);
+  });
+
+  it('is each page of a large file once, however many readers jump about in it', async () => {
+    const { ino } = shard.create('large');
+    const offsets = Array.from({ length: 256 }, (_, at) => ((at * 101 + 7) % 256) * MiB);
+    shard.write(ino, ...offsets.map((offset) => chunkExtent(offset, 1, 1)));
+    const held = hold();
+    await Promise.all(
+      offsets.filter((offset) => offset > 0).map((offset) => held.view(byteAt(ino, offset))),
+    );
+    expect(timesAsked(KIND.region)).toBe(4);
+  });
+
+  it('is the length of a chunk once, even when it forgets all else', async () => {
+    const { ino } = shard.create('file');
+    shard.write(ino, chunkExtent(0, 10, 1), inlineExtent(5, 'x'));
+    const held = hold();
+    await held.view(byteAt(ino, 0));
+    held.forget();
+    expect(await held.view(byteAt(ino, 0))).toEqual(await shard.view(byteAt(ino, 0)));
+    expect(timesAsked(KIND.chunk)).toBe(1);
+  });
+
+  it.each([false, true])(
+    'is nothing of what it overwrites (with a snapshot: %s)',
+    async (hasSnapshot) => {
+      const { ino } = shard.create('file');
+      shard.write(ino, chunkExtent(0, 10, 1), inlineExtent(10, 'bytes'));
+      if (hasSnapshot) shard.do({ op: 'create-snapshot', name: 's' });
+      const held = hold();
+      const extents = [chunkExtent(0, 15, 2)];
+      const operation: Operation = {
+        op: 'write-extents',
+        ino,
+        extents,
+        append: false,
+        killPrivileges: false,
+      };
+      const step = { timeNs: 1n, operation };
+      expect(await held.execute(step, { done: () => {} })).toMatchObject({ ok: true });
+      expect([KIND.chunk, KIND.blob, KIND.versions].map(timesAsked)).toEqual([0, 0, 0]);
+      shard.do({ op: 'batch', steps: [step], nextInode: held.nextInode });
+      expect(await freedChunks(shard.state, 0, 9)).toHaveLength(hasSnapshot ? 0 : 1);
+    },
+  );
+});
+
+it('counts a record as memory only for as long as it is kept', () => {
+  const state = new KnownState(ask);
+  const key = inodeKey(shard.volume, ROOT_INODE);
+  for (let times = 0; times < 9; times++) state.put(key, new Uint8Array(MiB));
+  expect(Math.round(state.bytes / MiB)).toBe(1);
+  state.delete(key);
+  expect(Math.round(state.bytes / MiB)).toBe(0);
+});

@@ -1,0 +1,72 @@
+/**
+ * Chooses the pages of records that a holder asks for. The shard tells records from a key upwards. If the holder always began
+ * at the missing key, a program that goes through files backwards would cost a page for each file, and one that jumps about
+ * would get each record several times.
+ */
+import type { InodeNumber } from '@holdfast/protocol';
+import { keyFromText, keyText } from '../key-text.ts';
+import { dentryKey, inodeKey, isHeadKey, KIND, parseKey, regionKey, xattrsKey } from '../keys.ts';
+import type { KeyRanges } from './key-ranges.ts';
+
+/** Records of a page, at least. */
+export const PAGE_RECORDS = 64;
+/** The same for names and chunks, whose records are short. */
+const LONG_PAGE_RECORDS = 256;
+/** Between so many missing names of a directory, each also brings the directory's first unknown page. */
+const NAME_MISSES_MIN = 3;
+const NAME_MISSES_MAX = 256;
+
+/** Records from a key on. */
+export interface Page {
+  readonly from: Uint8Array;
+  readonly count: number;
+}
+
+/** For one state. */
+export class PageChoice {
+  readonly #known: Pick<KeyRanges, 'endFrom'>;
+  readonly #nameMisses = new Map<InodeNumber, number>();
+
+  constructor(known: Pick<KeyRanges, 'endFrom'>) {
+    this.#known = known;
+  }
+
+  /** The pages to ask for in turn, until a missing key is known. The last one begins with it. */
+  pagesFor(key: Uint8Array): Page[] {
+    const { kind } = parseKey(key);
+    if (kind === KIND.chunk) return [{ from: key, count: LONG_PAGE_RECORDS }];
+    if (!isHeadKey(key)) return [pageAt(key)];
+    const before = kind === KIND.dentry ? this.#namesBefore(key) : roundStartsOf(key).map(pageAt);
+    return [...before, pageAt(key)];
+  }
+
+  #namesBefore(key: Uint8Array): Page[] {
+    const { volume, ino } = parseKey(key);
+    const misses = (this.#nameMisses.get(ino) ?? 0) + 1;
+    this.#nameMisses.set(ino, misses);
+    if (misses < NAME_MISSES_MIN || misses > NAME_MISSES_MAX) return [];
+    const first = keyText(dentryKey(volume, ino, ''));
+    return [{ from: keyFromText(this.#known.endFrom(first) ?? first), count: LONG_PAGE_RECORDS }];
+  }
+}
+
+function pageAt(from: Uint8Array): Page {
+  return { from, count: PAGE_RECORDS };
+}
+
+/** Numbered records come in pages that begin at round numbers. */
+function roundStartsOf(key: Uint8Array): Uint8Array[] {
+  const { volume, kind, ino, number } = parseKey(key);
+  const firstIno = roundedDown(ino) as InodeNumber;
+  if (kind === KIND.inode) return [inodeKey(volume, firstIno)];
+  if (kind === KIND.xattrs) return [xattrsKey(volume, firstIno)];
+  if (kind !== KIND.region) return [];
+  // Most files have one region.
+  return [
+    number === 0 ? regionKey(volume, firstIno, 0) : regionKey(volume, ino, roundedDown(number)),
+  ];
+}
+
+function roundedDown(number: number): number {
+  return number - (number % PAGE_RECORDS);
+}
