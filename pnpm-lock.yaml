@@ -171,6 +171,12 @@ importers:
       '@holdfast/waiting':
         specifier: workspace:*
         version: link:../waiting
+      '@holdfast/wire':
+        specifier: workspace:*
+        version: link:../wire
+      lru-cache:
+        specifier: 'catalog:'
+        version: 11.6.6
 
   packages/cli:
     dependencies:

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { type CopyOnDisk, LIMITS, makeChunkId, type PartitionId } from '@holdfast/protocol';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import type { ChunkConnection } from './cluster.ts';
 import { CopyOnThisHost } from './copy-on-this-host.ts';
 
@@ -27,6 +27,7 @@ describe('the copy of a chunk on this host', () => {
     copies = new CopyOnThisHost(() => nowMs);
   });
   afterEach(() => {
+    vi.useRealTimers();
     rmSync(directory, { recursive: true });
   });
 
@@ -52,7 +53,7 @@ describe('the copy of a chunk on this host', () => {
 
   it('is read from its file, any part of it, and the peer is asked once', async () => {
     for (const [offset, length] of [
-      [0, 2 * BLOCK],
+      [0, BLOCK],
       [BLOCK + 3, 2 * BLOCK + 5],
       [2 * BLOCK, LENGTH - 2 * BLOCK],
       [0, LENGTH],
@@ -88,8 +89,18 @@ describe('the copy of a chunk on this host', () => {
     expect(await read(0, LENGTH)).toHaveLength(LENGTH);
   });
 
+  it('is looked for again at once when its place was known from before', async () => {
+    vi.useFakeTimers();
+    await read(0, LENGTH);
+    vi.runAllTimers(); // closes the file
+    rmSync(file);
+    file = put('segment-2', 512);
+    expect(await read(0, LENGTH)).toBeUndefined();
+    expect(await read(0, LENGTH)).toHaveLength(LENGTH);
+  });
+
   it('is not worth a question for few bytes', async () => {
-    expect(await read(0, BLOCK)).toBeUndefined();
+    expect(await read(0, BLOCK - 1)).toBeUndefined();
     expect(asked).toBe(0);
   });
 });

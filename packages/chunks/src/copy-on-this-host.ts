@@ -1,16 +1,17 @@
-/** Reads large chunks from the disk of this host's peer, instead of receiving them from it. */
+/** Reads chunks from the disk of this host's peer, instead of receiving them from it. */
 import { type FileHandle, open } from 'node:fs/promises';
 import { type MemoryFor, readChecked } from '@holdfast/durable/checksummed-blocks';
 import { type ChunkId, type CopyOnDisk, LIMITS } from '@holdfast/protocol';
+import { LRUCache } from 'lru-cache';
 import type { ChunkConnection } from './cluster.ts';
 
 /** Bytes from which reading the disk is cheaper than receiving them from the peer. */
-const BYTES_MIN = 2 * LIMITS.checksumBlockBytes;
-/** Chunks whose place is known; the longest known is dropped first. */
-const PLACES_MAX = 1_024;
+const BYTES_MIN = LIMITS.checksumBlockBytes;
+/** Chunks whose place is known; the longest unused is dropped first. */
+const PLACES_MAX = 32_768;
 /** Milliseconds for the peer to say where a chunk is. */
 const PLACE_MS_MAX = 5_000;
-/** Milliseconds without a try after a file could not be opened: the peer may live in another container. */
+/** Milliseconds without a try after a file that the peer has just named could not be opened: the peer may live in another container. */
 const PAUSE_MS = 10_000;
 /** Milliseconds that a file stays open after its last use: one that was deleted takes its space until then. */
 const OPEN_MS = 1_000;
@@ -36,7 +37,7 @@ interface OpenFile {
 export class CopyOnThisHost {
   readonly #nowMs: () => number;
   readonly #memoryFor: MemoryFor | undefined;
-  readonly #places = new Map<ChunkId, Promise<CopyOnDisk | undefined>>();
+  readonly #places = new LRUCache<ChunkId, Promise<CopyOnDisk | undefined>>({ max: PLACES_MAX });
   readonly #open = new Map<string, OpenFile>();
   #pausedUntilMs = 0;
 
@@ -50,10 +51,14 @@ export class CopyOnThisHost {
   async read(connection: ChunkConnection, range: Range): Promise<Uint8Array | undefined> {
     const { chunk, offset, length } = range;
     if (length < BYTES_MIN || this.#nowMs() < this.#pausedUntilMs) return undefined;
+    const wasKnown = this.#places.has(chunk);
     const copy = await this.#placeOf(connection, chunk);
     if (copy === undefined || offset + length > copy.length) return undefined;
     const read = (file: FileHandle) => readChecked(file, copy, range, this.#memoryFor);
-    const bytes = await this.#use(copy.file, read).catch(() => undefined);
+    const bytes = await this.#use(copy.file, read).catch(() => {
+      if (!wasKnown) this.#pausedUntilMs = this.#nowMs() + PAUSE_MS;
+      return undefined;
+    });
     // Compaction may have moved it.
     if (bytes === undefined) this.#places.delete(chunk);
     return bytes;
@@ -65,8 +70,6 @@ export class CopyOnThisHost {
     const place = ask(connection, chunk);
     this.#places.set(chunk, place);
     void place.then((copy) => copy ?? this.#places.delete(chunk));
-    const [oldest] = this.#places.keys();
-    if (this.#places.size > PLACES_MAX && oldest !== undefined) this.#places.delete(oldest);
     return place;
   }
 
@@ -77,9 +80,6 @@ export class CopyOnThisHost {
     file.users += 1;
     try {
       return await work(await file.handle);
-    } catch (error) {
-      this.#pausedUntilMs = this.#nowMs() + PAUSE_MS;
-      throw error;
     } finally {
       file.users -= 1;
       if (file.users === 0) file.timer = setTimeout(() => this.#close(path, file), OPEN_MS);

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { totalmem } from 'node:os';
 import { join } from 'node:path';
-import { ChunkReader, ChunkWriter } from '@holdfast/chunks';
+import { ChunkReader, ChunkWriter, memoryForSegment, SegmentCache } from '@holdfast/chunks';
 import {
   type ClusterMap,
   type FileSystem,
@@ -16,9 +16,7 @@ import {
   type ShardId,
   type VolumeNumber,
 } from '@holdfast/protocol';
-import { RECEIVED_BODIES } from '@holdfast/wire';
 import { BackupRuns } from './backup-jobs.ts';
-import { SegmentCache } from './chunks/segment-cache.ts';
 import { CertificateWatch } from './cluster/certificate-watch.ts';
 import { Cluster } from './cluster/cluster.ts';
 import { type ClientIdentity, loadIdentity } from './cluster/identity.ts';
@@ -231,10 +229,7 @@ export class ClusterClient {
     const contents: DirtyChunks = new DirtyChunks({
       directory: journalDirectory && join(journalDirectory, 'dirty'),
       writer: new ChunkWriter(this.cluster, () => Date.now(), promiser),
-      source: new SegmentCache(
-        new ChunkReader(this.cluster, (bytes) => RECEIVED_BODIES.take(bytes)),
-        cacheBytes,
-      ),
+      source: new SegmentCache(new ChunkReader(this.cluster, memoryForSegment), cacheBytes),
       isBehind: ({ number }) => this.#writeBehind?.isBehind(number) === true,
       policyOf: (volume) => this.volumes.policyOf(volume),
       lengths: log.chunkLengths,

@@ -1,4 +1,5 @@
 /** Turns extents into bytes, with chunks from the cache or their replicas. */
+import { chunkRangesOf } from '@holdfast/chunks';
 import { type ChunkId, type Extent, HoldfastError } from '@holdfast/protocol';
 
 /** Reads verified bytes of a chunk, from memory or from whichever replica has them. */
@@ -49,12 +50,9 @@ export function bringAhead(
   from: number,
   to: number,
 ): void {
-  for (const extent of extents) {
-    const part = cut(extent, from, to);
-    if (part?.source.kind !== 'chunk') continue;
-    const { chunk, chunkLength, chunkOffset } = part.source;
-    source.ahead(chunk, chunkLength, chunkOffset, part.length);
-  }
+  const parts = extents.flatMap((extent) => cut(extent, from, to) ?? []);
+  for (const range of chunkRangesOf(parts))
+    source.ahead(range.chunk, range.chunkLength, range.from, range.to - range.from);
 }
 
 async function bytesOf(

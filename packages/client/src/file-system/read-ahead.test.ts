@@ -41,6 +41,16 @@ describe('who reads on and on', () => {
     expect(readers.read(FILE, 9 * MIB, KIB)).toBeUndefined();
   });
 
+  it('gets little at first in the middle of a file', () => {
+    const readers = new Readers();
+    const ends = Array.from(
+      { length: 1024 },
+      (_, page) => readers.read(FILE, MIB + page * 8 * KIB, 8 * KIB)?.to ?? 0,
+    );
+    expect(ends[1]).toBe(MIB + 24 * KIB);
+    expect(Math.max(...ends)).toBeGreaterThanOrEqual(13 * MIB);
+  });
+
   it('may begin anew from the front, and has to go on from there', () => {
     const readers = new Readers();
     readers.read(FILE, 0, MIB);

@@ -2,7 +2,7 @@
 import type { NodeReference } from '@holdfast/protocol';
 import { LRUCache } from 'lru-cache';
 
-/** Bytes that are brought ahead of a reader who has just begun, and of one who goes on and on. */
+/** Bytes that are brought ahead of a reader who has just begun at the front, and of one who goes on and on. */
 const AHEAD_BYTES_MIN = 512 * 1024;
 const AHEAD_BYTES_MAX = 8 * 2 ** 20;
 /** For a reader who goes on and on, what is brought ahead ends at a multiple of this. */
@@ -47,7 +47,9 @@ export class Readers {
     const from = Math.max(reader.ahead, end);
     // In large steps, so that a reader of many small pieces is looked after once in a while only.
     if (from - end > reader.span / 2) return undefined;
-    reader.span = Math.min(AHEAD_BYTES_MAX, Math.max(AHEAD_BYTES_MIN, reader.span * 2));
+    // In the middle of a file, a few neighbouring pages may be all that a database wants.
+    const least = offset === 0 ? AHEAD_BYTES_MIN : Math.min(AHEAD_BYTES_MIN, length);
+    reader.span = Math.min(AHEAD_BYTES_MAX, Math.max(least, reader.span * 2));
     // End at a whole MiB, as most large chunks do: then the cache fetches each of them in one read.
     const step = reader.span > 2 * STEP_BYTES ? STEP_BYTES : 1;
     reader.ahead = Math.floor((end + reader.span) / step) * step;

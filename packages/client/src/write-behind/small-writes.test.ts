@@ -142,3 +142,10 @@ describe('small writes of a batch', () => {
     expect(taken * PAGE).toBeLessThan(4 * 2 ** 20);
   });
 });
+
+it('lays pages into a chunk in the order of their file, and writes them in their own order', async () => {
+  const pages = [7, 2, 5, 0, 3, 6, 1, 4];
+  const { fills, chunks } = await sent(pages.map((page) => write(2, page * PAGE, page)));
+  expect(fills).toEqual(pages);
+  expect(pages.map((page) => chunks[0]?.[page * PAGE])).toEqual(pages);
+});

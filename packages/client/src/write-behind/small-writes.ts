@@ -134,6 +134,8 @@ function packsOf(steps: readonly AnsweredStep[], bytesMin: number): Pack[] {
   const long: SmallWrite[][] = [];
   const small: SmallWrite[][] = [];
   for (const [ino, writes] of files) {
+    // Whoever reads the file from front to back then finds neighbours in one block of the chunk.
+    writes.sort((a, b) => a.offset - b.offset);
     const bytes = bytesOf(writes);
     if (bytes >= Math.max(bytesMin, ALONE_BYTES_MIN)) alone.push({ writes, fitsInLog: false });
     else if (bytes >= bytesMin) long.push(writes);

@@ -35,6 +35,12 @@ function crowdingOf(writesMax: number) {
 const OK = {};
 
 describe('crowding', () => {
+  it('gives neighbouring regions side by side', () => {
+    const { crowding } = crowdingOf(1);
+    crowding.applied(write([2, 10, 1].map((region) => inline(region * MiB))), OK);
+    expect(crowding.take().map(({ region }) => region)).toEqual([1, 2, 10]);
+  });
+
   it('tells of a region that gathered many small writes, once until it was taken', () => {
     const { crowding, told } = crowdingOf(3);
     crowding.applied(write([inline(MiB), inline(2 * MiB)]), OK);

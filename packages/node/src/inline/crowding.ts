@@ -59,11 +59,13 @@ export class Crowding {
     this.#onCrowding();
   }
 
-  /** The regions to look at now; they are counted from 0 again. */
+  /** The regions to look at now, neighbours side by side; they are counted from 0 again. */
   take(): RegionOfFile[] {
     const regions = [...this.#crowding.values()];
     this.#crowding.clear();
-    return regions;
+    return regions.sort(
+      (a, b) => a.file.volume - b.file.volume || a.file.ino - b.file.ino || a.region - b.region,
+    );
   }
 
   /** Forgets everything. */

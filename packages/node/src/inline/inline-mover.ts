@@ -1,5 +1,12 @@
 /** Moves small writes out of the metadata into chunks, while this peer leads the shard. */
-import type { ChunkReader, ChunkWriter, CopyPolicy } from '@holdfast/chunks';
+import {
+  type ChunkRange,
+  type ChunkReader,
+  type ChunkWriter,
+  type CopyPolicy,
+  chunkRangesOf,
+  SegmentCache,
+} from '@holdfast/chunks';
 import {
   filesWithInline,
   homeOf,
@@ -30,7 +37,7 @@ import { Crowding, type RegionOfFile } from './crowding.ts';
 import { INLINE_LIMITS, type InlineLimits } from './limits.ts';
 import type { InlineMetrics } from './metrics.ts';
 import { type MoveInline, Pack, type SeenBytes } from './pack.ts';
-import { assembled, type ChunkRange, chunkRangesOf, type Rewrite, rewritesOf } from './rewrite.ts';
+import { assembled, type Rewrite, rewritesOf } from './rewrite.ts';
 import { Settling } from './settling.ts';
 
 /** Where inline bytes go. */
@@ -74,6 +81,8 @@ export class InlineMover {
   readonly #pace: Pace;
   readonly #rounds = new Rounds((signal) => this.#round(signal));
   #pack: Pack | undefined;
+  /** For one round: neighbouring regions have their pieces in the same blocks of the same chunks. */
+  #cache: SegmentCache | undefined;
   #scanAtMs = Number.NEGATIVE_INFINITY;
   #countedBytes = 0;
   #isLeading = false;
@@ -135,6 +144,8 @@ export class InlineMover {
       // Nothing is lost: bytes are where they were, or in their chunk. Another round goes on.
       if (!signal.aborted) metrics.failures.inc({ shard });
       return failedMs;
+    } finally {
+      this.#cache = undefined;
     }
   }
 
@@ -220,6 +231,12 @@ export class InlineMover {
     signal: AbortSignal,
   ): Promise<SeenBytes[] | undefined> {
     const { state, chunks } = this.#options;
+    this.#cache ??= new SegmentCache(
+      { read: (chunk, offset, length) => chunks.read(chunk, offset, length, signal) },
+      this.#limits.cacheBytes,
+      { isScattered: true },
+    );
+    const cache = this.#cache;
     const range = { offset: region * REGION_BYTES, length: REGION_BYTES };
     const looking = view(state, {
       session: INTERNAL_SESSION,
@@ -231,7 +248,7 @@ export class InlineMover {
       const seen: SeenBytes[] = [];
       const rules = { extentsMax: this.#limits.rangesPerPart, isEvery };
       for (const rewrite of rewritesOf(extents, rules)) {
-        const bytes = await readRewrite(rewrite, chunks, signal);
+        const bytes = await readRewrite(rewrite, cache, signal);
         const beside = rewrite.extents.filter(({ source }) => source.kind !== 'inline');
         seen.push({ ino: file.ino, contentVersion, offset: rewrite.offset, bytes, beside });
       }
@@ -289,14 +306,14 @@ export class InlineMover {
 
 async function readRewrite(
   rewrite: Rewrite,
-  chunks: Pick<ChunkReader, 'read'>,
+  cache: SegmentCache,
   signal: AbortSignal,
 ): Promise<Uint8Array> {
   const read: (ChunkRange & { readonly bytes: Uint8Array })[] = [];
   for (const range of chunkRangesOf(rewrite.extents)) {
-    const { chunk, from, to } = range;
-    const reading = chunks.read(chunk, from, to - from, signal);
-    read.push({ ...range, bytes: await unlessAborted(reading, signal) });
+    const { chunk, chunkLength, from, to } = range;
+    const reading = cache.read(chunk, chunkLength, from, to - from);
+    read.push({ ...range, bytes: Buffer.concat(await unlessAborted(reading, signal)) });
   }
   return assembled(rewrite, (chunk, at, length) => {
     const found = read.find(

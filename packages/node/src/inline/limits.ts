@@ -14,6 +14,8 @@ export const INLINE_LIMITS = {
   /** Bytes a second that are moved, and what a command adds to them: clients come first. */
   bytesPerSecond: 32 * 2 ** 20,
   commandBytes: 4_096,
+  /** Bytes of chunks that a round keeps in memory while it rewrites regions. */
+  cacheBytes: 32 * 2 ** 20,
   /** Files that one look at the list of files takes. */
   filesPerLook: 256,
   /** Files written lately whose last look is remembered; others settle as a whole. */

@@ -1,6 +1,6 @@
 import type { ChunkId, Extent } from '@holdfast/protocol';
 import { describe, expect, it } from 'vitest';
-import { assembled, chunkRangesOf, rewritesOf } from './rewrite.ts';
+import { assembled, rewritesOf } from './rewrite.ts';
 
 const A = 'a'.padStart(32, '0') as ChunkId;
 const B = 'b'.padStart(32, '0') as ChunkId;
@@ -51,15 +51,6 @@ describe('rewriting a region in many pieces', () => {
   it('is cut into parts that a command can hold', () => {
     const parts = extentsOf('a', [A, 1, 1], 'b', [A, 3, 1], 'c');
     expect(shown(parts, 2)).toEqual(['0+2 of 2', '2+2 of 2', '4+1 of 1']);
-  });
-
-  it('reads near parts of a chunk at once', () => {
-    const parts = extentsOf([A, 100, 10], 'x', [B, 0, 5], [A, 300, 10], 'y', [A, 300_000, 10]);
-    expect(chunkRangesOf(parts)).toEqual([
-      { chunk: A, from: 100, to: 310 },
-      { chunk: A, from: 300_000, to: 300_010 },
-      { chunk: B, from: 0, to: 5 },
-    ]);
   });
 
   it('puts the bytes together', () => {

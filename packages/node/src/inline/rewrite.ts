@@ -10,17 +10,8 @@ export interface Rewrite {
   readonly extents: readonly Extent[];
 }
 
-/** Bytes of one chunk that are read at once. */
-export interface ChunkRange {
-  readonly chunk: ChunkId;
-  readonly from: number;
-  to: number;
-}
-
 /** Bytes of a hole that are kept as such; shorter ones become zeros, as in a block of a disk. */
 const HOLE_BYTES = 4_096;
-/** Bytes between two parts of a chunk that are read with them: a checksum is over as many anyway. */
-const GAP_BYTES = 64 * 1024;
 
 /** How {@link rewritesOf} cuts. */
 export interface RewriteRules {
@@ -53,27 +44,6 @@ export function rewritesOf(
   }
   end();
   return found;
-}
-
-/** What has to be read of chunks for a part, parts that lie near each other together. */
-export function chunkRangesOf(extents: readonly Extent[]): ChunkRange[] {
-  const wanted = extents
-    .flatMap(({ source, length }) =>
-      source.kind === 'chunk'
-        ? [{ chunk: source.chunk, from: source.chunkOffset, to: source.chunkOffset + length }]
-        : [],
-    )
-    .sort((a, b) => (a.chunk < b.chunk ? -1 : a.chunk > b.chunk ? 1 : a.from - b.from));
-  const ranges: ChunkRange[] = [];
-  for (const range of wanted) {
-    const last = ranges.at(-1);
-    if (last?.chunk === range.chunk && range.from <= last.to + GAP_BYTES) {
-      last.to = Math.max(last.to, range.to);
-    } else {
-      ranges.push({ ...range });
-    }
-  }
-  return ranges;
 }
 
 /** The bytes of a part, from what was read; `readOf` finds the bytes of a chunk from an offset on. */

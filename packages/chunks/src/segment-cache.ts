@@ -1,6 +1,6 @@
 /** Keeps pieces of chunks in memory. */
 
-import type { ChunkId } from '@holdfast/protocol';
+import { type ChunkId, LIMITS } from '@holdfast/protocol';
 import { cachedBytesDropped, RECEIVED_BODIES } from '@holdfast/wire';
 import { LRUCache } from 'lru-cache';
 
@@ -8,10 +8,21 @@ import { LRUCache } from 'lru-cache';
 const SHORT_BYTES = 256 * 1024;
 /** The same for who wants most of them: each read has its price, however long it is. */
 const LONG_BYTES = 2 ** 20;
+/** The same for small reads that are scattered over more than the cache can keep. Less cannot be checked. */
+const BLOCK_BYTES = LIMITS.checksumBlockBytes;
 /** Bytes that may be on their way because a reader will probably want them. */
 const AHEAD_BYTES_MAX = 32 * 2 ** 20;
 /** Segments that are kept, however short they are. */
 const SEGMENTS_MAX = 32_768;
+/** Dropped blocks whose memory is kept for the next reads. */
+const SPARE_BLOCKS_MAX = 32;
+
+const spareBlocks: Buffer[] = [];
+
+/** Memory for a {@link ChunkOrigin} to read into: that of a dropped segment, where there is one. */
+export function memoryForSegment(bytes: number): Buffer {
+  return (bytes === BLOCK_BYTES ? spareBlocks.pop() : undefined) ?? RECEIVED_BODIES.take(bytes);
+}
 
 /** Reads bytes of a chunk from where it is stored. Their memory then belongs to the caller alone. */
 export interface ChunkOrigin {
@@ -45,14 +56,20 @@ interface Segment {
 export class SegmentCache {
   readonly #origin: ChunkOrigin;
   readonly #bytesMax: number;
+  readonly #isScattered: boolean;
   /** Not a Map: that gets slower each time that the same key is deleted and set again. */
   readonly #segments = new LRUCache<string, Segment>({ max: SEGMENTS_MAX });
+  /** The last chunks in which a small read missed. Half of the cache could keep a MiB of each. */
+  readonly #missed: LRUCache<ChunkId, true>;
   #bytes = 0;
   #aheadBytes = 0;
 
-  constructor(origin: ChunkOrigin, bytesMax: number) {
+  /** `isScattered`: small reads are known to lie far apart, so that each gets only its block. */
+  constructor(origin: ChunkOrigin, bytesMax: number, { isScattered = false } = {}) {
+    this.#isScattered = isScattered;
     this.#origin = origin;
     this.#bytesMax = bytesMax;
+    this.#missed = new LRUCache({ max: Math.ceil(bytesMax / 2 / LONG_BYTES) });
   }
 
   /** Bytes kept at present. */
@@ -106,7 +123,8 @@ export class SegmentCache {
   #known({ chunk, at }: Pick<Wanted, 'chunk' | 'at'>): Segment | undefined {
     const known =
       this.#segments.get(keyOf(chunk, at, LONG_BYTES)) ??
-      this.#segments.get(keyOf(chunk, at, SHORT_BYTES));
+      this.#segments.get(keyOf(chunk, at, SHORT_BYTES)) ??
+      this.#segments.get(keyOf(chunk, at, BLOCK_BYTES));
     if (known === undefined) return undefined;
     // Its reader had learned the chunk's length while the chunk still grew.
     if (at >= known.offset + known.length) {
@@ -129,15 +147,26 @@ export class SegmentCache {
     return segment;
   }
 
-  #fetch({ chunk, chunkLength, at, end }: Wanted): Segment {
+  /** Bytes of the segment to fetch for the first wanted byte. */
+  #sizeFor({ chunk, at, end }: Wanted): number {
     const longEnd = startOf(at, LONG_BYTES) + LONG_BYTES;
-    const isLong = Math.min(end, longEnd) - at > LONG_BYTES / 2;
-    const size = isLong ? LONG_BYTES : SHORT_BYTES;
+    if (Math.min(end, longEnd) - at > LONG_BYTES / 2) return LONG_BYTES;
+    if (end - at > BLOCK_BYTES) return SHORT_BYTES;
+    if (this.#isScattered) return BLOCK_BYTES;
+    const isFull = this.#bytes + LONG_BYTES > this.#bytesMax;
+    if (!isFull || this.#missed.has(chunk)) return SHORT_BYTES;
+    this.#missed.set(chunk, true);
+    return BLOCK_BYTES;
+  }
+
+  #fetch(wanted: Wanted): Segment {
+    const { chunk, chunkLength, at } = wanted;
+    const size = this.#sizeFor(wanted);
     const offset = startOf(at, size);
     const length = Math.min(size, chunkLength - offset);
     // Shared by all that wait for it, so that one of them giving up must not fail the others.
     const arrival = this.#origin.read(chunk, offset, length);
-    const bytes = isLong ? LONG_BYTES : length;
+    const bytes = size === LONG_BYTES ? size : length;
     const segment = { key: keyOf(chunk, at, size), offset, length, bytes, arrival, readers: 0 };
     this.#makeRoom(bytes);
     this.#segments.set(segment.key, segment);
@@ -161,13 +190,17 @@ export class SegmentCache {
   #drop({ key, bytes, readers, arrival }: Segment): void {
     this.#segments.delete(key);
     this.#bytes -= bytes;
-    if (bytes < LONG_BYTES || readers > 0) cachedBytesDropped(bytes);
-    else
-      arrival.then(
-        (memory) => RECEIVED_BODIES.release(memory),
-        () => {}, // there is none
-      );
+    const isReused = readers === 0 && (bytes === LONG_BYTES || bytes === BLOCK_BYTES);
+    if (isReused) arrival.then(reuse, () => {});
+    else cachedBytesDropped(bytes);
   }
+}
+
+function reuse(memory: Uint8Array): void {
+  const { buffer, byteOffset, length } = memory;
+  if (length !== BLOCK_BYTES) RECEIVED_BODIES.release(memory);
+  else if (spareBlocks.length >= SPARE_BLOCKS_MAX) cachedBytesDropped(length);
+  else spareBlocks.push(Buffer.from(buffer, byteOffset, length));
 }
 
 /** Where the segment of a size begins in which an offset lies. */
@@ -176,5 +209,5 @@ function startOf(offset: number, size: number): number {
 }
 
 function keyOf(chunk: ChunkId, offset: number, size: number): string {
-  return `${chunk}${size === LONG_BYTES ? '+' : '/'}${Math.floor(offset / size)}`;
+  return `${chunk}/${size / BLOCK_BYTES}/${Math.floor(offset / size)}`;
 }

@@ -1,8 +1,8 @@
 import type { ChunkId } from '@holdfast/protocol';
-import { RECEIVED_BODIES } from '@holdfast/wire';
 import { describe, expect, it } from 'vitest';
-import { SegmentCache } from './segment-cache.ts';
+import { memoryForSegment, SegmentCache } from './segment-cache.ts';
 
+const BLOCK = 64 * 1024;
 const SEGMENT = 256 * 1024;
 const MIB = 2 ** 20;
 const CHUNK = 'a'.repeat(32) as ChunkId;
@@ -65,6 +65,36 @@ describe('reading through the cache', () => {
     ]);
   });
 
+  it('asks for only a block when it is full, unless reads come back to the chunk', async () => {
+    const from = origin(4 * MIB);
+    const cache = new SegmentCache(from, 4 * MIB);
+    await cache.read(CHUNK, 4 * MIB, 0, 4 * MIB);
+    for (const [chunk, at] of [
+      ['b', BLOCK + 8],
+      ['b', BLOCK],
+      ['b', 0],
+      ['c', 0],
+      ['d', 0],
+      ['b', MIB],
+    ] as const) {
+      const pieces = await cache.read(chunk as ChunkId, 4 * MIB, at, 4);
+      expect(Buffer.concat(pieces).readUInt32LE()).toBe(at);
+    }
+    expect(from.asked.slice(4)).toEqual([
+      `b ${BLOCK} ${BLOCK}`,
+      `b 0 ${SEGMENT}`,
+      `c 0 ${BLOCK}`,
+      `d 0 ${BLOCK}`,
+      `b ${MIB} ${BLOCK}`,
+    ]);
+  });
+
+  it('asks for blocks from the start when it is told that reads are scattered', async () => {
+    const from = origin(MIB);
+    await new SegmentCache(from, 16 * MIB, { isScattered: true }).read(CHUNK, MIB, BLOCK - 4, 8);
+    expect(from.asked).toEqual([`a 0 ${BLOCK}`, `a ${BLOCK} ${BLOCK}`]);
+  });
+
   it('shows what it keeps itself: nothing is copied', async () => {
     const from = origin(SEGMENT);
     const cache = new SegmentCache(from, 16 * SEGMENT);
@@ -104,16 +134,16 @@ describe('reading through the cache', () => {
   });
 });
 
-describe('the memory of what is dropped', () => {
+describe.each([MIB, BLOCK])('the memory of %i bytes that are dropped', (size) => {
   /** What a reader got of one chunk, after others have read so many more that it is long dropped. */
   async function afterMoreReads(done: Promise<void> | undefined): Promise<Uint8Array | undefined> {
     const read = async (chunk: ChunkId, _offset: number, length: number) =>
-      RECEIVED_BODIES.take(length).fill(chunk.slice(0, 1));
-    const cache = new SegmentCache({ read }, MIB);
-    const [first] = await cache.read(CHUNK, MIB, 0, MIB, done);
-    await cache.read(CHUNK, MIB, 0, MIB, Promise.resolve());
+      memoryForSegment(length).fill(chunk.slice(0, 1));
+    const cache = new SegmentCache({ read }, size);
+    const [first] = await cache.read(CHUNK, MIB, 0, size, done);
+    await cache.read(CHUNK, MIB, 0, size, Promise.resolve());
     for (const digit of '1234')
-      await cache.read(digit.repeat(32) as ChunkId, MIB, 0, MIB, Promise.resolve());
+      await cache.read(digit.repeat(32) as ChunkId, MIB, 0, size, Promise.resolve());
     return first?.subarray(0, 1);
   }
 
