@@ -1,4 +1,4 @@
-/** `pnpm bench --growth`: what an operation costs as files, processes and peers become more. */
+/** `pnpm bench --growth`: what an operation costs as files, processes and peers become more, and a file larger. */
 import fs from 'node:fs';
 import { join } from 'node:path';
 import { type Figure, latency, operationsPerSecond, timed } from '@holdfast/host/bench/figures';
@@ -9,6 +9,7 @@ import type { LocalCluster } from '../demo/local-cluster.ts';
 import { type Column, markdownTable } from './against/table.ts';
 import { withCluster } from './cluster.ts';
 import { cpuOfAll } from './cpu.ts';
+import { measureLargeFile } from './large-file.ts';
 import { createAtOnce, syncDirectory } from './many-files.ts';
 
 const PAGE = Buffer.alloc(4096, 'y');
@@ -25,6 +26,7 @@ export const CURVES: Readonly<Record<string, (filesMax: number) => Promise<strin
   volume: (filesMax) => withCluster(3, (cluster) => tableOf(byFiles(cluster, filesMax, 100))),
   processes: () => withCluster(3, (cluster) => tableOf(byProcesses(cluster))),
   peers: () => tableOf(byPeers()),
+  'file-size': () => withCluster(3, (cluster) => tableOf(byFileSize(cluster))),
 };
 
 async function tableOf(points: Points): Promise<string> {
@@ -93,6 +95,19 @@ async function* byProcesses(cluster: LocalCluster): Points {
       'a change by another host then waits': latency(recallMs),
     };
     yield [processes === 1 ? '1 process' : String(processes), figures];
+  }
+}
+
+/** Takes some 20 GiB of the disk. */
+async function* byFileSize(cluster: LocalCluster): Points {
+  for (const mebibytes of [256, 1024, 4096]) {
+    const name = `size-${mebibytes}`;
+    const path = join(await cluster.volume(name), 'file');
+    const snapshot = () => cluster.peer(0).holdfast('snapshot', 'create', name);
+    yield [
+      `${mebibytes.toLocaleString('en')} MiB`,
+      await measureLargeFile(path, mebibytes, snapshot),
+    ];
   }
 }
 
