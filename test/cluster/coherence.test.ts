@@ -64,6 +64,19 @@ describe('one truth on every host', () => {
     }
   });
 
+  it.each([1023, 1024, 1500])('reads a file that is in %i pieces', async (pieces) => {
+    const name = `pieces-${pieces}`;
+    const expected = Buffer.alloc(10 * pieces);
+    const path = join(await cluster.volume(name), 'f');
+    const file = openSync(path, 'w');
+    for (let at = 0; at < expected.length; at += 20)
+      writeSync(file, expected.fill('x', at, at + 10), at, 10, at);
+    closeSync(file);
+    truncateSync(path, expected.length);
+    for (const { mountPath } of cluster.peers)
+      expect(readFileSync(join(mountPath, name, 'f')).equals(expected)).toBe(true);
+  });
+
   it('keeps what is mounted inside a volume, when another host changes it and when the daemon is killed', async () => {
     const here = await cluster.volume('nested');
     const there = join(cluster.peer(1).mountPath, 'nested');

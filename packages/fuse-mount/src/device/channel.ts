@@ -13,6 +13,8 @@ import { type Readiness, watch } from './readiness.ts';
 
 /** Requests read before the event loop turns, so that timers and sockets have their share. */
 const DRAIN_MAX = 32;
+/** Buffers that writev(2) takes. Node.js would make several calls of more, and the kernel wants a reply in one. */
+const IOV_MAX = 1024;
 const NOTIFIER = new URL('./notifier.main.ts', import.meta.url);
 
 /** A reply: encoded bytes with room for the header in front, or file data to follow a header. */
@@ -117,7 +119,8 @@ export class Channel {
     const header = emptyReply(0);
     const length = reply.data.reduce((sum, { length }) => sum + length, REPLY_HEADER_BYTES);
     finishReply(header, request, { errno: 0, length });
-    return this.#send(request, () => writevSync(this.#descriptor, [header, ...reply.data]));
+    const data = reply.data.length < IOV_MAX ? reply.data : [Buffer.concat(reply.data)];
+    return this.#send(request, () => writevSync(this.#descriptor, [header, ...data]));
   }
 
   /** Answers a request with a positive errno; returns as {@link reply}. */
