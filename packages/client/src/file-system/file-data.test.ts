@@ -10,10 +10,10 @@ import {
   type VolumeNumber,
   type VolumeRecord,
 } from '@holdfast/protocol';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { isStep } from '../write-behind/steps.ts';
 import { WINDOW_BYTES } from './extent-cache.ts';
-import { FileData } from './file-data.ts';
+import { FileData, type FileDataOptions } from './file-data.ts';
 
 const NODE: NodeReference = { volume: 1 as VolumeNumber, ino: 2 as InodeNumber };
 const OLD = '0'.repeat(32) as ChunkId;
@@ -22,8 +22,13 @@ const VOLUME = { shard: 1 as ShardId, number: 1 as VolumeNumber } as VolumeRecor
 const CONTEXT = {} as RequestContext;
 
 /** A file of five bytes in a chunk, on a volume that is held. */
-function fileIn(first: ChunkId) {
-  const world = { chunk: first, looks: 0, chunks: new Map([[first, 'bytes']]) };
+function fileIn(first: ChunkId, options: Partial<FileDataOptions> = {}) {
+  const world = {
+    chunk: first,
+    looks: 0,
+    isReplicaDown: false,
+    chunks: new Map([[first, 'bytes']]),
+  };
   const notUsed = (): never => {
     throw new RangeError('not used');
   };
@@ -39,12 +44,14 @@ function fileIn(first: ChunkId) {
     source: {
       read: (chunk, _chunkLength, offset, length) => {
         const text = world.chunks.get(chunk);
+        if (text === undefined && world.isReplicaDown) return new Promise(() => {});
         if (text === undefined) return Promise.reject(new HoldfastError('CHUNK_MISSING'));
         return Promise.resolve([Buffer.from(text).subarray(offset, offset + length)]);
       },
       ahead: notUsed,
     },
     isCached: () => true,
+    ...options,
   });
   const read = async (): Promise<string> =>
     Buffer.concat(await data.read(VOLUME, NODE, 0, 10, CONTEXT)).toString();
@@ -191,6 +198,30 @@ describe('reading where the bytes were last time', () => {
     world.chunk = NEW;
     world.chunks = new Map([[NEW, 'bytes']]);
     expect(await read()).toBe('bytes');
+    expect(world.looks).toBe(2);
+  });
+
+  it.each([true, false])(
+    'has the holder of a directory forget its records (cached: %s)',
+    async (isCached) => {
+      const refresh = async (): Promise<void> => {
+        world.chunk = NEW;
+      };
+      const { world, read } = fileIn(OLD, { isCached: () => isCached, refresh });
+      world.chunks = new Map([[NEW, 'bytes']]);
+      expect(await read()).toBe('bytes');
+    },
+  );
+
+  it('does not wait for a replica of the old chunk that is down', async () => {
+    vi.useFakeTimers();
+    onTestFinished(() => void vi.useRealTimers());
+    const { world, read } = fileIn(OLD);
+    await read();
+    Object.assign(world, { chunk: NEW, chunks: new Map([[NEW, 'bytes']]), isReplicaDown: true });
+    const reading = read();
+    await vi.runAllTimersAsync();
+    expect(await reading).toBe('bytes');
     expect(world.looks).toBe(2);
   });
 

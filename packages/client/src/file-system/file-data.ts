@@ -17,6 +17,7 @@ import {
 import type { Session, VolumeAddress } from '../session/session.ts';
 import { bringAhead, bytesBetween, type ChunkSource } from './extent-bytes.ts';
 import { ExtentCache, type ExtentWindow, WINDOW_BYTES } from './extent-cache.ts';
+import { MovedBytes } from './moved-bytes.ts';
 import { NextFiles, SMALL_FILE_BYTES_MAX } from './next-files.ts';
 import { Readers, type Stretch } from './read-ahead.ts';
 
@@ -83,6 +84,7 @@ export class FileData {
   readonly #refresh: FileDataOptions['refresh'];
   readonly #extents = new ExtentCache();
   readonly #readers = new Readers();
+  readonly #moved = new MovedBytes();
   readonly #nextFiles: NextFiles;
   #filesAhead = 0;
 
@@ -162,9 +164,8 @@ export class FileData {
     context: RequestContext,
   ): Promise<readonly Uint8Array[]> {
     const wanted = { from: offset, to: offset + length };
-    const { size, extents } = await this.#ask(volume, node, wanted, context.signal);
-    const end = Math.min(wanted.to, size);
-    return bytesBetween(this.#source, extents, offset, end, context.doneReading);
+    const found = await this.#ask(volume, node, wanted, context.signal);
+    return this.#bytesOf(volume, node, found, wanted, context);
   }
 
   /** Reads within one window, whose extents are kept. */
@@ -175,29 +176,35 @@ export class FileData {
     length: number,
     context: RequestContext,
   ): Promise<readonly Uint8Array[]> {
-    const show = ({ size, extents }: ExtentWindow): Promise<readonly Uint8Array[]> =>
+    const known = this.#extents.get(node, offset);
+    // A database reads a page and writes another, and each write would cost a whole window.
+    if (known === undefined && this.#isHeld?.(node.volume) === true)
+      return this.#readOnce(volume, node, offset, length, context);
+    const found = known ?? (await this.#fetchWindow(volume, node, offset, context.signal));
+    return this.#bytesOf(volume, node, found, { from: offset, to: offset + length }, context);
+  }
+
+  /** Reads from where the bytes were found, or else from where the shard has them now. */
+  #bytesOf(
+    volume: VolumeRecord,
+    node: NodeReference,
+    found: ExtentWindow,
+    wanted: Stretch,
+    context: RequestContext,
+  ): Promise<readonly Uint8Array[]> {
+    const read = ({ size, extents }: ExtentWindow): Promise<readonly Uint8Array[]> =>
       bytesBetween(
         this.#source,
         extents,
-        offset,
-        Math.min(offset + length, size),
+        wanted.from,
+        Math.min(wanted.to, size),
         context.doneReading,
       );
-    const known = this.#extents.get(node, offset);
-    const isHeld = this.#isHeld?.(node.volume) === true;
-    const fetch = async () => show(await this.#fetchWindow(volume, node, offset, context.signal));
-    try {
-      if (known !== undefined) return await show(known);
-      // A database reads a page and writes another, and each write would cost a whole window.
-      if (isHeld) return await this.#readOnce(volume, node, offset, length, context);
-      return await fetch();
-    } catch (error) {
-      if (!isUnreadable(error) || (known === undefined && !isHeld)) throw error;
-      // The same bytes may be in another chunk by now, and the one that was learned of gone.
-      this.#extents.outdate(node);
+    return this.#moved.read(read(found), async () => {
       await this.#refresh?.(node.volume);
-      return fetch();
-    }
+      this.#extents.outdate(node);
+      return read(await this.#ask(volume, node, wanted, context.signal));
+    });
   }
 
   #fetchWindow(
@@ -348,12 +355,6 @@ function inlineExtents({ offset, bytes }: PlacedBytes, mayKeep = false): ExtentW
     at += part.length;
   } while (at < own.length);
   return extents;
-}
-
-/** Whether bytes are not to be had where they were looked for. */
-function isUnreadable(error: unknown): boolean {
-  if (!(error instanceof HoldfastError)) return false;
-  return error.kind === 'damage' || error.code === 'NO_REPLICA';
 }
 
 /** Where the window of a file ends that holds an offset. */
