@@ -91,8 +91,11 @@ describe('reading through the cache', () => {
 
   it('asks for blocks from the start when it is told that reads are scattered', async () => {
     const from = origin(MIB);
-    await new SegmentCache(from, 16 * MIB, { isScattered: true }).read(CHUNK, MIB, BLOCK - 4, 8);
-    expect(from.asked).toEqual([`a 0 ${BLOCK}`, `a ${BLOCK} ${BLOCK}`]);
+    const cache = new SegmentCache(from, 16 * MIB, { isScattered: true });
+    await cache.read(CHUNK, MIB, SEGMENT, SEGMENT);
+    const pieces = await cache.read(CHUNK, MIB, BLOCK - 4, 8);
+    expect(Buffer.concat(pieces)).toEqual(from.whole.subarray(BLOCK - 4, BLOCK + 4));
+    expect(from.asked.slice(1)).toEqual([`a 0 ${BLOCK}`, `a ${BLOCK} ${BLOCK}`]);
   });
 
   it('shows what it keeps itself: nothing is copied', async () => {
@@ -149,6 +152,7 @@ describe.each([MIB, BLOCK])('the memory of %i bytes that are dropped', (size) =>
 
   it('gets the next bytes when all its readers are done', async () => {
     expect(String(await afterMoreReads(Promise.resolve()))).toMatch(/\d/);
+    for (const bytes of [SEGMENT, 100]) expect(memoryForSegment(bytes)).toHaveLength(bytes);
   });
 
   it('stays as it is for a reader who is not done, or never says so', async () => {

@@ -1,8 +1,8 @@
-import { type InodeNumber, type Operation, ROOT_INODE } from '@holdfast/protocol';
+import { type BatchStep, type InodeNumber, ROOT_INODE } from '@holdfast/protocol';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { freedChunks } from '../background.ts';
 import { inodeKey, KIND, parseKey } from '../keys.ts';
-import { chunkExtent, inlineExtent, TestShard } from '../test-shard.ts';
+import { chunkExtent, chunkId, inlineExtent, TestShard } from '../test-shard.ts';
 import { HeldVolume } from './held-volume.ts';
 import { type AskRecords, KnownState } from './known-state.ts';
 
@@ -23,6 +23,14 @@ const ask: AskRecords = (from, count) => {
 const timesAsked = (kind: number): number => kindsAsked.filter((one) => one === kind).length;
 const byteAt = (ino: InodeNumber, offset: number) =>
   ({ view: 'extents', ino, offset, length: 1 }) as const;
+
+function writeOfChunk(ino: InodeNumber): BatchStep {
+  const extents = [chunkExtent(0, 15, 2)];
+  return {
+    timeNs: 1n,
+    operation: { op: 'write-extents', ino, extents, append: false, killPrivileges: false },
+  };
+}
 
 function hold(): HeldVolume {
   shard.do({ op: 'acquire-delegation', exclusive: true });
@@ -70,15 +78,7 @@ describe('what a holder asks for', () => {
       shard.write(ino, chunkExtent(0, 10, 1), inlineExtent(10, 'bytes'));
       if (hasSnapshot) shard.do({ op: 'create-snapshot', name: 's' });
       const held = hold();
-      const extents = [chunkExtent(0, 15, 2)];
-      const operation: Operation = {
-        op: 'write-extents',
-        ino,
-        extents,
-        append: false,
-        killPrivileges: false,
-      };
-      const step = { timeNs: 1n, operation };
+      const step = writeOfChunk(ino);
       expect(await held.execute(step, { done: () => {} })).toMatchObject({ ok: true });
       expect([KIND.chunk, KIND.blob, KIND.versions].map(timesAsked)).toEqual([0, 0, 0]);
       shard.do({ op: 'batch', steps: [step], nextInode: held.nextInode });
@@ -94,4 +94,26 @@ it('counts a record as memory only for as long as it is kept', () => {
   expect(Math.round(state.bytes / MiB)).toBe(1);
   state.delete(key);
   expect(Math.round(state.bytes / MiB)).toBe(0);
+});
+
+it('keeps its own changes when a page brings the older records', async () => {
+  const changed = inodeKey(shard.volume, shard.create('changed').ino);
+  const deleted = inodeKey(shard.volume, shard.create('deleted').ino);
+  hold();
+  const state = new KnownState(ask);
+  state.put(changed, Uint8Array.of(7));
+  state.delete(deleted);
+  await state.ask(inodeKey(shard.volume, ROOT_INODE));
+  expect([state.get(changed), state.get(deleted)]).toEqual([Uint8Array.of(7), undefined]);
+});
+
+it('forgets the lengths of chunks too when they are very many', () => {
+  const lengths = new Map(Array.from({ length: 131_073 }, (_, at) => [chunkId(at), 1]));
+  expect(new KnownState(ask, lengths).emptied().chunkLengths.size).toBe(0);
+});
+
+it('leaves a write to the shard when its chunk is fenced', async () => {
+  const { ino } = shard.create('file');
+  shard.internal({ op: 'fence-chunks', before: 1 });
+  expect(await hold().execute(writeOfChunk(ino), { done: () => {} })).toBeUndefined();
 });

@@ -248,6 +248,17 @@ describe('inline mover', () => {
     expect((await world.read(ino)).text).toBe('0123');
   });
 
+  it('rewrites parts of a chunk that are read in several pieces', async () => {
+    world = new InlineWorld({ scatteredChunks: 2, crowdingWrites: 2 });
+    const ino = world.file('a');
+    const text = 'abcdefg'.repeat(50_000);
+    world.mover.start();
+    world.writeChunk(ino, 0, Buffer.from(text));
+    world.writeChunk(ino, text.length, Buffer.from('!'));
+    await world.until(() => world.pieces(ino) === 1);
+    expect((await world.read(ino)).text === `${text}!`).toBe(true);
+  });
+
   it('moves at least the inline bytes of a crowded region whose chunks cannot be read', async () => {
     world = new InlineWorld({ crowdedPieces: 8, crowdingWrites: 6, settleMs: 1e9 });
     const ino = world.file('a');

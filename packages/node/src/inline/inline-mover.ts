@@ -313,7 +313,11 @@ async function readRewrite(
   for (const range of chunkRangesOf(rewrite.extents)) {
     const { chunk, chunkLength, from, to } = range;
     const reading = cache.read(chunk, chunkLength, from, to - from);
-    read.push({ ...range, bytes: Buffer.concat(await unlessAborted(reading, signal)) });
+    const bytes = Buffer.concat(await unlessAborted(reading, signal));
+    // What is missing would become zeros in the file.
+    if (bytes.length !== to - from)
+      throw new HoldfastError('CORRUPT', `chunk ${chunk} is shorter than its extent`);
+    read.push({ ...range, bytes });
   }
   return assembled(rewrite, (chunk, at, length) => {
     const found = read.find(
