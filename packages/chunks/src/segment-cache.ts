@@ -8,7 +8,7 @@ import { LRUCache } from 'lru-cache';
 const SHORT_BYTES = 256 * 1024;
 /** The same for who wants most of them: each read has its price, however long it is. */
 const LONG_BYTES = 2 ** 20;
-/** The same for small reads that are scattered over more than the cache can keep. Less cannot be checked. */
+/** The same for small reads that are scattered over more than the cache can keep. A checksum covers this much. */
 const BLOCK_BYTES = LIMITS.checksumBlockBytes;
 /** Bytes that may be on their way because a reader will probably want them. */
 const AHEAD_BYTES_MAX = 32 * 2 ** 20;
@@ -59,7 +59,7 @@ export class SegmentCache {
   readonly #isScattered: boolean;
   /** Not a Map: that gets slower each time that the same key is deleted and set again. */
   readonly #segments = new LRUCache<string, Segment>({ max: SEGMENTS_MAX });
-  /** The last chunks in which a small read missed. Half of the cache could keep a MiB of each. */
+  /** The last chunks of which only a block was fetched. When reads come back to one so soon, they probably fit in the cache. */
   readonly #missed: LRUCache<ChunkId, true>;
   #bytes = 0;
   #aheadBytes = 0;
@@ -69,7 +69,7 @@ export class SegmentCache {
     this.#isScattered = isScattered;
     this.#origin = origin;
     this.#bytesMax = bytesMax;
-    this.#missed = new LRUCache({ max: Math.ceil(bytesMax / 2 / LONG_BYTES) });
+    this.#missed = new LRUCache({ max: Math.max(1, Math.floor(bytesMax / 2 / LONG_BYTES)) });
   }
 
   /** Bytes kept at present. */
@@ -147,8 +147,8 @@ export class SegmentCache {
     return segment;
   }
 
-  /** Bytes of the segment to fetch for the first wanted byte. */
-  #sizeFor({ chunk, at, end }: Wanted): number {
+  /** Bytes of the segment to fetch for the first wanted byte. Remembers the chunk when that is a block. */
+  #chooseSize({ chunk, at, end }: Wanted): number {
     const longEnd = startOf(at, LONG_BYTES) + LONG_BYTES;
     if (Math.min(end, longEnd) - at > LONG_BYTES / 2) return LONG_BYTES;
     if (end - at > BLOCK_BYTES) return SHORT_BYTES;
@@ -161,7 +161,7 @@ export class SegmentCache {
 
   #fetch(wanted: Wanted): Segment {
     const { chunk, chunkLength, at } = wanted;
-    const size = this.#sizeFor(wanted);
+    const size = this.#chooseSize(wanted);
     const offset = startOf(at, size);
     const length = Math.min(size, chunkLength - offset);
     // Shared by all that wait for it, so that one of them giving up must not fail the others.

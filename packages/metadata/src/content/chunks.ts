@@ -20,7 +20,7 @@ export interface ChunkOfVolume {
 
 /**
  * Makes a chunk known before pieces refer to it. CHUNK_FREED when it was given up or is fenced, EINVAL
- * when it is known with another length.
+ * when it is known with another length. A holder checks only the fence.
  */
 export function registerChunk(
   transaction: Transaction,
