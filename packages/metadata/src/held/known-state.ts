@@ -8,7 +8,7 @@ import { MemoryState } from '../memory-state.ts';
 import { CHUNK } from '../records.ts';
 import type { StateScanner, StateWriter } from '../state.ts';
 import { KeyRanges } from './key-ranges.ts';
-import { PAGE_RECORDS, type Page, PageChoice } from './page-choice.ts';
+import { PAGE_RECORDS, PageChoice, type WantedPage } from './page-choice.ts';
 
 /** Asks the shard for its records from a key on. Throws outages. */
 export type AskRecords = (from: Uint8Array, count: number) => Promise<KnownRecords>;
@@ -113,7 +113,7 @@ export class KnownState implements StateWriter, StateScanner {
     return true;
   }
 
-  async #askFor(page: Page, wanted: Uint8Array): Promise<boolean> {
+  async #askFor(page: WantedPage, wanted: Uint8Array): Promise<boolean> {
     const { from } = page;
     while ([from, wanted].every((key) => this.#known.endFrom(keyText(key)) === undefined)) {
       // Deleted files are released side by side: each would ask for nearly the same records.
@@ -132,7 +132,7 @@ export class KnownState implements StateWriter, StateScanner {
     return true;
   }
 
-  async #learn({ from, count }: Page): Promise<boolean> {
+  async #learn({ from, count }: WantedPage): Promise<boolean> {
     const first = keyText(from);
     const isNext = first === this.#askedUpTo;
     this.#askedCount = isNext ? Math.min(ASKED_MAX, this.#askedCount * 2) : count;

@@ -17,7 +17,7 @@ const NAME_MISSES_MIN = 3;
 const NAME_MISSES_MAX = 256;
 
 /** Records from a key on. */
-export interface Page {
+export interface WantedPage {
   readonly from: Uint8Array;
   readonly count: number;
 }
@@ -32,7 +32,7 @@ export class PageChoice {
   }
 
   /** The pages to ask for in turn, until a missing key is known. The last one begins with it. */
-  pagesFor(key: Uint8Array): Page[] {
+  pagesFor(key: Uint8Array): WantedPage[] {
     const { kind } = parseKey(key);
     if (kind === KIND.chunk) return [{ from: key, count: LONG_PAGE_RECORDS }];
     if (!isHeadKey(key)) return [pageAt(key)];
@@ -40,7 +40,7 @@ export class PageChoice {
     return [...before, pageAt(key)];
   }
 
-  #namesBefore(key: Uint8Array): Page[] {
+  #namesBefore(key: Uint8Array): WantedPage[] {
     const { volume, ino } = parseKey(key);
     const misses = (this.#nameMisses.get(ino) ?? 0) + 1;
     this.#nameMisses.set(ino, misses);
@@ -50,7 +50,7 @@ export class PageChoice {
   }
 }
 
-function pageAt(from: Uint8Array): Page {
+function pageAt(from: Uint8Array): WantedPage {
   return { from, count: PAGE_RECORDS };
 }
 
