@@ -15,7 +15,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   placement: ['protocol'],
   registry: ['placement', 'protocol'],
   schedule: ['protocol'],
-  chunks: ['durable', 'protocol', 'waiting'],
+  chunks: ['durable', 'protocol', 'waiting', 'wire'],
   'chunk-store': ['durable', 'protocol', 'waiting', 'wire'],
   consensus: ['durable', 'protocol', 'raft', 'rpc', 'wire'],
   client: ['chunks', 'metadata', 'protocol', 'waiting', 'wire'],
