@@ -75,6 +75,7 @@ describe('one truth on every host', () => {
     truncateSync(path, expected.length);
     for (const { mountPath } of cluster.peers)
       expect(readFileSync(join(mountPath, name, 'f')).equals(expected)).toBe(true);
+    rmSync(join(cluster.peer(0).mountPath, name), { recursive: true });
   });
 
   it('keeps what is mounted inside a volume, when another host changes it and when the daemon is killed', async () => {
