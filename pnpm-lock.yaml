@@ -618,12 +618,19 @@ importers:
       '@holdfast/protocol':
         specifier: workspace:*
         version: link:../protocol
+    devDependencies:
+      fast-check:
+        specifier: 'catalog:'
+        version: 4.10.2
 
   packages/wire:
     dependencies:
       '@holdfast/protocol':
         specifier: workspace:*
         version: link:../protocol
+      '@holdfast/waiting':
+        specifier: workspace:*
+        version: link:../waiting
       zod:
         specifier: 'catalog:'
         version: 4.6.7

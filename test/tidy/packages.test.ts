@@ -8,7 +8,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   protocol: [],
   waiting: ['protocol'],
   durable: ['protocol'],
-  wire: ['protocol'],
+  wire: ['protocol', 'waiting'],
   rpc: ['protocol', 'registry', 'wire'],
   raft: ['protocol'],
   metadata: ['protocol'],

@@ -1,5 +1,6 @@
 export { BoundedWait } from './bounded-wait.ts';
 export { Budget, forEachOf, Pace } from './budget.ts';
+export { Deadlines } from './deadlines.ts';
 export { followLeader, type LeaderSearch } from './follow-leader.ts';
 export { pause, withDeadline } from './pause.ts';
 export { Rounds } from './rounds.ts';

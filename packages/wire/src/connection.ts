@@ -9,8 +9,8 @@ import {
   toWireError,
   type WireError,
 } from '@holdfast/protocol';
+import { Deadlines } from '@holdfast/waiting';
 import { RECEIVED_BODIES } from './body-buffers.ts';
-import { Deadlines } from './deadlines.ts';
 import { FRAME, type FrameHead } from './frame.ts';
 import { FrameReader } from './frame-reader.ts';
 import type { PeerIdentity } from './identity.ts';

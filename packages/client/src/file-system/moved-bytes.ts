@@ -3,7 +3,7 @@
  * nobody. So the chunk that this host knows of may be gone.
  */
 import { HoldfastError } from '@holdfast/protocol';
-import { Deadlines } from '@holdfast/wire';
+import { Deadlines } from '@holdfast/waiting';
 
 /** Milliseconds after which a read is tried again though it has not failed: it may wait for a chunk's last replica, which is down. */
 const SLOW_MS = 2_000;

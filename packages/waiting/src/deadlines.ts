@@ -1,4 +1,4 @@
-/** The deadlines of a connection's calls, with one timer for all of them. */
+/** The deadlines of many calls, with one timer for all of them. */
 
 /**
  * Nearly all calls are answered long before their deadline. So the timer is neither set nor cleared for each: it runs until
