@@ -34,14 +34,14 @@ describe('kept extents', () => {
     expect(kept).toEqual([FILE, ...files.slice(-62)]);
   });
 
-  it('take no more than that of one large file', async () => {
+  it('take no more than that of one large file, and no less', async () => {
     const source = { kind: 'zero', allocated: true } as const;
     const extents = Array.from({ length: 512 }, (_, offset) => ({ offset, length: 1, source }));
     const cache = new ExtentCache();
     for (let i = 0; i < 600; i++)
       await cache.fetch(FILE, i * WINDOW_BYTES, async () => ({ size: 2 ** 40, extents }));
-    expect(cache.get(FILE, 0)).toBeUndefined();
-    expect(cache.get(FILE, 599 * WINDOW_BYTES)).toBeDefined();
+    const all = Array.from({ length: 600 }, (_, i) => i);
+    expect(all.filter((i) => cache.get(FILE, i * WINDOW_BYTES))).toEqual(all.slice(-523));
   });
 });
 

@@ -128,7 +128,22 @@ export class ExtentCache {
     file.windows.set(index, { ...window, extents: window.extents.map(ownExtent) });
     file.bytes += more;
     this.#bytes += more;
-    while (this.#bytes > BYTES_MAX) this.#files.pop();
+    this.#makeRoom();
+  }
+
+  /** Window by window: a file that is a little too large would otherwise lose all of them, again and again. */
+  #makeRoom(): void {
+    while (this.#bytes > BYTES_MAX) {
+      const oldest = this.#files.rvalues().next().value as CachedFile;
+      for (const [index, window] of oldest.windows) {
+        if (this.#bytes <= BYTES_MAX) return;
+        const bytes = bytesOf(window);
+        oldest.windows.delete(index);
+        oldest.bytes -= bytes;
+        this.#bytes -= bytes;
+      }
+      this.#files.pop();
+    }
   }
 
   #outdate(key: string): void {

@@ -1,6 +1,6 @@
 import type { InodeNumber, NodeReference, VolumeNumber } from '@holdfast/protocol';
 import { describe, expect, it } from 'vitest';
-import { Readers } from './read-ahead.ts';
+import { Readers, type Stretch } from './read-ahead.ts';
 
 const KIB = 1024;
 const MIB = 1024 * KIB;
@@ -39,6 +39,31 @@ describe('who reads on and on', () => {
     expect(readers.read(FILE, 3 * MIB, KIB)).toBeUndefined();
     expect(readers.read(FILE, 3 * MIB + KIB, KIB)?.from).toBe(3 * MIB + 2 * KIB);
     expect(readers.read(FILE, 9 * MIB, KIB)).toBeUndefined();
+  });
+
+  /** How many reads of 64 KiB, at so many times that, found their bytes not brought ahead. */
+  function missesOf(places: readonly number[]): number {
+    const readers = new Readers();
+    const brought: Stretch[] = [];
+    return places.filter((place) => {
+      const at = place * 64 * KIB;
+      const stretch = readers.read(FILE, at, 64 * KIB);
+      if (stretch !== undefined) brought.push(stretch);
+      return !brought.some(({ from, to }) => from <= at && at < to);
+    }).length;
+  }
+  const IN_A_ROW = Array.from({ length: 1000 }, (_, place) => place);
+
+  it('may be one of eight in a file, but not one of nine', () => {
+    const inTurn = (count: number): number[] =>
+      IN_A_ROW.map((read) => (1 + (read % count)) * 1000 + Math.floor(read / count));
+    expect(missesOf(inTurn(8))).toBe(2 * 8);
+    expect(missesOf(inTurn(9))).toBe(1000);
+  });
+
+  it('may leave out a little, but not much', () => {
+    expect(missesOf(IN_A_ROW.filter((place) => place % 5 < 3))).toBe(1);
+    expect(missesOf(IN_A_ROW.map((place) => place * 7))).toBe(999);
   });
 
   it('gets little at first in the middle of a file', () => {

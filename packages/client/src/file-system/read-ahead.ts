@@ -7,10 +7,14 @@ const AHEAD_BYTES_MIN = 512 * 1024;
 const AHEAD_BYTES_MAX = 8 * 2 ** 20;
 /** For a reader who goes on and on, what is brought ahead ends at a multiple of this. */
 const STEP_BYTES = 2 ** 20;
-/** Files whose last read is remembered; the longest unused is dropped first. */
-const READERS_MAX = 1_024;
+/** A reader may leave out so many reads of what was brought ahead: a database skips the pages that it has. */
+const SKIPPED_READS_MAX = 3;
+/** Files whose last reads are remembered; the longest unused is dropped first. */
+const FILES_MAX = 1_024;
+/** Places of one file at which reading may go on: several threads each read a part, or several programs all of it. */
+const READERS_MAX = 8;
 
-/** Where one file was read last. */
+/** One place at which a file was read. */
 interface Reader {
   /** Where the last read ended. */
   end: number;
@@ -28,22 +32,22 @@ export interface Stretch {
 
 /** Recognizes who reads files from front to back, and tells what to bring into memory before it is asked for. */
 export class Readers {
-  readonly #readers = new LRUCache<string, Reader>({ max: READERS_MAX });
+  /** The readers of each file, the last one first. */
+  readonly #files = new LRUCache<string, Reader[]>({ max: FILES_MAX });
 
   /** Notes a read; answers what is to be brought ahead now, if anything: it may reach behind the end of file. */
   read(node: NodeReference, offset: number, length: number): Stretch | undefined {
     const key = `${node.volume}/${node.ino}`;
     const end = offset + length;
-    const last = this.#readers.get(key);
-    const goesOn = last?.end === offset;
+    const readers = this.#files.get(key) ?? [];
+    const isFirst = readers.length === 0;
+    if (isFirst) this.#files.set(key, readers);
+    const known = takeReader(readers, offset, length);
+    const reader = known ?? { end, ahead: end, span: 0 };
+    if (readers.unshift(reader) > READERS_MAX) readers.pop();
     // Who comes back to the front may only want a header, as databases do again and again.
-    if (!goesOn && (offset !== 0 || last !== undefined)) {
-      this.#readers.set(key, { end, ahead: end, span: 0 });
-      return undefined;
-    }
-    const reader = goesOn ? last : { end, ahead: end, span: 0 };
+    if (known === undefined && !(isFirst && offset === 0)) return undefined;
     reader.end = end;
-    this.#readers.set(key, reader);
     const from = Math.max(reader.ahead, end);
     // In large steps, so that a reader of many small pieces is looked after once in a while only.
     if (from - end > reader.span / 2) return undefined;
@@ -55,4 +59,13 @@ export class Readers {
     reader.ahead = Math.floor((end + reader.span) / step) * step;
     return { from, to: reader.ahead };
   }
+}
+
+/** Takes the reader out of the list who goes on at an offset. */
+function takeReader(readers: Reader[], offset: number, length: number): Reader | undefined {
+  const index = readers.findIndex(
+    ({ end, ahead }) =>
+      offset >= end && offset <= Math.min(ahead, end + SKIPPED_READS_MAX * length),
+  );
+  return index < 0 ? undefined : readers.splice(index, 1)[0];
 }
