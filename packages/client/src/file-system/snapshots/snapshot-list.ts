@@ -19,7 +19,6 @@ import type { Volumes } from '../../volumes.ts';
 import { addressOf } from '../file-data.ts';
 import type { ReadOnlyPlace } from './read-only-place.ts';
 import type { SnapshotNumbers } from './snapshot-numbers.ts';
-import { answerOf } from './snapshot-trees.ts';
 import type { SnapshotViews } from './snapshot-views.ts';
 
 /** Snapshots asked for at once: each of those that are listed is looked at. */
@@ -150,7 +149,8 @@ export class SnapshotList implements ReadOnlyPlace {
     const number = numbers.numberOf({ volume, generation });
     try {
       const view = { view: 'attributes', ino: ROOT_INODE } as const;
-      return answerOf(number, (await views.look(number, view, signal)).attributes);
+      const { attributes } = await views.look(number, view, signal);
+      return { node: rootOf(number), attributes, validMs: 0 };
     } catch (error) {
       if (error instanceof HoldfastError && error.code === 'ESTALE') return undefined;
       throw error;

@@ -14,51 +14,42 @@ import {
 } from '@holdfast/protocol';
 import type { FileData } from '../file-data.ts';
 import type { ReadOnlyPlace } from './read-only-place.ts';
+import type { SnapshotMetadata } from './snapshot-metadata.ts';
 import type { SnapshotNumbers } from './snapshot-numbers.ts';
 import type { SnapshotViews } from './snapshot-views.ts';
 
 /**
- * Milliseconds for which the kernel may cache what it was told of a file in a snapshot. It comes
- * to the file through the snapshot's root, which it is told for no time at all: a name that stands
+ * Milliseconds for which the kernel may cache a directory or link of a snapshot. That makes a minute with the time for
+ * which the mount may. The kernel comes there through the snapshot's root, which it may not cache: so a name that stands
  * for another snapshot now never leads to the old one.
  */
-const VALID_MS = 60_000;
-/**
- * The same for regular files: the kernel reads them from its own pages for as long as it need not ask for their
- * attributes. As long as {@link SnapshotViews.isTrusted}.
- */
-const FILE_VALID_MS = LIMITS.sessionTrustMs;
-
-/** Inodes of which it is remembered that they have no ACL; the first is dropped first. */
-const BARE_MAX = 32_768;
+const VALID_MS = 60_000 - LIMITS.sessionTrustMs;
 
 /** The trees of all snapshots, below their roots. */
 export class SnapshotTrees implements ReadOnlyPlace {
   readonly #views: SnapshotViews;
   readonly #numbers: SnapshotNumbers;
   readonly #data: Pick<FileData, 'read'>;
-  /** Inodes that have no extended attributes: they never will. */
-  readonly #bare = new Set<string>();
+  readonly #metadata: SnapshotMetadata;
 
   constructor(options: {
     readonly views: SnapshotViews;
     readonly numbers: SnapshotNumbers;
+    readonly metadata: SnapshotMetadata;
     /** Contents by the views of snapshots, cached while {@link SnapshotViews.isTrusted}. */
     readonly data: Pick<FileData, 'read'>;
   }) {
     this.#views = options.views;
     this.#numbers = options.numbers;
+    this.#metadata = options.metadata;
     this.#data = options.data;
   }
 
   #answer(volume: VolumeNumber, attributes: Attributes): NodeAnswer {
-    const answer = answerOf(volume, attributes);
-    if (attributes.hasXattrs === undefined) this.#bare.add(keyOf(answer.node));
-    for (const oldest of this.#bare) {
-      if (this.#bare.size <= BARE_MAX) break;
-      this.#bare.delete(oldest);
-    }
-    return answer;
+    const { ino, kind } = attributes;
+    // The kernel reads a regular file from its own pages for as long as it need not ask for the attributes.
+    const validMs = kind === 'file' ? this.#views.trustedMs(volume) : VALID_MS;
+    return { node: { volume, ino }, attributes, validMs: ino === ROOT_INODE ? 0 : validMs };
   }
 
   async lookup(
@@ -66,15 +57,11 @@ export class SnapshotTrees implements ReadOnlyPlace {
     name: string,
     { signal }: RequestContext,
   ): Promise<NodeAnswer> {
-    const view = { view: 'lookup', parent: parent.ino, name } as const;
-    const { attributes } = await this.#views.look(parent.volume, view, signal);
-    return this.#answer(parent.volume, attributes);
+    return this.#answer(parent.volume, await this.#metadata.lookUp(parent, name, signal));
   }
 
   async getAttributes(node: NodeReference, { signal }: RequestContext): Promise<NodeAnswer> {
-    const view = { view: 'attributes', ino: node.ino } as const;
-    const { attributes } = await this.#views.look(node.volume, view, signal);
-    return this.#answer(node.volume, attributes);
+    return this.#answer(node.volume, await this.#metadata.lookAt(node, signal));
   }
 
   async readDirectory(
@@ -83,8 +70,7 @@ export class SnapshotTrees implements ReadOnlyPlace {
     count: number,
     { signal }: RequestContext,
   ): Promise<{ entries: readonly ListedEntry[]; end: boolean }> {
-    const view = { view: 'read-directory', ino: node.ino, after: cookie, count } as const;
-    const { entries, end } = await this.#views.look(node.volume, view, signal);
+    const { entries, end } = await this.#metadata.list(node, { after: cookie, count }, signal);
     const listed = entries.map((entry) => {
       return {
         ...this.#answer(node.volume, entry.attributes),
@@ -100,13 +86,13 @@ export class SnapshotTrees implements ReadOnlyPlace {
       return { volume: this.#numbers.keyOf(node.volume).volume, ino: SNAPSHOTS_INODE };
     }
     const view = { view: 'parent', ino: node.ino } as const;
-    const { parent } = await this.#views.look(node.volume, view, signal);
+    const { parent } = await this.#metadata.detail(node.volume, view, signal);
     return { volume: node.volume, ino: parent };
   }
 
   async readLink(node: NodeReference, { signal }: RequestContext): Promise<string> {
     const view = { view: 'read-link', ino: node.ino } as const;
-    return (await this.#views.look(node.volume, view, signal)).target;
+    return (await this.#metadata.detail(node.volume, view, signal)).target;
   }
 
   async confirm(node: NodeReference, { signal }: RequestContext): Promise<void> {
@@ -131,7 +117,7 @@ export class SnapshotTrees implements ReadOnlyPlace {
     { signal }: RequestContext,
   ): Promise<number> {
     const view = { view: 'seek', ino: node.ino, offset, whence } as const;
-    return (await this.#views.look(node.volume, view, signal)).offset;
+    return (await this.#metadata.detail(node.volume, view, signal)).offset;
   }
 
   async getXattr(
@@ -141,18 +127,19 @@ export class SnapshotTrees implements ReadOnlyPlace {
   ): Promise<Uint8Array> {
     if (this.#isBare(node)) throw new HoldfastError('ENODATA');
     const view = { view: 'xattr', ino: node.ino, name } as const;
-    return (await this.#views.look(node.volume, view, signal)).value;
+    return (await this.#metadata.detail(node.volume, view, signal)).value;
   }
 
   async listXattrs(node: NodeReference, { signal }: RequestContext): Promise<readonly string[]> {
     if (this.#isBare(node)) return [];
     const view = { view: 'xattr-names', ino: node.ino } as const;
-    return (await this.#views.look(node.volume, view, signal)).names;
+    return (await this.#metadata.detail(node.volume, view, signal)).names;
   }
 
   /** Whether it is known to have no extended attributes: the kernel asks for those of whatever it judges. */
   #isBare(node: NodeReference): boolean {
-    return this.#bare.has(keyOf(node)) && this.#views.isTrusted(node.volume);
+    const known = this.#metadata.known(node);
+    return known !== undefined && known.hasXattrs !== true;
   }
 
   /** What the volume used at the snapshot, all of it taken. */
@@ -165,15 +152,4 @@ export class SnapshotTrees implements ReadOnlyPlace {
       freeInodes: 0,
     };
   }
-}
-
-function keyOf({ volume, ino }: NodeReference): string {
-  return `${volume}/${ino}`;
-}
-
-/** An inode of a snapshot, by the snapshot's number. */
-export function answerOf(volume: VolumeNumber, attributes: Attributes): NodeAnswer {
-  const { ino, kind } = attributes;
-  const validMs = kind === 'file' ? FILE_VALID_MS : VALID_MS;
-  return { node: { volume, ino }, attributes, validMs: ino === ROOT_INODE ? 0 : validMs };
 }

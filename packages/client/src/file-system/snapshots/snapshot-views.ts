@@ -80,8 +80,13 @@ export class SnapshotViews implements Pick<Session, 'view'> {
 
   /** Whether a snapshot was there a moment ago. */
   isTrusted(number: VolumeNumber): boolean {
-    const seenAtMs = this.#seenAtMs.get(number);
-    return seenAtMs !== undefined && this.#options.nowMs() - seenAtMs < TRUST_MS;
+    return this.trustedMs(number) > 0;
+  }
+
+  /** Milliseconds for which {@link isTrusted} will stay true; 0 when it is not. */
+  trustedMs(number: VolumeNumber): number {
+    const seenAtMs = this.#seenAtMs.get(number) ?? -Infinity;
+    return Math.max(0, Math.floor(seenAtMs + TRUST_MS - this.#options.nowMs()));
   }
 
   /** Resolves when a snapshot is there. ESTALE when it was removed. */

@@ -315,6 +315,7 @@ describe('.snapshots of a volume', () => {
     world.session.notice({ shard: 1 as ShardId, session, notice: { notice: 'expired' } });
     world.say({ op: 'destroy-volume', force: true });
     const isGone = expect.objectContaining({ code: 'ESTALE' });
+    await expect(fileSystem.getAttributes(root, CONTEXT)).rejects.toEqual(isGone);
     await expect(fileSystem.getAttributes(file, CONTEXT)).rejects.toEqual(isGone);
     await expect(world.read(file)).rejects.toEqual(isGone);
     await expect(fileSystem.lookup(root, 'f', CONTEXT)).rejects.toBeInstanceOf(HoldfastError);

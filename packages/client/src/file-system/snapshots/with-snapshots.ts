@@ -1,10 +1,11 @@
 /** Puts together the file system that shows `.snapshots` in each volume. */
-import type { FileSystem, NodeReference } from '@holdfast/protocol';
+import type { FileSystem } from '@holdfast/protocol';
 import type { Session } from '../../session/session.ts';
 import type { Volumes } from '../../volumes.ts';
 import { FileData, type FileDataOptions } from '../file-data.ts';
 import { BrowsableFileSystem } from './browsable-file-system.ts';
 import { SnapshotList } from './snapshot-list.ts';
+import { SnapshotMetadata } from './snapshot-metadata.ts';
 import type { SnapshotNumbers } from './snapshot-numbers.ts';
 import { SnapshotTrees } from './snapshot-trees.ts';
 import { SnapshotViews } from './snapshot-views.ts';
@@ -24,11 +25,17 @@ export interface WithSnapshotsOptions extends Pick<FileDataOptions, 'sink' | 'so
 export function withSnapshots(options: WithSnapshotsOptions): FileSystem {
   const { live, session, volumes, numbers, sink, source, nowMs } = options;
   const views = new SnapshotViews({ session, volumes, numbers, nowMs });
-  const isCached = ({ volume }: NodeReference): boolean => views.isTrusted(volume);
-  const data = new FileData({ session: views, sink, source, isCached });
+  const metadata = new SnapshotMetadata(views);
+  const data = new FileData({
+    session: views,
+    sink,
+    source,
+    isCached: ({ volume }) => views.isTrusted(volume),
+    cachedAttributes: (node) => metadata.known(node),
+  });
   return new BrowsableFileSystem({
     live,
     list: new SnapshotList({ session, volumes, numbers, views, live }),
-    trees: new SnapshotTrees({ views, numbers, data }),
+    trees: new SnapshotTrees({ views, numbers, metadata, data }),
   });
 }
