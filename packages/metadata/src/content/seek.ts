@@ -10,6 +10,9 @@ import { REGION_BYTES } from './content-editor.ts';
 import { alivePieces } from './content-reader.ts';
 import type { Piece } from './pieces.ts';
 
+/** Regions in a row that are read without a pause: a file of 1 TiB has a million. */
+const REGIONS_AT_ONCE = 256;
+
 type Seek = Extract<View, { view: 'seek' }>;
 
 /**
@@ -32,8 +35,11 @@ export async function seek(
     const base = index * REGION_BYTES;
     const found = whence === 'data' ? dataFrom(pieces, at - base) : holeFrom(pieces, at - base);
     if (found < REGION_BYTES) return endedAt(base + found, size, whence);
-    const next = base + REGION_BYTES;
-    at = whence === 'data' ? await nextRegionAt(state, context, record.content, index + 1) : next;
+    at = base + REGION_BYTES;
+    if (pieces.length > 0 && (index + 1) % REGIONS_AT_ONCE !== 0) continue;
+    // A scan skips a gap in one step. It also lets the process do other work meanwhile.
+    const next = await nextRegionAt(state, context, record.content, index + 1);
+    if (whence === 'data') at = next;
   }
   return endedAt(size, size, whence);
 }
