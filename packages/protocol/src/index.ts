@@ -11,7 +11,7 @@ export * from './file-system.ts';
 export { parseHostPort } from './host-port.ts';
 export * from './ids.ts';
 export * from './job-runs.ts';
-export { LIMITS } from './limits.ts';
+export { LIMITS, storableTime } from './limits.ts';
 export type { LockRequest } from './lock-request.ts';
 export * from './operations.ts';
 export { ownBytes } from './own-bytes.ts';

@@ -105,3 +105,10 @@ export const LIMITS = {
   /** Voters of one shard. */
   votersMax: 5,
 } as const;
+
+/** The nearest time, in nanoseconds since 1970, that 64 bits hold: 1677 to 2262. Local file systems cut times to their range too. */
+export function storableTime(ns: bigint): bigint {
+  const [least, most] = [-(2n ** 63n), 2n ** 63n - 1n];
+  if (ns < least) return least;
+  return ns > most ? most : ns;
+}

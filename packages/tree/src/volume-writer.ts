@@ -7,6 +7,7 @@ import {
   type NodeAnswer,
   type NodeReference,
   type RequestContext,
+  storableTime,
 } from '@holdfast/protocol';
 import type { AttributeProblem, SinkEntry } from './sink.ts';
 
@@ -24,13 +25,6 @@ const ATTRIBUTE_REFUSALS: ReadonlySet<string> = new Set([
 /** Whether what was made just now took over no ACL of its directory. */
 export function isBare({ acls = 0 }: Attributes): boolean {
   return acls === 0;
-}
-
-/** Nanoseconds that 64 bits hold: 1677 to 2262. */
-function withinRange(ns: bigint): bigint {
-  const [least, most] = [-(2n ** 63n), 2n ** 63n - 1n];
-  if (ns < least) return least;
-  return ns > most ? most : ns;
 }
 
 /** The file system as one writer sees it, as root. */
@@ -90,7 +84,7 @@ export class VolumeWriter {
       }
     }
     const { mode, uid, gid } = entry;
-    const [atime, mtime] = [withinRange(entry.atimeNs), withinRange(entry.mtimeNs)];
+    const [atime, mtime] = [storableTime(entry.atimeNs), storableTime(entry.mtimeNs)];
     if (atime !== entry.atimeNs || mtime !== entry.mtimeNs)
       this.problem(
         entry.name,

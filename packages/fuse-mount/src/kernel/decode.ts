@@ -1,6 +1,6 @@
 /** Decodes the kernel's requests. Layouts: fuse.h, `fuse_*_in`. */
 
-import { HoldfastError, type LockRequest, type TimeStamp } from '@holdfast/protocol';
+import { HoldfastError, type LockRequest, storableTime, type TimeStamp } from '@holdfast/protocol';
 import { OPCODE, REQUEST_HEADER_BYTES } from './abi.ts';
 import {
   FSYNC_DATA_ONLY,
@@ -197,7 +197,7 @@ function decodeSetattr(reader: RequestReader): SetAttributesRequest {
 }
 
 function timeStamp(isNow: boolean, seconds: bigint, nanoseconds: number): TimeStamp {
-  return isNow ? 'now' : seconds * NANOSECONDS + BigInt(nanoseconds);
+  return isNow ? 'now' : storableTime(seconds * NANOSECONDS + BigInt(nanoseconds));
 }
 
 function decodeMknod(reader: RequestReader): RequestBody {
