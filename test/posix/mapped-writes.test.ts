@@ -5,7 +5,7 @@ import {
   type NodeReference,
   type RequestContext,
 } from '@holdfast/protocol';
-import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { Mounted } from './support/mounted.ts';
 import { Probe } from './support/probe.ts';
 
@@ -70,6 +70,17 @@ describe('what is stored through a mapping', () => {
     expect(Buffer.from(await probe.call('mapped', map, 101)).toString()).toBe(both);
     await probe.call('msync', map);
     expect((await content()).slice(0, 101)).toBe(both);
+  });
+
+  it('is written back from more places than one change may name', async () => {
+    onTestFinished(() => void vi.restoreAllMocks());
+    vi.spyOn(mounted.fileSystem, 'isCached').mockReturnValue(false);
+    const scattered = Buffer.alloc(64 * PAGE, `s${'a'.repeat(31)}`);
+    await probe.call('write', fd, Buffer.alloc(scattered.length, 'a'), 0);
+    const writeBack = vi.spyOn(mounted.fileSystem, 'writeBack');
+    await probe.call('mmapWrite', fd, scattered.length, scattered);
+    expect(await content()).toBe(scattered.toString());
+    for (const [, pieces] of writeBack.mock.calls) expect(pieces.length).toBeLessThanOrEqual(1_024);
   });
 
   it('leaves an append alone, wherever it landed', async () => {

@@ -1,4 +1,3 @@
-import { LIMITS } from '@holdfast/protocol';
 import { describe, expect, it } from 'vitest';
 import { PageOriginals } from './page-originals.ts';
 
@@ -54,11 +53,11 @@ describe('originals of mapped pages', () => {
     expect(originals.bytes).toBe(PAGE);
   });
 
-  it('name no more places than one command may', () => {
+  it('name each place, however many there are', () => {
     const originals = new PageOriginals();
     const many = Buffer.alloc(256 * PAGE);
     originals.keep(0, [many]);
     const apart = Array.from({ length: many.length / 20 }, (_, index) => index * 20);
-    expect(shown(originals, changed(many, apart)).length).toBeLessThan(LIMITS.writeExtentsMax);
+    expect(shown(originals, changed(many, apart))).toHaveLength(apart.length);
   });
 });

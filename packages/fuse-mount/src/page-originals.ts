@@ -1,5 +1,5 @@
 /** Remembers pages as the kernel got them, so that only changed bytes are written back. */
-import { LIMITS, type PlacedBytes } from '@holdfast/protocol';
+import type { PlacedBytes } from '@holdfast/protocol';
 
 /** The smallest page of any processor; others are multiples of it. */
 const PAGE_BYTES = 4096;
@@ -66,30 +66,25 @@ export class PageOriginals {
   }
 
   #changes({ offset, bytes }: PlacedBytes): readonly Change[] {
-    for (let gap = GAP_BYTES; ; gap *= 4) {
-      const changes: Change[] = [];
-      for (let at = 0; at < bytes.length; at += PAGE_BYTES) {
-        const page = bytes.subarray(at, at + PAGE_BYTES);
-        addChanges(changes, { at, page, original: this.#pages.get(offset + at)?.bytes, gap });
-      }
-      if (changes.length <= LIMITS.writeExtentsMax / 2) return changes;
+    const changes: Change[] = [];
+    for (let at = 0; at < bytes.length; at += PAGE_BYTES) {
+      const page = bytes.subarray(at, at + PAGE_BYTES);
+      addChanges(changes, at, page, this.#pages.get(offset + at)?.bytes);
     }
+    return changes;
   }
 }
 
 /** Adds where a page differs from its original, all of it when there is none. */
 function addChanges(
   changes: Change[],
-  {
-    at,
-    page,
-    original,
-    gap,
-  }: { at: number; page: Uint8Array; original: Uint8Array | undefined; gap: number },
+  at: number,
+  page: Uint8Array,
+  original: Uint8Array | undefined,
 ): void {
   const add = (start: number, end: number): void => {
     const last = changes.at(-1);
-    if (last !== undefined && start - last.end < gap) last.end = end;
+    if (last !== undefined && start - last.end < GAP_BYTES) last.end = end;
     else changes.push({ start, end });
   };
   if (original === undefined) {
