@@ -71,7 +71,9 @@ describe('Admission', () => {
     const pageIn = admit('read', 1, 0, { isForCache: true });
     const writeBack = admit('write', 1, 4096, { writeFlags: WRITE_FLAG.fromCache });
     const writeThrough = admit('write', 1, 4096, { writeFlags: WRITE_FLAG.killPrivileges });
-    expect(started.slice(changesMax)).toEqual([pageIn, writeBack, writeThrough]);
+    const truncate = admit('setattr', 1, 0, { size: 0 });
+    admit('setattr', 1, 0, { mtime: 'now' });
+    expect(started.slice(changesMax)).toEqual([pageIn, writeBack, writeThrough, truncate]);
   });
 
   it('is full by number or by bytes, and has room again at half', () => {

@@ -158,6 +158,8 @@ function laneNumber(admitted: Admitted): number {
 
 /** Whether the kernel may have locked pages for a request: it fills them, writes them back, or writes through them. */
 function isForPageCache({ body }: Pick<Admitted, 'body'>): boolean {
+  // The kernel holds a file's write-backs up while its size is being set.
+  if (body.op === 'setattr') return body.size !== undefined;
   if (body.op === 'read') return body.isForCache;
   return body.op === 'write' && (body.writeFlags & WRITE_FLAG.lockOwner) === 0;
 }

@@ -91,6 +91,11 @@ export class Dispatcher implements ChannelListener {
     this.#onEnd = options.onEnd;
   }
 
+  /** The requests that have been read and not yet answered. */
+  get inFlight(): Iterable<PendingRequest> {
+    return this.#inFlight.values();
+  }
+
   /** Whether a request has been read and not yet answered. */
   isInFlight(requestId: number): boolean {
     return this.#inFlight.has(requestId);
@@ -193,7 +198,12 @@ export class Dispatcher implements ChannelListener {
     this.#onRead(header, this.#oldestInFlight() ?? header.requestId);
     if (isLockWait(body)) this.#startLockWait(request, body);
     else this.#admission.admit({ request, body });
-    if (this.#admission.isFull) this.#channel.pause();
+    if (this.#admission.isFull && !this.#channel.isNotifying) this.#channel.pause();
+  }
+
+  /** Reading goes on however full the queue is: the running requests may all wait for the notification, and that for one more. */
+  onNotifying(): void {
+    if (this.#onIdle === undefined) this.#channel.resume();
   }
 
   /** Ids come in growing order, and a Map keeps it. */

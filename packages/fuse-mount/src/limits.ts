@@ -6,7 +6,7 @@ export const MOUNT_LIMITS = {
   changesMax: 96,
   /** Write-backs of mapped pages for which there is always room beyond changesMax: changes may wait for them. */
   writeBacksMin: 16,
-  /** Requests read and waiting for their turn; then reading stops, and they wait in the kernel. */
+  /** Requests read and waiting for their turn; then reading stops, and they wait in the kernel. See Dispatcher.onNotifying. */
   queuedMax: 1024,
   /** Bytes of their payload. */
   queuedBytesMax: 64 * 1024 * 1024,

@@ -37,6 +37,8 @@ const ACCESSES_MS_MAX = LIMITS.sessionLeaseMs + 2_000;
 const FAILURES_EVERY_MS = 10_000;
 /** Milliseconds in which changes of void files are gathered. */
 const VOID_PAUSE_MS = 100;
+/** Milliseconds after which the port for metrics is tried again. */
+const PORT_AGAIN_MS = 2_000;
 
 const log = pino({ name: 'holdfast-mount' }, pino.destination({ dest: 2, sync: true }));
 
@@ -106,6 +108,7 @@ async function run(options: DaemonOptions): Promise<number> {
     wishes: { clusterLocks: true },
     observer: new LoggingObserver(metrics, log, () => voidVolumes.changed()),
   });
+  neverHangAtExit(server);
   if (fences !== undefined) fenceLostVolumes(fences, server, client);
   if (options.volumesPath !== undefined) showForContainers(options.volumesPath, options);
   const voidVolumes = new VoidVolumes(server, client, options);
@@ -113,12 +116,39 @@ async function run(options: DaemonOptions): Promise<number> {
   // Programs use the mount: it does not end for want of a port that somebody took while it restarted.
   const failed = (error: Error): void =>
     log.error({ event: 'metrics.failed', error: error.message });
-  if (options.metrics !== undefined) await metrics.serve(options.metrics).catch(failed);
+  if (options.metrics !== undefined) await serveAtPort(metrics, options.metrics, failed);
   await serveMetrics(stateDirectory, metrics).catch(failed);
   log.info({ event: 'mount.served', mountpoint: options.mountpoint, openFiles: server.openFiles });
   const status = await end(server, client);
   if (status === 0) noteSent(stateDirectory);
   return status;
+}
+
+/**
+ * Node.js waits for its threads at exit, and a notification may be waiting for the next daemon. The keeper starts that one
+ * when this one is killed, whether all threads have ended or not.
+ */
+function neverHangAtExit(server: MountServer): void {
+  // Node.js would print it only after the 'exit' event.
+  process.on('uncaughtExceptionMonitor', (error) =>
+    log.fatal({ event: 'mount.failed', ...describe({ error }) }),
+  );
+  process.on('exit', (status) => {
+    const isFollowed = ![0, EXIT_UNSENT, EXIT_USELESS].includes(status);
+    if (isFollowed && server.isNotifying) process.kill(process.pid, 'SIGKILL');
+  });
+}
+
+/** A killed daemon keeps the port until its last thread has ended, which may be after the start of this one. */
+async function serveAtPort(
+  metrics: MountMetrics,
+  address: NonNullable<DaemonOptions['metrics']>,
+  failed: (error: Error) => void,
+): Promise<void> {
+  await metrics.serve(address).catch((error: Error) => {
+    failed(error);
+    setTimeout(() => void serveAtPort(metrics, address, () => {}), PORT_AGAIN_MS).unref();
+  });
 }
 
 function noteSent(stateDirectory: string): void {
@@ -150,6 +180,7 @@ async function end(server: MountServer, client: ClusterClient): Promise<number> 
   // The last hosts of a cluster that is being stopped have nobody to tell.
   await step('access times', ACCESSES_MS_MAX, () => whileQuorum(client, client.tellAccesses()));
   await step('close', CLOSE_MS_MAX, () => whileQuorum(client, client.close()));
+  if (outcome === 'cut-off') await server.cutOff();
   return isSent ? 0 : EXIT_UNSENT;
 }
 

@@ -1,9 +1,11 @@
 /** Serves one mount: puts together device, dispatcher, handlers and the caches around them. */
 
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { type FileSystem, HoldfastError, type VolumeNumber } from '@holdfast/protocol';
 import { Channel, type Reply } from './device/channel.ts';
 import type { watch } from './device/readiness.ts';
+import { refuseAll } from './device/refuse-all.ts';
 import { runnableTicksOf } from './device/thread-state.ts';
 import { Dispatcher, type MountObserver } from './dispatcher.ts';
 import { EndedLocks } from './ended-locks.ts';
@@ -34,6 +36,8 @@ import { PendingRequest } from './pending-request.ts';
 import { loadInit, type SavedInit, STATE_FILE, saveInit, Watermark } from './restart.ts';
 import { WriteOrder } from './write-order.ts';
 
+const NOTIFYING_POLL_MS = 10;
+
 /** Options of {@link MountServer.start}. */
 export interface MountServerOptions {
   /** /dev/fuse, mounted; stays open when the server ends. */
@@ -61,6 +65,7 @@ export class MountServer {
    * another try with the same connection is useless for ENOTSUP and right for all else.
    */
   readonly ended: Promise<void>;
+  readonly #ending = Promise.withResolvers<void>();
   readonly #options: MountServerOptions;
   readonly #channel: Channel;
   readonly #dispatcher: Dispatcher;
@@ -108,8 +113,7 @@ export class MountServer {
     this.#writeOrder = new WriteOrder({
       dropPages: (node, range) => this.#mappedPages.drop(node, range),
     });
-    const ending = Promise.withResolvers<void>();
-    this.ended = ending.promise;
+    this.ended = this.#ending.promise;
     this.#dispatcher = new Dispatcher({
       channel: this.#channel,
       state: () => this.#requireState(),
@@ -124,8 +128,8 @@ export class MountServer {
       onAnswered: (id) => options.fileSystem.answered(id),
       onEnd: (error) => {
         this.#closeFiles();
-        if (error === undefined) ending.resolve();
-        else ending.reject(error);
+        if (error === undefined) this.#ending.resolve();
+        else this.#ending.reject(error);
       },
     });
     options.fileSystem.onInvalidate(async (what) => {
@@ -150,6 +154,17 @@ export class MountServer {
     await this.#dispatcher.settle(MOUNT_LIMITS.stopWaitMs);
     this.#channel.close();
     this.#closeFiles();
+  }
+
+  /** See {@link Channel.isNotifying}. */
+  get isNotifying(): boolean {
+    return this.#channel.isNotifying;
+  }
+
+  /** After {@link stop}, when no daemon will follow: programs get ENOTCONN. Resolves when this process is able to end. */
+  async cutOff(): Promise<void> {
+    refuseAll(this.#options.descriptor, this.#dispatcher.inFlight, this.#ending.resolve);
+    while (this.isNotifying) await sleep(NOTIFYING_POLL_MS);
   }
 
   /** Number of files that the kernel holds open. */

@@ -27,6 +27,8 @@ type RequestId = Pick<RequestHeader, 'requestId' | 'isResent'>;
 export interface ChannelListener {
   /** One request; the bytes are the channel's and change after the call. Must not throw. */
   onRequest(bytes: Buffer): void;
+  /** A notification is sent that may have to wait for requests which were not read yet. */
+  onNotifying?(): void;
   /** The connection has ended: without error because of an unmount, else by a failure of the device. */
   onEnd(error: HoldfastError | undefined): void;
 }
@@ -51,6 +53,7 @@ export class Channel {
   #listener: ChannelListener | undefined;
   #isPaused = false;
   #isEnded = false;
+  #notifying = 0;
   /** Told when a read finds nothing. */
   #waitingForEnd: (() => void)[] = [];
 
@@ -141,12 +144,24 @@ export class Channel {
    * notice (ENOENT), and a connection that ended has no caches.
    */
   notify(message: Buffer): Promise<void> {
-    return this.#pool.send(message);
+    return this.#counted(this.#pool.send(message));
   }
 
   /** As {@link notify}, for any number of notifications. */
   notifyAll(messages: readonly Buffer[]): Promise<void> {
-    return this.#many.send(messages);
+    return this.#counted(this.#many.send(messages));
+  }
+
+  /** Whether a notification is under way. Its thread cannot end, not even by SIGKILL, before the kernel has done it. */
+  get isNotifying(): boolean {
+    return this.#notifying > 0;
+  }
+
+  async #counted(sending: Promise<void>): Promise<void> {
+    this.#notifying += 1;
+    this.#listener?.onNotifying?.();
+    await sending;
+    this.#notifying -= 1;
   }
 
   async #isSentByThread(messages: readonly Buffer[]): Promise<boolean> {

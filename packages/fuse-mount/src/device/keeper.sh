@@ -5,8 +5,9 @@
 #
 #   keeper.sh [--volumes PATH] MOUNTPOINT STATE_DIRECTORY COMMAND [ARGUMENT ...]
 #   keeper.sh [--volumes PATH] MOUNTPOINT STATE_DIRECTORY --unmount
+#   keeper.sh --watch DAEMON_PID
 #
-# The second form only unmounts, as at TERM, for a daemon whose keeper was killed.
+# The second form only unmounts, as at TERM, for a daemon whose keeper was killed. The keeper itself runs the third.
 # PATH is where the daemon shows the same file system to containers (see volumes-mount.ts).
 # COMMAND is the mount daemon; it finds /dev/fuse as descriptor 3. Its exit status means:
 #   0   the file system was unmounted: the keeper ends too
@@ -19,6 +20,32 @@
 # Files in STATE_DIRECTORY: keeper.pid, daemon.pid, restarts, and what the daemon leaves to its successor.
 # Where that lies on a disk, the link 'memory' leads the daemon to a tmpfs: its descriptor 4.
 set -u
+
+# Sets $parent and $flags of a process, see proc_pid_stat(5); fails when it is gone.
+look_at() {
+  read -r fields 2>/dev/null <"/proc/$1/stat" || return 1
+  set -- ${fields##*) }
+  parent=$2
+  flags=$7
+}
+
+# Whether a signal has ended the main thread of a process (PF_SIGNALED), and the process is still there.
+is_killed() {
+  look_at "$1" && [ $((flags & 1024)) -ne 0 ]
+}
+
+# A thread that has the kernel drop pages or names may be waiting for a request, and no signal ends that wait. So a killed
+# daemon may stay until its successor has answered. 'wait' tells nothing of that: this looks each second, and wakes the keeper.
+if [ "${1-}" = --watch ]; then
+  trap 'kill "${!-}"; wait; exit 0' TERM
+  trap '' HUP USR2
+  while look_at "$2" && [ "$parent" = "$PPID" ]; do
+    if is_killed "$2"; then kill -URG "$PPID"; fi
+    sleep 1 &
+    wait
+  done
+  exit 0
+fi
 
 volumes=
 if [ "${1-}" = --volumes ]; then
@@ -78,7 +105,9 @@ replace_dead_mount() {
     fi
   done
   say "unmounting what a killed keeper left at $mountpoint"
-  umount -l "$mountpoint" || exit 78
+  # A daemon that cannot end keeps the connection alive: -f ends both, also when the mount is busy and stays.
+  if [ -n "$owner" ] && is_killed "$owner"; then umount -f -c "$mountpoint" 2>/dev/null; fi
+  ! is_mounted || umount -l "$mountpoint" || exit 78
 }
 
 # A daemon outlives its mount while files are open or changes unsent. It needs its state until then.
@@ -145,6 +174,12 @@ start_daemon() {
   "$@" &
   daemon=$!
   echo "$daemon" >"$state/daemon.pid"
+  /bin/sh "$0" --watch "$daemon" >/dev/null 2>&1 3>&- 4>&- &
+  watcher=$!
+}
+
+end_watcher() {
+  if look_at "$watcher" && [ "$parent" = $$ ]; then kill "$watcher" 2>/dev/null; fi
 }
 
 # Waits for the daemon to end; a trapped signal only interrupts the wait.
@@ -153,6 +188,10 @@ wait_daemon() {
     wait "$daemon"
     status=$?
     kill -0 "$daemon" 2>/dev/null || break
+    if is_killed "$daemon"; then
+      status=137
+      return
+    fi
   done
   # The status is that of the signal when the daemon ended during its trap. 127: it has been asked for before.
   wait "$daemon" 2>/dev/null
@@ -236,6 +275,7 @@ if [ "${HOLDFAST_SUPERVISOR-}" = "$PPID" ]; then
 fi
 trap on_usr2 USR2
 trap on_hup HUP
+trap : URG
 mount_device
 echo $$ >"$state/keeper.pid"
 
@@ -247,6 +287,7 @@ while :; do
   else
     start_daemon "$@"
     wait_daemon
+    end_watcher
   fi
   if [ "$status" -ne 0 ] && [ -n "$stopping" ] && ! is_mounted; then
     # No successor will send what it had left. One that never served anybody had nothing.
