@@ -49,8 +49,8 @@ otherwise). The same page has the process's own metrics (\`process_*\`, \`nodejs
 ${section(peerMetricFacts())}
 ## Of a mount
 
-At \`/metrics\` of the address given to \`holdfast mount --metrics HOST:PORT\`. Without it,
-\`holdfast stats\` shows most of them.
+At \`/metrics\` of the address given to \`holdfast mount --metrics HOST:PORT\`, or to
+\`holdfast run --mount-metrics\` (\`HOLDFAST_MOUNT_METRICS\`). Without it, \`holdfast stats\` shows most of them.
 
 ${section(mount)}
 ## Of the volume driver

@@ -75,7 +75,7 @@ describe('holdfast stats', () => {
     const writing = (async () => {
       while (!stop.signal.aborted) await writeFile(join(volume, 'written'), 'x'.repeat(10_000));
     })();
-    const args = ['--json', 'stats', cluster.peer(0).mountPath, '--once'];
+    const args = ['--json', 'stats', volume, '--once'];
     await until('writes to a volume that is held', async () => {
       const { stdout } = await holdfast(args);
       const activity = activityIn(stdout);
@@ -84,6 +84,11 @@ describe('holdfast stats', () => {
     });
     stop.abort();
     await writing;
+  });
+
+  it('does not pass this host off as another', async () => {
+    const { stderr } = await holdfast(['stats', '--once', '--host', '127.0.0.1:1']);
+    expect(stderr).toContain('stats shows only this host');
   });
 
   it('goes on when the mount daemon is killed', async () => {

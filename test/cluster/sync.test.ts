@@ -99,7 +99,7 @@ function inVolume(...names: string[]): string {
 }
 
 /** Starts 'holdfast run' on a host, in a mount namespace of its own; resolves when it has mounted. */
-async function startRun() {
+async function startRun(...options: readonly string[]) {
   const peer = cluster.peer(2);
   await peer.stopNode();
   // In memory: this machine is not to remember the peer, nor to keep an immutable mountpoint.
@@ -108,7 +108,7 @@ async function startRun() {
   const script = `umount -a -c -l -t fuse.holdfast || true; ${inMemory}; exec "$@"`;
   const host = ['-m', 'sh', '-ec', script, peer.mountPath, LAUNCHER, '--data', peer.dataDirectory];
   const mountPath = join(peer.mountPath, 'cluster');
-  const parts = ['--no-driver', '--no-backups', '--mount-path', mountPath];
+  const parts = ['--no-driver', '--no-backups', '--mount-path', mountPath, ...options];
   const run = spawn('unshare', [...host, 'run', ...parts], { stdio: 'ignore' });
   const stopped = once(run, 'exit');
   onTestFinished(async () => {
@@ -176,7 +176,13 @@ describe('the end of a mount', () => {
   });
 
   it("does so for a container too, when 'holdfast run' is stopped", async () => {
-    const { run, mountPath } = await startRun();
+    // Another address of the loopback, so that the port is free.
+    const metrics = `127.0.0.2:${cluster.peer(2).port + 4}`;
+    const { run, mountPath } = await startRun('--mount-metrics', metrics);
+    await until("the mount's metrics", async () => {
+      const response = await fetch(`http://${metrics}/metrics`).catch(() => undefined);
+      return (await response?.text())?.includes('holdfast_mount_request_seconds') === true;
+    });
     const container = ['-t', String(run.pid), '-m', 'unshare', '-m', 'sh', '-c', WRITE];
     const writer = new Acknowledger('nsenter', [...container, join(mountPath, 'bound', 'log')]);
     expect(await bytesOver(writer, 'bound', () => run.kill('SIGTERM'))).toBeOneOf([0, 1]);

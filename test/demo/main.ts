@@ -114,6 +114,7 @@ try {
     say(
       `and: bin/holdfast --data ${cluster.peer(0).dataDirectory} status   (Ctrl-C ends it and cleans up)`,
     );
+    say(`metrics: curl 127.0.0.1:${cluster.peer(0).port + 4}/metrics`);
     for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => void stop(0));
   }
 } catch (error) {

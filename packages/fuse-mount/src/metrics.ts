@@ -78,7 +78,7 @@ export class MountMetrics implements MountObserver {
     );
     gauge(
       'holdfast_mount_unsent_changes',
-      'Changes that programs were told of and the cluster was not yet.',
+      'Changes that the shard has not got yet; synced ones among them are safe in intent logs.',
       () => facts().unsentChanges,
     );
     gauge(

@@ -23,7 +23,7 @@ const PART_MS_MAX = 2_500;
 const FILE_BYTES_MIN = 2 ** 20;
 
 const ABOUT = `
-Each part ends after ${PART_MS_MAX / 1_000} s, unless --size or --files says how much it has to do: all takes some 20 s.
+Each part ends after ${PART_MS_MAX / 1_000} s, unless --size or --files says how much it has to do: all takes up to 20 s or so.
 "cold" is what the kernel of this host does not have in memory, "warm" what it has. "p50" is what half
 of the calls took at most, and "p99" 99 of 100.
 
@@ -76,6 +76,7 @@ export function addBench(program: Command): void {
           rows.push(...rowsOf(await workload(scratch, { ...plan, partMsMax })));
         }
       } finally {
+        output.progress(`removing ${scratch} …`);
         removeScratchDirectory(scratch);
       }
       output.result({ directory: resolve(directory), figures: rows }, () => benchLines(rows));

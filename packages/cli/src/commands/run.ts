@@ -14,6 +14,7 @@ import { type Part, Supervisor } from '@holdfast/host/supervisor';
 import { HoldfastError } from '@holdfast/protocol';
 import { type Command, Option } from 'commander';
 import { contextOf } from '../context.ts';
+import { checkListen, parseListen } from '../listen-address.ts';
 import { parseUsers } from '../mount-users.ts';
 import { HOST_NOTE_FLAG } from './node.ts';
 
@@ -23,6 +24,7 @@ interface RunOptions {
   readonly driver: boolean;
   readonly backups: boolean;
   readonly mountPath: string;
+  readonly mountMetrics?: string;
   readonly users: string;
 }
 
@@ -41,6 +43,11 @@ export function addRun(program: Command): void {
     .option('--no-driver', 'do not start the Docker volume driver')
     .option('--no-backups', 'make no scheduled backups on this host; other hosts make them')
     .option('--mount-path <path>', 'where the volumes are mounted', '/mnt/cluster')
+    .addOption(
+      new Option('--mount-metrics <host:port>', "serve the mount's own metrics there")
+        .env('HOLDFAST_MOUNT_METRICS')
+        .argParser(parseListen),
+    )
     .addOption(
       new Option(
         '--users <who>',
@@ -61,6 +68,8 @@ export function addRun(program: Command): void {
         if (process.getuid?.() !== 0)
           throw new HoldfastError('EPERM', 'mounting needs root; run it with sudo, or --no-mount');
         prepareMountTarget(canonicalPath(options.mountPath), context.dataDirectory);
+        if (options.mountMetrics !== undefined)
+          await checkListen('--mount-metrics', options.mountMetrics);
       }
       await runHost(context.dataDirectory, command, options);
     });
@@ -147,7 +156,8 @@ function refuseSecond(dataDirectory: string): void {
 }
 
 function mountArguments(options: RunOptions, volumes: string): string[] {
-  const { mountPath, users, driver } = options;
+  const { mountPath, mountMetrics, users, driver } = options;
+  const metrics = mountMetrics === undefined ? [] : ['--metrics', mountMetrics];
   const forDriver = driver ? ['--volumes', volumes] : [];
-  return [mountPath, '--foreground', '--guard', '--users', users, ...forDriver];
+  return [mountPath, '--foreground', '--guard', '--users', users, ...forDriver, ...metrics];
 }

@@ -12,9 +12,11 @@ const ERASE_LINE = '\u001b[K';
 const ERASE_BELOW = '\u001b[J';
 
 const ABOUT = `
-Only what the kernel does not have in memory becomes a request. Changes that are not sent yet, and bytes
-that are dirty, are on this host alone until a moment has passed or a program calls fsync. At a recall
-this host gives a volume back because another one uses it: many recalls make both hosts slow.
+[path] is a mount, or anything in it: the figures are those of the whole mount.
+Only what the kernel does not have in memory becomes a request. A volume is held exclusively while no other
+host uses it. Its changes are then sent within a second, and count as "not sent yet" and "dirty" until then.
+That includes synced ones, which are already safe on the peers' disks. At a recall this host gives a volume
+back because another one uses it: many recalls make both hosts slow.
 
 Examples:
   holdfast stats                       all mounts of this host, until Ctrl-C
@@ -30,6 +32,11 @@ export function addStats(program: Command): void {
     .addHelpText('after', ABOUT)
     .action(async (path: string | undefined, options: { once?: boolean }, command: Command) => {
       const { output } = contextOf(command);
+      if (command.getOptionValueSourceWithGlobals('host') === 'cli')
+        throw new HoldfastError(
+          'BAD_REQUEST',
+          'stats shows only this host; run it on the other one, without --host',
+        );
       if (process.getuid?.() !== 0)
         throw new HoldfastError('EPERM', 'only root may read what mounts do; run it with sudo');
       // Whoever reads it may end first: 'holdfast stats | head'.

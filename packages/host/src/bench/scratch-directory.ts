@@ -30,12 +30,14 @@ export function makeScratchDirectory(
   const { bavail, bsize } = statfsSync(path);
   const free = bavail * bsize;
   const needed = files.fileBytes + files.smallFiles * SMALL_FILE_BYTES + SPARE_BYTES;
-  if (free < needed)
-    throw new HoldfastError(
-      'ENOSPC',
-      `${path} has ${bytesText(free)} free, and ${bytesText(needed)} are needed; make room, or give a smaller --size or --files`,
-    );
-  return mkdtempSync(join(path, 'holdfast-bench-'));
+  // First, so that a read-only place is not called full.
+  const scratch = mkdtempSync(join(path, 'holdfast-bench-'));
+  if (free >= needed) return scratch;
+  removeScratchDirectory(scratch);
+  throw new HoldfastError(
+    'ENOSPC',
+    `${path} has ${bytesText(free)} free, and ${bytesText(needed)} are needed; make room, or give a smaller --size or --files`,
+  );
 }
 
 function lookAt(path: string): Stats {

@@ -62,7 +62,7 @@ export function canonicalPath(path: string, mounted = mountedHere()): string {
 }
 
 /** The mount of ours in which, or at which, a path lies. */
-function mountAround(path: string, mounted: readonly MountTarget[]): string | undefined {
+export function mountAround(path: string, mounted: readonly MountTarget[]): string | undefined {
   return mounted.find((entry) => entry.type === FILE_SYSTEM_TYPE && isWithin(path, entry.path))
     ?.path;
 }

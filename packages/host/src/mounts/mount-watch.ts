@@ -8,7 +8,7 @@ import {
   type Reading,
 } from './mount-activity.ts';
 import { keeperPid, type MountPoint, mountPoint } from './mount-point.ts';
-import { isMounted, mountedHere } from './mount-target.ts';
+import { canonicalPath, isMounted, mountAround, mountedHere } from './mount-target.ts';
 
 /** What one mount did between two looks. */
 export interface MountStats {
@@ -43,10 +43,13 @@ export class MountWatch {
   }
 }
 
-/** The mount at a path, or all of this host. */
+/** The mount in which a path lies, or all of this host. */
 function mountsAt(path: string | undefined): MountPoint[] {
   const mounted = mountedHere();
-  const paths = path === undefined ? mounted.map((entry) => entry.path) : [mountPoint(path).path];
+  const paths =
+    path === undefined
+      ? mounted.map((entry) => entry.path)
+      : [mountAround(canonicalPath(path), mounted) ?? path];
   const mounts = [...new Set(paths)]
     .filter((each) => isMounted(each, mounted))
     .map(mountPoint)
