@@ -27,6 +27,8 @@ export async function seek(
   const { size } = fileOf(context, ino).record;
   if (offset >= size) throw new HoldfastError('ENXIO');
   let at = offset;
+  // Regions that were cut off have records without pieces, which no scan skips.
+  let mayBeGap = true;
   while (at < size) {
     const now = { ...context, transaction: context.transaction.fresh() };
     const { record } = fileOf(now, ino);
@@ -36,9 +38,11 @@ export async function seek(
     const found = whence === 'data' ? dataFrom(pieces, at - base) : holeFrom(pieces, at - base);
     if (found < REGION_BYTES) return endedAt(base + found, size, whence);
     at = base + REGION_BYTES;
-    if (pieces.length > 0 && (index + 1) % REGIONS_AT_ONCE !== 0) continue;
+    const isGap = mayBeGap && pieces.length === 0;
+    if (!isGap && (index + 1) % REGIONS_AT_ONCE !== 0) continue;
     // A scan skips a gap in one step. It also lets the process do other work meanwhile.
     const next = await nextRegionAt(state, context, record.content, index + 1);
+    mayBeGap = pieces.length > 0 || next > at;
     if (whence === 'data') at = next;
   }
   return endedAt(size, size, whence);

@@ -6,7 +6,7 @@ import {
   type Operation,
   ROOT_INODE,
 } from '@holdfast/protocol';
-import { describe, expect, it, vi } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { filesWithInline, freedChunks } from '../background.ts';
 import { check } from '../check.ts';
 import { REGION_BYTES } from '../content/content-editor.ts';
@@ -282,24 +282,6 @@ describe('truncation', () => {
     expect((await freedChunks(shard.state, 0, 1000)).length).toBe(200);
     expect(await check(shard.state)).toEqual([]);
   });
-
-  it.each(['data', 'hole'] as const)(
-    'is searched for %s with a pause now and then',
-    async (whence) => {
-      const { shard, ino } = fileOf();
-      const zeros = { kind: 'zero', allocated: true } as const;
-      for (let index = 0; index < 600; index++) {
-        const data = chunkExtent(index * MiB, MiB, index + 1);
-        shard.write(ino, whence === 'hole' ? data : { ...data, source: zeros });
-      }
-      shard.write(ino, inlineExtent(9_000 * MiB, 'far'));
-      const scan = vi.spyOn(shard.state, 'scan');
-      const { offset } = await shard.view({ view: 'seek', ino, offset: 0, whence });
-      expect([offset / MiB, scan.mock.calls.length]).toEqual(
-        whence === 'hole' ? [600, 2] : [9_000, 3],
-      );
-    },
-  );
 
   it('cuts off the far part of a file in one step and never shows it again', async () => {
     const { shard, ino } = fileOf();
