@@ -95,6 +95,8 @@ export interface ExecuteOptions {
  * Another session with that shard follows; those with other shards go on.
  */
 export class Session {
+  /** Told when a request of the kernel has succeeded. It keeps its number until {@link answered}. */
+  onExecuted: (request: number, answer: OperationAnswer) => void = () => {};
   readonly #options: SessionOptions;
   readonly #sessions = new Map<ShardId, ShardSession>();
   readonly #voids = new Voids();
@@ -175,7 +177,10 @@ export class Session {
           index,
           moment,
         });
-        if ('answer' in outcome) return outcome.answer;
+        if ('answer' in outcome) {
+          if (request > 0 && operation.op !== 'batch') this.onExecuted(request, outcome.answer);
+          return outcome.answer;
+        }
         isUnknown ||= outcome.isUnknown;
         if (isUnknown) {
           throw new HoldfastError(

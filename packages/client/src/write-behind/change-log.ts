@@ -278,6 +278,10 @@ export class ChangeLog {
       this.#rewrite();
       this.#abandoned.clear();
     }
+    this.#rewriteWhenLarge();
+  }
+
+  #rewriteWhenLarge(): void {
     if (this.#fileBytes > Math.max(REWRITE_BYTES_MIN, 4 * this.unsentBytes)) this.#rewrite();
   }
 
@@ -286,6 +290,14 @@ export class ChangeLog {
     const steps = this.#volumes.get(volume)?.steps ?? [];
     if (steps.length > 0) this.#note(['lost', volume]);
     return steps;
+  }
+
+  /** Notes the answer to a request that the shard has executed. False: a successor would not find it. */
+  keepAnswer(request: number, answer: OperationAnswer): boolean {
+    if (this.#isClosed || this.#isBroken) return false;
+    this.#rewriteWhenLarge();
+    this.#note(['answer', request, answer]);
+    return !this.#isBroken;
   }
 
   /** The answer of a request has left. */

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import {
   HoldfastError,
   type InodeNumber,
+  LIMITS,
   type Operation,
   ROOT_INODE,
   type VolumeNumber,
@@ -86,6 +87,18 @@ it('holds nothing for a process without a successor', async () => {
   const behind = begin(true);
   await makeThreeFiles(behind);
   expect(behind.holdings).toMatchObject({ heldVolumes: 0, unsentChanges: 0 });
+});
+
+it('goes on behind a request whose answer is slow to leave, and does not execute that twice', async () => {
+  const shard = new SessionShard();
+  const first = begin(false, undefined, shard);
+  const answer = await first.execute(ADDRESS, create('slow'), request(2));
+  await vi.advanceTimersByTimeAsync(100);
+  for (let count = 0; count <= LIMITS.sessionRequestsMax; count++)
+    await first.delegation(ADDRESS, { op: 'return-delegation' });
+  first.abandon();
+  const next = begin(false, undefined, shard);
+  expect(await next.execute(ADDRESS, create('slow'), request(2))).toEqual(answer);
 });
 
 it('takes a flock by itself, and knows when a refused conversion has given it up', async () => {

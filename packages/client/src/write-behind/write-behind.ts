@@ -22,6 +22,7 @@ import type { DirtyChunks } from './dirty-chunks.ts';
 import { HeldBytes } from './held-bytes.ts';
 import { HeldSpace } from './held-space.ts';
 import { IntentLog, type IntentLogOptions } from './intent-log.ts';
+import { LateAnswers } from './late-answers.ts';
 import { isOutage } from './outcomes.ts';
 import { VolumeChanges } from './volume-changes.ts';
 
@@ -73,6 +74,7 @@ export class WriteBehind {
   readonly #volumes = new Map<VolumeNumber, VolumeChanges>();
   readonly #spaces = new Map<VolumeNumber, HeldSpace>();
   readonly #heldBytes = new HeldBytes((volume) => this.refresh(volume));
+  readonly #late: LateAnswers | undefined;
   readonly #intents = new Map<ShardId, IntentLog>();
   /** Volumes that are being written {@link inBulk}, and why something of that is lost. */
   readonly #bulks = new Map<VolumeNumber, { loss?: unknown }>();
@@ -81,6 +83,9 @@ export class WriteBehind {
     this.#options = options;
     const { log, session } = options;
     if (log !== undefined) log.sessionOf = (shard) => session.idWith(shard);
+    if (log !== undefined && options.isForBulkOnly !== true)
+      this.#late = new LateAnswers(session, log);
+    session.onExecuted = (request, answer) => this.#late?.executed(request, answer);
     for (const [shard, abandoned] of log?.abandoned ?? [])
       if (session.idWith(shard) === abandoned) session.giveUp(shard);
     // What an earlier process did not send goes first.
@@ -349,6 +354,7 @@ export class WriteBehind {
 
   /** As {@link Session.answered}. */
   answered(requestId: number): void {
+    this.#late?.answered(requestId);
     this.#options.log?.answered(requestId);
     this.#options.session.answered(requestId);
   }
