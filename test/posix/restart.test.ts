@@ -4,7 +4,7 @@ import { constants } from 'node:fs';
 import * as fs from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { afterEach, describe, expect, it } from 'vitest';
+import { afterEach, describe, expect, it, vi } from 'vitest';
 import { Kept, type KeptOptions } from './support/kept.ts';
 import { Probe } from './support/probe.ts';
 import { ProbeWorkload } from './support/workload.ts';
@@ -48,6 +48,28 @@ describe('the keeper', () => {
     kept.fileSystem.delayMs = 0;
     expect(await workload.stop()).toBe(0);
     expect(workload.errors).toBe('');
+  });
+
+  it('hands the next daemon what mapped pages held, so that they undo no write', async () => {
+    await start();
+    await kept.ready();
+    const probe = new Probe();
+    try {
+      const path = join(kept.mountpoint, 'v', 'f');
+      await fs.writeFile(path, '.'.repeat(100));
+      const map = await probe.call('mmap', await probe.call('open', path, constants.O_RDWR), 100);
+      const read = vi.spyOn(kept.fileSystem, 'read');
+      await probe.call('store', map, 0, Buffer.from('a'));
+      const elsewhere = [{ offset: 99, bytes: Buffer.from('B') }];
+      const context = { uid: 0, gid: 0, pid: 0, requestId: 0 };
+      for (const [node] of read.mock.calls)
+        await kept.fileSystem.writeBack(node, elsewhere, context);
+      await kept.replaceDaemon('SIGHUP');
+      await probe.call('msync', map);
+      expect(await fs.readFile(path, 'utf8')).toBe(`a${'.'.repeat(98)}B`);
+    } finally {
+      await probe.close();
+    }
   });
 
   it('replaces the daemon on SIGHUP without a request lost', async () => {

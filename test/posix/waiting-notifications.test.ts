@@ -18,7 +18,8 @@ function holdUp({ fileSystem }: Mounted, method: 'read' | 'write' | 'writeBack')
   const act = fileSystem[method];
   const held = async (...args: unknown[]): Promise<unknown> => {
     reached.resolve();
-    await goOn.promise;
+    // A write-back reads its page; the crowd reads single bytes.
+    if (method !== 'read' || args[2] === 1) await goOn.promise;
     return Reflect.apply(act, fileSystem, args);
   };
   Object.assign(fileSystem, { [method]: held });

@@ -31,6 +31,8 @@ const EXIT_RESTART = 75;
 const EXIT_USELESS = 78;
 /** Milliseconds that the session gets to end in order after an unmount. */
 const CLOSE_MS_MAX = 5_000;
+/** Milliseconds for the write-back of mapped pages before programs are cut off. */
+const MAPPINGS_MS_MAX = 10_000;
 /** Milliseconds to tell the cluster of access times. Other hosts must drop their caches first, which may take a lease. */
 const ACCESSES_MS_MAX = LIMITS.sessionLeaseMs + 2_000;
 /** Milliseconds in which failed requests are logged once, with their number. */
@@ -169,6 +171,9 @@ async function end(server: MountServer, client: ClusterClient): Promise<number> 
     process.on('SIGUSR2', () => resolve('cut-off'));
   });
   log.info({ event: `mount.${outcome}` });
+  const areMappingsSent =
+    outcome !== 'cut-off' ||
+    (await sent(withDeadline('mapped pages', MAPPINGS_MS_MAX, () => server.writeMappingsBack())));
   if (outcome !== 'unmounted') await server.stop();
   if (outcome === 'handover') {
     // The next daemon would send it too, but when the host is being shut down there is none.
@@ -181,7 +186,7 @@ async function end(server: MountServer, client: ClusterClient): Promise<number> 
   await step('access times', ACCESSES_MS_MAX, () => whileQuorum(client, client.tellAccesses()));
   await step('close', CLOSE_MS_MAX, () => whileQuorum(client, client.close()));
   if (outcome === 'cut-off') await server.cutOff();
-  return isSent ? 0 : EXIT_UNSENT;
+  return isSent && areMappingsSent ? 0 : EXIT_UNSENT;
 }
 
 /** A step of the end that does not succeed in time is logged: the next one may still succeed. */

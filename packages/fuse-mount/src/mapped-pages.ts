@@ -1,5 +1,6 @@
 /** Drops the kernel's pages of mapped files when another host may have changed them. */
-import type { NodeReference, PlacedBytes, VolumeNumber } from '@holdfast/protocol';
+import type { Invalidation, NodeReference, PlacedBytes, VolumeNumber } from '@holdfast/protocol';
+import { DelegatedPages, type ReadNow } from './delegated-pages.ts';
 import { PageOriginals } from './page-originals.ts';
 import { type ByteSpan, WHOLE_FILE } from './write-order.ts';
 
@@ -22,6 +23,12 @@ export interface MappedPagesOptions {
   readonly onFailure: (error: unknown) => void;
 }
 
+/** What pages of a file held when the kernel got them. */
+export interface FileOriginals {
+  readonly node: NodeReference;
+  readonly pages: readonly PlacedBytes[];
+}
+
 interface Unprotected {
   readonly node: NodeReference;
   readonly timer: NodeJS.Timeout;
@@ -33,7 +40,7 @@ interface Unprotected {
  * could expect to see the others' changes: at open, at a lock, at msync and fsync. Reads past the page
  * cache need none of this, nor pages under a delegation, which are dropped when it is recalled.
  *
- * Of the same pages it is known what they held, so that storing to one does not undo what another host
+ * Of all pages it is known what they held, so that storing to one does not undo what another host
  * wrote beside it.
  */
 export class MappedPages {
@@ -43,6 +50,11 @@ export class MappedPages {
   readonly #unprotected = new Map<string, Unprotected>();
   /** Of unprotected pages. */
   readonly #originals = new Map<string, PageOriginals>();
+  readonly #delegated = new DelegatedPages();
+  /** Files whose pages are being dropped. */
+  readonly #dropping = new Map<string, Promise<void>>();
+  /** Write-backs under way that count on the volume being held. */
+  readonly #whileHeld = new Map<Promise<void>, VolumeNumber>();
   /** Open files that nobody else changes, by volume and inode: what the kernel has of them is right. */
   readonly #alone = new Map<string, VolumeNumber>();
   /** Files of which the kernel may keep pages from one open to the next, by volume and inode; the first opened first. */
@@ -63,21 +75,67 @@ export class MappedPages {
     if (this.#alone.has(key)) return read();
     const wasCached = this.#options.isCached(node);
     const data = await read();
-    if (wasCached && this.#options.isCached(node)) {
+    if (wasCached && this.#options.isCached(node) && !this.#delegated.isFrozen(node)) {
+      this.#delegated.add(node, offset, lengthOf(data));
       this.#originals.get(key)?.forget(offset, lengthOf(data));
       return data;
     }
-    const originals = this.#originals.get(key) ?? new PageOriginals();
-    this.#originals.set(key, originals);
-    originals.keep(offset, data);
-    this.suspect(node);
-    if (originals.bytes > ORIGINALS_BYTES_MAX) this.#refreshSoon(node);
+    const { bytes } = this.#keepOriginals(node, offset, data);
+    // One drop at a time: each holds a thread.
+    if (bytes > ORIGINALS_BYTES_MAX && !this.#dropping.has(key)) this.#refreshSoon(node);
     return data;
   }
 
+  #keepOriginals(node: NodeReference, offset: number, data: readonly Uint8Array[]): PageOriginals {
+    const originals = this.#originals.get(keyOf(node)) ?? new PageOriginals();
+    this.#originals.set(keyOf(node), originals);
+    originals.keep(offset, data);
+    this.suspect(node);
+    return originals;
+  }
+
+  /** Whether pages differ from the file only by what was stored to them. */
+  areUpToDate(node: NodeReference, written: PlacedBytes): boolean {
+    const covered = this.#originals.get(keyOf(node))?.covers(written) ?? 'none';
+    return covered === 'none' && !this.#delegated.isFrozen(node);
+  }
+
   /** Of pages that the kernel writes back: what was stored through the mapping, as far as that can be told. */
-  stored(node: NodeReference, written: PlacedBytes): readonly PlacedBytes[] {
-    return this.#originals.get(keyOf(node))?.stored(written) ?? [written];
+  async stored(
+    node: NodeReference,
+    written: PlacedBytes,
+    readNow: ReadNow,
+  ): Promise<readonly PlacedBytes[]> {
+    const originals = this.#originals.get(keyOf(node)) ?? new PageOriginals();
+    if (originals.covers(written) === 'all') return originals.stored(written);
+    const { offset, bytes } = written;
+    const others = await this.#delegated.originals(node, offset, bytes.length, readNow);
+    return originals.stored(written, others);
+  }
+
+  /** Pages were written back. The kernel may keep them, so they are the originals from now on. */
+  writtenBack(node: NodeReference, { offset, bytes }: PlacedBytes): void {
+    if (this.#delegated.isFrozen(node)) this.#keepOriginals(node, offset, [bytes]);
+    else this.#originals.get(keyOf(node))?.writtenBack({ offset, bytes });
+  }
+
+  /** Keeps other hosts from changing the volume until a write-back is done that also writes bytes which were not stored. */
+  async whileHeld({ volume }: NodeReference, writing: Promise<void>): Promise<void> {
+    this.#whileHeld.set(writing, volume);
+    await writing.finally(() => this.#whileHeld.delete(writing));
+  }
+
+  /** Resolves when others may change a volume, though the kernel has not dropped all of its pages yet. */
+  async overdue(
+    { volume, freeze }: Extract<Invalidation, { what: 'overdue' }>,
+    isOpenForWriting: (node: NodeReference) => boolean,
+  ): Promise<void> {
+    const writing = [...this.#whileHeld].filter(([, other]) => other === volume);
+    await Promise.allSettled(writing.map(([one]) => one));
+    for (const node of this.#delegated.filesOf(volume)) {
+      this.suspect(node);
+      if (isOpenForWriting(node)) await this.#delegated.freeze(node, freeze);
+    }
   }
 
   /**
@@ -122,14 +180,18 @@ export class MappedPages {
   async refresh(node: NodeReference): Promise<void> {
     const key = keyOf(node);
     const known = this.#unprotected.get(key);
-    if (known === undefined) return;
+    if (known === undefined) return this.#dropping.get(key);
     clearTimeout(known.timer);
     this.#unprotected.delete(key);
+    const dropping = this.#dropAll(node);
+    this.#dropping.set(key, dropping);
     try {
-      await this.#dropAll(node);
+      await dropping;
     } catch (error) {
       this.suspect(node);
       throw error;
+    } finally {
+      if (this.#dropping.get(key) === dropping) this.#dropping.delete(key);
     }
   }
 
@@ -139,11 +201,12 @@ export class MappedPages {
 
   async #dropAll(node: NodeReference): Promise<void> {
     const key = keyOf(node);
-    const drop = (): Promise<void> => this.#options.drop(node, WHOLE_FILE);
+    const drop = (): Promise<void> =>
+      this.#delegated.dropAll(node, () => this.#options.drop(node, WHOLE_FILE));
     const originals = this.#originals.get(key);
     if (originals === undefined) return drop();
     await originals.dropAll(drop);
-    if (originals.bytes === 0) this.#originals.delete(key);
+    if (this.#originals.get(key)?.bytes === 0) this.#originals.delete(key);
   }
 
   /** Resolves when the kernel has written back and dropped its pages of a part of a file, if it has any. */
@@ -160,6 +223,20 @@ export class MappedPages {
   closed(node: NodeReference): void {
     this.#cached.delete(keyOf(node));
     this.#alone.delete(keyOf(node));
+    this.#delegated.forget(node);
+  }
+
+  /** The originals that are kept of some files, for {@link inherit} of the next daemon. */
+  originalsOf(nodes: readonly NodeReference[]): FileOriginals[] {
+    return [...new Map(nodes.map((node) => [keyOf(node), node]))].flatMap(([key, node]) => {
+      const pages = this.#originals.get(key)?.pages;
+      return pages === undefined ? [] : [{ node, pages }];
+    });
+  }
+
+  inherit(files: readonly FileOriginals[]): void {
+    for (const { node, pages } of files)
+      for (const { offset, bytes } of pages) this.#keepOriginals(node, offset, [bytes]);
   }
 
   /** Stops the timers; the pages are the business of the next daemon. */

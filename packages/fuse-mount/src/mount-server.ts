@@ -2,7 +2,13 @@
 
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type FileSystem, HoldfastError, type VolumeNumber } from '@holdfast/protocol';
+import {
+  type FileSystem,
+  HoldfastError,
+  type Invalidation,
+  type NodeReference,
+  type VolumeNumber,
+} from '@holdfast/protocol';
 import { Channel, type Reply } from './device/channel.ts';
 import type { watch } from './device/readiness.ts';
 import { refuseAll } from './device/refuse-all.ts';
@@ -34,7 +40,8 @@ import { MappedPages } from './mapped-pages.ts';
 import { MovedNames } from './moved-names.ts';
 import { PendingRequest } from './pending-request.ts';
 import { loadInit, type SavedInit, STATE_FILE, saveInit, Watermark } from './restart.ts';
-import { WriteOrder } from './write-order.ts';
+import { saveOriginals, takeOriginals } from './saved-originals.ts';
+import { WHOLE_FILE, WriteOrder } from './write-order.ts';
 
 const NOTIFYING_POLL_MS = 10;
 
@@ -132,14 +139,7 @@ export class MountServer {
         else this.#ending.reject(error);
       },
     });
-    options.fileSystem.onInvalidate(async (what) => {
-      if (what.what === 'handles') {
-        this.#mappedPages.shared(what.volume);
-        return this.#handles.voidAll(what.volume, what.why);
-      }
-      if (what.what === 'volume') this.#mappedPages.forget(what.volume);
-      await this.#invalidator.invalidate(what);
-    });
+    options.fileSystem.onInvalidate((what) => this.#invalidate(what));
     options.fileSystem.onLockWanted((node) => this.#dispatcher.allReleased(node));
     if (saved !== undefined) this.#continue(saved);
     this.#channel.start(this.#dispatcher);
@@ -153,7 +153,29 @@ export class MountServer {
     this.#channel.pause();
     await this.#dispatcher.settle(MOUNT_LIMITS.stopWaitMs);
     this.#channel.close();
+    this.#handOriginals((directory) =>
+      saveOriginals(directory, this.#mappedPages.originalsOf(this.#openForWriting)),
+    );
     this.#closeFiles();
+  }
+
+  /** Resolves when the kernel has written back what was stored through mappings until now. */
+  async writeMappingsBack(): Promise<void> {
+    await Promise.all(this.#openForWriting.map((node) => this.#mappedPages.drop(node, WHOLE_FILE)));
+  }
+
+  get #openForWriting(): NodeReference[] {
+    return [...this.#handles.entries()].flatMap(([, { node, write }]) => (write ? [node] : []));
+  }
+
+  /** When that fails the mount goes on as after a killed daemon. */
+  #handOriginals(act: (directory: string) => void): void {
+    const { stateDirectory, observer } = this.#options;
+    try {
+      if (stateDirectory !== undefined) act(stateDirectory);
+    } catch (error) {
+      observer.onProblem?.('originals.lost', { error });
+    }
   }
 
   /** See {@link Channel.isNotifying}. */
@@ -175,6 +197,17 @@ export class MountServer {
   /** How many files of each volume programs still have open that were made void: they must be opened again. */
   get voidFiles(): ReadonlyMap<VolumeNumber, number> {
     return this.#handles.voidFiles;
+  }
+
+  async #invalidate(what: Invalidation): Promise<void> {
+    if (what.what === 'handles') {
+      this.#mappedPages.shared(what.volume);
+      return this.#handles.voidAll(what.volume, what.why);
+    }
+    if (what.what === 'overdue')
+      return this.#mappedPages.overdue(what, (node) => this.#handles.isWritten(node));
+    if (what.what === 'volume') this.#mappedPages.forget(what.volume);
+    await this.#invalidator.invalidate(what);
   }
 
   #init(body: InitRequest, header: RequestHeader): Reply {
@@ -220,6 +253,7 @@ export class MountServer {
   #continue({ requestId, agreement }: SavedInit): void {
     this.#agree(agreement, { isRestart: true });
     this.#isResuming = true;
+    this.#handOriginals((directory) => this.#mappedPages.inherit(takeOriginals(directory)));
     const { fileSystem } = this.#options;
     for (const [handle, { node, write, isPaged }] of this.#handles.entries()) {
       const isAlone = isPaged && !this.#handles.isVoid(handle);

@@ -23,6 +23,7 @@ describe('originals of mapped pages', () => {
       `${PAGE + 100}+11`,
       `${3 * PAGE}+1`,
     ]);
+    originals.writtenBack({ offset: PAGE, bytes: first });
     expect(shown(originals, first, PAGE)).toEqual([]);
     expect(shown(originals, changed(first, [7]), PAGE)).toEqual([`${PAGE + 7}+1`]);
   });

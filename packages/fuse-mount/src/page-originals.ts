@@ -30,6 +30,10 @@ export class PageOriginals {
     return this.#pages.size * PAGE_BYTES;
   }
 
+  get pages(): PlacedBytes[] {
+    return [...this.#pages].map(([offset, { bytes }]) => ({ offset, bytes }));
+  }
+
   /** Keeps what the kernel is about to get. */
   keep(offset: number, pieces: readonly Uint8Array[]): void {
     const bytes = Buffer.concat(pieces as Uint8Array[]);
@@ -53,23 +57,34 @@ export class PageOriginals {
     for (const [at, page] of this.#pages) if (page.round < round) this.#pages.delete(at);
   }
 
-  /** What was stored, of pages that are written back; the kernel may keep these, and then has them so. */
-  stored({ offset, bytes }: PlacedBytes): readonly PlacedBytes[] {
-    const changes = this.#changes({ offset, bytes });
-    for (let at = 0; at < bytes.length; at += PAGE_BYTES) {
-      const page = this.#pages.get(offset + at);
-      if (page !== undefined) page.bytes = bytes.subarray(at, at + PAGE_BYTES);
-    }
-    return changes.map(({ start, end }) => {
+  /** Of how many of some pages there is an original. */
+  covers({ offset, bytes }: PlacedBytes): 'all' | 'some' | 'none' {
+    let kept = 0;
+    for (let at = 0; at < bytes.length; at += PAGE_BYTES) if (this.#pages.has(offset + at)) kept++;
+    if (kept === 0) return 'none';
+    return kept * PAGE_BYTES >= bytes.length ? 'all' : 'some';
+  }
+
+  /** What was stored, of pages that are written back. `others` lies at the same offset, and stands in for originals that are not kept. */
+  stored({ offset, bytes }: PlacedBytes, others?: Uint8Array): readonly PlacedBytes[] {
+    return this.#changes({ offset, bytes }, others).map(({ start, end }) => {
       return { offset: offset + start, bytes: bytes.subarray(start, end) };
     });
   }
 
-  #changes({ offset, bytes }: PlacedBytes): readonly Change[] {
+  /** Pages were written back. The kernel may keep them, and then has them so. */
+  writtenBack({ offset, bytes }: PlacedBytes): void {
+    for (let at = 0; at < bytes.length; at += PAGE_BYTES) {
+      const page = this.#pages.get(offset + at);
+      if (page !== undefined) page.bytes = bytes.subarray(at, at + PAGE_BYTES);
+    }
+  }
+
+  #changes({ offset, bytes }: PlacedBytes, others: Uint8Array | undefined): readonly Change[] {
     const changes: Change[] = [];
     for (let at = 0; at < bytes.length; at += PAGE_BYTES) {
       const page = bytes.subarray(at, at + PAGE_BYTES);
-      addChanges(changes, at, page, this.#pages.get(offset + at)?.bytes);
+      addChanges(changes, at, page, this.#pages.get(offset + at)?.bytes ?? others?.subarray(at));
     }
     return changes;
   }

@@ -32,6 +32,7 @@ export const STATE_FILE = {
   locks: 'locks',
   endedLocks: 'ended-locks',
   voidFiles: 'void.json',
+  originals: 'originals',
   watermark: 'watermark',
   /** Where the daemon that runs tells its metrics. */
   metrics: 'metrics.sock',

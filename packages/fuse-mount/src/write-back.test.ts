@@ -1,47 +1,163 @@
-import type { NodeReference } from '@holdfast/protocol';
-import { describe, expect, it } from 'vitest';
-import { type StoredTarget, writeStored } from './scattered-stores.ts';
+import type { FreezeBytes, NodeReference } from '@holdfast/protocol';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { MappedPages } from './mapped-pages.ts';
+import { type WriteBackTarget, writePagesBack } from './write-back.ts';
 
 const MIB = 2 ** 20;
+const NODE = { volume: 1, ino: 2 } as NodeReference;
+const REQUEST = { uid: 0, gid: 0, pid: 0, requestId: 8 };
+/** So that the pages lie in two parts of the file. */
+const OFFSET = MIB / 2;
 
-/** Stores `width` bytes at every `stride`, in a file full of another host's bytes. Resolves to the ids of the changes. */
-async function store(stride: number, width: number, delegation: 'none' | 'held' | 'recalled') {
-  const file = Buffer.alloc(MIB, delegation === 'recalled' ? '?' : 'o');
-  let isCached = delegation !== 'none';
-  const ids: number[] = [];
-  const fileSystem: StoredTarget['fileSystem'] = {
-    isCached: () => isCached,
-    read: async (_node, offset, length) => {
-      const read = Buffer.from(file.subarray(offset, offset + length));
-      file.fill('o');
-      isCached = delegation !== 'recalled';
-      return [read];
-    },
-    writeBack: async (_node, pieces, { requestId }) => {
-      ids.push(requestId);
-      for (const { offset, bytes } of pieces) file.set(bytes, offset);
-    },
-  };
-  const stored = Array.from({ length: MIB / stride }, (_, index) => ({
-    offset: (index + 1) * stride - width,
-    bytes: Buffer.alloc(width, 's'),
-  }));
-  const request = { uid: 0, gid: 0, pid: 0, requestId: 8 };
-  await writeStored(stored, { fileSystem, node: {} as NodeReference, request, refuseVoid() {} });
-  expect(file.equals(Buffer.alloc(MIB, 's'.repeat(width).padStart(stride, 'o')))).toBe(true);
-  return ids;
+/** A file of dots, of which the kernel has 1 MiB. */
+class Mapping {
+  readonly #whole = Buffer.alloc(2 * MIB, '.');
+  readonly file = this.#whole.subarray(OFFSET, OFFSET + MIB);
+  readonly pages = Buffer.alloc(MIB);
+  readonly mappedPages = new MappedPages({
+    isCached: () => this.isCached,
+    drop: () => this.dropped,
+    onFailure: () => {},
+  });
+  /** Of the changes. */
+  readonly ids: number[] = [];
+  isCached = true;
+  isHeld = false;
+  dropped = Promise.resolve();
+  beforeRead = (): unknown => undefined;
+  beforeWrite = (): unknown => undefined;
+
+  async pageIn(): Promise<void> {
+    this.pages.set(this.file);
+    await this.mappedPages.pageIn(NODE, OFFSET, async () => [this.pages]);
+  }
+
+  writeBack(): Promise<void> {
+    const fileSystem: WriteBackTarget['fileSystem'] = {
+      isHeld: () => this.isHeld,
+      read: async (_node, offset, length) => {
+        await this.beforeRead();
+        return [this.#whole.subarray(offset, offset + length)];
+      },
+      writeBack: async (_node, pieces, { requestId }) => {
+        await this.beforeWrite();
+        this.ids.push(requestId);
+        for (const { offset, bytes } of pieces) this.#whole.set(bytes, offset);
+      },
+    };
+    const { mappedPages } = this;
+    const target = { fileSystem, mappedPages, node: NODE, request: REQUEST, refuseVoid() {} };
+    return writePagesBack({ offset: OFFSET, bytes: Buffer.from(this.pages) }, [], target);
+  }
+
+  /** A recall that does not wait for the pages, and then another host's write near their end. */
+  async writeElsewhere(text: string): Promise<void> {
+    const freeze: FreezeBytes = async () => {
+      const then = Buffer.from(this.#whole);
+      return async (offset, length) => [then.subarray(offset, offset + length)];
+    };
+    await this.mappedPages.overdue({ what: 'overdue', volume: NODE.volume, freeze }, () => true);
+    this.file.write(text, MIB - 100);
+  }
+
+  /** The file without its dots. */
+  get letters(): string {
+    return this.file.toString().replaceAll('.', '');
+  }
 }
 
-describe('stores at many places', () => {
-  it('are one change under a delegation', async () => {
-    expect(await store(256, 1, 'held')).toEqual([8]);
+let mapping: Mapping;
+beforeEach(async () => {
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+  mapping = new Mapping();
+  await mapping.pageIn();
+  mapping.pages.write('a');
+});
+afterEach(() => vi.useRealTimers());
+
+describe("pages from under a delegation leave another host's write alone", () => {
+  it('that comes just before theirs', async () => {
+    mapping.beforeWrite = () => mapping.writeElsewhere('B');
+    await mapping.writeBack();
+    expect(mapping.letters).toBe('aB');
   });
 
-  it.each(['none', 'recalled'] as const)('are several, when the delegation is: %s', async (how) => {
-    expect(await store(256, 1, how)).toEqual([0, 0, 0, 8]);
+  it('that comes while they are compared with the file', async () => {
+    mapping.beforeRead = () => mapping.writeElsewhere('B');
+    await mapping.writeBack();
+    expect(mapping.letters).toBe('aB');
+  });
+
+  it('after two recalls, and though the volume is held again', async () => {
+    await mapping.writeElsewhere('B');
+    await mapping.writeElsewhere('BC');
+    mapping.isHeld = true;
+    await mapping.writeBack();
+    expect(mapping.letters).toBe('aBC');
+  });
+
+  it('by making it wait, when they are written whole', async () => {
+    const goOn = Promise.withResolvers<void>();
+    mapping.isHeld = true;
+    mapping.beforeRead = () => expect.unreachable();
+    mapping.beforeWrite = () => goOn.promise;
+    setImmediate(goOn.resolve);
+    await Promise.all([mapping.writeBack(), mapping.writeElsewhere('B')]);
+    expect(mapping.letters).toBe('aB');
+  });
+});
+
+describe('a frozen file', () => {
+  beforeEach(() => mapping.writeElsewhere('B'));
+
+  it('gets a store of the frozen value after a write-back', async () => {
+    await mapping.writeBack();
+    mapping.pages.write('.');
+    await mapping.writeBack();
+    expect(mapping.letters).toBe('B');
+  });
+
+  it('gets such a store to a page that was read again', async () => {
+    await mapping.pageIn();
+    mapping.pages.fill('.');
+    await mapping.writeBack();
+    expect(mapping.letters).toBe('');
+  });
+
+  it('is as others when its pages are dropped, which everyone waits for who takes a lock', async () => {
+    const { mappedPages, pages } = mapping;
+    mapping.dropped = new Promise((resolve) => setImmediate(resolve));
+    void mappedPages.refresh(NODE);
+    await mappedPages.refresh(NODE);
+    expect(mappedPages.areUpToDate(NODE, { offset: OFFSET, bytes: pages })).toBe(true);
+  });
+});
+
+describe('stores at many places', () => {
+  const storeEvery = (stride: number, width: number): Buffer =>
+    mapping.pages.fill('s'.repeat(width).padEnd(stride, '.'));
+
+  it("are several changes, and the last one has the request's id", async () => {
+    storeEvery(256, 1);
+    await mapping.writeBack();
+    expect(mapping.ids).toEqual([0, 0, 0, 8]);
+    expect(mapping.file.equals(mapping.pages)).toBe(true);
   });
 
   it('are split by their bytes too', async () => {
-    expect(await store(1024, 1000, 'none')).toHaveLength(8);
+    storeEvery(1024, 1000);
+    await mapping.writeBack();
+    expect(mapping.ids).toHaveLength(8);
+  });
+
+  it('are joined with what the file has between them, once it is held', async () => {
+    mapping.isCached = false;
+    await mapping.pageIn();
+    storeEvery(256, 1);
+    mapping.file.write('B', MIB - 300);
+    mapping.isHeld = true;
+    await mapping.writeBack();
+    expect(mapping.ids).toEqual([8]);
+    expect(mapping.letters).toBe(`${'s'.repeat(4095)}Bs`);
   });
 });

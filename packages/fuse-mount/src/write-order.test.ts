@@ -1,6 +1,6 @@
 import type { NodeReference } from '@holdfast/protocol';
 import { beforeEach, describe, expect, it } from 'vitest';
-import { type ByteSpan, NO_BYTES, WriteOrder } from './write-order.ts';
+import { type ByteSpan, NO_BYTES, WriteOrder, without } from './write-order.ts';
 
 const NODE = { volume: 1, ino: 2 } as NodeReference;
 const OTHER = { volume: 1, ino: 3 } as NodeReference;
@@ -40,9 +40,10 @@ describe('writes and what is written back of mapped pages', () => {
     log.push('answered');
   };
   const writeBack = (until?: ReturnType<typeof step>, node = NODE) =>
-    order.writeBack(node, [PAGE], async (pieces) => {
+    order.writeBack(node, async (ranges) => {
+      const pieces = without([PAGE], ranges);
       const text = pieces.map(({ offset, bytes }) => `${offset}+${bytes.length}`).join(' ');
-      log.push(`back ${text}`);
+      if (pieces.length > 0) log.push(`back ${text}`);
       await until?.ended;
     });
   const turn = () => new Promise((resolve) => setImmediate(resolve));

@@ -67,20 +67,16 @@ export class WriteOrder {
     }
   }
 
-  /** Writes back what the kernel had in mapped pages, without what was written in the meantime. */
+  /** Runs a write-back of mapped pages. It has to leave out what was `written` in the meantime: see {@link without}. */
   async writeBack(
     node: NodeReference,
-    stored: readonly PlacedBytes[],
-    write: (pieces: readonly PlacedBytes[]) => Promise<void>,
+    write: (written: readonly ByteSpan[]) => Promise<void>,
   ): Promise<void> {
     const key = keyOf(node);
     const file = this.#fileOf(key);
-    const earlier = [...file.writes];
-    const work = (async () => {
-      const written = (await Promise.all(earlier)).filter((range) => range !== undefined);
-      const pieces = without(stored, written);
-      if (pieces.length > 0) await write(pieces);
-    })();
+    const work = Promise.all(file.writes).then((ranges) =>
+      write(ranges.filter((range) => range !== undefined)),
+    );
     file.writeBacks.add(work);
     try {
       await work;
@@ -105,7 +101,7 @@ export class WriteOrder {
 }
 
 /** What is left of bytes without some ranges of the file. */
-function without(
+export function without(
   stored: readonly PlacedBytes[],
   ranges: readonly ByteSpan[],
 ): readonly PlacedBytes[] {

@@ -260,6 +260,8 @@ export interface FileSystem {
    * snapshot always.
    */
   isCached(node: NodeReference): boolean;
+  /** Whether it is cached, and held exclusively: no other host caches it, or has a change of it that would come first. */
+  isHeld(node: NodeReference): boolean;
   /** What the kernel may cache must be dropped: the mount invalidates and then resolves. Asynchronous by nature (fuse.md: never before a reply). */
   onInvalidate(listener: (what: Invalidation) => Promise<void>): void;
   /**
@@ -270,12 +272,24 @@ export interface FileSystem {
   close(): Promise<void>;
 }
 
+/** Notes where up to 1 MiB of a file lies now. */
+export type FreezeBytes = (
+  node: NodeReference,
+  offset: number,
+  length: number,
+) => Promise<FrozenBytes>;
+
+/** Reads some of these bytes as they were then; fewer at the end of the file. Fails once their chunks are deleted. */
+export type FrozenBytes = (offset: number, length: number) => Promise<readonly Uint8Array[]>;
+
 /** Kernel caches to drop. */
 export type Invalidation =
   | { readonly what: 'inode'; readonly node: NodeReference }
   | { readonly what: 'entry'; readonly parent: NodeReference; readonly name: string }
   /** Everything the kernel knows of one volume. */
   | { readonly what: 'volume'; readonly volume: VolumeNumber }
+  /** A recall waits no longer for that: others may change the volume when the listener resolves. */
+  | { readonly what: 'overdue'; readonly volume: VolumeNumber; readonly freeze: FreezeBytes }
   /**
    * What was opened before in the volume is void, at once, when the listener returns.
    */

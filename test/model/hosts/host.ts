@@ -48,7 +48,7 @@ export class TestHost {
   #start(): Mount {
     const mount = new Mount(this.#options);
     mount.fileSystem.onInvalidate(async (what) => {
-      if (mount === this.#mount) this.#invalidate(what);
+      if (mount === this.#mount && what.what !== 'overdue') this.#invalidate(what);
     });
     return mount;
   }

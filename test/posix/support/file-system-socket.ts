@@ -91,6 +91,7 @@ export function connectFileSystem(path: string): FileSystem {
     onInvalidate: () => {},
     onLockWanted: () => {},
     isCached: () => false,
+    isHeld: () => false,
     resumed: () => {},
     close: async () => socket.destroy(),
   };

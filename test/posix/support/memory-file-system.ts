@@ -432,6 +432,10 @@ export class MemoryFileSystem implements FileSystem {
 
   onLockWanted(): void {}
 
+  isHeld(): boolean {
+    return false;
+  }
+
   onInvalidate(listener: (what: Invalidation) => Promise<void>): void {
     this.#invalidate = listener;
   }

@@ -29,6 +29,7 @@ import { type Allocation, allocateInSteps, isOneStep } from './allocation.ts';
 import { attributesOf, staleWhenGone } from './answers.ts';
 import { addressOf, type FileData, type WriteOptions } from './file-data.ts';
 import { FilesInUse } from './files-in-use.ts';
+import { Invalidations } from './invalidations.ts';
 import { Locks } from './locks.ts';
 import { type ClusterSpace, spaceOfCluster, spaceOfVolume } from './space.ts';
 import { VolumeLeaving } from './volume-leaving.ts';
@@ -62,16 +63,15 @@ export class ClusterFileSystem implements FileSystem {
   readonly #locks: Locks;
   /** For when another host wants to use a volume alone. */
   readonly leaving: VolumeLeaving;
-  readonly #listeners: ((what: Invalidation) => Promise<void>)[] = [];
+  readonly #invalidations: Invalidations;
   readonly #lockListeners: ((node: NodeReference) => Promise<void>)[] = [];
 
   constructor(options: ClusterFileSystemOptions) {
     this.#options = options;
     this.#session = options.session;
     this.#data = options.data;
-    this.#metadata = new VolumeMetadata(options.session, options.volumes, (volume) =>
-      this.#forget(volume),
-    );
+    this.#invalidations = new Invalidations(options);
+    this.#metadata = new VolumeMetadata(options.session, options.volumes, this.#invalidations);
     this.#inUse = new FilesInUse({
       release: (volume, inos) => this.#releaseOrphans(volume, inos),
       nowMs: () => performance.now(),
@@ -403,13 +403,17 @@ export class ClusterFileSystem implements FileSystem {
     return this.#metadata.isCached(node);
   }
 
+  isHeld(node: NodeReference): boolean {
+    return this.isCached(node) && this.#session.isBehind(node.volume) && this.#session.holds(node);
+  }
+
   /** What may be cached, for who works beside the file system or watches it. */
   get caching(): Pick<VolumeMetadata, 'hasDelegation' | 'known' | 'uncachedAnswers'> {
     return this.#metadata;
   }
 
   onInvalidate(listener: (what: Invalidation) => Promise<void>): void {
-    this.#listeners.push(listener);
+    this.#invalidations.listen(listener);
   }
 
   onLockWanted(listener: (node: NodeReference) => Promise<void>): void {
@@ -474,12 +478,6 @@ export class ClusterFileSystem implements FileSystem {
     return this.#data.changing({ volume: node.volume, ino }, act);
   }
 
-  /** Drops what the kernel and the contents' cache hold of a volume. */
-  async #forget(volume: VolumeNumber): Promise<void> {
-    this.#data.forget(volume);
-    await Promise.all(this.#listeners.map((listener) => listener({ what: 'volume', volume })));
-  }
-
   /** Another session wants a volume of which we hold a delegation, or a directory of it that we hold exclusively. */
   recalled(volume: VolumeNumber, directory?: InodeNumber): void {
     this.#metadata.recalled(volume, directory);
@@ -489,7 +487,7 @@ export class ClusterFileSystem implements FileSystem {
   async voided(volume: VolumeNumber, why: WhyVoid): Promise<void> {
     if (why !== 'taken') this.#inUse.forgetOrphans(volume);
     // At once: from now on no handle of before is good for anything.
-    for (const listener of this.#listeners) void listener({ what: 'handles', volume, why });
+    void this.#invalidations.tell({ what: 'handles', volume, why });
     await this.#metadata.voided(volume);
   }
 

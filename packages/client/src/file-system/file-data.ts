@@ -3,6 +3,7 @@ import {
   type Attributes,
   type ChunkId,
   type ExtentWrite,
+  type FrozenBytes,
   fenceOf,
   HoldfastError,
   LIMITS,
@@ -134,6 +135,18 @@ export class FileData {
     }
     this.#readAhead(volume, node, offset, length);
     return pieces;
+  }
+
+  /** See FreezeBytes. */
+  async freeze(
+    volume: VolumeRecord,
+    node: NodeReference,
+    offset: number,
+    length: number,
+  ): Promise<FrozenBytes> {
+    const part = { from: offset, to: offset + length };
+    const { size, extents } = await this.#ask(volume, node, part, undefined);
+    return (from, bytes) => bytesBetween(this.#source, extents, from, Math.min(from + bytes, size));
   }
 
   #readAhead(volume: VolumeRecord, node: NodeReference, offset: number, length: number): void {

@@ -28,6 +28,7 @@ import { AccessTimes } from './access-times.ts';
 import { DetailCache, type DetailView } from './detail-cache.ts';
 import { addressOf } from './file-data.ts';
 import { withFreedSpace } from './freed-space.ts';
+import type { Invalidations } from './invalidations.ts';
 import { ListAhead } from './list-ahead.ts';
 import { ListingCache, type Page } from './listing-cache.ts';
 import type { MetadataCache } from './metadata-cache.ts';
@@ -47,7 +48,7 @@ const RESUME_AGAIN_MS = 1_000;
 export class VolumeMetadata {
   readonly #session: WriteBehind;
   readonly #volumes: Volumes;
-  readonly #forgetElsewhere: (volume: VolumeNumber) => Promise<void>;
+  readonly #invalidations: Invalidations;
   readonly #delegations: Delegations;
   readonly #metadataCache = new MetadataCaches();
   readonly #details = new DetailCache();
@@ -62,15 +63,10 @@ export class VolumeMetadata {
   /** How many answers were about something that no host caches. */
   uncachedAnswers = 0;
 
-  /** `forget` drops what else was learned of a volume, in this process and in the kernel. */
-  constructor(
-    session: WriteBehind,
-    volumes: Volumes,
-    forget: (volume: VolumeNumber) => Promise<void>,
-  ) {
+  constructor(session: WriteBehind, volumes: Volumes, invalidations: Invalidations) {
     this.#session = session;
     this.#volumes = volumes;
-    this.#forgetElsewhere = forget;
+    this.#invalidations = invalidations;
     this.#delegations = new Delegations({
       acquire: (volume) => this.#delegation(volume, { op: 'acquire-delegation' }),
       giveBack: (volume) => this.#delegation(volume, { op: 'return-delegation' }),
@@ -80,7 +76,8 @@ export class VolumeMetadata {
       },
       forget: async (volume, validMs) => {
         await session.end(volume);
-        await this.#forget(volume, validMs);
+        if ((await this.#forget(volume, validMs)) === 'overdue')
+          await invalidations.overdue(volume);
       },
       trustedUntilMs: (volume) => this.#trustedUntilMs(volume),
       silences: (volume) => {
@@ -466,14 +463,15 @@ export class VolumeMetadata {
   }
 
   /** Drops what this process and the kernel cache of a volume. */
-  async #forget(volume: VolumeNumber, validMs: number): Promise<void> {
+  async #forget(volume: VolumeNumber, validMs: number): Promise<'overdue' | 'done'> {
     this.#metadataCache.forget(volume);
     this.#confirmed.delete(volume);
     // The kernel may have to finish a call that waits for us first; what it has cached ends by itself.
-    const ended = Promise.withResolvers<void>();
-    if (this.#removing.has(volume)) ended.resolve();
-    const timer = setTimeout(ended.resolve, validMs + KERNEL_MS);
-    await Promise.race([this.#forgetElsewhere(volume), ended.promise]);
+    const ended = Promise.withResolvers<'overdue' | 'done'>();
+    if (this.#removing.has(volume)) ended.resolve('done');
+    const timer = setTimeout(() => ended.resolve('overdue'), validMs + KERNEL_MS);
+    const end = await Promise.race([this.#invalidations.forget(volume), ended.promise]);
     clearTimeout(timer);
+    return end ?? 'done';
   }
 }

@@ -12,7 +12,7 @@ import { encodeCreated, encodeLength, encodeOffset, encodeOpen } from '../kernel
 import { OPEN_FLAG, OPEN_REPLY, RELEASE_FLOCK_UNLOCK, SEEK, WRITE_FLAG } from '../kernel/flags.ts';
 import type { BodyOf } from '../kernel/requests.ts';
 import type { PendingRequest } from '../pending-request.ts';
-import { writeStored } from '../scattered-stores.ts';
+import { writePagesBack } from '../write-back.ts';
 import { type ByteSpan, NO_BYTES, WHOLE_FILE } from '../write-order.ts';
 import { done, type HandlerTable, kept, type MountState, modesOf } from './handler.ts';
 
@@ -191,10 +191,16 @@ async function writeBack(
   request: PendingRequest,
   { fileSystem, handles, mappedPages, writeOrder }: MountState,
 ): Promise<Reply> {
-  const stored = mappedPages.stored(request.node, { offset, bytes });
+  const { node } = request;
   const refuseVoid = (): void => handles.refuseVoid(handle);
-  await writeOrder.writeBack(request.node, stored, (pieces) =>
-    writeStored(pieces, { fileSystem, node: request.node, request, refuseVoid }),
+  await writeOrder.writeBack(node, (written) =>
+    writePagesBack({ offset, bytes }, written, {
+      fileSystem,
+      mappedPages,
+      node,
+      request,
+      refuseVoid,
+    }),
   );
   return encodeLength(bytes.length);
 }

@@ -334,6 +334,10 @@ export class BrowsableFileSystem implements FileSystem {
     return node.volume >= SNAPSHOT_NUMBERS_FROM || this.#live.isCached(node);
   }
 
+  isHeld(node: NodeReference): boolean {
+    return this.#past(node) === undefined && this.#live.isHeld(node);
+  }
+
   onInvalidate(listener: (what: Invalidation) => Promise<void>): void {
     this.#live.onInvalidate(listener);
   }

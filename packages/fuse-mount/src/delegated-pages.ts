@@ -1,0 +1,99 @@
+/** Knows what pages held that the kernel got under a delegation, without a copy of them. */
+import type { FreezeBytes, FrozenBytes, NodeReference, VolumeNumber } from '@holdfast/protocol';
+import { forEachOf } from '@holdfast/waiting';
+
+/** Bytes of a file that are remembered, and frozen, as one. */
+const PART_BYTES = 2 ** 20;
+/** Parts of a file that are being frozen at a time. */
+const FREEZING_MAX = 16;
+
+/** Reads a file as it is now. */
+export type ReadNow = (offset: number, length: number) => Promise<readonly Uint8Array[]>;
+
+/**
+ * While the delegation lasts, such a page held what the file has now. But a recall cannot always wait until all pages are written
+ * back: that may wait for another host's recall, and that for this one. Then the parts of the file that the kernel has are *frozen*:
+ * it is noted where their bytes lie, so they can still be read when others have changed the file.
+ */
+export class DelegatedPages {
+  readonly #files = new Map<
+    string,
+    { readonly node: NodeReference; readonly parts: Set<number> }
+  >();
+  readonly #frozen = new Map<string, Promise<ReadonlyMap<number, FrozenBytes>>>();
+
+  /** The kernel gets these bytes. */
+  add(node: NodeReference, offset: number, length: number): void {
+    const file = this.#files.get(keyOf(node)) ?? { node, parts: new Set() };
+    this.#files.set(keyOf(node), file);
+    for (const part of partsOf(offset, length)) file.parts.add(part);
+  }
+
+  /** The files of a volume of which the kernel may have such pages. */
+  filesOf(volume: VolumeNumber): NodeReference[] {
+    return [...this.#files.values()].flatMap(({ node }) => (node.volume === volume ? [node] : []));
+  }
+
+  isFrozen(node: NodeReference): boolean {
+    return this.#frozen.has(keyOf(node));
+  }
+
+  /** Freezes a file, unless it is frozen. Never rejects: a failure is told to whoever needs the bytes. */
+  async freeze(node: NodeReference, freeze: FreezeBytes): Promise<void> {
+    const key = keyOf(node);
+    const frozen = this.#frozen.get(key) ?? this.#freezeParts(node, freeze);
+    this.#frozen.set(key, frozen);
+    await frozen.catch(() => {});
+  }
+
+  async #freezeParts(node: NodeReference, freeze: FreezeBytes): Promise<Map<number, FrozenBytes>> {
+    const frozen = new Map<number, FrozenBytes>();
+    const freezePart = async (part: number): Promise<void> => {
+      frozen.set(part, await freeze(node, part * PART_BYTES, PART_BYTES));
+    };
+    const parts = [...(this.#files.get(keyOf(node))?.parts ?? [])];
+    await forEachOf(parts, FREEZING_MAX, freezePart, () => false);
+    return frozen;
+  }
+
+  /** What pages held when the kernel got them; zeros behind the end of the file. */
+  async originals(
+    node: NodeReference,
+    offset: number,
+    length: number,
+    readNow: ReadNow,
+  ): Promise<Buffer> {
+    const frozen = await this.#frozen.get(keyOf(node));
+    const bytes = Buffer.alloc(length);
+    for (const part of partsOf(offset, length)) {
+      const from = Math.max(offset, part * PART_BYTES);
+      const to = Math.min(offset + length, (part + 1) * PART_BYTES);
+      const read = frozen?.get(part) ?? readNow;
+      bytes.set(Buffer.concat(await read(from, to - from)), from - offset);
+    }
+    const mayBeNewer = frozen === undefined && this.isFrozen(node);
+    return mayBeNewer ? this.originals(node, offset, length, readNow) : bytes;
+  }
+
+  /** Has all pages dropped. A file that was frozen before is not frozen after. */
+  async dropAll(node: NodeReference, drop: () => Promise<void>): Promise<void> {
+    const frozen = this.#frozen.get(keyOf(node));
+    await drop();
+    if (frozen !== undefined && frozen === this.#frozen.get(keyOf(node))) this.forget(node);
+  }
+
+  /** The kernel has none of these pages any more. */
+  forget(node: NodeReference): void {
+    this.#files.delete(keyOf(node));
+    this.#frozen.delete(keyOf(node));
+  }
+}
+
+function* partsOf(offset: number, length: number): Generator<number> {
+  for (let part = Math.floor(offset / PART_BYTES); part * PART_BYTES < offset + length; part++)
+    yield part;
+}
+
+function keyOf({ volume, ino }: NodeReference): string {
+  return `${volume}/${ino}`;
+}
