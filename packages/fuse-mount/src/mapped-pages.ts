@@ -53,6 +53,8 @@ export class MappedPages {
   readonly #delegated = new DelegatedPages();
   /** Files whose pages are being dropped. */
   readonly #dropping = new Map<string, Promise<void>>();
+  /** What fails each wait for the kernel. */
+  readonly #waiting = new Map<(error: Error) => void, VolumeNumber>();
   /** Write-backs under way that count on the volume being held. */
   readonly #whileHeld = new Map<Promise<void>, VolumeNumber>();
   /** Open files that nobody else changes, by volume and inode: what the kernel has of them is right. */
@@ -202,7 +204,7 @@ export class MappedPages {
   async #dropAll(node: NodeReference): Promise<void> {
     const key = keyOf(node);
     const drop = (): Promise<void> =>
-      this.#delegated.dropAll(node, () => this.#options.drop(node, WHOLE_FILE));
+      this.#delegated.dropAll(node, () => this.#drop(node, WHOLE_FILE));
     const originals = this.#originals.get(key);
     if (originals === undefined) return drop();
     await originals.dropAll(drop);
@@ -211,7 +213,22 @@ export class MappedPages {
 
   /** Resolves when the kernel has written back and dropped its pages of a part of a file, if it has any. */
   async drop(node: NodeReference, range: ByteSpan): Promise<void> {
-    if (this.#cached.has(keyOf(node))) await this.#options.drop(node, range);
+    if (this.#cached.has(keyOf(node))) await this.#drop(node, range);
+  }
+
+  async #drop(node: NodeReference, range: ByteSpan): Promise<void> {
+    const { promise, reject } = Promise.withResolvers<never>();
+    this.#waiting.set(reject, node.volume);
+    try {
+      await Promise.race([this.#options.drop(node, range), promise]);
+    } finally {
+      this.#waiting.delete(reject);
+    }
+  }
+
+  /** A write-back met an outage. So will each further page, one after the other: whoever waits for them gets the error now. */
+  outage({ volume }: NodeReference, error: Error): void {
+    for (const [fail, other] of this.#waiting) if (other === volume) fail(error);
   }
 
   /** Whether the kernel may have pages of the file. */

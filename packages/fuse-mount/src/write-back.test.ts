@@ -1,4 +1,4 @@
-import type { FreezeBytes, NodeReference } from '@holdfast/protocol';
+import { type FreezeBytes, HoldfastError, type NodeReference } from '@holdfast/protocol';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { MappedPages } from './mapped-pages.ts';
 import { type WriteBackTarget, writePagesBack } from './write-back.ts';
@@ -32,7 +32,7 @@ class Mapping {
     await this.mappedPages.pageIn(NODE, OFFSET, async () => [this.pages]);
   }
 
-  writeBack(): Promise<void> {
+  writeBack(refuseVoid = () => {}): Promise<void> {
     const fileSystem: WriteBackTarget['fileSystem'] = {
       isHeld: () => this.isHeld,
       read: async (_node, offset, length) => {
@@ -46,7 +46,7 @@ class Mapping {
       },
     };
     const { mappedPages } = this;
-    const target = { fileSystem, mappedPages, node: NODE, request: REQUEST, refuseVoid() {} };
+    const target = { fileSystem, mappedPages, node: NODE, request: REQUEST, refuseVoid };
     return writePagesBack({ offset: OFFSET, bytes: Buffer.from(this.pages) }, [], target);
   }
 
@@ -105,6 +105,22 @@ describe("pages from under a delegation leave another host's write alone", () =>
     await Promise.all([mapping.writeBack(), mapping.writeElsewhere('B')]);
     expect(mapping.letters).toBe('aB');
   });
+});
+
+it('tells of an outage whoever waits for pages to be dropped', async () => {
+  const outage = new HoldfastError('NO_QUORUM');
+  mapping.dropped = new Promise(() => {});
+  mapping.beforeWrite = () => Promise.reject(outage);
+  const calls = [mapping.mappedPages.drop(NODE, { start: 0, end: 1 }), mapping.writeBack()];
+  expect(await Promise.allSettled(calls)).toMatchObject([{ reason: outage }, { reason: outage }]);
+});
+
+it('writes nothing to a file that has become void', async () => {
+  const refuse = (): never => {
+    throw new HoldfastError('ESTALE');
+  };
+  await expect(mapping.writeBack(refuse)).rejects.toMatchObject({ code: 'ESTALE' });
+  expect(mapping.letters).toBe('');
 });
 
 describe('a frozen file', () => {

@@ -1,6 +1,7 @@
 /** Writes back what was stored to mapped pages, and leaves the bytes in between as they are. */
 import {
   type FileSystem,
+  HoldfastError,
   LIMITS,
   type NodeReference,
   type PlacedBytes,
@@ -37,13 +38,18 @@ export async function writePagesBack(
   target: WriteBackTarget,
 ): Promise<void> {
   const { fileSystem, mappedPages, node, request } = target;
-  if (written.length === 0 && fileSystem.isHeld(node) && mappedPages.areUpToDate(node, pages))
-    return mappedPages.whileHeld(node, write([pages], request, target));
-  const stored = await mappedPages.stored(node, pages, (offset, length) =>
-    fileSystem.read(node, offset, length, request),
-  );
-  await writeStored(without(stored, written), target);
-  mappedPages.writtenBack(node, pages);
+  try {
+    if (written.length === 0 && fileSystem.isHeld(node) && mappedPages.areUpToDate(node, pages))
+      return await mappedPages.whileHeld(node, write([pages], request, target));
+    const stored = await mappedPages.stored(node, pages, (offset, length) =>
+      fileSystem.read(node, offset, length, request),
+    );
+    await writeStored(without(stored, written), target);
+    mappedPages.writtenBack(node, pages);
+  } catch (error) {
+    if (error instanceof HoldfastError && error.kind === 'outage') mappedPages.outage(node, error);
+    throw error;
+  }
 }
 
 async function writeStored(stored: readonly PlacedBytes[], target: WriteBackTarget): Promise<void> {

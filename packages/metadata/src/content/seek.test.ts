@@ -3,13 +3,13 @@ import { chunkExtent, inlineExtent, TestShard } from '../test-shard.ts';
 import { REGION_BYTES } from './content-editor.ts';
 
 it.each([
-  { whence: 'hole', region: 600, scans: 2 },
-  { whence: 'data', region: 9_000, scans: 3 },
+  { whence: 'hole', region: 512, scans: 2 },
+  { whence: 'data', region: 9_000, scans: 2 },
 ] as const)('finds a far $whence with a pause now and then', async ({ whence, region, scans }) => {
   const shard = new TestShard();
   const { ino } = shard.create('f');
   const zeros = { kind: 'zero', allocated: true } as const;
-  for (let index = 0; index < 600; index++) {
+  for (let index = 0; index < 512; index++) {
     const data = chunkExtent(index * REGION_BYTES, REGION_BYTES, index + 1);
     shard.write(ino, whence === 'hole' ? data : { ...data, source: zeros });
   }

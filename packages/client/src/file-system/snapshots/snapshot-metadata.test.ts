@@ -1,4 +1,4 @@
-import { LIMITS, type NodeReference } from '@holdfast/protocol';
+import { HoldfastError, LIMITS, type NodeReference } from '@holdfast/protocol';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { CONTEXT, FILE, ROOT, SnapshotWorld } from './test-world.ts';
 
@@ -38,6 +38,13 @@ describe('what a mount keeps of a snapshot', () => {
     world.say({ op: 'remove-snapshot', name: 's' });
     world.nowMs += LIMITS.sessionTrustMs;
     expect(await lookAtAll()).toMatchObject(first.map(() => ({ reason: { code: 'ESTALE' } })));
+  });
+
+  it('is not that a name is absent whose lookup met an outage', async () => {
+    world.afterView = () => Promise.reject(new HoldfastError('NO_QUORUM'));
+    await expect(find('f1')).rejects.toMatchObject({ code: 'NO_QUORUM' });
+    world.afterView = () => {};
+    expect((await find('f1')).attributes.size).toBe(2);
   });
 
   it('lets the kernel read a file only for the rest of these seconds', async () => {
