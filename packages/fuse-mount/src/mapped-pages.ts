@@ -55,8 +55,6 @@ export class MappedPages {
   readonly #dropping = new Map<string, Promise<void>>();
   /** What fails each wait for the kernel. */
   readonly #waiting = new Map<(error: Error) => void, VolumeNumber>();
-  /** Write-backs under way that count on the volume being held. */
-  readonly #whileHeld = new Map<Promise<void>, VolumeNumber>();
   /** Open files that nobody else changes, by volume and inode: what the kernel has of them is right. */
   readonly #alone = new Map<string, VolumeNumber>();
   /** Files of which the kernel may keep pages from one open to the next, by volume and inode; the first opened first. */
@@ -121,19 +119,11 @@ export class MappedPages {
     else this.#originals.get(keyOf(node))?.writtenBack({ offset, bytes });
   }
 
-  /** Keeps other hosts from changing the volume until a write-back is done that also writes bytes which were not stored. */
-  async whileHeld({ volume }: NodeReference, writing: Promise<void>): Promise<void> {
-    this.#whileHeld.set(writing, volume);
-    await writing.finally(() => this.#whileHeld.delete(writing));
-  }
-
   /** Resolves when others may change a volume, though the kernel has not dropped all of its pages yet. */
   async overdue(
     { volume, freeze }: Extract<Invalidation, { what: 'overdue' }>,
     isOpenForWriting: (node: NodeReference) => boolean,
   ): Promise<void> {
-    const writing = [...this.#whileHeld].filter(([, other]) => other === volume);
-    await Promise.allSettled(writing.map(([one]) => one));
     for (const node of this.#delegated.filesOf(volume)) {
       this.suspect(node);
       if (isOpenForWriting(node)) await this.#delegated.freeze(node, freeze);

@@ -34,13 +34,14 @@ class Mapping {
 
   writeBack(refuseVoid = () => {}): Promise<void> {
     const fileSystem: WriteBackTarget['fileSystem'] = {
-      isHeld: () => this.isHeld,
+      holdOf: () => (this.isHeld ? 1 : undefined),
       read: async (_node, offset, length) => {
         await this.beforeRead();
         return [this.#whole.subarray(offset, offset + length)];
       },
-      writeBack: async (_node, pieces, { requestId }) => {
+      writeBack: async (_node, pieces, { requestId }, hold) => {
         await this.beforeWrite();
+        if (hold !== undefined && !this.isHeld) throw new HoldfastError('EAGAIN');
         this.ids.push(requestId);
         for (const { offset, bytes } of pieces) this.#whole.set(bytes, offset);
       },
@@ -57,6 +58,7 @@ class Mapping {
       return async (offset, length) => [then.subarray(offset, offset + length)];
     };
     await this.mappedPages.overdue({ what: 'overdue', volume: NODE.volume, freeze }, () => true);
+    this.isHeld = false;
     this.file.write(text, MIB - 100);
   }
 
@@ -96,15 +98,19 @@ describe("pages from under a delegation leave another host's write alone", () =>
     expect(mapping.letters).toBe('aBC');
   });
 
-  it('by making it wait, when they are written whole', async () => {
-    const goOn = Promise.withResolvers<void>();
+  it('that ends the hold under which they were to be written whole', async () => {
     mapping.isHeld = true;
-    mapping.beforeRead = () => expect.unreachable();
-    mapping.beforeWrite = () => goOn.promise;
-    setImmediate(goOn.resolve);
-    await Promise.all([mapping.writeBack(), mapping.writeElsewhere('B')]);
+    mapping.beforeWrite = () => mapping.writeElsewhere('B');
+    await mapping.writeBack();
     expect(mapping.letters).toBe('aB');
   });
+});
+
+it('reads nothing for pages of a file that is held', async () => {
+  mapping.isHeld = true;
+  mapping.beforeRead = () => expect.unreachable();
+  await mapping.writeBack();
+  expect(mapping.letters).toBe('a');
 });
 
 it('tells of an outage whoever waits for pages to be dropped', async () => {
@@ -156,7 +162,7 @@ describe('stores at many places', () => {
   it("are several changes, and the last one has the request's id", async () => {
     storeEvery(256, 1);
     await mapping.writeBack();
-    expect(mapping.ids).toEqual([0, 0, 0, 8]);
+    expect(mapping.ids).toEqual([...Array.from({ length: 66 }, () => 0), 8]);
     expect(mapping.file.equals(mapping.pages)).toBe(true);
   });
 

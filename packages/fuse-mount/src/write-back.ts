@@ -20,7 +20,7 @@ const WITHOUT_ID: RequestContext = { uid: 0, gid: 0, pid: 0, requestId: 0 };
 
 /** What {@link writePagesBack} works with. */
 export interface WriteBackTarget {
-  readonly fileSystem: Pick<FileSystem, 'isHeld' | 'read' | 'writeBack'>;
+  readonly fileSystem: Pick<FileSystem, 'holdOf' | 'read' | 'writeBack'>;
   readonly mappedPages: MappedPages;
   readonly node: NodeReference;
   readonly request: RequestContext;
@@ -39,12 +39,13 @@ export async function writePagesBack(
 ): Promise<void> {
   const { fileSystem, mappedPages, node, request } = target;
   try {
-    if (written.length === 0 && fileSystem.isHeld(node) && mappedPages.areUpToDate(node, pages))
-      return await mappedPages.whileHeld(node, write([pages], request, target));
-    const stored = await mappedPages.stored(node, pages, (offset, length) =>
-      fileSystem.read(node, offset, length, request),
-    );
-    await writeStored(without(stored, written), target);
+    const mayBeWhole = written.length === 0 && mappedPages.areUpToDate(node, pages);
+    if (!mayBeWhole || !(await isWrittenUnderHold(async () => pages, target))) {
+      const stored = await mappedPages.stored(node, pages, (offset, length) =>
+        fileSystem.read(node, offset, length, request),
+      );
+      await writeStored(without(stored, written), target);
+    }
     mappedPages.writtenBack(node, pages);
   } catch (error) {
     if (error instanceof HoldfastError && error.kind === 'outage') mappedPages.outage(node, error);
@@ -53,40 +54,58 @@ export async function writePagesBack(
 }
 
 async function writeStored(stored: readonly PlacedBytes[], target: WriteBackTarget): Promise<void> {
-  const { fileSystem, mappedPages, node, request } = target;
+  const { fileSystem, node, request, refuseVoid } = target;
   let done = 0;
+  const rest = (): Promise<PlacedBytes> => joined(stored.slice(done), target);
   for (const pieces of inChanges(stored)) {
-    // Asked each time: a host that is alone comes to hold the volume by its first changes.
-    if (stored.length - done >= MANY_PLACES && fileSystem.isHeld(node))
-      return mappedPages.whileHeld(node, writeJoined(stored.slice(done), target));
+    // Tried each time: a host comes to hold a file by its first changes.
+    if (stored.length - done >= MANY_PLACES && (await isWrittenUnderHold(rest, target))) return;
     done += pieces.length;
+    refuseVoid();
     // A request counts as done once a change has its id, so only the last one may have it.
-    await write(pieces, done === stored.length ? request : WITHOUT_ID, target);
+    await fileSystem.writeBack(node, pieces, done === stored.length ? request : WITHOUT_ID);
   }
 }
 
-async function writeJoined(stored: readonly PlacedBytes[], target: WriteBackTarget): Promise<void> {
-  const { fileSystem, node, request } = target;
+/** One piece, with what the file has now between them. */
+async function joined(
+  stored: readonly PlacedBytes[],
+  { fileSystem, node, request }: WriteBackTarget,
+): Promise<PlacedBytes> {
   const [{ offset }, last] = [stored[0] as PlacedBytes, stored.at(-1) as PlacedBytes];
   const bytes = Buffer.alloc(last.offset + last.bytes.length - offset);
   bytes.set(Buffer.concat(await fileSystem.read(node, offset, bytes.length, request)));
   for (const piece of stored) bytes.set(piece.bytes, piece.offset - offset);
-  await write([{ offset, bytes }], request, target);
+  return { offset, bytes };
 }
 
-async function write(
-  pieces: readonly PlacedBytes[],
-  context: RequestContext,
-  { fileSystem, node, refuseVoid }: WriteBackTarget,
-): Promise<void> {
+/** False, and nothing is written, unless one exclusive hold lasts from before `make` until the write. */
+async function isWrittenUnderHold(
+  make: () => Promise<PlacedBytes>,
+  { fileSystem, node, request, refuseVoid }: WriteBackTarget,
+): Promise<boolean> {
+  const hold = fileSystem.holdOf(node);
+  if (hold === undefined) return false;
+  const piece = await make();
   refuseVoid();
-  await fileSystem.writeBack(node, pieces, context);
+  try {
+    await fileSystem.writeBack(node, [piece], request, hold);
+    return true;
+  } catch (error) {
+    if (error instanceof HoldfastError && error.code === 'EAGAIN') return false;
+    throw error;
+  }
 }
 
+/**
+ * Of very many places, the first ones go one at a time, for about as long as all others would take. A hold mostly comes meanwhile,
+ * which large changes would keep away.
+ */
 function inChanges(pieces: readonly PlacedBytes[]): PlacedBytes[][] {
-  const changes: PlacedBytes[][] = [];
+  const single = pieces.length > PLACES_MAX ? Math.floor(pieces.length / MANY_PLACES) : 0;
+  const changes = pieces.slice(0, single).map((piece) => [piece]);
   let inlineBytes = 0;
-  for (const piece of pieces) {
+  for (const piece of pieces.slice(single)) {
     const last = changes.at(-1);
     if (last === undefined || last.length >= PLACES_MAX || inlineBytes >= INLINE_BYTES_MAX) {
       changes.push([piece]);

@@ -190,11 +190,13 @@ export interface FileSystem {
   /**
    * Writes what was stored through a mapping (mmap(2)): all pieces or an error. As on a local disk the file
    * does not grow by it, whatever became of its size meanwhile, and set-id bits and capabilities stay.
+   * With `hold`, from {@link holdOf}: EAGAIN, and nothing is written, unless that same hold still lasts and takes the change.
    */
   writeBack(
     node: NodeReference,
     pieces: readonly PlacedBytes[],
     context: RequestContext,
+    hold?: number,
   ): Promise<void>;
   /** close(2) of one descriptor: reports a failed write-behind; gives up the owner's POSIX locks, unless it is ''. */
   flush(node: NodeReference, lockOwner: string, context: RequestContext): Promise<void>;
@@ -260,8 +262,8 @@ export interface FileSystem {
    * snapshot always.
    */
   isCached(node: NodeReference): boolean;
-  /** Whether it is cached, and held exclusively: no other host caches it, or has a change of it that would come first. */
-  isHeld(node: NodeReference): boolean;
+  /** The number of this host's exclusive hold on an inode, if it has one. While that stays the same, no other host changes it. */
+  holdOf(node: NodeReference): number | undefined;
   /** What the kernel may cache must be dropped: the mount invalidates and then resolves. Asynchronous by nature (fuse.md: never before a reply). */
   onInvalidate(listener: (what: Invalidation) => Promise<void>): void;
   /**

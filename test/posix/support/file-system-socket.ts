@@ -91,7 +91,7 @@ export function connectFileSystem(path: string): FileSystem {
     onInvalidate: () => {},
     onLockWanted: () => {},
     isCached: () => false,
-    isHeld: () => false,
+    holdOf: () => undefined,
     resumed: () => {},
     close: async () => socket.destroy(),
   };

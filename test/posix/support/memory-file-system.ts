@@ -432,8 +432,8 @@ export class MemoryFileSystem implements FileSystem {
 
   onLockWanted(): void {}
 
-  isHeld(): boolean {
-    return false;
+  holdOf(): undefined {
+    return undefined;
   }
 
   onInvalidate(listener: (what: Invalidation) => Promise<void>): void {

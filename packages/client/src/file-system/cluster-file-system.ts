@@ -281,8 +281,9 @@ export class ClusterFileSystem implements FileSystem {
     node: NodeReference,
     pieces: readonly PlacedBytes[],
     context: RequestContext,
+    hold?: number,
   ): Promise<void> {
-    const how = { append: false, keepSize: true, killPrivileges: false };
+    const how = { append: false, keepSize: true, killPrivileges: false, hold };
     await this.#write(node, pieces, how, context);
   }
 
@@ -296,7 +297,7 @@ export class ClusterFileSystem implements FileSystem {
     const volume = await this.#metadata.volume(node, context);
     return this.#metadata.withRoom(volume, (index) => {
       const commit = (operation: Operation): Promise<OperationAnswer> =>
-        this.#metadata.execute(volume, operation, context, { moment, index });
+        this.#metadata.execute(volume, operation, context, { moment, index, hold: options.hold });
       return this.#data.write(volume, node, pieces, { commit, ...options }, context);
     });
   }
@@ -403,8 +404,8 @@ export class ClusterFileSystem implements FileSystem {
     return this.#metadata.isCached(node);
   }
 
-  isHeld(node: NodeReference): boolean {
-    return this.isCached(node) && this.#session.isBehind(node.volume) && this.#session.holds(node);
+  holdOf(node: NodeReference): number | undefined {
+    return this.#session.holdOf(node);
   }
 
   /** What may be cached, for who works beside the file system or watches it. */

@@ -52,6 +52,8 @@ export interface WriteOptions {
   readonly killPrivileges: boolean;
   readonly mayKeep?: boolean;
   readonly keepSize?: boolean;
+  /** See FileSystem.writeBack. */
+  readonly hold?: number | undefined;
 }
 
 /** What {@link FileData} works with. */

@@ -86,6 +86,8 @@ export interface ExecuteOptions {
   readonly index?: number;
   /** Of when what it is for was begun: not sent if that is void by now, see {@link Session.moment}. */
   readonly moment?: number;
+  /** It may only be done on this host, under this exclusive hold: a session refuses to send it (EAGAIN). */
+  readonly hold?: number | undefined;
 }
 
 /**
@@ -162,8 +164,9 @@ export class Session {
     address: VolumeAddress,
     operation: Operation,
     context: RequestContext,
-    { index = 0, moment }: ExecuteOptions = {},
+    { index = 0, moment, hold }: ExecuteOptions = {},
   ): Promise<OperationAnswer> {
+    if (hold !== undefined) throw new HoldfastError('EAGAIN', 'the hold has ended');
     if (index >= SEQUENCES_PER_REQUEST)
       throw new HoldfastError('INTERNAL', 'too many operations in one request');
     const request = context.requestId === 0 ? this.internalContext().requestId : context.requestId;

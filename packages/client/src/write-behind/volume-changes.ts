@@ -22,20 +22,12 @@ import { LostFiles } from './lost-files.ts';
 import { NextBatch } from './next-batch.ts';
 import { answerOf, isConflict, isOutage, leaveRefusal } from './outcomes.ts';
 import { RETRY_MS, sendAll } from './send-all.ts';
+import { BEHIND_MS, QUIET_MS_MAX, SEND_BYTES_MIN, SYNCED_BYTES_MIN } from './sending-limits.ts';
 import { SequentialWrites } from './sequential-writes.ts';
 import { isStep, OF_LOCKS } from './steps.ts';
 import type { VolumeChangesOptions } from './volume-changes-options.ts';
 import { type AttributesView, VolumeHold } from './volume-hold.ts';
 import { VolumeIntents } from './volume-intents.ts';
-
-/** Milliseconds after which a change is sent that nobody waits for. */
-const BEHIND_MS = 300;
-/** Unsent bytes that are sent without delay. */
-const SEND_BYTES_MIN = 2 * 2 ** 20;
-/** The same when some are in intent logs, where a batch may not become too large. */
-const SYNCED_BYTES_MIN = 704 * 1024;
-/** Milliseconds that changes may take which are under way when more is asked for; else there is another time. */
-const QUIET_MS_MAX = 300;
 
 /**
  * How changes of one volume reach its shard: each at once, or, while the volume is held exclusively, later and
@@ -101,6 +93,11 @@ export class VolumeChanges {
     return this.#hold.known !== undefined && this.#isTrusted;
   }
 
+  /** See VolumeHold.turn. */
+  get turn(): number {
+    return this.#hold.turn;
+  }
+
   /** Whether an inode is known to lie in what is held. */
   holds(ino: InodeNumber): boolean {
     return this.#hold.isWhole || this.#hold.known?.isInDirectories(ino) === true;
@@ -135,7 +132,7 @@ export class VolumeChanges {
   async #here(
     operation: Operation,
     { requestId }: RequestContext,
-    { moment }: ExecuteOptions,
+    { moment, hold }: ExecuteOptions,
   ): Promise<CommandResult | 'outside' | undefined> {
     const { session, address, contents, nowNs } = this.#options;
     const held = this.#hold.known as HeldVolume;
@@ -146,6 +143,7 @@ export class VolumeChanges {
       prepare: () => {
         if (moment !== undefined) session.refuseVoid(moment, address);
         if (held !== this.#hold.known) throw new HoldfastError('SESSION_EXPIRED');
+        if ((hold ?? this.turn) !== this.turn) throw new HoldfastError('EAGAIN', 'another hold');
         logged = this.#writes.inChunk(operation);
         return logged;
       },

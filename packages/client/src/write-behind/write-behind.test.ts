@@ -101,6 +101,18 @@ it('goes on behind a request whose answer is slow to leave, and does not execute
   expect(await next.execute(ADDRESS, create('slow'), request(2))).toEqual(answer);
 });
 
+it('does a change that counts on a hold under that hold alone', async () => {
+  const behind = begin(false);
+  await makeThreeFiles(behind);
+  const hold = behind.holdOf({ volume: ADDRESS.volume, ino: ROOT_INODE }) as number;
+  const under = (id: number, one: number) =>
+    behind.execute(ADDRESS, create(`f${id}`), request(id), { hold: one });
+  await under(8, hold);
+  await expect(under(10, hold - 1)).rejects.toMatchObject({ code: 'EAGAIN' });
+  await behind.end(ADDRESS.volume);
+  await expect(under(12, hold)).rejects.toMatchObject({ code: 'EAGAIN' });
+});
+
 it('takes a flock by itself, and knows when a refused conversion has given it up', async () => {
   const behind = begin(false);
   await makeThreeFiles(behind);

@@ -248,6 +248,12 @@ export class WriteBehind {
     return this.#volumes.get(volume)?.holds(ino) === true;
   }
 
+  /** See FileSystem.holdOf. */
+  holdOf({ volume, ino }: NodeReference): number | undefined {
+    const changes = this.#volumes.get(volume);
+    return changes?.isBehind === true && changes.holds(ino) ? changes.turn : undefined;
+  }
+
   /** Whether all of a volume is held exclusively. */
   isWhole(volume: VolumeNumber): boolean {
     return this.#volumes.get(volume)?.isWhole === true;

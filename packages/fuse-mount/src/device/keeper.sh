@@ -173,9 +173,9 @@ start_daemon() {
   started=$(date +%s)
   "$@" &
   daemon=$!
-  echo "$daemon" >"$state/daemon.pid"
   /bin/sh "$0" --watch "$daemon" >/dev/null 2>&1 3>&- 4>&- &
   watcher=$!
+  echo "$daemon" >"$state/daemon.pid"
 }
 
 end_watcher() {

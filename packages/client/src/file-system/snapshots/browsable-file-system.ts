@@ -228,8 +228,9 @@ export class BrowsableFileSystem implements FileSystem {
     node: NodeReference,
     pieces: readonly PlacedBytes[],
     context: RequestContext,
+    hold?: number,
   ): Promise<void> {
-    await this.#changeable(node).writeBack(node, pieces, context);
+    await this.#changeable(node).writeBack(node, pieces, context, hold);
   }
 
   accessed(node: NodeReference): void {
@@ -334,8 +335,8 @@ export class BrowsableFileSystem implements FileSystem {
     return node.volume >= SNAPSHOT_NUMBERS_FROM || this.#live.isCached(node);
   }
 
-  isHeld(node: NodeReference): boolean {
-    return this.#past(node) === undefined && this.#live.isHeld(node);
+  holdOf(node: NodeReference): number | undefined {
+    return this.#past(node) === undefined ? this.#live.holdOf(node) : undefined;
   }
 
   onInvalidate(listener: (what: Invalidation) => Promise<void>): void {
