@@ -39,6 +39,7 @@ services:
       - HOLDFAST_ZONE
       - HOLDFAST_LOG_LEVEL
       - HOLDFAST_USERS
+      - HOLDFAST_MOUNT_METRICS
     volumes:
       # The parent of the mount, not the mount: a mount whose container was killed stays behind dead,
       # and a dead folder cannot be bound again. rshared: the mount shows on the host.

@@ -53,7 +53,7 @@ export class MappedPages {
   readonly #delegated = new DelegatedPages();
   /** Files whose pages are being dropped. */
   readonly #dropping = new Map<string, Promise<void>>();
-  /** What fails each wait for the kernel. */
+  /** Who waits for a drop: the function that ends the wait with an error. */
   readonly #waiting = new Map<(error: Error) => void, VolumeNumber>();
   /** Open files that nobody else changes, by volume and inode: what the kernel has of them is right. */
   readonly #alone = new Map<string, VolumeNumber>();
