@@ -1,5 +1,11 @@
 /** Knows what pages held that the kernel got under a delegation, without a copy of them. */
-import type { FreezeBytes, FrozenBytes, NodeReference, VolumeNumber } from '@holdfast/protocol';
+import {
+  type FreezeBytes,
+  type FrozenBytes,
+  HoldfastError,
+  type NodeReference,
+  type VolumeNumber,
+} from '@holdfast/protocol';
 import { forEachOf } from '@holdfast/waiting';
 
 /** Bytes of a file that are remembered, and frozen, as one. */
@@ -38,12 +44,18 @@ export class DelegatedPages {
     return this.#frozen.has(keyOf(node));
   }
 
-  /** Freezes a file, unless it is frozen. Never rejects: a failure is told to whoever needs the bytes. */
+  /** Freezes a file, unless it is frozen. Throws outages: then it is not frozen, and the delegation must be kept. */
   async freeze(node: NodeReference, freeze: FreezeBytes): Promise<void> {
     const key = keyOf(node);
     const frozen = this.#frozen.get(key) ?? this.#freezeParts(node, freeze);
     this.#frozen.set(key, frozen);
-    await frozen.catch(() => {});
+    try {
+      await frozen;
+    } catch (error) {
+      if (this.#frozen.get(key) === frozen) this.#frozen.delete(key);
+      // A refusal means that the file is gone.
+      if (!(error instanceof HoldfastError) || error.kind !== 'refusal') throw error;
+    }
   }
 
   async #freezeParts(node: NodeReference, freeze: FreezeBytes): Promise<Map<number, FrozenBytes>> {
@@ -63,7 +75,7 @@ export class DelegatedPages {
     length: number,
     readNow: ReadNow,
   ): Promise<Buffer> {
-    const frozen = await this.#frozen.get(keyOf(node));
+    const frozen = await this.#frozen.get(keyOf(node))?.catch(() => undefined);
     const bytes = Buffer.alloc(length);
     for (const part of partsOf(offset, length)) {
       const from = Math.max(offset, part * PART_BYTES);

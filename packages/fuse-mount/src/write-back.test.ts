@@ -2,6 +2,7 @@ import { type FreezeBytes, HoldfastError, type NodeReference } from '@holdfast/p
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { MappedPages } from './mapped-pages.ts';
 import { type WriteBackTarget, writePagesBack } from './write-back.ts';
+import type { ByteSpan } from './write-order.ts';
 
 const MIB = 2 ** 20;
 const NODE = { volume: 1, ino: 2 } as NodeReference;
@@ -32,7 +33,7 @@ class Mapping {
     await this.mappedPages.pageIn(NODE, OFFSET, async () => [this.pages]);
   }
 
-  writeBack(refuseVoid = () => {}): Promise<void> {
+  writeBack(refuseVoid = () => {}, written: readonly ByteSpan[] = []): Promise<void> {
     const fileSystem: WriteBackTarget['fileSystem'] = {
       holdOf: () => (this.isHeld ? 1 : undefined),
       read: async (_node, offset, length) => {
@@ -48,7 +49,7 @@ class Mapping {
     };
     const { mappedPages } = this;
     const target = { fileSystem, mappedPages, node: NODE, request: REQUEST, refuseVoid };
-    return writePagesBack({ offset: OFFSET, bytes: Buffer.from(this.pages) }, [], target);
+    return writePagesBack({ offset: OFFSET, bytes: Buffer.from(this.pages) }, written, target);
   }
 
   /** A recall that does not wait for the pages, and then another host's write near their end. */
@@ -121,13 +122,47 @@ it('tells of an outage whoever waits for pages to be dropped', async () => {
   expect(await Promise.allSettled(calls)).toMatchObject([{ reason: outage }, { reason: outage }]);
 });
 
-it('writes nothing to a file that has become void', async () => {
-  const refuse = (): never => {
-    throw new HoldfastError('ESTALE');
-  };
-  await expect(mapping.writeBack(refuse)).rejects.toMatchObject({ code: 'ESTALE' });
-  expect(mapping.letters).toBe('');
+it('leaves out what this host has written meanwhile, also under a hold', async () => {
+  mapping.isHeld = true;
+  mapping.file.write('w', 100);
+  await mapping.writeBack(undefined, [{ start: OFFSET + 100, end: OFFSET + 101 }]);
+  expect(mapping.letters).toBe('aw');
 });
+
+it('fails the recall when a file cannot be frozen, and loses no page', async () => {
+  const outage = new HoldfastError('NO_QUORUM');
+  const freeze = () => Promise.reject(outage);
+  const recall = mapping.mappedPages.overdue(
+    { what: 'overdue', volume: NODE.volume, freeze },
+    () => true,
+  );
+  await Promise.all([expect(recall).rejects.toBe(outage), mapping.writeBack()]);
+  await mapping.writeElsewhere('B');
+  await mapping.writeBack();
+  expect(mapping.letters).toBe('aB');
+});
+
+it('keeps a file frozen beyond a drop that began before, but not beyond its last close', async () => {
+  const { mappedPages, pages } = mapping;
+  const areUpToDate = () => mappedPages.areUpToDate(NODE, { offset: OFFSET, bytes: pages });
+  mappedPages.suspect(NODE);
+  await Promise.all([mappedPages.refresh(NODE), mapping.writeElsewhere('B')]);
+  expect(areUpToDate()).toBe(false);
+  mappedPages.closed(NODE);
+  expect(areUpToDate()).toBe(true);
+});
+
+it.each([false, true])(
+  'writes nothing to a file that has become void; held: %s',
+  async (isHeld) => {
+    mapping.isHeld = isHeld;
+    const refuse = (): never => {
+      throw new HoldfastError('ESTALE');
+    };
+    await expect(mapping.writeBack(refuse)).rejects.toMatchObject({ code: 'ESTALE' });
+    expect(mapping.letters).toBe('');
+  },
+);
 
 describe('a frozen file', () => {
   beforeEach(() => mapping.writeElsewhere('B'));

@@ -290,7 +290,7 @@ export type Invalidation =
   | { readonly what: 'entry'; readonly parent: NodeReference; readonly name: string }
   /** Everything the kernel knows of one volume. */
   | { readonly what: 'volume'; readonly volume: VolumeNumber }
-  /** A recall waits no longer for that: others may change the volume when the listener resolves. */
+  /** A recall waits no longer for that: others may change the volume when the listener resolves. If it rejects, the recall comes again. */
   | { readonly what: 'overdue'; readonly volume: VolumeNumber; readonly freeze: FreezeBytes }
   /**
    * What was opened before in the volume is void, at once, when the listener returns.
