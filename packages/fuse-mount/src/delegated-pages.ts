@@ -4,6 +4,7 @@ import {
   type FrozenBytes,
   HoldfastError,
   type NodeReference,
+  nodeKey,
   type VolumeNumber,
 } from '@holdfast/protocol';
 import { forEachOf } from '@holdfast/waiting';
@@ -18,7 +19,7 @@ export type ReadNow = (offset: number, length: number) => Promise<readonly Uint8
 
 /**
  * While the delegation lasts, such a page held what the file has now. But a recall cannot always wait until all pages are written
- * back: that may wait for another host's recall, and that for this one. Then the parts of the file that the kernel has are *frozen*:
+ * back: two hosts may be waiting for each other's recall. Then the parts of the file that the kernel has are *frozen*:
  * it is noted where their bytes lie, so they can still be read when others have changed the file.
  */
 export class DelegatedPages {
@@ -30,8 +31,8 @@ export class DelegatedPages {
 
   /** The kernel gets these bytes. */
   add(node: NodeReference, offset: number, length: number): void {
-    const file = this.#files.get(keyOf(node)) ?? { node, parts: new Set() };
-    this.#files.set(keyOf(node), file);
+    const file = this.#files.get(nodeKey(node)) ?? { node, parts: new Set() };
+    this.#files.set(nodeKey(node), file);
     for (const part of partsOf(offset, length)) file.parts.add(part);
   }
 
@@ -41,12 +42,12 @@ export class DelegatedPages {
   }
 
   isFrozen(node: NodeReference): boolean {
-    return this.#frozen.has(keyOf(node));
+    return this.#frozen.has(nodeKey(node));
   }
 
   /** Freezes a file, unless it is frozen. Throws outages: then it is not frozen, and the delegation must be kept. */
   async freeze(node: NodeReference, freeze: FreezeBytes): Promise<void> {
-    const key = keyOf(node);
+    const key = nodeKey(node);
     const frozen = this.#frozen.get(key) ?? this.#freezeParts(node, freeze);
     this.#frozen.set(key, frozen);
     try {
@@ -63,7 +64,7 @@ export class DelegatedPages {
     const freezePart = async (part: number): Promise<void> => {
       frozen.set(part, await freeze(node, part * PART_BYTES, PART_BYTES));
     };
-    const parts = [...(this.#files.get(keyOf(node))?.parts ?? [])];
+    const parts = [...(this.#files.get(nodeKey(node))?.parts ?? [])];
     await forEachOf(parts, FREEZING_MAX, freezePart, () => false);
     return frozen;
   }
@@ -75,7 +76,7 @@ export class DelegatedPages {
     length: number,
     readNow: ReadNow,
   ): Promise<Buffer> {
-    const frozen = await this.#frozen.get(keyOf(node))?.catch(() => undefined);
+    const frozen = await this.#frozen.get(nodeKey(node))?.catch(() => undefined);
     const bytes = Buffer.alloc(length);
     for (const part of partsOf(offset, length)) {
       const from = Math.max(offset, part * PART_BYTES);
@@ -89,23 +90,19 @@ export class DelegatedPages {
 
   /** Has all pages dropped. A file that was frozen before is not frozen after. */
   async dropAll(node: NodeReference, drop: () => Promise<void>): Promise<void> {
-    const frozen = this.#frozen.get(keyOf(node));
+    const frozen = this.#frozen.get(nodeKey(node));
     await drop();
-    if (frozen !== undefined && frozen === this.#frozen.get(keyOf(node))) this.forget(node);
+    if (frozen !== undefined && frozen === this.#frozen.get(nodeKey(node))) this.forget(node);
   }
 
   /** The kernel has none of these pages any more. */
   forget(node: NodeReference): void {
-    this.#files.delete(keyOf(node));
-    this.#frozen.delete(keyOf(node));
+    this.#files.delete(nodeKey(node));
+    this.#frozen.delete(nodeKey(node));
   }
 }
 
 function* partsOf(offset: number, length: number): Generator<number> {
   for (let part = Math.floor(offset / PART_BYTES); part * PART_BYTES < offset + length; part++)
     yield part;
-}
-
-function keyOf({ volume, ino }: NodeReference): string {
-  return `${volume}/${ino}`;
 }

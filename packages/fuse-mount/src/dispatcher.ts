@@ -201,7 +201,7 @@ export class Dispatcher implements ChannelListener {
     if (this.#admission.isFull && !this.#channel.isNotifying) this.#channel.pause();
   }
 
-  /** Reading goes on however full the queue is: the running requests may all wait for the notification, and that for one more. */
+  /** Reads on though the queue is full. All running requests may wait for the notification, which may need an unread request. */
   onNotifying(): void {
     if (this.#onIdle === undefined) this.#channel.resume();
   }

@@ -1,5 +1,11 @@
 /** Drops the kernel's pages of mapped files when another host may have changed them. */
-import type { Invalidation, NodeReference, PlacedBytes, VolumeNumber } from '@holdfast/protocol';
+import {
+  type Invalidation,
+  type NodeReference,
+  nodeKey,
+  type PlacedBytes,
+  type VolumeNumber,
+} from '@holdfast/protocol';
 import { DelegatedPages, type ReadNow } from './delegated-pages.ts';
 import { PageOriginals } from './page-originals.ts';
 import { type ByteSpan, WHOLE_FILE } from './write-order.ts';
@@ -70,7 +76,7 @@ export class MappedPages {
     offset: number,
     read: () => Promise<readonly Uint8Array[]>,
   ): Promise<readonly Uint8Array[]> {
-    const key = keyOf(node);
+    const key = nodeKey(node);
     this.#cached.add(key);
     if (this.#alone.has(key)) return read();
     const wasCached = this.#options.isCached(node);
@@ -87,8 +93,8 @@ export class MappedPages {
   }
 
   #keepOriginals(node: NodeReference, offset: number, data: readonly Uint8Array[]): PageOriginals {
-    const originals = this.#originals.get(keyOf(node)) ?? new PageOriginals();
-    this.#originals.set(keyOf(node), originals);
+    const originals = this.#originals.get(nodeKey(node)) ?? new PageOriginals();
+    this.#originals.set(nodeKey(node), originals);
     originals.keep(offset, data);
     this.suspect(node);
     return originals;
@@ -96,7 +102,7 @@ export class MappedPages {
 
   /** Whether pages differ from the file only by what was stored to them. */
   areUpToDate(node: NodeReference, written: PlacedBytes): boolean {
-    const covered = this.#originals.get(keyOf(node))?.covers(written) ?? 'none';
+    const covered = this.#originals.get(nodeKey(node))?.covers(written) ?? 'none';
     return covered === 'none' && !this.#delegated.isFrozen(node);
   }
 
@@ -106,7 +112,7 @@ export class MappedPages {
     written: PlacedBytes,
     readNow: ReadNow,
   ): Promise<readonly PlacedBytes[]> {
-    const originals = this.#originals.get(keyOf(node)) ?? new PageOriginals();
+    const originals = this.#originals.get(nodeKey(node)) ?? new PageOriginals();
     if (originals.covers(written) === 'all') return originals.stored(written);
     const { offset, bytes } = written;
     const others = await this.#delegated.originals(node, offset, bytes.length, readNow);
@@ -116,7 +122,7 @@ export class MappedPages {
   /** Pages were written back. The kernel may keep them, so they are the originals from now on. */
   writtenBack(node: NodeReference, { offset, bytes }: PlacedBytes): void {
     if (this.#delegated.isFrozen(node)) this.#keepOriginals(node, offset, [bytes]);
-    else this.#originals.get(keyOf(node))?.writtenBack({ offset, bytes });
+    else this.#originals.get(nodeKey(node))?.writtenBack({ offset, bytes });
   }
 
   /** Resolves when others may change a volume, though the kernel has not dropped all of its pages yet. */
@@ -135,7 +141,7 @@ export class MappedPages {
    * those of earlier opens are: otherwise the kernel is to drop them.
    */
   openedForPages(node: NodeReference): boolean {
-    const key = keyOf(node);
+    const key = nodeKey(node);
     this.#cached.add(key);
     this.#alone.set(key, node.volume);
     const isKept = this.#kept.has(key);
@@ -159,7 +165,7 @@ export class MappedPages {
 
   /** The kernel may have pages of this file that nobody protects. */
   suspect(node: NodeReference): void {
-    const key = keyOf(node);
+    const key = nodeKey(node);
     this.#cached.add(key);
     // Those that are still on their way when the time is over are waited for by the kernel.
     if (this.#unprotected.has(key)) return;
@@ -170,7 +176,7 @@ export class MappedPages {
 
   /** Resolves when the kernel has no unprotected pages of this file any more; it reads them anew. */
   async refresh(node: NodeReference): Promise<void> {
-    const key = keyOf(node);
+    const key = nodeKey(node);
     const known = this.#unprotected.get(key);
     if (known === undefined) return this.#dropping.get(key);
     clearTimeout(known.timer);
@@ -192,7 +198,7 @@ export class MappedPages {
   }
 
   async #dropAll(node: NodeReference): Promise<void> {
-    const key = keyOf(node);
+    const key = nodeKey(node);
     const drop = (): Promise<void> =>
       this.#delegated.dropAll(node, () => this.#drop(node, WHOLE_FILE));
     const originals = this.#originals.get(key);
@@ -203,7 +209,7 @@ export class MappedPages {
 
   /** Resolves when the kernel has written back and dropped its pages of a part of a file, if it has any. */
   async drop(node: NodeReference, range: ByteSpan): Promise<void> {
-    if (this.#cached.has(keyOf(node))) await this.#drop(node, range);
+    if (this.#cached.has(nodeKey(node))) await this.#drop(node, range);
   }
 
   async #drop(node: NodeReference, range: ByteSpan): Promise<void> {
@@ -223,19 +229,19 @@ export class MappedPages {
 
   /** Whether the kernel may have pages of the file. */
   mayHave(node: NodeReference): boolean {
-    return this.#cached.has(keyOf(node));
+    return this.#cached.has(nodeKey(node));
   }
 
   /** Nobody has the file open or mapped any more: the kernel drops its pages before the next open ends. */
   closed(node: NodeReference): void {
-    this.#cached.delete(keyOf(node));
-    this.#alone.delete(keyOf(node));
+    this.#cached.delete(nodeKey(node));
+    this.#alone.delete(nodeKey(node));
     this.#delegated.forget(node);
   }
 
   /** The originals that are kept of some files, for {@link inherit} of the next daemon. */
   originalsOf(nodes: readonly NodeReference[]): FileOriginals[] {
-    return [...new Map(nodes.map((node) => [keyOf(node), node]))].flatMap(([key, node]) => {
+    return [...new Map(nodes.map((node) => [nodeKey(node), node]))].flatMap(([key, node]) => {
       const pages = this.#originals.get(key)?.pages;
       return pages === undefined ? [] : [{ node, pages }];
     });
@@ -255,8 +261,4 @@ export class MappedPages {
 
 function lengthOf(pieces: readonly Uint8Array[]): number {
   return pieces.reduce((sum, { length }) => sum + length, 0);
-}
-
-function keyOf({ volume, ino }: NodeReference): string {
-  return `${volume}/${ino}`;
 }

@@ -57,7 +57,7 @@ export class PageOriginals {
     for (const [at, page] of this.#pages) if (page.round < round) this.#pages.delete(at);
   }
 
-  /** Of how many of some pages there is an original. */
+  /** How many of these pages have an original here. */
   covers({ offset, bytes }: PlacedBytes): 'all' | 'some' | 'none' {
     let kept = 0;
     for (let at = 0; at < bytes.length; at += PAGE_BYTES) if (this.#pages.has(offset + at)) kept++;
@@ -72,7 +72,7 @@ export class PageOriginals {
     });
   }
 
-  /** Pages were written back. The kernel may keep them, and then has them so. */
+  /** Pages were written back. The kernel may keep them, so they are the originals from now on. */
   writtenBack({ offset, bytes }: PlacedBytes): void {
     for (let at = 0; at < bytes.length; at += PAGE_BYTES) {
       const page = this.#pages.get(offset + at);

@@ -1,5 +1,5 @@
 /** Keeps writes to the same bytes of a file in order. */
-import type { NodeReference, PlacedBytes } from '@holdfast/protocol';
+import { type NodeReference, nodeKey, type PlacedBytes } from '@holdfast/protocol';
 
 /** Bytes of a file from `start` up to `end`. */
 export interface ByteSpan {
@@ -46,7 +46,7 @@ export class WriteOrder {
     change: () => Promise<T>,
     rangeOf: (result: T) => ByteSpan,
   ): Promise<T> {
-    const key = keyOf(node);
+    const key = nodeKey(node);
     const file = this.#fileOf(key);
     const committed = Promise.withResolvers<ByteSpan | undefined>();
     file.writes.add(committed.promise);
@@ -72,7 +72,7 @@ export class WriteOrder {
     node: NodeReference,
     write: (written: readonly ByteSpan[]) => Promise<void>,
   ): Promise<void> {
-    const key = keyOf(node);
+    const key = nodeKey(node);
     const file = this.#fileOf(key);
     const work = Promise.all(file.writes).then((ranges) =>
       write(ranges.filter((range) => range !== undefined)),
@@ -115,8 +115,4 @@ function outside({ offset, bytes }: PlacedBytes, { start, end }: ByteSpan): Plac
   const before = { offset, bytes: bytes.subarray(0, from) };
   const after = { offset: offset + to, bytes: bytes.subarray(to) };
   return [before, after].filter((piece) => piece.bytes.length > 0);
-}
-
-function keyOf({ volume, ino }: NodeReference): string {
-  return `${volume}/${ino}`;
 }

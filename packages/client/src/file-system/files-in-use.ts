@@ -3,6 +3,7 @@ import {
   type InodeNumber,
   LIMITS,
   type NodeReference,
+  nodeKey,
   type RequestContext,
   type VolumeNumber,
 } from '@holdfast/protocol';
@@ -74,7 +75,7 @@ export class FilesInUse {
 
   /** Counts one more open. */
   opened(node: NodeReference, { isDirectory = false } = {}): void {
-    const key = keyOf(node);
+    const key = nodeKey(node);
     if (isDirectory) this.#directories.add(key);
     this.#open.set(key, (this.#open.get(key) ?? 0) + 1);
   }
@@ -88,7 +89,7 @@ export class FilesInUse {
 
   /** Counts one open less; resolves when the shard knows of an orphan that is not in use any more, unless it has to wait its turn. */
   async closed(node: NodeReference): Promise<void> {
-    const key = keyOf(node);
+    const key = nodeKey(node);
     const count = (this.#open.get(key) ?? 0) - 1;
     if (count > 0) this.#open.set(key, count);
     else {
@@ -112,7 +113,7 @@ export class FilesInUse {
     try {
       const answer = await ask();
       this.#turn();
-      const key = keyOf(answer.node);
+      const key = nodeKey(answer.node);
       this.#found.set(key, this.#timesFound(key) + 1);
       return answer;
     } finally {
@@ -123,7 +124,7 @@ export class FilesInUse {
 
   /** Whoever was told of a node has forgotten that many of the answers. */
   forgotten(node: NodeReference, times: number): void {
-    const key = keyOf(node);
+    const key = nodeKey(node);
     const left = this.#timesFound(key) - times;
     this.#foundBefore.delete(key);
     if (left > 0) this.#found.set(key, left);
@@ -134,8 +135,8 @@ export class FilesInUse {
   /** These inodes lost their last name: they are released as soon as they are not in use. */
   orphaned(volume: VolumeNumber, inos: readonly InodeNumber[], { isOwn = false } = {}): void {
     const nodes = inos.map((ino) => ({ volume, ino, lookup: this.#lastLookup, isOwn }));
-    for (const node of nodes) this.#orphans.set(keyOf(node), node);
-    void this.#releaseUnused(nodes.map(keyOf));
+    for (const node of nodes) this.#orphans.set(nodeKey(node), node);
+    void this.#releaseUnused(nodes.map(nodeKey));
   }
 
   /** The volume was rolled back: its orphans of before are gone. */
@@ -221,8 +222,4 @@ export class FilesInUse {
     this.#found = new Map();
     this.#turnedAtMs = nowMs;
   }
-}
-
-function keyOf({ volume, ino }: NodeReference): string {
-  return `${volume}/${ino}`;
 }

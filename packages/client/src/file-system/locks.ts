@@ -5,6 +5,7 @@ import {
   HoldfastError,
   type LockRequest,
   type NodeReference,
+  nodeKey,
   type Operation,
   type RequestContext,
   type VolumeNumber,
@@ -116,7 +117,7 @@ export class Locks {
 
   async #change(...[node, ...how]: Parameters<LocksOptions['change']>): Promise<void> {
     await this.#options.change(node, ...how);
-    this.#changes.emit(keyOf(node));
+    this.#changes.emit(nodeKey(node));
   }
 
   /** Whether a lock is worth another try: as soon as a program of this host has freed it, or as the shard says. */
@@ -132,7 +133,7 @@ export class Locks {
     const signal = AbortSignal.any([over.signal, ...(context.signal ? [context.signal] : [])]);
     const here = async (): Promise<boolean> => {
       while (!signal.aborted) {
-        const changed = once(this.#changes, keyOf(node), { signal }).catch(() => {});
+        const changed = once(this.#changes, nodeKey(node), { signal }).catch(() => {});
         if (await isFreeNow(signal)) return true;
         await changed;
       }
@@ -220,10 +221,6 @@ async function isConfirmedSoon(confirm: () => Promise<void>): Promise<boolean> {
     if (codeOf(error) !== 'DEADLINE') throw error;
     return false;
   }
-}
-
-function keyOf({ volume, ino }: NodeReference): string {
-  return `${volume}/${ino}`;
 }
 
 function isRefusal(error: unknown): boolean {

@@ -61,7 +61,7 @@ export class Readers {
   }
 }
 
-/** Takes the reader out of the list who goes on at an offset. */
+/** Finds the reader that this read continues, and removes it from the list. */
 function takeReader(readers: Reader[], offset: number, length: number): Reader | undefined {
   const index = readers.findIndex(
     ({ end, ahead }) =>

@@ -6,5 +6,5 @@ export const BEHIND_MS = 300;
 export const SEND_BYTES_MIN = 2 * 2 ** 20;
 /** The same when some are in intent logs, where a batch may not become too large. */
 export const SYNCED_BYTES_MIN = 704 * 1024;
-/** Milliseconds that changes may take which are under way when more is asked for; else there is another time. */
+/** Milliseconds to wait for running changes before asking for a hold. If they take longer, it is asked for later. */
 export const QUIET_MS_MAX = 300;

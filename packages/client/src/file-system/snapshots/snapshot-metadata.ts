@@ -4,6 +4,7 @@ import {
   HoldfastError,
   type InodeNumber,
   type NodeReference,
+  nodeKey,
   ROOT_INODE,
   type ViewAnswers,
   type VolumeNumber,
@@ -38,7 +39,7 @@ export class SnapshotMetadata {
 
   /** An inode's attributes, where they are kept and may be used. */
   known(node: NodeReference): Attributes | undefined {
-    return this.#views.isTrusted(node.volume) ? this.#attributes.get(keyOf(node)) : undefined;
+    return this.#views.isTrusted(node.volume) ? this.#attributes.get(nodeKey(node)) : undefined;
   }
 
   /** An inode's attributes. Those of a root are always asked for, so that no path leads into a removed snapshot. */
@@ -106,16 +107,12 @@ export class SnapshotMetadata {
 
   /** The first object stays: the other caches would take a new one for a change. */
   #keep(volume: VolumeNumber, attributes: Attributes): Attributes {
-    const key = keyOf({ volume, ino: attributes.ino });
+    const key = nodeKey({ volume, ino: attributes.ino });
     if (this.#attributes.get(key) === undefined) this.#attributes.set(key, attributes);
     return attributes;
   }
 }
 
-function keyOf({ volume, ino }: NodeReference): string {
-  return `${volume}/${ino}`;
-}
-
 function nameKey(parent: NodeReference, name: string): string {
-  return `${keyOf(parent)}/${name}`;
+  return `${nodeKey(parent)}/${name}`;
 }

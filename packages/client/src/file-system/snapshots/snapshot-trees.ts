@@ -19,8 +19,8 @@ import type { SnapshotNumbers } from './snapshot-numbers.ts';
 import type { SnapshotViews } from './snapshot-views.ts';
 
 /**
- * Milliseconds for which the kernel may cache a directory or link of a snapshot. That makes a minute with the time for
- * which the mount may. The kernel comes there through the snapshot's root, which it may not cache: so a name that stands
+ * Milliseconds for which the kernel may cache a directory or link of a snapshot. The mount's own cache adds the rest
+ * of a minute. The kernel comes there through the snapshot's root, which it may not cache: so a name that stands
  * for another snapshot now never leads to the old one.
  */
 const VALID_MS = 60_000 - LIMITS.sessionTrustMs;
