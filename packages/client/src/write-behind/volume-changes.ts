@@ -18,16 +18,14 @@ import type { ExecuteOptions, VolumeAddress } from '../session/session.ts';
 import { ChangeGate } from './change-gate.ts';
 import type { ChangeLog } from './change-log.ts';
 import { LastChanges } from './last-changes.ts';
-import { LostFiles } from './lost-files.ts';
-import { NextBatch } from './next-batch.ts';
-import { answerOf, isConflict, isOutage, leaveRefusal } from './outcomes.ts';
-import { RETRY_MS, sendAll } from './send-all.ts';
-import { BEHIND_MS, QUIET_MS_MAX, SEND_BYTES_MIN, SYNCED_BYTES_MIN } from './sending-limits.ts';
+import { answerOf, isConflict, leaveRefusal } from './outcomes.ts';
+import { sendAll } from './send-all.ts';
+import { QUIET_MS_MAX } from './sending-limits.ts';
 import { SequentialWrites } from './sequential-writes.ts';
 import { isStep, OF_LOCKS } from './steps.ts';
 import type { VolumeChangesOptions } from './volume-changes-options.ts';
 import { type AttributesView, VolumeHold } from './volume-hold.ts';
-import { VolumeIntents } from './volume-intents.ts';
+import { VolumeSender } from './volume-sender.ts';
 
 /**
  * How changes of one volume reach its shard: each at once, or, while the volume is held exclusively, later and
@@ -36,42 +34,30 @@ import { VolumeIntents } from './volume-intents.ts';
 export class VolumeChanges {
   readonly #options: VolumeChangesOptions;
   readonly #hold: VolumeHold;
-  readonly #next: NextBatch;
+  readonly #sender: VolumeSender;
   readonly #writes: SequentialWrites;
   readonly #gate = new ChangeGate();
-  #sending: Promise<void> | undefined;
-  #timer: NodeJS.Timeout | undefined;
-  /** Steps that were done, and sent, since the process began. */
-  #done = 0;
-  #sent = 0;
   /** Programs that wait for a lock. */
   #lockWaits = 0;
   readonly #lastChanges = new LastChanges();
-  /** The last batch met an outage: programs wait for the next one, and hear of it. */
-  #isStuck = false;
-  /** Grows when unsent changes are lost. */
-  #losses = 0;
   /** Others want to look: the right to write behind is being given back. */
   #sharing: Promise<boolean> | undefined;
-  readonly #lostFiles = new LostFiles();
-  readonly #intents: VolumeIntents;
 
   constructor(options: VolumeChangesOptions) {
     this.#options = options;
     this.#hold = new VolumeHold(options);
-    this.#next = new NextBatch(options);
     this.#writes = new SequentialWrites(options);
-    this.#intents = new VolumeIntents({
+    this.#sender = new VolumeSender({
       ...options,
-      intents: options.intents,
-      sent: () => this.#sent,
-      arrival: () => this.#sending,
+      tell: (batch, context, how) => this.#tell(batch, context, how),
+      beforeBatch: () => this.#writes.beforeBatch(),
+      onLost: (reason) => {
+        options.onLost(reason);
+        this.lost();
+      },
     });
-    const { count } = options.log.unsent(options.address.volume);
-    if (count === 0) return;
     // Of an earlier process: before anything else.
-    this.#done = count;
-    void this.#gate.alone(() => this.#sendAll());
+    if (this.#sender.hasUnsent) void this.#gate.alone(() => this.#sendAll());
   }
 
   get address(): VolumeAddress {
@@ -171,12 +157,9 @@ export class VolumeChanges {
 
   /** See ChangeLog.append. */
   #note(step: Parameters<ChangeLog['append']>[1]): boolean {
-    const { log, address } = this.#options;
-    const isSafe = log.append(address, step);
-    this.#done += 1;
+    const isSafe = this.#sender.add(step);
     this.#hold.served();
-    if (this.#lockWaits > 0 && OF_LOCKS.has(step.operation.op)) this.#sendUnasked();
-    this.#timer ??= setTimeout(() => this.#sendUnasked(), BEHIND_MS).unref();
+    if (this.#lockWaits > 0 && OF_LOCKS.has(step.operation.op)) this.#sender.sendUnasked();
     return isSafe;
   }
 
@@ -287,30 +270,14 @@ export class VolumeChanges {
    * Resolves when all that was done before outlives this host: it has taken effect in the shard, or will when the host
    * is lost. Throws as {@link sync}.
    */
-  async secure(): Promise<void> {
-    const losses = this.#losses;
+  secure(): Promise<void> {
     this.#writes.end();
-    const canWait = this.isBehind && !this.#isStuck && (await this.#intents.add(this.#done));
-    if (!canWait) return this.sync();
-    if (losses !== this.#losses) throw new HoldfastError('SESSION_EXPIRED');
+    return this.isBehind ? this.#sender.secure() : this.sync();
   }
 
-  /** Resolves when all that was done before has taken effect in the shard. Throws outages; SESSION_EXPIRED when it is lost. */
-  async sync(): Promise<void> {
-    const losses = this.#losses;
-    const until = this.#done;
-    while (this.#sent < until) {
-      await this.#sendOne();
-      if (losses !== this.#losses) throw new HoldfastError('SESSION_EXPIRED');
-    }
-  }
-
-  /** The batch on its way, or the next one. */
-  #sendOne(): Promise<void> {
-    this.#sending ??= this.#send().finally(() => {
-      this.#sending = undefined;
-    });
-    return this.#sending;
+  /** See VolumeSender.sync. */
+  sync(): Promise<void> {
+    return this.#sender.sync();
   }
 
   /** Resolves when what others did to an inode before has taken effect too: who holds it exclusively is asked. */
@@ -371,30 +338,19 @@ export class VolumeChanges {
 
   /** The session has ended, or the volume was rolled back: what was not sent is void. */
   lost(): void {
-    const { log, address, contents } = this.#options;
-    clearTimeout(this.#timer);
-    this.#timer = undefined;
     this.#hold.lose();
     this.#writes.end();
-    if (this.#sent === this.#done) return;
-    this.#losses += 1;
-    this.#intents.lost();
-    this.#isStuck = false;
-    this.#sent = this.#done;
-    for (const step of log.lost(address.volume)) {
-      contents.forget(step.operation);
-      this.#lostFiles.add(step);
-    }
+    this.#sender.lost();
   }
 
-  /** Throws SESSION_EXPIRED, once, when something that was done to a file is lost. */
+  /** See VolumeSender.tellLoss. */
   tellLoss(ino: InodeNumber): void {
-    this.#lostFiles.tell(ino);
+    this.#sender.tellLoss(ino);
   }
 
   /** Stops without sending: the log goes on with whoever opens it next. */
   abandon(): void {
-    clearTimeout(this.#timer);
+    this.#sender.stopTimer();
     this.#hold.lose();
     this.#writes.end();
   }
@@ -412,16 +368,13 @@ export class VolumeChanges {
       await (this.#hold.isWhole ? this.end() : this.giveBack());
       return;
     }
-    const { bytes } = log.unsent(address.volume);
-    const isSynced = log.intendedRequest(address.volume) !== undefined;
-    const sendAt = isSynced ? SYNCED_BYTES_MIN : SEND_BYTES_MIN;
     if (this.#hold.known?.isFull === true) await this.refresh();
     else if (this.#hold.known?.isSpent === true)
       await this.#gate.alone(() => this.sync().then(() => this.#hold.renew()));
-    else if (log.isFull(address.volume) || this.#isStuck) await this.sync();
-    else if (bytes >= sendAt && this.#sending === undefined) this.#sendUnasked();
+    else if (log.isFull(address.volume) || this.#sender.isStuck) await this.sync();
+    else this.#sender.sendWhenMuch();
     // Not until all is sent: the shard would lie idle while the next changes are made.
-    while (this.isHeld && log.isLate(address.volume, nowNs())) await this.#sendOne();
+    while (this.isHeld && log.isLate(address.volume, nowNs())) await this.#sender.sendOne();
   }
 
   /** The volume is being changed: holding it exclusively would be worth it, or that part of it. */
@@ -440,57 +393,9 @@ export class VolumeChanges {
     this.#gate.inQuiet(acquire, QUIET_MS_MAX).catch(leaveRefusal);
   }
 
-  #sendUnasked(): void {
-    this.sync().catch((error: unknown) => {
-      leaveRefusal(error);
-      if (this.#sent < this.#done)
-        this.#timer ??= setTimeout(() => this.#sendUnasked(), RETRY_MS).unref();
-    });
-  }
-
-  /** One batch. */
-  async #send(): Promise<void> {
-    const { session, address, log, contents, isForBulkOnly } = this.#options;
-    clearTimeout(this.#timer);
-    this.#timer = undefined;
-    this.#writes.beforeBatch();
-    const batch = this.#next.take();
-    if (batch === undefined) return;
-    const { moment } = session;
-    const { request, steps } = batch;
-    const context = { uid: 0, gid: 0, pid: 0, requestId: request };
-    const losses = this.#losses;
-    try {
-      const operation = await this.#next.send((one) => this.#tell(one, context, { moment }));
-      contents.forget(operation);
-    } catch (error) {
-      // It goes on with the same number; what became of it is not known before.
-      if (isOutage(error) && isForBulkOnly !== true && losses === this.#losses) {
-        this.#isStuck = true;
-        throw error;
-      }
-      session.answered(request);
-      if (losses === this.#losses) {
-        this.#options.onLost(error);
-        this.lost();
-      }
-      throw error;
-    }
-    if (losses === this.#losses) {
-      log.sent(address.volume);
-      this.#sent += steps.length;
-    }
-    this.#isStuck = false;
-    this.#intents.settled(request);
-    // After the log has noted it: or the next process would send it again, under another number.
-    session.answered(request);
-    if (this.#sent < this.#done)
-      this.#timer ??= setTimeout(() => this.#sendUnasked(), BEHIND_MS).unref();
-  }
-
   #sendAll(): Promise<void> {
     return sendAll({
-      isLeft: () => this.#sent < this.#done,
+      isLeft: () => this.#sender.hasUnsent,
       send: () => this.sync(),
       onLongOutage: (error) => this.#gate.turnAway(error),
     });

@@ -1,0 +1,180 @@
+/** Sends the logged changes of one volume to its shard, one batch at a time. */
+import {
+  HoldfastError,
+  type InodeNumber,
+  type Operation,
+  type RequestContext,
+} from '@holdfast/protocol';
+import type { ExecuteOptions } from '../session/session.ts';
+import type { ChangeLog } from './change-log.ts';
+import { LostFiles } from './lost-files.ts';
+import { NextBatch } from './next-batch.ts';
+import { isOutage, leaveRefusal } from './outcomes.ts';
+import { RETRY_MS } from './send-all.ts';
+import { BEHIND_MS, SEND_BYTES_MIN, SYNCED_BYTES_MIN } from './sending-limits.ts';
+import type { VolumeChangesOptions } from './volume-changes-options.ts';
+import { VolumeIntents } from './volume-intents.ts';
+
+/** What {@link VolumeSender} works with. `onLost` has to call {@link VolumeSender.lost}. */
+export interface VolumeSenderOptions extends VolumeChangesOptions {
+  /** Has the shard apply a batch. */
+  readonly tell: (
+    batch: Operation,
+    context: RequestContext,
+    options: ExecuteOptions,
+  ) => Promise<unknown>;
+  /** Called before steps are taken from the log. */
+  readonly beforeBatch: () => void;
+}
+
+/** Counts what was done and what was sent, and lets programs wait for the difference. */
+export class VolumeSender {
+  readonly #options: VolumeSenderOptions;
+  readonly #next: NextBatch;
+  readonly #intents: VolumeIntents;
+  readonly #lostFiles = new LostFiles();
+  #sending: Promise<void> | undefined;
+  #timer: NodeJS.Timeout | undefined;
+  /** Steps that were done, and sent, since the process began; those that an earlier process left count too. */
+  #done: number;
+  #sent = 0;
+  #isStuck = false;
+  /** Grows when unsent changes are lost. */
+  #losses = 0;
+
+  constructor(options: VolumeSenderOptions) {
+    this.#options = options;
+    this.#next = new NextBatch(options);
+    this.#intents = new VolumeIntents({
+      ...options,
+      intents: options.intents,
+      sent: () => this.#sent,
+      arrival: () => this.#sending,
+    });
+    this.#done = options.log.unsent(options.address.volume).count;
+  }
+
+  get hasUnsent(): boolean {
+    return this.#sent < this.#done;
+  }
+
+  /** The last batch met an outage: programs are to wait for the next one, and hear of it. */
+  get isStuck(): boolean {
+    return this.#isStuck;
+  }
+
+  /** Logs a step, to be sent within BEHIND_MS. Returns as ChangeLog.append. */
+  add(step: Parameters<ChangeLog['append']>[1]): boolean {
+    const isSafe = this.#options.log.append(this.#options.address, step);
+    this.#done += 1;
+    this.#sendAfter(BEHIND_MS);
+    return isSafe;
+  }
+
+  /** As {@link sync}, but it is enough when the changes are in intent logs. */
+  async secure(): Promise<void> {
+    const losses = this.#losses;
+    if (this.#isStuck || !(await this.#intents.add(this.#done))) return this.sync();
+    if (losses !== this.#losses) throw new HoldfastError('SESSION_EXPIRED');
+  }
+
+  /** Resolves when all that was done before has taken effect in the shard. Throws outages; SESSION_EXPIRED when it is lost. */
+  async sync(): Promise<void> {
+    const losses = this.#losses;
+    const until = this.#done;
+    while (this.#sent < until) {
+      await this.sendOne();
+      if (losses !== this.#losses) throw new HoldfastError('SESSION_EXPIRED');
+    }
+  }
+
+  /** The batch on its way, or the next one. */
+  sendOne(): Promise<void> {
+    this.#sending ??= this.#send().finally(() => {
+      this.#sending = undefined;
+    });
+    return this.#sending;
+  }
+
+  /** Sends what is left in the background, and tries again after an outage. */
+  sendUnasked(): void {
+    this.sync().catch((error: unknown) => {
+      leaveRefusal(error);
+      this.#sendAfter(RETRY_MS);
+    });
+  }
+
+  /** The same, if enough has gathered for a batch and none is on its way. */
+  sendWhenMuch(): void {
+    const { log, address } = this.#options;
+    const isSynced = log.intendedRequest(address.volume) !== undefined;
+    const sendAt = isSynced ? SYNCED_BYTES_MIN : SEND_BYTES_MIN;
+    if (this.#sending === undefined && log.unsent(address.volume).bytes >= sendAt)
+      this.sendUnasked();
+  }
+
+  /** What was not sent is void. */
+  lost(): void {
+    const { log, address, contents } = this.#options;
+    this.stopTimer();
+    if (!this.hasUnsent) return;
+    this.#losses += 1;
+    this.#intents.lost();
+    this.#isStuck = false;
+    this.#sent = this.#done;
+    for (const step of log.lost(address.volume)) {
+      contents.forget(step.operation);
+      this.#lostFiles.add(step);
+    }
+  }
+
+  /** Throws SESSION_EXPIRED, once, when something that was done to a file is lost. */
+  tellLoss(ino: InodeNumber): void {
+    this.#lostFiles.tell(ino);
+  }
+
+  /** Nothing is sent by itself before the next step is added. */
+  stopTimer(): void {
+    clearTimeout(this.#timer);
+    this.#timer = undefined;
+  }
+
+  #sendAfter(delayMs: number): void {
+    if (this.hasUnsent) this.#timer ??= setTimeout(() => this.sendUnasked(), delayMs).unref();
+  }
+
+  /** One batch. */
+  async #send(): Promise<void> {
+    const { session, address, log, contents, isForBulkOnly, beforeBatch, tell } = this.#options;
+    this.stopTimer();
+    beforeBatch();
+    const batch = this.#next.take();
+    if (batch === undefined) return;
+    const { moment } = session;
+    const { request, steps } = batch;
+    const context = { uid: 0, gid: 0, pid: 0, requestId: request };
+    const losses = this.#losses;
+    try {
+      const operation = await this.#next.send((one) => tell(one, context, { moment }));
+      contents.forget(operation);
+    } catch (error) {
+      // It goes on with the same number; what became of it is not known before.
+      if (isOutage(error) && isForBulkOnly !== true && losses === this.#losses) {
+        this.#isStuck = true;
+        throw error;
+      }
+      session.answered(request);
+      if (losses === this.#losses) this.#options.onLost(error);
+      throw error;
+    }
+    if (losses === this.#losses) {
+      log.sent(address.volume);
+      this.#sent += steps.length;
+    }
+    this.#isStuck = false;
+    this.#intents.settled(request);
+    // After the log has noted it: or the next process would send it again, under another number.
+    session.answered(request);
+    this.#sendAfter(BEHIND_MS);
+  }
+}
