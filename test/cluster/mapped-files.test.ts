@@ -5,6 +5,8 @@ import { type LocalCluster, startLocalCluster, until } from '../demo/local-clust
 import { Probe } from '../posix/support/probe.ts';
 
 const PAGE = 4096;
+const LOCK_EX = 2;
+const LOCK_UN = 8;
 
 describe('a file that hosts have mapped', () => {
   let cluster: LocalCluster;
@@ -17,7 +19,7 @@ describe('a file that hosts have mapped', () => {
   });
   afterAll(() => cluster?.close());
 
-  async function mapUnderDelegation(host: number) {
+  async function mapUnderDelegation(host: number, pages = 3) {
     const probe = new Probe();
     onTestFinished(() => probe.close());
     const fd = await probe.call('open', pathOn(host), fs.constants.O_RDWR);
@@ -29,7 +31,7 @@ describe('a file that hosts have mapped', () => {
       await probe.call('fstat', fd);
       return (await asked()) === before;
     });
-    return { probe, map: await probe.call('mmap', fd, 3 * PAGE) };
+    return { probe, fd, map: await probe.call('mmap', fd, pages * PAGE) };
   }
 
   // Each write-back waits for the other host's recall, and that for the other's write-back.
@@ -42,6 +44,40 @@ describe('a file that hosts have mapped', () => {
     for (const { probe, map } of hosts) await probe.call('msync', map);
     const text = await fs.promises.readFile(pathOn(2), 'utf8');
     expect(text.replaceAll('.', '')).toBe('010101');
+  });
+
+  const writes = () =>
+    cluster.peer(0).mountMetric('holdfast_mount_request_seconds_count{op="write"}');
+
+  it('shows the next owner of a lock what was stored before the unlock, with a hold and without', async () => {
+    const { probe, fd, map } = await mapUnderDelegation(0);
+    const storeLocked = async (text: string) => {
+      await probe.call('flock', fd, LOCK_EX);
+      await probe.call('store', map, 0, Buffer.from(text));
+      await probe.call('flock', fd, LOCK_UN);
+    };
+    await storeLocked('shared');
+    expect(await fs.promises.readFile(pathOn(2), 'utf8')).toMatch(/^shared/);
+    let round = 0;
+    await until('an unlock that writes nothing back', async () => {
+      const before = await writes();
+      await storeLocked(`held ${++round};`);
+      return (await writes()) === before;
+    });
+    expect(await fs.promises.readFile(pathOn(2), 'utf8')).toContain(`held ${round};`);
+  });
+
+  it('does not write thousands of stored pages back one by one for a recall', async () => {
+    const pages = 2_048;
+    await fs.promises.truncate(pathOn(0), pages * PAGE);
+    const { probe, map } = await mapUnderDelegation(0, pages);
+    const before = await writes();
+    await probe.call('store', map, 0, Buffer.alloc(pages * PAGE, 's'));
+    await fs.promises.appendFile(pathOn(2), '!');
+    await until('the last page', async () =>
+      (await fs.promises.readFile(pathOn(2), 'utf8')).endsWith('s!'),
+    );
+    expect((await writes()) - before).toBeLessThan(pages);
   });
 
   it('keeps what a program has stored when it is cut off', async () => {

@@ -23,4 +23,6 @@ export const MOUNT_LIMITS = {
   lostAnswersPerTurn: 1000,
   /** Growth of the lowest unanswered id after which it is written down, on kernels without RESEND. */
   watermarkStep: 4096,
+  /** Milliseconds that the end of a hold waits for pages which were stored before an unlock. */
+  unlockedStoresMs: 5_000,
 } as const;

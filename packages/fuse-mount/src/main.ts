@@ -104,6 +104,7 @@ async function run(options: DaemonOptions): Promise<number> {
     options.volumesPath === undefined ? undefined : new VolumeFences(options.volumesPath);
   const server = MountServer.start({
     descriptor: options.descriptor,
+    mountpoint: options.mountpoint,
     fileSystem: client.fileSystem(),
     stateDirectory,
     fences,

@@ -193,6 +193,12 @@ export class MappedPages {
     }
   }
 
+  /** Resolves when the kernel has written back all that was stored to this file. It can only be told to drop the pages too. */
+  writeBack(node: NodeReference): Promise<void> {
+    this.suspect(node);
+    return this.refresh(node);
+  }
+
   #refreshSoon(node: NodeReference): void {
     this.refresh(node).catch(this.#options.onFailure);
   }

@@ -9,7 +9,9 @@ import {
   type NodeReference,
   type VolumeNumber,
 } from '@holdfast/protocol';
+import { withDeadline } from '@holdfast/waiting';
 import { Channel, type Reply } from './device/channel.ts';
+import { flushPages } from './device/flush-pages.ts';
 import type { watch } from './device/readiness.ts';
 import { refuseAll } from './device/refuse-all.ts';
 import { runnableTicksOf } from './device/thread-state.ts';
@@ -41,6 +43,8 @@ import { MovedNames } from './moved-names.ts';
 import { PendingRequest } from './pending-request.ts';
 import { loadInit, type SavedInit, STATE_FILE, saveInit, Watermark } from './restart.ts';
 import { saveOriginals, takeOriginals } from './saved-originals.ts';
+import { SlowDrops } from './slow-drops.ts';
+import { UnlockedStores } from './unlocked-stores.ts';
 import { WHOLE_FILE, WriteOrder } from './write-order.ts';
 
 const NOTIFYING_POLL_MS = 10;
@@ -49,6 +53,8 @@ const NOTIFYING_POLL_MS = 10;
 export interface MountServerOptions {
   /** /dev/fuse, mounted; stays open when the server ends. */
   readonly descriptor: number;
+  /** Where it is mounted; without that, many stored pages take long to drop. */
+  readonly mountpoint?: string;
   readonly fileSystem: FileSystem;
   /**
    * Directory for what the next daemon on this connection needs (best on tmpfs, never below the
@@ -82,6 +88,16 @@ export class MountServer {
   readonly #invalidator: Invalidator;
   readonly #mappedPages: MappedPages;
   readonly #writeOrder: WriteOrder;
+  readonly #slowDrops = new SlowDrops({
+    flush: () => this.#flushPages(),
+    nowMs: () => performance.now(),
+  });
+  readonly #unlockedStores = new UnlockedStores({
+    isHeld: (node) => this.#options.fileSystem.holdOf(node) !== undefined,
+    writeBack: async (node) => {
+      if (this.#handles.isWritten(node)) await this.#mappedPages.writeBack(node);
+    },
+  });
   #state: MountState | undefined;
   #dialect: Dialect | undefined;
   #isResuming = false;
@@ -114,7 +130,7 @@ export class MountServer {
     });
     this.#mappedPages = new MappedPages({
       isCached: (node) => options.fileSystem.isCached(node),
-      drop: (node, range) => this.#invalidator.dropPages(node, range),
+      drop: (node, range) => this.#slowDrops.watch(this.#invalidator.dropPages(node, range)),
       onFailure: (error) => options.observer.onProblem?.('pages.kept', { error }),
     });
     this.#writeOrder = new WriteOrder({
@@ -150,6 +166,7 @@ export class MountServer {
    * MOUNT_LIMITS.stopWaitMs), new ones wait in the kernel for the next daemon.
    */
   async stop(): Promise<void> {
+    await this.#inTime(this.#unlockedStores.stop());
     this.#channel.pause();
     await this.#dispatcher.settle(MOUNT_LIMITS.stopWaitMs);
     this.#channel.close();
@@ -204,10 +221,28 @@ export class MountServer {
       this.#mappedPages.shared(what.volume);
       return this.#handles.voidAll(what.volume, what.why);
     }
+    if (what.what === 'hold') return this.#inTime(this.#unlockedStores.writeBack(what.volume));
     if (what.what === 'overdue')
       return this.#mappedPages.overdue(what, (node) => this.#handles.isWritten(node));
     if (what.what === 'volume') this.#mappedPages.forget(what.volume);
-    await this.#invalidator.invalidate(what);
+    await this.#slowDrops.watch(this.#invalidator.invalidate(what));
+  }
+
+  /** The wait is bounded because a write-back may itself be what ends the hold. */
+  async #inTime(writingBack: Promise<void>): Promise<void> {
+    try {
+      await withDeadline('stored pages', MOUNT_LIMITS.unlockedStoresMs, () => writingBack);
+    } catch (error) {
+      this.#options.observer.onProblem?.('pages.late', { error });
+    }
+  }
+
+  async #flushPages(): Promise<void> {
+    const { mountpoint, observer } = this.#options;
+    if (mountpoint === undefined) return;
+    await flushPages(mountpoint).catch((error: unknown) =>
+      observer.onProblem?.('pages.not-flushed', { error }),
+    );
   }
 
   #init(body: InitRequest, header: RequestHeader): Reply {
@@ -240,6 +275,8 @@ export class MountServer {
       endedLocks: this.#endedLocks,
       invalidator: this.#invalidator,
       mappedPages: this.#mappedPages,
+      unlockedStores: this.#unlockedStores,
+      slowDrops: this.#slowDrops,
       released: (node, request) => this.#dispatcher.released(node, request),
       writeOrder: this.#writeOrder,
       movedNames: new MovedNames(this.#options.fileSystem),
@@ -258,6 +295,7 @@ export class MountServer {
     for (const [handle, { node, write, isPaged }] of this.#handles.entries()) {
       const isAlone = isPaged && !this.#handles.isVoid(handle);
       fileSystem.reopen(node, { write, isAlone });
+      if (write) this.#unlockedStores.putOff(node);
       if (isAlone) this.#mappedPages.openedForPages(node);
       else this.#mappedPages.suspect(node); // of what its predecessor gave the kernel nothing is known
     }

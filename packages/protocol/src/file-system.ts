@@ -262,7 +262,7 @@ export interface FileSystem {
    * snapshot always.
    */
   isCached(node: NodeReference): boolean;
-  /** The number of this host's exclusive hold on an inode, if it has one. While that stays the same, no other host changes it. */
+  /** The number of this host's exclusive hold on an inode, if it has one that is not about to end. While that stays the same, no other host changes it. */
   holdOf(node: NodeReference): number | undefined;
   /** What the kernel may cache must be dropped: the mount invalidates and then resolves. Asynchronous by nature (fuse.md: never before a reply). */
   onInvalidate(listener: (what: Invalidation) => Promise<void>): void;
@@ -290,6 +290,8 @@ export type Invalidation =
   | { readonly what: 'entry'; readonly parent: NodeReference; readonly name: string }
   /** Everything the kernel knows of one volume. */
   | { readonly what: 'volume'; readonly volume: VolumeNumber }
+  /** A hold in the volume ends when the listener resolves, which may still write until then. It must not reject. */
+  | { readonly what: 'hold'; readonly volume: VolumeNumber }
   /** A recall waits no longer for that: others may change the volume when the listener resolves. If it rejects, the recall comes again. */
   | { readonly what: 'overdue'; readonly volume: VolumeNumber; readonly freeze: FreezeBytes }
   /**

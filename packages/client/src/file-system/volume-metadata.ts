@@ -67,6 +67,7 @@ export class VolumeMetadata {
     this.#session = session;
     this.#volumes = volumes;
     this.#invalidations = invalidations;
+    session.beforeHoldEnds = (volume) => invalidations.tell({ what: 'hold', volume });
     this.#delegations = new Delegations({
       acquire: (volume) => this.#delegation(volume, { op: 'acquire-delegation' }),
       giveBack: (volume) => this.#delegation(volume, { op: 'return-delegation' }),

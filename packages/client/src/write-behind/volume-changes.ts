@@ -42,6 +42,8 @@ export class VolumeChanges {
   readonly #lastChanges = new LastChanges();
   /** Others want to look: the right to write behind is being given back. */
   #sharing: Promise<boolean> | undefined;
+  /** Calls that are about to end the hold, or a part of it. */
+  #endings = 0;
 
   constructor(options: VolumeChangesOptions) {
     this.#options = options;
@@ -77,6 +79,11 @@ export class VolumeChanges {
   /** Whether a change that comes now will most likely be sent later. */
   get isBehind(): boolean {
     return this.#hold.known !== undefined && this.#isTrusted;
+  }
+
+  /** Whether `beforeEnd` has been called for what is held now. */
+  get isEnding(): boolean {
+    return this.#endings > 0;
   }
 
   /** See VolumeHold.turn. */
@@ -291,7 +298,7 @@ export class VolumeChanges {
    */
   async end(): Promise<void> {
     if (!this.#hold.isWhole && !this.#gate.isClosed) return;
-    await this.#gate.alone(async () => {
+    await this.#ending(async () => {
       if (!this.#hold.isWhole) return;
       await this.#sendAll();
       this.#hold.end();
@@ -307,10 +314,21 @@ export class VolumeChanges {
   /** Others want a directory that is held by itself; without one: all of these. Throws outages. */
   async giveBack(directory?: InodeNumber): Promise<void> {
     if (directory !== undefined) this.#hold.wanted(directory);
-    await this.#gate.alone(async () => {
+    await this.#ending(async () => {
       await this.#sendAll();
       await this.#hold.giveBack(directory === undefined ? undefined : [directory]);
     });
+  }
+
+  /** Runs what may end the hold, after the last changes that were put off because of it. */
+  async #ending(end: () => Promise<void>): Promise<void> {
+    this.#endings += 1;
+    try {
+      if (this.#options.beforeEnd !== undefined) await this.#options.beforeEnd();
+      await this.#gate.alone(end);
+    } finally {
+      this.#endings -= 1;
+    }
   }
 
   /** Others want to look at the volume: they may when this resolves, and what is cached here stays valid. See VolumeHold.share. */
@@ -370,7 +388,7 @@ export class VolumeChanges {
     }
     if (this.#hold.known?.isFull === true) await this.refresh();
     else if (this.#hold.known?.isSpent === true)
-      await this.#gate.alone(() => this.sync().then(() => this.#hold.renew()));
+      await this.#ending(() => this.sync().then(() => this.#hold.renew()));
     else if (log.isFull(address.volume) || this.#sender.isStuck) await this.sync();
     else this.#sender.sendWhenMuch();
     // Not until all is sent: the shard would lie idle while the next changes are made.

@@ -78,6 +78,8 @@ export class WriteBehind {
   readonly #intents = new Map<ShardId, IntentLog>();
   /** Volumes that are being written {@link inBulk}, and why something of that is lost. */
   readonly #bulks = new Map<VolumeNumber, { loss?: unknown }>();
+  /** See VolumeChangesOptions.beforeEnd. */
+  beforeHoldEnds: (volume: VolumeNumber) => Promise<void> = async () => {};
 
   constructor(options: WriteBehindOptions) {
     this.#options = options;
@@ -107,6 +109,7 @@ export class WriteBehind {
         runBytesMin: this.#options.runBytesMin,
         isCached: () => isCached(volume),
         isForBulkOnly,
+        beforeEnd: () => this.beforeHoldEnds(volume),
         onLost: (reason) => {
           this.#loseBulk(volume, reason);
           onLost(volume);
@@ -251,7 +254,8 @@ export class WriteBehind {
   /** See FileSystem.holdOf. */
   holdOf({ volume, ino }: NodeReference): number | undefined {
     const changes = this.#volumes.get(volume);
-    return changes?.isBehind === true && changes.holds(ino) ? changes.turn : undefined;
+    if (changes === undefined || changes.isEnding) return undefined;
+    return changes.isBehind && changes.holds(ino) ? changes.turn : undefined;
   }
 
   /** Whether all of a volume is held exclusively. */

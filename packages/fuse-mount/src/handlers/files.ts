@@ -131,7 +131,10 @@ export const FILE_HANDLERS: HandlerTable<Files> = {
     lockOwners.closed(handle);
     await fileSystem.release(file.node, { write: file.write });
     handles.closed(handle);
-    if (mappedPages.mayHave(file.node) && !handles.isOpen(file.node)) mappedPages.closed(file.node);
+    if (mappedPages.mayHave(file.node) && !handles.isOpen(file.node)) {
+      mappedPages.closed(file.node);
+      state.unlockedStores.closed(file.node);
+    }
     return done();
   },
 
@@ -189,8 +192,9 @@ function replyFlagsOf(
 async function writeBack(
   { handle, offset, bytes }: BodyOf<'write'>,
   request: PendingRequest,
-  { fileSystem, handles, mappedPages, writeOrder }: MountState,
+  { fileSystem, handles, mappedPages, slowDrops, writeOrder }: MountState,
 ): Promise<Reply> {
+  slowDrops.writingBack();
   const { node } = request;
   const refuseVoid = (): void => handles.refuseVoid(handle);
   await writeOrder.writeBack(node, (written) =>

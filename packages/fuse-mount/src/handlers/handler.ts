@@ -10,6 +10,8 @@ import type { LockOwners } from '../lock-owners.ts';
 import type { MappedPages } from '../mapped-pages.ts';
 import type { MovedNames } from '../moved-names.ts';
 import type { PendingRequest } from '../pending-request.ts';
+import type { SlowDrops } from '../slow-drops.ts';
+import type { UnlockedStores } from '../unlocked-stores.ts';
 import type { WriteOrder } from '../write-order.ts';
 
 /** What all handlers of one mount share. */
@@ -20,6 +22,8 @@ export interface MountState {
   readonly lockOwners: LockOwners;
   readonly endedLocks: EndedLocks;
   readonly mappedPages: MappedPages;
+  readonly unlockedStores: UnlockedStores;
+  readonly slowDrops: SlowDrops;
   /** Dispatcher.released. */
   readonly released: (node: NodeReference, request: PendingRequest) => Promise<void>;
   readonly writeOrder: WriteOrder;

@@ -1,0 +1,30 @@
+import { expect, it, vi } from 'vitest';
+import { FLUSH_PAUSE_MS, SlowDrops, WRITE_BACKS_MIN } from './slow-drops.ts';
+
+function begin() {
+  const clock = { ms: 0 };
+  const flush = vi.fn<() => Promise<void>>(async () => {});
+  const drops = new SlowDrops({ flush, nowMs: () => clock.ms });
+  const writeBack = (count: number): void => {
+    for (let done = 0; done < count; done++) drops.writingBack();
+  };
+  const drop = (pages: number) => drops.watch(Promise.resolve().then(() => writeBack(pages)));
+  return { clock, flush, writeBack, drop };
+}
+
+it('starts no flush for msync, or for any number of short drops', async () => {
+  const { flush, writeBack, drop } = begin();
+  writeBack(10 * WRITE_BACKS_MIN);
+  for (let count = 0; count < 10; count++) await drop(WRITE_BACKS_MIN - 1);
+  expect(flush).not.toHaveBeenCalled();
+});
+
+it('starts one flush for a long drop, and the next one after a pause', async () => {
+  const { clock, flush, drop } = begin();
+  await drop(10 * WRITE_BACKS_MIN);
+  await drop(WRITE_BACKS_MIN);
+  expect(flush).toHaveBeenCalledTimes(1);
+  clock.ms += FLUSH_PAUSE_MS;
+  await drop(WRITE_BACKS_MIN);
+  expect(flush).toHaveBeenCalledTimes(2);
+});

@@ -1,0 +1,44 @@
+import { HoldfastError, type NodeReference } from '@holdfast/protocol';
+import { expect, it, vi } from 'vitest';
+import { UnlockedStores } from './unlocked-stores.ts';
+
+const FILE = { volume: 1, ino: 5 } as NodeReference;
+const ELSEWHERE = { volume: 2, ino: 5 } as NodeReference;
+
+function begin(isHeld = true) {
+  const writeBack = vi.fn<(node: NodeReference) => Promise<void>>(async () => {});
+  return { writeBack, stores: new UnlockedStores({ isHeld: () => isHeld, writeBack }) };
+}
+
+it('writes back before the unlock where others can lock', async () => {
+  const { stores, writeBack } = begin(false);
+  await stores.unlocking(FILE);
+  expect(writeBack.mock.calls).toEqual([[FILE]]);
+});
+
+it('writes a held file back once, when the hold of its volume ends', async () => {
+  const { stores, writeBack } = begin();
+  for (const node of [FILE, FILE, ELSEWHERE]) await stores.unlocking(node);
+  expect(writeBack).not.toHaveBeenCalled();
+  await stores.writeBack(FILE.volume);
+  await stores.writeBack(FILE.volume);
+  expect(writeBack.mock.calls).toEqual([[FILE]]);
+});
+
+it('tries again after an outage, unless the file was closed', async () => {
+  const { stores, writeBack } = begin();
+  await stores.unlocking(FILE);
+  writeBack.mockRejectedValue(new HoldfastError('DEADLINE'));
+  await expect(stores.writeBack()).rejects.toMatchObject({ code: 'DEADLINE' });
+  await expect(stores.writeBack()).rejects.toMatchObject({ code: 'DEADLINE' });
+  stores.closed(FILE);
+  await stores.writeBack();
+});
+
+it('leaves nothing for later when the daemon stops', async () => {
+  const { stores, writeBack } = begin();
+  await stores.unlocking(FILE);
+  await stores.stop();
+  await stores.unlocking(ELSEWHERE);
+  expect(writeBack.mock.calls).toEqual([[FILE], [ELSEWHERE]]);
+});
