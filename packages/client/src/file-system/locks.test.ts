@@ -1,6 +1,13 @@
-import { HoldfastError, type LockRequest, type RequestContext } from '@holdfast/protocol';
+import { setImmediate } from 'node:timers/promises';
+import {
+  HoldfastError,
+  type LockRequest,
+  type NodeReference,
+  type RequestContext,
+  type View,
+} from '@holdfast/protocol';
 import { describe, expect, it } from 'vitest';
-import { confirmedConflict, takeLock, waitForLock } from './locks.ts';
+import { confirmedConflict, Locks, takeLock, waitForLock } from './locks.ts';
 
 const CONTEXT: RequestContext = { uid: 0, gid: 0, pid: 0, requestId: 2 };
 const HELD: LockRequest = { family: 'flock', type: 'write', start: 0, end: 9, owner: '1', pid: 0 };
@@ -48,4 +55,35 @@ describe('a lock that is refused', () => {
     const waiting = waitForLock(refused(9).tryLock, look, { ...CONTEXT, signal });
     await expect(waiting).rejects.toEqual(isInterrupted);
   });
+});
+
+it('wakes those who wait for a lock in a held volume one at a time, in order', async () => {
+  const node = { volume: 1, ino: 2 } as NodeReference;
+  let isTaken = false;
+  let tries = 0;
+  const view = async (_: unknown, wanted: View) =>
+    wanted.view === 'test-lock' ? { conflict: isTaken ? HELD : undefined } : new Promise(() => {});
+  const locks = new Locks({
+    session: { internalContext: () => CONTEXT, moment: 0, view: view as never },
+    isHeld: () => true,
+    confirm: async () => {},
+    volumeOf: async () => ({ number: 1, shard: 1 }) as never,
+    change: async (_, { op }) => {
+      if (op === 'set-lock') tries += 1;
+      if (op === 'set-lock' && isTaken) throw new HoldfastError('EAGAIN');
+      isTaken = op === 'set-lock';
+    },
+  });
+  const owners = Array.from({ length: 50 }, (_, index) => String(index));
+  const served: string[] = [];
+  await Promise.all(
+    owners.map(async (owner) => {
+      await locks.set(node, { ...HELD, owner }, { wait: true }, CONTEXT);
+      served.push(owner);
+      await setImmediate();
+      await locks.release(node, 'flock', owner);
+    }),
+  );
+  expect(served).toEqual(owners);
+  expect(tries).toBeLessThan(2 * owners.length);
 });

@@ -1,5 +1,6 @@
 /** File locks, as fcntl(2) and flock(2) have them. */
 import { EventEmitter, once } from 'node:events';
+import { setImmediate } from 'node:timers/promises';
 import {
   codeOf,
   HoldfastError,
@@ -44,6 +45,8 @@ export class Locks {
   readonly #options: LocksOptions;
   /** Emits `volume/inode` when a program of this host has changed its locks of a file. */
   readonly #changes = new EventEmitter().setMaxListeners(0);
+  /** For each lock that is waited for: resolves when all who wait for it now have had their turn. */
+  readonly #lines = new Map<string, Promise<unknown>>();
 
   constructor(options: LocksOptions) {
     this.#options = options;
@@ -101,7 +104,7 @@ export class Locks {
         return (await session.view(address, test, signal)).conflict === undefined;
       };
       const isFree = isHeld(node.volume)
-        ? await this.#waitHere(node, { askShard, isFreeNow }, context)
+        ? await this.#waitHere(node, lock, { askShard, isFreeNow }, context)
         : await askShard(context.signal);
       // The file may have become void meanwhile, which only another try tells.
       return { isFree: isFree || session.moment !== moment };
@@ -123,6 +126,7 @@ export class Locks {
   /** Whether a lock is worth another try: as soon as a program of this host has freed it, or as the shard says. */
   async #waitHere(
     node: NodeReference,
+    lock: LockRequest,
     {
       askShard,
       isFreeNow,
@@ -132,6 +136,7 @@ export class Locks {
     const over = new AbortController();
     const signal = AbortSignal.any([over.signal, ...(context.signal ? [context.signal] : [])]);
     const here = async (): Promise<boolean> => {
+      if (lock.type === 'write') await this.#turn(node, lock, over.signal);
       while (!signal.aborted) {
         const changed = once(this.#changes, nodeKey(node), { signal }).catch(() => {});
         if (await isFreeNow(signal)) return true;
@@ -149,6 +154,22 @@ export class Locks {
     } finally {
       over.abort();
     }
+  }
+
+  /** Of many who want the same lock for writing, only the first looks whether it is free: else each unlock would wake them all. */
+  async #turn(
+    node: NodeReference,
+    { family, start, end }: LockRequest,
+    over: AbortSignal,
+  ): Promise<void> {
+    const key = `${nodeKey(node)} ${family} ${start} ${end}`;
+    const before = this.#lines.get(key);
+    // The next one looks when this one has had the time to take it.
+    const done = Promise.all([before, once(over, 'abort').then(() => setImmediate())]).then(() => {
+      if (this.#lines.get(key) === done) this.#lines.delete(key);
+    });
+    this.#lines.set(key, done);
+    await before;
   }
 }
 
