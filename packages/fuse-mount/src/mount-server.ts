@@ -228,7 +228,7 @@ export class MountServer {
     await this.#slowDrops.watch(this.#invalidator.invalidate(what));
   }
 
-  /** The wait is bounded because a write-back may itself be what ends the hold. */
+  /** The wait is bounded because a write-back may be waiting for the host that waits for it. */
   async #inTime(writingBack: Promise<void>): Promise<void> {
     try {
       await withDeadline('stored pages', MOUNT_LIMITS.unlockedStoresMs, () => writingBack);

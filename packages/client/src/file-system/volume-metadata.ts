@@ -134,6 +134,7 @@ export class VolumeMetadata {
   /** The volume of a node that is being used; asks for its delegation. Throws ESTALE when it is gone. */
   volume(node: NodeReference, context: RequestContext): Promise<VolumeRecord> {
     const session = this.#session;
+    if (session.hasRepeats) return this.volumeBeside(node, context);
     if (!session.isBehind(node.volume)) this.#delegations.used(node.volume);
     else this.#delegations.used(node.volume, session.isWhole(node.volume) ? 'all' : 'directory');
     return this.volumeBeside(node, context);
@@ -229,8 +230,10 @@ export class VolumeMetadata {
   /** Resolves when all that was done to an inode, here or elsewhere, outlives the host where it was done. */
   async sync({ volume, ino }: NodeReference): Promise<void> {
     // Of what is cached here nobody else has anything to send.
-    if (this.known(volume, ino) !== undefined) await this.#session.secure(volume);
-    else await this.#session.secure(volume, ino);
+    const isCached = this.known(volume, ino) !== undefined;
+    await this.#session.secure(volume);
+    if (!isCached)
+      await this.#session.syncOthers(addressOf(await this.#volumes.byNumber(volume)), ino);
     // It may have been closed, and opened again, since its changes were lost.
     this.#session.tellLoss({ volume, ino });
   }

@@ -24,6 +24,7 @@ import { type RequestJournal, SEQUENCES_PER_REQUEST } from './journal.ts';
 import { RequestNumbers } from './request-numbers.ts';
 import { Rollbacks } from './rollbacks.ts';
 import { type ShardLeaders, sendCommand } from './send-command.ts';
+import { newShardSession, type ShardSession } from './shard-session.ts';
 import { Voids } from './void-files.ts';
 
 /** A volume's metadata has an address: its shard and its number. */
@@ -34,26 +35,6 @@ export interface VolumeAddress {
 
 /** Listener for what shards tell the session. */
 export type NoticeListener = (shard: ShardId, notice: SessionNotice) => void;
-
-/** The session with one shard. */
-interface ShardSession {
-  readonly shard: ShardId;
-  readonly id: SessionId;
-  /** Lower sequence numbers belong to sessions before it. */
-  readonly from: number;
-  opened: Promise<void> | undefined;
-  timer: NodeJS.Timeout | undefined;
-  /** When the last sign of life that was answered had been sent (performance.now). */
-  confirmedAtMs: number;
-  readonly begunAtMs: number;
-  /** See {@link Session.silences}. */
-  silences: number;
-  /** The shard's disk is far from full. */
-  hasAmpleRoom: boolean;
-  /** The shard has ended it; what it had open may not be void yet. */
-  hasEnded: boolean;
-  ending: Promise<void> | undefined;
-}
 
 /** Options of {@link Session}. */
 export interface SessionOptions {
@@ -208,6 +189,11 @@ export class Session {
     if (!this.#closed) this.#numbers.resumed(isUnderWay);
   }
 
+  /** Those that have numbers, also from an earlier process. */
+  get requests(): Iterable<number> {
+    return this.#options.journal.outstanding.keys();
+  }
+
   /** The number under which the batch of a request reaches a shard; it is set aside now. Throws OVERLOADED. */
   sequenceOf(request: number): number {
     return this.#numbers.takeForBatch(request);
@@ -306,19 +292,7 @@ export class Session {
       session: this.#first,
       from: 0,
     };
-    const session: ShardSession = {
-      shard,
-      id,
-      from,
-      opened: undefined,
-      timer: undefined,
-      confirmedAtMs: Number.NEGATIVE_INFINITY,
-      begunAtMs: performance.now(),
-      silences: 0,
-      hasAmpleRoom: false,
-      hasEnded: false,
-      ending: undefined,
-    };
+    const session = newShardSession(shard, id, from);
     this.#sessions.set(shard, session);
     return session;
   }

@@ -159,6 +159,11 @@ export class ChangeLog {
     return this.#answers.get(request);
   }
 
+  /** Those that have an answer here. */
+  get requests(): Iterable<number> {
+    return this.#answers.keys();
+  }
+
   /** Bytes of the unsent steps of all volumes. */
   get unsentBytes(): number {
     return this.#volumes.values().reduce((sum, { unsentBytes }) => sum + unsentBytes, 0);
@@ -451,6 +456,11 @@ export class ChangeLog {
       if (intended > 0) yield ['intended', volume, intended, nextRequest];
     }
   }
+}
+
+/** Whether a request is neither a batch nor one of the client's own. */
+export function isOfKernel(request: number): boolean {
+  return request > 0 && request < FIRST_BATCH;
 }
 
 /** Without the attributes that only fill caches: they were most of what is written, and a successor asks anew. */

@@ -34,8 +34,10 @@ export interface VolumeChangesOptions {
   readonly isCached: () => boolean;
   /** What programs were told of is lost: all that is open in the volume becomes void. */
   readonly onLost: (reason: unknown) => void;
-  /** Awaited before a hold ends, while changes are still taken. Never rejects. */
+  /** Called before a hold ends, while changes are still taken. Never rejects. */
   readonly beforeEnd?: (() => Promise<void>) | undefined;
+  /** See WriteBehind.hasRepeats. */
+  readonly hasRepeats?: () => boolean;
   /** A batch that meets an outage is lost, and not tried again: its work is thrown away then. */
   readonly isForBulkOnly?: boolean | undefined;
   /** Nanoseconds since the epoch. */

@@ -27,6 +27,13 @@ import type { VolumeChangesOptions } from './volume-changes-options.ts';
 import { type AttributesView, VolumeHold } from './volume-hold.ts';
 import { VolumeSender } from './volume-sender.ts';
 
+const WAITING = { mayWait: true };
+
+/** A change of contents that ends a hold must not wait for `beforeEnd`: the write-back of mapped pages may be waiting for it. */
+function endingFor({ op }: Operation): typeof WAITING {
+  return { mayWait: op !== 'write-extents' && op !== 'fallocate' && op !== 'set-attributes' };
+}
+
 /**
  * How changes of one volume reach its shard: each at once, or, while the volume is held exclusively, later and
  * many together. Whoever asks sees no difference: looks are answered as if all had been sent.
@@ -109,7 +116,7 @@ export class VolumeChanges {
   ): Promise<OperationAnswer> {
     const known = this.#options.log.answerOf(context.requestId);
     if (known !== undefined) return known;
-    if (this.#hold.known !== undefined) await this.#room();
+    if (this.#hold.known !== undefined) await this.#room(operation);
     if (this.#writes.needsChunk(operation) && this.isBehind)
       await this.#writes.begin(operation.ino, context.signal);
     while (this.#gate.isClosed) await this.#gate.opened();
@@ -182,7 +189,7 @@ export class VolumeChanges {
     if (!this.#hold.isWhole) {
       // Other hosts may hold some of what it is about, and wait for what is held here.
       await this.sync();
-      await this.giveBack();
+      await this.giveBack(undefined, endingFor(operation));
       return this.#elsewhere(operation, context, options);
     }
     return this.#gate.alone(async () => {
@@ -296,9 +303,9 @@ export class VolumeChanges {
    * Others want the volume, or nobody uses it any more: resolves when the shard knows all, and is asked for all. Directories
    * that are held by themselves are asked for by themselves.
    */
-  async end(): Promise<void> {
+  async end({ mayWait } = WAITING): Promise<void> {
     if (!this.#hold.isWhole && !this.#gate.isClosed) return;
-    await this.#ending(async () => {
+    await this.#ending(mayWait, async () => {
       if (!this.#hold.isWhole) return;
       await this.#sendAll();
       this.#hold.end();
@@ -312,19 +319,20 @@ export class VolumeChanges {
   }
 
   /** Others want a directory that is held by itself; without one: all of these. Throws outages. */
-  async giveBack(directory?: InodeNumber): Promise<void> {
+  async giveBack(directory?: InodeNumber, { mayWait } = WAITING): Promise<void> {
     if (directory !== undefined) this.#hold.wanted(directory);
-    await this.#ending(async () => {
+    await this.#ending(mayWait, async () => {
       await this.#sendAll();
       await this.#hold.giveBack(directory === undefined ? undefined : [directory]);
     });
   }
 
   /** Runs what may end the hold, after the last changes that were put off because of it. */
-  async #ending(end: () => Promise<void>): Promise<void> {
+  async #ending(mayWait: boolean, end: () => Promise<void>): Promise<void> {
     this.#endings += 1;
     try {
-      if (this.#options.beforeEnd !== undefined) await this.#options.beforeEnd();
+      const lastChanges = this.#options.beforeEnd?.();
+      if (mayWait && lastChanges !== undefined) await lastChanges;
       await this.#gate.alone(end);
     } finally {
       this.#endings -= 1;
@@ -379,16 +387,17 @@ export class VolumeChanges {
   }
 
   /** Before a change: waits while too much was not sent or for too long, and ends a hold that is doubtful, or whose shard's disk is nearly full. */
-  async #room(): Promise<void> {
+  async #room(operation: Operation): Promise<void> {
     const { session, log, address, nowNs } = this.#options;
     if (!session.hasAmpleRoom(address.shard) || this.#hold.isDoubtful) {
       await this.sync(); // this gives up in an outage
-      await (this.#hold.isWhole ? this.end() : this.giveBack());
+      const how = endingFor(operation);
+      await (this.#hold.isWhole ? this.end(how) : this.giveBack(undefined, how));
       return;
     }
     if (this.#hold.known?.isFull === true) await this.refresh();
     else if (this.#hold.known?.isSpent === true)
-      await this.#ending(() => this.sync().then(() => this.#hold.renew()));
+      await this.#ending(false, () => this.sync().then(() => this.#hold.renew()));
     else if (log.isFull(address.volume) || this.#sender.isStuck) await this.sync();
     else this.#sender.sendWhenMuch();
     // Not until all is sent: the shard would lie idle while the next changes are made.
@@ -401,6 +410,7 @@ export class VolumeChanges {
     this.#lastChanges.add(operation, answer);
     this.#hold.othersAt(answer.othersAt ?? []);
     if (placeOf(operation) === undefined || this.#gate.isClosed || !this.#hold.isDue) return;
+    if (this.#options.hasRepeats?.() === true) return;
     // The word that others may look could arrive later, and end what was granted.
     if (this.#sharing !== undefined || !session.hasAmpleRoom(address.shard)) return;
     const acquire = async (): Promise<void> => {

@@ -101,6 +101,37 @@ it('goes on behind a request whose answer is slow to leave, and does not execute
   expect(await next.execute(ADDRESS, create('slow'), request(2))).toEqual(answer);
 });
 
+it('takes no hold before it has answered what an earlier process sent', async () => {
+  const shard = new SessionShard();
+  const first = begin(false, undefined, shard);
+  const answer = await first.execute(ADDRESS, create('once'), request(20));
+  await first.end(ADDRESS.volume);
+  first.abandon();
+  const next = begin(false, undefined, shard);
+  next.resumed((id) => id === 20);
+  await makeThreeFiles(next);
+  expect(await next.execute(ADDRESS, create('once'), request(20))).toEqual(answer);
+  next.answered(20);
+  expect(next.hasRepeats).toBe(false);
+});
+
+it('asks the shard at an fsync, even when that is the first use of the volume', async () => {
+  const shard = new SessionShard();
+  const calls = vi.spyOn(shard, 'callLeader');
+  await begin(false, undefined, shard).syncOthers(ADDRESS, ROOT_INODE);
+  expect(calls.mock.calls.map(([, method]) => method)).toContain('meta.view');
+});
+
+it('lets no change of contents wait for the last changes of a hold that it ends', async () => {
+  const behind = begin(false);
+  await makeThreeFiles(behind);
+  behind.beforeHoldEnds = () => new Promise(() => {});
+  const room = vi.spyOn(Session.prototype, 'hasAmpleRoom').mockReturnValue(false);
+  onTestFinished(() => room.mockRestore());
+  await behind.execute(ADDRESS, { op: 'set-attributes', ino: 2 as never, size: 1 }, request(8));
+  expect(behind.holdings.heldVolumes).toBe(0);
+});
+
 it('does a change that counts on a hold under that hold alone', async () => {
   const behind = begin(false);
   await makeThreeFiles(behind);

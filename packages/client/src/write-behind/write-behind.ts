@@ -17,7 +17,7 @@ import {
   type VolumeSpace,
 } from '@holdfast/protocol';
 import type { ExecuteOptions, Session, VolumeAddress } from '../session/session.ts';
-import type { ChangeLog } from './change-log.ts';
+import { type ChangeLog, isOfKernel } from './change-log.ts';
 import type { DirtyChunks } from './dirty-chunks.ts';
 import { HeldBytes } from './held-bytes.ts';
 import { HeldSpace } from './held-space.ts';
@@ -78,12 +78,15 @@ export class WriteBehind {
   readonly #intents = new Map<ShardId, IntentLog>();
   /** Volumes that are being written {@link inBulk}, and why something of that is lost. */
   readonly #bulks = new Map<VolumeNumber, { loss?: unknown }>();
+  /** See {@link hasRepeats}. */
+  readonly #repeats: Set<number>;
   /** See VolumeChangesOptions.beforeEnd. */
   beforeHoldEnds: (volume: VolumeNumber) => Promise<void> = async () => {};
 
   constructor(options: WriteBehindOptions) {
     this.#options = options;
     const { log, session } = options;
+    this.#repeats = new Set([...session.requests, ...(log?.requests ?? [])].filter(isOfKernel));
     if (log !== undefined) log.sessionOf = (shard) => session.idWith(shard);
     if (log !== undefined && options.isForBulkOnly !== true)
       this.#late = new LateAnswers(session, log);
@@ -109,6 +112,7 @@ export class WriteBehind {
         runBytesMin: this.#options.runBytesMin,
         isCached: () => isCached(volume),
         isForBulkOnly,
+        hasRepeats: () => this.hasRepeats,
         beforeEnd: () => this.beforeHoldEnds(volume),
         onLost: (reason) => {
           this.#loseBulk(volume, reason);
@@ -146,6 +150,14 @@ export class WriteBehind {
   /** A shard says on which peers it would look for this session's intent logs. */
   intentsAreOn(shard: ShardId, peers: readonly PeerNumber[]): void {
     this.#intentsOf(shard)?.followVoters(peers);
+  }
+
+  /**
+   * Whether the kernel may still repeat requests that an earlier process has carried out. Nothing is held or cached before they
+   * are answered: under a hold one would be done a second time, and a cache would take its old answer for the present.
+   */
+  get hasRepeats(): boolean {
+    return this.#repeats.size > 0;
   }
 
   /** As they are now. */
@@ -299,10 +311,16 @@ export class WriteBehind {
   }
 
   /** As {@link sync}, but what this host did may be in intent logs instead: there it outlives the host. */
-  async secure(volume: VolumeNumber, ino?: InodeNumber): Promise<void> {
-    const changes = this.#volumes.get(volume);
-    await changes?.secure();
-    if (ino !== undefined) await changes?.syncOthers(ino);
+  async secure(volume: VolumeNumber): Promise<void> {
+    await this.#volumes.get(volume)?.secure();
+  }
+
+  /**
+   * Resolves when what others did to an inode has taken effect. It asks also of a volume that this process has not used yet: so
+   * it finds out when the session of an earlier process has ended, with changes unsent.
+   */
+  async syncOthers(address: VolumeAddress, ino: InodeNumber): Promise<void> {
+    await this.#of(address)?.syncOthers(ino);
   }
 
   /** {@link sync} of all volumes. When one fails, it still waits for the others: sync(2) tells of no error. */
@@ -364,6 +382,7 @@ export class WriteBehind {
 
   /** As {@link Session.answered}. */
   answered(requestId: number): void {
+    this.#repeats.delete(requestId);
     this.#late?.answered(requestId);
     this.#options.log?.answered(requestId);
     this.#options.session.answered(requestId);
@@ -372,6 +391,7 @@ export class WriteBehind {
   /** As {@link Session.resumed}. */
   resumed(isUnderWay: (requestId: number) => boolean): void {
     const { log, session } = this.#options;
+    for (const request of this.#repeats) if (!isUnderWay(request)) this.#repeats.delete(request);
     log?.resumed(isUnderWay);
     session.resumed((request) => isUnderWay(request) || log?.isSending(request) === true);
   }

@@ -1,0 +1,39 @@
+/** What a client knows of its session with one shard. */
+import type { SessionId, ShardId } from '@holdfast/protocol';
+
+/** The session with one shard. */
+export interface ShardSession {
+  readonly shard: ShardId;
+  readonly id: SessionId;
+  /** Lower sequence numbers belong to sessions before it. */
+  readonly from: number;
+  opened: Promise<void> | undefined;
+  timer: NodeJS.Timeout | undefined;
+  /** When the last sign of life that was answered had been sent (performance.now). */
+  confirmedAtMs: number;
+  readonly begunAtMs: number;
+  /** See Session.silences. */
+  silences: number;
+  /** The shard's disk is far from full. */
+  hasAmpleRoom: boolean;
+  /** The shard has ended it; what it had open may not be void yet. */
+  hasEnded: boolean;
+  ending: Promise<void> | undefined;
+}
+
+/** One that this process has not opened yet. */
+export function newShardSession(shard: ShardId, id: SessionId, from: number): ShardSession {
+  return {
+    shard,
+    id,
+    from,
+    opened: undefined,
+    timer: undefined,
+    confirmedAtMs: Number.NEGATIVE_INFINITY,
+    begunAtMs: performance.now(),
+    silences: 0,
+    hasAmpleRoom: false,
+    hasEnded: false,
+    ending: undefined,
+  };
+}
