@@ -19,13 +19,13 @@ describe('LockOwners', () => {
     rmSync(directory, { recursive: true });
   });
 
-  it('knows after a restart who may hold a lock', () => {
+  it('knows after a restart who may hold a lock', async () => {
     const first = new LockOwners(path);
     first.locking(node(5), OWNER, 20);
     first.locking(node(5), OWNER, 20);
     first.locking(node(6), '1', 22);
-    first.released(node(6), '1');
-    first.released(node(7), '1');
+    await first.release(node(6), '1', async () => {});
+    await first.release(node(7), '1', async () => {});
     const second = new LockOwners(path);
     expect([second.mayHold(node(5), OWNER), second.mayHold(node(6), '1')]).toEqual([true, false]);
     expect(readFileSync(path, 'latin1')).toBe(`+1 5 ${OWNER} 20\n`);
@@ -33,7 +33,7 @@ describe('LockOwners', () => {
     second.close();
   });
 
-  it('names whose locks end with the last close of a file, also after a restart', () => {
+  it('names whose locks end with the last close of a file, also after a restart', async () => {
     const first = new LockOwners(path);
     first.locking(node(5), '9', 20);
     first.locking(node(5), '1', 20);
@@ -43,7 +43,7 @@ describe('LockOwners', () => {
     first.closed(20);
     const second = new LockOwners(path);
     expect([second.endingWith(20), second.endingWith(22)]).toEqual([[], ['1']]);
-    second.released(node(5), '1');
+    await second.release(node(5), '1', async () => {});
     expect([second.endingWith(22), second.mayHold(node(5), '1')]).toEqual([[], false]);
     first.close();
     second.close();

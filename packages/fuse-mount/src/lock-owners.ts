@@ -14,6 +14,8 @@ export class LockOwners {
   readonly #handles = new Map<string, Set<number>>();
   /** Of each handle the owners, the other way round. */
   readonly #owners = new Map<number, Set<string>>();
+  /** Releases under way, by {@link keyOf}, unless the owner has locked since they began. */
+  readonly #releasing = new Map<string, symbol>();
   readonly #journal: LineJournal | undefined;
 
   /** As for OpenHandles. */
@@ -24,9 +26,13 @@ export class LockOwners {
     this.#journal.begin();
   }
 
-  /** To be called before a lock is asked for: a daemon that is killed in between must not forget it. */
+  /**
+   * To be called before a lock is asked for: a daemon that is killed in between must not forget it. And again when it is
+   * granted: another thread may have closed the file meanwhile.
+   */
   locking(node: NodeReference, owner: string, handle: number): void {
     const key = keyOf(node, owner);
+    this.#releasing.delete(key);
     if (this.#handles.get(key)?.has(handle) === true) return;
     this.#add(key, handle);
     this.#journal?.append(`+${key} ${handle}`);
@@ -37,9 +43,20 @@ export class LockOwners {
     return this.#handles.has(keyOf(node, owner));
   }
 
-  /** The owner's locks on the node have been given up. */
-  released(node: NodeReference, owner: string): void {
+  /** Has `giveUp` end the owner's locks on the node, and then forgets the owner, unless it has locked again meanwhile. */
+  async release(node: NodeReference, owner: string, giveUp: () => Promise<void>): Promise<void> {
     const key = keyOf(node, owner);
+    const own = Symbol();
+    this.#releasing.set(key, own);
+    try {
+      await giveUp();
+      if (this.#releasing.get(key) === own) this.#forget(key);
+    } finally {
+      if (this.#releasing.get(key) === own) this.#releasing.delete(key);
+    }
+  }
+
+  #forget(key: string): void {
     if (!this.#handles.has(key)) return;
     this.#remove(key);
     this.#journal?.retract(`-${key}`);

@@ -40,11 +40,13 @@ import { LockOwners } from './lock-owners.ts';
 import { LostRequests } from './lost-requests.ts';
 import { MappedPages } from './mapped-pages.ts';
 import { MovedNames } from './moved-names.ts';
+import { OwnerRights } from './owner-rights.ts';
 import { PendingRequest } from './pending-request.ts';
 import { loadInit, type SavedInit, STATE_FILE, saveInit, Watermark } from './restart.ts';
 import { saveOriginals, takeOriginals } from './saved-originals.ts';
 import { SlowDrops } from './slow-drops.ts';
 import { UnlockedStores } from './unlocked-stores.ts';
+import { WriteLocks } from './write-locks.ts';
 import { WHOLE_FILE, WriteOrder } from './write-order.ts';
 
 const NOTIFYING_POLL_MS = 10;
@@ -92,8 +94,9 @@ export class MountServer {
     flush: () => this.#flushPages(),
     nowMs: () => performance.now(),
   });
+  readonly #writeLocks = new WriteLocks();
   readonly #unlockedStores = new UnlockedStores({
-    isHeld: (node) => this.#options.fileSystem.holdOf(node) !== undefined,
+    isHeld: (node) => this.#options.fileSystem.holdOf(node, true) !== undefined,
     writeBack: async (node) => {
       if (this.#handles.isWritten(node)) await this.#mappedPages.writeBack(node);
     },
@@ -276,10 +279,13 @@ export class MountServer {
       invalidator: this.#invalidator,
       mappedPages: this.#mappedPages,
       unlockedStores: this.#unlockedStores,
+      writeLocks: this.#writeLocks,
       slowDrops: this.#slowDrops,
       released: (node, request) => this.#dispatcher.released(node, request),
       writeOrder: this.#writeOrder,
       movedNames: new MovedNames(this.#options.fileSystem),
+      ownerRights: new OwnerRights(),
+      listingEnds: new Map(),
       linksTriedAgain: new Set(),
       openReplyFlags: hasDirectIo(agreement) ? OPEN_REPLY.directIo : 0,
       hasAcls: hasAcls(agreement),
@@ -295,6 +301,7 @@ export class MountServer {
     for (const [handle, { node, write, isPaged }] of this.#handles.entries()) {
       const isAlone = isPaged && !this.#handles.isVoid(handle);
       fileSystem.reopen(node, { write, isAlone });
+      this.#writeLocks.inherited(node, handle);
       if (write) this.#unlockedStores.putOff(node);
       if (isAlone) this.#mappedPages.openedForPages(node);
       else this.#mappedPages.suspect(node); // of what its predecessor gave the kernel nothing is known

@@ -18,6 +18,7 @@ export class PendingRequest implements RequestContext {
   /** performance.now() when it was read. */
   readonly readAtMs: number;
   doneReading: Promise<void> | undefined;
+  asOwner: number | undefined;
   #abort: AbortController | undefined;
   #second: SecondStep | undefined;
   #isInterrupted = false;
@@ -44,8 +45,9 @@ export class PendingRequest implements RequestContext {
 
   /** The ids under which the request may have changed something. */
   get steps(): readonly number[] {
-    const second = this.#second?.requestId;
-    return second === undefined ? [this.requestId] : [this.requestId, second];
+    // An earlier daemon may have taken a second step that this one had no need of.
+    const hasSecond = this.#second !== undefined || this.isResent;
+    return hasSecond ? [this.requestId, this.requestId + 1] : [this.requestId];
   }
 
   get isAnswered(): boolean {
@@ -102,6 +104,10 @@ class SecondStep implements RequestContext {
     this.pid = request.pid;
     this.requestId = request.requestId + 1;
     this.#request = request;
+  }
+
+  get asOwner(): number | undefined {
+    return this.#request.asOwner;
   }
 
   get signal(): AbortSignal {

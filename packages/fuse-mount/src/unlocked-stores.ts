@@ -22,7 +22,7 @@ export class UnlockedStores {
     this.#options = options;
   }
 
-  /** To be awaited before a lock of a mapped file is given up or weakened. Throws outages. */
+  /** To be awaited before a mapped file loses a lock for writing. Throws outages. */
   async unlocking(node: NodeReference): Promise<void> {
     if (!this.#isStopping && this.#options.isHeld(node)) this.putOff(node);
     else await this.#options.writeBack(node);

@@ -48,7 +48,8 @@ export async function listEntries(
     return entry === undefined ? [] : [[key, entry]];
   });
   const entries = entriesOf(now, present.slice(0, wanted));
-  return { entries, end: end && present.length <= wanted };
+  if (end && present.length <= wanted) return { entries, end };
+  return { entries, end: false, nextCookie: directoryOf(now, ino).record.nextCookie };
 }
 
 function entriesOf(context: Context, page: readonly Placed[]): Listing['entries'] {

@@ -16,6 +16,7 @@ import { fallocate, moveInline, writeExtents } from './operations/extents.ts';
 import { fenceChunks } from './operations/fences.ts';
 import { releaseLocks, setLock } from './operations/locks.ts';
 import { create, link, removeDirectory, unlink } from './operations/names.ts';
+import { forOwners } from './operations/owner-rights.ts';
 import { chunksCollected, reclaim } from './operations/reclaim.ts';
 import {
   adoptBaseRecords,
@@ -72,15 +73,15 @@ const OPERATIONS: {
   'acknowledge-rollback': acknowledgeRollback,
   create,
   link,
-  unlink,
-  rmdir: removeDirectory,
-  rename,
-  'set-attributes': setAttributes,
+  unlink: forOwners(unlink),
+  rmdir: forOwners(removeDirectory),
+  rename: forOwners(rename),
+  'set-attributes': forOwners(setAttributes),
   'write-extents': writeExtents,
   fallocate,
   'move-inline': moveInline,
-  'set-xattr': setXattr,
-  'remove-xattr': removeXattr,
+  'set-xattr': forOwners(setXattr),
+  'remove-xattr': forOwners(removeXattr),
   'note-accesses': noteAccesses,
   'set-lock': setLock,
   'release-locks': releaseLocks,

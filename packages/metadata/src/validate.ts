@@ -182,6 +182,7 @@ const extent: Check = (value) => {
 };
 
 const extents = list(extent, LIMITS.writeExtentsMax);
+const asOwner = optional(uint32);
 const place = { parent: ino, name };
 const quotas = { quotaBytes: quota, quotaInodes: quota };
 const owner = { mode: whole(MODE_MAX), uid: uint32, gid: uint32 };
@@ -282,9 +283,10 @@ const OPERATIONS: {
     exclusive: flag,
   },
   link: { ino, ...place },
-  unlink: place,
-  rmdir: place,
+  unlink: { ...place, asOwner },
+  rmdir: { ...place, asOwner },
   rename: {
+    asOwner,
     ...place,
     newParent: ino,
     newName: name,
@@ -293,6 +295,7 @@ const OPERATIONS: {
     gid: optional(uint32),
   },
   'set-attributes': {
+    asOwner,
     ino,
     mode: optional(whole(MODE_MAX)),
     uid: optional(uint32),
@@ -324,13 +327,14 @@ const OPERATIONS: {
     seen: optional(extents),
   },
   'set-xattr': {
+    asOwner,
     ino,
     name,
     value: bytes(2 ** 20),
     mode: oneOf('set', 'create', 'replace'),
     killSetGroup: optional(flag),
   },
-  'remove-xattr': { ino, name },
+  'remove-xattr': { ino, name, asOwner },
   'note-accesses': { accesses: list(object({ ino, readNs: time }), LIMITS.accessesMax) },
   'set-lock': { ino, lock },
   'release-locks': { ino, family: lockFamily, owner: lockOwner },

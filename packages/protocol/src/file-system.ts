@@ -5,7 +5,7 @@
 import type { Attributes, FileKind } from './attributes.ts';
 import type { InodeNumber, VolumeNumber } from './ids.ts';
 import type { LockRequest } from './lock-request.ts';
-import type { RenameFlag, TimeStamp } from './operations.ts';
+import type { RenameFlag, TimeStamp } from './owner-operations.ts';
 
 /**
  * An inode of the namespace. The list of volumes is volume 0, inode 1; a volume's root is inode 1 of
@@ -29,6 +29,8 @@ export interface RequestContext {
    * to be followed by {@link FileSystem.answered}. 0: the request will never be repeated.
    */
   readonly requestId: number;
+  /** See OwnerOperation.asOwner. */
+  readonly asOwner?: number | undefined;
   /** Aborted when the kernel interrupts the request: the call then throws EINTR, unless it took effect already. */
   readonly signal?: AbortSignal;
   /**
@@ -36,6 +38,14 @@ export interface RequestContext {
    * it they never change.
    */
   readonly doneReading?: Promise<void> | undefined;
+}
+
+/** Some entries of a directory. */
+export interface ListedPage {
+  readonly entries: readonly ListedEntry[];
+  readonly end: boolean;
+  /** When more follow, in a directory that can change: names that are made from now on get this cookie, or a higher one. */
+  readonly nextCookie?: number;
 }
 
 /** Attributes of a node and how long the kernel may cache name and attributes without asking (milliseconds; 0: not at all). */
@@ -123,7 +133,7 @@ export interface FileSystem {
     cookie: number,
     count: number,
     context: RequestContext,
-  ): Promise<{ entries: readonly ListedEntry[]; end: boolean }>;
+  ): Promise<ListedPage>;
   /** The directory that holds a directory; its own for a root of the namespace. */
   parentOf(node: NodeReference, context: RequestContext): Promise<NodeReference>;
   readLink(node: NodeReference, context: RequestContext): Promise<string>;
@@ -262,8 +272,11 @@ export interface FileSystem {
    * snapshot always.
    */
   isCached(node: NodeReference): boolean;
-  /** The number of this host's exclusive hold on an inode, if it has one that is not about to end. While that stays the same, no other host changes it. */
-  holdOf(node: NodeReference): number | undefined;
+  /**
+   * The number of this host's exclusive hold on an inode, if it has one. While that stays the same, no other host changes it.
+   * `mustLast`: not one whose end has been announced by {@link onInvalidate}.
+   */
+  holdOf(node: NodeReference, mustLast?: boolean): number | undefined;
   /** What the kernel may cache must be dropped: the mount invalidates and then resolves. Asynchronous by nature (fuse.md: never before a reply). */
   onInvalidate(listener: (what: Invalidation) => Promise<void>): void;
   /**

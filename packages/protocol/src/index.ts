@@ -16,6 +16,7 @@ export type { LockRequest } from './lock-request.ts';
 export { nodeKey } from './node-key.ts';
 export * from './operations.ts';
 export { ownBytes } from './own-bytes.ts';
+export * from './owner-operations.ts';
 export * from './peer-holdings.ts';
 export { parsePeriod, periodText } from './period.ts';
 export * from './posix-acl.ts';

@@ -1,15 +1,15 @@
 /** Every change of a volume's metadata: an Operation, carried by a Command in the log of its shard. */
+
 import type { AccessOperation } from './access-times.ts';
 import type { Attributes, FileKind } from './attributes.ts';
 import type { ChunkId, InodeNumber, PeerNumber, SessionId, ShardId, VolumeNumber } from './ids.ts';
 import type { LockRequest } from './lock-request.ts';
+import type { OwnerOperation } from './owner-operations.ts';
 import type { HeldSnapshot, RemoteCloneOperation } from './remote-clones.ts';
 import type { UseOperation } from './single-host.ts';
 import type { TrashOperation } from './trash.ts';
 import type { UncachedOperation } from './uncached.ts';
 
-/** A time stamp given by the caller, or the command's own time. */
-export type TimeStamp = bigint | 'now';
 /** Where the bytes of a written range are. */
 export type ExtentSource =
   /** Bytes that ride in the log, at most LIMITS.inlineBytesMax. */
@@ -34,12 +34,6 @@ export interface ExtentWrite {
 
 /** A range as a reader sees it; ranges of one answer are sorted and cover [from, to) without gaps. */
 export type Extent = ExtentWrite;
-
-/**
- * rename(2), RENAME_NOREPLACE, RENAME_EXCHANGE, RENAME_WHITEOUT: as 'replace', and a whiteout takes the old
- * name, a character device 0/0 by which an overlay file system hides a name of its lower layers.
- */
-export type RenameFlag = 'replace' | 'noreplace' | 'exchange' | 'whiteout';
 
 /** A change of one volume's metadata. Names are bytes as text in latin1 ("binary") so that any byte survives. */
 export type Operation =
@@ -138,34 +132,7 @@ export type Operation =
       readonly parent: InodeNumber;
       readonly name: string;
     }
-  /** Removes a name of anything but a directory. At zero links the inode lives on as an orphan until every session has released it. */
-  | { readonly op: 'unlink'; readonly parent: InodeNumber; readonly name: string }
-  | { readonly op: 'rmdir'; readonly parent: InodeNumber; readonly name: string }
-  | {
-      readonly op: 'rename';
-      readonly parent: InodeNumber;
-      readonly name: string;
-      readonly newParent: InodeNumber;
-      readonly newName: string;
-      readonly flag: RenameFlag;
-      /** Who makes the whiteout; default: root. */
-      readonly uid?: number;
-      readonly gid?: number;
-    }
-  | {
-      readonly op: 'set-attributes';
-      readonly ino: InodeNumber;
-      /** Changes the access ACL too. */
-      readonly mode?: number;
-      readonly uid?: number;
-      readonly gid?: number;
-      /** Truncates or extends. */
-      readonly size?: number;
-      readonly atime?: TimeStamp;
-      readonly mtime?: TimeStamp;
-      /** Clears set-user-id, and set-group-id when group execute is set, as write(2) and chown(2) do. */
-      readonly killPrivileges?: boolean;
-    }
+  | OwnerOperation
   /**
    * Publishes written ranges in the order given, all or none. `append`: offsets are relative to the
    * end of file at this moment. Sets mtime and ctime; grows the size as needed, never shrinks it.
@@ -213,21 +180,6 @@ export type Operation =
        */
       readonly seen?: readonly ExtentWrite[];
     }
-  /**
-   * ACL_XATTR are judged and mean what acl(5) says: an access ACL changes the mode, and one that says no
-   * more than a mode becomes it; a value without entries removes. EACCES: a default ACL of no directory.
-   */
-  | {
-      readonly op: 'set-xattr';
-      readonly ino: InodeNumber;
-      readonly name: string;
-      readonly value: Uint8Array;
-      /** setxattr(2): either, XATTR_CREATE, XATTR_REPLACE. */
-      readonly mode: 'set' | 'create' | 'replace';
-      /** An access ACL that is set clears set-group-id: its setter is not of the group, and may not do all. */
-      readonly killSetGroup?: boolean;
-    }
-  | { readonly op: 'remove-xattr'; readonly ino: InodeNumber; readonly name: string }
   | AccessOperation
   | UseOperation
   | UncachedOperation

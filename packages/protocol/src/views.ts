@@ -95,7 +95,12 @@ type LookAt =
 export interface ViewAnswers {
   lookup: { readonly attributes: Attributes };
   attributes: { readonly attributes: Attributes };
-  'read-directory': { readonly entries: readonly DirectoryEntry[]; readonly end: boolean };
+  'read-directory': {
+    readonly entries: readonly DirectoryEntry[];
+    readonly end: boolean;
+    /** See ListedPage. */
+    readonly nextCookie?: number;
+  };
   'read-link': { readonly target: string };
   xattr: { readonly value: Uint8Array };
   'xattr-names': { readonly names: readonly string[] };

@@ -7,7 +7,7 @@ import {
   HoldfastError,
   type InodeNumber,
   type Invalidation,
-  type ListedEntry,
+  type ListedPage,
   type LockRequest,
   type NodeAnswer,
   type NodeReference,
@@ -125,7 +125,7 @@ export class ClusterFileSystem implements FileSystem {
     cookie: number,
     count: number,
     context: RequestContext,
-  ): Promise<{ entries: readonly ListedEntry[]; end: boolean }> {
+  ): Promise<ListedPage> {
     if (isRoot(node)) return this.#list.read(cookie, count, context);
     const volume = await this.#metadata.volume(node, context);
     return this.#metadata.list(volume, { ino: node.ino, after: cookie, count }, context);
@@ -404,8 +404,8 @@ export class ClusterFileSystem implements FileSystem {
     return this.#metadata.isCached(node);
   }
 
-  holdOf(node: NodeReference): number | undefined {
-    return this.#session.holdOf(node);
+  holdOf(node: NodeReference, mustLast = false): number | undefined {
+    return this.#session.holdOf(node, mustLast);
   }
 
   /** What may be cached, for who works beside the file system or watches it. */
@@ -445,8 +445,9 @@ export class ClusterFileSystem implements FileSystem {
     await this.#options.close();
   }
 
-  #orphaned(volume: VolumeNumber, { orphan }: OperationAnswer): void {
-    if (orphan !== undefined) this.#inUse.orphaned(volume, [orphan], { isOwn: true });
+  #orphaned(volume: VolumeNumber, { orphan, attributes, replaced }: OperationAnswer): void {
+    const isFifo = (replaced ?? attributes)?.kind === 'fifo';
+    if (orphan !== undefined) this.#inUse.orphaned(volume, [orphan], { isOwn: true, isFifo });
   }
 
   /** The shard announces again what it was not told in time, so a failure here only delays. */

@@ -33,6 +33,8 @@ interface Orphan extends NodeReference {
   readonly lookup: number;
   /** This host removed the name. */
   readonly isOwn: boolean;
+  /** It may be open until the kernel forgets it: that tells of no open of a FIFO. */
+  mayBeOpen: boolean;
 }
 
 /**
@@ -129,12 +131,23 @@ export class FilesInUse {
     this.#foundBefore.delete(key);
     if (left > 0) this.#found.set(key, left);
     else this.#found.delete(key);
-    if (this.#orphans.has(key)) void this.#releaseUnused([key]);
+    const orphan = this.#orphans.get(key);
+    if (orphan === undefined) return;
+    orphan.mayBeOpen = false;
+    void this.#releaseUnused([key]);
   }
 
   /** These inodes lost their last name: they are released as soon as they are not in use. */
-  orphaned(volume: VolumeNumber, inos: readonly InodeNumber[], { isOwn = false } = {}): void {
-    const nodes = inos.map((ino) => ({ volume, ino, lookup: this.#lastLookup, isOwn }));
+  orphaned(
+    volume: VolumeNumber,
+    inos: readonly InodeNumber[],
+    { isOwn = false, isFifo = false } = {},
+  ): void {
+    const nodes = inos.map((ino) => {
+      const key = nodeKey({ volume, ino });
+      const mayBeOpen = this.#orphans.get(key)?.mayBeOpen ?? (isFifo && this.#timesFound(key) > 0);
+      return { volume, ino, lookup: this.#lastLookup, isOwn, mayBeOpen };
+    });
     for (const node of nodes) this.#orphans.set(nodeKey(node), node);
     void this.#releaseUnused(nodes.map(nodeKey));
   }
@@ -172,7 +185,7 @@ export class FilesInUse {
     const [oldestLookup = Number.POSITIVE_INFINITY] = this.#lookups;
     this.#undecided.delete(key);
     const orphan = this.#orphans.get(key);
-    if (orphan === undefined || this.#open.has(key)) return undefined;
+    if (orphan === undefined || orphan.mayBeOpen || this.#open.has(key)) return undefined;
     if (oldestLookup <= orphan.lookup) this.#undecided.add(key);
     else if (this.#timesFound(key) > 0) this.#lookAgainLater();
     else return orphan;

@@ -35,6 +35,8 @@ interface Run {
   readonly after: number;
   readonly entries: Entry[];
   readonly end: boolean;
+  /** See ListedPage; all pages of a run agree on it. */
+  readonly nextCookie: number;
 }
 
 /** Joins the pages of a listing, and answers any page within them until the directory changes. */
@@ -61,18 +63,20 @@ export class ListingCache {
       if (attributes === undefined) return undefined;
       entries.push({ name, cookie, attributes });
     }
-    return { entries, end: run.end && left <= count };
+    if (run.end && left <= count) return { entries, end: true };
+    return { entries, end: false, nextCookie: run.nextCookie };
   }
 
   /** Keeps the page after a cookie. `directory` is what was cached before it was asked for. */
   add(directory: CachedDirectory, after: number, page: Page): void {
-    const empty: Run = { of: directory.attributes, after, entries: [], end: false };
+    const empty: Run = { of: directory.attributes, after, entries: [], end: false, nextCookie: 0 };
     const run = this.#runWith(directory, after) ?? empty;
     const last = lastCookie(run);
     for (const { name, cookie, attributes } of page.entries)
       if (cookie > last) run.entries.push({ name, cookie, ino: attributes.ino });
+    const nextCookie = page.nextCookie ?? lastCookie(run) + 1;
     // A new object, or its size would not be counted again.
-    this.#runs.set(keyOf(directory), { ...run, end: run.end || page.end });
+    this.#runs.set(keyOf(directory), { ...run, nextCookie, end: run.end || page.end });
   }
 
   /** All names of a directory, when it has been listed from its start to its end. */

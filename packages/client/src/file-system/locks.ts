@@ -99,12 +99,12 @@ export class Locks {
       const view = { view: 'wait-for-lock', ino: node.ino, lock, waitedMs } as const;
       const askShard = async (signal: AbortSignal | undefined): Promise<boolean> =>
         (await session.view(address, view, signal)).isFree;
-      const isFreeNow = async (signal: AbortSignal): Promise<boolean> => {
+      const conflictNow = async (signal: AbortSignal): Promise<LockRequest | undefined> => {
         const test = { view: 'test-lock', ino: node.ino, lock } as const;
-        return (await session.view(address, test, signal)).conflict === undefined;
+        return (await session.view(address, test, signal)).conflict;
       };
       const isFree = isHeld(node.volume)
-        ? await this.#waitHere(node, lock, { askShard, isFreeNow }, context)
+        ? await this.#waitHere(node, lock, { askShard, conflictNow }, context)
         : await askShard(context.signal);
       // The file may have become void meanwhile, which only another try tells.
       return { isFree: isFree || session.moment !== moment };
@@ -129,17 +129,25 @@ export class Locks {
     lock: LockRequest,
     {
       askShard,
-      isFreeNow,
-    }: Record<'askShard' | 'isFreeNow', (signal: AbortSignal) => Promise<boolean>>,
+      conflictNow,
+    }: {
+      readonly askShard: (signal: AbortSignal) => Promise<boolean>;
+      readonly conflictNow: (signal: AbortSignal) => Promise<LockRequest | undefined>;
+    },
     context: RequestContext,
   ): Promise<boolean> {
     const over = new AbortController();
     const signal = AbortSignal.any([over.signal, ...(context.signal ? [context.signal] : [])]);
     const here = async (): Promise<boolean> => {
-      if (lock.type === 'write') await this.#turn(node, lock, over.signal);
+      let turn: Promise<void> | undefined;
       while (!signal.aborted) {
         const changed = once(this.#changes, nodeKey(node), { signal }).catch(() => {});
-        if (await isFreeNow(signal)) return true;
+        const conflict = await conflictNow(signal);
+        if (conflict === undefined) return true;
+        // Not behind readers: this may be one of them, and the first in line may be waiting for it.
+        if (lock.type === 'write' && conflict.type === 'write' && !signal.aborted)
+          turn ??= this.#turn(node, lock, over.signal);
+        await turn;
         await changed;
       }
       throw new HoldfastError('EINTR');

@@ -6,7 +6,7 @@ import {
   HoldfastError,
   type InodeNumber,
   LIMITS,
-  type ListedEntry,
+  type ListedPage,
   movesAccessTime,
   type NodeAnswer,
   type NodeReference,
@@ -259,7 +259,7 @@ export class VolumeMetadata {
     volume: VolumeRecord,
     page: { readonly ino: InodeNumber; readonly after: number; readonly count: number },
     context: RequestContext,
-  ): Promise<{ entries: readonly ListedEntry[]; end: boolean }> {
+  ): Promise<ListedPage> {
     const { number } = volume;
     const ticket = this.ticket(number);
     const count = Math.min(page.count, LIMITS.directoryEntriesMax);
@@ -271,13 +271,13 @@ export class VolumeMetadata {
       this.#listings.page({ volume: number, attributes: own }, view, (ino) =>
         cache?.attributes(ino),
       );
-    const { entries, end } = known ?? (await this.#askPage(volume, view, context));
+    const { entries, ...rest } = known ?? (await this.#askPage(volume, view, context));
     const cachedMs = this.#delegations.validMs(number, ticket);
     const listed = entries.map((entry) => {
       const { node, attributes, validMs } = this.#answerFor(number, entry.attributes, cachedMs);
       return { node, attributes, validMs, name: entry.name, cookie: entry.cookie };
     });
-    return { entries: listed, end };
+    return { entries: listed, ...rest };
   }
 
   /** Asks for a page, and caches what may be cached of it. */
@@ -320,11 +320,13 @@ export class VolumeMetadata {
     context: RequestContext,
     options: ExecuteOptions,
   ): Promise<OperationAnswer> {
+    const { asOwner } = context;
+    const sent = asOwner === undefined ? operation : { ...operation, asOwner };
     return this.#metadataCache
       .of(volume.number)
       .change(
         operation,
-        () => this.#session.execute(addressOf(volume), operation, context, options),
+        () => this.#session.execute(addressOf(volume), sent, context, options),
         this.#mayKeep(volume.number),
       );
   }

@@ -150,7 +150,7 @@ it('takes last changes before a hold ends, and lets nobody count on it meanwhile
   const seen: unknown[] = [];
   behind.beforeHoldEnds = async (volume) => {
     await behind.execute(ADDRESS, create('last'), request(8));
-    seen.push(behind.holdOf({ volume, ino: ROOT_INODE }), behind.holdings.unsentChanges);
+    seen.push(behind.holdOf({ volume, ino: ROOT_INODE }, true), behind.holdings.unsentChanges);
   };
   await behind.end(ADDRESS.volume);
   expect(seen).toEqual([undefined, 3]);

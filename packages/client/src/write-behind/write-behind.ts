@@ -86,7 +86,7 @@ export class WriteBehind {
   constructor(options: WriteBehindOptions) {
     this.#options = options;
     const { log, session } = options;
-    this.#repeats = new Set([...session.requests, ...(log?.requests ?? [])].filter(isOfKernel));
+    this.#repeats = new Set(log && [...session.requests, ...log.requests].filter(isOfKernel));
     if (log !== undefined) log.sessionOf = (shard) => session.idWith(shard);
     if (log !== undefined && options.isForBulkOnly !== true)
       this.#late = new LateAnswers(session, log);
@@ -264,9 +264,9 @@ export class WriteBehind {
   }
 
   /** See FileSystem.holdOf. */
-  holdOf({ volume, ino }: NodeReference): number | undefined {
+  holdOf({ volume, ino }: NodeReference, mustLast = false): number | undefined {
     const changes = this.#volumes.get(volume);
-    if (changes === undefined || changes.isEnding) return undefined;
+    if (changes === undefined || (mustLast && changes.isEnding)) return undefined;
     return changes.isBehind && changes.holds(ino) ? changes.turn : undefined;
   }
 

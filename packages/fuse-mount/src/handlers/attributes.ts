@@ -1,5 +1,5 @@
 /** Operations on attributes. */
-import type { AttributeChange } from '@holdfast/protocol';
+import type { AttributeChange, RequestContext } from '@holdfast/protocol';
 import type { SetAttributesRequest } from '../kernel/requests.ts';
 import type { PendingRequest } from '../pending-request.ts';
 import { WHOLE_FILE } from '../write-order.ts';
@@ -19,10 +19,14 @@ export const ATTRIBUTE_HANDLERS: HandlerTable<'getattr' | 'setattr'> = {
     const change = changeOf(body);
     await storedBefore(body, request, state);
     // The kernel may ask for nothing that the daemon does not do by itself, such as a new ctime.
-    const answer =
-      Object.keys(change).length === 0
-        ? await state.fileSystem.getAttributes(request.node, request)
-        : await state.fileSystem.setAttributes(request.node, change, request);
+    if (Object.keys(change).length === 0)
+      return attributesReply(await state.fileSystem.getAttributes(request.node, request), state);
+    const set = (context: RequestContext) =>
+      state.fileSystem.setAttributes(request.node, change, context);
+    const answer = await (isForOwners(change)
+      ? state.ownerRights.change(request, set)
+      : set(request));
+    if (change.uid !== undefined) state.ownerRights.told(answer, true);
     return attributesReply(answer, state);
   },
 };
@@ -38,6 +42,12 @@ async function storedBefore(
 ): Promise<void> {
   if (size !== undefined || (atime === undefined && mtime === undefined)) return;
   await mappedPages.drop(node, WHOLE_FILE);
+}
+
+/** Whoever may write to a file may cut it, and set its times to now. */
+function isForOwners({ mode, uid, gid, size, atime, mtime }: AttributeChange): boolean {
+  if (size !== undefined) return false;
+  return [mode, uid, gid, atime, mtime].some((value) => value !== undefined && value !== 'now');
 }
 
 function changeOf({

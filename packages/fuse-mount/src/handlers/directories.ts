@@ -1,5 +1,5 @@
 /** Operations on open directories. */
-import type { NodeReference } from '@holdfast/protocol';
+import type { ListedPage, NodeReference } from '@holdfast/protocol';
 import type { Reply } from '../device/channel.ts';
 import { encodeOpen } from '../kernel/encode.ts';
 import { cookieOf, Listing, OFFSET_PARENT, OFFSET_SELF } from '../kernel/listing.ts';
@@ -25,7 +25,8 @@ export const DIRECTORY_HANDLERS: HandlerTable<Directories> = {
     return encodeOpen(requestId, 0);
   },
 
-  releasedir: async ({ handle }, _request, { fileSystem, handles }) => {
+  releasedir: async ({ handle }, _request, { fileSystem, handles, listingEnds }) => {
+    listingEnds.delete(handle);
     const directory = handles.directory(handle);
     if (directory === undefined) return done();
     await fileSystem.release(directory.node, { write: false });
@@ -53,10 +54,11 @@ async function list(
     1,
     Math.floor(body.length / (plus ? PLUS_ENTRY_BYTES : PLAIN_ENTRY_BYTES)),
   );
-  const [parent, { entries }] = await Promise.all([
+  const [parent, page] = await Promise.all([
     body.offset < OFFSET_PARENT ? fileSystem.parentOf(request.node, request) : undefined,
     fileSystem.readDirectory(request.node, cookieOf(body.offset), count, request),
   ]);
+  const entries = withoutNewNames(page, body, state);
   const listing = new Listing(body.length, { plus, entries: entries.length });
   if (!addDots(listing, { offset: body.offset, self: request.node, parent }))
     return listing.finish();
@@ -65,6 +67,22 @@ async function list(
     if (plus) invalidator.nameAnswered(request, entry.name, entry);
   }
   return listing.finish();
+}
+
+/**
+ * New names come last, so a program that renames or replaces each entry that it gets would never reach the end. readdir(3) may
+ * leave out names that were made after opendir(3) or rewinddir(3).
+ */
+function withoutNewNames(
+  { entries, end, nextCookie }: ListedPage,
+  { handle, offset }: BodyOf<'readdir' | 'readdirplus'>,
+  { listingEnds }: MountState,
+): ListedPage['entries'] {
+  const known = offset === 0n ? undefined : listingEnds.get(handle);
+  if (known !== undefined) return entries.filter(({ cookie }) => cookie < known);
+  const last = entries.at(-1)?.cookie ?? cookieOf(offset);
+  listingEnds.set(handle, end ? last + 1 : (nextCookie ?? Number.POSITIVE_INFINITY));
+  return entries;
 }
 
 function addDots(

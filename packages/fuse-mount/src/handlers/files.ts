@@ -14,6 +14,7 @@ import type { BodyOf } from '../kernel/requests.ts';
 import type { PendingRequest } from '../pending-request.ts';
 import { writePagesBack } from '../write-back.ts';
 import { type ByteSpan, NO_BYTES, WHOLE_FILE } from '../write-order.ts';
+import { createOrFind } from './create-or-find.ts';
 import { done, type HandlerTable, kept, type MountState, modesOf } from './handler.ts';
 
 type Files = 'open' | 'create' | 'read' | 'write' | 'flush' | 'fsync' | 'release' | 'lseek';
@@ -46,7 +47,7 @@ export const FILE_HANDLERS: HandlerTable<Files> = {
     const made = { kind: 'file', rdev: 0, target: '', exclusive } as const;
     const options = { ...made, ...modesOf(mode, umask) };
     const age = handles.age(request.node.volume);
-    const answer = await fileSystem.create(request.node, name, options, request);
+    const answer = await createOrFind({ name, openFlags }, options, request, fileSystem);
     const handle = request.requestId;
     if (handles.get(handle) === undefined) {
       const write = isForWriting(openFlags);
@@ -99,12 +100,16 @@ export const FILE_HANDLERS: HandlerTable<Files> = {
   },
 
   flush: async ({ handle, lockOwner }, request, { fileSystem, handles, lockOwners }) => {
-    const hasLocks = lockOwners.mayHold(request.node, lockOwner);
+    const { node } = request;
     // Lost writes are told once: a reader must not take that from the writer.
-    if (handles.get(handle)?.write !== false)
-      await fileSystem.flush(request.node, hasLocks ? lockOwner : NO_LOCKS, request);
-    else if (hasLocks) await fileSystem.releaseLocks(request.node, 'posix', lockOwner);
-    if (hasLocks) lockOwners.released(request.node, lockOwner);
+    const isWriter = handles.get(handle)?.write !== false;
+    if (lockOwners.mayHold(node, lockOwner)) {
+      await lockOwners.release(node, lockOwner, () =>
+        isWriter
+          ? fileSystem.flush(node, lockOwner, request)
+          : fileSystem.releaseLocks(node, 'posix', lockOwner),
+      );
+    } else if (isWriter) await fileSystem.flush(node, NO_LOCKS, request);
     return done();
   },
 
@@ -125,10 +130,12 @@ export const FILE_HANDLERS: HandlerTable<Files> = {
     // Locks of the open file itself; and of a process whose FLUSH the kernel has left out, as it does
     // when close(2) reports that pages of a mapping could not be written.
     for (const owner of lockOwners.endingWith(handle)) {
-      await endedLocks.giveUp({ node, family: 'posix', owner });
-      lockOwners.released(node, owner);
+      await lockOwners.release(node, owner, () =>
+        endedLocks.giveUp({ node, family: 'posix', owner }),
+      );
     }
     lockOwners.closed(handle);
+    state.writeLocks.closed(node, handle);
     await fileSystem.release(file.node, { write: file.write });
     handles.closed(handle);
     if (mappedPages.mayHave(file.node) && !handles.isOpen(file.node)) {

@@ -9,9 +9,11 @@ import type { BodyOf, RequestName } from '../kernel/requests.ts';
 import type { LockOwners } from '../lock-owners.ts';
 import type { MappedPages } from '../mapped-pages.ts';
 import type { MovedNames } from '../moved-names.ts';
+import type { OwnerRights } from '../owner-rights.ts';
 import type { PendingRequest } from '../pending-request.ts';
 import type { SlowDrops } from '../slow-drops.ts';
 import type { UnlockedStores } from '../unlocked-stores.ts';
+import type { WriteLocks } from '../write-locks.ts';
 import type { WriteOrder } from '../write-order.ts';
 
 /** What all handlers of one mount share. */
@@ -23,11 +25,15 @@ export interface MountState {
   readonly endedLocks: EndedLocks;
   readonly mappedPages: MappedPages;
   readonly unlockedStores: UnlockedStores;
+  readonly writeLocks: WriteLocks;
   readonly slowDrops: SlowDrops;
   /** Dispatcher.released. */
   readonly released: (node: NodeReference, request: PendingRequest) => Promise<void>;
   readonly writeOrder: WriteOrder;
   readonly movedNames: MovedNames;
+  readonly ownerRights: OwnerRights;
+  /** For each open directory, the cookie before which its listing ends. */
+  readonly listingEnds: Map<number, number>;
   /** Callers (pid) whose link(2) the kernel is trying for the second time. */
   readonly linksTriedAgain: Set<number>;
   /** Flags of the reply to OPEN (OPEN_REPLY) for files that others may change. */
@@ -57,8 +63,12 @@ export function done(): Reply {
   return emptyReply(0);
 }
 
-/** An answer, with the time for which the kernel may keep it: none when it would read void files by it. */
-export function kept<Answer extends NodeAnswer>(answer: Answer, { handles }: MountState): Answer {
+/** Notes an answer for the kernel, and gives it the time for which that may keep it: none when it would read void files by it. */
+export function kept<Answer extends NodeAnswer>(
+  answer: Answer,
+  { handles, ownerRights }: MountState,
+): Answer {
+  ownerRights.told(answer);
   return handles.hasVoidPages(answer.node) ? { ...answer, validMs: 0 } : answer;
 }
 

@@ -27,10 +27,12 @@ async function setLock(
     await state.endedLocks.settled(request.node, lock.owner);
     state.lockOwners.locking(request.node, lock.owner, handle);
   }
-  // A lock for reading may take the place of one for writing.
-  if (lock.type !== 'write' && state.mappedPages.mayHave(request.node))
+  if (state.writeLocks.mayEnd(request.node, lock) && state.mappedPages.mayHave(request.node))
     await state.unlockedStores.unlocking(request.node);
   await state.fileSystem.setLock(request.node, lock, { wait: wait && isLocking }, request);
+  if (isLocking && lock.family === 'posix')
+    state.lockOwners.locking(request.node, lock.owner, handle);
+  state.writeLocks.changed(request.node, handle, lock);
   // Who has the lock sees what its last owner left, in a mapping too.
   if (isLocking) await state.mappedPages.refresh(request.node);
   return done();

@@ -70,24 +70,31 @@ export const NAME_HANDLERS: HandlerTable<Names> = {
     }
   },
 
-  unlink: async ({ name }, request, { fileSystem }) => {
-    await fileSystem.unlink(request.node, name, request);
+  unlink: async ({ name }, request, { fileSystem, ownerRights }) => {
+    const { node } = request;
+    await ownerRights.remove(request, [node], (context) => fileSystem.unlink(node, name, context));
     return done();
   },
 
-  rmdir: async ({ name }, request, { fileSystem }) => {
-    await fileSystem.removeDirectory(request.node, name, request);
+  rmdir: async ({ name }, request, { fileSystem, ownerRights }) => {
+    const { node } = request;
+    await ownerRights.remove(request, [node], (context) =>
+      fileSystem.removeDirectory(node, name, context),
+    );
     return done();
   },
 
-  rename: async ({ name, newParent, newName, flags }, request, { fileSystem, invalidator }) => {
+  rename: async ({ name, newParent, newName, flags }, request, state) => {
+    const { fileSystem, invalidator, ownerRights } = state;
     const from = { parent: request.node, name };
     const to = { parent: newParent, name: newName };
     const flag = renameFlag(flags);
     // Before: while it is under way the kernel holds back who wants to drop these names.
     invalidator.namesMoving(from, to);
     if (flag === 'exchange') invalidator.namesMoving(to, from);
-    await fileSystem.rename(from, to, flag, request);
+    await ownerRights.remove(request, [request.node, newParent], (context) =>
+      fileSystem.rename(from, to, flag, context),
+    );
     return done();
   },
 };

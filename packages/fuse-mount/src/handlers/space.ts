@@ -1,6 +1,6 @@
 /** Space of a volume, and space reserved or given back within a file. */
 import { HoldfastError } from '@holdfast/protocol';
-import { callerIsRoot } from '../device/caller-is-root.ts';
+import { callerIsRoot } from '../device/caller.ts';
 import { encodeSpace } from '../kernel/encode.ts';
 import { FALLOCATE_FLAG } from '../kernel/flags.ts';
 import { NO_BYTES } from '../write-order.ts';

@@ -1,8 +1,10 @@
 /** Operations on extended attributes (xattr(7)). */
-import { aclBitOf, HoldfastError, LIMITS } from '@holdfast/protocol';
+import { aclBitOf, HoldfastError, LIMITS, type RequestContext } from '@holdfast/protocol';
+import { CAPABILITY, callerOf } from '../device/caller.ts';
 import { REPLY_HEADER_BYTES } from '../kernel/abi.ts';
 import { encodeLength, encodeNames } from '../kernel/encode.ts';
 import { XATTR_FLAG } from '../kernel/flags.ts';
+import type { PendingRequest } from '../pending-request.ts';
 import { done, type HandlerTable, type MountState } from './handler.ts';
 
 type Xattrs = 'getxattr' | 'setxattr' | 'listxattr' | 'removexattr';
@@ -23,12 +25,14 @@ export const XATTR_HANDLERS: HandlerTable<Xattrs> = {
     requireServed(name, state);
     if (value.length > LIMITS.xattrValueBytesMax) throw new HoldfastError('E2BIG');
     const options = { mode: setMode(flags), ...(killSetGroup && { killSetGroup }) };
-    await state.fileSystem.setXattr(request.node, name, value, options, request);
+    await change(name, request, state, (context) =>
+      state.fileSystem.setXattr(request.node, name, value, options, context),
+    );
     return done();
   },
 
   listxattr: async ({ length }, request, { fileSystem, hasAcls }) => {
-    const names = await fileSystem.listXattrs(request.node, request);
+    const names = visibleTo(request, await fileSystem.listXattrs(request.node, request));
     const reply = encodeNames(names.filter((name) => hasAcls || aclBitOf(name) === 0));
     const bytes = reply.length - REPLY_HEADER_BYTES;
     if (length === 0) return encodeLength(bytes);
@@ -38,10 +42,29 @@ export const XATTR_HANDLERS: HandlerTable<Xattrs> = {
 
   removexattr: async ({ name }, request, state) => {
     requireServed(name, state);
-    await state.fileSystem.removeXattr(request.node, name, request);
+    await change(name, request, state, (context) =>
+      state.fileSystem.removeXattr(request.node, name, context),
+    );
     return done();
   },
 };
+
+/** Only the owner may change an ACL. */
+function change(
+  name: string,
+  request: PendingRequest,
+  { ownerRights }: MountState,
+  act: (context: RequestContext) => Promise<void>,
+): Promise<void> {
+  return aclBitOf(name) === 0 ? act(request) : ownerRights.change(request, act);
+}
+
+/** Only who has CAP_SYS_ADMIN can read `trusted.` attributes: `cp -a` of anybody else would stumble over their names. */
+function visibleTo({ pid }: PendingRequest, names: readonly string[]): readonly string[] {
+  const others = names.filter((name) => !name.startsWith('trusted.'));
+  if (others.length === names.length) return names;
+  return callerOf(pid)?.isCapable(CAPABILITY.sysAdmin, 0) === false ? others : names;
+}
 
 /** `system.` holds what a file system gives meaning to: storing without obeying it would deceive. */
 function requireServed(name: string, { hasAcls }: MountState): void {

@@ -21,6 +21,7 @@ import {
 import { inodeKey } from '../keys.ts';
 import { INODE, type InodeRecord } from '../records.ts';
 import { isOutside } from '../single-host.ts';
+import { dropCapabilities } from '../xattr-entries.ts';
 import { changeAclMode } from './acls.ts';
 import { checkDelegation } from './volumes.ts';
 
@@ -36,6 +37,7 @@ export function setAttributes(context: Context, operation: SetAttributes): Opera
   const { ino, mode, uid, gid, size, atime, mtime, killPrivileges } = operation;
   const { record } = inodeOf(context, ino);
   if (mode !== undefined) changeAclMode(context, { ino, record }, mode);
+  if (killPrivileges === true) dropCapabilities(context, { ino, record });
   const stamp = (time: TimeStamp): bigint => (time === 'now' ? context.nowNs : time);
   const isGiven = uid !== undefined || gid !== undefined;
   const drops = killPrivileges === true || (isGiven && mode === undefined);

@@ -95,6 +95,7 @@ export function fallocate(context: Context, operation: Of<'fallocate'>): Operati
   const grows = mode !== 'punch' && !keepSize;
   const size = grows ? Math.max(inode.record.size, offset + length) : inode.record.size;
   const drops = operation.killPrivileges === true;
+  if (drops) dropCapabilities(context, inode);
   const permissions = drops ? withoutPrivileges(inode.record) : inode.record.mode;
   return finished(context, editor, inode, { size, mode: permissions });
 }

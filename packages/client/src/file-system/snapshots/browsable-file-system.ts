@@ -5,7 +5,7 @@ import {
   type FileSystem,
   HoldfastError,
   type Invalidation,
-  type ListedEntry,
+  type ListedPage,
   type LockRequest,
   type NodeAnswer,
   type NodeReference,
@@ -114,7 +114,7 @@ export class BrowsableFileSystem implements FileSystem {
     cookie: number,
     count: number,
     context: RequestContext,
-  ): Promise<{ entries: readonly ListedEntry[]; end: boolean }> {
+  ): Promise<ListedPage> {
     return (this.#past(node) ?? this.#live).readDirectory(node, cookie, count, context);
   }
 
@@ -335,8 +335,8 @@ export class BrowsableFileSystem implements FileSystem {
     return node.volume >= SNAPSHOT_NUMBERS_FROM || this.#live.isCached(node);
   }
 
-  holdOf(node: NodeReference): number | undefined {
-    return this.#past(node) === undefined ? this.#live.holdOf(node) : undefined;
+  holdOf(node: NodeReference, mustLast = false): number | undefined {
+    return this.#past(node) === undefined ? this.#live.holdOf(node, mustLast) : undefined;
   }
 
   onInvalidate(listener: (what: Invalidation) => Promise<void>): void {

@@ -1,0 +1,72 @@
+/** Who has made a request, as procfs tells it: proc_pid_status(5), user_namespaces(7), proc_pid_mountinfo(5). */
+import { readFileSync } from 'node:fs';
+
+/** FUSE_INVALID_UIDGID of fuse.h: with FUSE_ALLOW_IDMAP, only requests that make an inode name their user. */
+const NO_USER = 2 ** 32 - 1;
+
+/** Bits of capabilities(7). */
+export const CAPABILITY = {
+  chown: 1 << 0,
+  dacOverride: 1 << 1,
+  fowner: 1 << 3,
+  sysAdmin: 1 << 21,
+} as const;
+
+/** The credentials of a thread. */
+export interface Caller {
+  /** Its user for file systems. */
+  readonly uid: number;
+  /** Its supplementary groups. */
+  readonly groups: readonly number[];
+  /** Whether it has one of some {@link CAPABILITY} bits, in a user namespace that has the owner of a file. */
+  readonly isCapable: (capabilities: number, owner: number) => boolean;
+  /** Whether it sees a FUSE mount with mapped ids: there its user stands for another one. */
+  readonly mayBeMapped: () => boolean;
+}
+
+/** Undefined: the thread is not visible from here. */
+export function callerOf(pid: number): Caller | undefined {
+  const status = read(pid, 'status');
+  // The last of the four is the one for file systems.
+  const uid = /^Uid:.*\s(\d+)$/m.exec(status)?.[1];
+  if (uid === undefined) return undefined;
+  const effective = Number.parseInt(/^CapEff:.*(\w{8})$/m.exec(status)?.[1] ?? '0', 16);
+  return {
+    uid: Number(uid),
+    groups: numbersIn(/^Groups:.*$/m.exec(status)?.[0] ?? ''),
+    isCapable: (capabilities, owner) => (effective & capabilities) !== 0 && knowsUser(pid, owner),
+    mayBeMapped: () => /,idmapped\b.* - fuse\b/.test(read(pid, 'mountinfo')),
+  };
+}
+
+/** False too when the kernel does not say, and the thread is not visible from here. */
+export function callerIsRoot({
+  uid,
+  pid,
+}: {
+  readonly uid: number;
+  readonly pid: number;
+}): boolean {
+  return (uid === NO_USER ? callerOf(pid)?.uid : uid) === 0;
+}
+
+function knowsUser(pid: number, uid: number): boolean {
+  const map = read(pid, 'uid_map');
+  // In the daemon's own namespace the file tells the ids of the namespace above.
+  if (map === read('self', 'uid_map')) return true;
+  const ranges = map.split('\n').map(numbersIn);
+  return ranges.some(([, first = 0, count = 0]) => uid >= first && uid < first + count);
+}
+
+function numbersIn(line: string): number[] {
+  return (line.match(/\d+/g) ?? []).map(Number);
+}
+
+function read(pid: number | 'self', name: string): string {
+  try {
+    // procfs, never the own mount.
+    return readFileSync(`/proc/${pid}/${name}`, 'latin1');
+  } catch {
+    return '';
+  }
+}

@@ -1,0 +1,92 @@
+/** Has the cluster confirm what the kernel allows only to the owner of a file. */
+import {
+  HoldfastError,
+  type NodeAnswer,
+  type NodeReference,
+  nodeKey,
+  type RequestContext,
+  STICKY,
+} from '@holdfast/protocol';
+import { CAPABILITY, callerOf } from './device/caller.ts';
+import type { PendingRequest } from './pending-request.ts';
+
+/** Inodes that are remembered; twice as many at most. For others the caller is looked up, which takes some 30 us. */
+export const TOLD_MAX = 16_384;
+
+/** What the kernel has been told of an inode. */
+interface Told {
+  /** Undefined: it has heard of several, and may have judged by any of them. */
+  readonly uid: number | undefined;
+  readonly isSticky: boolean;
+}
+
+type Change<T> = (context: RequestContext) => Promise<T>;
+
+/**
+ * The kernel judges chmod(2) and its like by the owner that it last heard of, however long ago. And it judges a removal from a
+ * sticky directory by the file that had the name a moment before. Another host may have changed both. So such a change names
+ * the user whose rights it needs, and is refused when that is not the owner.
+ */
+export class OwnerRights {
+  readonly #callerOf: typeof callerOf;
+  #told = new Map<string, Told>();
+  #toldBefore = new Map<string, Told>();
+
+  constructor(findCaller = callerOf) {
+    this.#callerOf = findCaller;
+  }
+
+  /** To be called with all attributes that the kernel gets. `isOwnChown`: they answer its own change of the owner. */
+  told({ node, attributes: { uid, mode } }: NodeAnswer, isOwnChown = false): void {
+    const key = nodeKey(node);
+    const before = isOwnChown ? undefined : this.#find(key);
+    const isSame = before === undefined || before.uid === uid;
+    this.#told.set(key, { uid: isSame ? uid : undefined, isSticky: (mode & STICKY) !== 0 });
+    if (this.#told.size < TOLD_MAX) return;
+    this.#toldBefore = this.#told;
+    this.#told = new Map();
+  }
+
+  /** Runs a change of the request's inode that only its owner may make. Throws EPERM. */
+  change<T>(request: PendingRequest, change: Change<T>): Promise<T> {
+    request.asOwner = this.#find(nodeKey(request.node))?.uid ?? this.#userOf(request);
+    return this.#confirmed(request, change);
+  }
+
+  /** Runs a change that removes or replaces names in these directories. Throws EPERM. */
+  remove<T>(
+    request: PendingRequest,
+    directories: readonly NodeReference[],
+    change: Change<T>,
+  ): Promise<T> {
+    if (directories.some((node) => this.#find(nodeKey(node))?.isSticky !== false))
+      request.asOwner = this.#userOf(request);
+    return this.#confirmed(request, change);
+  }
+
+  async #confirmed<T>(request: PendingRequest, change: Change<T>): Promise<T> {
+    try {
+      return await change(request);
+    } catch (error) {
+      const owner =
+        error instanceof HoldfastError && error.code === 'EPERM' && error.detail['owner'];
+      if (typeof owner !== 'number') throw error;
+      const caller = this.#callerOf(request.pid);
+      const isExempt =
+        caller?.isCapable(CAPABILITY.fowner | CAPABILITY.chown, owner) === true ||
+        caller?.mayBeMapped() === true;
+      request.asOwner = isExempt ? undefined : caller?.uid;
+      return change(request.secondStep());
+    }
+  }
+
+  /** Undefined for root, and for whoever is not visible: then the kernel's word counts. */
+  #userOf({ pid }: PendingRequest): number | undefined {
+    const uid = this.#callerOf(pid)?.uid;
+    return uid === 0 ? undefined : uid;
+  }
+
+  #find(key: string): Told | undefined {
+    return this.#told.get(key) ?? this.#toldBefore.get(key);
+  }
+}

@@ -1,0 +1,39 @@
+/** Refuses what only an owner may do, when the user that an operation names is none: see OwnerOperation.asOwner. */
+import { HoldfastError, type OwnerOperation, STICKY } from '@holdfast/protocol';
+import type { Context } from '../context.ts';
+import { checkName, findEntry, type Place } from '../dentries.ts';
+import { inodeOf, namedDirectoryOf } from '../inodes.ts';
+
+/** An operation that first throws EPERM, with the `owner` in its detail. */
+export function forOwners<Op extends OwnerOperation, Answer>(
+  act: (context: Context, operation: Op) => Answer,
+): typeof act {
+  return (context, operation) => {
+    if (operation.asOwner !== undefined) check(context, operation, operation.asOwner);
+    return act(context, operation);
+  };
+}
+
+function check(context: Context, operation: OwnerOperation, user: number): void {
+  if (operation.op === 'rename' && operation.flag !== 'noreplace')
+    checkRemoval(context, { parent: operation.newParent, name: operation.newName }, user);
+  if (operation.op === 'rename' || operation.op === 'unlink' || operation.op === 'rmdir')
+    checkRemoval(context, operation, user);
+  else requireSame(inodeOf(context, operation.ino).record.uid, user);
+}
+
+/** The sticky bit of inode(7). */
+function checkRemoval(context: Context, place: Place, user: number): void {
+  const directory = namedDirectoryOf(context, place.parent).record;
+  if ((directory.mode & STICKY) === 0 || directory.uid === user) return;
+  checkName(place.name);
+  const entry = findEntry(context, place);
+  if (entry === undefined) return;
+  const { uid, kind, rdev } = inodeOf(context, entry.ino).record;
+  // overlayfs makes whiteouts as root, and removes them in calls of any user.
+  if (kind !== 'char' || rdev !== 0) requireSame(uid, user);
+}
+
+function requireSame(owner: number, user: number): void {
+  if (owner !== user) throw new HoldfastError('EPERM', undefined, { detail: { owner } });
+}

@@ -1,0 +1,68 @@
+/** The operations for which it may matter who owns a file. */
+import type { InodeNumber } from './ids.ts';
+
+/** Bit of a directory's mode: only its owner, and that of an entry, may remove the entry (inode(7)). */
+export const STICKY = 0o1000;
+
+/** A time stamp given by the caller, or the command's own time. */
+export type TimeStamp = bigint | 'now';
+
+/**
+ * rename(2), RENAME_NOREPLACE, RENAME_EXCHANGE, RENAME_WHITEOUT: as 'replace', and a whiteout takes the old
+ * name, a character device 0/0 by which an overlay file system hides a name of its lower layers.
+ */
+export type RenameFlag = 'replace' | 'noreplace' | 'exchange' | 'whiteout';
+
+/** Removals of names, and changes of attributes. */
+export type OwnerOperation = Change & {
+  /**
+   * A user id. EPERM, with the `owner` in its detail, unless this user owns the inode. For removals, that holds only in
+   * {@link STICKY} directories of other users.
+   */
+  readonly asOwner?: number;
+};
+
+type Change =
+  /** Removes a name of anything but a directory. At zero links the inode lives on as an orphan until every session has released it. */
+  | { readonly op: 'unlink'; readonly parent: InodeNumber; readonly name: string }
+  | { readonly op: 'rmdir'; readonly parent: InodeNumber; readonly name: string }
+  | {
+      readonly op: 'rename';
+      readonly parent: InodeNumber;
+      readonly name: string;
+      readonly newParent: InodeNumber;
+      readonly newName: string;
+      readonly flag: RenameFlag;
+      /** Who makes the whiteout; default: root. */
+      readonly uid?: number;
+      readonly gid?: number;
+    }
+  | {
+      readonly op: 'set-attributes';
+      readonly ino: InodeNumber;
+      /** Changes the access ACL too. */
+      readonly mode?: number;
+      readonly uid?: number;
+      readonly gid?: number;
+      /** Truncates or extends. */
+      readonly size?: number;
+      readonly atime?: TimeStamp;
+      readonly mtime?: TimeStamp;
+      /** Clears set-user-id, and set-group-id when group execute is set, as write(2) and chown(2) do. */
+      readonly killPrivileges?: boolean;
+    }
+  /**
+   * ACL_XATTR are judged and mean what acl(5) says: an access ACL changes the mode, and one that says no
+   * more than a mode becomes it; a value without entries removes. EACCES: a default ACL of no directory.
+   */
+  | {
+      readonly op: 'set-xattr';
+      readonly ino: InodeNumber;
+      readonly name: string;
+      readonly value: Uint8Array;
+      /** setxattr(2): either, XATTR_CREATE, XATTR_REPLACE. */
+      readonly mode: 'set' | 'create' | 'replace';
+      /** An access ACL that is set clears set-group-id: its setter is not of the group, and may not do all. */
+      readonly killSetGroup?: boolean;
+    }
+  | { readonly op: 'remove-xattr'; readonly ino: InodeNumber; readonly name: string };
