@@ -13,7 +13,7 @@ import {
   type ViewAnswers,
   type VolumeNumber,
 } from '@holdfast/protocol';
-import type { LoggedStep } from '../../packages/client/src/write-behind/change-log.ts';
+import type { LoggedStep } from '../../packages/client/src/write-behind/log-records.ts';
 import { packed } from '../../packages/client/src/write-behind/small-writes.ts';
 import type { TestSession } from './test-session.ts';
 

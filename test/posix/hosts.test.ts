@@ -4,7 +4,7 @@ import * as fs from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { LIMITS } from '@holdfast/protocol';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { type LocalCluster, startLocalCluster, until } from '../demo/local-cluster.ts';
 import { unexplained } from '../model/one-order.ts';
 import { callAtOnce } from './names/callers.ts';
@@ -59,6 +59,42 @@ describe('two hosts', () => {
         expect(Buffer.from(await two.call('read', fd2, offset, 1))).toEqual(value);
       }
     }
+  });
+
+  it('hand a directory on, and back, by moving it', async () => {
+    for (const name of ['new/job/part', 'work', 'done'])
+      await fs.mkdir(path(1, name), { recursive: true });
+    await fs.rename(path(0, 'new/job'), path(0, 'work/job'));
+    await fs.rename(path(1, 'work/job'), path(1, 'done/job'));
+    await fs.rename(path(0, 'done/job'), path(0, 'work/job'));
+    expect(await fs.readdir(path(1, 'work/job'))).toEqual(['part']);
+  });
+
+  it('get each name once from a listing whose entries they rename', async () => {
+    const files = 300;
+    await fs.mkdir(path(0, 'listed'));
+    for (let at = 0; at < files; at++) await fs.writeFile(path(0, `listed/${at}`), '');
+    let seen = 0;
+    for await (const { name } of await fs.opendir(path(0, 'listed'))) {
+      if (++seen > files) break;
+      await fs.rename(path(0, `listed/${name}`), path(0, `listed/${name}.old`));
+    }
+    expect(seen).toBe(files);
+  });
+
+  it('leave a user no rights over an open file that the other has given to root', async () => {
+    const user = new Probe({ uid: 1000, gid: 1000 });
+    onTestFinished(() => user.close());
+    await fs.writeFile(path(0, 'given'), '');
+    await fs.chown(path(0, 'given'), 1000, 1000);
+    await one.call('setxattr', path(0, 'given'), 'trusted.note', Buffer.from('x'));
+    expect(await user.call('listxattr', path(1, 'given'))).toEqual([]);
+    expect(await two.call('listxattr', path(1, 'given'))).toEqual(['trusted.note']);
+    const fd = await user.call('open', path(1, 'given'), O_RDWR);
+    await user.call('fchmod', fd, 0o600);
+    await fs.chown(path(0, 'given'), 0, 0);
+    await expect(user.call('fchmod', fd, 0o4777)).rejects.toMatchObject({ code: 'EPERM' });
+    await expect(user.call('futimes', fd, 1, 1)).rejects.toMatchObject({ code: 'EPERM' });
   });
 
   it('see each name as soon as the other has made, moved or removed it', async () => {

@@ -104,3 +104,17 @@ it('finds the one partition whose peers have room for a chunk that was promised'
   const chunk = await writer.store(Buffer.from('bytes'), policy, { isPromised: true });
   expect(partitionOf(chunk)).toBe(77);
 });
+
+it('promises no chunk that needs every one of three peers', async () => {
+  const { cluster, answers } = threePeers();
+  const writer = new ChunkWriter(cluster, () => 0);
+  const stored = writer.store(Buffer.from('bytes'), { replicas: 3, minReplicas: 3 });
+  await new Promise(setImmediate);
+  for (const { resolve } of answers)
+    resolve({ header: { hasAmpleRoom: true }, body: new Uint8Array() });
+  await stored;
+  expect([2, 3].map((minReplicas) => writer.hasAmpleRoom({ replicas: 3, minReplicas }))).toEqual([
+    true,
+    false,
+  ]);
+});

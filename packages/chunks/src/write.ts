@@ -156,8 +156,17 @@ export class ChunkWriter {
   }
 
   /** Whether enough peers had much room when they stored something a moment ago: a chunk may be stored later. */
-  hasAmpleRoom({ minReplicas }: CopyPolicy): boolean {
-    return this.#amplePeers() >= minReplicas;
+  hasAmpleRoom(policy: CopyPolicy): boolean {
+    return this.#amplePeers() >= policy.minReplicas && this.mayPromise(policy);
+  }
+
+  /**
+   * False when the loss of one more peer would keep such chunks from being stored, while those of the usual two copies go on.
+   * Promised ones would then take the room of all volumes, and keep their own from other hosts.
+   */
+  mayPromise({ minReplicas }: CopyPolicy): boolean {
+    if (minReplicas <= 2) return true;
+    return this.#cluster.map.peers.filter(({ state }) => state === 'up').length > minReplicas;
   }
 
   /** Only those that said so count: one that is full stores nothing, and so says nothing. */

@@ -62,6 +62,8 @@ export interface ClusterClientOptions {
   readonly host?: string;
   /** Who may enter the list of volumes where the kernel checks it. Default: everybody. */
   readonly listAccess?: ListAccess;
+  /** Told why a shard has refused changes that programs were told of. */
+  readonly onChangesLost?: (volume: VolumeNumber, reason: unknown) => void;
 }
 
 /** Options of {@link ClusterClient.watchCertificate}. */
@@ -226,9 +228,10 @@ export class ClusterClient {
       journalDirectory === undefined
         ? undefined
         : { holder: holderOf(this.cluster.identity.name, journalDirectory), owedBytes };
+    const writer = new ChunkWriter(this.cluster, () => Date.now(), promiser);
     const contents: DirtyChunks = new DirtyChunks({
       directory: journalDirectory && join(journalDirectory, 'dirty'),
-      writer: new ChunkWriter(this.cluster, () => Date.now(), promiser),
+      writer,
       source: new SegmentCache(new ChunkReader(this.cluster, memoryForSegment), cacheBytes),
       isBehind: ({ number }) => this.#writeBehind?.isBehind(number) === true,
       policyOf: (volume) => this.volumes.policyOf(volume),
@@ -244,8 +247,15 @@ export class ClusterClient {
         votersOf: (shard) => this.#votersOf(shard),
       },
       contents,
+      mayPack: (volume) => {
+        const policy = this.volumes.knownByNumber(volume)?.policy;
+        return policy === undefined || writer.mayPromise(policy);
+      },
       isCached: (volume) => this.#fileSystem?.caching.hasDelegation(volume) === true,
-      onLost: (volume) => void this.#fileSystem?.voided(volume, 'session-ended'),
+      onLost: (volume, reason) => {
+        this.#options.onChangesLost?.(volume, reason);
+        void this.#fileSystem?.voided(volume, 'session-ended');
+      },
       nowNs: wallClockNs,
     });
     this.#writeBehind = session;

@@ -95,6 +95,8 @@ async function run(options: DaemonOptions): Promise<number> {
     dataDirectory: options.dataDirectory,
     addresses: options.addresses,
     journalDirectory,
+    onChangesLost: (volume, error) =>
+      log.error({ event: 'changes.lost', volume, ...describe({ error }) }),
     listAccess: options.listAccess,
     ...(options.operationWaitMs !== undefined && { operationWaitMs: options.operationWaitMs }),
   });

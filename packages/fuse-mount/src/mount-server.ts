@@ -33,12 +33,13 @@ import {
   type MountWishes,
   negotiate,
 } from './kernel/negotiate.ts';
-import { encodeResend } from './kernel/notify.ts';
+import { encodeDropEntry, encodeResend } from './kernel/notify.ts';
 import type { InitRequest, RequestHeader } from './kernel/requests.ts';
 import { MOUNT_LIMITS } from './limits.ts';
 import { LockOwners } from './lock-owners.ts';
 import { LostRequests } from './lost-requests.ts';
 import { MappedPages } from './mapped-pages.ts';
+import { MovedDirectories } from './moved-directories.ts';
 import { MovedNames } from './moved-names.ts';
 import { OwnerRights } from './owner-rights.ts';
 import { PendingRequest } from './pending-request.ts';
@@ -284,6 +285,9 @@ export class MountServer {
       released: (node, request) => this.#dispatcher.released(node, request),
       writeOrder: this.#writeOrder,
       movedNames: new MovedNames(this.#options.fileSystem),
+      movedDirectories: new MovedDirectories(({ parent, name }) =>
+        this.#channel.notify(encodeDropEntry(parent, name)),
+      ),
       ownerRights: new OwnerRights(),
       listingEnds: new Map(),
       linksTriedAgain: new Set(),

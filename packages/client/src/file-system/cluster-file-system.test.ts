@@ -51,6 +51,7 @@ function bench(known: { readonly acls?: number; readonly hasXattrs?: true } = {}
     },
     internalContext: () => CONTEXT,
     moment: 0,
+    requests: [],
     silences: () => 0,
     trustedUntilMs: () => Number.POSITIVE_INFINITY,
   };

@@ -31,6 +31,18 @@ describe('a file that lost its last name', () => {
     expect(released).toEqual([F.ino, G.ino]);
   });
 
+  it('stays until the kernel forgets it when it is a FIFO', async () => {
+    const { files, released, find, clock } = bench();
+    await find(F);
+    files.orphaned(V, [F.ino], { isOwn: true, isFifo: true });
+    clock.ms += 3 * FOUND_MS;
+    await find(G);
+    files.orphaned(V, [F.ino]);
+    expect(released).toEqual([]);
+    files.forgotten(F, 1);
+    expect(released).toEqual([F.ino]);
+  });
+
   it('stays until its last close', async () => {
     const { files, released } = bench();
     files.opened(F);

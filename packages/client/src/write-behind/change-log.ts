@@ -15,10 +15,8 @@ import {
 import { devNull } from 'node:os';
 import { join } from 'node:path';
 import {
-  type BatchStep,
   type ChunkId,
   decode,
-  encode,
   HoldfastError,
   LIMITS,
   type OperationAnswer,
@@ -28,18 +26,8 @@ import {
 } from '@holdfast/protocol';
 import type { VolumeAddress } from '../session/session.ts';
 import { AbandonedSessions } from './abandoned-sessions.ts';
+import { framed, LENGTH_BYTES, type LoggedStep, type LogRecord } from './log-records.ts';
 import { allocatedBy, chunkLengths } from './steps.ts';
-
-/** A change that programs were told of, and the shard may not have been. */
-export interface LoggedStep extends BatchStep {
-  /** The kernel's request that it answered; 0: none, nobody asks for it again. */
-  readonly request: number;
-  readonly answer: OperationAnswer;
-  /** The volume's next number for an inode after it. */
-  readonly nextInode: number;
-  /** In the log. */
-  readonly bytes: number;
-}
 
 /** Steps that are sent together. They stay together whoever sends them again: the shard knows them by one number. */
 export interface Batch {
@@ -64,24 +52,9 @@ interface VolumeLog {
   nextRequest: number;
 }
 
-/**
- * A record: its length in 4 bytes, little endian, then MessagePack. The page cache outlives a killed process;
- * the file need not outlive the host.
- */
-type LogRecord =
-  | StepRecord
-  | readonly ['intended', VolumeNumber, count: number, request: number]
-  | readonly ['sending', VolumeNumber, count: number, request: number]
-  | readonly ['sent', VolumeNumber]
-  | readonly ['lost', VolumeNumber]
-  | readonly ['answer', request: number, OperationAnswer];
-
-type StepRecord = readonly ['step', ShardId, VolumeNumber, Omit<LoggedStep, 'bytes'>];
-
 /** writeSync(2) as far as it is used. */
 type WriteTo = (descriptor: number, bytes: Uint8Array) => number;
 
-const LENGTH_BYTES = 4;
 /** Volumes that may have all that is allowed unsent at a time. More of them share it: they share the memory and the peers too. */
 const FULL_VOLUMES_MAX = 2;
 /** What a volume may have unsent beside LIMITS.unsentStepsMax: bytes of steps, and bytes of files that they allocate. */
@@ -105,6 +78,8 @@ const BATCHES_PER_SECOND = 2 ** 16;
  * within LIMITS.entryBytesMax even when nothing of it goes into a chunk.
  */
 export const INTENDED_BYTES_MAX = 896 * 1024;
+/** Milliseconds between two tries to write all unsent steps to a file that had no room. */
+const MEND_PAUSE_MS = 1_000;
 /** Bytes from which on the file is written anew when most of it is of no use any more. */
 const REWRITE_BYTES_MIN = 4 * 2 ** 20;
 
@@ -118,8 +93,9 @@ export class ChangeLog {
   #fileBytes = 0;
   /** Above those of earlier processes, whose numbers the journal of requests may still have. */
   #nextBatch = FIRST_BATCH + Math.floor(Date.now() / 1000) * BATCHES_PER_SECOND;
-  /** There was no room for a record: the file has no steps, and none is written until all is sent. */
+  /** There was no room for a record: the file has no steps, and none is written until there is room for all. */
   #isBroken = false;
+  #mendAtMs = 0;
   readonly #abandoned: AbandonedSessions;
   /** The present session with a shard. */
   sessionOf: (shard: ShardId) => SessionId | undefined = () => undefined;
@@ -276,23 +252,31 @@ export class ChangeLog {
   sent(volume: VolumeNumber): void {
     if (this.#isClosed || !this.#volumes.has(volume)) return;
     this.#note(['sent', volume]);
-    if (this.#isBroken) {
-      if (this.#volumes.size > 0) return;
-      this.#isBroken = false;
-      // First the answers: a request that the kernel sends again must not be carried out twice.
-      this.#rewrite();
-      this.#abandoned.clear();
-    }
-    this.#rewriteWhenLarge();
+    if (this.#isBroken) this.#mend();
+    else this.#rewriteWhenLarge();
+  }
+
+  /** Tries whether there is room again. A busy host always has something unsent, so this does not wait until all is sent. */
+  #mend(): void {
+    if (this.#volumes.size > 0 && performance.now() < this.#mendAtMs) return;
+    this.#mendAtMs = performance.now() + MEND_PAUSE_MS;
+    if (!this.#rewrite()) return;
+    this.#isBroken = false;
+    this.#abandoned.clear();
   }
 
   #rewriteWhenLarge(): void {
     if (this.#fileBytes > Math.max(REWRITE_BYTES_MIN, 4 * this.unsentBytes)) this.#rewrite();
   }
 
+  /** The unsent steps of a volume, in order. */
+  stepsOf(volume: VolumeNumber): readonly LoggedStep[] {
+    return this.#volumes.get(volume)?.steps ?? [];
+  }
+
   /** The changes that were not sent are void: these. */
   lost(volume: VolumeNumber): readonly LoggedStep[] {
-    const steps = this.#volumes.get(volume)?.steps ?? [];
+    const steps = this.stepsOf(volume);
     if (steps.length > 0) this.#note(['lost', volume]);
     return steps;
   }
@@ -308,6 +292,9 @@ export class ChangeLog {
   /** The answer of a request has left. */
   answered(request: number): void {
     this.#answers.delete(request);
+    // Only now is there nothing that a successor would miss: a repeated request must not be carried out twice.
+    if (this.#isBroken && !this.#isClosed && this.#answers.size + this.#volumes.size === 0)
+      this.#mend();
   }
 
   /** Whether a request is that of a batch on its way. */
@@ -345,6 +332,9 @@ export class ChangeLog {
       // Before their steps are gone from the file.
       for (const { shard } of this.#volumes.values()) this.#abandon(shard);
       ftruncateSync(this.#descriptor);
+      // Into the room that this has freed: some are of sessions that go on.
+      for (const [request, answer] of this.#answers)
+        if (!this.#isWritten(framed(['answer', request, answer]))) break;
     }
     if (this.#isBroken && !this.#isClosed && record[0] === 'step') this.#abandon(record[1]);
     this.#fileBytes += bytes.length;
@@ -426,12 +416,17 @@ export class ChangeLog {
     }
   }
 
-  /** Writes down what is of use only, in place of all. Without room for that the file stays as it is. */
-  #rewrite(): void {
-    if (this.#path === devNull) return;
+  /** Writes down what is of use only, in place of all. False: there is no room for that, and the file stays as it is. */
+  #rewrite(): boolean {
+    if (this.#path === devNull) return true;
     const next = `${this.#path}.new`;
     rmSync(next, { force: true });
-    const descriptor = openSync(next, 'a', 0o600);
+    let descriptor: number;
+    try {
+      descriptor = openSync(next, 'a', 0o600);
+    } catch {
+      return false;
+    }
     let fileBytes = 0;
     for (const record of this.#ofUse()) {
       const bytes = framed(record);
@@ -439,12 +434,13 @@ export class ChangeLog {
       if (this.#isWritten(bytes, descriptor)) continue;
       closeSync(descriptor);
       rmSync(next);
-      return;
+      return false;
     }
     renameSync(next, this.#path);
     closeSync(this.#descriptor);
     this.#descriptor = descriptor;
     this.#fileBytes = fileBytes;
+    return true;
   }
 
   *#ofUse(): Generator<LogRecord> {
@@ -461,27 +457,4 @@ export class ChangeLog {
 /** Whether a request is neither a batch nor one of the client's own. */
 export function isOfKernel(request: number): boolean {
   return request > 0 && request < FIRST_BATCH;
-}
-
-/** Without the attributes that only fill caches: they were most of what is written, and a successor asks anew. */
-function withShortAnswer([kind, shard, volume, step]: StepRecord): StepRecord {
-  const { directories, attributes, ...rest } = step.answer;
-  const isWrite = step.operation.op === 'write-extents';
-  if (!isWrite && directories === undefined) return [kind, shard, volume, step];
-  const answer = isWrite || attributes === undefined ? rest : { attributes, ...rest };
-  return [kind, shard, volume, { ...step, answer }];
-}
-
-/** For the record that is being written. */
-let frame = Buffer.alloc(0);
-
-/** A record as it lies in the file; until the next call. */
-function framed(record: LogRecord): Uint8Array {
-  const body = encode(record[0] === 'step' ? withShortAnswer(record) : record);
-  const length = LENGTH_BYTES + body.length;
-  if (length > frame.length) frame = Buffer.allocUnsafeSlow(2 * length);
-  const bytes = frame.subarray(0, length);
-  bytes.writeUInt32LE(body.length);
-  bytes.set(body, LENGTH_BYTES);
-  return bytes;
 }

@@ -1,6 +1,6 @@
 /** Files whose last changes are lost. */
 import { HoldfastError, type InodeNumber } from '@holdfast/protocol';
-import type { LoggedStep } from './change-log.ts';
+import type { LoggedStep } from './log-records.ts';
 
 /** Remembers them until somebody was told. */
 export class LostFiles {

@@ -3,7 +3,7 @@
  * steps, and each step that is left out is one that no replica has to apply.
  */
 import { type ExtentWrite, type InodeNumber, LIMITS, type Operation } from '@holdfast/protocol';
-import type { LoggedStep } from './change-log.ts';
+import type { LoggedStep } from './log-records.ts';
 import { bytesOf, OF_LOCKS, type WriteExtents } from './steps.ts';
 
 /** A step, and what came of it. */
@@ -62,6 +62,12 @@ function withoutReleasedLocks(steps: readonly AnsweredStep[]): readonly Answered
     // In place of the first: other owners may take, in between, what this one had before the batch.
     return [{ ...step, operation }];
   });
+}
+
+/** What gives up all locks of each file and owner that the steps are about. */
+export function releasesFor(steps: readonly AnsweredStep[]): readonly Release[] {
+  const releases = steps.flatMap(({ operation }) => releaseFor(operation) ?? []);
+  return [...new Map(releases.map((release) => [keyOf(release), release])).values()];
 }
 
 function releasesAll(operation: Operation): boolean {

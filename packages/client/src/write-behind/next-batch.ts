@@ -5,11 +5,12 @@ import {
   fenceOf,
   HoldfastError,
   type Operation,
+  type VolumeNumber,
 } from '@holdfast/protocol';
 import type { VolumeAddress } from '../session/session.ts';
 import type { Batch, ChangeLog } from './change-log.ts';
 import type { DirtyChunks } from './dirty-chunks.ts';
-import { BatchSize, packed } from './small-writes.ts';
+import { BatchSize, fitsUnpacked, packed } from './small-writes.ts';
 
 /** Milliseconds for which a chunk is good that no shard knows yet: peers free those that are a day old. */
 const PACKED_MS_MAX = 3_600_000;
@@ -19,6 +20,8 @@ export interface NextBatchOptions {
   readonly address: VolumeAddress;
   readonly log: Pick<ChangeLog, 'next'>;
   readonly contents: Pick<DirtyChunks, 'store' | 'isShort' | 'fenced'>;
+  /** False: small writes had better go through the shard's log, since chunks need more peers than that does. */
+  readonly mayPack?: ((volume: VolumeNumber) => boolean) | undefined;
 }
 
 /** Takes batches from the log, and packs each once: it may be sent again. */
@@ -37,7 +40,9 @@ export class NextBatch {
   take(): Batch | undefined {
     const { log, contents, address } = this.#options;
     // When its chunks may be refused, it is so small that the shard's log can take their bytes.
-    const size = new BatchSize(contents.isShort ? Number.POSITIVE_INFINITY : undefined);
+    const size = new BatchSize(
+      contents.isShort || !this.#mayPack ? Number.POSITIVE_INFINITY : undefined,
+    );
     this.#batch = log.next(address.volume, (step) => size.add(step));
     return this.#batch;
   }
@@ -59,6 +64,10 @@ export class NextBatch {
     }
   }
 
+  get #mayPack(): boolean {
+    return this.#options.mayPack?.(this.#options.address.volume) !== false;
+  }
+
   async #operation(): Promise<Extract<Operation, { op: 'batch' }>> {
     const { contents, address } = this.#options;
     const { request, steps } = this.#batch as Batch;
@@ -66,7 +75,8 @@ export class NextBatch {
     let known = this.#packed;
     if (known?.request !== request || atMs - known.atMs > PACKED_MS_MAX) {
       const store = (bytes: Uint8Array): Promise<ChunkId> => contents.store(bytes, address.volume);
-      known = { request, steps: await packed(steps, store), atMs };
+      const bytesMin = this.#mayPack || !fitsUnpacked(steps) ? undefined : Number.POSITIVE_INFINITY;
+      known = { request, steps: await packed(steps, store, bytesMin), atMs };
       this.#packed = known;
     }
     return { op: 'batch', steps: known.steps, nextInode: steps.at(-1)?.nextInode ?? 0 };

@@ -9,7 +9,9 @@ import {
   type Operation,
 } from '@holdfast/protocol';
 import { describe, expect, it } from 'vitest';
-import { INTENDED_BYTES_MAX, type LoggedStep } from './change-log.ts';
+import { INTENDED_BYTES_MAX } from './change-log.ts';
+import type { LoggedStep } from './log-records.ts';
+import { NextBatch } from './next-batch.ts';
 import { BatchSize, packed } from './small-writes.ts';
 
 const PAGE = 8192;
@@ -148,4 +150,20 @@ it('lays pages into a chunk in the order of their file, and writes them in their
   const { fills, chunks } = await sent(pages.map((page) => write(2, page * PAGE, page)));
   expect(fills).toEqual(pages);
   expect(pages.map((page) => chunks[0]?.[page * PAGE])).toEqual(pages);
+});
+
+it('sends as much as the log takes, and no chunk, for a volume that may not be packed', async () => {
+  const steps = Array.from({ length: 200 }, (_, at) => write(5, at * PAGE, at));
+  const next = new NextBatch({
+    address: { shard: 1, volume: 7 } as never,
+    log: { next: (_, takes) => ({ request: 1, steps: steps.filter(takes) }) },
+    contents: {
+      isShort: false,
+      fenced: () => {},
+      store: () => Promise.reject(new HoldfastError('NO_REPLICA')),
+    },
+    mayPack: () => false,
+  });
+  next.take();
+  expect(encode(await next.send(async () => {})).length).toBeLessThan(LIMITS.entryBytesMax);
 });

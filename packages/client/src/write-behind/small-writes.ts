@@ -11,7 +11,8 @@ import {
   type InodeNumber,
   LIMITS,
 } from '@holdfast/protocol';
-import { INTENDED_BYTES_MAX, type LoggedStep } from './change-log.ts';
+import { INTENDED_BYTES_MAX } from './change-log.ts';
+import type { LoggedStep } from './log-records.ts';
 import { type AnsweredStep, netEffect } from './net-effect.ts';
 import { STEPS_OF_CHUNK_MAX } from './sequential-writes.ts';
 import { allocatedBy, bytesOf, chunkLengths, EXTENT_BYTES } from './steps.ts';
@@ -112,7 +113,7 @@ function withLength(extent: ExtentWrite, lengths: ReadonlyMap<ChunkId, number>):
 }
 
 /** Whether the shard's log can take a batch of which nothing is in chunks. */
-function fitsUnpacked(logged: readonly LoggedStep[]): boolean {
+export function fitsUnpacked(logged: readonly LoggedStep[]): boolean {
   if (logged.reduce((sum, { bytes }) => sum + bytes, 0) <= INTENDED_BYTES_MAX) return true;
   const size = new BatchSize(Number.POSITIVE_INFINITY);
   return logged.every((step) => size.add(step));

@@ -3,6 +3,7 @@ import type { Session, VolumeAddress } from '../session/session.ts';
 import type { ChangeLog } from './change-log.ts';
 import type { DirtyChunks } from './dirty-chunks.ts';
 import type { IntentLog } from './intent-log.ts';
+import type { NextBatchOptions } from './next-batch.ts';
 
 /** What VolumeChanges works with. */
 export interface VolumeChangesOptions {
@@ -28,6 +29,7 @@ export interface VolumeChangesOptions {
     DirtyChunks,
     'durable' | 'forget' | 'store' | 'isShort' | 'fenced' | 'grow'
   >;
+  readonly mayPack?: NextBatchOptions['mayPack'];
   /** See SequentialWritesOptions. */
   readonly runBytesMin?: number | undefined;
   /** Whether this session has a delegation of the volume, so that it is told when others want it. */

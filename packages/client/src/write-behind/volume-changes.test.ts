@@ -324,6 +324,7 @@ describe('changes of a volume', () => {
     isFull = true;
     await daemon.changes.execute(create('g'), request(6));
     expect(await names(daemon)).toEqual(['first', 'f', 'g']);
+    for (const id of [4, 6]) daemon.log.answered(id);
     isFull = false;
     await daemon.changes.execute(create('h'), request(8));
     expect(await names(daemon)).toEqual(['first', 'f', 'g']);
@@ -361,6 +362,19 @@ describe('changes of a volume', () => {
     changes.tellLoss(3 as InodeNumber);
     await changes.execute(create('g'), request(6));
     expect(await names(daemon)).toEqual(['first', 'g']);
+  });
+
+  it('leave no lock behind when its release is lost', async () => {
+    const { changes, session } = await holding();
+    const lock = { family: 'flock', type: 'write', start: 0, end: 1, owner: '1', pid: 1 } as const;
+    const set = (id: number, how: object) =>
+      changes.execute({ op: 'set-lock', ino: ROOT_INODE, lock: { ...lock, ...how } }, request(id));
+    await set(4, {});
+    await changes.sync();
+    await set(6, { type: 'unlock' });
+    shard.internal({ op: 'return-delegation', of: session.idWith(SHARD) }, ADDRESS.volume);
+    await expect(changes.sync()).rejects.toMatchObject({ code: 'CONFLICT' });
+    await set(8, { owner: '2' });
   });
 
   it('make all void that is open when the shard does not agree', async () => {

@@ -18,6 +18,7 @@ import type { ExecuteOptions, VolumeAddress } from '../session/session.ts';
 import { ChangeGate } from './change-gate.ts';
 import type { ChangeLog } from './change-log.ts';
 import { LastChanges } from './last-changes.ts';
+import { releaseLostLocks } from './lost-locks.ts';
 import { answerOf, isConflict, leaveRefusal } from './outcomes.ts';
 import { sendAll } from './send-all.ts';
 import { QUIET_MS_MAX } from './sending-limits.ts';
@@ -61,8 +62,11 @@ export class VolumeChanges {
       tell: (batch, context, how) => this.#tell(batch, context, how),
       beforeBatch: () => this.#writes.beforeBatch(),
       onLost: (reason) => {
+        const steps = options.log.stepsOf(options.address.volume);
         options.onLost(reason);
         this.lost();
+        // Alone, or it could end a lock that the same owner takes anew.
+        void this.#gate.alone(() => releaseLostLocks(steps, options));
       },
     });
     // Of an earlier process: before anything else.

@@ -45,12 +45,14 @@ export interface WriteBehindOptions {
     DirtyChunks,
     'durable' | 'forget' | 'store' | 'isShort' | 'fenced' | 'grow' | 'dirtyBytes'
   >;
+  /** See NextBatchOptions. */
+  readonly mayPack?: (volume: VolumeNumber) => boolean;
   /** See SequentialWritesOptions. */
   readonly runBytesMin?: number | undefined;
   /** Whether a delegation of the volume is held. */
   readonly isCached: (volume: VolumeNumber) => boolean;
   /** What programs were told of a volume is lost. Called while {@link WriteBehind.hasUnsent} still shows it. */
-  readonly onLost: (volume: VolumeNumber) => void;
+  readonly onLost: (volume: VolumeNumber, reason: unknown) => void;
   /** Nanoseconds since the epoch. */
   readonly nowNs: () => bigint;
 }
@@ -109,6 +111,7 @@ export class WriteBehind {
         log,
         intents: this.#intentsOf(address.shard),
         contents,
+        mayPack: this.#options.mayPack,
         runBytesMin: this.#options.runBytesMin,
         isCached: () => isCached(volume),
         isForBulkOnly,
@@ -116,7 +119,7 @@ export class WriteBehind {
         beforeEnd: () => this.beforeHoldEnds(volume),
         onLost: (reason) => {
           this.#loseBulk(volume, reason);
-          onLost(volume);
+          onLost(volume, reason);
         },
         nowNs,
       });

@@ -64,7 +64,9 @@ async function list(
     return listing.finish();
   for (const entry of entries) {
     if (!listing.add(kept(entry, state), handles.generation(entry.node))) break;
-    if (plus) invalidator.nameAnswered(request, entry.name, entry);
+    if (!plus) continue;
+    void state.movedDirectories.found({ parent: request.node, name: entry.name }, entry);
+    invalidator.nameAnswered(request, entry.name, entry);
   }
   return listing.finish();
 }

@@ -8,6 +8,7 @@ import { emptyReply, encodeAttributes, encodeEntry } from '../kernel/encode.ts';
 import type { BodyOf, RequestName } from '../kernel/requests.ts';
 import type { LockOwners } from '../lock-owners.ts';
 import type { MappedPages } from '../mapped-pages.ts';
+import type { MovedDirectories } from '../moved-directories.ts';
 import type { MovedNames } from '../moved-names.ts';
 import type { OwnerRights } from '../owner-rights.ts';
 import type { PendingRequest } from '../pending-request.ts';
@@ -31,6 +32,7 @@ export interface MountState {
   readonly released: (node: NodeReference, request: PendingRequest) => Promise<void>;
   readonly writeOrder: WriteOrder;
   readonly movedNames: MovedNames;
+  readonly movedDirectories: MovedDirectories;
   readonly ownerRights: OwnerRights;
   /** For each open directory, the cookie before which its listing ends. */
   readonly listingEnds: Map<number, number>;
@@ -79,6 +81,7 @@ export function entryReply(
   request: PendingRequest,
   state: MountState,
 ): Reply {
+  void state.movedDirectories.found({ parent: request.node, name }, answer);
   state.invalidator.nameAnswered(request, name, answer);
   return encodeEntry(kept(answer, state), state.handles.generation(answer.node));
 }

@@ -4,6 +4,8 @@ import { OpenHandles } from '../handles.ts';
 import { Invalidator } from '../invalidate.ts';
 import { RENAME_FLAG } from '../kernel/flags.ts';
 import { encodeInvalidateEntry } from '../kernel/notify.ts';
+import { MovedDirectories } from '../moved-directories.ts';
+import { OwnerRights } from '../owner-rights.ts';
 import type { PendingRequest } from '../pending-request.ts';
 import type { MountState } from './handler.ts';
 import { NAME_HANDLERS } from './names.ts';
@@ -30,7 +32,12 @@ it('a recall follows a cached entry that an exchange moves from the second name 
     runnableTicksOf: () => undefined,
     nowMs: () => 0,
   });
-  const state = { invalidator, fileSystem: { rename: async () => {} } } as unknown as MountState;
+  const state = {
+    invalidator,
+    ownerRights: new OwnerRights(),
+    movedDirectories: new MovedDirectories(async () => {}),
+    fileSystem: { rename: async () => {} },
+  } as unknown as MountState;
   invalidator.absenceAnswered(request, 'b', 60_000);
   await invalidator.invalidate({ what: 'volume', volume: DIRECTORY.volume });
   expect(sent).toContainEqual(encodeInvalidateEntry(DIRECTORY, 'a'));

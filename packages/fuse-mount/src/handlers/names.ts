@@ -30,6 +30,14 @@ export const NAME_HANDLERS: HandlerTable<Names> = {
       return encodeAbsence(request.node, validMs);
     }
     await state.movedNames.found(name, answer, request);
+    const isDirectory = answer.attributes.kind === 'directory';
+    const dropping = isDirectory
+      ? state.movedDirectories.found({ parent: request.node, name }, answer)
+      : undefined;
+    if (dropping !== undefined) {
+      await dropping;
+      answer = { ...answer, validMs: 0 }; // a recall may have come and gone meanwhile
+    }
     return entryReply(answer, name, request, state);
   },
 
@@ -95,6 +103,7 @@ export const NAME_HANDLERS: HandlerTable<Names> = {
     await ownerRights.remove(request, [request.node, newParent], (context) =>
       fileSystem.rename(from, to, flag, context),
     );
+    state.movedDirectories.renamed(from, to, { isExchange: flag === 'exchange' });
     return done();
   },
 };

@@ -22,15 +22,22 @@ const EXPIRE_ONLY = 1;
 
 /** Has the kernel ask again for one name, a latin1 text, before it uses it. */
 export function encodeInvalidateEntry(parent: NodeReference, name: string): Buffer {
+  const message = encodeDropEntry(parent, name);
+  message.writeUInt32LE(EXPIRE_ONLY, REPLY_HEADER_BYTES + 12);
+  return message;
+}
+
+/** Has the kernel forget a name and all below it, and unmount what is mounted there. */
+export function encodeDropEntry(parent: NodeReference, name: string): Buffer {
   const message = notification(NOTIFY.invalidateEntry, 16 + name.length + 1);
   writeNode(message, REPLY_HEADER_BYTES, parent);
   message.writeUInt32LE(name.length, REPLY_HEADER_BYTES + 8);
-  message.writeUInt32LE(EXPIRE_ONLY, REPLY_HEADER_BYTES + 12);
+  message.writeUInt32LE(0, REPLY_HEADER_BYTES + 12);
   message.write(name, REPLY_HEADER_BYTES + 16, 'latin1');
   return message;
 }
 
-/** Whether a notification is of {@link encodeInvalidateEntry}. */
+/** Whether a notification is of {@link encodeInvalidateEntry} or {@link encodeDropEntry}. */
 export function isAboutName(message: Buffer): boolean {
   return message.readInt32LE(4) === NOTIFY.invalidateEntry;
 }

@@ -182,6 +182,8 @@ export class ContentEditor {
     this.#name(source);
     for (const part of regionParts(offset, length)) {
       const region = this.#open(part.index);
+      // It was emptied meanwhile. Filling it would raise `regionEnd`, and whoever holds the file would number its inodes otherwise.
+      if (part.index >= this.#regionEnd) continue;
       const isSame = region.modified <= contentVersion;
       const base = part.index * REGION_BYTES;
       const to = part.at + part.length;

@@ -1,6 +1,6 @@
 import { type InodeNumber, LIMITS, type Operation } from '@holdfast/protocol';
 import { describe, expect, it } from 'vitest';
-import { TestShard } from '../test-shard.ts';
+import { chunkExtent, inlineExtent, TestShard } from '../test-shard.ts';
 
 type Change = Omit<Extract<Operation, { op: 'set-attributes' }>, 'op' | 'ino'>;
 
@@ -113,4 +113,44 @@ describe('note-accesses', () => {
     expect(read(ctimeNs - 1n)).toBe('ok');
     expect(read(ctimeNs + 1n)).toBe('DELEGATED');
   });
+});
+
+it.each([
+  { op: 'set-attributes', size: 0 },
+  { op: 'fallocate', mode: 'punch', keepSize: true, offset: 0, length: 1 },
+] as const)('$op takes capabilities away that the kernel has not heard of', (how) => {
+  const shard = new TestShard();
+  const { ino } = shard.create('a');
+  shard.do({
+    op: 'set-xattr',
+    ino,
+    name: 'security.capability',
+    value: new Uint8Array(1),
+    mode: 'set',
+  });
+  expect(shard.do({ ...how, ino, killPrivileges: true }).attributes).not.toHaveProperty(
+    'hasXattrs',
+  );
+});
+
+// Who holds the volume is not told of moves, and must come to the same numbers.
+it('takes no number for emptying an empty file, though bytes were being moved when it was cut', () => {
+  const shard = new TestShard();
+  const { ino } = shard.create('a');
+  const far = 100 * 2 ** 20;
+  shard.write(ino, inlineExtent(far, 'a'), inlineExtent(far + 9, 'b'));
+  for (const size of [0, 2 * far]) change(shard, ino, { size });
+  const before = shard.create('before').ino;
+  const seen = [
+    { offset: far + 1, length: 8, source: { kind: 'zero', allocated: false } },
+  ] as const;
+  shard.internal({
+    op: 'move-inline',
+    ino,
+    contentVersion: 1,
+    extents: [chunkExtent(far, 10, 5)],
+    seen,
+  });
+  change(shard, ino, { size: 0 });
+  expect(shard.create('after').ino).toBe(before + 1);
 });

@@ -125,6 +125,7 @@ const CALLS = {
   fsync: (fd: number) => fs.fsyncSync(fd),
   unlink: (path: string) => fs.unlinkSync(path),
   chmod: (path: string, mode: number) => fs.chmodSync(path, mode),
+  fchmod: (fd: number, mode: number) => fs.fchmodSync(fd, mode),
   access: (path: string, mode: number) => fs.accessSync(path, mode),
   setxattr: (path: string, name: string, value: Uint8Array, flags = 0) =>
     checked(cSetxattr(path, name, value, value.length, flags)),

@@ -1,0 +1,41 @@
+import type { NodeReference } from '@holdfast/protocol';
+import { expect, it } from 'vitest';
+import { LockOwners } from '../lock-owners.ts';
+import type { PendingRequest } from '../pending-request.ts';
+import { WriteLocks } from '../write-locks.ts';
+import type { MountState } from './handler.ts';
+import { LOCK_HANDLERS } from './locks.ts';
+
+const node = { volume: 1, ino: 5 } as NodeReference;
+const lock = { family: 'posix', type: 'write', start: 0, end: 1, owner: '1', pid: 1 } as const;
+
+it.each(['before', 'after'])(
+  'remembers a lock when a close of another thread ends %s it is granted',
+  async (when) => {
+    const lockOwners = new LockOwners();
+    const givenUp = Promise.withResolvers<void>();
+    let closing: Promise<void> | undefined;
+    const setLock = async (): Promise<void> => {
+      closing = lockOwners.release(node, lock.owner, () => givenUp.promise);
+      if (when === 'after') return;
+      givenUp.resolve();
+      await closing;
+    };
+    const state = {
+      lockOwners,
+      fileSystem: { setLock },
+      writeLocks: new WriteLocks(),
+      released: async () => {},
+      endedLocks: { settled: async () => {} },
+      mappedPages: { refresh: async () => {} },
+    } as unknown as MountState;
+    await LOCK_HANDLERS.setlkw(
+      { op: 'setlkw', handle: 2, lock },
+      { node } as PendingRequest,
+      state,
+    );
+    givenUp.resolve();
+    await closing;
+    expect(lockOwners.mayHold(node, lock.owner)).toBe(true);
+  },
+);

@@ -1,0 +1,69 @@
+import {
+  HoldfastError,
+  type NodeAnswer,
+  type NodeReference,
+  type RequestContext,
+} from '@holdfast/protocol';
+import { expect, it, vi } from 'vitest';
+import type { Caller } from './device/caller.ts';
+import { OwnerRights, TOLD_MAX } from './owner-rights.ts';
+import { PendingRequest } from './pending-request.ts';
+
+const NODE = { volume: 1, ino: 5 } as NodeReference;
+const ownedBy = (uid: number, mode = 0o777, node = NODE) =>
+  ({ node, attributes: { uid, mode } }) as NodeAnswer;
+const request = () =>
+  new PendingRequest({ node: NODE, pid: 7, requestId: 2 } as never, 'setattr', 0);
+
+/** The caller is user 1000, and in the cluster the file is that of user 2000. */
+function begin(caller: Partial<Caller> = {}) {
+  const findCaller = vi.fn<() => Caller>(() => ({
+    uid: 1000,
+    groups: [],
+    isCapable: () => false,
+    mayBeMapped: () => false,
+    ...caller,
+  }));
+  const change = async ({ asOwner = 2000, requestId }: RequestContext): Promise<number> => {
+    if (asOwner !== 2000) throw new HoldfastError('EPERM', undefined, { detail: { owner: 2000 } });
+    return requestId;
+  };
+  return { findCaller, change, rights: new OwnerRights(findCaller) };
+}
+
+it('does not look for the caller when the kernel knows the owner', async () => {
+  const { rights, change, findCaller } = begin();
+  rights.told(ownedBy(0));
+  rights.told(ownedBy(2000), true);
+  await rights.change(request(), change);
+  await rights.remove(request(), [NODE], change);
+  expect(findCaller).not.toHaveBeenCalled();
+});
+
+it.each([[[]], [[1000]], [[1000, 2000, 2000]]])(
+  'refuses a former owner when the kernel was told %j',
+  async (uids: number[]) => {
+    const { rights, change } = begin();
+    for (const uid of uids) rights.told(ownedBy(uid));
+    await expect(rights.change(request(), change)).rejects.toMatchObject({ code: 'EPERM' });
+  },
+);
+
+it.each([{ uid: 2000 }, { isCapable: () => true }, { mayBeMapped: () => true }])(
+  'tries again, under another id, for a caller with %o',
+  async (caller) => {
+    const { rights, change } = begin(caller);
+    rights.told(ownedBy(1000));
+    expect(await rights.change(request(), change)).toBe(3);
+  },
+);
+
+it('names the caller where a directory is sticky, or forgotten', async () => {
+  const { rights, change } = begin();
+  rights.told(ownedBy(0, 0o1777));
+  await expect(rights.remove(request(), [NODE], change)).rejects.toMatchObject({ code: 'EPERM' });
+  rights.told(ownedBy(0));
+  for (let ino = 0; ino < 2 * TOLD_MAX; ino++)
+    rights.told(ownedBy(0, 0, { volume: 2, ino } as NodeReference));
+  await expect(rights.remove(request(), [NODE], change)).rejects.toMatchObject({ code: 'EPERM' });
+});
