@@ -118,3 +118,12 @@ it('promises no chunk that needs every one of three peers', async () => {
     false,
   ]);
 });
+
+it.each([
+  [['up', 'up', 'down'], 2, true],
+  [['up', 'up', 'down'], 3, false],
+  [['up'], 2, true],
+])('has peers among %j for %i copies: %s', (states, minReplicas, expected) => {
+  const cluster = { map: { peers: states.map((state) => ({ state })) } } as unknown as ChunkCluster;
+  expect(new ChunkWriter(cluster).hasPeersFor({ replicas: 3, minReplicas })).toBe(expected);
+});

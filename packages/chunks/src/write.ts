@@ -166,7 +166,16 @@ export class ChunkWriter {
    */
   mayPromise({ minReplicas }: CopyPolicy): boolean {
     if (minReplicas <= 2) return true;
-    return this.#cluster.map.peers.filter(({ state }) => state === 'up').length > minReplicas;
+    return this.#peersThatAre('up') > minReplicas;
+  }
+
+  /** False when a chunk would have to wait for a peer that is down. */
+  hasPeersFor({ minReplicas }: CopyPolicy): boolean {
+    return this.#peersThatAre('down') === 0 || this.#peersThatAre('up') >= minReplicas;
+  }
+
+  #peersThatAre(wanted: 'up' | 'down'): number {
+    return this.#cluster.map.peers.filter(({ state }) => state === wanted).length;
   }
 
   /** Only those that said so count: one that is full stores nothing, and so says nothing. */

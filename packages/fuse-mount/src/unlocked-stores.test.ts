@@ -42,3 +42,12 @@ it('leaves nothing for later when the daemon stops', async () => {
   await stores.unlocking(ELSEWHERE);
   expect(writeBack.mock.calls).toEqual([[FILE], [ELSEWHERE]]);
 });
+
+it('does not forget an unlock that comes during a write-back', async () => {
+  const { stores, writeBack } = begin();
+  await stores.unlocking(FILE);
+  writeBack.mockImplementationOnce((node) => stores.unlocking(node));
+  await stores.writeBack();
+  await stores.writeBack();
+  expect(writeBack).toHaveBeenCalledTimes(2);
+});

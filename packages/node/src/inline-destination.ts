@@ -36,7 +36,11 @@ export function openInlineDestination(parts: InlineParts): InlineDestination {
       fenced: (before) => writer.fenced(before),
       read: (...asked) => reader.read(...asked),
     },
-    policyOf: (volume) => policies.of(volume),
+    policyOf: async (volume) => {
+      const policy = await policies.of(volume);
+      await cluster.ready();
+      return policy !== undefined && writer.hasPeersFor(policy) ? policy : undefined;
+    },
     metrics: new InlineMetrics(metrics),
   };
 }

@@ -82,6 +82,16 @@ describe('calls of the engine', () => {
     expect(log.events).toContain('volume.database');
   });
 
+  it('store what a container wrote, though another one goes on with the volume', async () => {
+    for (const id of ['a', 'b']) mounts.add('used', id);
+    const flush = vi
+      .spyOn(SilentMount.prototype, 'flush')
+      .mockRejectedValueOnce(new Error('not stored'));
+    await expect(driver.unmount('used', 'a')).rejects.toThrow('not stored');
+    flush.mockRestore();
+    expect(mounts.count('used')).toBe(1);
+  });
+
   it('say soon which hosts are missing, when the cluster can decide nothing', async () => {
     backend.missing = 'h2 and h3 cannot be reached';
     await vi.advanceTimersByTimeAsync(2_000);

@@ -227,20 +227,22 @@ export class VolumeDriver {
   }
 
   /**
-   * Takes one Mount of this caller back; success when it has none. For the last one of this host,
-   * what was written is stored first. An error tells that this could not be done; the count is gone.
+   * Takes one Mount of this caller back; success when it has none. What was written is stored first.
+   * An error tells that this could not be done; the count is gone.
    */
   async unmount(name: string, id: string): Promise<void> {
     const { mounts, mountRoot, queue, quorum } = this.#parts;
     const time = new CallTime();
     await queue.run(name, async () => {
       if (!mounts.release(name, id)) return;
-      if (mounts.count(name) > 0) return;
-      try {
-        // Without a quorum the mount goes on trying, and the engine does not wait for that.
-        await quorum.askForContainer(`storing what was written to '${name}'`, CALL_MS, () =>
+      // Without a quorum the mount goes on trying, and the engine does not wait for that.
+      const flush = (): Promise<void> =>
+        quorum.askForContainer(`storing what was written to '${name}'`, CALL_MS, () =>
           mountRoot.flush(name, time.atMost(FLUSH_MS)),
         );
+      if (mounts.count(name) > 0) return flush();
+      try {
+        await flush();
         void this.#adviseOn(name); // Docker does not wait for it
       } finally {
         await this.#detach(name, time).catch((error: unknown) => {

@@ -120,6 +120,10 @@ export class MountRoot {
       if (folder === undefined) return;
       try {
         await folder.sync();
+      } catch (cause) {
+        const { code } = cause as NodeJS.ErrnoException;
+        const text = `the last writes to volume '${volume}' may not be stored (${code}): see the log of the mount`;
+        throw new HoldfastError('UNKNOWN_OUTCOME', text, { cause });
       } finally {
         await folder.close();
       }

@@ -144,18 +144,22 @@ it('does a change that counts on a hold under that hold alone', async () => {
   await expect(under(12, hold)).rejects.toMatchObject({ code: 'EAGAIN' });
 });
 
-it('takes last changes before a hold ends, and lets nobody count on it meanwhile', async () => {
-  const behind = begin(false);
-  await makeThreeFiles(behind);
-  const seen: unknown[] = [];
-  behind.beforeHoldEnds = async (volume) => {
-    await behind.execute(ADDRESS, create('last'), request(8));
-    seen.push(behind.holdOf({ volume, ino: ROOT_INODE }, true), behind.holdings.unsentChanges);
-  };
-  await behind.end(ADDRESS.volume);
-  expect(seen).toEqual([undefined, 3]);
-  expect(behind.holdings.unsentChanges).toBe(0);
-});
+it.each(['volume', 'directory'])(
+  'takes last changes before a %s is given back, and lets nobody count on the hold',
+  async (what) => {
+    const behind = begin(false);
+    await makeThreeFiles(behind);
+    const seen: unknown[] = [];
+    behind.beforeHoldEnds = async (volume) => {
+      await behind.execute(ADDRESS, create('last'), request(8));
+      expect(behind.holdOf({ volume, ino: ROOT_INODE })).toBeDefined();
+      seen.push(behind.holdOf({ volume, ino: ROOT_INODE }, true), behind.holdings.unsentChanges);
+    };
+    await (what === 'volume' ? behind.end(ADDRESS.volume) : behind.giveBack(ADDRESS, ROOT_INODE));
+    expect(seen).toEqual([undefined, 3]);
+    expect(behind.holdings.unsentChanges).toBe(0);
+  },
+);
 
 it('takes a flock by itself, and knows when a refused conversion has given it up', async () => {
   const behind = begin(false);

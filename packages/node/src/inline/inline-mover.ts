@@ -44,7 +44,7 @@ import { Settling } from './settling.ts';
 export interface InlineDestination {
   /** Stores chunks, which are then durable on enough peers; reads those of regions in many pieces. */
   readonly chunks: Pick<ChunkWriter, 'write' | 'fenced'> & Pick<ChunkReader, 'read'>;
-  /** Copies that a volume wants; undefined when it is gone. Rejects in an outage. */
+  /** Copies that a volume wants; undefined when it is gone, or so many peers are down that it would only hold others up. Rejects in an outage. */
   readonly policyOf: (volume: VolumeNumber) => Promise<CopyPolicy | undefined>;
   readonly metrics: InlineMetrics;
   readonly limits?: Partial<InlineLimits>;
