@@ -12,48 +12,57 @@ const at = (parent: number, name = 'job'): KernelName => ({ parent: node(parent)
 const inode = (ino: number, kind = 'directory') =>
   ({ node: node(ino), attributes: { kind } }) as NodeAnswer;
 
-async function knowingJob() {
-  const drop = vi.fn<(place: KernelName) => Promise<void>>(async () => {});
+function knowingJob() {
+  const drop = vi.fn<(name: KernelName) => Promise<void>>(async () => {});
   const directories = new MovedDirectories(drop);
-  await directories.found(at(1), inode(9));
-  return { drop, directories };
+  const find = async (name: KernelName, isRenaming = true): Promise<void> => {
+    await directories.makeWay(name, inode(9), () => isRenaming);
+    directories.told(name, inode(9));
+  };
+  directories.told(at(1), inode(9));
+  return { drop, directories, find };
 }
 
-it('drops the last name of a directory that turns up under another parent, and no other', async () => {
-  const { drop, directories } = await knowingJob();
-  for (const place of [at(1), at(1, 'renamed'), at(2), at(2)])
-    await directories.found(place, inode(9));
-  expect(drop.mock.calls).toEqual([[at(1, 'renamed')]]);
+it('lets the kernel try once to move a directory, and then drops the old name, once', async () => {
+  const { drop, find } = knowingJob();
+  for (const name of [at(1), at(2)]) await find(name, false);
+  expect(drop).not.toHaveBeenCalled();
+  for (const name of [at(2), at(2), at(2, 'renamed'), at(2, 'renamed')]) await find(name, false);
+  expect(drop.mock.calls).toEqual([[at(1)]]);
 });
 
-it('leaves an old name that stands for something else by now', async () => {
-  const { drop, directories } = await knowingJob();
-  await directories.found(at(1), inode(10, 'file'));
-  await directories.found(at(2), inode(9));
-  expect(drop).not.toHaveBeenCalled();
-});
+it.each([inode(10, 'file'), undefined])(
+  'leaves an old name that stands for %j by now',
+  async (now) => {
+    const { drop, directories, find } = knowingJob();
+    directories.told(at(1), now);
+    await find(at(2));
+    expect(drop).not.toHaveBeenCalled();
+  },
+);
 
 it('follows the renames of this host', async () => {
-  const { drop, directories } = await knowingJob();
+  const { drop, directories, find } = knowingJob();
   directories.renamed(at(1), at(2), { isExchange: false });
   directories.renamed(at(3), at(2), { isExchange: true });
-  await directories.found(at(4), inode(9));
+  await find(at(4));
   expect(drop.mock.calls).toEqual([[at(3)]]);
 });
 
 it('does not wait for good for a drop that waits for the lookup', async () => {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
-  const { drop, directories } = await knowingJob();
+  const { drop, find } = knowingJob();
   drop.mockReturnValue(new Promise(() => {}));
-  const waiting = directories.found(at(2), inode(9));
+  const waiting = find(at(2));
   await vi.advanceTimersByTimeAsync(DROP_MS_MAX);
   await expect(waiting).resolves.toBeUndefined();
 });
 
 it('forgets the oldest of too many', async () => {
-  const { directories } = await knowingJob();
+  const { drop, directories, find } = knowingJob();
   for (let count = 0; count < DIRECTORIES_MAX; count++)
-    void directories.found(at(1, `d${count}`), inode(10 + count));
-  expect(directories.found(at(2), inode(9))).toBeUndefined();
+    directories.told(at(1, `d${count}`), inode(10 + count));
+  await find(at(2));
+  expect(drop).not.toHaveBeenCalled();
 });

@@ -1,8 +1,10 @@
 /** Takes a directory's old name out of the kernel when another host has moved it to another parent. */
 import { type NodeAnswer, type NodeReference, nodeKey } from '@holdfast/protocol';
 
-/** Directories whose names are remembered; the one that was told longest ago is forgotten first. */
+/** Names of directories that are remembered; the one that was told longest ago is forgotten first. */
 export const DIRECTORIES_MAX = 65_536;
+/** The same for one directory. */
+const NAMES_MAX = 4;
 /** Milliseconds that a lookup waits for the old name to go. */
 export const DROP_MS_MAX = 100;
 
@@ -15,29 +17,42 @@ export interface KernelName {
 /**
  * The kernel has one name for each directory. When a lookup finds it elsewhere, the kernel moves that name, but only if
  * nobody is renaming between directories or changing the old parent just then. Otherwise the call fails with ESTALE, and
- * a rename is always in its own way. Without the old name there is nothing to move.
+ * a rename is always in its own way. Without the old name there is nothing to move. But dropping it unmounts what is mounted
+ * below it, so outside a rename the kernel gets one try first.
  */
 export class MovedDirectories {
-  readonly #drop: (place: KernelName) => Promise<void>;
-  /** Where the kernel has each directory, by {@link nodeKey}; and the other way round. */
-  readonly #places = new Map<string, KernelName>();
+  readonly #drop: (name: KernelName) => Promise<void>;
+  /** The names that the kernel may have for each directory, by {@link nodeKey}; and the other way round. */
+  readonly #names = new Map<string, Map<string, KernelName>>();
   readonly #directories = new Map<string, string>();
 
   /** `drop` resolves when the kernel has dropped a name and all below it, and never rejects. */
-  constructor(drop: (place: KernelName) => Promise<void>) {
+  constructor(drop: (name: KernelName) => Promise<void>) {
     this.#drop = drop;
   }
 
-  /** To be called with each name that the kernel gets. If there is a promise, the answer had better wait for it. */
-  found(place: KernelName, { node, attributes }: NodeAnswer): Promise<void> | undefined {
-    this.#take(place);
-    if (attributes.kind !== 'directory') return undefined;
-    const old = this.#places.get(nodeKey(node));
-    if (old !== undefined) this.#take(old);
-    this.#put(place, nodeKey(node));
-    return old === undefined || old.parent.ino === place.parent.ino
-      ? undefined
-      : this.#dropInTime(old);
+  /** To be called with each name that the kernel gets; without an answer when it is absent. */
+  told(name: KernelName, answer?: NodeAnswer): void {
+    this.#take(keyOf(name));
+    if (answer?.attributes.kind === 'directory') this.#put(name, nodeKey(answer.node));
+  }
+
+  /** To be called before a lookup is {@link told}. If there is a promise, the answer has to wait for it. */
+  makeWay(
+    name: KernelName,
+    { node, attributes }: NodeAnswer,
+    isRenaming: () => boolean,
+  ): Promise<void> | undefined {
+    const names = attributes.kind === 'directory' ? this.#names.get(nodeKey(node)) : undefined;
+    if (names === undefined) return undefined;
+    const old = [...names.values()].filter(({ parent }) => parent.ino !== name.parent.ino);
+    if (old.length === 0 || !(names.has(keyOf(name)) || isRenaming())) return undefined;
+    for (const one of old) this.#take(keyOf(one));
+    return new Promise((resolve) => {
+      // Who moves the directory back has the lock that the drop needs. The drop gets it before the kernel's second try.
+      setTimeout(resolve, DROP_MS_MAX).unref();
+      void Promise.all(old.map((one) => this.#drop(one))).then(() => resolve());
+    });
   }
 
   /** A program of this host has renamed something, and the kernel moves the names by itself. */
@@ -46,34 +61,29 @@ export class MovedDirectories {
     to: KernelName,
     { isExchange }: { readonly isExchange: boolean },
   ): void {
-    const [moved, replaced] = [this.#take(from), this.#take(to)];
+    const [moved, replaced] = [this.#take(keyOf(from)), this.#take(keyOf(to))];
     if (moved !== undefined) this.#put(to, moved);
     if (replaced !== undefined && isExchange) this.#put(from, replaced);
   }
 
-  /** Who moves the directory back holds the lock that the drop needs. The drop then gets it before the kernel's second try. */
-  #dropInTime(place: KernelName): Promise<void> {
-    return new Promise((resolve) => {
-      setTimeout(resolve, DROP_MS_MAX).unref();
-      void this.#drop(place).then(resolve);
-    });
-  }
-
-  #take(place: KernelName): string | undefined {
-    const key = keyOf(place);
+  #take(key: string): string | undefined {
     const directory = this.#directories.get(key);
     if (directory === undefined) return undefined;
     this.#directories.delete(key);
-    this.#places.delete(directory);
+    const names = this.#names.get(directory);
+    if (names?.delete(key) === true && names.size === 0) this.#names.delete(directory);
     return directory;
   }
 
-  #put(place: KernelName, directory: string): void {
-    this.#places.set(directory, place);
-    this.#directories.set(keyOf(place), directory);
-    if (this.#places.size <= DIRECTORIES_MAX) return;
+  #put(name: KernelName, directory: string): void {
+    const key = keyOf(name);
+    const names = this.#names.get(directory) ?? new Map<string, KernelName>();
+    this.#names.set(directory, names.set(key, name));
+    this.#directories.set(key, directory);
+    if (names.size > NAMES_MAX) this.#take(names.keys().next().value as string);
+    if (this.#directories.size <= DIRECTORIES_MAX) return;
     // Many at a time: a Map passes all deleted entries on the way to its first one.
-    for (const oldest of this.#places.values().take(DIRECTORIES_MAX / 64)) this.#take(oldest);
+    for (const oldest of this.#directories.keys().take(DIRECTORIES_MAX / 64)) this.#take(oldest);
   }
 }
 

@@ -260,13 +260,23 @@ function performBatch(
       const here = { ...context, nowNs: timeNs, isDone: true, isHolder: true };
       if (!isWhole && whereIs(here, operation) !== 'inside')
         throw new HoldfastError('CONFLICT', 'the session does not hold what it has changed');
-      const answer = perform(here, operation);
+      const answer = performStep(here, operation);
       applied.push({ timeNs, operation, answer });
     }
   });
   if (nextNumberOf(context) !== nextInode)
     throw new HoldfastError('CONFLICT', 'the shard numbers inodes otherwise than the session did');
   return {};
+}
+
+/** ENOSPC would tell the session that a disk is full, and it would send the batch again for ever. */
+function performStep(context: Context, operation: Operation): OperationAnswer {
+  try {
+    return perform(context, operation);
+  } catch (cause) {
+    if (!(cause instanceof HoldfastError) || cause.code !== 'ENOSPC') throw cause;
+    throw new HoldfastError('CONFLICT', cause.message, { cause });
+  }
 }
 
 /** Operations of the whole shard: they look at no volume. */

@@ -358,6 +358,7 @@ const OPERATIONS: {
   },
   batch,
   'return-delegation': {
+    isLost: optional(flag),
     of: optional(session),
     directory: optional(ino),
     intents: optional(turn),

@@ -262,6 +262,8 @@ export type Operation =
       readonly of?: SessionId;
       readonly intents?: number;
       readonly directory?: InodeNumber;
+      /** Only an exclusive hold of the volume, whose unsent changes are lost: their inode numbers are skipped. */
+      readonly isLost?: boolean;
     }
   /**
    * Internal, by the leader: keys of the shard's state that a look found to be garbage (planReclaim in

@@ -32,7 +32,9 @@ class PathHost {
   constructor(mount: Mount) {
     this.mount = mount;
     this.files = mount.fileSystem;
-    this.files.onInvalidate(async () => void this.recalls++);
+    this.files.onInvalidate(async ({ what }) => {
+      if (what !== 'hold') this.recalls += 1;
+    });
   }
 
   async call<T>(act: (context: RequestContext) => Promise<T>): Promise<T> {

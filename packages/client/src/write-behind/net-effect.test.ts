@@ -108,6 +108,13 @@ it('leaves out what was written to a file only if it was made, removed and close
   );
   const written = step(write(text(0, 'a')));
   const emptied = step({ op: 'set-attributes', ino, size: 0 });
+  const capable = step({
+    op: 'set-xattr',
+    ino,
+    name: 'security.capability',
+    value: new Uint8Array(1),
+    mode: 'set',
+  });
   const removed = step({ op: 'unlink', ...name }, { orphan: ino });
   const closed = step({ op: 'release-orphans', inos: [ino] });
   expect(netEffect([made, written, removed, closed])).toEqual([made, removed, closed]);
@@ -115,6 +122,7 @@ it('leaves out what was written to a file only if it was made, removed and close
     [written, removed, closed],
     [made, written, removed],
     [made, written, closed, removed],
+    [made, capable, written, removed, closed],
     [made, written, emptied, removed, closed],
   ])
     expect(netEffect(steps)).toEqual(steps);

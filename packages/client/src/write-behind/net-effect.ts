@@ -30,6 +30,8 @@ function withoutWritesToTemporaries(steps: readonly AnsweredStep[]): readonly An
   // Emptying a large file takes a number, as a new inode does: the shard must come to the same numbers.
   for (const { operation } of steps) {
     if ('ino' in operation && mayEmpty(operation)) gone.delete(operation.ino);
+    // A write removes `security.capability`, and a later step may count on that.
+    if (operation.op === 'set-xattr') gone.delete(operation.ino);
   }
   return steps.filter(
     ({ operation }) =>

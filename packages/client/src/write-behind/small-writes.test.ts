@@ -167,3 +167,25 @@ it('sends as much as the log takes, and no chunk, for a volume that may not be p
   next.take();
   expect(encode(await next.send(async () => {})).length).toBeLessThan(LIMITS.entryBytesMax);
 });
+
+it.each([8, 30, 60, 100])(
+  'fits the largest synced batch of %i-byte writes into one command',
+  async (length) => {
+    const source = { kind: 'inline', bytes: Buffer.alloc(length) } as const;
+    const steps: LoggedStep[] = [];
+    for (let left = INTENDED_BYTES_MAX; ; ) {
+      const extents = Array.from({ length: 60 }, (_, at) => ({
+        offset: (steps.length * 60 + at) * 128,
+        length,
+        source,
+      }));
+      const next = step({ ...write(5, 0, 0).operation, extents } as Operation);
+      const bytes = encode(next).length;
+      left -= bytes;
+      if (left < 0) break;
+      steps.push({ ...next, bytes });
+    }
+    const sent = await packed(steps, async () => '1'.repeat(32) as ChunkId);
+    expect(encode(sent).length).toBeLessThan(LIMITS.entryBytesMax);
+  },
+);

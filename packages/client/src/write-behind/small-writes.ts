@@ -82,7 +82,8 @@ export async function packed(
 ): Promise<readonly BatchStep[]> {
   const steps = netEffect(logged);
   const moved = new Map<ExtentWrite, ExtentWrite>();
-  const storing = packsOf(steps, bytesMin).map(async ({ writes, fitsInLog }) => {
+  const packs = packsOf(steps, bytesMin);
+  const storing = (growsTooMuch(logged, packs) ? [] : packs).map(async ({ writes, fitsInLog }) => {
     const body = Buffer.concat(writes.map(({ source }) => source.bytes));
     const chunk = await store(body).catch((error: unknown) => {
       const isRefused = error instanceof HoldfastError && error.kind !== 'outage';
@@ -103,6 +104,15 @@ export async function packed(
     const extents = operation.extents.map((one) => moved.get(one) ?? withLength(one, lengths));
     return { timeNs, operation: { ...operation, extents: adjoined(extents) } };
   });
+}
+
+/** It takes more bytes to name a tiny write's place in a chunk than the write has. A batch that is in intent logs cannot be cut for that. */
+function growsTooMuch(logged: readonly LoggedStep[], packs: readonly Pack[]): boolean {
+  let bytes = logged.reduce((sum, step) => sum + step.bytes, 0);
+  if (bytes > INTENDED_BYTES_MAX) return false; // BatchSize has left room
+  for (const { writes } of packs)
+    bytes += Math.max(0, writes.length * EXTENT_BYTES - bytesOf(writes));
+  return bytes > INTENDED_BYTES_MAX;
 }
 
 /** With the length that its chunk has in the end. */

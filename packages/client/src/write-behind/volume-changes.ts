@@ -15,10 +15,10 @@ import {
   type ViewAnswers,
 } from '@holdfast/protocol';
 import type { ExecuteOptions, VolumeAddress } from '../session/session.ts';
+import { giveUpLostNumbers, releaseLostLocks } from './after-refusal.ts';
 import { ChangeGate } from './change-gate.ts';
 import type { ChangeLog } from './change-log.ts';
 import { LastChanges } from './last-changes.ts';
-import { releaseLostLocks } from './lost-locks.ts';
 import { answerOf, isConflict, leaveRefusal } from './outcomes.ts';
 import { sendAll } from './send-all.ts';
 import { QUIET_MS_MAX } from './sending-limits.ts';
@@ -65,8 +65,11 @@ export class VolumeChanges {
         const steps = options.log.stepsOf(options.address.volume);
         options.onLost(reason);
         this.lost();
+        if (options.isForBulkOnly === true) return;
+        // At once: a recall may be about to hand the volume on.
+        const numbers = giveUpLostNumbers(options);
         // Alone, or it could end a lock that the same owner takes anew.
-        void this.#gate.alone(() => releaseLostLocks(steps, options));
+        void this.#gate.alone(() => Promise.all([numbers, releaseLostLocks(steps, options)]));
       },
     });
     // Of an earlier process: before anything else.

@@ -343,3 +343,12 @@ it('gathers no writes to files beside the directories that it holds', async () =
   expect(behind.mayGather({ volume: ADDRESS.volume, ino }, 1)).toBe(true);
   expect(behind.mayGather({ volume: ADDRESS.volume, ino: beside }, 1)).toBe(false);
 });
+
+it('does not give the inode numbers of a refused batch to other files', async () => {
+  const behind = begin(false, new HoldfastError('BAD_REQUEST'));
+  await makeThreeFiles(behind);
+  const lost = await behind.execute(ADDRESS, create('lost'), request(8));
+  await expect(behind.syncAll()).rejects.toMatchObject({ code: 'BAD_REQUEST' });
+  const next = await behind.execute(ADDRESS, create('next'), request(10));
+  expect(next.attributes?.ino).toBeGreaterThan(lost.attributes?.ino as number);
+});

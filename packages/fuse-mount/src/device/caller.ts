@@ -26,17 +26,33 @@ export interface Caller {
 
 /** Undefined: the thread is not visible from here. */
 export function callerOf(pid: number): Caller | undefined {
-  const status = read(pid, 'status');
+  // Only at '\n': a thread chooses its own name, which may hold '\r' and whatever looks like a field.
+  const lines = read(pid, 'status').split('\n');
+  const field = (name: string): string => lines.find((line) => line.startsWith(`${name}:`)) ?? '';
   // The last of the four is the one for file systems.
-  const uid = /^Uid:.*\s(\d+)$/m.exec(status)?.[1];
+  const uid = numbersIn(field('Uid')).at(-1);
   if (uid === undefined) return undefined;
-  const effective = Number.parseInt(/^CapEff:.*(\w{8})$/m.exec(status)?.[1] ?? '0', 16);
+  const effective = Number.parseInt(field('CapEff').slice(-8), 16);
   return {
-    uid: Number(uid),
-    groups: numbersIn(/^Groups:.*$/m.exec(status)?.[0] ?? ''),
+    uid,
+    groups: numbersIn(field('Groups')),
     isCapable: (capabilities, owner) => (effective & capabilities) !== 0 && knowsUser(pid, owner),
-    mayBeMapped: () => /,idmapped\b.* - fuse\b/.test(read(pid, 'mountinfo')),
+    mayBeMapped: () => hasMappedMount(read(pid, 'mountinfo'), read('self', 'mountinfo')),
   };
+}
+
+/** Whether a table of mounts has one of the daemon's FUSE file systems with mapped ids. Any user can make up others. */
+export function hasMappedMount(mountinfo: string, ofDaemon: string): boolean {
+  const mountsIn = (table: string): string[][] =>
+    table
+      .split('\n')
+      .filter((line) => line.includes(' - fuse'))
+      .map((line) => line.split(' '));
+  const devices = new Set(mountsIn(ofDaemon).map(([, , device]) => device));
+  return mountsIn(mountinfo).some(
+    ([, , device, , , options = '']) =>
+      devices.has(device) && options.split(',').includes('idmapped'),
+  );
 }
 
 /** False too when the kernel does not say, and the thread is not visible from here. */

@@ -65,7 +65,7 @@ async function list(
   for (const entry of entries) {
     if (!listing.add(kept(entry, state), handles.generation(entry.node))) break;
     if (!plus) continue;
-    void state.movedDirectories.found({ parent: request.node, name: entry.name }, entry);
+    state.movedDirectories.told({ parent: request.node, name: entry.name }, entry);
     invalidator.nameAnswered(request, entry.name, entry);
   }
   return listing.finish();

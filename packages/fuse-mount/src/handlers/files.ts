@@ -56,7 +56,7 @@ export const FILE_HANDLERS: HandlerTable<Files> = {
       const isPaged = await open(answer.node, options, request.secondStep(), state);
       handles.opened(handle, { node: answer.node, write, isPaged, age });
     }
-    void state.movedDirectories.found({ parent: request.node, name }, answer);
+    state.movedDirectories.told({ parent: request.node, name }, answer);
     invalidator.nameAnswered(request, name, answer);
     const generation = handles.generation(answer.node);
     const file = { generation, handle, openFlags: replyFlagsOf(handle, state) };

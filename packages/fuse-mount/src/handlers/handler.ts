@@ -81,7 +81,7 @@ export function entryReply(
   request: PendingRequest,
   state: MountState,
 ): Reply {
-  void state.movedDirectories.found({ parent: request.node, name }, answer);
+  state.movedDirectories.told({ parent: request.node, name }, answer);
   state.invalidator.nameAnswered(request, name, answer);
   return encodeEntry(kept(answer, state), state.handles.generation(answer.node));
 }

@@ -1,5 +1,6 @@
 /** Operations on names: lookup, make, link, rename, remove. */
-import { HoldfastError, type NodeAnswer, type RenameFlag } from '@holdfast/protocol';
+import { codeOf, HoldfastError, type NodeAnswer, type RenameFlag } from '@holdfast/protocol';
+import { renameCallOf } from '../device/rename-call.ts';
 import { encodeAbsence, encodeText, kindOf } from '../kernel/encode.ts';
 import { RENAME_FLAG } from '../kernel/flags.ts';
 import type { PendingRequest } from '../pending-request.ts';
@@ -25,15 +26,17 @@ export const NAME_HANDLERS: HandlerTable<Names> = {
     try {
       answer = await state.fileSystem.lookup(request.node, name, request);
     } catch (error) {
+      if (codeOf(error) === 'ENOENT') state.movedDirectories.told({ parent: request.node, name });
       const validMs = absentForMs(error);
       if (validMs === 0 || !state.invalidator.absenceAnswered(request, name, validMs)) throw error;
       return encodeAbsence(request.node, validMs);
     }
     await state.movedNames.found(name, answer, request);
-    const isDirectory = answer.attributes.kind === 'directory';
-    const dropping = isDirectory
-      ? state.movedDirectories.found({ parent: request.node, name }, answer)
-      : undefined;
+    const dropping = state.movedDirectories.makeWay(
+      { parent: request.node, name },
+      answer,
+      () => renameCallOf(request.pid) !== undefined,
+    );
     if (dropping !== undefined) {
       await dropping;
       answer = { ...answer, validMs: 0 }; // a recall may have come and gone meanwhile

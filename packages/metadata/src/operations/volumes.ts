@@ -189,7 +189,7 @@ export function acquireDelegation(
 /** Gives a session's delegation back, the sender's own by default; without effect when it holds none. */
 export function returnDelegation(
   context: Context,
-  { of, directory, intents = 0 }: Omit<Of<'return-delegation'>, 'op'>,
+  { of, directory, intents = 0, isLost = false }: Omit<Of<'return-delegation'>, 'op'>,
 ): OperationAnswer {
   if (of !== undefined && context.session !== INTERNAL_SESSION)
     throw new HoldfastError('FORBIDDEN', 'only the leader of the shard does this');
@@ -206,7 +206,8 @@ export function returnDelegation(
   if (holder !== undefined && intents > 0) returnDirectories(context, holder);
   const { holders, isExclusive } = volumeOf(context);
   if (holder === undefined || !holders.includes(holder)) return {};
-  if (isExclusive && of !== undefined) skipLostNumbers(context);
+  if (isExclusive && (of !== undefined || isLost)) skipLostNumbers(context);
+  if (isLost) return {};
   changeVolume(context, {
     holders: holders.filter((ordinal) => ordinal !== holder),
     isExclusive: false,
