@@ -18,14 +18,15 @@ function directory(names: readonly string[], call: 'rename' | 'exchange' | undef
     forgotten: (node: NodeReference) => void forgotten.push(node),
   };
   const header = { length: 40, opcode: 1, node: root, uid: 0, gid: 0, pid: 17, requestId: 2 };
-  const movedNames = new MovedNames(fileSystem, () => call);
+  const caller = { call };
+  const movedNames = new MovedNames(fileSystem, () => caller.call);
   const find = (name: string) =>
     movedNames.found(
       name,
       answer(file),
       new PendingRequest({ ...header, isResent: false }, 'lookup', 0),
     );
-  return { find, forgotten };
+  return { find, forgotten, caller, movedNames };
 }
 
 describe('a file that is found under one name after the other', () => {
@@ -38,6 +39,20 @@ describe('a file that is found under one name after the other', () => {
     await expect(find('new')).rejects.toMatchObject({ code: row.code });
     expect(forgotten).toEqual([file]);
   });
+
+  it.each(['stat', 'rename'])(
+    'can be renamed when the first name was that of an earlier %s',
+    async (earlier) => {
+      const { find, caller, movedNames } = directory(
+        ['new'],
+        earlier === 'stat' ? undefined : 'rename',
+      );
+      await find('old');
+      if (earlier === 'rename') movedNames.renaming({ pid: 17 });
+      caller.call = 'rename';
+      await expect(find('new')).resolves.toBeUndefined();
+    },
+  );
 
   it.each([
     { what: 'that has both names', names: ['old', 'new'], call: 'rename' },

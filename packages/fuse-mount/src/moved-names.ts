@@ -9,6 +9,8 @@ const CALLERS_MAX = 1024;
 interface Found extends Pick<NodeAnswer, 'node'> {
   readonly parent: PendingRequest['node'];
   readonly name: string;
+  /** A lookup was refused because of it. */
+  hasRefused?: true;
 }
 
 /**
@@ -19,7 +21,7 @@ interface Found extends Pick<NodeAnswer, 'node'> {
 export class MovedNames {
   readonly #fileSystem: Pick<FileSystem, 'lookup' | 'forgotten'>;
   readonly #renameCallOf: typeof renameCallOf;
-  /** What each caller (pid) found last that the kernel may not cache. */
+  /** What each caller (pid) found last in a rename, if the kernel may not cache it. */
   readonly #last = new Map<number, Found>();
 
   constructor(
@@ -40,16 +42,25 @@ export class MovedNames {
     const last = this.#last.get(request.pid);
     if (last !== undefined && isSameNode(last.node, node) && !isSameName(last, name, request)) {
       const call = this.#renameCallOf(request.pid);
-      if (call !== undefined && !(await this.#isThere(last, request))) {
+      if (call !== undefined && call !== 'unknown' && !(await this.#isThere(last, request))) {
         this.#fileSystem.forgotten(node, 1);
+        // One call asks twice at most: to check a name that it has cached, and anew.
+        if (last.hasRefused) this.#last.delete(request.pid);
+        last.hasRefused = true;
         throw new HoldfastError(call === 'rename' ? 'ENOENT' : 'ESTALE');
       }
     }
     this.#last.delete(request.pid);
-    if (validMs > 0) return;
+    // What another call has found must not pass for the old name of a later rename.
+    if (validMs > 0 || this.#renameCallOf(request.pid) === undefined) return;
     this.#last.set(request.pid, { node, parent: request.node, name });
     const [oldest] = this.#last.keys();
     if (this.#last.size > CALLERS_MAX && oldest !== undefined) this.#last.delete(oldest);
+  }
+
+  /** The kernel has found both names, and asks for the rename. */
+  renaming({ pid }: Pick<PendingRequest, 'pid'>): void {
+    this.#last.delete(pid);
   }
 
   async #isThere({ parent, name, node }: Found, request: PendingRequest): Promise<boolean> {

@@ -105,6 +105,7 @@ it('takes no hold before it has answered what an earlier process sent', async ()
   const shard = new SessionShard();
   const first = begin(false, undefined, shard);
   const answer = await first.execute(ADDRESS, create('once'), request(20));
+  await first.execute(ADDRESS, create('answered'), request(22));
   await first.end(ADDRESS.volume);
   first.abandon();
   const next = begin(false, undefined, shard);

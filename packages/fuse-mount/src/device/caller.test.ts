@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { expect, it, onTestFinished } from 'vitest';
-import { callerOf, hasMappedMount } from './caller.ts';
+import { CAPABILITY, callerOf, hasMappedMount } from './caller.ts';
 
 it('is not deceived by the name that a thread gives itself', async () => {
   const child = spawn('sh', [
@@ -11,6 +11,15 @@ it('is not deceived by the name that a thread gives itself', async () => {
   onTestFinished(() => void child.kill());
   await once(child.stdout, 'data');
   expect(callerOf(child.pid as number)?.uid).toBe(process.getuid?.());
+});
+
+it('counts the capabilities of a user namespace only for its own users', async () => {
+  const child = spawn('unshare', ['--map-root-user', 'sh', '-c', 'echo; read _']);
+  onTestFinished(() => void child.kill());
+  await once(child.stdout, 'data');
+  const caller = callerOf(child.pid as number);
+  const owners = [process.getuid?.() ?? 0, 4711];
+  expect(owners.map((owner) => caller?.isCapable(CAPABILITY.fowner, owner))).toEqual([true, false]);
 });
 
 it('knows nothing of a thread in another pid namespace', () => {

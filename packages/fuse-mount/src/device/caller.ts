@@ -1,8 +1,11 @@
 /** Who has made a request, as procfs tells it: proc_pid_status(5), user_namespaces(7), proc_pid_mountinfo(5). */
-import { readFileSync } from 'node:fs';
+import { readFileSync, readlinkSync } from 'node:fs';
 
 /** FUSE_INVALID_UIDGID of fuse.h: with FUSE_ALLOW_IDMAP, only requests that make an inode name their user. */
 const NO_USER = 2 ** 32 - 1;
+
+/** Processes above a caller whose mounts are looked at. */
+const ANCESTORS_MAX = 16;
 
 /** Bits of capabilities(7). */
 export const CAPABILITY = {
@@ -37,7 +40,7 @@ export function callerOf(pid: number): Caller | undefined {
     uid,
     groups: numbersIn(field('Groups')),
     isCapable: (capabilities, owner) => (effective & capabilities) !== 0 && knowsUser(pid, owner),
-    mayBeMapped: () => hasMappedMount(read(pid, 'mountinfo'), read('self', 'mountinfo')),
+    mayBeMapped: () => hasMappedMount(mountsAround(pid), read('self', 'mountinfo')),
   };
 }
 
@@ -64,6 +67,26 @@ export function callerIsRoot({
   readonly pid: number;
 }): boolean {
   return (uid === NO_USER ? callerOf(pid)?.uid : uid) === 0;
+}
+
+/** After chroot(2) a process is not shown the mount that it is in. Its ancestors in the same mount namespace are. */
+function mountsAround(pid: number): string {
+  const namespace = mountNamespaceOf(pid);
+  let eldest = pid;
+  for (let count = 0; namespace !== undefined && count < ANCESTORS_MAX; count++) {
+    const parent = Number(/\nPPid:\s(\d+)/.exec(read(eldest, 'status'))?.[1]);
+    if (mountNamespaceOf(parent) !== namespace) break;
+    eldest = parent;
+  }
+  return read(pid, 'mountinfo') + read(eldest, 'mountinfo');
+}
+
+function mountNamespaceOf(pid: number): string | undefined {
+  try {
+    return readlinkSync(`/proc/${pid}/ns/mnt`);
+  } catch {
+    return undefined;
+  }
 }
 
 function knowsUser(pid: number, uid: number): boolean {

@@ -14,9 +14,9 @@ const FLAGS_AT = 4;
 
 /**
  * What a thread that waits for an answer does to names (proc_pid_syscall(5)). Undefined: no rename, or the
- * thread is not visible from here, because its id is 0 or of another pid namespace.
+ * thread is not visible from here, because its id is 0 or of another pid namespace. 'unknown': it is not asleep yet.
  */
-export function renameCallOf(pid: number): 'rename' | 'exchange' | undefined {
+export function renameCallOf(pid: number): 'rename' | 'exchange' | 'unknown' | undefined {
   const calls = CALLS[process.arch];
   if (pid === 0 || calls === undefined) return undefined;
   let line: string;
@@ -25,6 +25,7 @@ export function renameCallOf(pid: number): 'rename' | 'exchange' | undefined {
   } catch {
     return undefined;
   }
+  if (line.startsWith('running')) return 'unknown';
   const [call, ...values] = line.split(' ').map(Number);
   if (call === undefined) return undefined;
   if (call !== calls.at2) return calls.plain.includes(call) ? 'rename' : undefined;

@@ -75,10 +75,10 @@ async function list(
  * New names come last, so a program that renames or replaces each entry that it gets would never reach the end. readdir(3) may
  * leave out names that were made after opendir(3) or rewinddir(3).
  */
-function withoutNewNames(
+export function withoutNewNames(
   { entries, end, nextCookie }: ListedPage,
-  { handle, offset }: BodyOf<'readdir' | 'readdirplus'>,
-  { listingEnds }: MountState,
+  { handle, offset }: Pick<BodyOf<'readdir'>, 'handle' | 'offset'>,
+  { listingEnds }: Pick<MountState, 'listingEnds'>,
 ): ListedPage['entries'] {
   const known = offset === 0n ? undefined : listingEnds.get(handle);
   if (known !== undefined) return entries.filter(({ cookie }) => cookie < known);

@@ -34,6 +34,7 @@ it('a recall follows a cached entry that an exchange moves from the second name 
   });
   const state = {
     invalidator,
+    movedNames: { renaming: () => {} },
     ownerRights: new OwnerRights(),
     movedDirectories: new MovedDirectories(async () => {}),
     fileSystem: { rename: async () => {} },
@@ -41,4 +42,16 @@ it('a recall follows a cached entry that an exchange moves from the second name 
   invalidator.absenceAnswered(request, 'b', 60_000);
   await invalidator.invalidate({ what: 'volume', volume: DIRECTORY.volume });
   expect(sent).toContainEqual(encodeInvalidateEntry(DIRECTORY, 'a'));
+});
+
+it('has the owners checked in both directories of a rename', async () => {
+  const newParent = { ...DIRECTORY, ino: 9 } as NodeReference;
+  const state = {
+    invalidator: { namesMoving: () => {} },
+    movedNames: { renaming: () => {} },
+    ownerRights: { remove: (_: unknown, directories: unknown) => Promise.reject(directories) },
+  } as unknown as MountState;
+  const body = { op: 'rename', name: 'a', newParent, newName: 'b', flags: 0 } as const;
+  const renaming = NAME_HANDLERS.rename(body, { node: DIRECTORY } as PendingRequest, state);
+  await expect(renaming).rejects.toEqual([DIRECTORY, newParent]);
 });

@@ -35,7 +35,7 @@ export const NAME_HANDLERS: HandlerTable<Names> = {
     const dropping = state.movedDirectories.makeWay(
       { parent: request.node, name },
       answer,
-      () => renameCallOf(request.pid) !== undefined,
+      () => (renameCallOf(request.pid) ?? 'unknown') !== 'unknown',
     );
     if (dropping !== undefined) {
       await dropping;
@@ -99,6 +99,7 @@ export const NAME_HANDLERS: HandlerTable<Names> = {
     const { fileSystem, invalidator, ownerRights } = state;
     const from = { parent: request.node, name };
     const to = { parent: newParent, name: newName };
+    state.movedNames.renaming(request);
     const flag = renameFlag(flags);
     // Before: while it is under way the kernel holds back who wants to drop these names.
     invalidator.namesMoving(from, to);

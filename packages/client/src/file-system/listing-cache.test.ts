@@ -1,0 +1,14 @@
+import { expect, it } from 'vitest';
+import { ListingCache } from './listing-cache.ts';
+
+it('tells where a listing ends of which it has only the first page', () => {
+  const cache = new ListingCache();
+  const directory = { volume: 1, attributes: { ino: 1 } } as never;
+  const attributes = { ino: 2 } as never;
+  cache.add(directory, 0, {
+    entries: [{ name: 'a', cookie: 1, attributes }],
+    end: false,
+    nextCookie: 99,
+  });
+  expect(cache.page(directory, { after: 0, count: 1 }, () => attributes)?.nextCookie).toBe(99);
+});
