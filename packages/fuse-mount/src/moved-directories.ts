@@ -25,6 +25,8 @@ export class MovedDirectories {
   /** The names that the kernel may have for each directory, by {@link nodeKey}; and the other way round. */
   readonly #names = new Map<string, Map<string, KernelName>>();
   readonly #directories = new Map<string, string>();
+  /** How many of them have each last part. Most files are passed over by this, without making a key. */
+  readonly #counts = new Map<string, number>();
 
   /** `drop` resolves when the kernel has dropped a name and all below it, and never rejects. */
   constructor(drop: (name: KernelName) => Promise<void>) {
@@ -33,7 +35,7 @@ export class MovedDirectories {
 
   /** To be called with each name that the kernel gets; without an answer when it is absent. */
   told(name: KernelName, answer?: NodeAnswer): void {
-    this.#take(keyOf(name));
+    if (this.#counts.has(name.name)) this.#take(keyOf(name));
     if (answer?.attributes.kind === 'directory') this.#put(name, nodeKey(answer.node));
   }
 
@@ -70,9 +72,17 @@ export class MovedDirectories {
     const directory = this.#directories.get(key);
     if (directory === undefined) return undefined;
     this.#directories.delete(key);
-    const names = this.#names.get(directory);
-    if (names?.delete(key) === true && names.size === 0) this.#names.delete(directory);
+    const names = this.#names.get(directory) as Map<string, KernelName>;
+    this.#count(names.get(key) as KernelName, -1);
+    names.delete(key);
+    if (names.size === 0) this.#names.delete(directory);
     return directory;
+  }
+
+  #count({ name }: KernelName, more: number): void {
+    const count = (this.#counts.get(name) ?? 0) + more;
+    if (count === 0) this.#counts.delete(name);
+    else this.#counts.set(name, count);
   }
 
   #put(name: KernelName, directory: string): void {
@@ -80,6 +90,7 @@ export class MovedDirectories {
     const names = this.#names.get(directory) ?? new Map<string, KernelName>();
     this.#names.set(directory, names.set(key, name));
     this.#directories.set(key, directory);
+    this.#count(name, 1);
     if (names.size > NAMES_MAX) this.#take(names.keys().next().value as string);
     if (this.#directories.size <= DIRECTORIES_MAX) return;
     // Many at a time: a Map passes all deleted entries on the way to its first one.

@@ -3,7 +3,6 @@ import {
   HoldfastError,
   type NodeAnswer,
   type NodeReference,
-  nodeKey,
   type RequestContext,
   STICKY,
 } from '@holdfast/protocol';
@@ -29,8 +28,10 @@ type Change<T> = (context: RequestContext) => Promise<T>;
  */
 export class OwnerRights {
   readonly #callerOf: typeof callerOf;
-  #told = new Map<string, Told>();
-  #toldBefore = new Map<string, Told>();
+  /** By volume and inode: making a text of both for each entry slows listings down. */
+  #told = new Map<number, Map<number, Told>>();
+  #toldBefore = new Map<number, Map<number, Told>>();
+  #count = 0;
 
   constructor(findCaller = callerOf) {
     this.#callerOf = findCaller;
@@ -38,18 +39,21 @@ export class OwnerRights {
 
   /** To be called with all attributes that the kernel gets. `isOwnChown`: they answer its own change of the owner. */
   told({ node, attributes: { uid, mode } }: NodeAnswer, isOwnChown = false): void {
-    const key = nodeKey(node);
-    const before = isOwnChown ? undefined : this.#find(key);
+    const before = isOwnChown ? undefined : this.#find(node);
     const isSame = before === undefined || before.uid === uid;
-    this.#told.set(key, { uid: isSame ? uid : undefined, isSticky: (mode & STICKY) !== 0 });
-    if (this.#told.size < TOLD_MAX) return;
+    const inodes = this.#told.get(node.volume) ?? new Map<number, Told>();
+    if (!inodes.has(node.ino)) this.#count += 1;
+    inodes.set(node.ino, { uid: isSame ? uid : undefined, isSticky: (mode & STICKY) !== 0 });
+    this.#told.set(node.volume, inodes);
+    if (this.#count < TOLD_MAX) return;
+    this.#count = 0;
     this.#toldBefore = this.#told;
     this.#told = new Map();
   }
 
   /** Runs a change of the request's inode that only its owner may make. Throws EPERM. */
   change<T>(request: PendingRequest, change: Change<T>): Promise<T> {
-    request.asOwner = this.#find(nodeKey(request.node))?.uid ?? this.#userOf(request);
+    request.asOwner = this.#find(request.node)?.uid ?? this.#userOf(request);
     return this.#confirmed(request, change);
   }
 
@@ -59,7 +63,7 @@ export class OwnerRights {
     directories: readonly NodeReference[],
     change: Change<T>,
   ): Promise<T> {
-    if (directories.some((node) => this.#find(nodeKey(node))?.isSticky !== false))
+    if (directories.some((node) => this.#find(node)?.isSticky !== false))
       request.asOwner = this.#userOf(request);
     return this.#confirmed(request, change);
   }
@@ -86,7 +90,7 @@ export class OwnerRights {
     return uid === 0 ? undefined : uid;
   }
 
-  #find(key: string): Told | undefined {
-    return this.#told.get(key) ?? this.#toldBefore.get(key);
+  #find({ volume, ino }: NodeReference): Told | undefined {
+    return this.#told.get(volume)?.get(ino) ?? this.#toldBefore.get(volume)?.get(ino);
   }
 }
