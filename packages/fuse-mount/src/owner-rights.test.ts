@@ -11,7 +11,7 @@ import { PendingRequest } from './pending-request.ts';
 
 const NODE = { volume: 1, ino: 5 } as NodeReference;
 const ownedBy = (uid: number, mode = 0o777, node = NODE) =>
-  ({ node, attributes: { uid, mode } }) as NodeAnswer;
+  ({ node, attributes: { uid, mode, kind: 'directory' } }) as NodeAnswer;
 const request = () =>
   new PendingRequest({ node: NODE, pid: 7, requestId: 2 } as never, 'setattr', 0);
 
@@ -20,6 +20,7 @@ function begin(caller: Partial<Caller> = {}) {
   const findCaller = vi.fn<() => Caller>(() => ({
     uid: 1000,
     groups: [],
+    capabilities: 0,
     isCapable: () => false,
     mayBeMapped: () => false,
     ...caller,
@@ -34,13 +35,13 @@ function begin(caller: Partial<Caller> = {}) {
 it('does not look for the caller when the kernel knows the owner', async () => {
   const { rights, change, findCaller } = begin();
   rights.told(ownedBy(0));
-  rights.told(ownedBy(2000), true);
+  rights.settled(ownedBy(2000), request());
   await rights.change(request(), change);
   await rights.remove(request(), [NODE], change);
   expect(findCaller).not.toHaveBeenCalled();
 });
 
-it.each([[[]], [[1000]], [[1000, 2000, 2000]]])(
+it.each([[[]], [[1000]], [[2000, 2000]], [[1000, 2000, 2000]]])(
   'refuses a former owner when the kernel was told %j',
   async (uids: number[]) => {
     const { rights, change } = begin();
@@ -53,10 +54,28 @@ it.each([{ uid: 2000 }, { isCapable: () => true }, { mayBeMapped: () => true }])
   'tries again, under another id, for a caller with %o',
   async (caller) => {
     const { rights, change } = begin(caller);
-    rights.told(ownedBy(1000));
+    rights.settled(ownedBy(1000), request());
     expect(await rights.change(request(), change)).toBe(3);
   },
 );
+
+it('refuses the one who made a file, also after the kernel was told of its next owner', async () => {
+  const { rights, change } = begin();
+  rights.settled(ownedBy(1000), request());
+  rights.told(ownedBy(2000));
+  await expect(rights.change(request(), change)).rejects.toMatchObject({ code: 'EPERM' });
+});
+
+it('treats root without capabilities like any user', async () => {
+  const { rights, change } = begin({ uid: 0 });
+  await expect(rights.change(request(), change)).rejects.toMatchObject({ code: 'EPERM' });
+});
+
+it("takes the kernel's word for the times of a directory whose owner it was told", async () => {
+  const { rights, change } = begin();
+  rights.told(ownedBy(2000));
+  expect(await rights.change(request(), change, { isOfTimes: true })).toBe(2);
+});
 
 it('names the caller where a directory is sticky, or forgotten', async () => {
   const { rights, change } = begin();

@@ -16,6 +16,8 @@ export const TOLD_MAX = 16_384;
 interface Told {
   /** Undefined: it has heard of several, and may have judged by any of them. */
   readonly uid: number | undefined;
+  /** Whether all that it may go by is known. Otherwise it may have an older owner, from before this entry or this daemon. */
+  readonly isComplete: boolean;
   readonly isSticky: boolean;
 }
 
@@ -37,23 +39,26 @@ export class OwnerRights {
     this.#callerOf = findCaller;
   }
 
-  /** To be called with all attributes that the kernel gets. `isOwnChown`: they answer its own change of the owner. */
-  told({ node, attributes: { uid, mode } }: NodeAnswer, isOwnChown = false): void {
-    const before = isOwnChown ? undefined : this.#find(node);
-    const isSame = before === undefined || before.uid === uid;
-    const inodes = this.#told.get(node.volume) ?? new Map<number, Told>();
-    if (!inodes.has(node.ino)) this.#count += 1;
-    inodes.set(node.ino, { uid: isSame ? uid : undefined, isSticky: (mode & STICKY) !== 0 });
-    this.#told.set(node.volume, inodes);
-    if (this.#count < TOLD_MAX) return;
-    this.#count = 0;
-    this.#toldBefore = this.#told;
-    this.#told = new Map();
+  /** To be called with all attributes that the kernel gets. It may ignore them, or have judged a request before it takes them. */
+  told(answer: NodeAnswer): void {
+    const before = this.#find(answer.node);
+    const { uid, kind } = answer.attributes;
+    if (before !== undefined)
+      this.#note(answer, before.uid === uid ? uid : undefined, before.isComplete);
+    else if (kind === 'directory') this.#note(answer, uid, false);
+  }
+
+  /** The request has made the inode, or holds its lock for SETATTR: from now on the kernel goes by nothing older than this answer. */
+  settled(answer: NodeAnswer, { isResent }: PendingRequest): void {
+    if (!isResent) this.#note(answer, answer.attributes.uid, true);
   }
 
   /** Runs a change of the request's inode that only its owner may make. Throws EPERM. */
-  change<T>(request: PendingRequest, change: Change<T>): Promise<T> {
-    request.asOwner = this.#find(request.node)?.uid ?? this.#userOf(request);
+  change<T>(request: PendingRequest, change: Change<T>, { isOfTimes = false } = {}): Promise<T> {
+    const told = this.#find(request.node);
+    // overlayfs sets the times of directories with root's rights in calls of any user. Times give nobody more rights.
+    const owner = told?.isComplete === true || isOfTimes ? told?.uid : undefined;
+    request.asOwner = owner ?? this.#userOf(request);
     return this.#confirmed(request, change);
   }
 
@@ -84,10 +89,22 @@ export class OwnerRights {
     }
   }
 
-  /** Undefined for root, and for whoever is not visible: then the kernel's word counts. */
+  /** Undefined for root with its usual rights, and for whoever is not visible: then the kernel's word counts. */
   #userOf({ pid }: PendingRequest): number | undefined {
-    const uid = this.#callerOf(pid)?.uid;
-    return uid === 0 ? undefined : uid;
+    const caller = this.#callerOf(pid);
+    const isRoot = caller?.uid === 0 && (caller.capabilities & CAPABILITY.fowner) !== 0;
+    return isRoot ? undefined : caller?.uid;
+  }
+
+  #note({ node, attributes }: NodeAnswer, uid: number | undefined, isComplete: boolean): void {
+    const inodes = this.#told.get(node.volume) ?? new Map<number, Told>();
+    if (!inodes.has(node.ino)) this.#count += 1;
+    inodes.set(node.ino, { uid, isComplete, isSticky: (attributes.mode & STICKY) !== 0 });
+    this.#told.set(node.volume, inodes);
+    if (this.#count < TOLD_MAX) return;
+    this.#count = 0;
+    this.#toldBefore = this.#told;
+    this.#told = new Map();
   }
 
   #find({ volume, ino }: NodeReference): Told | undefined {

@@ -23,10 +23,11 @@ export const ATTRIBUTE_HANDLERS: HandlerTable<'getattr' | 'setattr'> = {
       return attributesReply(await state.fileSystem.getAttributes(request.node, request), state);
     const set = (context: RequestContext) =>
       state.fileSystem.setAttributes(request.node, change, context);
+    const isOfTimes = (change.mode ?? change.uid ?? change.gid) === undefined;
     const answer = await (isForOwners(change)
-      ? state.ownerRights.change(request, set)
+      ? state.ownerRights.change(request, set, { isOfTimes })
       : set(request));
-    if (change.uid !== undefined) state.ownerRights.told(answer, true);
+    state.ownerRights.settled(answer, request);
     return attributesReply(answer, state);
   },
 };

@@ -16,7 +16,7 @@ const READ = 4;
 const WRITE = 2;
 
 /**
- * The kernel checks no permissions of a file that it believes to be new. So a file that was there already is handed out only when
+ * The kernel checks no permissions of a file that it takes for new. So a file that was there already is handed out only when
  * the caller clearly may open it. Otherwise this throws ESTALE, at which the kernel looks the name up once more and judges itself.
  */
 export async function createOrFind(

@@ -56,6 +56,7 @@ export const FILE_HANDLERS: HandlerTable<Files> = {
       const isPaged = await open(answer.node, options, request.secondStep(), state);
       handles.opened(handle, { node: answer.node, write, isPaged, age });
     }
+    if (answer.created) state.ownerRights.settled(answer, request);
     state.movedDirectories.told({ parent: request.node, name }, answer);
     invalidator.nameAnswered(request, name, answer);
     const generation = handles.generation(answer.node);

@@ -65,7 +65,7 @@ export function done(): Reply {
   return emptyReply(0);
 }
 
-/** Notes an answer for the kernel, and gives it the time for which that may keep it: none when it would read void files by it. */
+/** An answer as the kernel gets it. Its owner is noted. It may not be cached while the kernel has void pages of the file. */
 export function kept<Answer extends NodeAnswer>(
   answer: Answer,
   { handles, ownerRights }: MountState,

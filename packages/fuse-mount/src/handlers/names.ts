@@ -1,5 +1,12 @@
 /** Operations on names: lookup, make, link, rename, remove. */
-import { codeOf, HoldfastError, type NodeAnswer, type RenameFlag } from '@holdfast/protocol';
+import {
+  type CreateOptions,
+  codeOf,
+  HoldfastError,
+  type NodeAnswer,
+  type RenameFlag,
+} from '@holdfast/protocol';
+import type { Reply } from '../device/channel.ts';
 import { renameCallOf } from '../device/rename-call.ts';
 import { encodeAbsence, encodeText, kindOf } from '../kernel/encode.ts';
 import { RENAME_FLAG } from '../kernel/flags.ts';
@@ -44,27 +51,24 @@ export const NAME_HANDLERS: HandlerTable<Names> = {
     return entryReply(answer, name, request, state);
   },
 
-  mkdir: async ({ name, mode, umask }, request, state) => {
+  mkdir: ({ name, mode, umask }, request, state) => {
     const options = { ...NEW, kind: 'directory', ...modesOf(mode, umask) } as const;
-    const answer = await state.fileSystem.create(request.node, name, options, request);
-    return entryReply(answer, name, request, state);
+    return make(name, options, request, state);
   },
 
-  mknod: async ({ name, mode, umask, rdev }, request, state) => {
+  mknod: ({ name, mode, umask, rdev }, request, state) => {
     const kind = kindOf(mode);
     if (kind === undefined || kind === 'directory' || kind === 'symlink') {
       throw new HoldfastError('EINVAL', `mknod of type 0${(mode & 0o170000).toString(8)}`);
     }
     const isDevice = kind === 'char' || kind === 'block';
     const options = { ...NEW, kind, ...modesOf(mode & 0o7777, umask), rdev: isDevice ? rdev : 0 };
-    const answer = await state.fileSystem.create(request.node, name, options, request);
-    return entryReply(answer, name, request, state);
+    return make(name, options, request, state);
   },
 
-  symlink: async ({ name, target }, request, state) => {
+  symlink: ({ name, target }, request, state) => {
     const options = { ...NEW, kind: 'symlink', mode: 0o777, target } as const;
-    const answer = await state.fileSystem.create(request.node, name, options, request);
-    return entryReply(answer, name, request, state);
+    return make(name, options, request, state);
   },
 
   readlink: async (_body, request, { fileSystem }) => {
@@ -111,6 +115,17 @@ export const NAME_HANDLERS: HandlerTable<Names> = {
     return done();
   },
 };
+
+async function make(
+  name: string,
+  options: CreateOptions,
+  request: PendingRequest,
+  state: MountState,
+): Promise<Reply> {
+  const answer = await state.fileSystem.create(request.node, name, options, request);
+  state.ownerRights.settled(answer, request);
+  return entryReply(answer, name, request, state);
+}
 
 /** Milliseconds for which the kernel may remember that a name is not there; 0 for all other errors. */
 function absentForMs(error: unknown): number {
