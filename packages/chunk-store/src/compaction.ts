@@ -18,7 +18,7 @@ export interface CompactionParts {
   readonly space: SegmentSpace;
   readonly writer: SegmentWriter;
   readonly retention: Retention;
-  readonly room: Pick<Room, 'unpromised' | 'checkMove'>;
+  readonly room: Pick<Room, 'unpromised' | 'movableBytes' | 'prepareMove' | 'refillSpare'>;
   /**
    * Asked before the bytes of freed chunks go for good; those that are needed after all are brought back
    * when it resolves. Rejects when that cannot be known now.
@@ -89,22 +89,25 @@ export class Compaction {
   /** The segment to compact next, if any. */
   async #next(): Promise<number | undefined> {
     const { space, writer, retention, room } = this.#parts;
-    const { deadFraction, deadFractionShort, shortFraction, reserveBytes } = CHUNK_STORE_LIMITS;
+    const { deadFraction, deadFractionShort, shortFraction } = CHUNK_STORE_LIMITS;
     const isHeld = await retention.held();
     const { freeBytes, totalBytes } = await room.unpromised();
+    // Live records are copied before their segment is deleted. Stopping halfway would leave no room even for tombstones.
+    const movableBytes = await room.movableBytes();
     const now = performance.now();
     const isEligible = (number: number, live: number): boolean =>
-      this.#kept.get(number) !== live && !isHeld(number) && (this.#unsure.get(number) ?? 0) <= now;
+      live <= movableBytes &&
+      this.#kept.get(number) !== live &&
+      !isHeld(number) &&
+      (this.#unsure.get(number) ?? 0) <= now;
     const deadest = compactionCandidate(space, writer.segment, deadFraction, isEligible);
     if (deadest !== undefined || freeBytes >= totalBytes * shortFraction) return deadest;
-    // Live records are copied before their segment is deleted. The copies may take half of the reserve at most.
-    const fits = (number: number, live: number): boolean =>
-      isEligible(number, live) && live <= freeBytes + reserveBytes / 2;
-    return compactionCandidate(space, writer.segment, deadFractionShort, fits);
+    return compactionCandidate(space, writer.segment, deadFractionShort, isEligible);
   }
 
   async #compact(): Promise<boolean> {
-    const { files, index, space } = this.#parts;
+    const { files, index, space, room } = this.#parts;
+    await room.refillSpare();
     const segment = await this.#next();
     if (segment === undefined) return false;
     const { records } = await files.use(segment, (file) => scanSegment(file, 0, () => {}));
@@ -125,6 +128,7 @@ export class Compaction {
     space.forget(segment);
     this.#kept.delete(segment);
     this.#unsure.delete(segment);
+    await room.refillSpare(); // at once, before writers take the room
     await this.#settleVictims(segment);
     await index.forgetSegment(segment);
     return true;
@@ -167,7 +171,7 @@ export class Compaction {
 
   async #move(segment: number, records: readonly FoundRecord[]): Promise<void> {
     const { files, index, writer, room } = this.#parts;
-    await room.checkMove(records.reduce((sum, { head }) => sum + recordBytes(head.length), 0));
+    await room.prepareMove(records.reduce((sum, { head }) => sum + recordBytes(head.length), 0));
     await Promise.all(
       records.map(async ({ head, offset }) => {
         const bytes = Buffer.allocUnsafe(head.length);

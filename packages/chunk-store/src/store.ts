@@ -116,7 +116,7 @@ export class ChunkStore {
     this.#room = new Room(
       directory,
       { files, space, writer: this.#writer, holders: parts.holders },
-      { capacityBytes, reserveBytes, promises: options.promises },
+      { ...options, capacityBytes, reserveBytes },
     );
     this.#compaction = new Compaction({
       files,
@@ -218,7 +218,10 @@ export class ChunkStore {
     try {
       await parts.index.verify();
       const end = await recover({ ...parts, segmentBytes, onDamage });
-      return new ChunkStore({ directory, options, ...parts, ...end });
+      const store = new ChunkStore({ directory, options, ...parts, ...end });
+      const during = 'setting room aside for compaction';
+      await store.#room.refillSpare().catch((error: unknown) => onDamage({ error, during }));
+      return store;
     } catch (error) {
       await parts.files.close();
       await parts.index.close();
