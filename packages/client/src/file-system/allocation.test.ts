@@ -1,5 +1,5 @@
 import { LIMITS } from '@holdfast/protocol';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { type Allocation, allocateInSteps, isOneStep } from './allocation.ts';
 
 const STEP = LIMITS.allocateBytesMax;
@@ -37,7 +37,17 @@ describe('a long range of a file', () => {
   });
 
   it('is refused as a whole when the volume has no room for it', async () => {
-    expect(await steps(WHOLE, { room: 2 * STEP })).toEqual({ done: [], refusal: 'EDQUOT' });
+    vi.useFakeTimers();
+    onTestFinished(() => void vi.useRealTimers());
+    const outcome = steps(WHOLE, { room: 2 * STEP });
+    await vi.runAllTimersAsync();
+    expect(await outcome).toEqual({ done: [], refusal: 'EDQUOT' });
+  });
+
+  it('waits for the room of a file that was just removed', async () => {
+    const rooms = [0, 0, WHOLE.length];
+    const parts = { room: async () => rooms.shift() ?? 0, step: async () => {} };
+    await expect(allocateInSteps(WHOLE, parts, {})).resolves.toBeUndefined();
   });
 
   it('is given up between two steps when the caller is killed', async () => {

@@ -1,12 +1,13 @@
 /** Splits a large fallocate(2) into commands that a shard can do at once. */
 import { HoldfastError, LIMITS, type Operation, type RequestContext } from '@holdfast/protocol';
+import { fitsSoon } from './freed-space.ts';
 
 /** One fallocate(2), or a part of it. */
 export type Allocation = Omit<Extract<Operation, { op: 'fallocate' }>, 'op' | 'ino'>;
 
 /** What {@link allocateInSteps} works with. */
 export interface AllocationSteps {
-  /** Bytes that the volume has room for beyond those that the file has now. Asked for once, before the first step. */
+  /** Bytes that the volume has room for beyond those that the file has now. Asked for before the first step: it grows while removed files are freed. */
   readonly room: () => Promise<number>;
   /** Has one part done: at most LIMITS.allocateBytesMax bytes. */
   readonly step: (part: Allocation) => Promise<unknown>;
@@ -30,7 +31,8 @@ export async function allocateInSteps(
 ): Promise<void> {
   const end = whole.offset + whole.length;
   if (end > LIMITS.fileBytesMax) throw new HoldfastError('EFBIG');
-  if (whole.length > (await room())) throw new HoldfastError('EDQUOT');
+  if (!(await fitsSoon(async () => whole.length <= (await room()))))
+    throw new HoldfastError('EDQUOT');
   for (let offset = whole.offset; offset < end; offset += LIMITS.allocateBytesMax) {
     if (signal?.aborted === true) throw new HoldfastError('EINTR');
     const length = Math.min(LIMITS.allocateBytesMax, end - offset);

@@ -20,10 +20,16 @@ export async function withFreedSpace<T>(
     const fitsUpTo = error.detail?.['fitsUpTo'];
     const field = FIELDS.find((name) => error.detail?.[name] !== undefined);
     if (typeof fitsUpTo !== 'number' || field === undefined) throw error;
-    for (const pauseMs of PAUSES_MS) {
-      await new Promise((resolve) => setTimeout(resolve, pauseMs));
-      if ((await use())[field] <= fitsUpTo) return attempt(1);
-    }
+    if (await fitsSoon(async () => (await use())[field] <= fitsUpTo)) return attempt(1);
     throw error;
   }
+}
+
+/** Asks until something fits, for as long as it takes to free removed files. */
+export async function fitsSoon(fits: () => Promise<boolean>): Promise<boolean> {
+  for (const pauseMs of PAUSES_MS) {
+    await new Promise((resolve) => setTimeout(resolve, pauseMs));
+    if (await fits()) return true;
+  }
+  return false;
 }
