@@ -1,18 +1,28 @@
-/** Bounds the memory that written bytes take in all held volumes together: each keeps them among its records. */
+/** Bounds the memory that all held volumes together take for their records, and for the written bytes among these. */
 import type { Operation, VolumeNumber } from '@holdfast/protocol';
 import { cachedBytesDropped } from '@holdfast/wire';
+import { LRUCache } from 'lru-cache';
 import { leaveRefusal } from './outcomes.ts';
 import { bytesOf } from './steps.ts';
 
-/** Bytes that volumes may keep beside the one that is being written, which has a bound of its own. */
+/** Bytes of the records of all volumes. */
+const RECORDS_BYTES_MAX = 128 * 2 ** 20;
+/** Written bytes that volumes may keep beside the one that is being written, which has a bound of its own. */
 const OTHERS_BYTES_MAX = 32 * 2 ** 20;
 /** Bytes that are written between two looks at all volumes. */
 const LOOK_BYTES = 2 ** 20;
 
-/** Counts what is written to held volumes without a chunk, and has those with the most forget it. */
+/** Has volumes forget their records: the longest unused ones, and those to which the most was written without a chunk. */
 export class HeldBytes {
   readonly #forget: (volume: VolumeNumber) => Promise<void>;
   readonly #written = new Map<VolumeNumber, number>();
+  readonly #known = new LRUCache<VolumeNumber, number>({
+    maxSize: RECORDS_BYTES_MAX,
+    sizeCalculation: (bytes) => Math.min(bytes + 1, RECORDS_BYTES_MAX),
+    disposeAfter: (_bytes, volume, reason) => {
+      if (reason === 'evict') this.#forget(volume).catch(leaveRefusal);
+    },
+  });
   #sinceLook = 0;
 
   /** `forget` sends the changes of a volume, and drops its records. */
@@ -20,10 +30,15 @@ export class HeldBytes {
     this.#forget = forget;
   }
 
+  /** To be told whenever a volume is used, with the bytes of its records. */
+  used(volume: VolumeNumber, knownBytes: number): void {
+    if (this.#known.get(volume) !== knownBytes) this.#known.set(volume, knownBytes);
+  }
+
   /** To be told of each change of a held volume. */
   count(volume: VolumeNumber, operation: Operation): void {
-    if (operation.op !== 'write-extents') return;
-    const bytes = bytesOf(operation.extents.filter(({ source }) => source.kind === 'inline'));
+    const bytes = writtenBy(operation);
+    if (bytes === 0) return;
     this.#written.set(volume, (this.#written.get(volume) ?? 0) + bytes);
     this.#sinceLook += bytes;
     if (this.#sinceLook < LOOK_BYTES) return;
@@ -36,4 +51,10 @@ export class HeldBytes {
       this.#forget(other).then(() => cachedBytesDropped(written), leaveRefusal);
     }
   }
+}
+
+function writtenBy(operation: Operation): number {
+  if (operation.op === 'set-xattr') return operation.value.length;
+  if (operation.op !== 'write-extents') return 0;
+  return bytesOf(operation.extents.filter(({ source }) => source.kind === 'inline'));
 }

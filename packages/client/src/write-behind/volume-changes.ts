@@ -100,6 +100,11 @@ export class VolumeChanges {
     return this.#endings > 0;
   }
 
+  /** See HeldVolume.bytes; 0 when nothing is held. */
+  get knownBytes(): number {
+    return this.#hold.known?.bytes ?? 0;
+  }
+
   /** See VolumeHold.turn. */
   get turn(): number {
     return this.#hold.turn;

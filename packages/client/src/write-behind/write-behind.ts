@@ -125,6 +125,7 @@ export class WriteBehind {
       });
       this.#volumes.set(volume, changes);
     }
+    if (changes !== undefined) this.#heldBytes.used(volume, changes.knownBytes);
     return changes;
   }
 
