@@ -7,7 +7,7 @@
 #
 # Then, on any host: docker volume create -d holdfast data
 # To stop it for a while, name the service ('stop holdfast'): the other one then tells Docker why there are no volumes.
-version: "3.7"
+version: "2.4"
 
 services:
   holdfast:
@@ -26,6 +26,8 @@ services:
     cap_add: [SYS_ADMIN, LINUX_IMMUTABLE, SYS_PTRACE]
     devices: ["/dev/fuse:/dev/fuse"]
     security_opt: ["apparmor:unconfined"]
+    # All containers wait for this one. On a busy host it gets more of the processors than one of them, which has 1024.
+    cpu_shares: 10240
     stop_grace_period: 90s
     # The mount notes each change here until it is sent. In the container's own file system that would go to the disk too.
     tmpfs: ["/run/holdfast/mounts:mode=0755"]

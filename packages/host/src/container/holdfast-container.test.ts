@@ -23,6 +23,7 @@ it('uses of the host what docker/compose.yaml does', () => {
   expect(bindsOf(compose)).toEqual([...Binds].sort());
   expect(compose).toContain(`container_name: ${CONTAINER_NAME}\n`);
   expect(compose).toContain(`pid: ${CONTAINER_HOST_CONFIG.PidMode}\n`);
+  expect(compose).toContain(`cpu_shares: ${CONTAINER_HOST_CONFIG.CpuShares}\n`);
   const inMemory = Object.entries(Tmpfs).map((entry) => entry.join(':'));
   expect(compose).toContain(`tmpfs: ["${inMemory.join('", "')}"]\n`);
   expect(compose).toContain(`cap_add: [${CapAdd.join(', ')}]\n`);
