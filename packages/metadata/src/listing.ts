@@ -20,8 +20,9 @@ type Placed = readonly [key: Uint8Array, entry: ListingRecord];
 export async function listEntries(
   state: StateSource,
   context: Context,
-  { ino, after, count }: ReadDirectory,
+  view: ReadDirectory,
 ): Promise<Listing> {
+  const { ino, after, count } = view;
   const { volume, at } = context;
   const { nextCookie } = directoryOf(context, ino).record;
   const wanted = Math.min(count, LIMITS.directoryEntriesMax);
@@ -49,6 +50,9 @@ export async function listEntries(
   });
   const entries = entriesOf(now, present.slice(0, wanted));
   if (end && present.length <= wanted) return { entries, end };
+  // All of the page was removed meanwhile. The kernel would take an empty one for the end.
+  if (present.length === 0)
+    return listEntries(state, now, { ...view, after: parseKey(keys.at(-1) as Uint8Array).number });
   return { entries, end: false, nextCookie: directoryOf(now, ino).record.nextCookie };
 }
 

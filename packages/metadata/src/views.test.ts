@@ -79,6 +79,14 @@ describe('views', () => {
     ]);
   });
 
+  it('list the next page when all of one is removed while it is scanned', async () => {
+    const shard = new TestShard();
+    for (const name of 'abc') shard.create(name);
+    const listing = shard.view({ view: 'read-directory', ino: ROOT_INODE, after: 0, count: 2 });
+    for (const name of 'ab') shard.do({ op: 'unlink', parent: ROOT_INODE, name });
+    expect(await listing).toMatchObject({ entries: [{ name: 'c' }], end: true });
+  });
+
   it('list attributes of all names in the same answer', async () => {
     const shard = new TestShard();
     const file = shard.create('f');
