@@ -18,5 +18,20 @@ it('drops an inode while the kernel holds up names, and lets only so many of the
   expect(written).toEqual([...Array.from({ length: NOTIFICATIONS_MAX }, () => name), inode]);
   unlocked.resolve();
   await Promise.all(names);
-  expect(written).toHaveLength(6);
+  // The three that waited went as one.
+  expect(written).toHaveLength(4);
+});
+
+it('does not let a notification that has begun stand in for a later one', async () => {
+  const ends: (() => void)[] = [];
+  const pool = new NotificationPool(() => new Promise((resolve) => ends.push(resolve)));
+  const send = (name: string) => pool.send(encodeInvalidateEntry(NODE, name));
+  const [first, , third] = ['a', 'b', 'c'].map(send);
+  ends[0]?.();
+  await first;
+  void send('c');
+  expect(ends).toHaveLength(3);
+  ends[2]?.();
+  await third;
+  expect(ends).toHaveLength(4);
 });

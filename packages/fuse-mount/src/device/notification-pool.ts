@@ -1,12 +1,17 @@
 /** Limits how many notifications wait in the kernel, each on a thread of the pool. */
 import { isAboutName } from '../kernel/notify.ts';
 
-/** Notifications of one kind under way in the pool: each holds one of its threads and may wait for requests we answer. */
+/** Notifications about names, or of one recall, under way in the pool: each holds one of its threads and may wait for requests we answer. */
 export const NOTIFICATIONS_MAX = 2;
 
+/** Threads of libuv's pool; `bin/holdfast` asks for 16. */
+const THREADS = Number(process.env['UV_THREADPOOL_SIZE']) || 4;
+
 interface Lane {
-  running: number;
-  readonly waiting: (() => void)[];
+  /** Threads that it may still take. */
+  free: number;
+  /** By the bytes of the message, the oldest first. */
+  readonly waiting: Map<string, { readonly begin: () => void; readonly done: Promise<void> }>;
 }
 
 /**
@@ -15,22 +20,40 @@ interface Lane {
  */
 export class NotificationPool {
   readonly #write: (message: Buffer) => Promise<void>;
-  readonly #names: Lane = { running: 0, waiting: [] };
-  readonly #others: Lane = { running: 0, waiting: [] };
+  readonly #names: Lane = { free: NOTIFICATIONS_MAX, waiting: new Map() };
+  /** A drop of pages waits for all reads of its file that are under way, so many files need many threads. */
+  readonly #others: Lane = { free: Math.ceil(THREADS / 2), waiting: new Map() };
 
   /** `write` resolves when the kernel has done it, and never rejects. */
   constructor(write: (message: Buffer) => Promise<void>) {
     this.#write = write;
   }
 
-  /** Resolves when the kernel has done it. */
-  async send(message: Buffer): Promise<void> {
+  /** Resolves when the kernel has done it. An equal one that has not begun yet serves for both, which bounds the queue. */
+  send(message: Buffer): Promise<void> {
     const lane = isAboutName(message) ? this.#names : this.#others;
-    if (lane.running >= NOTIFICATIONS_MAX)
-      await new Promise<void>((resolve) => lane.waiting.push(resolve));
-    lane.running += 1;
+    if (lane.free > 0) {
+      lane.free -= 1;
+      return this.#writeIn(lane, message);
+    }
+    const key = message.toString('latin1');
+    const equal = lane.waiting.get(key);
+    if (equal !== undefined) return equal.done;
+    const turn = Promise.withResolvers<void>();
+    const done = turn.promise.then(() => this.#writeIn(lane, message));
+    lane.waiting.set(key, { begin: turn.resolve, done });
+    return done;
+  }
+
+  async #writeIn(lane: Lane, message: Buffer): Promise<void> {
     await this.#write(message);
-    lane.running -= 1;
-    lane.waiting.shift()?.();
+    const [next] = lane.waiting;
+    if (next === undefined) {
+      lane.free += 1;
+      return;
+    }
+    const [key, { begin }] = next;
+    lane.waiting.delete(key);
+    begin();
   }
 }
