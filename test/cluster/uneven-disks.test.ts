@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { mkdirSync } from 'node:fs';
-import { open, readFile } from 'node:fs/promises';
+import { open, readFile, unlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type LocalCluster, startLocalCluster } from '../demo/local-cluster.ts';
@@ -105,11 +105,15 @@ describe('a leader with much room, whose followers have little', () => {
     await cluster?.close();
   });
 
-  it('fails at the write when they are full, and not at a later fsync', async () => {
+  it('fails at the write when they are full, and leaves them room to remove the file', async () => {
     const path = join(await cluster.volume('v'), 'file');
     expect(await cluster.leaderOf('v')).toBe(cluster.peer(0));
     await cluster.peer(0).startMount('--wait', '5000');
     const small = BLOCK.subarray(0, SMALL_BYTES);
-    await expect(append(path, () => true, small)).rejects.toMatchObject({ syscall: 'write' });
+    await expect(append(path, () => true, small)).rejects.toMatchObject({
+      syscall: 'write',
+      code: 'ENOSPC',
+    });
+    await unlink(path);
   });
 });

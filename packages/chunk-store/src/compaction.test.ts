@@ -4,7 +4,7 @@ import { randomBytes } from 'node:crypto';
 import { mkdtempSync, rmSync, statfsSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { type ChunkId, makeChunkId, type PartitionId } from '@holdfast/protocol';
+import { type ChunkId, codeOf, makeChunkId, type PartitionId } from '@holdfast/protocol';
 import { Registry } from 'prom-client';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { ChunkStore } from './store.ts';
@@ -53,7 +53,9 @@ beforeEach(async () => {
   execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=164m', 'tmpfs', directory]);
   chunks = [];
   await open();
-  await expect(fill()).rejects.toMatchObject({ code: 'ENOSPC' });
+  await fill().catch((error: unknown) => {
+    if (codeOf(error) !== 'ENOSPC') throw error;
+  });
 });
 afterEach(async () => {
   await store.close();

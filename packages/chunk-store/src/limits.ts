@@ -23,8 +23,6 @@ export const CHUNK_STORE_LIMITS = {
   totalBytesMax: 256 * 2 ** 20,
   /** Segment files open at a time. */
   openFilesMax: 64,
-  /** Bytes of the disk that stay free, for the log and the metadata of the same disk. */
-  reserveBytes: 64 * 2 ** 20,
   /** Bytes that must be free for a mount to answer `write` early. The shares of other mounts do not count as free. */
   ampleBytes: 2 ** 30,
   recordFactor: RECORD_FACTOR,
@@ -39,6 +37,7 @@ export const CHUNK_STORE_LIMITS = {
   repairFraction: 0.1,
   /** Part of the reserve below which nothing is written at all: index and tombstones need some of it. */
   floorFraction: 0.25,
+  floorBytesMax: 16 * 2 ** 20,
   /** Bytes free on the disk before an index that it was too full for is opened again. */
   indexRoomBytes: 8 * 2 ** 20,
   /** Milliseconds for which a look at the free space is good enough. */

@@ -209,7 +209,8 @@ export class Room {
    * even what gives space back: the index has to grow by it.
    */
   async checkFloor(): Promise<void> {
-    const floor = this.#bounds.reserveBytes * CHUNK_STORE_LIMITS.floorFraction;
+    const { floorFraction, floorBytesMax } = CHUNK_STORE_LIMITS;
+    const floor = Math.min(floorBytesMax, this.#bounds.reserveBytes * floorFraction);
     if ((await this.#recentLook()).diskFreeBytes >= floor) return;
     this.#isDoubted = true;
     if ((await this.#recentLook()).diskFreeBytes >= floor) return;

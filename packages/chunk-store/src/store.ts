@@ -1,6 +1,7 @@
 /** The chunk store: puts together segments, index, compaction and checks, and is what the rest of a peer sees. */
 import { mkdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { diskReserve } from '@holdfast/durable';
 import { blockChecksums } from '@holdfast/durable/checksummed-blocks';
 import {
   type ChunkId,
@@ -47,7 +48,7 @@ export interface ListedChunk {
 
 const INDEX_NAME = 'index';
 
-type SizedOptions = ChunkStoreOptions & { readonly segmentBytes: number };
+type SizedOptions = ChunkStoreOptions & Record<'segmentBytes' | 'reserveBytes', number>;
 
 interface Parts {
   readonly directory: string;
@@ -112,11 +113,11 @@ export class ChunkStore {
       onFlush: (seconds) => this.#metrics.flushSeconds.observe(seconds),
       onFailure: (error) => options.onFailure?.(error),
     });
-    const { capacityBytes = 0, reserveBytes = CHUNK_STORE_LIMITS.reserveBytes } = options;
+    const { capacityBytes = 0 } = options;
     this.#room = new Room(
       directory,
       { files, space, writer: this.#writer, holders: parts.holders },
-      { ...options, capacityBytes, reserveBytes },
+      { ...options, capacityBytes },
     );
     this.#compaction = new Compaction({
       files,
@@ -176,7 +177,8 @@ export class ChunkStore {
     try {
       await mkdir(directory, { recursive: true, mode: 0o700 });
       const suitable = await suitableSegmentBytes(directory, options.capacityBytes);
-      const sized = { ...options, segmentBytes: options.segmentBytes ?? suitable };
+      const { reserveBytes = (await diskReserve(directory)).forChunks } = options;
+      const sized = { ...options, reserveBytes, segmentBytes: options.segmentBytes ?? suitable };
       try {
         return await ChunkStore.#recovered(directory, sized);
       } catch (error) {
@@ -204,11 +206,7 @@ export class ChunkStore {
   static async #recovered(directory: string, options: SizedOptions): Promise<ChunkStore> {
     const { reserveBytes, segmentBytes, onDamage = () => {} } = options;
     const parts = {
-      files: new SegmentFiles(
-        directory,
-        CHUNK_STORE_LIMITS.openFilesMax,
-        reserveBytes ?? CHUNK_STORE_LIMITS.reserveBytes,
-      ),
+      files: new SegmentFiles(directory, CHUNK_STORE_LIMITS.openFilesMax, reserveBytes),
       index: await ChunkIndex.open(join(directory, INDEX_NAME)),
       space: new SegmentSpace(),
       digests: new PartitionDigests(),

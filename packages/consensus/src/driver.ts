@@ -80,6 +80,8 @@ export interface DriverOptions {
    * that a proposal should come again (OVERLOADED) and not fail (ENOSPC). Never.
    */
   readonly isLeaving?: (shard: ShardId) => boolean;
+  /** Whether a shard has no quorum without a full disk: proposals that take room fail with ENOSPC then. Never. */
+  readonly needsFullFollower?: (shard: ShardId) => boolean;
 }
 
 const DEFAULT_COMPACTION: CompactionLimits = {
@@ -125,6 +127,7 @@ export class ConsensusDriver implements ShardHost {
       waitMs: LIMITS.operationWaitMs,
       observer: NO_OBSERVER,
       isLeaving: () => false,
+      needsFullFollower: () => false,
       ...options,
       compaction: { ...DEFAULT_COMPACTION, ...options.compaction },
     };
@@ -313,6 +316,7 @@ export class ConsensusDriver implements ShardHost {
         for (const listener of this.#listeners) listener(change);
       },
       isLeaving,
+      needsFullFollower: this.#options.needsFullFollower,
       wake: () => this.#wake(replica),
       onFatal: (error) => this.#fatal(error),
       onApplied: (entries, seconds) => observer.applied(shard, entries, seconds),

@@ -37,6 +37,8 @@ export interface ReplicaOptions {
   readonly onLeader: (change: LeaderChange) => void;
   /** See DriverOptions.isLeaving. */
   readonly isLeaving: (shard: ShardId) => boolean;
+  /** See DriverOptions.needsFullFollower. */
+  readonly needsFullFollower: (shard: ShardId) => boolean;
   /** There is something to do: `turn` should be called soon. */
   readonly wake: () => void;
   readonly onFatal: (error: unknown) => void;
@@ -156,10 +158,14 @@ export class ShardReplica {
 
   /** See ShardHost.propose. */
   propose(data: Uint8Array, { signal, takesRoom }: ShardCallOptions): Promise<unknown> {
-    const { wal, proposalsMax, now, waitMs, wake } = this.#options;
+    const { wal, proposalsMax, now, waitMs, wake, shard, needsFullFollower } = this.#options;
     if (this.#isClosed) return Promise.reject(shuttingDown());
     const isRefused = takesRoom === true ? wal.isScarce : wal.isFull;
     if (isRefused && this.#isLeader) return Promise.reject(this.#noRoom());
+    if (takesRoom === true && this.#isLeader && needsFullFollower(shard)) {
+      const message = `too many peers of shard ${shard} have a full disk; make room there, or delete files`;
+      return Promise.reject(new HoldfastError('ENOSPC', message));
+    }
     if (this.#proposals.count >= proposalsMax) {
       return Promise.reject(new HoldfastError('OVERLOADED'));
     }

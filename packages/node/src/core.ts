@@ -11,7 +11,7 @@ import {
   shardLogs,
   type Wal,
 } from '@holdfast/consensus';
-import { removeSecondCopy } from '@holdfast/durable';
+import { diskReserve, removeSecondCopy } from '@holdfast/durable';
 import { type ClusterMap, type PeerNumber, type ShardId, SYSTEM_SHARD } from '@holdfast/protocol';
 import { Peers, type Ports, portsFrom, RPC, RpcServer } from '@holdfast/rpc';
 import { WireServer } from '@holdfast/wire';
@@ -304,6 +304,7 @@ async function openConsensus(
   const onPinned = (group: number): void => holder.host?.compactNow(group as ShardId);
   const wal = await openLog({
     directory: walDirectory,
+    reserveBytes: (await diskReserve(walDirectory)).forChanges,
     isOnlyCopy: () => isAlone(map.current, identity.number),
     onMended: (files) => log.warn({ event: 'log.mended', files }),
     onFatal,
@@ -329,6 +330,7 @@ async function openConsensus(
     onFatal,
     observer: consensusMetrics,
     isLeaving: (shard) => holder.leadership?.isLeaving(shard) ?? false,
+    needsFullFollower: (shard) => holder.leadership?.needsFullFollower(shard) ?? false,
   });
   holder.host = host;
   teardown.add('consensus', () => host.close());

@@ -1,13 +1,12 @@
 /** Tells whether a peer has enough room on its disks to lead shards. */
-import { statfs } from 'node:fs/promises';
 import type { Wal } from '@holdfast/consensus';
-import { STATE_FLOOR_BYTES } from '../shards/disk-room.ts';
+import { diskReserve } from '@holdfast/durable';
 
 /** Of the disks of a peer's log and of its metadata, which are one as a rule. */
 export interface LeaderRoom {
   /** Changes that need room are refused there, or all. */
   readonly isFull: boolean;
-  /** Of the fuller disk. */
+  /** Of the fuller disk, beside the reserve. */
   readonly freeBytes: number;
 }
 
@@ -17,10 +16,9 @@ export async function leaderRoom(
   statePath: string,
 ): Promise<LeaderRoom> {
   const logBytes = await wal.freeBytes();
-  const { bavail, bsize } = await statfs(statePath);
-  const stateBytes = bavail * bsize;
+  const state = await diskReserve(statePath);
   return {
-    isFull: wal.isScarce || stateBytes < STATE_FLOOR_BYTES,
-    freeBytes: Math.min(logBytes, stateBytes),
+    isFull: wal.isScarce || state.freeBytes < state.forChanges,
+    freeBytes: Math.max(0, Math.min(logBytes, state.freeBytes) - state.forChunks),
   };
 }

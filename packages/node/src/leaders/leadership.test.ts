@@ -3,8 +3,8 @@ import { describe, expect, it } from 'vitest';
 import { Leadership, type LeadershipOptions } from './leadership.ts';
 
 const SHARD = 1 as ShardId;
-type Follower = 'roomy' | 'short' | 'silent' | 'down';
-const FREE_BYTES = { roomy: 2 ** 31, short: 2 ** 29 };
+type Follower = 'roomy' | 'short' | 'full' | 'silent' | 'down';
+const FREE_BYTES = { roomy: 2 ** 31, short: 2 ** 29, full: 0 };
 
 /** Peer 0 leads; the others are as the list says when they are asked. */
 function leaderOf(followers: readonly Follower[]): Leadership {
@@ -21,8 +21,8 @@ function leaderOf(followers: readonly Follower[]): Leadership {
     isUp: (peer: number) => followers[peer - 1] !== 'down',
     roomAt: async (peer: number) => {
       const how = followers[peer - 1];
-      if (how !== 'roomy' && how !== 'short') return undefined;
-      return { isFull: false, freeBytes: FREE_BYTES[how] };
+      if (how !== 'roomy' && how !== 'short' && how !== 'full') return undefined;
+      return { isFull: how === 'full', freeBytes: FREE_BYTES[how] };
     },
   } as unknown as LeadershipOptions);
 }
@@ -43,14 +43,24 @@ describe('a leader', () => {
     expect(leadership.needsShortFollower(SHARD)).toBe(needs);
   });
 
-  it('asks again after ten seconds, and so hears of room that was made', async () => {
+  it.each<[Follower[], boolean]>([
+    [['short', 'full'], false],
+    [['full', 'full'], true],
+    [['down', 'full'], true],
+  ])('with followers %j needs one that is full: %s', async (followers, needs) => {
+    const leadership = leaderOf(followers);
+    await leadership.askFollowers(0);
+    expect(leadership.needsFullFollower(SHARD)).toBe(needs);
+  });
+
+  it('asks those with little room again soon, and so hears of room that was made', async () => {
     const followers: Follower[] = ['short', 'short'];
     const leadership = leaderOf(followers);
     await leadership.askFollowers(0);
     followers[0] = 'roomy';
-    await leadership.askFollowers(9_999);
+    await leadership.askFollowers(499);
     expect(leadership.needsShortFollower(SHARD)).toBe(true);
-    await leadership.askFollowers(10_000);
+    await leadership.askFollowers(500);
     expect(leadership.needsShortFollower(SHARD)).toBe(false);
   });
 });

@@ -6,10 +6,11 @@ import type { Log } from '../process/log.ts';
 import { BEHIND_ROOM_BYTES } from '../shards/disk-room.ts';
 import type { LeaderRoom } from './leader-disk-space.ts';
 
-/** Bytes free on a peer that is given a shard for balance: below, chunks may soon take the rest. */
-const AMPLE_BYTES = 128 * 2 ** 20;
-/** Milliseconds between two questions to a follower how much room it has. */
+/** Bytes free, beside the reserve, on a peer that is given a shard for balance: below, chunks may soon take the rest. */
+const AMPLE_BYTES = 64 * 2 ** 20;
+/** Milliseconds between two questions to a follower how much room it has; and to one that had little. */
 const ROOM_ASKED_MS = 10_000;
+const SHORT_ASKED_MS = 500;
 
 /** What {@link Leadership} works with. */
 export interface LeadershipOptions {
@@ -33,7 +34,7 @@ export class Leadership {
   #leaving: Promise<void> | undefined;
   /** When followers were asked for their room, and those that had little the last time that they said. */
   readonly #askedAtMs = new Map<PeerNumber, number>();
-  readonly #short = new Set<PeerNumber>();
+  readonly #short = new Map<PeerNumber, LeaderRoom>();
 
   constructor(options: LeadershipOptions) {
     this.#options = options;
@@ -85,21 +86,34 @@ export class Leadership {
   /** Asks the followers of what is led here for their room, those that were not asked lately. */
   async askFollowers(nowMs: number): Promise<void> {
     const followers = new Set(this.#led().flatMap((shard) => this.#others(shard)));
-    const due = [...followers].filter(
-      (peer) => nowMs - (this.#askedAtMs.get(peer) ?? Number.NEGATIVE_INFINITY) >= ROOM_ASKED_MS,
-    );
+    const due = [...followers].filter((peer) => {
+      const pauseMs = this.#short.has(peer) ? SHORT_ASKED_MS : ROOM_ASKED_MS;
+      return nowMs - (this.#askedAtMs.get(peer) ?? Number.NEGATIVE_INFINITY) >= pauseMs;
+    });
     for (const peer of due) this.#askedAtMs.set(peer, nowMs);
-    for (const [peer, room] of await this.#roomsOf(new Set(due))) {
-      if (room === undefined) continue;
-      if (room.freeBytes < BEHIND_ROOM_BYTES) this.#short.add(peer);
+    const asking = due.map(async (peer) => {
+      const room = await this.#options.roomAt(peer);
+      if (room === undefined) return;
+      if (room.freeBytes < BEHIND_ROOM_BYTES) this.#short.set(peer, room);
       else this.#short.delete(peer);
-    }
+    });
+    await Promise.all(asking);
   }
 
   /** Whether a shard that is led here commits nothing without a follower whose disk is getting full. */
   needsShortFollower(shard: ShardId): boolean {
+    return this.#needs(shard, (peer) => this.#short.has(peer));
+  }
+
+  /** The same for a follower whose disk is full: what is left there is for changes that make room. */
+  needsFullFollower(shard: ShardId): boolean {
+    return this.#needs(shard, (peer) => this.#short.get(peer)?.isFull === true);
+  }
+
+  #needs(shard: ShardId, lacksRoom: (peer: PeerNumber) => boolean): boolean {
+    if (this.#short.size === 0) return false;
     const others = this.#others(shard);
-    const roomy = others.filter((peer) => !this.#short.has(peer)).length;
+    const roomy = others.filter((peer) => !lacksRoom(peer)).length;
     const voters = this.#options.host.status(shard)?.membership.voters.length ?? 0;
     return roomy < others.length && 1 + roomy <= voters / 2;
   }

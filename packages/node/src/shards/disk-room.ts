@@ -1,14 +1,9 @@
 /** Holds writes of metadata back while the disk is full. */
-import { statfs } from 'node:fs/promises';
+import { diskReserve } from '@holdfast/durable';
 import { HoldfastError } from '@holdfast/protocol';
 import { pause } from '@holdfast/waiting';
 
-/**
- * Bytes free on the disk below which no state is written: LevelDB takes nothing more after a write
- * that had no room, and rewrites several tables at a time beside it. Proposals are refused before.
- */
-export const STATE_FLOOR_BYTES = 16 * 2 ** 20;
-/** Bytes free below which hosts send each change at once, so that a full disk refuses it before it is done. */
+/** Bytes free, beside the reserve, below which hosts send each change at once, so that a full disk refuses it before it is done. */
 export const BEHIND_ROOM_BYTES = 2 ** 30;
 /** Milliseconds between looks while there is no room. */
 const RETRY_MS = 500;
@@ -24,18 +19,14 @@ export class DiskRoom {
   }
 
   async isThere(): Promise<boolean> {
-    return (await this.#freeBytes()) >= STATE_FLOOR_BYTES;
+    const { freeBytes, forState } = await diskReserve(this.#path);
+    return freeBytes >= forState;
   }
 
   /** Whether changes may be made before they are sent here; not of a disk that does not say. */
   async isAmple(): Promise<boolean> {
-    const freeBytes = await this.#freeBytes().catch(() => 0);
-    return freeBytes >= BEHIND_ROOM_BYTES;
-  }
-
-  async #freeBytes(): Promise<number> {
-    const { bavail, bsize } = await statfs(this.#path);
-    return bavail * bsize;
+    const disk = await diskReserve(this.#path).catch(() => undefined);
+    return disk !== undefined && disk.freeBytes - disk.forChunks >= BEHIND_ROOM_BYTES;
   }
 
   /** Resolves when there is room. Throws ENOSPC when there is none and `close` was called. */

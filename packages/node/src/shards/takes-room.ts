@@ -10,9 +10,10 @@ const TAKES_ROOM: ReadonlySet<OperationName> = new Set<OperationName>([
   'set-xattr',
 ]);
 
-/** Whether an operation fills disks. On a full one it is refused early, so that files can still be removed. */
+/**
+ * Whether an operation fills disks. On a full one it is refused early, so that files can still be removed. Not so a batch:
+ * programs were told that it is done, and removals would wait behind it. Mounts stop making batches long before a disk is full.
+ */
 export function takesRoom(operation: Operation): boolean {
-  return operation.op === 'batch'
-    ? operation.steps.some((step) => takesRoom(step.operation))
-    : TAKES_ROOM.has(operation.op);
+  return TAKES_ROOM.has(operation.op);
 }
