@@ -26,8 +26,8 @@ services:
     cap_add: [SYS_ADMIN, LINUX_IMMUTABLE, SYS_PTRACE]
     devices: ["/dev/fuse:/dev/fuse"]
     security_opt: ["apparmor:unconfined"]
-    # All containers wait for this one. On a busy host it gets more of the processors than one of them, which has 1024.
-    cpu_shares: 10240
+    # All containers wait for this one. On a busy host it counts like about ten of them (25 with cgroup v1).
+    cpu_shares: 25600
     stop_grace_period: 90s
     # The mount notes each change here until it is sent. In the container's own file system that would go to the disk too.
     tmpfs: ["/run/holdfast/mounts:mode=0755"]

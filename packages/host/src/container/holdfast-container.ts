@@ -21,7 +21,7 @@ export const CONTAINER_HOST_CONFIG = {
   NetworkMode: 'host',
   PidMode: 'host',
   Init: true,
-  CpuShares: 10_240,
+  CpuShares: 25_600,
   RestartPolicy: { Name: 'unless-stopped' },
   CapAdd: ['SYS_ADMIN', 'LINUX_IMMUTABLE', 'SYS_PTRACE'],
   SecurityOpt: ['apparmor:unconfined'],
