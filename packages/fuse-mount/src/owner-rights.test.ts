@@ -5,7 +5,7 @@ import {
   type RequestContext,
 } from '@holdfast/protocol';
 import { expect, it, vi } from 'vitest';
-import type { Caller } from './device/caller.ts';
+import { CAPABILITY, type Caller } from './device/caller.ts';
 import { OwnerRights, TOLD_MAX } from './owner-rights.ts';
 import { PendingRequest } from './pending-request.ts';
 
@@ -20,7 +20,6 @@ function begin(caller: Partial<Caller> = {}) {
   const findCaller = vi.fn<() => Caller>(() => ({
     uid: 1000,
     groups: [],
-    capabilities: 0,
     isCapable: () => false,
     mayBeMapped: () => false,
     ...caller,
@@ -66,15 +65,19 @@ it('refuses the one who made a file, also after the kernel was told of its next 
   await expect(rights.change(request(), change)).rejects.toMatchObject({ code: 'EPERM' });
 });
 
-it('treats root without capabilities like any user', async () => {
-  const { rights, change } = begin({ uid: 0 });
+it.each<[string, Caller['isCapable']]>([
+  ['no capabilities', () => false],
+  ['those of its own user namespace', (_bits, owner) => owner === 0],
+  ['only that to change owners', (bits) => (bits & CAPABILITY.chown) !== 0],
+])('lets root change no foreign mode with %s', async (_name, isCapable) => {
+  const { rights, change } = begin({ uid: 0, isCapable });
   await expect(rights.change(request(), change)).rejects.toMatchObject({ code: 'EPERM' });
 });
 
 it("takes the kernel's word for the times of a directory whose owner it was told", async () => {
   const { rights, change } = begin();
   rights.told(ownedBy(2000));
-  expect(await rights.change(request(), change, { isOfTimes: true })).toBe(2);
+  expect(await rights.change(request(), change, 'times')).toBe(2);
 });
 
 it('names the caller where a directory is sticky, or forgotten', async () => {

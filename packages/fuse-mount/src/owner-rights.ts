@@ -9,8 +9,14 @@ import {
 import { CAPABILITY, callerOf } from './device/caller.ts';
 import type { PendingRequest } from './pending-request.ts';
 
-/** Inodes that are remembered; twice as many at most. For others the caller is looked up, which takes some 30 us. */
+/** Inodes that are remembered; twice as many at most. For others the caller is looked up, which takes 30 to 70 us. */
 export const TOLD_MAX = 16_384;
+
+/** The highest user id. In practice only a user namespace with all users has it. */
+const LAST_USER = 2 ** 32 - 2;
+
+/** What a change is about; `mode` includes ACLs. */
+export type OwnersChange = 'mode' | 'owner' | 'times';
 
 /** What the kernel has been told of an inode. */
 interface Told {
@@ -54,12 +60,13 @@ export class OwnerRights {
   }
 
   /** Runs a change of the request's inode that only its owner may make. Throws EPERM. */
-  change<T>(request: PendingRequest, change: Change<T>, { isOfTimes = false } = {}): Promise<T> {
+  change<T>(request: PendingRequest, change: Change<T>, of: OwnersChange = 'mode'): Promise<T> {
     const told = this.#find(request.node);
     // overlayfs sets the times of directories with root's rights in calls of any user. Times give nobody more rights.
-    const owner = told?.isComplete === true || isOfTimes ? told?.uid : undefined;
-    request.asOwner = owner ?? this.#userOf(request);
-    return this.#confirmed(request, change);
+    const owner = told?.isComplete === true || of === 'times' ? told?.uid : undefined;
+    const capability = of === 'owner' ? CAPABILITY.chown : CAPABILITY.fowner;
+    request.asOwner = owner ?? this.#userOf(request, capability);
+    return this.#confirmed(request, change, capability);
   }
 
   /** Runs a change that removes or replaces names in these directories. Throws EPERM. */
@@ -69,11 +76,11 @@ export class OwnerRights {
     change: Change<T>,
   ): Promise<T> {
     if (directories.some((node) => this.#find(node)?.isSticky !== false))
-      request.asOwner = this.#userOf(request);
-    return this.#confirmed(request, change);
+      request.asOwner = this.#userOf(request, CAPABILITY.fowner);
+    return this.#confirmed(request, change, CAPABILITY.fowner);
   }
 
-  async #confirmed<T>(request: PendingRequest, change: Change<T>): Promise<T> {
+  async #confirmed<T>(request: PendingRequest, change: Change<T>, capability: number): Promise<T> {
     try {
       return await change(request);
     } catch (error) {
@@ -82,17 +89,16 @@ export class OwnerRights {
       if (typeof owner !== 'number') throw error;
       const caller = this.#callerOf(request.pid);
       const isExempt =
-        caller?.isCapable(CAPABILITY.fowner | CAPABILITY.chown, owner) === true ||
-        caller?.mayBeMapped() === true;
+        caller?.isCapable(capability, owner) === true || caller?.mayBeMapped() === true;
       request.asOwner = isExempt ? undefined : caller?.uid;
       return change(request.secondStep());
     }
   }
 
   /** Undefined for root with its usual rights, and for whoever is not visible: then the kernel's word counts. */
-  #userOf({ pid }: PendingRequest): number | undefined {
+  #userOf({ pid }: PendingRequest, capability: number): number | undefined {
     const caller = this.#callerOf(pid);
-    const isRoot = caller?.uid === 0 && (caller.capabilities & CAPABILITY.fowner) !== 0;
+    const isRoot = caller?.uid === 0 && caller.isCapable(capability, LAST_USER);
     return isRoot ? undefined : caller?.uid;
   }
 

@@ -21,8 +21,6 @@ export interface Caller {
   readonly uid: number;
   /** Its supplementary groups. */
   readonly groups: readonly number[];
-  /** Its effective {@link CAPABILITY} bits, in its own user namespace. */
-  readonly capabilities: number;
   /** Whether it has one of some {@link CAPABILITY} bits, in a user namespace that has the owner of a file. */
   readonly isCapable: (capabilities: number, owner: number) => boolean;
   /** Whether it sees a FUSE mount with mapped ids: there its user stands for another one. */
@@ -41,7 +39,6 @@ export function callerOf(pid: number): Caller | undefined {
   return {
     uid,
     groups: numbersIn(field('Groups')),
-    capabilities: effective,
     isCapable: (capabilities, owner) => (effective & capabilities) !== 0 && knowsUser(pid, owner),
     mayBeMapped: () => hasMappedMount(mountsAround(pid), read('self', 'mountinfo')),
   };

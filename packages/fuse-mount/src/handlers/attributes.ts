@@ -1,6 +1,7 @@
 /** Operations on attributes. */
 import type { AttributeChange, RequestContext } from '@holdfast/protocol';
 import type { SetAttributesRequest } from '../kernel/requests.ts';
+import type { OwnersChange } from '../owner-rights.ts';
 import type { PendingRequest } from '../pending-request.ts';
 import { WHOLE_FILE } from '../write-order.ts';
 import { attributesReply, type HandlerTable, type MountState } from './handler.ts';
@@ -23,9 +24,8 @@ export const ATTRIBUTE_HANDLERS: HandlerTable<'getattr' | 'setattr'> = {
       return attributesReply(await state.fileSystem.getAttributes(request.node, request), state);
     const set = (context: RequestContext) =>
       state.fileSystem.setAttributes(request.node, change, context);
-    const isOfTimes = (change.mode ?? change.uid ?? change.gid) === undefined;
     const answer = await (isForOwners(change)
-      ? state.ownerRights.change(request, set, { isOfTimes })
+      ? state.ownerRights.change(request, set, kindOf(change))
       : set(request));
     state.ownerRights.settled(answer, request);
     return attributesReply(answer, state);
@@ -49,6 +49,11 @@ async function storedBefore(
 function isForOwners({ mode, uid, gid, size, atime, mtime }: AttributeChange): boolean {
   if (size !== undefined) return false;
   return [mode, uid, gid, atime, mtime].some((value) => value !== undefined && value !== 'now');
+}
+
+function kindOf({ mode, uid, gid }: AttributeChange): OwnersChange {
+  if (uid !== undefined || gid !== undefined) return 'owner';
+  return mode === undefined ? 'times' : 'mode';
 }
 
 function changeOf({
