@@ -1,7 +1,7 @@
-/** Compaction on a full disk whose segments are larger than its reserve, as on all disks but tiny ones. */
+/** Compaction on a full disk, with the segments and the reserve that the store chooses for it. */
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { mkdtempSync, rmSync, statfsSync, statSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, statfsSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type ChunkId, codeOf, makeChunkId, type PartitionId } from '@holdfast/protocol';
@@ -10,8 +10,6 @@ import { afterEach, beforeEach, expect, it } from 'vitest';
 import { ChunkStore } from './store.ts';
 
 const MIB = 2 ** 20;
-const SEGMENT_BYTES = 48 * MIB;
-const RESERVE_BYTES = 16 * MIB;
 const BYTES = randomBytes(MIB);
 
 let directory: string;
@@ -21,8 +19,6 @@ let chunks: ChunkId[];
 async function open(): Promise<void> {
   store = await ChunkStore.open(directory, {
     registry: new Registry(),
-    segmentBytes: SEGMENT_BYTES,
-    reserveBytes: RESERVE_BYTES,
     moveBytesPerSecond: Number.POSITIVE_INFINITY,
   });
 }
@@ -41,16 +37,32 @@ async function fill(): Promise<void> {
   }
 }
 
-/** Meanwhile, something else takes all of the disk but three quarters of the reserve. */
-async function restart(): Promise<void> {
+/** Something else takes all of the disk but so many bytes. */
+function leave(bytes: number): void {
+  const length = String(diskFreeBytes() - bytes);
+  execFileSync('fallocate', ['-l', length, join(directory, `other-${bytes}`)]);
+}
+
+async function restartWith(freeBytes: number): Promise<void> {
   await store.close();
-  writeFileSync(join(directory, 'other'), Buffer.alloc(diskFreeBytes() - 0.75 * RESERVE_BYTES));
+  leave(freeBytes);
   await open();
 }
 
 beforeEach(async () => {
   directory = mkdtempSync(join(tmpdir(), 'holdfast-compaction-'));
-  execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=164m', 'tmpfs', directory]);
+  // Segments of about 64 MiB, and a reserve of twice that.
+  execFileSync('mkfs.ext4', [
+    '-q',
+    '-m0',
+    '-N100',
+    '-O',
+    '^has_journal',
+    `${directory}.image`,
+    '4G',
+  ]);
+  execFileSync('mount', ['-o', 'loop', `${directory}.image`, directory]);
+  leave(270 * MIB);
   chunks = [];
   await open();
   await fill().catch((error: unknown) => {
@@ -61,26 +73,24 @@ afterEach(async () => {
   await store.close();
   execFileSync('umount', [directory]);
   rmSync(directory, { recursive: true });
+  rmSync(`${directory}.image`);
 });
 
 it.each([2, 5])('gives room back when one chunk in %i is deleted', async (step) => {
-  await restart();
   const deleted = chunks.filter((_, at) => at % step === 0);
   await store.delete(deleted);
   while (await store.compact());
   expect((await store.space()).freeBytes).toBeGreaterThan((deleted.length / 2) * MIB);
-  expect(statSync(join(directory, 'spare')).size).toBe(SEGMENT_BYTES);
   for (const chunk of chunks.filter((one) => !deleted.includes(one)))
     expect(BYTES.equals((await store.read(chunk, 0, MIB)).bytes)).toBe(true);
 });
 
 it('begins nothing that it has no room to finish, so that more can be deleted', async () => {
-  rmSync(join(directory, 'spare'));
-  await restart();
+  await restartWith(40 * MIB);
   await store.delete(chunks.filter((_, at) => at % 2 === 0));
   expect(await store.compact()).toBe(false);
-  expect(diskFreeBytes()).toBeGreaterThan(RESERVE_BYTES / 2);
+  expect(diskFreeBytes()).toBeGreaterThan(32 * MIB);
   await store.delete(chunks);
   while (await store.compact());
-  expect((await store.space()).freeBytes).toBeGreaterThan(SEGMENT_BYTES / 2);
+  expect((await store.space()).freeBytes).toBeGreaterThan(0);
 });

@@ -18,7 +18,7 @@ export interface CompactionParts {
   readonly space: SegmentSpace;
   readonly writer: SegmentWriter;
   readonly retention: Retention;
-  readonly room: Pick<Room, 'unpromised' | 'movableBytes' | 'prepareMove' | 'refillSpare'>;
+  readonly room: Pick<Room, 'unpromised' | 'movableBytes' | 'checkMove' | 'freed'>;
   /**
    * Asked before the bytes of freed chunks go for good; those that are needed after all are brought back
    * when it resolves. Rejects when that cannot be known now.
@@ -107,7 +107,6 @@ export class Compaction {
 
   async #compact(): Promise<boolean> {
     const { files, index, space, room } = this.#parts;
-    await room.refillSpare();
     const segment = await this.#next();
     if (segment === undefined) return false;
     const { records } = await files.use(segment, (file) => scanSegment(file, 0, () => {}));
@@ -128,7 +127,7 @@ export class Compaction {
     space.forget(segment);
     this.#kept.delete(segment);
     this.#unsure.delete(segment);
-    await room.refillSpare(); // at once, before writers take the room
+    room.freed();
     await this.#settleVictims(segment);
     await index.forgetSegment(segment);
     return true;
@@ -171,7 +170,7 @@ export class Compaction {
 
   async #move(segment: number, records: readonly FoundRecord[]): Promise<void> {
     const { files, index, writer, room } = this.#parts;
-    await room.prepareMove(records.reduce((sum, { head }) => sum + recordBytes(head.length), 0));
+    await room.checkMove(records.reduce((sum, { head }) => sum + recordBytes(head.length), 0));
     await Promise.all(
       records.map(async ({ head, offset }) => {
         const bytes = Buffer.allocUnsafe(head.length);

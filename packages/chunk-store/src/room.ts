@@ -8,7 +8,6 @@ import { PromisedRoom, type PromiseLimits, type RoomClaim } from './promised-roo
 import type { SegmentFiles } from './segment-files.ts';
 import type { SegmentSpace } from './segment-space.ts';
 import type { SegmentWriter } from './segment-writer.ts';
-import { SpareFile } from './spare-file.ts';
 
 /** Bytes of a chunk store: all that it may use, what is free of them, what records take. */
 export interface StoreSpace {
@@ -44,7 +43,6 @@ interface RoomParts {
 interface Bounds {
   readonly capacityBytes: number;
   readonly reserveBytes: number;
-  readonly segmentBytes: number;
   readonly promises?: Partial<PromiseLimits> | undefined;
 }
 
@@ -57,7 +55,6 @@ export class Room {
   readonly #parts: RoomParts;
   readonly #bounds: Bounds;
   readonly #promised: PromisedRoom;
-  readonly #spare: SpareFile;
   #look: Look | undefined;
   /** The last look is not good enough for a refusal. */
   #isDoubted = false;
@@ -67,9 +64,6 @@ export class Room {
     this.#directory = directory;
     this.#parts = parts;
     this.#bounds = bounds;
-    // The smallest segments fit into what compaction may borrow of the reserve.
-    const isSmall = bounds.segmentBytes <= CHUNK_STORE_LIMITS.segmentBytesMin;
-    this.#spare = new SpareFile(directory, isSmall ? 0 : bounds.segmentBytes);
     this.#promised = new PromisedRoom(
       () => performance.now(),
       bounds.promises,
@@ -97,6 +91,11 @@ export class Room {
     );
   }
 
+  /** A segment was deleted: there is more room than the last look says. */
+  freed(): void {
+    this.#isDoubted = true;
+  }
+
   /** Has the next start set nothing aside for those whose share has lapsed. Never rejects. */
   async forgetLapsed(): Promise<void> {
     await this.#parts.holders.keep(this.#promised.holders);
@@ -114,17 +113,16 @@ export class Room {
   /** Below 0 when some of the reserve is taken. */
   #freeBy(look: Look): number {
     const { writer, space } = this.#parts;
-    const { capacityBytes } = this.#bounds;
-    const onDisk = this.#onDiskBy(look);
+    const { capacityBytes, reserveBytes } = this.#bounds;
+    const onDisk = this.#onDiskBy(look) - reserveBytes;
     if (capacityBytes === 0) return onDisk;
     return Math.min(onDisk, capacityBytes - space.totalBytes - writer.pendingBytes);
   }
 
-  /** The same, whatever the capacity. */
+  /** Free on the disk, the reserve included. */
   #onDiskBy(look: Look): number {
-    const { writer } = this.#parts;
-    const written = writer.appendedBytes - look.appendedBytes + writer.pendingBytes;
-    return look.freeBytes - written - this.#bounds.reserveBytes;
+    const { appendedBytes, pendingBytes } = this.#parts.writer;
+    return look.freeBytes - (appendedBytes - look.appendedBytes + pendingBytes);
   }
 
   /** What is free for chunks. Where the shares lack room, as when compaction has borrowed it, half of the reserve stands in. */
@@ -164,37 +162,21 @@ export class Room {
     if (!this.#promised.take(this.#writableBy(this.#look), bytes, claim)) throw this.#noRoom();
   }
 
-  /** Bytes that the disk lets compaction copy before it deletes a segment: the spare file and half of the reserve count as free. */
+  /** Bytes that compaction may copy before it deletes a segment. It may use the reserve, but for what removals need. */
   async movableBytes(): Promise<number> {
-    const free = this.#onDiskBy(await this.#recentLook()) + this.#bounds.reserveBytes / 2;
-    return this.#spare.bytes + Math.max(0, free);
+    return Math.max(0, this.#onDiskBy(await this.#recentLook()) - 2 * this.#floorBytes);
   }
 
   /**
-   * Makes room for compaction to copy so many bytes, or throws ENOSPC. Compaction gives room back, so it may borrow
-   * from the reserve or the shares: at most half as many bytes as the reserve has.
+   * Throws ENOSPC when compaction must not copy so many bytes now. Compaction gives room back, so it may borrow
+   * from the shares: at most half as many bytes as the reserve has.
    */
-  async prepareMove(bytes: number): Promise<void> {
-    if (bytes === 0) return;
+  async checkMove(bytes: number): Promise<void> {
     if (bytes > (await this.movableBytes())) throw this.#noRoom();
     const promised = this.#promised.bytes;
-    const look = await this.#recentLook();
-    const lacking = promised + bytes - this.#onDiskBy(look);
-    const lent = Math.max(0, Math.min(lacking, bytes, this.#spare.bytes));
-    const free = this.#freeBy(look) + lent + this.#bounds.reserveBytes / 2;
-    if (promised > 0 && lent < bytes && free < promised + bytes) throw this.#noRoom();
-    if (lent === 0) return;
-    await this.#spare.lend(lent);
-    await this.#newLook();
-  }
-
-  /** Has the spare file take back what it has lent, as far as that is free. Not while compaction copies. */
-  async refillSpare(): Promise<void> {
-    if (this.#spare.isWhole) return;
-    const look = await this.#newLook();
-    const unused = look.diskFreeBytes - this.#bounds.reserveBytes;
-    await this.#spare.refill(Math.min(unused, this.#onDiskBy(look) - this.#promised.bytes));
-    await this.#newLook();
+    if (promised === 0 || bytes === 0) return;
+    const free = this.#freeBy(await this.#recentLook());
+    if (free + this.#bounds.reserveBytes / 2 < promised + bytes) throw this.#noRoom();
   }
 
   #noRoom(): HoldfastError {
@@ -209,19 +191,16 @@ export class Room {
    * even what gives space back: the index has to grow by it.
    */
   async checkFloor(): Promise<void> {
-    const { floorFraction, floorBytesMax } = CHUNK_STORE_LIMITS;
-    const floor = Math.min(floorBytesMax, this.#bounds.reserveBytes * floorFraction);
+    const floor = this.#floorBytes;
     if ((await this.#recentLook()).diskFreeBytes >= floor) return;
     this.#isDoubted = true;
     if ((await this.#recentLook()).diskFreeBytes >= floor) return;
     throw new HoldfastError('ENOSPC', `the disk of ${this.#directory} is full; free some of it`);
   }
 
-  /** A look that begins after this call. */
-  async #newLook(): Promise<Look> {
-    await this.#looking;
-    this.#isDoubted = true;
-    return this.#recentLook();
+  get #floorBytes(): number {
+    const { floorFraction, floorBytesMax } = CHUNK_STORE_LIMITS;
+    return Math.min(floorBytesMax, this.#bounds.reserveBytes * floorFraction);
   }
 
   async #recentLook(): Promise<Look> {

@@ -216,10 +216,7 @@ export class ChunkStore {
     try {
       await parts.index.verify();
       const end = await recover({ ...parts, segmentBytes, onDamage });
-      const store = new ChunkStore({ directory, options, ...parts, ...end });
-      const during = 'setting room aside for compaction';
-      await store.#room.refillSpare().catch((error: unknown) => onDamage({ error, during }));
-      return store;
+      return new ChunkStore({ directory, options, ...parts, ...end });
     } catch (error) {
       await parts.files.close();
       await parts.index.close();

@@ -16,8 +16,6 @@ const GROWTH = 4;
 /** On a disk without room for many segments each is only as large as the largest entries need. */
 const SMALL_SEGMENT_BYTES = 16 * 1024 * 1024;
 const SEGMENTS_MIN = 16;
-/** Times the reserve: with less that is free, changes that need room are refused, and those pass that make some. */
-const SCARCE_RESERVES = 1.75;
 
 /** Options of {@link SegmentSet}. */
 export interface SegmentSetOptions {
@@ -26,6 +24,8 @@ export interface SegmentSetOptions {
   readonly segmentBytes: number;
   /** Bytes of the disk that stay free: the state on the same disk must be written to shrink, too. */
   readonly reserveBytes: number;
+  /** See WalOptions.scarceBytes. */
+  readonly scarceBytes: number;
   /** Milliseconds between attempts while the disk is full. */
   readonly retryMs: number;
   /** An error that is not lack of space, from work in the background. */
@@ -88,7 +88,7 @@ export class SegmentSet {
   async freeBytes(): Promise<number> {
     const free = await this.#options.disk.freeBytes();
     this.#isLow = free < this.#options.reserveBytes;
-    this.#isScarce = free < SCARCE_RESERVES * this.#options.reserveBytes;
+    this.#isScarce = free < this.#options.scarceBytes;
     return free;
   }
 

@@ -39,6 +39,8 @@ export interface WalOptions {
   readonly batchBytesMax?: number;
   /** Bytes of the disk that stay free; with less, proposals should be refused. 32 MiB. */
   readonly reserveBytes?: number;
+  /** Bytes free with less of which proposals that take room should be refused. 56 MiB. */
+  readonly scarceBytes?: number;
   /** Milliseconds between attempts while the disk is full. 1000. */
   readonly retryMs?: number;
   /**
@@ -96,6 +98,7 @@ export class Wal {
       cacheBytesMax: 64 * 1024 * 1024,
       batchBytesMax: 4 * 1024 * 1024,
       reserveBytes: 32 * 1024 * 1024,
+      scarceBytes: 56 * 1024 * 1024,
       retryMs: 1000,
       onPinned: () => {},
       onFlush: () => {},
@@ -126,12 +129,12 @@ export class Wal {
   }
 
   async #recover(): Promise<void> {
-    const { disk, segmentBytes, reserveBytes, retryMs, cacheBytesMax } = this.#options;
+    const { disk, segmentBytes, reserveBytes, scarceBytes, retryMs, cacheBytesMax } = this.#options;
     const readBack = (place: RecordPlace, bytes: number) => this.#readBack(place, bytes);
     const recovered: Recovered = await recover(disk, readBack, cacheBytesMax);
     const onError = (error: unknown) => this.#fail(error);
     this.#segments = new SegmentSet(
-      { disk, segmentBytes, reserveBytes, retryMs, onError },
+      { disk, segmentBytes, reserveBytes, scarceBytes, retryMs, onError },
       recovered.segments,
       recovered.end,
     );

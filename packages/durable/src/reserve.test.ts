@@ -6,9 +6,9 @@ import { expect, it, onTestFinished } from 'vitest';
 import { diskReserve } from './reserve.ts';
 
 it.each([
-  ['256m', [64, 32, 16]],
-  ['8g', [256, 128, 64]],
-  ['4000g', [512, 256, 128]],
+  ['256m', [64, 56]],
+  ['8g', [256, 224]],
+  ['4000g', [512, 448]],
 ])('keeps free, of a disk of %s, %j MiB', async (size, expected) => {
   const directory = mkdtempSync(join(tmpdir(), 'holdfast-reserve-'));
   execFileSync('mount', ['-t', 'tmpfs', '-o', `size=${size}`, 'tmpfs', directory]);
@@ -16,6 +16,6 @@ it.each([
     execFileSync('umount', [directory]);
     rmdirSync(directory);
   });
-  const { forChunks, forChanges, forState } = await diskReserve(directory);
-  expect([forChunks, forChanges, forState].map((bytes) => bytes / 2 ** 20)).toEqual(expected);
+  const { forChunks, forMetadata } = await diskReserve(directory);
+  expect([forChunks, forMetadata].map((bytes) => bytes / 2 ** 20)).toEqual(expected);
 });

@@ -304,7 +304,7 @@ async function openConsensus(
   const onPinned = (group: number): void => holder.host?.compactNow(group as ShardId);
   const wal = await openLog({
     directory: walDirectory,
-    reserveBytes: (await diskReserve(walDirectory)).forChanges,
+    scarceBytes: (await diskReserve(walDirectory)).forMetadata,
     isOnlyCopy: () => isAlone(map.current, identity.number),
     onMended: (files) => log.warn({ event: 'log.mended', files }),
     onFatal,

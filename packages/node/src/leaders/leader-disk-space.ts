@@ -18,7 +18,7 @@ export async function leaderRoom(
   const logBytes = await wal.freeBytes();
   const state = await diskReserve(statePath);
   return {
-    isFull: wal.isScarce || state.freeBytes < state.forChanges,
+    isFull: wal.isScarce || state.freeBytes < state.forMetadata,
     freeBytes: Math.max(0, Math.min(logBytes, state.freeBytes) - state.forChunks),
   };
 }

@@ -3,6 +3,11 @@ import { diskReserve } from '@holdfast/durable';
 import { HoldfastError } from '@holdfast/protocol';
 import { pause } from '@holdfast/waiting';
 
+/**
+ * Bytes free on the disk below which no state is written: LevelDB takes nothing more after a write
+ * that had no room, and rewrites several tables at a time beside it. Proposals are refused before.
+ */
+const STATE_FLOOR_BYTES = 16 * 2 ** 20;
 /** Bytes free, beside the reserve, below which hosts send each change at once, so that a full disk refuses it before it is done. */
 export const BEHIND_ROOM_BYTES = 2 ** 30;
 /** Milliseconds between looks while there is no room. */
@@ -19,8 +24,7 @@ export class DiskRoom {
   }
 
   async isThere(): Promise<boolean> {
-    const { freeBytes, forState } = await diskReserve(this.#path);
-    return freeBytes >= forState;
+    return (await diskReserve(this.#path)).freeBytes >= STATE_FLOOR_BYTES;
   }
 
   /** Whether changes may be made before they are sent here; not of a disk that does not say. */
