@@ -162,9 +162,10 @@ export class Room {
     if (!this.#promised.take(this.#writableBy(this.#look), bytes, claim)) throw this.#noRoom();
   }
 
-  /** Bytes that compaction may copy before it deletes a segment. It may use the reserve, but for what removals need. */
+  /** Bytes that compaction may copy before it deletes a segment. It may use the reserve, except for the part that removals need. */
   async movableBytes(): Promise<number> {
-    return Math.max(0, this.#onDiskBy(await this.#recentLook()) - 2 * this.#floorBytes);
+    const bytes = this.#onDiskBy(await this.#recentLook()) - 2 * this.#floorBytes;
+    return Math.max(CHUNK_STORE_LIMITS.movableBytesMin, bytes);
   }
 
   /**

@@ -22,7 +22,7 @@ export type OwnersChange = 'mode' | 'owner' | 'times';
 interface Told {
   /** Undefined: it has heard of several, and may have judged by any of them. */
   readonly uid: number | undefined;
-  /** Whether all that it may go by is known. Otherwise it may have an older owner, from before this entry or this daemon. */
+  /** False: the kernel may still go by an owner that it heard of before this entry was made. */
   readonly isComplete: boolean;
   readonly isSticky: boolean;
 }

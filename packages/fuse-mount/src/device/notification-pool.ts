@@ -1,7 +1,7 @@
 /** Limits how many notifications wait in the kernel, each on a thread of the pool. */
 import { isAboutName } from '../kernel/notify.ts';
 
-/** Notifications about names, or of one recall, under way in the pool: each holds one of its threads and may wait for requests we answer. */
+/** How many notifications about names may be under way, and how many a recall begins with. Each holds a thread of the pool. */
 export const NOTIFICATIONS_MAX = 2;
 
 /** Threads of libuv's pool; `bin/holdfast` asks for 16. */
