@@ -30,7 +30,7 @@ export class Ledger {
 
   /** Called with one batch (not empty) after the other, in the order in which they were written. */
   async enter(batch: readonly Appended[]): Promise<void> {
-    const { index, digests } = this.#parts;
+    const { index, digests, damaged } = this.#parts;
     const changes = new Map<ChunkId, IndexChange>();
     const here = new Set<ChunkId>();
     await index.enter(() => {
@@ -46,6 +46,9 @@ export class Ledger {
       }
       return { changes: [...changes.values()], ...endOf(batch) };
     });
+    // Not earlier: until now readers found the old record, and would report its damage again.
+    for (const { append } of batch)
+      if (append.movedFrom === undefined) damaged.delete(append.head.chunk);
     // Behind the index: who sees a digest must find all of it in the listing.
     for (const { chunk, place } of changes.values()) {
       if (place !== undefined && !here.has(chunk)) digests.added(chunk);
@@ -68,9 +71,8 @@ export class Ledger {
   }
 
   #arrive({ append, segment, offset }: Appended, before: Known): IndexChange {
-    const { space, damaged } = this.#parts;
+    const { space } = this.#parts;
     const { kind, chunk, length, blocks, freedAt } = append.head;
-    if (append.movedFrom === undefined) damaged.delete(chunk);
     // One that was moved keeps the number that it got meanwhile.
     const { copies } = (append.movedFrom === undefined ? undefined : before.place) ?? append.head;
     if (kind === 'chunk') {
