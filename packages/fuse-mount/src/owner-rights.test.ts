@@ -1,4 +1,5 @@
 import {
+  type AttributeChange,
   HoldfastError,
   type NodeAnswer,
   type NodeReference,
@@ -11,21 +12,26 @@ import { PendingRequest } from './pending-request.ts';
 
 const NODE = { volume: 1, ino: 5 } as NodeReference;
 const ownedBy = (uid: number, mode = 0o777, node = NODE) =>
-  ({ node, attributes: { uid, mode, kind: 'directory' } }) as NodeAnswer;
+  ({ node, attributes: { uid, gid: 10, mode, kind: 'directory' } }) as NodeAnswer;
 const request = () =>
   new PendingRequest({ node: NODE, pid: 7, requestId: 2 } as never, 'setattr', 0);
 
-/** The caller is user 1000, and in the cluster the file is that of user 2000. */
+/** The caller is user 1000 of group 10, and in the cluster the file is that of user 2000 and group 20. */
 function begin(caller: Partial<Caller> = {}) {
   const findCaller = vi.fn<() => Caller>(() => ({
     uid: 1000,
+    gid: 10,
     groups: [],
     isCapable: () => false,
     mayBeMapped: () => false,
     ...caller,
   }));
-  const change = async ({ asOwner = 2000, requestId }: RequestContext): Promise<number> => {
-    if (asOwner !== 2000) throw new HoldfastError('EPERM', undefined, { detail: { owner: 2000 } });
+  const change = async (
+    { asOwner = 2000, requestId }: RequestContext,
+    ifGroup = 20,
+  ): Promise<number> => {
+    if (asOwner !== 2000 || ifGroup !== 20)
+      throw new HoldfastError('EPERM', undefined, { detail: { owner: 2000, group: 20 } });
     return requestId;
   };
   return { findCaller, change, rights: new OwnerRights(findCaller) };
@@ -77,8 +83,32 @@ it.each<[string, Caller['isCapable']]>([
 it("takes the kernel's word for the times of a directory whose owner it was told", async () => {
   const { rights, change } = begin();
   rights.told(ownedBy(2000));
-  expect(await rights.change(request(), change, 'times')).toBe(2);
+  expect(await rights.change(request(), change, { mtime: 1n })).toBe(2);
 });
+
+it.each<[AttributeChange, Partial<Caller>, string]>([
+  [{ mode: 0o2755 }, {}, 'rejected'],
+  [{ mode: 0o2755 }, { groups: [20] }, 'fulfilled'],
+  [{ mode: 0o2755 }, { isCapable: (bits) => bits === CAPABILITY.fsetid }, 'fulfilled'],
+  [
+    { mode: 0o2755 },
+    { isCapable: (_, owner, group) => owner === 2000 && group !== 20 },
+    'rejected',
+  ],
+  [{ mode: 0o755 }, {}, 'fulfilled'],
+  [{ gid: 10 }, {}, 'fulfilled'],
+  [{ gid: 10 }, { gid: 11 }, 'rejected'],
+  [{ gid: 20 }, {}, 'fulfilled'],
+])(
+  'judges %o by the group that the file has now, for an owner with %o',
+  async (of, caller, status) => {
+    const { rights, change } = begin({ uid: 2000, ...caller });
+    const untold = rights.change(request(), change, of);
+    rights.settled(ownedBy(2000), request());
+    const told = rights.change(request(), change, of);
+    expect(await Promise.allSettled([untold, told])).toMatchObject([{ status }, { status }]);
+  },
+);
 
 it('names the caller where a directory is sticky, or forgotten', async () => {
   const { rights, change } = begin();

@@ -1,5 +1,11 @@
 /** Reads and writes inodes. */
-import { type Attributes, HoldfastError, type InodeNumber, LIMITS } from '@holdfast/protocol';
+import {
+  type Attributes,
+  HoldfastError,
+  type InodeNumber,
+  LIMITS,
+  SET_GROUP_ID,
+} from '@holdfast/protocol';
 import { type Context, changeVolume, volumeOf } from './context.ts';
 import { takeOwnNumber } from './held/own-hold.ts';
 import { putHead } from './history.ts';
@@ -123,7 +129,6 @@ export function attributesOf({ ino, record }: Inode): Attributes {
 }
 
 const SET_USER_ID = 0o4000;
-const SET_GROUP_ID = 0o2000;
 const GROUP_EXECUTE = 0o010;
 
 /**

@@ -300,6 +300,7 @@ const OPERATIONS: {
     mode: optional(whole(MODE_MAX)),
     uid: optional(uint32),
     gid: optional(uint32),
+    ifGroup: optional(uint32),
     size: optional(offset),
     atime: optional(timeOrNow),
     mtime: optional(timeOrNow),

@@ -66,6 +66,8 @@ export interface AttributeChange {
   readonly mode?: number;
   readonly uid?: number;
   readonly gid?: number;
+  /** See OwnerOperation. */
+  readonly ifGroup?: number;
   readonly size?: number;
   readonly atime?: TimeStamp;
   readonly mtime?: TimeStamp;

@@ -4,6 +4,9 @@ import type { InodeNumber } from './ids.ts';
 /** Bit of a directory's mode: only its owner, and that of an entry, may remove the entry (inode(7)). */
 export const STICKY = 0o1000;
 
+/** The set-group-id bit of a mode. */
+export const SET_GROUP_ID = 0o2000;
+
 /** A time stamp given by the caller, or the command's own time. */
 export type TimeStamp = bigint | 'now';
 
@@ -16,7 +19,7 @@ export type RenameFlag = 'replace' | 'noreplace' | 'exchange' | 'whiteout';
 /** Removals of names, and changes of attributes. */
 export type OwnerOperation = Change & {
   /**
-   * A user id. EPERM, with the `owner` in its detail, unless this user owns the inode. For removals, that holds only in
+   * A user id. EPERM, with the `owner` and the `group` in its detail, unless this user owns the inode. For removals, that holds only in
    * {@link STICKY} directories of other users.
    */
   readonly asOwner?: number;
@@ -44,6 +47,8 @@ type Change =
       readonly mode?: number;
       readonly uid?: number;
       readonly gid?: number;
+      /** EPERM, as for `asOwner`, unless the inode has this group before the change. */
+      readonly ifGroup?: number;
       /** Truncates or extends. */
       readonly size?: number;
       readonly atime?: TimeStamp;

@@ -13,13 +13,14 @@ it('is not deceived by the name that a thread gives itself', async () => {
   expect(callerOf(child.pid as number)?.uid).toBe(process.getuid?.());
 });
 
-it('counts the capabilities of a user namespace only for its own users', async () => {
+it('counts the capabilities of a user namespace only for its own users and groups', async () => {
   const child = spawn('unshare', ['--map-root-user', 'sh', '-c', 'echo; read _']);
   onTestFinished(() => void child.kill());
   await once(child.stdout, 'data');
   const caller = callerOf(child.pid as number);
   const owners = [process.getuid?.() ?? 0, 4711];
   expect(owners.map((owner) => caller?.isCapable(CAPABILITY.fowner, owner))).toEqual([true, false]);
+  expect(caller?.isCapable(CAPABILITY.fsetid, process.getuid?.() ?? 0, 4711)).toBe(false);
 });
 
 it('knows nothing of a thread in another pid namespace', () => {

@@ -12,17 +12,19 @@ export const CAPABILITY = {
   chown: 1 << 0,
   dacOverride: 1 << 1,
   fowner: 1 << 3,
+  fsetid: 1 << 4,
   sysAdmin: 1 << 21,
 } as const;
 
 /** The credentials of a thread. */
 export interface Caller {
-  /** Its user for file systems. */
+  /** Its user and its group for file systems. */
   readonly uid: number;
+  readonly gid: number;
   /** Its supplementary groups. */
   readonly groups: readonly number[];
-  /** Whether it has one of some {@link CAPABILITY} bits, in a user namespace that has the owner of a file. */
-  readonly isCapable: (capabilities: number, owner: number) => boolean;
+  /** Whether it has one of some {@link CAPABILITY} bits, in a user namespace that has the owner and the group of a file. */
+  readonly isCapable: (capabilities: number, owner: number, group?: number) => boolean;
   /** Whether it sees a FUSE mount with mapped ids: there its user stands for another one. */
   readonly mayBeMapped: () => boolean;
 }
@@ -34,12 +36,17 @@ export function callerOf(pid: number): Caller | undefined {
   const field = (name: string): string => lines.find((line) => line.startsWith(`${name}:`)) ?? '';
   // The last of the four is the one for file systems.
   const uid = numbersIn(field('Uid')).at(-1);
-  if (uid === undefined) return undefined;
+  const gid = numbersIn(field('Gid')).at(-1);
+  if (uid === undefined || gid === undefined) return undefined;
   const effective = Number.parseInt(field('CapEff').slice(-8), 16);
   return {
     uid,
+    gid,
     groups: numbersIn(field('Groups')),
-    isCapable: (capabilities, owner) => (effective & capabilities) !== 0 && knowsUser(pid, owner),
+    isCapable: (capabilities, owner, group) =>
+      (effective & capabilities) !== 0 &&
+      knows(pid, 'uid_map', owner) &&
+      (group === undefined || knows(pid, 'gid_map', group)),
     mayBeMapped: () => hasMappedMount(mountsAround(pid), read('self', 'mountinfo')),
   };
 }
@@ -89,12 +96,12 @@ function mountNamespaceOf(pid: number): string | undefined {
   }
 }
 
-function knowsUser(pid: number, uid: number): boolean {
-  const map = read(pid, 'uid_map');
+function knows(pid: number, file: 'uid_map' | 'gid_map', id: number): boolean {
+  const map = read(pid, file);
   // In the daemon's own namespace the file tells the ids of the namespace above.
-  if (map === read('self', 'uid_map')) return true;
+  if (map === read('self', file)) return true;
   const ranges = map.split('\n').map(numbersIn);
-  return ranges.some(([, first = 0, count = 0]) => uid >= first && uid < first + count);
+  return ranges.some(([, first = 0, count = 0]) => id >= first && id < first + count);
 }
 
 function numbersIn(line: string): number[] {

@@ -1,7 +1,6 @@
 /** Operations on attributes. */
 import type { AttributeChange, RequestContext } from '@holdfast/protocol';
 import type { SetAttributesRequest } from '../kernel/requests.ts';
-import type { OwnersChange } from '../owner-rights.ts';
 import type { PendingRequest } from '../pending-request.ts';
 import { WHOLE_FILE } from '../write-order.ts';
 import { attributesReply, type HandlerTable, type MountState } from './handler.ts';
@@ -22,10 +21,14 @@ export const ATTRIBUTE_HANDLERS: HandlerTable<'getattr' | 'setattr'> = {
     // The kernel may ask for nothing that the daemon does not do by itself, such as a new ctime.
     if (Object.keys(change).length === 0)
       return attributesReply(await state.fileSystem.getAttributes(request.node, request), state);
-    const set = (context: RequestContext) =>
-      state.fileSystem.setAttributes(request.node, change, context);
+    const set = (context: RequestContext, ifGroup?: number) =>
+      state.fileSystem.setAttributes(
+        request.node,
+        ifGroup === undefined ? change : { ...change, ifGroup },
+        context,
+      );
     const answer = await (isForOwners(change)
-      ? state.ownerRights.change(request, set, kindOf(change))
+      ? state.ownerRights.change(request, set, change)
       : set(request));
     state.ownerRights.settled(answer, request);
     return attributesReply(answer, state);
@@ -49,11 +52,6 @@ async function storedBefore(
 function isForOwners({ mode, uid, gid, size, atime, mtime }: AttributeChange): boolean {
   if (size !== undefined) return false;
   return [mode, uid, gid, atime, mtime].some((value) => value !== undefined && value !== 'now');
-}
-
-function kindOf({ mode, uid, gid }: AttributeChange): OwnersChange {
-  if (uid !== undefined || gid !== undefined) return 'owner';
-  return mode === undefined ? 'times' : 'mode';
 }
 
 function changeOf({

@@ -15,6 +15,7 @@ import {
   type Operation,
   type OperationAnswer,
   permissionsOf,
+  SET_GROUP_ID,
   withPermissions,
 } from '@holdfast/protocol';
 import type { Context } from '../context.ts';
@@ -24,7 +25,6 @@ import { putXattrs, withoutXattr, withXattr, type Xattrs, xattrsOf } from '../xa
 type Of<Name extends Operation['op']> = Extract<Operation, { op: Name }>;
 
 const PERMISSIONS = 0o777;
-const SET_GROUP_ID = 0o2000;
 
 /** setxattr(2) of an ACL, as far as posix_acl_update_mode and its callers in Linux go. */
 export function setAcl(context: Context, operation: Of<'set-xattr'>): OperationAnswer {

@@ -6,6 +6,7 @@ import {
   LIMITS,
   type Operation,
   type OperationAnswer,
+  SET_GROUP_ID,
 } from '@holdfast/protocol';
 import { type Context, changeVolume, volumeOf } from '../context.ts';
 import { addEntry, checkName, entryOf, findEntry, removeEntry } from '../dentries.ts';
@@ -26,8 +27,6 @@ import { putXattrs } from '../xattr-entries.ts';
 import { type Inheritance, inheritAcls } from './acls.ts';
 
 type Of<Name extends Operation['op']> = Extract<Operation, { op: Name }>;
-
-const SET_GROUP_ID = 0o2000;
 
 /** open(2) with O_CREAT, mkdir(2), mknod(2), symlink(2). */
 export function create(context: Context, operation: Of<'create'>): OperationAnswer {

@@ -18,6 +18,17 @@ it('changes an inode only for its owner', () => {
   }
 });
 
+it('changes an inode only while it has the group that is named', () => {
+  const shard = new TestShard();
+  const { ino } = shard.create('f', { uid: 7, gid: 70 });
+  const change = { op: 'set-attributes', ino, mode: 0o2777 } as const;
+  expect(shard.run({ ...change, ifGroup: 71 })).toMatchObject({
+    code: 'EPERM',
+    detail: { owner: 7, group: 70 },
+  });
+  expect(shard.code({ ...change, ifGroup: 70 })).toBe('ok');
+});
+
 it.each([
   ['a stranger', 8, 0o1777, 'EPERM'],
   ['the owner of the entry', 7, 0o1777, 'ok'],

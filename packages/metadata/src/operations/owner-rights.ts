@@ -1,15 +1,18 @@
 /** Refuses what only an owner may do, when the user that an operation names is none: see OwnerOperation.asOwner. */
-import { HoldfastError, type OwnerOperation, STICKY } from '@holdfast/protocol';
+import { type Attributes, HoldfastError, type OwnerOperation, STICKY } from '@holdfast/protocol';
 import type { Context } from '../context.ts';
 import { checkName, findEntry, type Place } from '../dentries.ts';
 import { inodeOf, namedDirectoryOf } from '../inodes.ts';
 
-/** An operation that first throws EPERM, with the `owner` in its detail. */
+type Owned = Pick<Attributes, 'uid' | 'gid'>;
+
+/** An operation that first throws EPERM, with the `owner` and the `group` in its detail. */
 export function forOwners<Op extends OwnerOperation, Answer>(
   act: (context: Context, operation: Op) => Answer,
 ): typeof act {
   return (context, operation) => {
     if (operation.asOwner !== undefined) check(context, operation, operation.asOwner);
+    checkGroup(context, operation);
     return act(context, operation);
   };
 }
@@ -19,7 +22,13 @@ function check(context: Context, operation: OwnerOperation, user: number): void 
     checkRemoval(context, { parent: operation.newParent, name: operation.newName }, user);
   if (operation.op === 'rename' || operation.op === 'unlink' || operation.op === 'rmdir')
     checkRemoval(context, operation, user);
-  else requireSame(inodeOf(context, operation.ino).record.uid, user);
+  else requireSame(inodeOf(context, operation.ino).record, user);
+}
+
+function checkGroup(context: Context, operation: OwnerOperation): void {
+  if (operation.op !== 'set-attributes' || operation.ifGroup === undefined) return;
+  const { record } = inodeOf(context, operation.ino);
+  if (record.gid !== operation.ifGroup) refuse(record);
 }
 
 /** The sticky bit of inode(7). */
@@ -29,11 +38,15 @@ function checkRemoval(context: Context, place: Place, user: number): void {
   checkName(place.name);
   const entry = findEntry(context, place);
   if (entry === undefined) return;
-  const { uid, kind, rdev } = inodeOf(context, entry.ino).record;
+  const { record } = inodeOf(context, entry.ino);
   // overlayfs makes whiteouts as root, and removes them in calls of any user.
-  if (kind !== 'char' || rdev !== 0) requireSame(uid, user);
+  if (record.kind !== 'char' || record.rdev !== 0) requireSame(record, user);
 }
 
-function requireSame(owner: number, user: number): void {
-  if (owner !== user) throw new HoldfastError('EPERM', undefined, { detail: { owner } });
+function requireSame(record: Owned, user: number): void {
+  if (record.uid !== user) refuse(record);
+}
+
+function refuse({ uid, gid }: Owned): never {
+  throw new HoldfastError('EPERM', undefined, { detail: { owner: uid, group: gid } });
 }
