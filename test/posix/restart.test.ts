@@ -50,26 +50,41 @@ describe('the keeper', () => {
     expect(workload.errors).toBe('');
   });
 
-  it('hands the next daemon what mapped pages held, so that they undo no write', async () => {
+  /** Stores 'a' to a mapped page, at whose end another host then writes 'B'. */
+  async function storeBesideWrite() {
     await start();
     await kept.ready();
     const probe = new Probe();
-    try {
-      const path = join(kept.mountpoint, 'v', 'f');
-      await fs.writeFile(path, '.'.repeat(100));
-      const map = await probe.call('mmap', await probe.call('open', path, constants.O_RDWR), 100);
-      const read = vi.spyOn(kept.fileSystem, 'read');
-      await probe.call('store', map, 0, Buffer.from('a'));
-      const elsewhere = [{ offset: 99, bytes: Buffer.from('B') }];
-      const context = { uid: 0, gid: 0, pid: 0, requestId: 0 };
-      for (const [node] of read.mock.calls)
-        await kept.fileSystem.writeBack(node, elsewhere, context);
-      await kept.replaceDaemon('SIGHUP');
-      await probe.call('msync', map);
+    const path = join(kept.mountpoint, 'v', 'f');
+    await fs.writeFile(path, '.'.repeat(100));
+    const map = await probe.call('mmap', await probe.call('open', path, constants.O_RDWR), 100);
+    const read = vi.spyOn(kept.fileSystem, 'read');
+    await probe.call('store', map, 0, Buffer.from('a'));
+    const [node] = read.mock.calls[0] ?? expect.unreachable();
+    const context = { uid: 0, gid: 0, pid: 0, requestId: 0 };
+    await kept.fileSystem.writeBack(node, [{ offset: 99, bytes: Buffer.from('B') }], context);
+    return { path, node, sync: () => probe.call('msync', map).finally(() => probe.close()) };
+  }
+
+  it.each(['SIGHUP', 'SIGKILL'] as const)(
+    'lets mapped pages undo no write after %s',
+    async (signal) => {
+      const { path, sync } = await storeBesideWrite();
+      await kept.replaceDaemon(signal);
+      await sync();
       expect(await fs.readFile(path, 'utf8')).toBe(`a${'.'.repeat(98)}B`);
-    } finally {
-      await probe.close();
-    }
+    },
+  );
+
+  it('refuses mapped pages when it is not known what they held', async () => {
+    const { path, node, sync } = await storeBesideWrite();
+    process.kill(kept.daemonPid, 'SIGSTOP');
+    const link = await fs.readlink(join(kept.state, 'memory')).catch(() => undefined);
+    const memory = link?.replace('self', String(kept.daemonPid)) ?? kept.state;
+    await fs.writeFile(join(memory, 'pages', `${node.volume}-${node.ino}`), '');
+    await kept.replaceDaemon('SIGKILL');
+    await expect(sync()).rejects.toThrow(/ESTALE|EIO/);
+    expect(await fs.readFile(path, 'utf8')).toMatch(/B$/);
   });
 
   it('replaces the daemon on SIGHUP without a request lost', async () => {

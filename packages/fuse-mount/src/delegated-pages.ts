@@ -5,9 +5,11 @@ import {
   HoldfastError,
   type NodeReference,
   nodeKey,
+  type ReadFrozen,
   type VolumeNumber,
 } from '@holdfast/protocol';
 import { forEachOf } from '@holdfast/waiting';
+import type { PageRecord } from './page-journal.ts';
 
 /** Bytes of a file that are remembered, and frozen, as one. */
 const PART_BYTES = 2 ** 20;
@@ -16,6 +18,8 @@ const FREEZING_MAX = 16;
 
 /** Reads a file as it is now. */
 export type ReadNow = (offset: number, length: number) => Promise<readonly Uint8Array[]>;
+
+type FrozenParts = ReadonlyMap<number, FrozenBytes>;
 
 /**
  * While the delegation lasts, such a page held what the file has now. But a recall cannot always wait until all pages are written
@@ -27,13 +31,37 @@ export class DelegatedPages {
     string,
     { readonly node: NodeReference; readonly parts: Set<number> }
   >();
-  readonly #frozen = new Map<string, Promise<ReadonlyMap<number, FrozenBytes>>>();
+  readonly #frozen = new Map<string, Promise<FrozenParts>>();
+  /** Those of `#frozen` that have resolved. */
+  readonly #frozenParts = new Map<string, FrozenParts>();
+  readonly #readFrozen: ReadFrozen;
 
-  /** The kernel gets these bytes. */
-  add(node: NodeReference, offset: number, length: number): void {
+  constructor(readFrozen: ReadFrozen) {
+    this.#readFrozen = readFrozen;
+  }
+
+  /** The kernel gets pages of a file, and may write these bytes of them back. Returns whether they lie in a new part. */
+  add(node: NodeReference, offset = 0, length = 0): boolean {
     const file = this.#files.get(nodeKey(node)) ?? { node, parts: new Set() };
     this.#files.set(nodeKey(node), file);
+    const before = file.parts.size;
     for (const part of partsOf(offset, length)) file.parts.add(part);
+    return file.parts.size > before;
+  }
+
+  /** An earlier daemon has frozen a file. */
+  wasFrozen(node: NodeReference, parts: FrozenParts): void {
+    this.#frozen.set(nodeKey(node), Promise.resolve(parts));
+    this.#frozenParts.set(nodeKey(node), parts);
+  }
+
+  /** What is known of a file, for the journal. */
+  recordsOf(node: NodeReference): PageRecord[] {
+    const parts = this.#frozenParts.get(nodeKey(node));
+    if (parts !== undefined) return [{ what: 'frozen', parts }];
+    return [...(this.#files.get(nodeKey(node))?.parts ?? [])].map((part) => {
+      return { what: 'delegated', offset: part * PART_BYTES, length: PART_BYTES };
+    });
   }
 
   /** The files of a volume of which the kernel may have such pages. */
@@ -51,7 +79,8 @@ export class DelegatedPages {
     const frozen = this.#frozen.get(key) ?? this.#freezeParts(node, freeze);
     this.#frozen.set(key, frozen);
     try {
-      await frozen;
+      const parts = await frozen;
+      if (this.#frozen.get(key) === frozen) this.#frozenParts.set(key, parts);
     } catch (error) {
       if (this.#frozen.get(key) === frozen) this.#frozen.delete(key);
       // A refusal means that the file is gone.
@@ -81,8 +110,11 @@ export class DelegatedPages {
     for (const part of partsOf(offset, length)) {
       const from = Math.max(offset, part * PART_BYTES);
       const to = Math.min(offset + length, (part + 1) * PART_BYTES);
-      const read = frozen?.get(part) ?? readNow;
-      bytes.set(Buffer.concat(await read(from, to - from)), from - offset);
+      const then = frozen?.get(part);
+      const pieces = await (then
+        ? this.#readFrozen(then, from, to - from)
+        : readNow(from, to - from));
+      bytes.set(Buffer.concat(pieces), from - offset);
     }
     const mayBeNewer = frozen === undefined && this.isFrozen(node);
     return mayBeNewer ? this.originals(node, offset, length, readNow) : bytes;
@@ -99,6 +131,7 @@ export class DelegatedPages {
   forget(node: NodeReference): void {
     this.#files.delete(nodeKey(node));
     this.#frozen.delete(nodeKey(node));
+    this.#frozenParts.delete(nodeKey(node));
   }
 }
 

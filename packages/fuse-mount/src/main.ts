@@ -22,7 +22,7 @@ import { MountMetrics } from './metrics.ts';
 import { serveMetrics } from './metrics-socket.ts';
 import { MountServer } from './mount-server.ts';
 import { renewBy } from './renewal.ts';
-import { clearState, loadInit, sessionDirectory } from './restart.ts';
+import { clearState, loadInit, memoryDirectory } from './restart.ts';
 import { noteVoidFiles, voidFilesText } from './void-files.ts';
 import { whileQuorum } from './while-quorum.ts';
 
@@ -87,7 +87,7 @@ async function run(options: DaemonOptions): Promise<number> {
   const { stateDirectory } = options;
   mkdirSync(stateDirectory, { recursive: true, mode: 0o700 });
   if (loadInit(stateDirectory) === undefined) clearState(stateDirectory);
-  const journalDirectory = sessionDirectory(stateDirectory);
+  const journalDirectory = memoryDirectory(stateDirectory, 'session');
   mkdirSync(journalDirectory, { recursive: true, mode: 0o700 });
   flushCompileCache(); // for a quick start of the next daemon, should this one be killed
   setIoFlusher();
@@ -104,7 +104,8 @@ async function run(options: DaemonOptions): Promise<number> {
   const metrics = new MountMetrics(() => ({ openFiles: server.openFiles, ...client.holdings }));
   const fences =
     options.volumesPath === undefined ? undefined : new VolumeFences(options.volumesPath);
-  const server = MountServer.start({
+  const voidVolumes = new VoidVolumes(() => server.voidFiles, client, options);
+  const server: MountServer = MountServer.start({
     descriptor: options.descriptor,
     mountpoint: options.mountpoint,
     fileSystem: client.fileSystem(),
@@ -116,7 +117,6 @@ async function run(options: DaemonOptions): Promise<number> {
   neverHangAtExit(server);
   if (fences !== undefined) fenceLostVolumes(fences, server, client);
   if (options.volumesPath !== undefined) showForContainers(options.volumesPath, options);
-  const voidVolumes = new VoidVolumes(server, client, options);
   voidVolumes.changed(); // those of an earlier daemon
   // Programs use the mount: it does not end for want of a port that somebody took while it restarted.
   const failed = (error: Error): void =>
@@ -240,14 +240,18 @@ function fenceLostVolumes(fences: VolumeFences, server: MountServer, client: Clu
 
 /** Tells people of volumes in which programs have files open that are void. */
 class VoidVolumes {
-  readonly #server: MountServer;
+  readonly #voidFiles: () => ReadonlyMap<VolumeNumber, number>;
   readonly #client: ClusterClient;
   readonly #options: DaemonOptions;
   #told: ReadonlyMap<VolumeNumber, number> = new Map();
   #isDue = false;
 
-  constructor(server: MountServer, client: ClusterClient, options: DaemonOptions) {
-    this.#server = server;
+  constructor(
+    voidFiles: () => ReadonlyMap<VolumeNumber, number>,
+    client: ClusterClient,
+    options: DaemonOptions,
+  ) {
+    this.#voidFiles = voidFiles;
     this.#client = client;
     this.#options = options;
   }
@@ -264,7 +268,7 @@ class VoidVolumes {
 
   #tell(): void {
     const { stateDirectory, dataDirectory } = this.#options;
-    const { voidFiles } = this.#server;
+    const voidFiles = this.#voidFiles();
     for (const [volume, files] of voidFiles) {
       if (files <= (this.#told.get(volume) ?? 0)) continue;
       const name = this.#client.volumes.knownByNumber(volume)?.name ?? volume;

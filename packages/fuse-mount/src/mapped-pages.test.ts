@@ -1,13 +1,13 @@
 import type { NodeReference } from '@holdfast/protocol';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { MappedPages, UNPROTECTED_MS_MAX } from './mapped-pages.ts';
+import { MappedPages, ORIGINALS_BYTES_MAX, UNPROTECTED_MS_MAX } from './mapped-pages.ts';
 
 const NODE = { volume: 1, ino: 2 } as NodeReference;
 const OTHER = { volume: 1, ino: 3 } as NodeReference;
 
 /** Pages of a volume that is cached or not, and a kernel that can be made to fail. */
 function bench() {
-  const world = { isCached: false, isBroken: false };
+  const world = { isCached: false, isBroken: false, isWritten: true };
   const dropped: number[] = [];
   const failures: unknown[] = [];
   const pages = new MappedPages({
@@ -16,7 +16,9 @@ function bench() {
       if (world.isBroken) throw new Error('broken');
       dropped.push(ino);
     },
-    onFailure: (error) => failures.push(error),
+    isWritten: () => world.isWritten,
+    readFrozen: () => expect.unreachable(),
+    onFailure: (_event, error) => failures.push(error),
   });
   return { world, dropped, failures, pages };
 }
@@ -99,6 +101,23 @@ describe('pages of mapped files', () => {
     await pages.drop(NODE, range);
     expect(dropped).toEqual([NODE.ino]);
   });
+
+  it.each([
+    [true, [OTHER.ino]],
+    [false, []],
+  ])(
+    'go early when all copies take too much room; open for writing: %s',
+    async (isWritten, early) => {
+      const { pages, world, dropped } = bench();
+      world.isWritten = isWritten;
+      const half = async () => [Buffer.alloc(ORIGINALS_BYTES_MAX / 2 + 1)];
+      await pages.pageIn(NODE, 0, half);
+      await pages.pageIn(OTHER, 0, half);
+      expect(dropped).toEqual(early);
+      await vi.advanceTimersByTimeAsync(UNPROTECTED_MS_MAX);
+      expect(dropped).toHaveLength(2);
+    },
+  );
 
   it('are left to the next daemon at the end', async () => {
     const { pages, dropped } = bench();

@@ -4,17 +4,21 @@ import {
   type NodeReference,
   nodeKey,
   type PlacedBytes,
+  type ReadFrozen,
   type VolumeNumber,
 } from '@holdfast/protocol';
 import { DelegatedPages, type ReadNow } from './delegated-pages.ts';
+import { PageJournal, type PageRecord } from './page-journal.ts';
 import { PageOriginals } from './page-originals.ts';
 import { type ByteSpan, WHOLE_FILE } from './write-order.ts';
 
 /** Milliseconds for which the kernel may keep pages of which no change would be told. */
 export const UNPROTECTED_MS_MAX = 1_000;
 
-/** Bytes of a file's pages whose originals are kept; above, they are dropped early. */
-const ORIGINALS_BYTES_MAX = 32 * 2 ** 20;
+/** Bytes of pages whose originals are kept, in equal shares for all files. A file's pages are dropped early when it is above its share. */
+export const ORIGINALS_BYTES_MAX = 32 * 2 ** 20;
+/** The smallest share, so that a program can use the pages that it has just read. */
+const SHARE_BYTES_MIN = 2 ** 20;
 
 /** Files whose pages the kernel keeps when they are closed; of others it reads them anew. */
 const KEPT_MAX = 65_536;
@@ -25,14 +29,13 @@ export interface MappedPagesOptions {
   readonly isCached: (node: NodeReference) => boolean;
   /** Has the kernel write back and drop its pages of a part of a file; rejects when it cannot be told. */
   readonly drop: (node: NodeReference, range: ByteSpan) => Promise<void>;
-  /** Told when that failed in the background. */
-  readonly onFailure: (error: unknown) => void;
-}
-
-/** What pages of a file held when the kernel got them. */
-export interface FileOriginals {
-  readonly node: NodeReference;
-  readonly pages: readonly PlacedBytes[];
+  /** Whether the file is open for writing. Pages from before need no originals: the kernel drops them at that open. */
+  readonly isWritten: (node: NodeReference) => boolean;
+  readonly readFrozen: ReadFrozen;
+  /** Of the {@link PageJournal}. */
+  readonly directory?: string | undefined;
+  /** Told what has failed in the background. */
+  readonly onFailure: (event: 'pages.kept' | 'pages.not-noted', error: unknown) => void;
 }
 
 interface Unprotected {
@@ -56,7 +59,8 @@ export class MappedPages {
   readonly #unprotected = new Map<string, Unprotected>();
   /** Of unprotected pages. */
   readonly #originals = new Map<string, PageOriginals>();
-  readonly #delegated = new DelegatedPages();
+  readonly #delegated: DelegatedPages;
+  readonly #journal: PageJournal;
   /** Files whose pages are being dropped. */
   readonly #dropping = new Map<string, Promise<void>>();
   /** Who waits for a drop: the function that ends the wait with an error. */
@@ -68,6 +72,12 @@ export class MappedPages {
 
   constructor(options: MappedPagesOptions) {
     this.#options = options;
+    this.#delegated = new DelegatedPages(options.readFrozen);
+    this.#journal = new PageJournal({
+      directory: options.directory,
+      living: (node) => this.#recordsOf(node),
+      onFailure: (error) => options.onFailure('pages.not-noted', error),
+    });
   }
 
   /** Reads for the kernel's page cache, from an offset; what it brings is dropped in time, unless it is protected. */
@@ -81,23 +91,57 @@ export class MappedPages {
     if (this.#alone.has(key)) return read();
     const wasCached = this.#options.isCached(node);
     const data = await read();
-    if (wasCached && this.#options.isCached(node) && !this.#delegated.isFrozen(node)) {
-      this.#delegated.add(node, offset, lengthOf(data));
-      this.#originals.get(key)?.forget(offset, lengthOf(data));
-      return data;
+    const isDelegated =
+      wasCached && this.#options.isCached(node) && !this.#delegated.isFrozen(node);
+    if (!this.#options.isWritten(node)) {
+      if (isDelegated) this.#delegated.add(node);
+      else this.suspect(node);
+    } else if (isDelegated) this.#note(node, { what: 'delegated', offset, length: lengthOf(data) });
+    else {
+      this.#note(node, { what: 'copy', offset, bytes: Buffer.concat(data) });
+      this.#keepWithinShare(node);
     }
-    const { bytes } = this.#keepOriginals(node, offset, data);
-    // One drop at a time: each holds a thread.
-    if (bytes > ORIGINALS_BYTES_MAX && !this.#dropping.has(key)) this.#refreshSoon(node);
     return data;
   }
 
-  #keepOriginals(node: NodeReference, offset: number, data: readonly Uint8Array[]): PageOriginals {
+  #keepWithinShare(node: NodeReference): void {
+    const share = Math.max(SHARE_BYTES_MIN, ORIGINALS_BYTES_MAX / this.#originals.size);
+    const bytes = this.#originals.get(nodeKey(node))?.bytes ?? 0;
+    // One drop at a time: each holds a thread.
+    if (bytes > share && !this.#dropping.has(nodeKey(node))) this.#refreshSoon(node);
+  }
+
+  /** On return a killed daemon's successor will know it too. */
+  #note(node: NodeReference, record: PageRecord): void {
+    if (this.#apply(node, record)) this.#journal.append(node, record);
+  }
+
+  /** Returns whether it was news. */
+  #apply(node: NodeReference, record: PageRecord): boolean {
     const originals = this.#originals.get(nodeKey(node)) ?? new PageOriginals();
-    this.#originals.set(nodeKey(node), originals);
-    originals.keep(offset, data);
-    this.suspect(node);
-    return originals;
+    switch (record.what) {
+      case 'copy':
+        originals.keep(record);
+        this.#originals.set(nodeKey(node), originals);
+        this.suspect(node);
+        return true;
+      case 'written-back':
+        originals.writtenBack(record);
+        return originals.covers(record) !== 'none';
+      case 'delegated': {
+        const isNewPart = this.#delegated.add(node, record.offset, record.length);
+        return originals.forget(record.offset, record.length) || isNewPart;
+      }
+      case 'frozen':
+        this.#delegated.wasFrozen(node, record.parts);
+        return true;
+    }
+  }
+
+  #recordsOf(node: NodeReference): PageRecord[] {
+    const pages = this.#originals.get(nodeKey(node))?.pages ?? [];
+    const copies = pages.map((page): PageRecord => ({ what: 'copy', ...page }));
+    return [...this.#delegated.recordsOf(node), ...copies];
   }
 
   /** Whether pages differ from the file only by what was stored to them. */
@@ -121,18 +165,17 @@ export class MappedPages {
 
   /** Pages were written back. The kernel may keep them, so they are the originals from now on. */
   writtenBack(node: NodeReference, { offset, bytes }: PlacedBytes): void {
-    if (this.#delegated.isFrozen(node)) this.#keepOriginals(node, offset, [bytes]);
-    else this.#originals.get(nodeKey(node))?.writtenBack({ offset, bytes });
+    const what = this.#delegated.isFrozen(node) ? 'copy' : 'written-back';
+    this.#note(node, { what, offset, bytes });
   }
 
   /** Resolves when others may change a volume, though the kernel has not dropped all of its pages yet. */
-  async overdue(
-    { volume, freeze }: Extract<Invalidation, { what: 'overdue' }>,
-    isOpenForWriting: (node: NodeReference) => boolean,
-  ): Promise<void> {
+  async overdue({ volume, freeze }: Extract<Invalidation, { what: 'overdue' }>): Promise<void> {
     for (const node of this.#delegated.filesOf(volume)) {
       this.suspect(node);
-      if (isOpenForWriting(node)) await this.#delegated.freeze(node, freeze);
+      if (!this.#options.isWritten(node)) continue;
+      await this.#delegated.freeze(node, freeze);
+      this.#journal.rewrite(node);
     }
   }
 
@@ -200,7 +243,7 @@ export class MappedPages {
   }
 
   #refreshSoon(node: NodeReference): void {
-    this.refresh(node).catch(this.#options.onFailure);
+    this.refresh(node).catch((error: unknown) => this.#options.onFailure('pages.kept', error));
   }
 
   async #dropAll(node: NodeReference): Promise<void> {
@@ -208,9 +251,10 @@ export class MappedPages {
     const drop = (): Promise<void> =>
       this.#delegated.dropAll(node, () => this.#drop(node, WHOLE_FILE));
     const originals = this.#originals.get(key);
-    if (originals === undefined) return drop();
-    await originals.dropAll(drop);
+    if (originals === undefined && !this.#delegated.isFrozen(node)) return drop();
+    await (originals?.dropAll(drop) ?? drop());
     if (this.#originals.get(key)?.bytes === 0) this.#originals.delete(key);
+    this.#journal.rewrite(node);
   }
 
   /** Resolves when the kernel has written back and dropped its pages of a part of a file, if it has any. */
@@ -243,25 +287,32 @@ export class MappedPages {
     this.#cached.delete(nodeKey(node));
     this.#alone.delete(nodeKey(node));
     this.#delegated.forget(node);
+    this.#originals.delete(nodeKey(node));
+    this.#journal.rewrite(node);
   }
 
-  /** The originals that are kept of some files, for {@link inherit} of the next daemon. */
-  originalsOf(nodes: readonly NodeReference[]): FileOriginals[] {
-    return [...new Map(nodes.map((node) => [nodeKey(node), node]))].flatMap(([key, node]) => {
-      const pages = this.#originals.get(key)?.pages;
-      return pages === undefined ? [] : [{ node, pages }];
-    });
-  }
-
-  inherit(files: readonly FileOriginals[]): void {
-    for (const { node, pages } of files)
-      for (const { offset, bytes } of pages) this.#keepOriginals(node, offset, [bytes]);
+  /** Takes over what earlier daemons knew of the files that are open for writing. `onUnknown` must keep a file's pages from being written back. */
+  inherit(
+    nodes: readonly NodeReference[],
+    onUnknown: (node: NodeReference, error: unknown) => void,
+  ): void {
+    const known = new Map(nodes.map((node) => [nodeKey(node), node]));
+    for (const [key, node] of known) {
+      try {
+        for (const record of this.#journal.load(node)) this.#apply(node, record);
+      } catch (error) {
+        onUnknown(node, error);
+        known.delete(key);
+      }
+    }
+    this.#journal.keepOnly([...known.values()]);
   }
 
   /** Stops the timers; the pages are the business of the next daemon. */
   close(): void {
     for (const { timer } of this.#unprotected.values()) clearTimeout(timer);
     this.#unprotected.clear();
+    this.#journal.close();
   }
 }
 

@@ -43,8 +43,14 @@ import { MovedDirectories } from './moved-directories.ts';
 import { MovedNames } from './moved-names.ts';
 import { OwnerRights } from './owner-rights.ts';
 import { PendingRequest } from './pending-request.ts';
-import { loadInit, type SavedInit, STATE_FILE, saveInit, Watermark } from './restart.ts';
-import { saveOriginals, takeOriginals } from './saved-originals.ts';
+import {
+  loadInit,
+  memoryDirectory,
+  type SavedInit,
+  STATE_FILE,
+  saveInit,
+  Watermark,
+} from './restart.ts';
 import { SlowDrops } from './slow-drops.ts';
 import { UnlockedStores } from './unlocked-stores.ts';
 import { WriteLocks } from './write-locks.ts';
@@ -135,7 +141,10 @@ export class MountServer {
     this.#mappedPages = new MappedPages({
       isCached: (node) => options.fileSystem.isCached(node),
       drop: (node, range) => this.#slowDrops.watch(this.#invalidator.dropPages(node, range)),
-      onFailure: (error) => options.observer.onProblem?.('pages.kept', { error }),
+      isWritten: (node) => this.#handles.isWritten(node),
+      readFrozen: (...what) => options.fileSystem.readFrozen(...what),
+      directory: directory && memoryDirectory(directory, 'pages'),
+      onFailure: (event, error) => options.observer.onProblem?.(event, { error }),
     });
     this.#writeOrder = new WriteOrder({
       dropPages: (node, range) => this.#mappedPages.drop(node, range),
@@ -161,6 +170,10 @@ export class MountServer {
     });
     options.fileSystem.onInvalidate((what) => this.#invalidate(what));
     options.fileSystem.onLockWanted((node) => this.#dispatcher.allReleased(node));
+    this.#mappedPages.inherit(this.#openForWriting, ({ volume, ino }, error) => {
+      options.observer.onProblem?.('originals.lost', { volume, ino, error });
+      this.#handles.voidAll(volume, 'session-ended');
+    });
     if (saved !== undefined) this.#continue(saved);
     this.#channel.start(this.#dispatcher);
   }
@@ -174,9 +187,6 @@ export class MountServer {
     this.#channel.pause();
     await this.#dispatcher.settle(MOUNT_LIMITS.stopWaitMs);
     this.#channel.close();
-    this.#handOriginals((directory) =>
-      saveOriginals(directory, this.#mappedPages.originalsOf(this.#openForWriting)),
-    );
     this.#closeFiles();
   }
 
@@ -187,16 +197,6 @@ export class MountServer {
 
   get #openForWriting(): NodeReference[] {
     return [...this.#handles.entries()].flatMap(([, { node, write }]) => (write ? [node] : []));
-  }
-
-  /** When that fails the mount goes on as after a killed daemon. */
-  #handOriginals(act: (directory: string) => void): void {
-    const { stateDirectory, observer } = this.#options;
-    try {
-      if (stateDirectory !== undefined) act(stateDirectory);
-    } catch (error) {
-      observer.onProblem?.('originals.lost', { error });
-    }
   }
 
   /** See {@link Channel.isNotifying}. */
@@ -226,8 +226,7 @@ export class MountServer {
       return this.#handles.voidAll(what.volume, what.why);
     }
     if (what.what === 'hold') return this.#inTime(this.#unlockedStores.writeBack(what.volume));
-    if (what.what === 'overdue')
-      return this.#mappedPages.overdue(what, (node) => this.#handles.isWritten(node));
+    if (what.what === 'overdue') return this.#mappedPages.overdue(what);
     if (what.what === 'volume') this.#mappedPages.forget(what.volume);
     await this.#slowDrops.watch(this.#invalidator.invalidate(what));
   }
@@ -283,6 +282,7 @@ export class MountServer {
       writeLocks: this.#writeLocks,
       slowDrops: this.#slowDrops,
       released: (node, request) => this.#dispatcher.released(node, request),
+      drained: () => this.#channel.drained(),
       writeOrder: this.#writeOrder,
       movedNames: new MovedNames(this.#options.fileSystem),
       movedDirectories: new MovedDirectories(({ parent, name }) =>
@@ -300,7 +300,6 @@ export class MountServer {
   #continue({ requestId, agreement }: SavedInit): void {
     this.#agree(agreement, { isRestart: true });
     this.#isResuming = true;
-    this.#handOriginals((directory) => this.#mappedPages.inherit(takeOriginals(directory)));
     const { fileSystem } = this.#options;
     for (const [handle, { node, write, isPaged }] of this.#handles.entries()) {
       const isAlone = isPaged && !this.#handles.isVoid(handle);

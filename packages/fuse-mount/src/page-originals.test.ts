@@ -16,7 +16,7 @@ describe('originals of mapped pages', () => {
 
   it('tell what was stored, and from then on what was stored since', () => {
     const originals = new PageOriginals();
-    originals.keep(PAGE, [bytes.subarray(0, 5000), bytes.subarray(5000)]);
+    originals.keep({ offset: PAGE, bytes });
     const first = changed(bytes, [0, 100, 110, 2 * PAGE]);
     expect(shown(originals, first, PAGE)).toEqual([
       `${PAGE}+1`,
@@ -30,7 +30,7 @@ describe('originals of mapped pages', () => {
 
   it('take all of a page for stored of which there is none', () => {
     const originals = new PageOriginals();
-    originals.keep(0, [bytes]);
+    originals.keep({ offset: 0, bytes });
     originals.forget(PAGE, PAGE);
     expect(shown(originals, changed(bytes, [0]))).toEqual(['0+1', `${PAGE}+${PAGE}`]);
     expect(shown(new PageOriginals(), bytes)).toEqual([`0+${3 * PAGE}`]);
@@ -38,7 +38,7 @@ describe('originals of mapped pages', () => {
 
   it('go on with zeros where the file ended', () => {
     const originals = new PageOriginals();
-    originals.keep(0, [Buffer.alloc(10, 'a')]);
+    originals.keep({ offset: 0, bytes: Buffer.alloc(10, 'a') });
     const page = Buffer.alloc(PAGE);
     page.fill('a', 0, 10);
     expect(shown(originals, changed(page, [50]))).toEqual(['50+1']);
@@ -46,10 +46,10 @@ describe('originals of mapped pages', () => {
 
   it('stay until the kernel has dropped the page, and those of new pages longer', async () => {
     const originals = new PageOriginals();
-    originals.keep(0, [bytes]);
+    originals.keep({ offset: 0, bytes });
     await originals.dropAll(async () => {
       expect(shown(originals, changed(bytes, [1]))).toEqual(['1+1']);
-      originals.keep(PAGE, [bytes.subarray(0, PAGE)]);
+      originals.keep({ offset: PAGE, bytes: bytes.subarray(0, PAGE) });
     });
     expect(originals.bytes).toBe(PAGE);
   });
@@ -57,7 +57,7 @@ describe('originals of mapped pages', () => {
   it('name each place, however many there are', () => {
     const originals = new PageOriginals();
     const many = Buffer.alloc(256 * PAGE);
-    originals.keep(0, [many]);
+    originals.keep({ offset: 0, bytes: many });
     const apart = Array.from({ length: many.length / 20 }, (_, index) => index * 20);
     expect(shown(originals, changed(many, apart))).toHaveLength(apart.length);
   });

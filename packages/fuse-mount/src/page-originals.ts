@@ -34,9 +34,8 @@ export class PageOriginals {
     return [...this.#pages].map(([offset, { bytes }]) => ({ offset, bytes }));
   }
 
-  /** Keeps what the kernel is about to get. */
-  keep(offset: number, pieces: readonly Uint8Array[]): void {
-    const bytes = Buffer.concat(pieces as Uint8Array[]);
+  /** Keeps what the kernel is about to get. The caller must not change the bytes afterwards. */
+  keep({ offset, bytes }: PlacedBytes): void {
     // A page at the end of file has no bytes yet, and others may give it some.
     for (let at = 0; at === 0 || at < bytes.length; at += PAGE_BYTES) {
       const page = { bytes: bytes.subarray(at, at + PAGE_BYTES), round: this.#round };
@@ -44,9 +43,12 @@ export class PageOriginals {
     }
   }
 
-  /** The kernel gets pages that nobody else can change unnoticed. */
-  forget(offset: number, length: number): void {
-    for (let at = offset; at < offset + length; at += PAGE_BYTES) this.#pages.delete(at);
+  /** The kernel gets pages that nobody else can change unnoticed. Returns whether any of them had an original. */
+  forget(offset: number, length: number): boolean {
+    const before = this.#pages.size;
+    for (let at = offset; at === offset || at < offset + length; at += PAGE_BYTES)
+      this.#pages.delete(at);
+    return this.#pages.size < before;
   }
 
   /** Has all pages dropped; the originals of those that come meanwhile stay. */

@@ -32,7 +32,8 @@ export const STATE_FILE = {
   locks: 'locks',
   endedLocks: 'ended-locks',
   voidFiles: 'void.json',
-  originals: 'originals',
+  /** Directory of the journals of mapped pages. */
+  pages: 'pages',
   watermark: 'watermark',
   /** Where the daemon that runs tells its metrics. */
   metrics: 'metrics.sock',
@@ -40,10 +41,10 @@ export const STATE_FILE = {
   session: 'session',
 } as const;
 
-/** Where the client keeps its session and its unsent changes: in the keeper's tmpfs, if the state directory is on a disk. */
-export function sessionDirectory(directory: string): string {
+/** Where state lies that is written much: in the keeper's tmpfs, if the state directory is on a disk. */
+export function memoryDirectory(directory: string, what: 'session' | 'pages'): string {
   const memory = join(directory, 'memory');
-  return join(existsSync(memory) ? memory : directory, STATE_FILE.session);
+  return join(existsSync(memory) ? memory : directory, STATE_FILE[what]);
 }
 
 /** Writes down what was agreed; on return a killed daemon's successor will find it. */

@@ -1,3 +1,6 @@
+import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { type FreezeBytes, HoldfastError, type NodeReference } from '@holdfast/protocol';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { MappedPages } from './mapped-pages.ts';
@@ -15,11 +18,8 @@ class Mapping {
   readonly #whole = Buffer.alloc(2 * MIB, '.');
   readonly file = this.#whole.subarray(OFFSET, OFFSET + MIB);
   readonly pages = Buffer.alloc(MIB);
-  readonly mappedPages = new MappedPages({
-    isCached: () => this.isCached,
-    drop: () => this.dropped,
-    onFailure: () => {},
-  });
+  readonly directory = mkdtempSync(join(tmpdir(), 'pages-'));
+  mappedPages = this.#newDaemon();
   /** Of the changes. */
   readonly ids: number[] = [];
   isCached = true;
@@ -27,6 +27,25 @@ class Mapping {
   dropped = Promise.resolve();
   beforeRead = (): unknown => undefined;
   beforeWrite = (): unknown => undefined;
+
+  #newDaemon(): MappedPages {
+    return new MappedPages({
+      isCached: () => this.isCached,
+      isWritten: () => true,
+      drop: () => this.dropped,
+      readFrozen: async ({ extents }, offset, length) =>
+        extents.flatMap(({ source }) =>
+          source.kind === 'inline' ? [source.bytes.subarray(offset, offset + length)] : [],
+        ),
+      directory: this.directory,
+      onFailure: () => {},
+    });
+  }
+
+  killDaemon(): void {
+    this.mappedPages = this.#newDaemon();
+    this.mappedPages.inherit([NODE], () => expect.unreachable());
+  }
 
   async pageIn(): Promise<void> {
     this.pages.set(this.file);
@@ -55,10 +74,10 @@ class Mapping {
   /** A recall that does not wait for the pages, and then another host's write near their end. */
   async writeElsewhere(text: string): Promise<void> {
     const freeze: FreezeBytes = async () => {
-      const then = Buffer.from(this.#whole);
-      return async (offset, length) => [then.subarray(offset, offset + length)];
+      const source = { kind: 'inline', bytes: Buffer.from(this.#whole) } as const;
+      return { size: 2 * MIB, extents: [{ offset: 0, length: 2 * MIB, source }] };
     };
-    await this.mappedPages.overdue({ what: 'overdue', volume: NODE.volume, freeze }, () => true);
+    await this.mappedPages.overdue({ what: 'overdue', volume: NODE.volume, freeze });
     this.isHeld = false;
     this.file.write(text, MIB - 100);
   }
@@ -76,7 +95,55 @@ beforeEach(async () => {
   await mapping.pageIn();
   mapping.pages.write('a');
 });
-afterEach(() => vi.useRealTimers());
+afterEach(() => {
+  vi.useRealTimers();
+  rmSync(mapping.directory, { recursive: true });
+});
+
+describe.each([true, false])('a killed daemon; under a delegation: %s', (isCached) => {
+  const store = (text: string) => async () => {
+    mapping.pages.write(text);
+    await mapping.writeBack();
+  };
+  const steps = [() => mapping.writeElsewhere('B'), store('a'), store('.b')];
+  beforeEach(() => {
+    mapping.mappedPages.closed(NODE);
+    mapping.isCached = isCached;
+    return mapping.pageIn();
+  });
+
+  it.each([...steps.keys()])('undoes no write and misses no store, before step %i', async (at) => {
+    for (const [index, step] of steps.entries()) {
+      if (index === at) mapping.killDaemon();
+      await step();
+    }
+    expect(mapping.letters).toBe('bB');
+  });
+
+  it('leaves nothing of pages that were dropped', async () => {
+    await mapping.writeElsewhere('B');
+    mapping.killDaemon();
+    await mapping.mappedPages.writeBack(NODE);
+    expect(readdirSync(mapping.directory)).toEqual([]);
+  });
+
+  it('leaves nothing of a file that was closed', () => {
+    mapping.mappedPages.closed(NODE);
+    expect(readdirSync(mapping.directory)).toEqual([]);
+  });
+});
+
+it('does not take up an old copy of pages that came again under a delegation', async () => {
+  mapping.isCached = false;
+  await mapping.pageIn();
+  mapping.file.write('B');
+  mapping.isCached = true;
+  await mapping.pageIn();
+  mapping.killDaemon();
+  mapping.pages.write('.');
+  await mapping.writeBack();
+  expect(mapping.letters).toBe('');
+});
 
 describe("pages from under a delegation leave another host's write alone", () => {
   it('that comes just before theirs', async () => {
@@ -132,10 +199,7 @@ it('leaves out what this host has written meanwhile, also under a hold', async (
 it('fails the recall when a file cannot be frozen, and loses no page', async () => {
   const outage = new HoldfastError('NO_QUORUM');
   const freeze = () => Promise.reject(outage);
-  const recall = mapping.mappedPages.overdue(
-    { what: 'overdue', volume: NODE.volume, freeze },
-    () => true,
-  );
+  const recall = mapping.mappedPages.overdue({ what: 'overdue', volume: NODE.volume, freeze });
   await Promise.all([expect(recall).rejects.toBe(outage), mapping.writeBack()]);
   await mapping.writeElsewhere('B');
   await mapping.writeBack();

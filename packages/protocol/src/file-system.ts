@@ -5,6 +5,7 @@
 import type { Attributes, FileKind } from './attributes.ts';
 import type { InodeNumber, VolumeNumber } from './ids.ts';
 import type { LockRequest } from './lock-request.ts';
+import type { Extent } from './operations.ts';
 import type { RenameFlag, TimeStamp } from './owner-operations.ts';
 
 /**
@@ -274,6 +275,7 @@ export interface FileSystem {
    * snapshot always.
    */
   isCached(node: NodeReference): boolean;
+  readonly readFrozen: ReadFrozen;
   /**
    * The number of this host's exclusive hold on an inode, if it has one. While that stays the same, no other host changes it.
    * `mustLast`: not one whose end has been announced by {@link onInvalidate}.
@@ -296,8 +298,18 @@ export type FreezeBytes = (
   length: number,
 ) => Promise<FrozenBytes>;
 
-/** Reads some of these bytes as they were then; fewer at the end of the file. Fails once their chunks are deleted. */
-export type FrozenBytes = (offset: number, length: number) => Promise<readonly Uint8Array[]>;
+/** Where these bytes lay, and the size of the file then. Plain data: another process can use it. */
+export interface FrozenBytes {
+  readonly size: number;
+  readonly extents: readonly Extent[];
+}
+
+/** Reads some of them, from an offset of the file; fewer at its end. Fails once their chunks are deleted. */
+export type ReadFrozen = (
+  frozen: FrozenBytes,
+  offset: number,
+  length: number,
+) => Promise<readonly Uint8Array[]>;
 
 /** Kernel caches to drop. */
 export type Invalidation =

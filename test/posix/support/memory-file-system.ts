@@ -432,9 +432,9 @@ export class MemoryFileSystem implements FileSystem {
 
   onLockWanted(): void {}
 
-  holdOf(): undefined {
-    return undefined;
-  }
+  holdOf(): undefined {}
+
+  readonly readFrozen = (): Promise<never> => Promise.reject(new HoldfastError('ENOTSUP'));
 
   onInvalidate(listener: (what: Invalidation) => Promise<void>): void {
     this.#invalidate = listener;

@@ -15,6 +15,7 @@ import {
   type Operation,
   type OperationAnswer,
   type PlacedBytes,
+  type ReadFrozen,
   type RenameFlag,
   type RequestContext,
   ROOT_INODE,
@@ -112,11 +113,8 @@ export class ClusterFileSystem implements FileSystem {
   ): Promise<NodeAnswer> {
     const ticket = this.#metadata.ticket(node.volume);
     if (isRoot(node)) throw new HoldfastError('EPERM', 'the list of volumes has fixed attributes');
-    const answer = await this.#change(
-      node,
-      { op: 'set-attributes', ino: node.ino, ...change },
-      context,
-    );
+    const operation = { op: 'set-attributes', ino: node.ino, ...change } as const;
+    const answer = await this.#change(node, operation, context);
     return this.#metadata.answer(node.volume, attributesOf(answer), ticket);
   }
 
@@ -265,6 +263,8 @@ export class ClusterFileSystem implements FileSystem {
     if (await this.#metadata.isBehindEnd(volume, { ino: node.ino, offset }, context)) return [];
     return this.#data.read(volume, node, offset, length, context);
   }
+
+  readonly readFrozen: ReadFrozen = (...what) => this.#data.readFrozen(...what);
 
   async write(
     node: NodeReference,

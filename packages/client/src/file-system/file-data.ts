@@ -140,15 +140,22 @@ export class FileData {
   }
 
   /** See FreezeBytes. */
-  async freeze(
+  freeze(
     volume: VolumeRecord,
     node: NodeReference,
     offset: number,
     length: number,
   ): Promise<FrozenBytes> {
-    const part = { from: offset, to: offset + length };
-    const { size, extents } = await this.#ask(volume, node, part, undefined);
-    return (from, bytes) => bytesBetween(this.#source, extents, from, Math.min(from + bytes, size));
+    return this.#ask(volume, node, { from: offset, to: offset + length }, undefined);
+  }
+
+  /** See ReadFrozen. */
+  readFrozen(
+    { size, extents }: FrozenBytes,
+    offset: number,
+    length: number,
+  ): Promise<readonly Uint8Array[]> {
+    return bytesBetween(this.#source, extents, offset, Math.min(offset + length, size));
   }
 
   #readAhead(volume: VolumeRecord, node: NodeReference, offset: number, length: number): void {

@@ -201,9 +201,11 @@ function replyFlagsOf(
 async function writeBack(
   { handle, offset, bytes }: BodyOf<'write'>,
   request: PendingRequest,
-  { fileSystem, handles, mappedPages, slowDrops, writeOrder }: MountState,
+  { drained, fileSystem, handles, mappedPages, slowDrops, writeOrder }: MountState,
 ): Promise<Reply> {
   slowDrops.writingBack();
+  // The kernel sends requests again in any order, and WriteOrder has to know the writes that came before.
+  if (request.isResent) await drained();
   const { node } = request;
   const refuseVoid = (): void => handles.refuseVoid(handle);
   await writeOrder.writeBack(node, (written) =>

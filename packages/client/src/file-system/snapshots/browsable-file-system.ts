@@ -331,6 +331,8 @@ export class BrowsableFileSystem implements FileSystem {
     this.#live.resumed(isUnderWay);
   }
 
+  readonly readFrozen: FileSystem['readFrozen'] = (...what) => this.#live.readFrozen(...what);
+
   isCached(node: NodeReference): boolean {
     return node.volume >= SNAPSHOT_NUMBERS_FROM || this.#live.isCached(node);
   }

@@ -1,0 +1,157 @@
+/** Writes down what mapped pages held, for the next daemon: the kernel keeps the pages when this one is killed. */
+import * as fs from 'node:fs';
+import { join } from 'node:path';
+import { deserialize, serialize } from 'node:v8';
+import { crc32 } from 'node:zlib';
+import {
+  type FrozenBytes,
+  HoldfastError,
+  type NodeReference,
+  type PlacedBytes,
+} from '@holdfast/protocol';
+
+/** One thing that became known of a file's pages. */
+export type PageRecord =
+  /** The kernel got these bytes, or wrote them back. */
+  | ({ readonly what: 'copy' | 'written-back' } & PlacedBytes)
+  /** It got these under a delegation. */
+  | { readonly what: 'delegated'; readonly offset: number; readonly length: number }
+  /** See DelegatedPages; by the number of the part. */
+  | { readonly what: 'frozen'; readonly parts: ReadonlyMap<number, FrozenBytes> };
+
+/** Before the records of each write: their length, their CRC-32, and the CRC-32 of these two. */
+const HEADER_BYTES = 12;
+/** Milliseconds after which a journal that could not be written is tried again. */
+export const AGAIN_MS = 1_000;
+
+/** What {@link PageJournal} works with. */
+export interface PageJournalOptions {
+  /** Best on tmpfs. Without one nothing is written. */
+  readonly directory: string | undefined;
+  /** All that is known of a file now, with the record that is being added. */
+  readonly living: (node: NodeReference) => readonly PageRecord[];
+  /** Told once when a file's journal falls behind. */
+  readonly onFailure: (error: unknown) => void;
+}
+
+/**
+ * One journal for each mapped file. Writing never throws: a journal without room is emptied, which tells the next daemon that
+ * something is missing.
+ */
+export class PageJournal {
+  readonly #options: PageJournalOptions;
+  #directory: string | undefined;
+  /** Names of the journals that exist. */
+  readonly #names = new Set<string>();
+  readonly #behind = new Map<string, NodeJS.Timeout>();
+
+  constructor(options: PageJournalOptions) {
+    this.#options = options;
+    this.#directory = options.directory;
+    if (this.#directory === undefined) return;
+    fs.mkdirSync(this.#directory, { recursive: true, mode: 0o700 });
+    for (const name of fs.readdirSync(this.#directory)) this.#names.add(name);
+  }
+
+  /** What an earlier daemon knew of a file. Throws CORRUPT when some of that is missing. */
+  load(node: NodeReference): PageRecord[] {
+    if (this.#directory === undefined || !this.#names.has(nameOf(node))) return [];
+    const path = join(this.#directory, nameOf(node));
+    const { records, length } = decode(fs.readFileSync(path), path);
+    fs.truncateSync(path, length);
+    return records;
+  }
+
+  /** Removes the journals of all other files. */
+  keepOnly(nodes: readonly NodeReference[]): void {
+    const kept = new Set(nodes.map(nameOf));
+    for (const name of this.#names) if (!kept.has(name)) this.#remove(name);
+  }
+
+  append(node: NodeReference, record: PageRecord): void {
+    if (this.#behind.has(nameOf(node))) return;
+    if (!this.#names.has(nameOf(node))) this.rewrite(node);
+    else this.#write(node, (path) => fs.appendFileSync(path, encode([record])));
+  }
+
+  /** Leaves only what still counts. Written aside and renamed, so that a kill leaves the old journal or the new one. */
+  rewrite(node: NodeReference): void {
+    this.#write(node, (path) => {
+      const records = this.#options.living(node);
+      if (records.length === 0) return this.#remove(nameOf(node));
+      this.#names.add(nameOf(node));
+      fs.writeFileSync(`${path}.new`, encode(records), { mode: 0o600 });
+      fs.renameSync(`${path}.new`, path);
+    });
+  }
+
+  /** The journals stay as they are from now on. */
+  close(): void {
+    this.#directory = undefined;
+    for (const timer of this.#behind.values()) clearTimeout(timer);
+  }
+
+  #write(node: NodeReference, write: (path: string) => void): void {
+    if (this.#directory === undefined) return;
+    const name = nameOf(node);
+    const path = join(this.#directory, name);
+    clearTimeout(this.#behind.get(name));
+    try {
+      write(path);
+      this.#behind.delete(name);
+    } catch (error) {
+      if (!this.#behind.has(name)) this.#options.onFailure(error);
+      this.#behind.set(name, setTimeout(() => this.rewrite(node), AGAIN_MS).unref());
+      empty(path);
+    }
+  }
+
+  #remove(name: string): void {
+    if (this.#directory !== undefined && this.#names.delete(name))
+      fs.rmSync(join(this.#directory, name), { force: true });
+  }
+}
+
+/** A full tmpfs still takes an empty file. */
+function empty(path: string): void {
+  try {
+    fs.rmSync(`${path}.new`, { force: true });
+    fs.writeFileSync(path, '', { mode: 0o600 });
+  } catch {
+    // The failure has been told, and the next try is due.
+  }
+}
+
+function nameOf({ volume, ino }: NodeReference): string {
+  return `${volume}-${ino}`;
+}
+
+function encode(records: readonly PageRecord[]): Buffer {
+  const body = serialize(records);
+  const header = Buffer.alloc(HEADER_BYTES);
+  header.writeUInt32LE(body.length);
+  header.writeUInt32LE(crc32(body), 4);
+  header.writeUInt32LE(crc32(header.subarray(0, 8)), 8);
+  return Buffer.concat([header, body]);
+}
+
+/** A last record that a kill has cut off does not count: its request was not answered, and comes again. */
+function decode(bytes: Buffer, path: string): { records: PageRecord[]; length: number } {
+  const written: PageRecord[][] = [];
+  const check = (part: Buffer, at: number): void => {
+    if (crc32(part) !== bytes.readUInt32LE(at))
+      throw new HoldfastError('CORRUPT', `${path} is damaged`);
+  };
+  let at = 0;
+  while (at + HEADER_BYTES <= bytes.length) {
+    check(bytes.subarray(at, at + 8), at + 8);
+    const end = at + HEADER_BYTES + bytes.readUInt32LE(at);
+    if (end > bytes.length) break;
+    const body = bytes.subarray(at + HEADER_BYTES, end);
+    check(body, at + 4);
+    written.push(deserialize(body) as PageRecord[]);
+    at = end;
+  }
+  if (at === 0) throw new HoldfastError('CORRUPT', `there was no room to write ${path}`);
+  return { records: written.flat(), length: at };
+}
