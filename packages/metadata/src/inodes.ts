@@ -117,7 +117,11 @@ export function attributesOf({ ino, record }: Inode): Attributes {
     gid: record.gid,
     nlink: record.nlink,
     size: record.size,
-    allocatedBytes: record.allocatedBytes,
+    // What was cut off counts until it is reclaimed, and hosts that cache the file never hear of that.
+    allocatedBytes:
+      record.cuts.length === 0
+        ? record.allocatedBytes
+        : Math.min(record.allocatedBytes, record.size),
     rdev: record.rdev,
     atimeNs: record.atimeNs,
     mtimeNs: record.mtimeNs,

@@ -304,7 +304,7 @@ describe('truncation', () => {
     const { shard, ino } = fileOf();
     for (let index = 0; index < 100; index++)
       shard.write(ino, chunkExtent(index * MiB, 10, index + 1));
-    shard.do({ op: 'set-attributes', ino, size: 10 });
+    expect(shard.do({ op: 'set-attributes', ino, size: 10 }).attributes?.allocatedBytes).toBe(10);
     shard.do({ op: 'unlink', parent: ROOT_INODE, name: 'f' });
     shard.do({ op: 'release-orphans', inos: [ino] });
     expect(await shard.view({ view: 'space' })).toMatchObject({ usedBytes: 0 });
