@@ -4,4 +4,4 @@ export { Deadlines } from './deadlines.ts';
 export { followLeader, type LeaderSearch } from './follow-leader.ts';
 export { pause, withDeadline } from './pause.ts';
 export { Rounds } from './rounds.ts';
-export { unlessAborted } from './unless-aborted.ts';
+export { interruptible, unlessAborted } from './unless-aborted.ts';

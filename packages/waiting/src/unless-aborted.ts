@@ -1,5 +1,6 @@
 /** Stops waiting for work that goes on for others. */
 import { addAbortListener } from 'node:events';
+import { HoldfastError } from '@holdfast/protocol';
 
 /** What `work` comes to, or undefined as soon as the signal is aborted. */
 export async function unlessAborted<T>(
@@ -14,4 +15,13 @@ export async function unlessAborted<T>(
   } finally {
     listening[Symbol.dispose]();
   }
+}
+
+/** Waits for `work`. Throws what that does, or EINTR once the signal is aborted. */
+export async function interruptible(
+  work: Promise<void>,
+  signal: AbortSignal | undefined,
+): Promise<void> {
+  await unlessAborted(work, signal);
+  if (signal?.aborted === true) throw new HoldfastError('EINTR');
 }

@@ -307,8 +307,8 @@ export class ClusterFileSystem implements FileSystem {
     this.#session.tellLoss(node);
   }
 
-  async sync(node: NodeReference): Promise<void> {
-    await (isRoot(node) ? this.#session.syncAll() : this.#metadata.sync(node));
+  sync(node: NodeReference, _options: unknown, context: RequestContext): Promise<void> {
+    return this.#metadata.sync(node, context);
   }
 
   async allocate(node: NodeReference, options: Allocation, context: RequestContext): Promise<void> {

@@ -19,6 +19,7 @@ import {
   type VolumeNumber,
   type VolumeRecord,
 } from '@holdfast/protocol';
+import { interruptible } from '@holdfast/waiting';
 import { Delegations, VALID_MS_MAX } from '../session/delegations.ts';
 import type { ExecuteOptions } from '../session/session.ts';
 import type { Volumes } from '../volumes.ts';
@@ -33,6 +34,7 @@ import { ListAhead } from './list-ahead.ts';
 import { ListingCache, type Page } from './listing-cache.ts';
 import type { MetadataCache } from './metadata-cache.ts';
 import { MetadataCaches } from './metadata-caches.ts';
+import { isRoot } from './volume-list.ts';
 import { VolumesAlone } from './volumes-alone.ts';
 import type { Name } from './write-set.ts';
 
@@ -227,15 +229,19 @@ export class VolumeMetadata {
     return this.answer(number, attributes, ticket);
   }
 
-  /** Resolves when all that was done to an inode, here or elsewhere, outlives the host where it was done. */
-  async sync({ volume, ino }: NodeReference): Promise<void> {
+  /** Resolves when all that was done to an inode, here or elsewhere, outlives the host where it was done. The root stands for all. */
+  async sync(node: NodeReference, { signal }: RequestContext): Promise<void> {
+    await interruptible(isRoot(node) ? this.#session.syncAll() : this.#secure(node), signal);
+    // It may have been closed, and opened again, since its changes were lost. A caller that is being killed must not take this news.
+    this.#session.tellLoss(node);
+  }
+
+  async #secure({ volume, ino }: NodeReference): Promise<void> {
     // Of what is cached here nobody else has anything to send.
     const isCached = this.known(volume, ino) !== undefined;
     await this.#session.secure(volume);
     if (!isCached)
       await this.#session.syncOthers(addressOf(await this.#volumes.byNumber(volume)), ino);
-    // It may have been closed, and opened again, since its changes were lost.
-    this.#session.tellLoss({ volume, ino });
   }
 
   /** An inode's attributes, where they are known and may be cached. */

@@ -146,6 +146,23 @@ describe('changes of a volume', () => {
     expect(await names(daemon)).toEqual(['first', 'f4', 'f6', 'f8']);
   });
 
+  it('let a caller that is being killed go while the shard is silent, and do nothing for it', async () => {
+    const daemon = await holding();
+    const { changes } = daemon;
+    await changes.execute(create('second'), request(4));
+    const silence = Promise.withResolvers<void>();
+    applied = () => silence.promise;
+    nowNs += 10n ** 11n;
+    const killed = { ...request(6), signal: AbortSignal.abort() };
+    const eintr = { code: 'EINTR' };
+    await expect(changes.execute(create('third'), killed)).rejects.toMatchObject(eintr);
+    const ended = changes.end();
+    await expect(changes.view({ view: 'space' }, killed.signal)).rejects.toMatchObject(eintr);
+    silence.resolve();
+    await ended;
+    expect(await names(daemon)).toEqual(['first', 'second']);
+  });
+
   it('do not hide where the shard has moved bytes in between', async () => {
     const daemon = start();
     const { changes, session } = daemon;

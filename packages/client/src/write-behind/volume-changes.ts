@@ -14,6 +14,7 @@ import {
   type View,
   type ViewAnswers,
 } from '@holdfast/protocol';
+import { interruptible } from '@holdfast/waiting';
 import type { ExecuteOptions, VolumeAddress } from '../session/session.ts';
 import { giveUpLostNumbers, releaseLostLocks } from './after-refusal.ts';
 import { ChangeGate } from './change-gate.ts';
@@ -128,10 +129,10 @@ export class VolumeChanges {
   ): Promise<OperationAnswer> {
     const known = this.#options.log.answerOf(context.requestId);
     if (known !== undefined) return known;
-    if (this.#hold.known !== undefined) await this.#room(operation);
+    if (this.#hold.known !== undefined) await this.#room(operation, context);
     if (this.#writes.needsChunk(operation) && this.isBehind)
       await this.#writes.begin(operation.ino, context.signal);
-    while (this.#gate.isClosed) await this.#gate.opened();
+    while (this.#gate.isClosed) await interruptible(this.#gate.opened(), context.signal);
     const result =
       this.isBehind && isStep(operation)
         ? await this.#gate.run('here', () => this.#here(operation, context, options))
@@ -196,16 +197,16 @@ export class VolumeChanges {
     options: ExecuteOptions,
   ): Promise<OperationAnswer> {
     this.#writes.end();
-    while (this.#gate.isClosed) await this.#gate.opened();
+    while (this.#gate.isClosed) await interruptible(this.#gate.opened(), context.signal);
     if (this.#hold.known === undefined) return this.#inShard(operation, context, options);
     if (!this.#hold.isWhole) {
       // Other hosts may hold some of what it is about, and wait for what is held here.
-      await this.sync();
-      await this.giveBack(undefined, endingFor(operation));
+      await interruptible(this.sync(), context.signal);
+      await interruptible(this.giveBack(undefined, endingFor(operation)), context.signal);
       return this.#elsewhere(operation, context, options);
     }
     return this.#gate.alone(async () => {
-      await this.sync();
+      await interruptible(this.sync(), context.signal);
       // Also after a refusal: that of a flock gives up the lock that was held before.
       return this.#tell(operation, context, options).finally(() => this.#hold.forget());
     });
@@ -218,8 +219,8 @@ export class VolumeChanges {
     options: ExecuteOptions,
   ): Promise<OperationAnswer> {
     const { turn } = this.#hold;
-    await this.sync();
-    while (this.#gate.isClosed) await this.#gate.opened();
+    await interruptible(this.sync(), context.signal);
+    while (this.#gate.isClosed) await interruptible(this.#gate.opened(), context.signal);
     // It may be about what has come to be held meanwhile.
     if (turn !== this.#hold.turn) return this.execute(operation, context, options);
     return this.#inShard(operation, context, options);
@@ -268,7 +269,7 @@ export class VolumeChanges {
   async #view<V extends View>(view: V, signal?: AbortSignal): Promise<ViewAnswers[V['view']]> {
     const { session, address } = this.#options;
     if (view.at === undefined) {
-      while (this.#gate.isClosed) await this.#gate.opened();
+      while (this.#gate.isClosed) await interruptible(this.#gate.opened(), signal);
       const held = this.#hold.known;
       if (held !== undefined && this.#isTrusted && isLookHere(view)) {
         const { turn } = this.#hold;
@@ -280,14 +281,14 @@ export class VolumeChanges {
             const found = await this.#hold.lookOutside(view, signal, lookHere);
             return turn === this.#hold.turn ? found : await this.#view(view, signal);
           }
-          if (answer === undefined) await this.refresh();
+          if (answer === undefined) await interruptible(this.refresh(), signal);
           else if (answer !== 'across') return answer;
         } catch (error) {
           // It was given back while the shard was being asked for more of it.
           if (turn === this.#hold.turn || !isConflict(error)) throw error;
         }
       }
-      await this.sync();
+      await interruptible(this.sync(), signal);
     }
     return session.view(address, view, signal);
   }
@@ -399,21 +400,29 @@ export class VolumeChanges {
   }
 
   /** Before a change: waits while too much was not sent or for too long, and ends a hold that is doubtful, or whose shard's disk is nearly full. */
-  async #room(operation: Operation): Promise<void> {
+  async #room(operation: Operation, context: RequestContext): Promise<void> {
     const { session, log, address, nowNs } = this.#options;
     if (!session.hasAmpleRoom(address.shard) || this.#hold.isDoubtful) {
-      await this.sync(); // this gives up in an outage
+      await interruptible(this.sync(), context.signal); // this gives up in an outage
       const how = endingFor(operation);
-      await (this.#hold.isWhole ? this.end(how) : this.giveBack(undefined, how));
+      await interruptible(
+        this.#hold.isWhole ? this.end(how) : this.giveBack(undefined, how),
+        context.signal,
+      );
       return;
     }
-    if (this.#hold.known?.isFull === true) await this.refresh();
+    if (this.#hold.known?.isFull === true) await interruptible(this.refresh(), context.signal);
     else if (this.#hold.known?.isSpent === true)
-      await this.#ending(false, () => this.sync().then(() => this.#hold.renew()));
-    else if (log.isFull(address.volume) || this.#sender.isStuck) await this.sync();
+      await interruptible(
+        this.#ending(false, () => this.sync().then(() => this.#hold.renew())),
+        context.signal,
+      );
+    else if (log.isFull(address.volume) || this.#sender.isStuck)
+      await interruptible(this.sync(), context.signal);
     else this.#sender.sendWhenMuch();
     // Not until all is sent: the shard would lie idle while the next changes are made.
-    while (this.isHeld && log.isLate(address.volume, nowNs())) await this.#sender.sendOne();
+    while (this.isHeld && log.isLate(address.volume, nowNs()))
+      await interruptible(this.#sender.sendOne(), context.signal);
   }
 
   /** The volume is being changed: holding it exclusively would be worth it, or that part of it. */

@@ -25,7 +25,7 @@ it('lets a page undo no write that the kernel sends again only after it', async 
     writeOrder: new WriteOrder({ dropPages: async () => void (await page) }),
     openReplyFlags: OPEN_REPLY.directIo,
   };
-  const sendAgain = (offset: number, text: string, writeFlags: number): Promise<unknown> => {
+  const sendAgain = async (offset: number, text: string, writeFlags: number): Promise<unknown> => {
     const body = { offset, bytes: Buffer.from(text), writeFlags, openFlags: 0 };
     const request = { node: { volume: 1, ino: 2 }, isResent: true };
     return FILE_HANDLERS.write(body as never, request as never, state as never);
