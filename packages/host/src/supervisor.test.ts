@@ -1,6 +1,8 @@
 import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { createInterface } from 'node:readline';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { Supervisor } from './supervisor.ts';
 
 const IMPORTS = `
   import { stopSignal } from '${new URL('stop-signal.ts', import.meta.url).href}';
@@ -45,3 +47,19 @@ it('stops its parts, and what they left, in order at Ctrl-C, which all of them g
     'ended',
   ]);
 });
+
+it.each([{ stopMs: 100 }, { hurryMs: 100, hurry: 'SIGKILL' as const }])(
+  'waits no longer than %o says',
+  async (ending) => {
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+    onTestFinished(() => void vi.useRealTimers());
+    const isDeaf = once(process, 'SIGURG');
+    const supervisor = new Supervisor(() => {});
+    const args = ['-c', 'trap "" TERM; kill -URG $PPID; exec sleep 1000'];
+    supervisor.start({ name: 'deaf', command: 'sh', args, ...ending });
+    await isDeaf;
+    const stopped = supervisor.stop();
+    vi.advanceTimersByTime(100);
+    await expect(stopped).resolves.toBeUndefined();
+  },
+);

@@ -16,7 +16,11 @@ export interface Part {
   readonly name: string;
   readonly command: string;
   readonly args: readonly string[];
-  /** Sent when the part still runs halfway to being killed. It tells the part to stop waiting for others, and to end in order. */
+  /** Milliseconds that it gets to end before it is killed; 20 s by default. */
+  readonly stopMs?: number;
+  /** Milliseconds until it is hurried; half of that by default. */
+  readonly hurryMs?: number;
+  /** Sent when the part still runs then. It tells the part to stop waiting for others, and to end in order. */
   readonly hurry?: NodeJS.Signals;
   /**
    * Ends the processes that a killed part has left, at the stop and before the next part's turn. It bounds its time
@@ -110,21 +114,22 @@ export class Supervisor {
     process.on('SIGINT', () => {});
     for (const entry of [...this.#running].reverse()) {
       const { child, part } = entry;
+      const { stopMs = STOP_MS_MAX, hurryMs = stopMs / 2 } = part;
       child?.kill('SIGTERM');
       let isOverdue = false;
       const timer = setTimeout(() => {
         isOverdue = true;
         child?.kill('SIGKILL');
-      }, STOP_MS_MAX);
+      }, stopMs);
       const hurry = new AbortController();
-      const halfTime = setTimeout(() => {
+      const hurrying = setTimeout(() => {
         if (part.hurry) child?.kill(part.hurry);
         hurry.abort();
-      }, STOP_MS_MAX / 2);
+      }, hurryMs);
       await entry.ended;
       clearTimeout(timer);
       if (!isOverdue) await this.#endOrphans(part, hurry.signal);
-      clearTimeout(halfTime);
+      clearTimeout(hurrying);
     }
   }
 

@@ -9,6 +9,7 @@ import { LAUNCHER } from '@holdfast/host/launcher';
 import { endOrphanedMount } from '@holdfast/host/mounts/keeper';
 import { mountPoint, volumesPath } from '@holdfast/host/mounts/mount-point';
 import { canonicalPath, prepareMountTarget } from '@holdfast/host/mounts/mount-target';
+import { markMounted } from '@holdfast/host/mounts/mounted-mark';
 import { stopSignal } from '@holdfast/host/stop-signal';
 import { type Part, Supervisor } from '@holdfast/host/supervisor';
 import { HoldfastError } from '@holdfast/protocol';
@@ -18,7 +19,11 @@ import { checkListen, parseListen } from '../listen-address.ts';
 import { parseUsers } from '../mount-users.ts';
 import { HOST_NOTE_FLAG } from './node.ts';
 
+/** With --quick-stop, the mount has at least 6 of 10 s to send its changes. Driver and backups lose nothing when they are killed. */
+const QUICK_STOP = { mount: { hurryMs: 2_000 }, others: { stopMs: 1_000 } };
+
 interface RunOptions {
+  readonly quickStop?: boolean;
   readonly wait?: boolean;
   readonly mount: boolean;
   readonly driver: boolean;
@@ -38,6 +43,10 @@ export function addRun(program: Command): void {
     .option(
       '--wait',
       'wait until the host is a member of a cluster, instead of failing; for services and containers',
+    )
+    .option(
+      '--quick-stop',
+      'at a stop, cut programs off after 2 s instead of 10; for where Holdfast is killed after 10 s',
     )
     .option('--no-mount', 'do not mount the volumes')
     .option('--no-driver', 'do not start the Docker volume driver')
@@ -81,9 +90,7 @@ async function runHost(
   command: Command,
   options: RunOptions,
 ): Promise<void> {
-  const supervisor = new Supervisor((event, fields) =>
-    console.error(JSON.stringify({ event, ...fields })),
-  );
+  const supervisor = new Supervisor(report);
   const openFront = async () => {
     refuseSecond(dataDirectory);
     if (!options.driver) return undefined;
@@ -112,37 +119,39 @@ async function runHost(
   }
 }
 
+function report(event: string, fields: Record<string, unknown>): void {
+  console.error(JSON.stringify({ event, ...fields }));
+}
+
 function startParts(supervisor: Supervisor, dataDirectory: string, options: RunOptions): void {
-  const part = (
-    name: string,
-    args: readonly string[],
-    ending?: Pick<Part, 'hurry' | 'endOrphans'>,
-  ): void =>
+  const part = (name: string, args: readonly string[], ending?: Partial<Part>): void =>
     supervisor.start({
       name,
       command: LAUNCHER,
       args: ['--data', dataDirectory, ...args],
       ...ending,
     });
+  const quick = options.quickStop ? QUICK_STOP : undefined;
   part('node', ['node', HOST_NOTE_FLAG]);
   const mount = options.mount ? mountPoint(options.mountPath) : undefined;
   // A mount by others is served to containers as it is.
   const volumes = mount === undefined ? options.mountPath : volumesPath(mount);
   // Containers that still run keep the mount. It has to cut them off, and send what they wrote, before the peer stops.
-  if (mount !== undefined)
+  if (mount !== undefined) {
+    const unmark = markMounted(dataDirectory, report);
     part('mount', ['mount', ...mountArguments(options, volumes)], {
+      ...quick?.mount,
       hurry: 'SIGUSR2',
-      endOrphans: (hurry) => endOrphanedMount(mount, hurry),
+      endOrphans: (hurry) => endOrphanedMount(mount, hurry).then(unmark),
     });
+  }
   if (options.driver)
-    part('volume-driver', [
+    part(
       'volume-driver',
-      '--mount-path',
-      volumes,
-      '--socket',
-      innerDriverSocket(),
-    ]);
-  if (options.backups) part('backup-worker', ['backup', 'worker']);
+      ['volume-driver', '--mount-path', volumes, '--socket', innerDriverSocket()],
+      quick?.others,
+    );
+  if (options.backups) part('backup-worker', ['backup', 'worker'], quick?.others);
 }
 
 /** Throws DIRECTORY_IN_USE; the parts would say so themselves, and be started again for ever. */

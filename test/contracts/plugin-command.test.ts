@@ -1,0 +1,42 @@
+import { spawnSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+
+const PLUGIN = join(import.meta.dirname, '../../docker/plugin');
+const NOTE = '/run/holdfast/plugin';
+
+/** Runs the host's command after the entrypoint has left its note, and `then` has happened. An `nsenter` that only tells stands in. */
+function runAfter(then: string) {
+  const noting = readFileSync(join(PLUGIN, 'entrypoint'), 'utf8')
+    .split('\n')
+    .find((line) => line.endsWith(`>/host${NOTE}`));
+  const script = `
+    set -e
+    mount -t tmpfs tmpfs /run
+    mkdir /run/holdfast
+    printf '#!/bin/sh\necho "$2"' >/run/nsenter
+    chmod +x /run/nsenter
+    ${noting?.replace('/host', '')}
+    ${then}
+    PATH=/run:$PATH sh "$0" status`;
+  return spawnSync('unshare', ['-m', 'sh', '-c', script, join(PLUGIN, 'host-command')], {
+    encoding: 'utf8',
+  });
+}
+
+it('enters the process of the plugin', () => {
+  const { stdout, pid } = runAfter('');
+  expect(stdout).toBe(`${pid}\n`);
+});
+
+it.each([
+  ['another process has its number', `sed -i "s/^$$/$PPID/" ${NOTE}`],
+  ['it has ended', `sed -i "s/^$$/0/" ${NOTE}`],
+  ['the note has no time', `echo $$ >${NOTE}`],
+  ['there is no note', `rm ${NOTE}`],
+])('enters nothing when %s', (_name, then) => {
+  const { status, stdout, stderr } = runAfter(then);
+  expect({ status, stdout }).toEqual({ status: 3, stdout: '' });
+  expect(stderr).toMatch(/^holdfast: the plugin does not run/);
+});
