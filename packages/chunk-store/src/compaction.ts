@@ -17,6 +17,7 @@ export interface CompactionParts {
   readonly index: ChunkIndex;
   readonly space: SegmentSpace;
   readonly writer: SegmentWriter;
+  readonly segmentBytes: number;
   readonly retention: Retention;
   readonly room: Pick<Room, 'unpromised' | 'movableBytes' | 'checkMove' | 'freed'>;
   /**
@@ -36,6 +37,8 @@ export class Compaction {
   readonly #kept = new Map<number, number>();
   /** Segments with freed chunks of which nobody could say that they are not needed, and when to ask again. */
   readonly #unsure = new Map<number, number>();
+  /** Segments that were ended before they were full. Their tombstones are young: copies may still be on their way. */
+  readonly #endedEarly = new Set<number>();
   readonly #stop = new AbortController();
   #turn: Promise<unknown> = Promise.resolve();
   #isDue = false;
@@ -86,9 +89,9 @@ export class Compaction {
     await this.#turn;
   }
 
-  /** The segment to compact next, if any. */
+  /** The segment to compact next, if any. When room is short that may be the growing one, which is ended for it. */
   async #next(): Promise<number | undefined> {
-    const { space, writer, retention, room } = this.#parts;
+    const { space, writer, retention, room, segmentBytes } = this.#parts;
     const { deadFraction, deadFractionShort, shortFraction } = CHUNK_STORE_LIMITS;
     const isHeld = await retention.held();
     const { freeBytes, totalBytes } = await room.unpromised();
@@ -102,7 +105,15 @@ export class Compaction {
       (this.#unsure.get(number) ?? 0) <= now;
     const deadest = compactionCandidate(space, writer.segment, deadFraction, isEligible);
     if (deadest !== undefined || freeBytes >= totalBytes * shortFraction) return deadest;
-    return compactionCandidate(space, writer.segment, deadFractionShort, isEligible);
+    const growing = writer.segment;
+    const closed = compactionCandidate(space, growing, deadFractionShort, isEligible);
+    // Only freed chunks count here: tombstones would be moved from one new segment to the next for ever.
+    if (closed !== undefined || space.retainedIn(growing) <= segmentBytes * deadFractionShort)
+      return closed;
+    if (!isEligible(growing, space.of(growing).live) || !(await writer.rollIfIdle()))
+      return undefined;
+    this.#endedEarly.add(growing);
+    return growing;
   }
 
   async #compact(): Promise<boolean> {
@@ -127,6 +138,7 @@ export class Compaction {
     space.forget(segment);
     this.#kept.delete(segment);
     this.#unsure.delete(segment);
+    this.#endedEarly.delete(segment);
     room.freed();
     await this.#settleVictims(segment);
     await index.forgetSegment(segment);
@@ -184,7 +196,7 @@ export class Compaction {
     );
   }
 
-  /** A tombstone matters as long as an older segment may hold the chunk's record. */
+  /** A tombstone matters as long as an older segment may hold the chunk's record, and while it is young. */
   #isNeeded(segment: number, { head, offset, isWhole }: FoundRecord): boolean {
     const { index, space } = this.#parts;
     if (head.kind === 'chunk') {
@@ -192,7 +204,8 @@ export class Compaction {
       return isWhole && place?.segment === segment && place.offset === offset;
     }
     const grave = index.grave(head.chunk);
-    return grave?.segment === segment && grave.victim !== segment && space.has(grave.victim);
+    if (grave?.segment !== segment) return false;
+    return this.#endedEarly.has(segment) || (grave.victim !== segment && space.has(grave.victim));
   }
 
   /** Of tombstones that were not moved. */

@@ -161,6 +161,23 @@ describe('a chunk store whose disk others fill', () => {
     expect(store.length(chunk)).toBeUndefined();
   });
 
+  it('gives back the room of the newest segment, and still knows what was deleted', async () => {
+    const options = { segmentBytes: 16 * MIB, reserveBytes: 12 * MIB };
+    await store.close();
+    store = await open(options);
+    const kept = await writeMany(3);
+    const doomed = Array.from({ length: 11 }, id);
+    for (const chunk of doomed) await store.write(chunk, Buffer.alloc(MIB));
+    await store.delete(doomed);
+    while (await store.compact());
+    expect((await store.space()).freeBytes).toBeGreaterThan(11 * MIB);
+    await store.close();
+    store = await open(options);
+    for (const chunk of doomed) expect(store.isFreed(chunk)).toBe(true);
+    for (const { chunk, bytes } of kept)
+      expect(bytes.equals((await store.read(chunk, 0, 600)).bytes)).toBe(true);
+  });
+
   it('leaves nothing of a batch that did not fit behind the next one', async () => {
     const files = new SegmentFiles(directory, 4, Number.POSITIVE_INFINITY);
     await files.create(50, MIB);

@@ -46,6 +46,7 @@ export class SegmentFiles {
 
   /** Makes a segment with room set aside where the file system can; durable with its name. */
   async create(segment: number, bytes: number): Promise<void> {
+    await this.#direct.close(); // or the one before would hold its space when it is removed
     const file = await open(this.path(segment), 'wx+', 0o600);
     try {
       await this.#setAside(file, bytes);
@@ -148,7 +149,7 @@ export class SegmentFiles {
 }
 
 /**
- * Bytes of a segment. What is dead in the one that grows cannot be given back, so it is small on a small disk, and under a
+ * Bytes of a segment. What is dead in the one that grows is given back late, so it is small on a small disk, and under a
  * small capacity (0: none).
  */
 export async function suitableSegmentBytes(directory: string, capacityBytes = 0): Promise<number> {

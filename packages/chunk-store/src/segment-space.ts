@@ -69,6 +69,11 @@ export class SegmentSpace {
     return sum;
   }
 
+  /** The same of one segment. */
+  retainedIn(segment: number): number {
+    return this.#retained.get(segment)?.bytes ?? 0;
+  }
+
   of(segment: number): { readonly live: number; readonly dead: number } {
     return this.#segments.get(segment) ?? { live: 0, dead: 0 };
   }

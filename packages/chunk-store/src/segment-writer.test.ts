@@ -66,6 +66,18 @@ describe('the segment writer', () => {
       batch.map(({ append: { head } }) => `${head.kind} ${head.chunk.replace(/^0+/, '')}`),
     );
 
+  it('ends a segment early only between batches, and puts what comes meanwhile into the next', async () => {
+    const first = writer.append(record('1'));
+    expect(await writer.rollIfIdle()).toBe(false);
+    await first;
+    await Promise.all([writer.rollIfIdle(), writer.append(record('2'))]);
+    expect(batches.flat()).toMatchObject([
+      { segment: 1, offset: 0 },
+      { segment: 2, offset: 0 },
+    ]);
+    expect(statSync(files.path(1)).size).toBe(writer.offset);
+  });
+
   it('flushes what waits in one batch, and what comes meanwhile in the next', async () => {
     const first = [record('a'), record('b')].map((append) => writer.append(append));
     await Promise.resolve();

@@ -104,6 +104,20 @@ export class SegmentWriter {
     });
   }
 
+  /** Goes on in a new segment, so that the present one can be compacted. False while records are being written. Throws as `append`. */
+  async rollIfIdle(): Promise<boolean> {
+    if (this.#running !== undefined || this.#failure !== undefined) return false;
+    // Cutting gives back the room that was set aside for the rest of the segment.
+    const rolled = this.#clean()
+      .then(() => this.#roll())
+      .catch((error: unknown) => {
+        throw this.failed(error);
+      });
+    this.#running = rolled.catch(() => undefined).then(() => this.#run());
+    await rolled;
+    return true;
+  }
+
   /** Resolves when nothing waits any more. */
   async settled(): Promise<void> {
     while (this.#running !== undefined) await this.#running;
@@ -199,7 +213,7 @@ export class SegmentWriter {
     }
   }
 
-  /** Cuts off what a batch that failed has left. */
+  /** Cuts off all behind the last record, such as what a batch that failed has left. */
   async #clean(): Promise<void> {
     await this.#options.files.use(this.#segment, async (file) => {
       await file.truncate(this.#offset);

@@ -125,6 +125,7 @@ export class ChunkStore {
       space,
       writer: this.#writer,
       room: this.#room,
+      segmentBytes: options.segmentBytes,
       retention: new Retention({
         space,
         room: this.#room,
