@@ -1,5 +1,7 @@
-import type { PeerNumber, ShardId } from '@holdfast/protocol';
-import { afterEach, describe, expect, it } from 'vitest';
+import { HoldfastError, type PeerNumber, type ShardId } from '@holdfast/protocol';
+import { afterEach, describe, expect, it, vi } from 'vitest';
+import { NO_ROOM_RETRY_MS } from './state-transfer/sender.ts';
+import { StateSpool } from './state-transfer/spool.ts';
 import { ConsensusCluster, type TestClusterOptions, type TestPeer } from './testing/cluster.ts';
 import { FaultyDisk } from './testing/faulty-disk.ts';
 import { TallyMachine } from './testing/tally-machine.ts';
@@ -24,6 +26,7 @@ async function start(
 }
 
 afterEach(async () => {
+  vi.restoreAllMocks();
   await cluster?.stop();
   cluster = undefined;
 });
@@ -144,6 +147,22 @@ describe('consensus driver', () => {
     await propose(on, 'last');
     await allShow(on, 302);
     expect(texts(again).at(-1)).toBe('last');
+  });
+
+  it('puts its state off for a peer that had no room, and sends it again later', async () => {
+    const compaction = { everyEntries: 5, everyBytes: 1e6, tailEntries: 1, tailBytes: 1e6 };
+    const on = await start(3, { shards: [ONE], driver: { compaction } });
+    const leader = await on.leader(ONE);
+    const away = [1, 2, 3].find((peer) => peer !== leader.number)!;
+    await on.kill(away);
+    for (let i = 0; i < 30; i += 1) await propose(on, `entry ${i}`);
+    await on.until(() => leader.driver.status(ONE)!.firstIndex > 10 || undefined);
+    vi.spyOn(StateSpool.prototype, 'store').mockRejectedValueOnce(new HoldfastError('ENOSPC'));
+    const timers = vi.spyOn(globalThis, 'setTimeout').mock;
+    await on.startPeer(away, 'join');
+    const [retry] = await on.until(() => timers.calls.find(([, ms]) => ms === NO_ROOM_RETRY_MS));
+    retry();
+    await allShow(on, 30);
   });
 
   it('grows from one voter to three and shrinks again', async () => {

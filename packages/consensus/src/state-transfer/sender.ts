@@ -1,10 +1,13 @@
 /** Sends a group's state to followers that are too far behind for entries. */
+import { codeOf } from '@holdfast/protocol';
 import type { InstallSnapshot } from '@holdfast/raft';
 import type { RaftTransport } from '../raft-transport.ts';
 import type { ShardReplica } from '../replica.ts';
 
 /** States on their way at once; each reads the whole state of a shard. */
 const SENDING_MAX = 2;
+/** Milliseconds until a follower that had no room gets the state again. */
+export const NO_ROOM_RETRY_MS = 5000;
 
 interface Job {
   readonly replica: ShardReplica;
@@ -40,13 +43,18 @@ export class StateSender {
   }
 
   async #run({ replica, message }: Job): Promise<void> {
-    const ok = await this.#stream(replica, message).then(
-      () => true,
-      () => false,
-    );
+    const report = (ok: boolean): void => {
+      replica.group.reportSnapshot(message.to, ok);
+      this.#wake(replica);
+    };
+    try {
+      await this.#stream(replica, message);
+      report(true);
+    } catch (error) {
+      if (codeOf(error) === 'ENOSPC') setTimeout(() => report(false), NO_ROOM_RETRY_MS).unref();
+      else report(false);
+    }
     this.#sending -= 1;
-    replica.group.reportSnapshot(message.to, ok);
-    this.#wake(replica);
     this.#next();
   }
 

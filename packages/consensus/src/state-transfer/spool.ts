@@ -5,9 +5,10 @@
 import { createReadStream } from 'node:fs';
 import { mkdir, open, rename, unlink } from 'node:fs/promises';
 import { join } from 'node:path';
-import { syncDirectory } from '@holdfast/durable';
-import { decode, encode } from '@holdfast/protocol';
+import { diskReserve, syncDirectory } from '@holdfast/durable';
+import { decode, encode, HoldfastError } from '@holdfast/protocol';
 import type { SnapshotMeta } from '@holdfast/raft';
+import { isNoSpace } from '../wal-segments.ts';
 
 /** A whole state, ready to be installed. */
 export interface SpooledState {
@@ -18,10 +19,16 @@ export interface SpooledState {
 
 /** Bytes of a meta that can be real. */
 const META_BYTES_MAX = 65_536;
+/** Bytes of the disk that an incoming state leaves to the log and to deletions. */
+const FLOOR_BYTES = 32 * 2 ** 20;
+/** A database rewrites some of what it is given before it deletes the first copy: room is kept for up to so many bytes. */
+const REWRITTEN_BYTES_MAX = 64 * 2 ** 20;
 
 /** Incoming states of all groups, in one directory. */
 export class StateSpool {
   readonly #directory: string;
+  /** Bytes taken in so far, by group. Installing writes them a second time. */
+  readonly #bytes = new Map<number, number>();
 
   /** `directory` is made when first needed. */
   constructor(directory: string) {
@@ -32,29 +39,66 @@ export class StateSpool {
     return join(this.#directory, `${group}.state`);
   }
 
-  /** Takes in a whole stream, durably; the one before it is replaced. */
+  #partPath(group: number): string {
+    return `${this.#path(group)}.part`;
+  }
+
+  /**
+   * Takes in a whole stream, durably; the one before it is replaced. Throws ENOSPC as soon as the disk has no room
+   * to install it as well. Nothing stays of a stream that fails.
+   */
   async store(
     group: number,
     meta: SnapshotMeta,
     stream: AsyncIterable<Uint8Array>,
   ): Promise<SpooledState> {
+    try {
+      await this.#writePart(group, meta, stream);
+      await rename(this.#partPath(group), this.#path(group));
+    } catch (cause) {
+      await this.#removePart(group);
+      throw isNoSpace(cause) ? new HoldfastError('ENOSPC', undefined, { cause }) : cause;
+    }
+    // A crash after the state was replaced must find it: see ConsensusDriver.openShard.
+    await syncDirectory(this.#directory);
+    return this.#spooled(group, meta, 4 + encode(meta).length);
+  }
+
+  async #writePart(
+    group: number,
+    meta: SnapshotMeta,
+    stream: AsyncIterable<Uint8Array>,
+  ): Promise<void> {
     await mkdir(this.#directory, { recursive: true, mode: 0o700 });
-    const part = `${this.#path(group)}.part`;
-    const handle = await open(part, 'w', 0o600);
+    const handle = await open(this.#partPath(group), 'w', 0o600);
     try {
       const head = encode(meta);
       const length = Buffer.alloc(4);
       length.writeUInt32LE(head.length);
       await handle.writeFile(Buffer.concat([length, head]));
-      for await (const piece of stream) await handle.writeFile(piece);
+      let bytes = 0;
+      for await (const piece of stream) {
+        bytes += piece.length;
+        this.#bytes.set(group, bytes);
+        await this.#checkRoom();
+        await handle.writeFile(piece);
+      }
       await handle.sync();
     } finally {
       await handle.close();
     }
-    await rename(part, this.#path(group));
-    // A crash after the state was replaced must find it: see ConsensusDriver.openShard.
-    await syncDirectory(this.#directory);
-    return this.#spooled(group, meta, 4 + encode(meta).length);
+  }
+
+  async #checkRoom(): Promise<void> {
+    const { freeBytes } = await diskReserve(this.#directory);
+    const bytes = [...this.#bytes.values()].reduce((sum, one) => sum + one, 0);
+    if (freeBytes < FLOOR_BYTES + bytes + Math.min(bytes, REWRITTEN_BYTES_MAX))
+      throw new HoldfastError('ENOSPC', 'the disk has no room to install the state');
+  }
+
+  async #removePart(group: number): Promise<void> {
+    this.#bytes.delete(group);
+    await unlink(this.#partPath(group)).catch(() => {});
   }
 
   #spooled(group: number, meta: SnapshotMeta, start: number): SpooledState {
@@ -77,7 +121,9 @@ export class StateSpool {
     }
   }
 
+  /** Also what a crash has left of a state that was coming in. */
   async remove(group: number): Promise<void> {
     await unlink(this.#path(group)).catch(() => {});
+    await this.#removePart(group);
   }
 }

@@ -74,7 +74,7 @@ export async function sendParts(
 ): Promise<void> {
   let settle: (error: ServiceError | null) => void = () => {};
   const answered = new Promise<void>((resolve, reject) => {
-    settle = (error) => (error === null ? resolve() : reject(unreachable(error)));
+    settle = (error) => (error === null ? resolve() : reject(notTaken(error)));
   });
   answered.catch(() => {});
   const call = client.makeClientStreamRequest<Buffer, Buffer>(
@@ -107,6 +107,7 @@ export async function sendParts(
   }
 }
 
-function unreachable(cause: ServiceError): HoldfastError {
-  return new HoldfastError('UNREACHABLE', 'the state was not taken', { cause });
+function notTaken(cause: ServiceError): HoldfastError {
+  const code = cause.details === 'ENOSPC' ? 'ENOSPC' : 'UNREACHABLE';
+  return new HoldfastError(code, 'the state was not taken', { cause });
 }
