@@ -4,8 +4,10 @@ import { mkdtempSync, rmSync, statfsSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { encode, type ShardId } from '@holdfast/protocol';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { DiskRoom } from './disk-room.ts';
 import { LevelStore } from './level-store.ts';
+import { type Pair, packPairs } from './state-stream.ts';
 import { SystemShard } from './system-shard.ts';
 
 const SHARD = 1 as ShardId;
@@ -60,6 +62,26 @@ describe('state on a disk that others fill', () => {
     expect((await again.openShard(SHARD)).applied).toBe(7);
     await again.close();
     expect(failures).toEqual([]);
+  });
+
+  it('that comes from a leader waits for room', async () => {
+    async function* pairs(): AsyncGenerator<Pair> {
+      for (let key = 0; key < 10; key++) yield [Uint8Array.of(key), new Uint8Array(2 ** 20)];
+    }
+    const store = await openStore();
+    const head = await store.openShard(SHARD);
+    const giveBack = fill();
+    const look = vi.spyOn(DiskRoom.prototype, 'isThere');
+    const replaced = store.replace(SHARD, head, { applied: 7, stream: packPairs(pairs()) });
+    try {
+      const refused = vi.waitFor(() => expect(look).toHaveResolvedWith(false), 30_000);
+      await Promise.race([replaced, refused]);
+      giveBack();
+      expect((await replaced).applied).toBe(7);
+    } finally {
+      look.mockRestore();
+      await store.close();
+    }
   });
 
   it('of volume shards closes without room, as it was', async () => {

@@ -23,8 +23,9 @@ export class DiskRoom {
     this.#path = path;
   }
 
-  async isThere(): Promise<boolean> {
-    return (await diskReserve(this.#path)).freeBytes >= STATE_FLOOR_BYTES;
+  /** `moreBytes`: what has to be free beside the floor. */
+  async isThere(moreBytes = 0): Promise<boolean> {
+    return (await diskReserve(this.#path)).freeBytes >= STATE_FLOOR_BYTES + moreBytes;
   }
 
   /** Whether changes may be made before they are sent here; not of a disk that does not say. */
@@ -34,9 +35,9 @@ export class DiskRoom {
   }
 
   /** Resolves when there is room. Throws ENOSPC when there is none and `close` was called. */
-  async wait(): Promise<void> {
+  async wait(moreBytes = 0): Promise<void> {
     const { signal } = this.#closed;
-    while (!(await this.isThere())) {
+    while (!(await this.isThere(moreBytes))) {
       if (signal.aborted)
         throw new HoldfastError('ENOSPC', `the disk of ${this.#path} is full; free some of it`);
       await pause(RETRY_MS, signal);

@@ -68,6 +68,8 @@ const DEFAULTS = {
   isOnlyCopy: () => false,
   logBegins: [],
 };
+/** LevelDB writes what it was given once more as tables, up to two write buffers later. */
+const BUFFERED_BYTES_MAX = 32 * 1024 * 1024;
 type Database = Level<Uint8Array, Uint8Array>;
 type BatchChange =
   | { readonly type: 'put'; readonly key: Uint8Array; readonly value: Uint8Array }
@@ -390,7 +392,7 @@ export class LevelStore {
     return merge(sorted, iterator, limit);
   }
 
-  /** Fills a new incarnation from a snapshot's stream and makes it the present one; durable when it resolves. */
+  /** Fills a new incarnation from a snapshot's stream and makes it the present one; durable when it resolves. Waits for room. */
   async replace(
     shard: ShardId,
     present: Head,
@@ -404,6 +406,14 @@ export class LevelStore {
     const digest = new StateDigest();
     let batch: BatchChange[] = [];
     let bytes = 0;
+    let allBytes = 0;
+    const write = async (): Promise<void> => {
+      allBytes += bytes;
+      await this.#room.wait(Math.min(allBytes, BUFFERED_BYTES_MAX));
+      await this.#database.batch(batch, { sync: true });
+      batch = [];
+      bytes = 0;
+    };
     for await (const pairs of unpackPairs(o.stream)) {
       for (const [key, value] of pairs) {
         const sealed = seal(key, value);
@@ -411,12 +421,9 @@ export class LevelStore {
         batch.push({ type: 'put', key: Buffer.concat([prefixBytes, key]), value: sealed });
         bytes += key.length + value.length;
       }
-      if (bytes < this.#options.batchBytes) continue;
-      await this.#database.batch(batch, { sync: true });
-      batch = [];
-      bytes = 0;
+      if (bytes >= this.#options.batchBytes) await write();
     }
-    await this.#database.batch(batch, { sync: true });
+    await write();
     const head: Head = { v: HEAD_VERSION, incarnation, applied: o.applied, digest: digest.value };
     const key = keyFromText(headKey(shard));
     await this.#database.batch([{ type: 'put', key, value: seal(key, encode(head)) }], {
