@@ -110,6 +110,17 @@ it.each<[AttributeChange, Partial<Caller>, string]>([
   },
 );
 
+it.each<[number, Partial<Caller>, number | undefined]>([
+  [0o2755, { gid: 11 }, 11],
+  [0o2755, { gid: 11, groups: [10] }, 10],
+  [0o2755, { isCapable: () => true }, undefined],
+  [0o755, {}, undefined],
+])('names a group of the maker for a new file of mode %i; %o', async (mode, caller, group) => {
+  const fileSystem = { getAttributes: async () => ownedBy(0, 0o2777) };
+  const options = await begin(caller).rights.forNewFile(request(), { mode } as never, fileSystem);
+  expect(options.setGroupOf).toBe(group);
+});
+
 it('names the caller where a directory is sticky, or forgotten', async () => {
   const { rights, change } = begin();
   rights.told(ownedBy(0, 0o1777));

@@ -1,6 +1,8 @@
 /** Has the cluster confirm what the kernel allows only to the owner of a file. */
 import {
   type AttributeChange,
+  type CreateOptions,
+  type FileSystem,
   HoldfastError,
   type NodeAnswer,
   type NodeReference,
@@ -16,6 +18,9 @@ export const TOLD_MAX = 16_384;
 
 /** The highest user id. In practice only a user namespace with all users has it. */
 const LAST_USER = 2 ** 32 - 2;
+
+/** The mode bits of a program that runs with its file's group. */
+const RUNS_AS_GROUP = SET_GROUP_ID | 0o010;
 
 /** What the kernel has been told of an inode. */
 interface Told {
@@ -80,6 +85,22 @@ export class OwnerRights {
     if (directories.some((node) => this.#find(node)?.isSticky !== false))
       request.asOwner = this.#userOf(request, CAPABILITY.fowner)?.uid;
     return this.#confirmed(request, change, {});
+  }
+
+  /** The options for a new file, with the group for which its maker may set set-group-id. That of its directory may have changed. */
+  async forNewFile(
+    request: PendingRequest,
+    options: CreateOptions,
+    fileSystem: Pick<FileSystem, 'getAttributes'>,
+  ): Promise<CreateOptions> {
+    const { mode, unmaskedMode = mode } = options;
+    if ((unmaskedMode & RUNS_AS_GROUP) !== RUNS_AS_GROUP) return options;
+    const caller = this.#callerOf(request.pid);
+    if (caller === undefined || caller.mayBeMapped()) return options;
+    const { attributes: parent } = await fileSystem.getAttributes(request.node, request);
+    const group = (parent.mode & SET_GROUP_ID) === 0 ? request.gid : parent.gid;
+    const setGroupOf = groupNeeded({ mode }, caller, { owner: request.uid, group });
+    return setGroupOf === undefined ? options : { ...options, setGroupOf };
   }
 
   async #confirmed<T>(

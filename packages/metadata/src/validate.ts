@@ -277,6 +277,7 @@ const OPERATIONS: {
     ...place,
     ...owner,
     unmaskedMode: optional(whole(MODE_MAX)),
+    setGroupOf: optional(uint32),
     kind: oneOf('file', 'directory', 'symlink', 'fifo', 'socket', 'char', 'block'),
     rdev: uint32,
     target: name,

@@ -82,6 +82,8 @@ export interface CreateOptions {
   readonly mode: number;
   /** Before the umask: what counts where the parent has a default ACL. Default: `mode`. */
   readonly unmaskedMode?: number;
+  /** Set-group-id is left out unless the file gets this group. */
+  readonly setGroupOf?: number;
   readonly rdev: number;
   readonly target: string;
   readonly exclusive: boolean;

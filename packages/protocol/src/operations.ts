@@ -119,6 +119,8 @@ export type Operation =
       readonly mode: number;
       /** The mode before the umask, for a parent with a default ACL; default: `mode`. */
       readonly unmaskedMode?: number;
+      /** Set-group-id is left out unless the file gets this group. */
+      readonly setGroupOf?: number;
       readonly uid: number;
       readonly gid: number;
       readonly rdev: number;

@@ -56,14 +56,15 @@ export const NAME_HANDLERS: HandlerTable<Names> = {
     return make(name, options, request, state);
   },
 
-  mknod: ({ name, mode, umask, rdev }, request, state) => {
+  mknod: async ({ name, mode, umask, rdev }, request, state) => {
     const kind = kindOf(mode);
     if (kind === undefined || kind === 'directory' || kind === 'symlink') {
       throw new HoldfastError('EINVAL', `mknod of type 0${(mode & 0o170000).toString(8)}`);
     }
     const isDevice = kind === 'char' || kind === 'block';
     const options = { ...NEW, kind, ...modesOf(mode & 0o7777, umask), rdev: isDevice ? rdev : 0 };
-    return make(name, options, request, state);
+    const allowed = await state.ownerRights.forNewFile(request, options, state.fileSystem);
+    return make(name, allowed, request, state);
   },
 
   symlink: ({ name, target }, request, state) => {

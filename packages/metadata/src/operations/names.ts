@@ -76,16 +76,18 @@ function newInode(
     readonly directory: Inode;
   },
 ): Omit<InodeRecord, 'birth'> {
-  const { kind, uid, gid, rdev, target, parent } = of.operation;
-  const { mode, acls, xattrs } = of.inheritance;
+  const { kind, uid, setGroupOf, rdev, target, parent } = of.operation;
+  const { mode: wanted, acls, xattrs } = of.inheritance;
   const { record: directory } = of.directory;
   const inherits = (directory.mode & SET_GROUP_ID) !== 0;
+  const gid = inherits ? directory.gid : of.operation.gid;
+  const mode = (setGroupOf ?? gid) === gid ? wanted : wanted & ~SET_GROUP_ID;
   const isDirectory = kind === 'directory';
   return Object.assign(freshInode(nowNs), {
     kind,
     mode: inherits && isDirectory ? mode | SET_GROUP_ID : mode,
     uid,
-    gid: inherits ? directory.gid : gid,
+    gid,
     nlink: isDirectory ? 2 : 1,
     size: kind === 'symlink' ? target.length : 0,
     rdev: IS_DEVICE.has(kind) ? rdev : 0,

@@ -30,6 +30,18 @@ it('changes an inode only while it has the group that is named', () => {
 });
 
 it.each([
+  [70, 0o2755],
+  [71, 0o755],
+])('makes a file set-group-id only with the group that is named: %i', (setGroupOf, mode) => {
+  const shard = new TestShard();
+  const { ino: parent } = shard.create('d', { kind: 'directory', mode: 0o2777, gid: 70 });
+  expect(shard.create('f', { parent, mode: 0o2755, gid: 71, setGroupOf })).toMatchObject({
+    gid: 70,
+    mode,
+  });
+});
+
+it.each([
   ['a stranger', 8, 0o1777, 'EPERM'],
   ['the owner of the entry', 7, 0o1777, 'ok'],
   ['the owner of the directory', 6, 0o1777, 'ok'],
