@@ -80,6 +80,33 @@ describe('a file that hosts have mapped', () => {
     expect((await writes()) - before).toBeLessThan(pages);
   });
 
+  it('leaves the kernel nothing old when a daemon hands over, and gives up its hold', async () => {
+    const { probe, map } = await mapUnderDelegation(0);
+    const peer = cluster.peer(0);
+    await until('a hold', async () => {
+      await fs.promises.writeFile(pathOn(0), '.'.repeat(100), { flag: 'r+' });
+      return (await peer.mountMetric('holdfast_mount_held_volumes')) > 0;
+    });
+    await probe.call('store', map, 0, Buffer.from('a'));
+    const [keeper, daemon] = [peer.keeperPid, await peer.mountDaemonPid()];
+    // So that the other host writes between two daemons.
+    process.kill(keeper, 'SIGSTOP');
+    try {
+      process.kill(daemon, 'SIGTERM');
+      await until('its end', () =>
+        /State:\s+Z/.test(fs.readFileSync(`/proc/${daemon}/status`, 'utf8')),
+      );
+      await using other = await fs.promises.open(pathOn(2), 'r+');
+      await other.write('B', 99);
+    } finally {
+      process.kill(keeper, 'SIGCONT');
+    }
+    await probe.call('msync', map);
+    expect((await fs.promises.readFile(pathOn(2), 'utf8')).slice(0, 100)).toBe(
+      `a${'.'.repeat(98)}B`,
+    );
+  });
+
   it('keeps what a program has stored when it is cut off', async () => {
     const { probe, map } = await mapUnderDelegation(0);
     await probe.call('store', map, 0, Buffer.from('last words'));

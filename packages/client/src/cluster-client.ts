@@ -397,7 +397,12 @@ export class ClusterClient {
     await this.#writeBehind?.syncAll();
   }
 
-  /** {@link sync}, and lets other hosts have what this one held for itself. */
+  /** Resolves when the kernel has nothing any more that it got under a delegation. It gets no more of that. */
+  async stopCaching(): Promise<void> {
+    await this.#fileSystem?.caching.stop();
+  }
+
+  /** {@link sync}, and lets other hosts have what this one held for itself. A mount has to {@link stopCaching} first. */
   async release(): Promise<void> {
     await this.#writeBehind?.release((volume) => this.#fileSystem?.leaving.isOpen(volume) === true);
   }

@@ -1,5 +1,6 @@
 import { closeSync, readSync, writeSync } from 'node:fs';
 import {
+  ERRNO,
   type FileSystem,
   HoldfastError,
   type NodeReference,
@@ -9,6 +10,7 @@ import koffi from 'koffi';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { PollReadiness, watch } from './device/readiness.ts';
 import { OPCODE } from './kernel/abi.ts';
+import { WRITE_FLAG } from './kernel/flags.ts';
 import { MOUNT_LIMITS } from './limits.ts';
 import { MountServer } from './mount-server.ts';
 
@@ -208,6 +210,33 @@ describe.each([
     await expect.poll(() => kernel.receive().length).toBe(2);
     expect(kernel.answers.map(({ unique }) => unique)).toEqual([6n, 2n ** 63n + 4n]);
     expect(calls).toBe(1);
+  });
+
+  it.each([[[]], [[10]]])(
+    'of an earlier daemon begin in their first order, before %j',
+    async (later: number[]) => {
+      const begun: unknown[] = [];
+      await serve(
+        everyMethod((context) => {
+          begun.push(context?.requestId);
+          throw new HoldfastError('ENOENT');
+        }),
+      );
+      for (const id of [8n, 4n, 6n]) kernel.send(request(OPCODE.readlink, 2n ** 63n + id, ZEROS));
+      for (const id of later) kernel.send(request(OPCODE.readlink, BigInt(id), ZEROS));
+      await expect.poll(() => kernel.receive().length).toBe(3 + later.length);
+      expect(begun).toEqual([4, 6, 8, ...later]);
+    },
+  );
+
+  it('that write back pages of an unknown file get ESTALE', async () => {
+    await serve(everyMethod(() => undefined));
+    const body = Buffer.alloc(41);
+    body.writeUInt32LE(1, 16);
+    body.writeUInt32LE(WRITE_FLAG.fromCache, 20);
+    kernel.send(request(OPCODE.write, 4n, body));
+    await expect.poll(() => kernel.receive().length).toBe(1);
+    expect(kernel.answers[0]?.errno).toBe(ERRNO['ESTALE']);
   });
 
   it('are remembered until their answers have left, with each step', async () => {

@@ -63,6 +63,8 @@ export class Dispatcher implements ChannelListener {
   readonly #copyOf = (bytes: Uint8Array): Uint8Array => this.#payloads.copyOf(bytes);
   readonly #busyWait = new BusyWait({ nowMs: () => performance.now(), nextTurn: setImmediate });
   readonly #lockWaits = new Set<PendingRequest>();
+  /** Requests of an earlier daemon, until all of them are read. */
+  readonly #resent: Admitted[] = [];
   #onIdle: (() => void) | undefined;
 
   constructor(options: {
@@ -196,9 +198,18 @@ export class Dispatcher implements ChannelListener {
     const request = new PendingRequest(header, body.op, performance.now());
     this.#inFlight.set(header.requestId, request);
     this.#onRead(header, this.#oldestInFlight() ?? header.requestId);
+    if (!header.isResent && this.#resent.length > 0) this.#admitResent();
     if (isLockWait(body)) this.#startLockWait(request, body);
-    else this.#admission.admit({ request, body });
+    else if (!header.isResent) this.#admission.admit({ request, body });
+    else if (this.#resent.push({ request, body }) === 1)
+      void this.#channel.drained().then(() => this.#admitResent());
     if (this.#admission.isFull && !this.#channel.isNotifying) this.#channel.pause();
+  }
+
+  /** In their first order, which the kernel does not keep. A write-back that passed an earlier write would undo it. */
+  #admitResent(): void {
+    const resent = this.#resent.splice(0).sort((a, b) => a.request.requestId - b.request.requestId);
+    for (const admitted of resent) this.#admission.admit(admitted);
   }
 
   /** Reads on though the queue is full. All running requests may wait for the notification, which may need an unread request. */

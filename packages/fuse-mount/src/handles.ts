@@ -96,6 +96,12 @@ export class OpenHandles {
     if (this.isVoid(handle)) throw new HoldfastError('ESTALE', 'the file has to be opened again');
   }
 
+  /** ESTALE for a file that an earlier daemon had no room to write down: nothing is known of its mapped pages. */
+  refuseUnknown(handle: number): void {
+    if (!this.#files.has(handle))
+      throw new HoldfastError('ESTALE', 'the file has to be opened again');
+  }
+
   /** The open directory behind a handle. */
   directory(handle: number): OpenDirectory | undefined {
     return this.#directories.get(handle);

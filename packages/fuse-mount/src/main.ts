@@ -31,6 +31,8 @@ const EXIT_RESTART = 75;
 const EXIT_USELESS = 78;
 /** Milliseconds that the session gets to end in order after an unmount. */
 const CLOSE_MS_MAX = 5_000;
+/** Milliseconds for the kernel to drop its caches before a handover. After them, other hosts have to wait for the next daemon. */
+const CACHES_MS_MAX = 3_000;
 /** Milliseconds for the write-back of mapped pages before programs are cut off. */
 const MAPPINGS_MS_MAX = 10_000;
 /** Milliseconds to tell the cluster of access times. Other hosts must drop their caches first, which may take a lease. */
@@ -177,10 +179,13 @@ async function end(server: MountServer, client: ClusterClient): Promise<number> 
   const areMappingsSent =
     outcome !== 'cut-off' ||
     (await sent(withDeadline('mapped pages', MAPPINGS_MS_MAX, () => server.writeMappingsBack())));
+  // While requests are still answered: the kernel may have pages to write back.
+  const isUncached =
+    outcome === 'handover' && (await step('caches', CACHES_MS_MAX, () => client.stopCaching()));
   if (outcome !== 'unmounted') await server.stop();
   if (outcome === 'handover') {
     // The next daemon would send it too, but when the host is being shut down there is none.
-    await step('release', CLOSE_MS_MAX, () => sent(client.release()));
+    await step('release', CLOSE_MS_MAX, () => sent(isUncached ? client.release() : client.sync()));
     await client.abandon();
     return EXIT_RESTART;
   }
@@ -192,13 +197,15 @@ async function end(server: MountServer, client: ClusterClient): Promise<number> 
   return isSent && areMappingsSent ? 0 : EXIT_UNSENT;
 }
 
-/** A step of the end that does not succeed in time is logged: the next one may still succeed. */
-async function step(name: string, limitMs: number, work: () => Promise<unknown>): Promise<void> {
+/** Whether a step of the end succeeds in time. If not it is logged: the next one may still succeed. */
+async function step(name: string, limitMs: number, work: () => Promise<unknown>): Promise<boolean> {
   try {
     await withDeadline(name, limitMs, work);
+    return true;
   } catch (error) {
     if (!(error instanceof HoldfastError)) throw error;
     log.warn({ event: 'mount.step-unfinished', step: name, ...describe({ error }) });
+    return false;
   }
 }
 

@@ -282,7 +282,6 @@ export class MountServer {
       writeLocks: this.#writeLocks,
       slowDrops: this.#slowDrops,
       released: (node, request) => this.#dispatcher.released(node, request),
-      drained: () => this.#channel.drained(),
       writeOrder: this.#writeOrder,
       movedNames: new MovedNames(this.#options.fileSystem),
       movedDirectories: new MovedDirectories(({ parent, name }) =>

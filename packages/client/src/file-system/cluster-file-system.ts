@@ -409,7 +409,7 @@ export class ClusterFileSystem implements FileSystem {
   }
 
   /** What may be cached, for who works beside the file system or watches it. */
-  get caching(): Pick<VolumeMetadata, 'hasDelegation' | 'known' | 'uncachedAnswers'> {
+  get caching(): Pick<VolumeMetadata, 'hasDelegation' | 'known' | 'stop' | 'uncachedAnswers'> {
     return this.#metadata;
   }
 

@@ -404,6 +404,11 @@ export class VolumeMetadata {
       this.#delegations.recalled(volume);
   }
 
+  /** See ClusterClient.stopCaching. */
+  async stop(): Promise<void> {
+    await Promise.all(this.#delegations.stop().map((volume) => this.#invalidations.forget(volume)));
+  }
+
   /** See {@link Delegations.leave}. */
   leave(volume: VolumeNumber, isUsed: () => boolean): Promise<boolean> {
     return this.#delegations.leave(volume, isUsed);

@@ -74,6 +74,7 @@ export class Delegations {
   readonly #options: DelegationsOptions;
   readonly #holds = new Map<VolumeNumber, Hold>();
   #asks = 0;
+  #isStopped = false;
   /** Until then the kernel may have what an earlier process told it. */
   readonly #inheritedUntilMs: number;
 
@@ -107,7 +108,7 @@ export class Delegations {
   validMs(volume: VolumeNumber, ticket?: number): number {
     const hold = this.#holds.get(volume);
     if (hold?.state !== 'held' || (ticket !== undefined && ticket !== hold.number)) return 0;
-    if (this.#isDoubtful(volume, hold)) return 0;
+    if (this.#isStopped || this.#isDoubtful(volume, hold)) return 0;
     const leftMs = this.#options.trustedUntilMs(volume) - this.#options.nowMs();
     return Math.max(0, Math.min(this.#longestMs(hold), leftMs));
   }
@@ -166,6 +167,12 @@ export class Delegations {
       hold.state = 'none';
       hold.askAtMs = 0;
     }
+  }
+
+  /** Nothing may be cached from now on. Returns the volumes of which something may have been. */
+  stop(): VolumeNumber[] {
+    this.#isStopped = true;
+    return [...this.#holds].flatMap(([volume, { state }]) => (state === 'none' ? [] : [volume]));
   }
 
   /** The volume's delegations have ended. */

@@ -45,8 +45,9 @@ export const FILE_HANDLERS: HandlerTable<Files> = {
     const { fileSystem, handles, invalidator } = state;
     const exclusive = (openFlags & OPEN_FLAG.exclusive) !== 0;
     const made = { kind: 'file', rdev: 0, target: '', exclusive } as const;
-    const options = { ...made, ...modesOf(mode, umask) };
     const age = handles.age(request.node.volume);
+    const wanted = { ...made, ...modesOf(mode, umask) };
+    const options = await state.ownerRights.forNewFile(request, wanted, fileSystem);
     const answer = await createOrFind({ name, openFlags }, options, request, fileSystem);
     const handle = request.requestId;
     if (handles.get(handle) === undefined) {
@@ -64,10 +65,11 @@ export const FILE_HANDLERS: HandlerTable<Files> = {
     return encodeCreated(kept(answer, state), file);
   },
 
-  read: async ({ offset, length, isForCache, openFlags }, request, state) => {
+  read: async ({ handle, offset, length, isForCache, openFlags }, request, state) => {
     const { fileSystem, mappedPages } = state;
     const room = Math.min(length, LIMITS.ioBytesMax, LIMITS.fileBytesMax - offset);
     if (!(room > 0)) return EMPTY;
+    if (isForCache && isForWriting(openFlags)) state.handles.refuseUnknown(handle);
     // Of pages that may be mapped, the bytes are kept to compare with.
     if (!isForCache) request.doneReading = request.answered();
     const read = () => fileSystem.read(request.node, offset, room, request);
@@ -201,11 +203,10 @@ function replyFlagsOf(
 async function writeBack(
   { handle, offset, bytes }: BodyOf<'write'>,
   request: PendingRequest,
-  { drained, fileSystem, handles, mappedPages, slowDrops, writeOrder }: MountState,
+  { fileSystem, handles, mappedPages, slowDrops, writeOrder }: MountState,
 ): Promise<Reply> {
   slowDrops.writingBack();
-  // The kernel sends requests again in any order, and WriteOrder has to know the writes that came before.
-  if (request.isResent) await drained();
+  handles.refuseUnknown(handle);
   const { node } = request;
   const refuseVoid = (): void => handles.refuseVoid(handle);
   await writeOrder.writeBack(node, (written) =>

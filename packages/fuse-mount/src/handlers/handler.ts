@@ -28,8 +28,6 @@ export interface MountState {
   readonly unlockedStores: UnlockedStores;
   readonly writeLocks: WriteLocks;
   readonly slowDrops: SlowDrops;
-  /** Channel.drained. */
-  readonly drained: () => Promise<void>;
   /** Dispatcher.released. */
   readonly released: (node: NodeReference, request: PendingRequest) => Promise<void>;
   readonly writeOrder: WriteOrder;
