@@ -60,10 +60,17 @@ describe('the keeper', () => {
     const map = await probe.call('mmap', await probe.call('open', path, constants.O_RDWR), 100);
     const read = vi.spyOn(kept.fileSystem, 'read');
     await probe.call('store', map, 0, Buffer.from('a'));
-    const [node] = read.mock.calls[0] ?? expect.unreachable();
+    const [node] = read.mock.calls[0] as Parameters<typeof read>;
     const context = { uid: 0, gid: 0, pid: 0, requestId: 0 };
     await kept.fileSystem.writeBack(node, [{ offset: 99, bytes: Buffer.from('B') }], context);
-    return { path, node, sync: () => probe.call('msync', map).finally(() => probe.close()) };
+    const sync = async (): Promise<void> => {
+      try {
+        await probe.call('msync', map);
+      } finally {
+        await probe.close();
+      }
+    };
+    return { path, node, sync };
   }
 
   it.each(['SIGHUP', 'SIGKILL'] as const)(

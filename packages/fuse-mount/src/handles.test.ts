@@ -41,6 +41,21 @@ describe('OpenHandles', () => {
     second.close();
   });
 
+  it('counts the opens of an inode, those of an earlier daemon too', () => {
+    const first = new OpenHandles(path);
+    first.opened(4, file(7, true));
+    first.close();
+    const second = new OpenHandles(path);
+    second.opened(6, file(7, true));
+    second.opened(8, file(7));
+    const states = [4, 6, 8].map((handle) => {
+      second.closed(handle);
+      return `${second.isOpen(file(7).node)} ${second.isWritten(file(7).node)}`;
+    });
+    expect(states).toEqual(['true true', 'true false', 'false false']);
+    second.close();
+  });
+
   it('knows after a restart what has become void, and what was opened since', () => {
     let told = 0;
     const first = new OpenHandles(path, () => {

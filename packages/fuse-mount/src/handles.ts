@@ -31,6 +31,8 @@ export type OpenDirectory = Pick<OpenFile, 'node' | 'age'>;
  */
 export class OpenHandles {
   readonly #files = new Map<number, OpenFile>();
+  /** How many of them each inode has, and how many of those may write; by volume and inode. */
+  readonly #counts = new Map<string, { opens: number; writers: number }>();
   readonly #directories = new Map<number, OpenDirectory>();
   readonly #journal: LineJournal | undefined;
   readonly #ages = new Map<VolumeNumber, number>();
@@ -50,6 +52,7 @@ export class OpenHandles {
     if (path === undefined) return;
     this.#journal = new LineJournal(path, () => this.#lines());
     for (const line of this.#journal.load()) this.#apply(line);
+    for (const file of this.#files.values()) this.#count(file, 1);
     this.#findVoidPages();
     this.#journal.begin();
   }
@@ -69,15 +72,20 @@ export class OpenHandles {
   }
 
   /** Whether an inode is open. */
-  isOpen({ volume, ino }: NodeReference): boolean {
-    return this.#files.values().some(({ node }) => node.ino === ino && node.volume === volume);
+  isOpen(node: NodeReference): boolean {
+    return this.#counts.has(keyOf(node));
   }
 
   /** Whether a program may write to an inode. */
-  isWritten({ volume, ino }: NodeReference): boolean {
-    return this.#files.values().some(({ node, write }) => {
-      return write && node.ino === ino && node.volume === volume;
-    });
+  isWritten(node: NodeReference): boolean {
+    return (this.#counts.get(keyOf(node))?.writers ?? 0) > 0;
+  }
+
+  #count({ node, write }: OpenFile, by: 1 | -1): void {
+    const key = keyOf(node);
+    const { opens = 0, writers = 0 } = this.#counts.get(key) ?? {};
+    if (opens + by === 0) this.#counts.delete(key);
+    else this.#counts.set(key, { opens: opens + by, writers: write ? writers + by : writers });
   }
 
   /** How often what was open in a volume has become void: to be taken before a file is opened. */
@@ -122,6 +130,7 @@ export class OpenHandles {
   /** Remembers an open; on return a killed daemon's successor will know it. */
   opened(handle: number, file: OpenFile): void {
     this.#files.set(handle, file);
+    this.#count(file, 1);
     this.#journal?.append(openLine(handle, file));
   }
 
@@ -168,6 +177,7 @@ export class OpenHandles {
     const file = this.#files.get(handle);
     if (file === undefined) return;
     this.#files.delete(handle);
+    this.#count(file, -1);
     this.#journal?.retract(`-${handle}`);
     if (file.age === this.age(file.node.volume)) return;
     this.#findVoidPages();
