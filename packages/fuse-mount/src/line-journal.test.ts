@@ -3,8 +3,9 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { InodeNumber, VolumeNumber } from '@holdfast/protocol';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { type OpenFile, OpenHandles } from './handles.ts';
+import { LineJournal } from './line-journal.ts';
 
 const PAGE_BYTES = 4096;
 const node = { volume: 1 as VolumeNumber, ino: 7 as InodeNumber };
@@ -46,4 +47,19 @@ describe('a journal on a disk that others fill', () => {
     expect([...next.entries()]).toEqual([...handles.entries()]);
     next.close();
   });
+});
+
+it('asks for the living lines only to write them, when half of the file is dead', () => {
+  const directory = mkdtempSync(join(tmpdir(), 'holdfast-journal-'));
+  const lines = Array.from({ length: 10_000 }, String);
+  const living = vi.fn<() => string[]>(() => lines);
+  const journal = new LineJournal(join(directory, 'lines'), living);
+  journal.begin();
+  for (let count = 0; count < 6_000; count++) {
+    journal.append('+');
+    journal.retract('-');
+  }
+  journal.close();
+  rmSync(directory, { recursive: true });
+  expect(living).toHaveBeenCalledTimes(2);
 });

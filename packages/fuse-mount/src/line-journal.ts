@@ -22,6 +22,8 @@ export class LineJournal {
   readonly #living: () => readonly string[];
   #descriptor: number | undefined;
   #deadLines = 0;
+  /** In the file, the dead ones too. */
+  #lines = 0;
   /** There was no room for a line, or only for a part of it. */
   #isBehind = false;
 
@@ -53,6 +55,7 @@ export class LineJournal {
   /** Adds a line; on return a successor will find it, if there was room. Does nothing after {@link close}. */
   append(line: string): void {
     if (this.#descriptor === undefined) return;
+    this.#lines += 1;
     if (this.#isBehind) this.#rewrite();
     else
       this.#isBehind = !hadRoom(
@@ -65,7 +68,7 @@ export class LineJournal {
     this.append(line);
     this.#deadLines += 2;
     if (this.#descriptor === undefined || this.#deadLines < DEAD_LINES_MAX) return;
-    if (this.#deadLines > this.#living().length) this.#rewrite();
+    if (this.#deadLines > this.#lines / 2) this.#rewrite();
   }
 
   /** Written aside and renamed, so that a kill at any moment leaves the old or the new file. */
@@ -84,6 +87,7 @@ export class LineJournal {
     this.close();
     this.#descriptor = openSync(this.#path, 'a', 0o600);
     this.#deadLines = 0;
+    this.#lines = text.length;
   }
 
   /** Closes the file; its lines stay. */
