@@ -132,13 +132,27 @@ export class VolumeChanges {
     if (this.#hold.known !== undefined) await this.#room(operation, context);
     if (this.#writes.needsChunk(operation) && this.isBehind)
       await this.#writes.begin(operation.ino, context.signal);
-    while (this.#gate.isClosed) await interruptible(this.#gate.opened(), context.signal);
+    while (this.#gate.isClosed) await this.#before(operation, context, this.#gate.opened());
     const result =
       this.isBehind && isStep(operation)
         ? await this.#gate.run('here', () => this.#here(operation, context, options))
         : undefined;
     if (result === 'outside') return this.#outside(operation, context, options);
     return result === undefined ? this.#elsewhere(operation, context, options) : answerOf(result);
+  }
+
+  /** Waits before a change is made. When that fails, or its caller is being killed, it is never made. */
+  async #before(
+    operation: Operation,
+    { signal }: RequestContext,
+    work: Promise<void>,
+  ): Promise<void> {
+    try {
+      await interruptible(work, signal);
+    } catch (error) {
+      if (operation.op === 'write-extents') this.#options.contents.forget(operation);
+      throw error;
+    }
   }
 
   /** Undefined: the shard has to judge it. 'outside': it is about nothing that is held. */
@@ -197,16 +211,16 @@ export class VolumeChanges {
     options: ExecuteOptions,
   ): Promise<OperationAnswer> {
     this.#writes.end();
-    while (this.#gate.isClosed) await interruptible(this.#gate.opened(), context.signal);
+    while (this.#gate.isClosed) await this.#before(operation, context, this.#gate.opened());
     if (this.#hold.known === undefined) return this.#inShard(operation, context, options);
     if (!this.#hold.isWhole) {
       // Other hosts may hold some of what it is about, and wait for what is held here.
-      await interruptible(this.sync(), context.signal);
-      await interruptible(this.giveBack(undefined, endingFor(operation)), context.signal);
+      await this.#before(operation, context, this.sync());
+      await this.#before(operation, context, this.giveBack(undefined, endingFor(operation)));
       return this.#elsewhere(operation, context, options);
     }
     return this.#gate.alone(async () => {
-      await interruptible(this.sync(), context.signal);
+      await this.#before(operation, context, this.sync());
       // Also after a refusal: that of a flock gives up the lock that was held before.
       return this.#tell(operation, context, options).finally(() => this.#hold.forget());
     });
@@ -219,8 +233,8 @@ export class VolumeChanges {
     options: ExecuteOptions,
   ): Promise<OperationAnswer> {
     const { turn } = this.#hold;
-    await interruptible(this.sync(), context.signal);
-    while (this.#gate.isClosed) await interruptible(this.#gate.opened(), context.signal);
+    await this.#before(operation, context, this.sync());
+    while (this.#gate.isClosed) await this.#before(operation, context, this.#gate.opened());
     // It may be about what has come to be held meanwhile.
     if (turn !== this.#hold.turn) return this.execute(operation, context, options);
     return this.#inShard(operation, context, options);
@@ -403,26 +417,28 @@ export class VolumeChanges {
   async #room(operation: Operation, context: RequestContext): Promise<void> {
     const { session, log, address, nowNs } = this.#options;
     if (!session.hasAmpleRoom(address.shard) || this.#hold.isDoubtful) {
-      await interruptible(this.sync(), context.signal); // this gives up in an outage
+      await this.#before(operation, context, this.sync()); // this gives up in an outage
       const how = endingFor(operation);
-      await interruptible(
+      await this.#before(
+        operation,
+        context,
         this.#hold.isWhole ? this.end(how) : this.giveBack(undefined, how),
-        context.signal,
       );
       return;
     }
-    if (this.#hold.known?.isFull === true) await interruptible(this.refresh(), context.signal);
+    if (this.#hold.known?.isFull === true) await this.#before(operation, context, this.refresh());
     else if (this.#hold.known?.isSpent === true)
-      await interruptible(
+      await this.#before(
+        operation,
+        context,
         this.#ending(false, () => this.sync().then(() => this.#hold.renew())),
-        context.signal,
       );
     else if (log.isFull(address.volume) || this.#sender.isStuck)
-      await interruptible(this.sync(), context.signal);
+      await this.#before(operation, context, this.sync());
     else this.#sender.sendWhenMuch();
     // Not until all is sent: the shard would lie idle while the next changes are made.
     while (this.isHeld && log.isLate(address.volume, nowNs()))
-      await interruptible(this.#sender.sendOne(), context.signal);
+      await this.#before(operation, context, this.#sender.sendOne());
   }
 
   /** The volume is being changed: holding it exclusively would be worth it, or that part of it. */
