@@ -229,6 +229,22 @@ describe.each([
     },
   );
 
+  it('are left to the next daemon when they fail after this one has stopped', async () => {
+    const [begun, waiting] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+    await serve(
+      everyMethod(() => {
+        begun.resolve();
+        return waiting.promise;
+      }),
+    );
+    kernel.send(request(OPCODE.setlkw, 4n, ZEROS));
+    await begun.promise;
+    await server.stop();
+    waiting.reject(new HoldfastError('UNREACHABLE'));
+    await new Promise(setImmediate);
+    expect(kernel.receive()).toEqual([]);
+  });
+
   it('that write back pages of an unknown file get ESTALE', async () => {
     await serve(everyMethod(() => undefined));
     const body = Buffer.alloc(41);

@@ -110,7 +110,9 @@ export class Dispatcher implements ChannelListener {
   async released({ volume, ino }: NodeReference, request?: PendingRequest): Promise<void> {
     const closes: Promise<void>[] = [];
     for (const other of this.#inFlight.values()) {
-      if (other === request) break;
+      // Those that were sent again were not read in order.
+      if (other === request && !request.isResent) break;
+      if (request?.isResent === true && other.requestId > request.requestId) continue;
       const { op, node } = other;
       if (op === 'release' && node.ino === ino && node.volume === volume)
         closes.push(other.answered());
@@ -256,6 +258,8 @@ export class Dispatcher implements ChannelListener {
       this.#answer(request, reply, fileBytes(body, reply));
       if (body.op === 'write' && !isFromCache(body)) this.#payloads.release(body.bytes);
     } catch (error) {
+      // It has failed because this daemon ends. The next one gets the request again.
+      if (this.#channel.isClosed) return;
       // Whoever stored it may have ended, and asks for the outcome with msync(2) or close(2) at best.
       if (body.op === 'write' && isFromCache(body)) {
         const { volume, ino } = request.node;

@@ -32,7 +32,7 @@ const EXIT_USELESS = 78;
 /** Milliseconds that the session gets to end in order after an unmount. */
 const CLOSE_MS_MAX = 5_000;
 /** Milliseconds for the kernel to drop its caches before a handover. After them, other hosts have to wait for the next daemon. */
-const CACHES_MS_MAX = 3_000;
+const CACHES_MS_MAX = LIMITS.sessionTrustMs + 1_000;
 /** Milliseconds for the write-back of mapped pages before programs are cut off. */
 const MAPPINGS_MS_MAX = 10_000;
 /** Milliseconds to tell the cluster of access times. Other hosts must drop their caches first, which may take a lease. */
@@ -171,8 +171,8 @@ function noteSent(stateDirectory: string): void {
 async function end(server: MountServer, client: ClusterClient): Promise<number> {
   const outcome = await new Promise<'unmounted' | 'handover' | 'cut-off'>((resolve, reject) => {
     server.ended.then(() => resolve('unmounted'), reject);
-    process.once('SIGTERM', () => resolve('handover'));
     // Not `once`: a second signal would kill the daemon while it sends what is left.
+    process.on('SIGTERM', () => resolve('handover'));
     process.on('SIGUSR2', () => resolve('cut-off'));
   });
   log.info({ event: `mount.${outcome}` });
@@ -180,8 +180,8 @@ async function end(server: MountServer, client: ClusterClient): Promise<number> 
     outcome !== 'cut-off' ||
     (await sent(withDeadline('mapped pages', MAPPINGS_MS_MAX, () => server.writeMappingsBack())));
   // While requests are still answered: the kernel may have pages to write back.
-  const isUncached =
-    outcome === 'handover' && (await step('caches', CACHES_MS_MAX, () => client.stopCaching()));
+  const dropCaches = () => Promise.race([client.stopCaching(), server.ended]);
+  const isUncached = outcome === 'handover' && (await step('caches', CACHES_MS_MAX, dropCaches));
   if (outcome !== 'unmounted') await server.stop();
   if (outcome === 'handover') {
     // The next daemon would send it too, but when the host is being shut down there is none.

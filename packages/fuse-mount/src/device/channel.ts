@@ -103,6 +103,10 @@ export class Channel {
     });
   }
 
+  get isClosed(): boolean {
+    return this.#isEnded;
+  }
+
   /** Stops for good. The descriptor stays open, so that the connection lives on for the next daemon. */
   close(): void {
     if (this.#isEnded) return;
