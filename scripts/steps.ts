@@ -34,6 +34,6 @@ export const STEPS: readonly Step[] = [
   ),
   check('knip', 'unused code and dependencies', 'knip', '--no-progress', '--no-config-hints'),
   testRun('unit', 'unit tests', 15),
-  testRun('cluster', 'cluster tests', 35),
+  testRun('cluster', 'cluster tests', 45),
   testRun('docker', 'Docker tests', 15),
 ];

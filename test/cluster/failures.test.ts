@@ -99,6 +99,9 @@ describe('failures under a writer that notes what was acknowledged', () => {
 
   it('moves small writes out of the metadata, though its leader dies meanwhile', async () => {
     await writer.kill();
+    const metric = 'holdfast_inline_moved_bytes_total';
+    // Now, because the next leader may be done before the old one is back.
+    const before = await cluster.metric(metric);
     const bytes = Buffer.alloc(2 ** 20);
     const file = openSync(
       on(0, 'pieces'),
@@ -112,12 +115,12 @@ describe('failures under a writer that notes what was acknowledged', () => {
     }
     closeSync(file);
     const leader = await cluster.leaderOf('v');
+    const ofKilled = await leader.metric(metric);
     await leader.killNode();
     leader.startNode();
     await leader.ready();
-    const before = await cluster.metric('holdfast_inline_moved_bytes_total');
     await until('small writes are in chunks', async () => {
-      const moved = await cluster.metric('holdfast_inline_moved_bytes_total');
+      const moved = ofKilled + (await cluster.metric(metric));
       return moved - before >= bytes.length;
     });
     for (const peer of [0, 1, 2]) expect(readFileSync(on(peer, 'pieces')).equals(bytes)).toBe(true);
