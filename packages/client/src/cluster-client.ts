@@ -397,7 +397,7 @@ export class ClusterClient {
     await this.#writeBehind?.syncAll();
   }
 
-  /** Resolves when the kernel has nothing any more that it got under a delegation. It gets no more of that. */
+  /** Has the kernel drop all that it caches under delegations. Later answers may not be cached. */
   async stopCaching(): Promise<void> {
     await this.#fileSystem?.caching.stop();
   }

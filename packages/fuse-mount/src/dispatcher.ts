@@ -208,7 +208,7 @@ export class Dispatcher implements ChannelListener {
     if (this.#admission.isFull && !this.#channel.isNotifying) this.#channel.pause();
   }
 
-  /** In their first order, which the kernel does not keep. A write-back that passed an earlier write would undo it. */
+  /** Sorts them first: the kernel sends them again in any order. A write-back that passed an earlier write would undo it. */
   #admitResent(): void {
     const resent = this.#resent.splice(0).sort((a, b) => a.request.requestId - b.request.requestId);
     for (const admitted of resent) this.#admission.admit(admitted);

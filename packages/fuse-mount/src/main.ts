@@ -181,11 +181,14 @@ async function end(server: MountServer, client: ClusterClient): Promise<number> 
     (await sent(withDeadline('mapped pages', MAPPINGS_MS_MAX, () => server.writeMappingsBack())));
   // While requests are still answered: the kernel may have pages to write back.
   const dropCaches = () => Promise.race([client.stopCaching(), server.ended]);
-  const isUncached = outcome === 'handover' && (await step('caches', CACHES_MS_MAX, dropCaches));
+  const areCachesDropped =
+    outcome === 'handover' && (await step('caches', CACHES_MS_MAX, dropCaches));
   if (outcome !== 'unmounted') await server.stop();
   if (outcome === 'handover') {
     // The next daemon would send it too, but when the host is being shut down there is none.
-    await step('release', CLOSE_MS_MAX, () => sent(isUncached ? client.release() : client.sync()));
+    await step('release', CLOSE_MS_MAX, () =>
+      sent(areCachesDropped ? client.release() : client.sync()),
+    );
     await client.abandon();
     return EXIT_RESTART;
   }

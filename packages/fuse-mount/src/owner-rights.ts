@@ -63,15 +63,15 @@ export class OwnerRights {
     if (!isResent) this.#note(answer, answer.attributes, true);
   }
 
-  /** Runs a change of the request's inode that only its owner may make: `of` its attributes, or else of an ACL. Throws EPERM. */
+  /** Runs a change that only the inode's owner may make. `of`: the attributes that it sets; none for an ACL. Throws EPERM. */
   change<T>(request: PendingRequest, change: Change<T>, of: AttributeChange = {}): Promise<T> {
     const told = this.#find(request.node);
     // overlayfs sets the times of directories with root's rights in calls of any user. Times give nobody more rights.
     const known = told?.isComplete === true || isOnlyTimes(of) ? told : undefined;
     const isKnown = known?.uid !== undefined && (known.gid !== undefined || !dependsOnGroup(of));
-    const caller = isKnown ? undefined : this.#userOf(request, capabilityFor(of));
+    const caller = isKnown ? undefined : this.#callerToCheck(request, capabilityFor(of));
     request.asOwner = known?.uid ?? caller?.uid;
-    // Otherwise a group with which the change is allowed in any case.
+    // If the kernel's group is unknown, name one for which the change is always allowed.
     const ifGroup = known?.gid ?? (caller && (of.gid ?? caller.gid));
     return this.#confirmed(request, change, of, dependsOnGroup(of) ? ifGroup : undefined);
   }
@@ -83,11 +83,11 @@ export class OwnerRights {
     change: Change<T>,
   ): Promise<T> {
     if (directories.some((node) => this.#find(node)?.isSticky !== false))
-      request.asOwner = this.#userOf(request, CAPABILITY.fowner)?.uid;
+      request.asOwner = this.#callerToCheck(request, CAPABILITY.fowner)?.uid;
     return this.#confirmed(request, change, {});
   }
 
-  /** The options for a new file, with the group for which its maker may set set-group-id. That of its directory may have changed. */
+  /** Adds `setGroupOf` for a new set-group-id program: another host may have changed the group that it inherits. */
   async forNewFile(
     request: PendingRequest,
     options: CreateOptions,
@@ -124,7 +124,7 @@ export class OwnerRights {
   }
 
   /** Undefined for root with its usual rights, and for whoever is not visible: then the kernel's word counts. */
-  #userOf({ pid }: PendingRequest, capability: number): Caller | undefined {
+  #callerToCheck({ pid }: PendingRequest, capability: number): Caller | undefined {
     const caller = this.#callerOf(pid);
     const isRoot = caller?.uid === 0 && caller.isCapable(capability, LAST_USER);
     return isRoot ? undefined : caller;
