@@ -102,6 +102,8 @@ class RestoreRun {
   readonly #signal: AbortSignal;
   readonly #gate = new Gate(BACKUP_LIMITS.restoresMax);
   #walks = 0;
+  /** Aborted with the first error that ends the restore. Files are written in the background, so the walk would not hear of it. */
+  readonly #failed = new AbortController();
   readonly #links = new Map<string, { names: readonly string[]; done: Promise<void> }>();
   /** Blobs of nothing but zeros that were seen, so that a hole is not decompressed again and again. */
   readonly #zeroIds = new Set<StorageId>();
@@ -205,6 +207,7 @@ class RestoreRun {
     try {
       for (const node of nodes) {
         this.#signal.throwIfAborted();
+        this.#failed.signal.throwIfAborted();
         const path = [...names, node.name];
         const step = await this.#attempt(path, async () => {
           const meant = await this.#meant(node, path);
@@ -324,16 +327,27 @@ class RestoreRun {
     try {
       return await step();
     } catch (error) {
-      const { onProblem } = this.#options;
-      const isFinal = error instanceof HoldfastError && FINAL.has(error.code);
-      if (onProblem === undefined || isFinal || this.#signal.aborted) throw atPath(error, path);
-      this.counts.problems++;
-      onProblem(path.join('/'), error);
+      this.#leaveOut(path, error);
       return undefined;
     }
   }
 
+  /** Goes on without an entry that has failed, or ends the restore by throwing. */
+  #leaveOut(path: readonly string[], error: unknown): void {
+    const { onProblem } = this.#options;
+    const isFinal = error instanceof HoldfastError && FINAL.has(error.code);
+    try {
+      if (onProblem === undefined || isFinal || this.#signal.aborted) throw atPath(error, path);
+      this.counts.problems++;
+      onProblem(path.join('/'), error);
+    } catch (reason) {
+      this.#failed.abort(reason);
+      throw reason;
+    }
+  }
+
   async #file(into: SinkDirectory, node: TreeNode): Promise<void> {
+    this.#failed.signal.throwIfAborted();
     const compare = this.#options.overwrite === 'always';
     const file = await into.file(node, { compare });
     if (file === undefined) {
