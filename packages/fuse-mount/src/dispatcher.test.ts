@@ -10,7 +10,7 @@ import koffi from 'koffi';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { PollReadiness, watch } from './device/readiness.ts';
 import { OPCODE } from './kernel/abi.ts';
-import { WRITE_FLAG } from './kernel/flags.ts';
+import { LOCK_IS_FLOCK, WRITE_FLAG } from './kernel/flags.ts';
 import { MOUNT_LIMITS } from './limits.ts';
 import { MountServer } from './mount-server.ts';
 
@@ -212,9 +212,13 @@ describe.each([
     expect(calls).toBe(1);
   });
 
-  it.each([[[]], [[10]]])(
-    'of an earlier daemon begin in their first order, before %j',
-    async (later: number[]) => {
+  it.each([
+    [[], OPCODE.readlink],
+    [[10], OPCODE.readlink],
+    [[], OPCODE.setlkw],
+  ])(
+    'of an earlier daemon begin in their first order, before %j (opcode %i)',
+    async (later: number[], opcode) => {
       const begun: unknown[] = [];
       await serve(
         everyMethod((context) => {
@@ -222,14 +226,14 @@ describe.each([
           throw new HoldfastError('ENOENT');
         }),
       );
-      for (const id of [8n, 4n, 6n]) kernel.send(request(OPCODE.readlink, 2n ** 63n + id, ZEROS));
-      for (const id of later) kernel.send(request(OPCODE.readlink, BigInt(id), ZEROS));
+      for (const id of [8n, 4n, 6n]) kernel.send(request(opcode, 2n ** 63n + id, ZEROS));
+      for (const id of later) kernel.send(request(opcode, BigInt(id), ZEROS));
       await expect.poll(() => kernel.receive().length).toBe(3 + later.length);
       expect(begun).toEqual([4, 6, 8, ...later]);
     },
   );
 
-  it('are left to the next daemon when they fail after this one has stopped', async () => {
+  it.each(['fail', 'succeed'])('are left to the next daemon when they %s late', async (how) => {
     const [begun, waiting] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
     await serve(
       everyMethod(() => {
@@ -240,7 +244,8 @@ describe.each([
     kernel.send(request(OPCODE.setlkw, 4n, ZEROS));
     await begun.promise;
     await server.stop();
-    waiting.reject(new HoldfastError('UNREACHABLE'));
+    if (how === 'fail') waiting.reject(new HoldfastError('UNREACHABLE'));
+    else waiting.resolve();
     await new Promise(setImmediate);
     expect(kernel.receive()).toEqual([]);
   });
@@ -317,6 +322,25 @@ describe.each([
     finish.resolve();
     await told;
     expect(order).toEqual(['given up', 'told']);
+  });
+
+  it('that close a file end a flock that has failed, which the kernel does not mention', async () => {
+    const released: unknown[] = [];
+    const methods: Partial<Record<keyof FileSystem, (...args: never[]) => unknown>> = {
+      ...Object.fromEntries([...NOTICES, 'release'].map((name) => [name, () => {}])),
+      open: async () => ({ isAlone: false }),
+      setLock: () => Promise.reject(new HoldfastError('UNREACHABLE')),
+      releaseLocks: async (_, family, owner) => released.push(family, owner),
+    };
+    await serve(methods as unknown as FileSystem);
+    const body = Buffer.alloc(64);
+    body.writeBigUInt64LE(4n, 0);
+    body.writeUInt32LE(LOCK_IS_FLOCK, 40);
+    for (const [index, opcode] of [OPCODE.open, OPCODE.setlk, OPCODE.release].entries()) {
+      kernel.send(request(opcode, BigInt(4 + 2 * index), body));
+      await expect.poll(() => kernel.receive().length).toBe(index + 1);
+    }
+    expect(released).toEqual(['flock', '4']);
   });
 
   it('wait in the kernel when too many are under way, and are all answered in the end', async () => {

@@ -201,8 +201,7 @@ export class Dispatcher implements ChannelListener {
     this.#inFlight.set(header.requestId, request);
     this.#onRead(header, this.#oldestInFlight() ?? header.requestId);
     if (!header.isResent && this.#resent.length > 0) this.#admitResent();
-    if (isLockWait(body)) this.#startLockWait(request, body);
-    else if (!header.isResent) this.#admission.admit({ request, body });
+    if (!header.isResent) this.#letIn({ request, body });
     else if (this.#resent.push({ request, body }) === 1)
       void this.#channel.drained().then(() => this.#admitResent());
     if (this.#admission.isFull && !this.#channel.isNotifying) this.#channel.pause();
@@ -211,7 +210,12 @@ export class Dispatcher implements ChannelListener {
   /** Sorts them first: the kernel sends them again in any order. A write-back that passed an earlier write would undo it. */
   #admitResent(): void {
     const resent = this.#resent.splice(0).sort((a, b) => a.request.requestId - b.request.requestId);
-    for (const admitted of resent) this.#admission.admit(admitted);
+    for (const admitted of resent) this.#letIn(admitted);
+  }
+
+  #letIn(admitted: Admitted): void {
+    if (isLockWait(admitted.body)) this.#startLockWait(admitted.request, admitted.body);
+    else this.#admission.admit(admitted);
   }
 
   /** Reads on though the queue is full. All running requests may wait for the notification, which may need an unread request. */
@@ -253,6 +257,8 @@ export class Dispatcher implements ChannelListener {
       refuseVoid(body, state);
       this.#fences?.refuse(body.op, request.node.volume);
       const reply = await handler(body as never, request, state);
+      // The journals are closed, so the next daemon would not know of it. That one gets the request again.
+      if (this.#channel.isClosed) return;
       // What it was for may have become void meanwhile: then it is not known of which file this is.
       refuseVoid(body, state);
       this.#answer(request, reply, fileBytes(body, reply));

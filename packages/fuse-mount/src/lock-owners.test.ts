@@ -49,6 +49,17 @@ describe('LockOwners', () => {
     second.close();
   });
 
+  it('knows through which open files flock was called, also after restarts', () => {
+    const first = new LockOwners(path);
+    for (const handle of [20, 22]) first.flocking(handle);
+    first.closed(22);
+    first.close();
+    new LockOwners(path).close();
+    const third = new LockOwners(path);
+    expect([third.mayHoldFlock(20), third.mayHoldFlock(22)]).toEqual([true, false]);
+    third.close();
+  });
+
   it('refuses what is not a journal', () => {
     writeFileSync(path, 'x\n');
     expect(() => new LockOwners(path)).toThrow(/journal of locks/);

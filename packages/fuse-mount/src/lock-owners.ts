@@ -1,4 +1,4 @@
-/** Remembers who may hold fcntl(2) locks, so that a close releases the right ones. */
+/** Remembers who may hold locks, so that a close releases the right ones. */
 import { HoldfastError, type NodeReference } from '@holdfast/protocol';
 import { LineJournal } from './line-journal.ts';
 
@@ -16,6 +16,8 @@ export class LockOwners {
   readonly #owners = new Map<number, Set<string>>();
   /** Releases under way, by {@link keyOf}, unless the owner has locked since they began. */
   readonly #releasing = new Map<string, symbol>();
+  /** Handles through which flock(2) was called. */
+  readonly #flocked = new Set<number>();
   readonly #journal: LineJournal | undefined;
 
   /** As for OpenHandles. */
@@ -36,6 +38,21 @@ export class LockOwners {
     if (this.#handles.get(key)?.has(handle) === true) return;
     this.#add(key, handle);
     this.#journal?.append(`+${key} ${handle}`);
+  }
+
+  /**
+   * To be called before a flock(2) is asked for. At the last close, newer kernels tell only of calls that succeeded. But one
+   * that failed in an outage may have been granted.
+   */
+  flocking(handle: number): void {
+    if (this.#flocked.has(handle)) return;
+    this.#flocked.add(handle);
+    this.#journal?.append(`+${handle}`);
+  }
+
+  /** Whether an open file may hold a lock of flock(2). */
+  mayHoldFlock(handle: number): boolean {
+    return this.#flocked.has(handle);
   }
 
   /** Whether the owner may hold a lock on the node. */
@@ -75,7 +92,7 @@ export class LockOwners {
 
   /** The handle has been closed for the last time. */
   closed(handle: number): void {
-    if (!this.#owners.has(handle)) return;
+    if (!this.#owners.has(handle) && !this.#flocked.has(handle)) return;
     this.#removeHandle(handle);
     this.#journal?.retract(`-${handle}`);
   }
@@ -98,23 +115,26 @@ export class LockOwners {
   #removeHandle(handle: number): void {
     for (const key of this.#owners.get(handle) ?? []) removeFrom(this.#handles, key, handle);
     this.#owners.delete(handle);
+    this.#flocked.delete(handle);
   }
 
   #lines(): string[] {
-    return [...this.#handles].flatMap(([key, handles]) =>
+    const owners = [...this.#handles].flatMap(([key, handles]) =>
       [...handles].map((handle) => `+${key} ${handle}`),
     );
+    return [...owners, ...[...this.#flocked].map((handle) => `+${handle}`)];
   }
 
   #apply(line: string): void {
-    const match = /^(?:\+(\d+ \d+ \d+) (\d+)|-(\d+ \d+ \d+)|-(\d+))$/.exec(line);
+    const match = /^(?:\+(\d+ \d+ \d+) (\d+)|-(\d+ \d+ \d+)|\+(\d+)|-(\d+))$/.exec(line);
     if (match === null) {
       const message = `'${line.slice(0, 40)}' is not a line of a journal of locks; unmount and mount again`;
       throw new HoldfastError('CORRUPT', message);
     }
-    const [, added, handle, removed, closed] = match;
+    const [, added, handle, removed, flocked, closed] = match;
     if (added !== undefined) this.#add(added, Number(handle));
     else if (removed !== undefined) this.#remove(removed);
+    else if (flocked !== undefined) this.#flocked.add(Number(flocked));
     else this.#removeHandle(Number(closed));
   }
 }

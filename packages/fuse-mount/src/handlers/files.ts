@@ -128,7 +128,7 @@ export const FILE_HANDLERS: HandlerTable<Files> = {
     const { endedLocks, fileSystem, handles, lockOwners, mappedPages } = state;
     const file = handles.get(handle);
     if (file === undefined) return done();
-    if ((releaseFlags & RELEASE_FLOCK_UNLOCK) !== 0) {
+    if ((releaseFlags & RELEASE_FLOCK_UNLOCK) !== 0 || lockOwners.mayHoldFlock(handle)) {
       await endedLocks.giveUp({ node, family: 'flock', owner: String(handle) });
     }
     // Locks of the open file itself; and of a process whose FLUSH the kernel has left out, as it does

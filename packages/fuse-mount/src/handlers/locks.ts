@@ -26,7 +26,7 @@ async function setLock(
   if (isLocking && lock.family === 'posix') {
     await state.endedLocks.settled(request.node, lock.owner);
     state.lockOwners.locking(request.node, lock.owner, handle);
-  }
+  } else if (isLocking) state.lockOwners.flocking(handle);
   if (state.writeLocks.mayEnd(request.node, lock) && state.mappedPages.mayHave(request.node))
     await state.unlockedStores.unlocking(request.node);
   await state.fileSystem.setLock(request.node, lock, { wait: wait && isLocking }, request);
