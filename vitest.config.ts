@@ -1,3 +1,4 @@
+import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
 import { CoverageReporter } from './scripts/coverage-reporter.ts';
 import { TallyReporter } from './scripts/tally-reporter.ts';
@@ -23,8 +24,8 @@ export default defineConfig({
           // Only what hangs waits for so long: a busy machine is no failure.
           testTimeout: 300_000,
           hookTimeout: 300_000,
-          // By default one core is left free, which is half of a machine with two.
-          maxWorkers: '100%',
+          // One more than there are cores: many wait for sockets, disks and elections.
+          maxWorkers: availableParallelism() + 1,
           sequence: { groupOrder: 0 },
         },
       },

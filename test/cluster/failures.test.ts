@@ -5,7 +5,6 @@ import {
   openSync,
   readdirSync,
   readFileSync,
-  statSync,
   writeFileSync,
   writeSync,
 } from 'node:fs';
@@ -38,7 +37,7 @@ describe('failures under a writer that notes what was acknowledged', () => {
   });
   beforeEach(() => {
     round++;
-    writer = new Acknowledger(process.execPath, [WRITER, on(0, `round${round}`)]);
+    writer = new Acknowledger(process.execPath, [WRITER, on(0, `round${round}`), '--paced']);
   });
 
   /** Everything that was acknowledged reads right on a peer. */
@@ -48,11 +47,13 @@ describe('failures under a writer that notes what was acknowledged', () => {
     for (let i = 1; i <= last; i++) expect(lines[i - 1]).toBe(`line ${i}`);
     for (let i = 10; i <= last; i += 10) {
       const bytes = readFileSync(on(peer, `round${round}`, `file-${i}`));
-      expect(bytes.equals(Buffer.alloc(100_000, String(i % 10)))).toBe(true);
+      expect(bytes.equals(Buffer.alloc(100_000, `${i},`))).toBe(true);
     }
   }
 
+  /** Resolves while the writer is at full speed, so that a fault meets calls under way. */
   async function writesOn(): Promise<void> {
+    writer.child.stdin?.write('\n');
     await writer.atLeast(writer.acknowledged.length + 30);
   }
 
@@ -185,11 +186,12 @@ describe('growth while data flows', () => {
 
   it('goes from one peer to four under a writer, and then survives the first peer', async () => {
     const directory = join(cluster.peer(0).mountPath, 'v', 'data');
-    const writer = new Acknowledger(process.execPath, [WRITER, directory]);
+    const writer = new Acknowledger(process.execPath, [WRITER, directory, '--paced']);
     try {
       await writer.atLeast(20);
       for (let i = 0; i < 3; i++) {
         await cluster.addPeer();
+        writer.child.stdin?.write('\n');
         await writer.atLeast(writer.acknowledged.length + 20);
       }
       await cluster.untilSettled();
@@ -205,8 +207,8 @@ describe('growth while data flows', () => {
     for (const name of readdirSync(join(there, 'data')).filter((file) =>
       file.startsWith('file-'),
     )) {
-      expect(statSync(join(there, 'data', name)).size).toBe(100_000);
-      expect(readFileSync(join(there, 'data', name))).toHaveLength(100_000);
+      const expected = Buffer.alloc(100_000, `${name.slice('file-'.length)},`);
+      expect(readFileSync(join(there, 'data', name)).equals(expected)).toBe(true);
     }
   });
 });

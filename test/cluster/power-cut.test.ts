@@ -108,7 +108,7 @@ describe('a power cut of all hosts at once', () => {
     expect(lines.slice(0, acknowledged)).toEqual(expected);
     for (let i = 10; i <= acknowledged; i += 10) {
       const bytes = readFileSync(on(host, name, `file-${i}`));
-      expect(bytes.equals(Buffer.alloc(100_000, String(i % 10)))).toBe(true);
+      expect(bytes.equals(Buffer.alloc(100_000, `${i},`))).toBe(true);
     }
   }
 
