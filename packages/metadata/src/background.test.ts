@@ -97,6 +97,20 @@ describe('background work', () => {
     expect((await freedChunks(shard.state, 0, 1000)).length).toBe(99);
   });
 
+  it('frees what was cut off a file before what is left of removed ones', async () => {
+    const shard = new TestShard();
+    const [removed, cut] = [shard.create('a').ino, shard.create('b').ino];
+    for (const ino of [removed, cut]) {
+      for (let index = 0; index < 100; index++)
+        shard.write(ino, chunkExtent(index * MiB, 10, ino * 100 + index));
+    }
+    shard.do({ op: 'set-attributes', ino: removed, size: 0 });
+    shard.do({ op: 'set-attributes', ino: cut, size: 1 });
+    const before = (await shard.view({ view: 'space' })).usedBytes;
+    shard.internal({ op: 'reclaim', keys: (await planReclaim(shard.state, 10))?.keys ?? [] });
+    expect((await shard.view({ view: 'space' })).usedBytes).toBe(before - 100);
+  });
+
   it('works in slices of about the given number of keys', async () => {
     const shard = new TestShard();
     const { ino } = shard.create('a');

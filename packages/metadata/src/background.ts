@@ -161,15 +161,15 @@ export async function openSessions(state: StateSource): Promise<OpenSession[]> {
 
 /**
  * The next 'reclaim' of at most about `count` keys, or undefined when the state holds no garbage.
- * Order: what ended sessions held, destroyed volumes, contents and cut-off parts of files, what only
- * removed snapshots saw, what a rollback left behind.
+ * First comes what programs may be waiting for: what ended sessions held, and cut-off parts of files, which count against
+ * a quota. Then destroyed volumes, contents, what only removed snapshots saw, and what a rollback left behind.
  */
 export async function planReclaim(
   state: StateSource,
   count: number,
 ): Promise<Extract<Operation, { op: 'reclaim' }> | undefined> {
   const keys: Uint8Array[] = [];
-  const plans = [planSessions, planVolumes, planContents, planCuts, planVersions, planClosedTrees];
+  const plans = [planSessions, planCuts, planVolumes, planContents, planVersions, planClosedTrees];
   for (const plan of plans) {
     await plan(state, keys, count);
     if (keys.length >= count) break;
