@@ -7,6 +7,7 @@ import {
   type ReadFrozen,
   type VolumeNumber,
 } from '@holdfast/protocol';
+import { forEachOf } from '@holdfast/waiting';
 import { DelegatedPages, type ReadNow } from './delegated-pages.ts';
 import { PageJournal, type PageRecord } from './page-journal.ts';
 import { PageOriginals } from './page-originals.ts';
@@ -22,6 +23,9 @@ const SHARE_BYTES_MIN = 2 ** 20;
 
 /** Files whose pages the kernel keeps when they are closed; of others it reads them anew. */
 const KEPT_MAX = 65_536;
+
+/** Files that are being frozen at a time. Another host waits for all of them. */
+const FREEZING_FILES_MAX = 32;
 
 /** What {@link MappedPages} works with. */
 export interface MappedPagesOptions {
@@ -171,12 +175,13 @@ export class MappedPages {
 
   /** Resolves when others may change a volume, though the kernel has not dropped all of its pages yet. */
   async overdue({ volume, freeze }: Extract<Invalidation, { what: 'overdue' }>): Promise<void> {
-    for (const node of this.#delegated.filesOf(volume)) {
+    const freezeFile = async (node: NodeReference): Promise<void> => {
       this.suspect(node);
-      if (!this.#options.isWritten(node)) continue;
+      if (!this.#options.isWritten(node)) return;
       await this.#delegated.freeze(node, freeze);
       this.#journal.rewrite(node);
-    }
+    };
+    await forEachOf(this.#delegated.filesOf(volume), FREEZING_FILES_MAX, freezeFile, () => false);
   }
 
   /**
