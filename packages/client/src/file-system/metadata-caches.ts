@@ -2,16 +2,16 @@
 import type { VolumeNumber } from '@holdfast/protocol';
 import { MetadataCache } from './metadata-cache.ts';
 
-/** Volumes of which something is kept; of the longest unused all is forgotten. */
-const VOLUMES_MAX = 32;
-/** Names, and attributes, that are kept of all volumes. */
+/** Names, and attributes, that are kept of all volumes. Beyond that, all is forgotten of the longest unused. */
 const KEPT_MAX = 262_144;
 
 /** The metadata cache of each volume. */
 export class MetadataCaches {
   readonly #volumes = new Map<VolumeNumber, MetadataCache>();
-  /** The longest unused first. */
-  readonly #used = new Set<VolumeNumber>();
+  /** The size of each at its last use; the longest unused first. */
+  readonly #sizes = new Map<VolumeNumber, number>();
+  #size = 0;
+  #last: VolumeNumber | undefined;
 
   /** The one object that stands for a volume as long as the process lives: changes are counted there. */
   of(volume: VolumeNumber): MetadataCache {
@@ -20,27 +20,38 @@ export class MetadataCaches {
       metadataCache = new MetadataCache();
       this.#volumes.set(volume, metadataCache);
     }
-    if (this.#used.size === 1 && this.#used.has(volume)) return metadataCache;
-    this.#used.delete(volume);
-    this.#used.add(volume);
-    for (const oldest of this.#used) {
-      const isFull = this.#used.size > VOLUMES_MAX || this.#size > KEPT_MAX;
-      if (!isFull || oldest === volume) break;
-      this.#used.delete(oldest);
-      this.#volumes.get(oldest)?.forget();
+    // The one before has grown since it was handed out.
+    if (this.#last !== undefined) this.#count(this.#last);
+    if (this.#last !== volume) {
+      this.#uncount(volume);
+      this.#count(volume);
+      this.#last = volume;
     }
+    if (this.#size > KEPT_MAX) this.#makeRoom();
     return metadataCache;
   }
 
-  get #size(): number {
-    let size = 0;
-    for (const volume of this.#used) size += this.#volumes.get(volume)?.size ?? 0;
-    return size;
+  #makeRoom(): void {
+    for (const oldest of this.#sizes.keys()) {
+      if (this.#size <= KEPT_MAX || oldest === this.#last) return;
+      this.forget(oldest);
+    }
+  }
+
+  #count(volume: VolumeNumber): void {
+    const size = this.#volumes.get(volume)?.size ?? 0;
+    this.#size += size - (this.#sizes.get(volume) ?? 0);
+    this.#sizes.set(volume, size);
+  }
+
+  #uncount(volume: VolumeNumber): void {
+    this.#size -= this.#sizes.get(volume) ?? 0;
+    this.#sizes.delete(volume);
   }
 
   /** Forgets all that is cached of a volume. */
   forget(volume: VolumeNumber): void {
     this.#volumes.get(volume)?.forget();
-    this.#used.delete(volume);
+    this.#uncount(volume);
   }
 }
