@@ -5,6 +5,7 @@ import {
   HoldfastError,
   type InodeNumber,
   type NodeReference,
+  type SessionId,
   type VolumeRecord,
 } from '@holdfast/protocol';
 import { ClusterFileSystem } from '../../../packages/client/src/file-system/cluster-file-system.ts';
@@ -143,6 +144,10 @@ export class Mount {
       .catch((error: unknown) => {
         if (!(error instanceof HoldfastError)) throw error;
       });
+  }
+
+  get sessionId(): SessionId {
+    return this.#session.idWith(ADDRESS.shard);
   }
 
   /** As SIGKILL: nothing that it does reaches anybody any more. */

@@ -14,6 +14,7 @@ import {
 } from '@holdfast/protocol';
 import { pause, withDeadline } from '@holdfast/waiting';
 import type { Session } from '../session/session.ts';
+import { isOutage } from '../write-behind/outcomes.ts';
 import { addressOf } from './file-data.ts';
 
 /** Milliseconds for the holder of a lock to say that it has it: the session of a host that died ends before. */
@@ -115,7 +116,15 @@ export class Locks {
   /** Gives up all locks that an owner has of a file. */
   async release(node: NodeReference, family: LockRequest['family'], owner: string): Promise<void> {
     const operation = { op: 'release-locks', ino: node.ino, family, owner } as const;
-    await this.#change(node, operation, this.#options.session.internalContext());
+    const { session } = this.#options;
+    const { moment } = session;
+    try {
+      await this.#change(node, operation, session.internalContext());
+    } catch (error) {
+      if (session.moment === moment || isOutage(error)) throw error;
+      // It has waited behind changes that are lost. The locks may outlive that, and nobody else would give them up.
+      await this.#change(node, operation, session.internalContext());
+    }
   }
 
   async #change(...[node, ...how]: Parameters<LocksOptions['change']>): Promise<void> {

@@ -99,7 +99,7 @@ export class Session {
     if (options.journal.session === undefined) options.journal.begin(this.#first);
     this.#rollbacks = new Rollbacks({
       forget: async (volume, isTaken) => {
-        this.#voids.rolledBack(volume);
+        this.#voids.voidVolume(volume, 'ROLLED_BACK');
         if (isTaken) options.onTaken?.(volume);
         else await options.onRolledBack(volume);
       },
@@ -119,6 +119,11 @@ export class Session {
   /** The session with a shard is not used any more, as if that had ended it: what was open is void, and another one follows. */
   giveUp(shard: ShardId): void {
     this.#with(shard).hasEnded = true;
+  }
+
+  /** The shard has refused unsent changes of a volume. Those that wait behind them must not be made either (P2). */
+  changesLost(volume: VolumeNumber): void {
+    this.#voids.voidVolume(volume, 'SESSION_EXPIRED');
   }
 
   /** A context for the client's own requests, which no kernel request stands behind. */

@@ -1,7 +1,7 @@
-/** Remembers which open files are void, after a rollback or the end of a session. */
+/** Remembers which open files are void, after a rollback, a loss of changes or the end of a session. */
 import type { ShardId, VolumeNumber } from '@holdfast/protocol';
 
-/** Why something is void: its volume was rolled back, or its shard ended the session. */
+/** Why something is void: its volume was rolled back, or its shard ended the session or refused its changes. */
 export type VoidReason = 'ROLLED_BACK' | 'SESSION_EXPIRED';
 
 /**
@@ -10,7 +10,7 @@ export type VoidReason = 'ROLLED_BACK' | 'SESSION_EXPIRED';
  */
 export class Voids {
   #moment = 0;
-  readonly #volumes = new Map<VolumeNumber, number>();
+  readonly #volumes = new Map<VolumeNumber, { moment: number; reason: VoidReason }>();
   readonly #shards = new Map<ShardId, number>();
 
   /** Grows with each event that makes something void. */
@@ -19,8 +19,8 @@ export class Voids {
   }
 
   /** All that was begun in a volume is void. */
-  rolledBack(volume: VolumeNumber): void {
-    this.#volumes.set(volume, ++this.#moment);
+  voidVolume(volume: VolumeNumber, reason: VoidReason): void {
+    this.#volumes.set(volume, { moment: ++this.#moment, reason });
   }
 
   /** All that was begun in the volumes of a shard is void. */
@@ -34,6 +34,7 @@ export class Voids {
     { shard, volume }: { readonly shard: ShardId; readonly volume: VolumeNumber },
   ): VoidReason | undefined {
     if ((this.#shards.get(shard) ?? 0) > moment) return 'SESSION_EXPIRED';
-    return (this.#volumes.get(volume) ?? 0) > moment ? 'ROLLED_BACK' : undefined;
+    const last = this.#volumes.get(volume);
+    return last !== undefined && last.moment > moment ? last.reason : undefined;
   }
 }

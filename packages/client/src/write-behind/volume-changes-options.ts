@@ -19,6 +19,7 @@ export interface VolumeChangesOptions {
     | 'silences'
     | 'moment'
     | 'refuseVoid'
+    | 'changesLost'
     | 'hasAmpleRoom'
     | 'sequenceOf'
   >;

@@ -64,6 +64,7 @@ export class VolumeChanges {
       beforeBatch: () => this.#writes.beforeBatch(),
       onLost: (reason) => {
         const steps = options.log.stepsOf(options.address.volume);
+        options.session.changesLost(options.address.volume);
         options.onLost(reason);
         this.lost();
         if (options.isForBulkOnly === true) return;
@@ -129,6 +130,9 @@ export class VolumeChanges {
   ): Promise<OperationAnswer> {
     const known = this.#options.log.answerOf(context.requestId);
     if (known !== undefined) return known;
+    const { lostFiles } = this.#sender;
+    if (lostFiles.mayRefuse(operation))
+      await lostFiles.refuseNewName(operation, (view) => this.#view(view, context.signal));
     if (this.#hold.known !== undefined) await this.#room(operation, context);
     if (this.#writes.needsChunk(operation) && this.isBehind)
       await this.#writes.begin(operation.ino, context.signal);
@@ -396,9 +400,9 @@ export class VolumeChanges {
     this.#sender.lost();
   }
 
-  /** See VolumeSender.tellLoss. */
+  /** See LostFiles.tell. */
   tellLoss(ino: InodeNumber): void {
-    this.#sender.tellLoss(ino);
+    this.#sender.lostFiles.tell(ino);
   }
 
   /** Stops without sending: the log goes on with whoever opens it next. */

@@ -1,10 +1,5 @@
 /** Sends the logged changes of one volume to its shard, one batch at a time. */
-import {
-  HoldfastError,
-  type InodeNumber,
-  type Operation,
-  type RequestContext,
-} from '@holdfast/protocol';
+import { HoldfastError, type Operation, type RequestContext } from '@holdfast/protocol';
 import type { ExecuteOptions } from '../session/session.ts';
 import type { ChangeLog } from './change-log.ts';
 import { LostFiles } from './lost-files.ts';
@@ -32,7 +27,7 @@ export class VolumeSender {
   readonly #options: VolumeSenderOptions;
   readonly #next: NextBatch;
   readonly #intents: VolumeIntents;
-  readonly #lostFiles = new LostFiles();
+  readonly lostFiles = new LostFiles();
   #sending: Promise<void> | undefined;
   #timer: NodeJS.Timeout | undefined;
   /** Steps that were done, and sent, since the process began; those that an earlier process left count too. */
@@ -124,13 +119,8 @@ export class VolumeSender {
     this.#sent = this.#done;
     for (const step of log.lost(address.volume)) {
       contents.forget(step.operation);
-      this.#lostFiles.add(step);
+      this.lostFiles.add(step);
     }
-  }
-
-  /** Throws SESSION_EXPIRED, once, when something that was done to a file is lost. */
-  tellLoss(ino: InodeNumber): void {
-    this.#lostFiles.tell(ino);
   }
 
   /** Nothing is sent by itself before the next step is added. */
