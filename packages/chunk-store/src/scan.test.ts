@@ -7,7 +7,7 @@ import { blockChecksums } from '@holdfast/durable/checksummed-blocks';
 import { type ChunkId, makeChunkId, type PartitionId } from '@holdfast/protocol';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { encodeHead, RECORD_ALIGNMENT, recordBytes } from './record.ts';
-import { scanSegment } from './scan.ts';
+import { hasRemains, scanSegment } from './scan.ts';
 
 const LENGTHS = [20_000, 100, 70_000, 5_000];
 const STARTS = LENGTHS.map((_, i) =>
@@ -30,7 +30,7 @@ describe('a scan of a segment on a disk with unreadable sectors', () => {
     directory = mkdtempSync(join(tmpdir(), 'holdfast-scan-'));
     const path = join(directory, 'segment');
     writeFileSync(path, Buffer.concat(LENGTHS.map((length, i) => record(IDS[i]!, length))));
-    file = await open(path, 'r');
+    file = await open(path, 'r+');
   });
   afterEach(async () => {
     await file.close();
@@ -44,7 +44,7 @@ describe('a scan of a segment on a disk with unreadable sectors', () => {
         throw Object.assign(new Error('i/o error'), { code });
       return file.read(into, at, length, position);
     };
-    return { stat: () => file.stat(), read } as unknown as FileHandle;
+    return { fd: file.fd, stat: () => file.stat(), read } as unknown as FileHandle;
   }
 
   async function scan(disk: FileHandle): Promise<{ whole: number[]; bad: number[]; gaps: number }> {
@@ -72,6 +72,15 @@ describe('a scan of a segment on a disk with unreadable sectors', () => {
       bad: [2],
     });
     expect(await scan(failing(0, 1))).toMatchObject({ whole: [1, 2, 3], gaps: 1 });
+  });
+
+  it('looks behind holes, but does not read the unused end of a segment', async () => {
+    const MIB = 2 ** 20;
+    await file.truncate(256 * MIB);
+    await file.write(record(IDS[0]!, 100), { position: 8 * MIB });
+    const disk = failing(128 * MIB, 256 * MIB, 'read too far');
+    expect(await scan(disk)).toEqual({ whole: [0, 1, 2, 3, 0], bad: [], gaps: 1 });
+    expect([await hasRemains(disk, MIB), await hasRemains(disk, 9 * MIB)]).toEqual([true, false]);
   });
 
   it('fails when something else than the disk is wrong', async () => {

@@ -1,6 +1,7 @@
 /** Reads a whole segment file from front to back, and finds the records behind damaged places. */
 import type { FileHandle } from 'node:fs/promises';
 import { matches } from '@holdfast/durable/checksummed-blocks';
+import { writtenEnd } from '@holdfast/durable/written-end';
 import { decodeGap, decodeHead, RECORD_ALIGNMENT, recordBytes, type StoredHead } from './record.ts';
 
 /** A record found in a segment. */
@@ -70,7 +71,7 @@ export async function scanSegment(
     }
     // Behind a head that is sound its bytes are passed over: they may look like records themselves.
     const skipped = found === undefined ? RECORD_ALIGNMENT : recordBytes(found.head.length);
-    const next = await nextRecord(file, offset + skipped, size);
+    const next = await nextRecord(file, offset + skipped);
     if (next === undefined) break;
     if (found !== undefined) records.push(found); // its chunk is known to be bad here
     gaps.push({ offset, bytes: next - offset, next: records.length });
@@ -112,13 +113,10 @@ async function recordAt(
 }
 
 /** Offset of the next head that is sound, if any. */
-async function nextRecord(
-  file: FileHandle,
-  from: number,
-  size: number,
-): Promise<number | undefined> {
+async function nextRecord(file: FileHandle, from: number): Promise<number | undefined> {
+  const end = await writtenEnd(file, from);
   const buffer = Buffer.alloc(SEARCH_BYTES);
-  for (let base = from; base < size; base += SEARCH_BYTES) {
+  for (let base = from; base < end; base += SEARCH_BYTES) {
     const bytesRead = await readSome(file, buffer, base);
     for (let at = 0; at + RECORD_ALIGNMENT <= bytesRead; at += RECORD_ALIGNMENT) {
       if (decodeHead(buffer.subarray(at, at + RECORD_ALIGNMENT)) !== undefined) return base + at;
@@ -130,10 +128,10 @@ async function nextRecord(
 
 /** Whether anything but zeros lies behind an offset. */
 export async function hasRemains(file: FileHandle, from: number): Promise<boolean> {
-  const { size } = await file.stat();
+  const end = await writtenEnd(file, from);
   const buffer = Buffer.alloc(SEARCH_BYTES);
   const zeros = Buffer.alloc(SEARCH_BYTES);
-  for (let at = from; at < size; at += SEARCH_BYTES) {
+  for (let at = from; at < end; at += SEARCH_BYTES) {
     const bytesRead = await readSome(file, buffer, at);
     if (!buffer.subarray(0, bytesRead).equals(zeros.subarray(0, bytesRead))) return true;
   }

@@ -7,6 +7,12 @@ it('is read as it was written', () => {
   expect(parseSealedJson(sealedJson({ ...VALUE, absent: undefined }))).toEqual(VALUE);
 });
 
+it('is not indented when it is long', () => {
+  const long = { rows: Array.from({ length: 5_000 }, () => VALUE) };
+  expect(sealedJson(long)).not.toContain(' ');
+  expect(parseSealedJson(sealedJson(long))).toEqual(long);
+});
+
 it('is never read as anything else, whichever bit has flipped', () => {
   const text = Buffer.from(sealedJson(VALUE));
   for (let bit = 0; bit < text.length * 8; bit++) {

@@ -39,11 +39,15 @@ export function holdingsOf(map: ClusterMap, self: PeerNumber): Holdings {
   const held = new Map<PartitionId, Holding>();
   const shared = new Map<PeerNumber, PartitionId[]>();
   const peers = new Map(map.peers.map((peer) => [peer.number, peer]));
+  // In a small cluster, thousands of partitions are placed alike.
+  const alike = new Map<string, Omit<Holding, 'partition'>>();
   for (const [index, placement] of map.partitions.entries()) {
     if (!placement.replicas.includes(self)) continue;
     const partition = index as PartitionId;
-    const holding = holdingOf(partition, placement, self, peers);
-    held.set(partition, holding);
+    const signature = `${placement.replicas.join()}/${placement.previous?.join() ?? '-'}`;
+    const holding = alike.get(signature) ?? holdingOf(signature, placement, self, peers);
+    alike.set(signature, holding);
+    held.set(partition, { partition, ...holding });
     for (const other of holding.others) {
       const partitions = shared.get(other);
       if (partitions === undefined) shared.set(other, [partition]);
@@ -54,18 +58,17 @@ export function holdingsOf(map: ClusterMap, self: PeerNumber): Holdings {
 }
 
 function holdingOf(
-  partition: PartitionId,
+  signature: string,
   { replicas, previous }: PartitionPlacement,
   self: PeerNumber,
   peers: ReadonlyMap<PeerNumber, PeerRecord>,
-): Holding {
+): Omit<Holding, 'partition'> {
   const isOther = (peer: PeerNumber): boolean => peer !== self && peers.has(peer);
   const others = [...new Set([...replicas, ...(previous ?? [])])].filter(isOther);
   const place = replicas.indexOf(self);
-  if (previous === undefined) return { partition, place, others };
+  if (previous === undefined) return { place, others };
   const from = previous.filter((peer) => isOther(peer) && isAwaited(peers.get(peer)));
-  const signature = `${replicas.join()}/${previous.join()}`;
-  return { partition, place, others, move: { signature, from } };
+  return { place, others, move: { signature, from } };
 }
 
 /**
