@@ -228,6 +228,9 @@ importers:
       '@holdfast/chunks':
         specifier: workspace:*
         version: link:../chunks
+      '@holdfast/durable':
+        specifier: workspace:*
+        version: link:../durable
       '@holdfast/metadata':
         specifier: workspace:*
         version: link:../metadata

@@ -18,7 +18,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   chunks: ['durable', 'protocol', 'waiting', 'wire'],
   'chunk-store': ['durable', 'protocol', 'waiting', 'wire'],
   consensus: ['durable', 'protocol', 'raft', 'rpc', 'wire'],
-  client: ['chunks', 'metadata', 'protocol', 'waiting', 'wire'],
+  client: ['chunks', 'durable', 'metadata', 'protocol', 'waiting', 'wire'],
   'fuse-mount': ['client', 'protocol', 'waiting', 'wire'],
   'volume-driver': ['client', 'fuse-mount', 'protocol', 'volume-options', 'waiting', 'wire'],
   node: [

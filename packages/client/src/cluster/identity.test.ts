@@ -1,6 +1,7 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { sealedJson } from '@holdfast/durable/sealed-json';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { loadIdentity } from './identity.ts';
 
@@ -25,5 +26,14 @@ describe('the data directory as a mount or command reads it', () => {
       code: 'NOT_FOUND',
       message: expect.stringMatching(/holdfast init/),
     });
+  });
+
+  it('is refused when a flipped bit would make this host another one', async () => {
+    writeFileSync(join(directory, 'VERSION'), '1\n');
+    const at = (name: string): string => join(directory, 'identity', name);
+    mkdirSync(at(''), { recursive: true });
+    for (const name of ['ca.pem', 'cert.pem', 'key.pem']) writeFileSync(at(name), '');
+    writeFileSync(at('identity.json'), sealedJson({ name: 'h2' }).replace('h2', 'h3'));
+    await expect(loadIdentity(directory)).rejects.toThrow('identity.json is damaged');
   });
 });

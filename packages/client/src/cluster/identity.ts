@@ -1,6 +1,7 @@
 /** Reads this host's certificate and the addresses of peers from its data directory. */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { parseSealedJson } from '@holdfast/durable/sealed-json';
 import {
   type ClusterMap,
   checkDataVersion,
@@ -50,7 +51,7 @@ export async function loadIdentity(dataDirectory: string): Promise<ClientIdentit
     readText(join(directory, 'cert.pem')),
     readText(join(directory, 'key.pem')),
   ]);
-  const identity = parseJson<IdentityFile>(file, join(directory, 'identity.json'));
+  const identity = parseIdentity(file, join(directory, 'identity.json'));
   checkTlsMaterial({ ca, cert, key }, directory);
   const addresses = new Set(identity.addresses ?? []);
   for (const peer of (await lastKnownMap(dataDirectory))?.peers ?? []) {
@@ -73,10 +74,10 @@ export async function loadIdentity(dataDirectory: string): Promise<ClientIdentit
 /** Undefined when there is none, or a damaged one: any peer has a newer one. */
 async function lastKnownMap(dataDirectory: string): Promise<ClusterMap | undefined> {
   try {
-    return JSON.parse(await readFile(join(dataDirectory, 'map.json'), 'utf8')) as ClusterMap;
+    return parseSealedJson(await readFile(join(dataDirectory, 'map.json'), 'utf8')) as ClusterMap;
   } catch (error) {
     const isAbsent = (error as NodeJS.ErrnoException).code === 'ENOENT';
-    if (isAbsent || error instanceof SyntaxError) return undefined;
+    if (isAbsent || error instanceof HoldfastError) return undefined;
     throw error;
   }
 }
@@ -94,14 +95,12 @@ async function readText(path: string): Promise<string> {
   }
 }
 
-function parseJson<T>(text: string, path: string): T {
+function parseIdentity(text: string, path: string): IdentityFile {
   try {
-    return JSON.parse(text) as T;
+    return parseSealedJson(text) as IdentityFile;
   } catch (cause) {
-    throw new HoldfastError(
-      'CORRUPT',
-      `${path} is not JSON; restore it or join the cluster again`,
-      { cause },
-    );
+    throw new HoldfastError('CORRUPT', `${path} is damaged; restore it or join the cluster again`, {
+      cause,
+    });
   }
 }

@@ -4,6 +4,7 @@ import { copyFileSync, mkdirSync, mkdtempSync, rmSync, utimesSync, writeFileSync
 import { createServer, type Server } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { crc32 } from 'node:zlib';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { checkCertificate } from './certificate-check.ts';
 import { checkDriver } from './driver-check.ts';
@@ -143,7 +144,8 @@ describe('the doctor on the certificate', () => {
     expect(await checkCertificate(folder, Date.now())).toEqual([]);
     writeFileSync(join(folder, 'VERSION'), '1\n');
     const identity = { clusterId: 'c0ffee', name: 'h1', role: 'client' };
-    writeFileSync(join(directory, 'identity.json'), JSON.stringify(identity));
+    const checksum = crc32(JSON.stringify(identity));
+    writeFileSync(join(directory, 'identity.json'), JSON.stringify({ ...identity, checksum }));
     const after = async (days: number): Promise<{ ok?: boolean; message?: string }> =>
       (await checkCertificate(folder, Date.now() + days * DAY_MS))[0] ?? {};
     expect(await after(0.5)).toMatchObject({
