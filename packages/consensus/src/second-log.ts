@@ -129,8 +129,9 @@ async function copyDifferences(from: string, to: string): Promise<void> {
     const { bytesRead } = await source.read(wanted, 0, BLOCK_BYTES, at);
     const there = await target.read(present, 0, BLOCK_BYTES, at);
     const block = wanted.subarray(0, bytesRead);
-    if (!block.equals(present.subarray(0, there.bytesRead)))
-      await target.write(block, 0, bytesRead, at);
+    if (block.equals(present.subarray(0, there.bytesRead))) continue;
+    for (let done = 0; done < bytesRead; )
+      done += (await target.write(block, done, bytesRead - done, at + done)).bytesWritten;
   }
   await target.sync();
 }
