@@ -7,9 +7,10 @@ import {
   openSync,
   readFileSync,
   renameSync,
-  writeSync,
+  writeFileSync,
 } from 'node:fs';
 import { dirname } from 'node:path';
+import { crc32 } from 'node:zlib';
 import { HoldfastError } from '@holdfast/protocol';
 import type { DriverLog } from './log.ts';
 
@@ -52,7 +53,8 @@ export class StateFile {
   /** Replaces the content; durable when it returns. DISK_FAILED when it cannot be written. */
   write(content: unknown): void {
     try {
-      replaceFile(this.#path, JSON.stringify({ version: this.#version, content }));
+      const document = { version: this.#version, content };
+      replaceFile(this.#path, JSON.stringify({ ...document, checksum: checksumOf(document) }));
     } catch (cause) {
       const code = (cause as NodeJS.ErrnoException).code ?? String(cause);
       throw new HoldfastError('DISK_FAILED', `cannot write ${this.#path}: ${code}`, { cause });
@@ -65,7 +67,7 @@ export function replaceFile(path: string, text: string): void {
   const next = `${path}.new`;
   const file = openSync(next, 'w', 0o600);
   try {
-    writeSync(file, text);
+    writeFileSync(file, text);
     fsyncSync(file);
   } finally {
     closeSync(file);
@@ -79,11 +81,17 @@ export function replaceFile(path: string, text: string): void {
   }
 }
 
+function checksumOf(document: object): number {
+  return crc32(JSON.stringify(document));
+}
+
 function parse(text: string): { version: number; content: unknown } | undefined {
   try {
-    const document = JSON.parse(text) as { version?: unknown; content?: unknown } | null;
-    if (typeof document?.version !== 'number') return undefined;
-    return { version: document.version, content: document.content };
+    const { checksum, ...document } = JSON.parse(text) as Record<string, unknown>;
+    const { version, content } = document;
+    // Earlier releases wrote none.
+    if (checksum !== undefined && checksum !== checksumOf(document)) return undefined;
+    return typeof version === 'number' ? { version, content } : undefined;
   } catch {
     return undefined;
   }
