@@ -8,13 +8,13 @@ import {
   type ReadFrozen,
   type VolumeNumber,
 } from '@holdfast/protocol';
-import { forEachOf } from '@holdfast/waiting';
+import { Budget, forEachOf } from '@holdfast/waiting';
 import type { PageRecord } from './page-journal.ts';
 
 /** Bytes of a file that are remembered, and frozen, as one. */
 const PART_BYTES = 2 ** 20;
-/** Parts of a file that are being frozen at a time. */
-const FREEZING_MAX = 16;
+/** Parts that are being frozen at a time, of all files together. Another host waits for all of them. */
+export const FREEZING_MAX = 32;
 
 /** Reads a file as it is now. */
 export type ReadNow = (offset: number, length: number) => Promise<readonly Uint8Array[]>;
@@ -34,6 +34,7 @@ export class DelegatedPages {
   readonly #frozen = new Map<string, Promise<FrozenParts>>();
   /** Those of `#frozen` that have resolved. */
   readonly #frozenParts = new Map<string, FrozenParts>();
+  readonly #freezing = new Budget({ items: FREEZING_MAX, bytes: Number.POSITIVE_INFINITY });
   readonly #readFrozen: ReadFrozen;
 
   constructor(readFrozen: ReadFrozen) {
@@ -91,7 +92,8 @@ export class DelegatedPages {
   async #freezeParts(node: NodeReference, freeze: FreezeBytes): Promise<Map<number, FrozenBytes>> {
     const frozen = new Map<number, FrozenBytes>();
     const freezePart = async (part: number): Promise<void> => {
-      frozen.set(part, await freeze(node, part * PART_BYTES, PART_BYTES));
+      const ask = (): Promise<FrozenBytes> => freeze(node, part * PART_BYTES, PART_BYTES);
+      frozen.set(part, await this.#freezing.spend(0, ask));
     };
     const parts = [...(this.#files.get(nodeKey(node))?.parts ?? [])];
     await forEachOf(parts, FREEZING_MAX, freezePart, () => false);

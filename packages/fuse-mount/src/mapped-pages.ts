@@ -8,7 +8,7 @@ import {
   type VolumeNumber,
 } from '@holdfast/protocol';
 import { forEachOf } from '@holdfast/waiting';
-import { DelegatedPages, type ReadNow } from './delegated-pages.ts';
+import { DelegatedPages, FREEZING_MAX, type ReadNow } from './delegated-pages.ts';
 import { PageJournal, type PageRecord } from './page-journal.ts';
 import { PageOriginals } from './page-originals.ts';
 import { type ByteSpan, WHOLE_FILE } from './write-order.ts';
@@ -23,9 +23,6 @@ const SHARE_BYTES_MIN = 2 ** 20;
 
 /** Files whose pages the kernel keeps when they are closed; of others it reads them anew. */
 const KEPT_MAX = 65_536;
-
-/** Files that are being frozen at a time. Another host waits for all of them. */
-const FREEZING_FILES_MAX = 32;
 
 /** What {@link MappedPages} works with. */
 export interface MappedPagesOptions {
@@ -181,7 +178,7 @@ export class MappedPages {
       await this.#delegated.freeze(node, freeze);
       this.#journal.rewrite(node);
     };
-    await forEachOf(this.#delegated.filesOf(volume), FREEZING_FILES_MAX, freezeFile, () => false);
+    await forEachOf(this.#delegated.filesOf(volume), FREEZING_MAX, freezeFile, () => false);
   }
 
   /**
