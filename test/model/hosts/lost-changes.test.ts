@@ -39,6 +39,19 @@ describe('when the shard refuses unsent changes', () => {
     });
   });
 
+  it('no step of a long fallocate that waits behind them is made', async () => {
+    await beforeRefusal(async (a, b) => {
+      const node = await a.node('/good');
+      const range = { mode: 'zero', offset: 0, length: 2 ** 31, keepSize: false } as const;
+      const outcomes = await Promise.allSettled([
+        a.mount.writeBehind.refresh(node.volume),
+        a.call((context) => a.files.allocate(node, range, context)),
+      ]);
+      expect(outcomes).toMatchObject([{ reason: LOST }, { reason: LOST }]);
+      expect(await b.read(node)).toBe('good');
+    });
+  });
+
   it('a file that has lost bytes does not replace a good one at the first try', async () => {
     await beforeRefusal(async (a, b) => {
       await pause(1_500);
@@ -48,13 +61,16 @@ describe('when the shard refuses unsent changes', () => {
     });
   });
 
-  it('nor does it get a second name, while other files are renamed as usual', async () => {
+  it('nor is it linked or exchanged, while other files are renamed as usual', async () => {
     await beforeRefusal(async (a) => {
       await pause(1_500);
       await a.move('/good', '/moved');
       const [node, root] = [await a.node('/new'), await a.node('/')];
       const link = a.call((context) => a.files.link(node, root, 'second', context));
       await expect(link).rejects.toMatchObject(LOST);
+      const [from, to] = [await a.place('/moved'), await a.place('/new')];
+      const exchange = a.call((context) => a.files.rename(from, to, 'exchange', context));
+      await expect(exchange).rejects.toMatchObject(LOST);
     });
   });
 });

@@ -312,12 +312,12 @@ export class ClusterFileSystem implements FileSystem {
   }
 
   async allocate(node: NodeReference, options: Allocation, context: RequestContext): Promise<void> {
-    const room = async (): Promise<number> => {
-      const { freeBytes } = await this.space(node, context);
-      return freeBytes + (await this.getAttributes(node, context)).attributes.allocatedBytes;
-    };
+    const { moment } = this.#session;
+    const room = async (): Promise<number> =>
+      (await this.space(node, context)).freeBytes +
+      (await this.getAttributes(node, context)).attributes.allocatedBytes;
     const step = (part: Allocation, by = this.#session.internalContext()): Promise<unknown> =>
-      this.#change(node, { op: 'fallocate', ino: node.ino, ...part }, by);
+      this.#change(node, { op: 'fallocate', ino: node.ino, ...part }, by, moment);
     if (isOneStep(options)) await step(options, context);
     else await allocateInSteps(options, { room, step }, context);
   }

@@ -7,6 +7,7 @@ import {
   type View,
   type ViewAnswers,
 } from '@holdfast/protocol';
+import { contentsChangedBy } from '../file-system/write-set.ts';
 import type { LoggedStep } from './log-records.ts';
 
 type NewName = Extract<Operation, { op: 'rename' | 'link' }>;
@@ -15,28 +16,30 @@ type LookUp = (view: Extract<View, { view: 'lookup' }>) => Promise<ViewAnswers['
 /** Remembers them until somebody was told. */
 export class LostFiles {
   readonly #inos = new Set<InodeNumber>();
-  /** Those that have lost bytes. */
-  readonly #incomplete = new Set<InodeNumber>();
+  /** Those whose contents are incomplete, for each kind of call: programs try a rename when a link has failed. */
+  readonly #incomplete = { link: new Set<InodeNumber>(), rename: new Set<InodeNumber>() };
 
   /** A change is lost. */
   add({ operation, answer }: LoggedStep): void {
     const ino = 'ino' in operation ? operation.ino : answer.attributes?.ino;
     if (ino !== undefined) this.#inos.add(ino);
-    if (operation.op === 'write-extents') this.#incomplete.add(operation.ino);
+    const file = operation.op === 'write-extents' ? operation.ino : contentsChangedBy(operation);
+    if (file !== undefined) for (const inos of Object.values(this.#incomplete)) inos.add(file);
     if ('parent' in operation) this.#inos.add(operation.parent);
     if ('newParent' in operation) this.#inos.add(operation.newParent);
   }
 
   /** Throws SESSION_EXPIRED, once, when something that was done to a file is lost. */
   tell(ino: InodeNumber): void {
-    this.#incomplete.delete(ino);
-    if (this.#inos.delete(ino))
-      throw new HoldfastError('SESSION_EXPIRED', 'the last changes of the file are lost');
+    if (!this.#inos.delete(ino)) return;
+    for (const inos of Object.values(this.#incomplete)) inos.delete(ino);
+    throw new HoldfastError('SESSION_EXPIRED', 'the last changes of the file are lost');
   }
 
   /** Whether an operation has to pass {@link refuseNewName}. */
   mayRefuse(operation: Operation): operation is NewName {
-    return this.#incomplete.size > 0 && (operation.op === 'rename' || operation.op === 'link');
+    const { op } = operation;
+    return (op === 'rename' || op === 'link') && this.#incomplete[op].size > 0;
   }
 
   /**
@@ -44,20 +47,23 @@ export class LostFiles {
    * complete, and would put it in the place of a good one.
    */
   async refuseNewName(operation: NewName, lookUp: LookUp): Promise<void> {
-    const ino = await sourceOf(operation, lookUp);
-    if (ino !== undefined && this.#incomplete.delete(ino))
+    const inos = await sourcesOf(operation, lookUp);
+    if (inos.some((ino) => this.#incomplete[operation.op].delete(ino)))
       throw new HoldfastError('SESSION_EXPIRED', 'the last writes to the file are lost');
   }
 }
 
-async function sourceOf(operation: NewName, lookUp: LookUp): Promise<InodeNumber | undefined> {
-  if (operation.op === 'link') return operation.ino;
-  const { parent, name } = operation;
+async function sourcesOf(operation: NewName, lookUp: LookUp): Promise<InodeNumber[]> {
+  if (operation.op === 'link') return [operation.ino];
+  const { parent, name, newParent, newName, flag } = operation;
+  const names = [{ parent, name }];
+  if (flag === 'exchange') names.push({ parent: newParent, name: newName });
   try {
-    return (await lookUp({ view: 'lookup', parent, name })).attributes.ino;
+    const found = await Promise.all(names.map((one) => lookUp({ view: 'lookup', ...one })));
+    return found.map(({ attributes }) => attributes.ino);
   } catch (error) {
     // The rename says so itself, unless it is a repeat of one that was done.
-    if (codeOf(error) === 'ENOENT') return undefined;
+    if (codeOf(error) === 'ENOENT') return [];
     throw error;
   }
 }

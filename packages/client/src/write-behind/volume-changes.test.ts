@@ -390,7 +390,7 @@ describe('changes of a volume', () => {
     await changes.sync();
     await set(6, { type: 'unlock' });
     shard.internal({ op: 'return-delegation', of: session.idWith(SHARD) }, ADDRESS.volume);
-    await expect(changes.sync()).rejects.toMatchObject({ code: 'CONFLICT' });
+    await expect(changes.sync()).rejects.toMatchObject({ code: 'SESSION_EXPIRED' });
     await set(8, { owner: '2' });
   });
 
@@ -400,7 +400,7 @@ describe('changes of a volume', () => {
     await changes.execute(create('f'), request(4));
     const of = session.idWith(SHARD);
     shard.internal({ op: 'return-delegation', of }, ADDRESS.volume);
-    await expect(changes.sync()).rejects.toMatchObject({ code: 'CONFLICT' });
+    await expect(changes.sync()).rejects.toMatchObject({ code: 'SESSION_EXPIRED' });
     expect(losses).toEqual(['lost']);
     expect(await names(daemon)).toEqual(['first']);
   });

@@ -4,7 +4,7 @@ import type { ExecuteOptions } from '../session/session.ts';
 import type { ChangeLog } from './change-log.ts';
 import { LostFiles } from './lost-files.ts';
 import { NextBatch } from './next-batch.ts';
-import { isOutage, leaveRefusal } from './outcomes.ts';
+import { isConflict, isOutage, leaveRefusal } from './outcomes.ts';
 import { RETRY_MS } from './send-all.ts';
 import { BEHIND_MS, SEND_BYTES_MIN, SYNCED_BYTES_MIN } from './sending-limits.ts';
 import type { VolumeChangesOptions } from './volume-changes-options.ts';
@@ -155,7 +155,10 @@ export class VolumeSender {
       }
       session.answered(request);
       if (losses === this.#losses) this.#options.onLost(error);
-      throw error;
+      // As it is, it would tell programs EBUSY, as if another try could help.
+      throw isConflict(error)
+        ? new HoldfastError('SESSION_EXPIRED', undefined, { cause: error })
+        : error;
     }
     if (losses === this.#losses) {
       log.sent(address.volume);
