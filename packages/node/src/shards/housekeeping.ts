@@ -30,7 +30,11 @@ export class Housekeeping {
   readonly #options: HousekeepingOptions;
   readonly #pauses: { readonly busyMs: number; readonly idleMs: number };
   readonly #graceNs: bigint;
-  readonly #rounds = new Rounds(() => this.#paced());
+  /** Apart, because collecting waits for peers that do not answer, and programs may be waiting for what is reclaimed. */
+  readonly #rounds = [
+    new Rounds(() => this.#paced(this.#reclaim())),
+    new Rounds(() => this.#paced(this.#collect())),
+  ];
   /** Freed chunks after this place are next; those before it could not be deleted just now. */
   #place = 0;
 
@@ -42,25 +46,24 @@ export class Housekeeping {
 
   /** Begins, or goes on, with leadership. */
   start(): void {
-    this.#rounds.start();
+    for (const rounds of this.#rounds) rounds.start();
   }
 
   /** Ends after the round under way. */
   async stop(): Promise<void> {
-    await this.#rounds.stop();
+    await Promise.all(this.#rounds.map((rounds) => rounds.stop()));
   }
 
-  async #paced(): Promise<number> {
+  async #paced(round: Promise<boolean>): Promise<number> {
     // A round that fails has done nothing that a later one cannot do again.
-    const didWork = await this.#round().catch(() => false);
+    const didWork = await round.catch(() => false);
     return didWork ? this.#pauses.busyMs : this.#pauses.idleMs;
   }
 
-  async #round(): Promise<boolean> {
+  async #reclaim(): Promise<boolean> {
     const reclaim = await planReclaim(this.#options.state, KEYS_MAX);
     if (reclaim !== undefined) await this.#options.propose(reclaim);
-    const isCollecting = await this.#collect();
-    return reclaim !== undefined || isCollecting;
+    return reclaim !== undefined;
   }
 
   async #collect(): Promise<boolean> {
