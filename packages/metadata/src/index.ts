@@ -12,6 +12,15 @@ export {
   planReclaim,
 } from './background.ts';
 export { check } from './check.ts';
+export {
+  type ChunkUse,
+  chunkUses,
+  isOpenTree,
+  liveBytesOf,
+  type RegionUse,
+  regionUses,
+  treeAfter,
+} from './content/chunk-use.ts';
 export { REGION_BYTES } from './content/content-editor.ts';
 export {
   type InlineFile,

@@ -1,8 +1,8 @@
 /** Connects the mover of small writes with the cluster's chunks. */
 import { ChunkReader, ChunkWriter } from '@holdfast/chunks';
 import type { Registry as MetricsRegistry } from 'prom-client';
-import type { InlineDestination } from './inline/inline-mover.ts';
 import { InlineMetrics } from './inline/metrics.ts';
+import type { InlineDestination } from './inline/options.ts';
 import { VolumePolicies } from './inline/policies.ts';
 import type { Registry } from './membership/registry.ts';
 import type { Teardown } from './process/teardown.ts';

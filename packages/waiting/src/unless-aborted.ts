@@ -18,10 +18,11 @@ export async function unlessAborted<T>(
 }
 
 /** Waits for `work`. Throws what that does, or EINTR once the signal is aborted. */
-export async function interruptible(
-  work: Promise<void>,
+export async function interruptible<T>(
+  work: Promise<T>,
   signal: AbortSignal | undefined,
-): Promise<void> {
-  await unlessAborted(work, signal);
+): Promise<T> {
+  const result = await unlessAborted(work, signal);
   if (signal?.aborted === true) throw new HoldfastError('EINTR');
+  return result as T;
 }

@@ -12,6 +12,15 @@ function randomFrom(seed: number): (below: number) => number {
   };
 }
 
+const REPACKING = {
+  sparseShare: 0.9,
+  wastedBytesMin: 1,
+  repackMs: 0,
+  restMsPerRecord: 0,
+  lookPauseMs: 0,
+  bytesPerSecond: Number.POSITIVE_INFINITY,
+};
+
 const MODEL_BYTES = 12_000;
 
 /** A file, and the bytes that it has to show. */
@@ -60,12 +69,13 @@ class ModelFile {
 }
 
 describe('inline mover', () => {
-  it.each([1, 2, 3, 4, 5, 6])(
+  it.each([1, 2, 3, 4, 5, 6, 7, 8, 9])(
     'never changes what is read, whatever happens meanwhile (seed %i)',
     async (seed) => {
       const tight = { crowdedPieces: 24, scatteredChunks: 4, crowdingWrites: 6, rangesPerPart: 7 };
       const world = new InlineWorld({
         ...tight,
+        ...(seed > 6 && REPACKING),
         settleMs: 1000,
         filesPerChunk: 2,
         partsPerChunk: 5,

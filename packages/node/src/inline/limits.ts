@@ -29,6 +29,20 @@ export const INLINE_LIMITS = {
   /** Milliseconds between looks at the list of files, and after an outage. */
   intervalMs: 2_500,
   failedMs: 10_000,
+  /** A chunk is repacked when less than this share of it is used: so at most one byte is copied for two that are freed. */
+  sparseShare: 1 / 3,
+  /** Age up to which a chunk is not repacked: the rest of it may soon be overwritten too. */
+  youngSeconds: 60,
+  /** Unused bytes in such chunks from which on a volume is repacked. */
+  wastedBytesMin: 4 * 2 ** 20,
+  /** Such chunks that one look at a volume remembers, and bytes that it copies. */
+  sparseChunksMax: 65_536,
+  repackedBytesMax: 256 * 2 ** 20,
+  /** Milliseconds between two rounds of looks at all volumes. A large one rests longer, by the records that were read. */
+  repackMs: 60_000,
+  restMsPerRecord: 5,
+  /** Milliseconds of a pause within a look, and between two volumes. */
+  lookPauseMs: 20,
 } as const;
 
 /** The same, to be changed in tests. */

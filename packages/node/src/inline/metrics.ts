@@ -4,6 +4,7 @@ import { Counter, Gauge, type Registry } from 'prom-client';
 /** Metrics of moving inline bytes into chunks. */
 export class InlineMetrics {
   readonly movedBytes: Counter<'shard'>;
+  readonly repackedBytes: Counter<'shard'>;
   readonly chunks: Counter<'shard'>;
   readonly commands: Counter<'shard' | 'result'>;
   readonly failures: Counter<'shard'>;
@@ -17,6 +18,10 @@ export class InlineMetrics {
     this.movedBytes = counter(
       'holdfast_inline_moved_bytes_total',
       'Bytes of small writes moved from metadata into chunks',
+    );
+    this.repackedBytes = counter(
+      'holdfast_repacked_bytes_total',
+      'Bytes copied out of chunks of which little was used, so that these are freed',
     );
     this.chunks = counter('holdfast_inline_chunks_total', 'Chunks written for small writes');
     this.failures = counter(

@@ -33,7 +33,8 @@ import {
   type ViewAnswers,
   type VolumeNumber,
 } from '@holdfast/protocol';
-import { type InlineDestination, InlineMover } from '../inline/inline-mover.ts';
+import { InlineMover } from '../inline/inline-mover.ts';
+import type { InlineDestination } from '../inline/options.ts';
 import { BaseCopier } from './base-copier.ts';
 import { DelegationRecalls, type Recallable } from './delegations.ts';
 import { withHints } from './hints.ts';

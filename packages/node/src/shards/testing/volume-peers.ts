@@ -20,8 +20,8 @@ import { CLUSTER_ID } from '@holdfast/rpc/testing/certificate-for';
 import { WireClient, WireServer } from '@holdfast/wire';
 import { Registry } from 'prom-client';
 import { expect } from 'vitest';
-import type { InlineDestination } from '../../inline/inline-mover.ts';
 import { InlineMetrics } from '../../inline/metrics.ts';
+import type { InlineDestination } from '../../inline/options.ts';
 import type { SessionNoticeHeader } from '../sessions.ts';
 import { VolumeShards } from '../volume-shards.ts';
 

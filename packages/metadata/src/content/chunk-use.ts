@@ -1,0 +1,82 @@
+/** Tells how much of a tree's chunks is in use, and where. Nothing is changed here. */
+import type { ChunkId, InodeNumber, VolumeNumber } from '@holdfast/protocol';
+import { entriesOf } from '../background.ts';
+import {
+  afterVolume,
+  chunkIn,
+  chunkKey,
+  KIND,
+  kindRange,
+  parseKey,
+  volumeIn,
+  volumeKey,
+} from '../keys.ts';
+import { CHUNK, REGION, type ShardVolumeRecord, VOLUME } from '../records.ts';
+import type { StateReader, StateSource } from '../state.ts';
+import { tallyOf } from './pieces.ts';
+
+/** A chunk, its bytes, and how many of them files and snapshots show. */
+export interface ChunkUse {
+  readonly chunk: ChunkId;
+  readonly length: number;
+  /** A byte that is shown twice counts twice; 0 when the chunk is freed. */
+  readonly liveBytes: number;
+}
+
+/** A region of a file, and the bytes that it shows of each chunk. */
+export interface RegionUse {
+  readonly ino: InodeNumber;
+  readonly region: number;
+  readonly chunks: ReadonlyMap<ChunkId, number>;
+  /** A snapshot sees it as it is, and would keep its chunks if it were changed. */
+  readonly isPinned: boolean;
+}
+
+const AFTER_ALL = Uint8Array.of(0xff, 0xff, 0xff, 0xff);
+
+function recordOf(state: StateReader, tree: VolumeNumber): ShardVolumeRecord | undefined {
+  const bytes = state.get(volumeKey(tree));
+  return bytes && VOLUME.decode(bytes);
+}
+
+/** The next tree of the shard that has records; after 0, the first. */
+export async function treeAfter(
+  state: StateSource,
+  tree: VolumeNumber,
+): Promise<VolumeNumber | undefined> {
+  for await (const [key] of state.scan(afterVolume(tree), AFTER_ALL, 1)) return volumeIn(key);
+  return undefined;
+}
+
+/** Whether a tree is there, and no rollback has left it behind. */
+export function isOpenTree(state: StateReader, tree: VolumeNumber): boolean {
+  return recordOf(state, tree)?.isClosed === false;
+}
+
+/** See {@link ChunkUse.liveBytes}. */
+export function liveBytesOf(state: StateReader, tree: VolumeNumber, chunk: ChunkId): number {
+  const bytes = state.get(chunkKey(tree, chunk));
+  return bytes === undefined ? 0 : CHUNK.decode(bytes).liveBytes;
+}
+
+/** A tree's own chunks: not those that a clone takes over. Changes on the way may show or not. */
+export async function* chunkUses(state: StateSource, tree: VolumeNumber): AsyncGenerator<ChunkUse> {
+  for await (const [key, bytes] of entriesOf(state, kindRange(tree, KIND.chunk))) {
+    const { length, liveBytes } = CHUNK.decode(bytes);
+    yield { chunk: chunkIn(key), length, liveBytes };
+  }
+}
+
+/** The same of its regions, file by file and from front to back. Those that wait to be deleted are among them. */
+export async function* regionUses(
+  state: StateSource,
+  tree: VolumeNumber,
+): AsyncGenerator<RegionUse> {
+  const newestPin = recordOf(state, tree)?.newestPin ?? 0;
+  for await (const [key, bytes] of entriesOf(state, kindRange(tree, KIND.region))) {
+    const { owner, pieces, birth } = REGION.decode(bytes);
+    const { ino: content, number: region } = parseKey(key);
+    const ino = owner === 0 ? content : owner;
+    yield { ino, region, chunks: tallyOf(pieces).chunks, isPinned: birth <= newestPin };
+  }
+}

@@ -1,0 +1,108 @@
+/** Writes bytes of files into chunks, and has the files refer to them. */
+import type { CopyPolicy } from '@holdfast/chunks';
+import { homeOf } from '@holdfast/metadata';
+import {
+  type ChunkId,
+  type CommandResult,
+  fenceOf,
+  HoldfastError,
+  type VolumeNumber,
+} from '@holdfast/protocol';
+import { interruptible, type Pace, pause } from '@holdfast/waiting';
+import type { InlineLimits } from './limits.ts';
+import type { InlineMetrics } from './metrics.ts';
+import type { InlineMoverOptions } from './options.ts';
+import { type MoveInline, Pack, type SeenBytes } from './pack.ts';
+
+/** Refusals of a proposal that say that it was not and never will be applied. */
+const NEVER_APPLIED: ReadonlySet<string> = new Set(['NOT_LEADER', 'OVERLOADED', 'ENOSPC']);
+
+/** How one round of work writes. */
+interface PackWriting {
+  readonly limits: InlineLimits;
+  readonly pace: Pace;
+  readonly movedBytes: InlineMetrics['movedBytes'];
+  /** Ends the round: calls then reject with EINTR. */
+  readonly signal: AbortSignal;
+}
+
+/** Fills one {@link Pack} after the other. One chunk is under way at a time. */
+export class Packer {
+  readonly #options: InlineMoverOptions;
+  readonly #how: PackWriting;
+  #pack: Pack | undefined;
+
+  constructor(options: InlineMoverOptions, how: PackWriting) {
+    this.#options = options;
+    this.#how = how;
+  }
+
+  /** As InlineDestination.policyOf, for a tree. */
+  policyOf(tree: VolumeNumber): Promise<CopyPolicy | undefined> {
+    const { policyOf, state } = this.#options;
+    return interruptible(policyOf(homeOf(state, tree)), this.#how.signal);
+  }
+
+  /** Adds bytes of a tree's file, after a {@link flush} if they do not fit. */
+  async add(tree: VolumeNumber, seen: SeenBytes): Promise<void> {
+    if (this.#pack?.volume === tree && this.#pack.add(seen)) return;
+    await this.flush();
+    this.#pack = new Pack(tree, this.#how.limits);
+    this.#pack.add(seen);
+  }
+
+  /** Writes the pack as a chunk, then refers to it. Throws in an outage. */
+  async flush(): Promise<void> {
+    const pack = this.#pack;
+    this.#pack = undefined;
+    if (pack === undefined || pack.length === 0) return;
+    const { chunks, now, metrics, shard } = this.#options;
+    const { limits, pace, signal } = this.#how;
+    const cost = pack.length + pack.partCount * limits.commandBytes;
+    await pause(pace.delayMs(cost, now()), signal);
+    const policy = await this.policyOf(pack.volume);
+    if (policy === undefined || signal.aborted) return;
+    const writing = chunks.write(pack.body(), policy, signal);
+    const { chunk } = await interruptible(writing, signal).catch((error: unknown) => {
+      // A chunk that comes too late is named by nothing.
+      writing.then((late) => this.#giveUp(late.chunk)).catch(() => {});
+      throw error;
+    });
+    metrics.chunks.inc({ shard });
+    await this.#refer(pack, chunk);
+  }
+
+  #giveUp(chunk: ChunkId): void {
+    this.#options.deleteChunks([chunk]).catch(() => {});
+  }
+
+  /** All commands are proposed in one turn: the chunk is not collected before the last of them. */
+  async #refer(pack: Pack, chunk: ChunkId): Promise<void> {
+    const { propose, metrics, shard, chunks } = this.#options;
+    const operations = pack.operations(chunk);
+    const outcomes = await Promise.allSettled(
+      operations.map((operation) => propose(operation, pack.volume)),
+    );
+    for (const [index, outcome] of outcomes.entries()) {
+      if (outcome.status === 'rejected') continue;
+      const result = outcome.value.ok ? 'moved' : 'refused';
+      metrics.commands.inc({ shard, result });
+      if (outcome.value.ok) this.#how.movedBytes.inc({ shard }, bytesOf(operations[index]));
+      else chunks.fenced(fenceOf(outcome.value.detail));
+    }
+    // Nothing names it and nothing ever will. Of a chunk whose fate is unknown nothing is concluded.
+    if (outcomes.every(isWithoutEffect)) this.#giveUp(chunk);
+    const failure = outcomes.find(({ status }) => status === 'rejected');
+    if (failure?.status === 'rejected') throw failure.reason;
+  }
+}
+
+function bytesOf(operation: MoveInline | undefined): number {
+  return operation?.extents.reduce((sum, { length }) => sum + length, 0) ?? 0;
+}
+
+function isWithoutEffect(outcome: PromiseSettledResult<CommandResult>): boolean {
+  if (outcome.status === 'fulfilled') return !outcome.value.ok;
+  const error: unknown = outcome.reason;
+  return error instanceof HoldfastError && NEVER_APPLIED.has(error.code);
+}

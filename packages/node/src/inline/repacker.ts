@@ -1,0 +1,135 @@
+/** Frees chunks of which little is used, by copying that into new ones, while this peer leads the shard. */
+import { isOpenTree, type RegionUse, regionUses, treeAfter } from '@holdfast/metadata';
+import { type ChunkId, HoldfastError, type VolumeNumber } from '@holdfast/protocol';
+import { Pace, pause, Rounds } from '@holdfast/waiting';
+import type { InlineLimits } from './limits.ts';
+import type { InlineMoverOptions } from './options.ts';
+import { Packer } from './packer.ts';
+import { RegionReader } from './region-reader.ts';
+import { sparseChunks } from './sparse-chunks.ts';
+
+/** Records that are looked at without a pause. */
+const RECORDS_AT_ONCE = 128;
+/** What a short read counts for the pace: it has to check a whole block. */
+const READ_BYTES_MIN = 32 * 1024;
+
+/** The repacking of one tree. */
+interface Job {
+  readonly tree: VolumeNumber;
+  readonly sparse: Set<ChunkId>;
+  readonly reader: RegionReader;
+  readonly packer: Packer;
+  readonly signal: AbortSignal;
+}
+
+/**
+ * Pages that a database writes together share a chunk, and one that is never written again would keep all of it.
+ * The repacker goes by the shard's state alone, so a new leader finds what the old one has left.
+ */
+export class Repacker {
+  readonly #options: InlineMoverOptions;
+  readonly #limits: InlineLimits;
+  readonly #pace: Pace;
+  readonly #rounds = new Rounds((signal) => this.#round(signal));
+  /** Trees that rest after a look, and until when. */
+  readonly #restsUntilMs = new Map<VolumeNumber, number>();
+  /** Records that were looked at in the present tree. */
+  #records = 0;
+
+  constructor(options: InlineMoverOptions, limits: InlineLimits) {
+    this.#options = options;
+    this.#limits = limits;
+    this.#pace = new Pace(limits.bytesPerSecond);
+  }
+
+  start(): void {
+    this.#rounds.start();
+  }
+
+  /** Ends at once: what is under way is given up. */
+  stop(): Promise<void> {
+    return this.#rounds.stop();
+  }
+
+  async #round(signal: AbortSignal): Promise<number> {
+    const { state, now, metrics, shard } = this.#options;
+    const { repackMs, restMsPerRecord, lookPauseMs } = this.#limits;
+    // Nothing is lost: bytes are in their old chunk, or in the new one.
+    const failed = (): undefined => {
+      if (!signal.aborted) metrics.failures.inc({ shard });
+    };
+    for (const [tree, ms] of this.#restsUntilMs) if (ms <= now()) this.#restsUntilMs.delete(tree);
+    let tree = await treeAfter(state, 0 as VolumeNumber).catch(failed);
+    while (tree !== undefined && !signal.aborted) {
+      if (!this.#restsUntilMs.has(tree)) {
+        this.#records = 0;
+        const hasMore = await this.#repack(tree, signal).catch(failed);
+        if (hasMore !== true) this.#restsUntilMs.set(tree, now() + this.#records * restMsPerRecord);
+      }
+      await pause(lookPauseMs, signal);
+      tree = await treeAfter(state, tree).catch(failed);
+    }
+    return repackMs;
+  }
+
+  /** Resolves to whether there may be more to do than one look takes on. */
+  async #repack(tree: VolumeNumber, signal: AbortSignal): Promise<boolean> {
+    const { state, nowNs, metrics } = this.#options;
+    const limits = this.#limits;
+    if (!isOpenTree(state, tree)) return false;
+    const second = Number(nowNs() / 1_000_000_000n);
+    const slowly = <T>(records: AsyncIterable<T> | Iterable<T>) => this.#slowly(records, signal);
+    const sparse = await sparseChunks({ state, tree, limits, second, slowly });
+    if (sparse.size === 0) return false;
+    const how = { limits, signal, pace: this.#pace, movedBytes: metrics.repackedBytes };
+    const packer = new Packer(this.#options, how);
+    if ((await packer.policyOf(tree)) === undefined) return false;
+    const job = { tree, sparse, packer, reader: new RegionReader(this.#options, how), signal };
+    let bytes = 0;
+    for await (const use of slowly(regionUses(state, tree))) {
+      if (use.chunks.keys().some((chunk) => sparse.has(chunk))) bytes += await this.#copy(use, job);
+    }
+    await packer.flush();
+    return bytes >= limits.repackedBytesMax / 2;
+  }
+
+  /** Resolves to the bytes that were copied. */
+  async #copy(
+    { ino, region }: RegionUse,
+    { tree, sparse, reader, packer, signal }: Job,
+  ): Promise<number> {
+    // After a rollback, the same number shows the files of another tree.
+    if (!isOpenTree(this.#options.state, tree)) return 0;
+    const look = await reader.look({ file: { volume: tree, ino }, region }).catch(throwOutage);
+    if (look === undefined) return 0;
+    const { contentVersion, extents } = look;
+    let copied = 0;
+    for (const extent of extents) {
+      const { offset, length, source } = extent;
+      if (source.kind !== 'chunk' || !sparse.has(source.chunk)) continue;
+      await pause(this.#pace.delayMs(READ_BYTES_MIN, this.#options.now()), signal);
+      const bytes = await reader.read({ offset, length, extents: [extent] }).catch(throwOutage);
+      if (bytes === undefined) sparse.delete(source.chunk);
+      else await packer.add(tree, { ino, contentVersion, offset, bytes, beside: [extent] });
+      copied += bytes?.length ?? 0;
+    }
+    return copied;
+  }
+
+  async *#slowly<T>(
+    records: AsyncIterable<T> | Iterable<T>,
+    signal: AbortSignal,
+  ): AsyncGenerator<T> {
+    for await (const record of records) {
+      if (++this.#records % RECORDS_AT_ONCE === 0) await pause(this.#limits.lookPauseMs, signal);
+      signal.throwIfAborted();
+      yield record;
+    }
+  }
+}
+
+/** A file that is gone, or a chunk that is damaged, keeps no other from being repacked. */
+function throwOutage(error: unknown): undefined {
+  if (!(error instanceof HoldfastError) || error.kind === 'outage' || error.code === 'EINTR')
+    throw error;
+}
