@@ -18,7 +18,7 @@ import {
 import type { Session, VolumeAddress } from '../session/session.ts';
 import { bringAhead, bytesBetween, type ChunkSource } from './extent-bytes.ts';
 import { ExtentCache, type ExtentWindow, WINDOW_BYTES } from './extent-cache.ts';
-import { MovedBytes } from './moved-bytes.ts';
+import { hasOtherChunks, MovedBytes } from './moved-bytes.ts';
 import { NextFiles, SMALL_FILE_BYTES_MAX } from './next-files.ts';
 import { Readers, type Stretch } from './read-ahead.ts';
 
@@ -225,7 +225,10 @@ export class FileData {
     return this.#moved.read(read(found), async () => {
       await this.#refresh?.(node.volume);
       this.#extents.outdate(node);
-      return read(await this.#ask(volume, node, wanted, context.signal));
+      const now = await this.#ask(volume, node, wanted, context.signal);
+      // Files are repacked many at a time, and each would have to find that out by itself.
+      if (hasOtherChunks(now.extents, found.extents)) this.#extents.forget(node.volume);
+      return read(now);
     });
   }
 

@@ -2,7 +2,7 @@
  * Gives a read a second try when its bytes may have moved. A shard's leader rewrites files that are in many pieces, and tells
  * nobody. So the chunk that this host knows of may be gone.
  */
-import { HoldfastError } from '@holdfast/protocol';
+import { type Extent, HoldfastError } from '@holdfast/protocol';
 import { Deadlines } from '@holdfast/waiting';
 
 /** Milliseconds after which a read is tried again though it has not failed: it may wait for a chunk's last replica, which is down. */
@@ -47,4 +47,10 @@ export class MovedBytes {
 function isUnreadable(error: unknown): boolean {
   if (!(error instanceof HoldfastError)) return false;
   return error.kind === 'damage' || error.code === 'NO_REPLICA';
+}
+
+/** Whether some bytes lie in a chunk that none lay in before. */
+export function hasOtherChunks(now: readonly Extent[], before: readonly Extent[]): boolean {
+  const known = new Set(before.map(({ source }) => source.kind === 'chunk' && source.chunk));
+  return now.some(({ source }) => source.kind === 'chunk' && !known.has(source.chunk));
 }
