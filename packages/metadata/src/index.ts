@@ -15,8 +15,8 @@ export { check } from './check.ts';
 export {
   type ChunkUse,
   chunkUses,
-  isOpenTree,
   liveBytesOf,
+  pinnedUpTo,
   type RegionUse,
   regionUses,
   treeAfter,

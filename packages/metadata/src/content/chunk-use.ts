@@ -11,7 +11,7 @@ import {
   volumeIn,
   volumeKey,
 } from '../keys.ts';
-import { CHUNK, REGION, type ShardVolumeRecord, VOLUME } from '../records.ts';
+import { CHUNK, REGION, VOLUME } from '../records.ts';
 import type { StateReader, StateSource } from '../state.ts';
 import { tallyOf } from './pieces.ts';
 
@@ -34,11 +34,6 @@ export interface RegionUse {
 
 const AFTER_ALL = Uint8Array.of(0xff, 0xff, 0xff, 0xff);
 
-function recordOf(state: StateReader, tree: VolumeNumber): ShardVolumeRecord | undefined {
-  const bytes = state.get(volumeKey(tree));
-  return bytes && VOLUME.decode(bytes);
-}
-
 /** The next tree of the shard that has records; after 0, the first. */
 export async function treeAfter(
   state: StateSource,
@@ -48,9 +43,11 @@ export async function treeAfter(
   return undefined;
 }
 
-/** Whether a tree is there, and no rollback has left it behind. */
-export function isOpenTree(state: StateReader, tree: VolumeNumber): boolean {
-  return recordOf(state, tree)?.isClosed === false;
+/** The newest generation of a tree that a snapshot or clone sees, or 0. Infinity when the tree is gone, or a rollback has left it behind. */
+export function pinnedUpTo(state: StateReader, tree: VolumeNumber): number {
+  const bytes = state.get(volumeKey(tree));
+  const record = bytes && VOLUME.decode(bytes);
+  return record?.isClosed === false ? record.newestPin : Number.POSITIVE_INFINITY;
 }
 
 /** See {@link ChunkUse.liveBytes}. */
@@ -72,7 +69,7 @@ export async function* regionUses(
   state: StateSource,
   tree: VolumeNumber,
 ): AsyncGenerator<RegionUse> {
-  const newestPin = recordOf(state, tree)?.newestPin ?? 0;
+  const newestPin = pinnedUpTo(state, tree);
   for await (const [key, bytes] of entriesOf(state, kindRange(tree, KIND.region))) {
     const { owner, pieces, birth } = REGION.decode(bytes);
     const { ino: content, number: region } = parseKey(key);

@@ -23,10 +23,13 @@ export class InlineMetrics {
       'holdfast_repacked_bytes_total',
       'Bytes copied out of chunks of which little was used, so that these are freed',
     );
-    this.chunks = counter('holdfast_inline_chunks_total', 'Chunks written for small writes');
+    this.chunks = counter(
+      'holdfast_inline_chunks_total',
+      'Chunks written for small writes, or by repacking',
+    );
     this.failures = counter(
       'holdfast_inline_failed_rounds_total',
-      'Rounds of moving small writes into chunks that an outage ended; they are tried again',
+      'Rounds of moving small writes into chunks, or of repacking, that failed; they are tried again',
     );
     this.commands = new Counter({
       name: 'holdfast_inline_moves_total',

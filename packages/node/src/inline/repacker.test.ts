@@ -50,6 +50,21 @@ describe('the repacker', () => {
     expect((await world.read(ino)).text).toBe('-----------------r!t');
   });
 
+  it('stops at a snapshot, and goes on with what comes after it', async () => {
+    world = new InlineWorld({ ...EAGER, filesPerChunk: 1 });
+    const [first] = ['a', 'b', 'c'].map((name) => overwritten(name, 2));
+    const later = Promise.withResolvers<ReturnType<typeof overwritten>>();
+    world.onWritten = () => {
+      world.onWritten = () => {};
+      world.do({ op: 'create-snapshot', name: 's' });
+      later.resolve(overwritten('later', 2));
+    };
+    world.mover.start();
+    const { ino } = await later.promise;
+    await world.until(() => world.moves.length >= 2);
+    expect(world.moves).toMatchObject([{ ino: first?.ino }, { ino }]);
+  });
+
   it('goes on behind a chunk that cannot be read', async () => {
     world.chunks.delete(overwritten('a', 2).chunk);
     await untilFreed(overwritten('b', 2).chunk);

@@ -1,5 +1,5 @@
 /** Frees chunks of which little is used, by copying that into new ones, while this peer leads the shard. */
-import { isOpenTree, type RegionUse, regionUses, treeAfter } from '@holdfast/metadata';
+import { pinnedUpTo, type RegionUse, regionUses, treeAfter } from '@holdfast/metadata';
 import { type ChunkId, HoldfastError, type VolumeNumber } from '@holdfast/protocol';
 import { Pace, pause, Rounds } from '@holdfast/waiting';
 import type { InlineLimits } from './limits.ts';
@@ -53,30 +53,34 @@ export class Repacker {
 
   async #round(signal: AbortSignal): Promise<number> {
     const { state, now, metrics, shard } = this.#options;
-    const { repackMs, restMsPerRecord, lookPauseMs } = this.#limits;
+    const { repackMs, intervalMs, restMsPerRecord, lookPauseMs } = this.#limits;
     // Nothing is lost: bytes are in their old chunk, or in the new one.
     const failed = (): undefined => {
       if (!signal.aborted) metrics.failures.inc({ shard });
     };
     for (const [tree, ms] of this.#restsUntilMs) if (ms <= now()) this.#restsUntilMs.delete(tree);
+    let restMs = repackMs;
     let tree = await treeAfter(state, 0 as VolumeNumber).catch(failed);
     while (tree !== undefined && !signal.aborted) {
       if (!this.#restsUntilMs.has(tree)) {
         this.#records = 0;
         const hasMore = await this.#repack(tree, signal).catch(failed);
-        if (hasMore !== true) this.#restsUntilMs.set(tree, now() + this.#records * restMsPerRecord);
+        if (hasMore === true) restMs = intervalMs;
+        else
+          this.#restsUntilMs.set(tree, now() + Math.max(repackMs, this.#records * restMsPerRecord));
       }
       await pause(lookPauseMs, signal);
       tree = await treeAfter(state, tree).catch(failed);
     }
-    return repackMs;
+    return restMs;
   }
 
   /** Resolves to whether there may be more to do than one look takes on. */
   async #repack(tree: VolumeNumber, signal: AbortSignal): Promise<boolean> {
     const { state, nowNs, metrics } = this.#options;
     const limits = this.#limits;
-    if (!isOpenTree(state, tree)) return false;
+    const pinned = pinnedUpTo(state, tree);
+    if (pinned === Number.POSITIVE_INFINITY) return false;
     const second = Number(nowNs() / 1_000_000_000n);
     const slowly = <T>(records: AsyncIterable<T> | Iterable<T>) => this.#slowly(records, signal);
     const sparse = await sparseChunks({ state, tree, limits, second, slowly });
@@ -87,7 +91,10 @@ export class Repacker {
     const job = { tree, sparse, packer, reader: new RegionReader(this.#options, how), signal };
     let bytes = 0;
     for await (const use of slowly(regionUses(state, tree))) {
-      if (use.chunks.keys().some((chunk) => sparse.has(chunk))) bytes += await this.#copy(use, job);
+      if (!use.chunks.keys().some((chunk) => sparse.has(chunk))) continue;
+      // A new snapshot keeps the old chunks. And after a rollback, the same number shows the files of another tree.
+      if (pinnedUpTo(state, tree) > pinned) return false;
+      bytes += await this.#copy(use, job);
     }
     await packer.flush();
     return bytes >= limits.repackedBytesMax / 2;
@@ -98,8 +105,6 @@ export class Repacker {
     { ino, region }: RegionUse,
     { tree, sparse, reader, packer, signal }: Job,
   ): Promise<number> {
-    // After a rollback, the same number shows the files of another tree.
-    if (!isOpenTree(this.#options.state, tree)) return 0;
     const look = await reader.look({ file: { volume: tree, ino }, region }).catch(throwOutage);
     if (look === undefined) return 0;
     const { contentVersion, extents } = look;
