@@ -257,7 +257,7 @@ export class Dispatcher implements ChannelListener {
       refuseVoid(body, state);
       this.#fences?.refuse(body.op, request.node.volume);
       const reply = await handler(body as never, request, state);
-      // The journals are closed, so the next daemon would not know of it. That one gets the request again.
+      // This daemon has closed its journals. Without an answer, the next one gets the request again and notes it.
       if (this.#channel.isClosed) return;
       // What it was for may have become void meanwhile: then it is not known of which file this is.
       refuseVoid(body, state);

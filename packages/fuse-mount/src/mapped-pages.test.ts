@@ -1,5 +1,6 @@
-import type { NodeReference } from '@holdfast/protocol';
+import type { FreezeBytes, FrozenBytes, NodeReference } from '@holdfast/protocol';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { FREEZING_MAX } from './delegated-pages.ts';
 import { MappedPages, ORIGINALS_BYTES_MAX, UNPROTECTED_MS_MAX } from './mapped-pages.ts';
 
 const NODE = { volume: 1, ino: 2 } as NodeReference;
@@ -43,6 +44,25 @@ describe('pages of mapped files', () => {
     expect(dropped).toEqual([NODE.ino]);
     await vi.advanceTimersByTimeAsync(10 * UNPROTECTED_MS_MAX);
     expect(dropped).toEqual([NODE.ino]);
+  });
+
+  it('are frozen for many files at a time, within one bound for all', async () => {
+    const { pages, world } = bench();
+    world.isCached = true;
+    for (let ino = 1; ino <= FREEZING_MAX; ino++) {
+      for (const offset of [0, 2 ** 20])
+        await pages.pageIn({ ...NODE, ino } as NodeReference, offset, async () => [
+          Buffer.alloc(1),
+        ]);
+    }
+    const answer = Promise.withResolvers<FrozenBytes>();
+    const freeze = vi.fn<FreezeBytes>(() => answer.promise);
+    const frozen = pages.overdue({ what: 'overdue', volume: NODE.volume, freeze });
+    await vi.advanceTimersByTimeAsync(0);
+    expect(freeze).toHaveBeenCalledTimes(FREEZING_MAX);
+    answer.resolve({ size: 0, extents: [] });
+    await frozen;
+    expect(freeze).toHaveBeenCalledTimes(2 * FREEZING_MAX);
   });
 
   it('stay under a delegation that was held from before the read until after it', async () => {

@@ -53,8 +53,8 @@ function fileIn(first: ChunkId, options: Partial<FileDataOptions> = {}) {
     isCached: () => true,
     ...options,
   });
-  const read = async (): Promise<string> =>
-    Buffer.concat(await data.read(VOLUME, NODE, 0, 10, CONTEXT)).toString();
+  const read = async (node = NODE): Promise<string> =>
+    Buffer.concat(await data.read(VOLUME, node, 0, 10, CONTEXT)).toString();
   return { world, read };
 }
 
@@ -223,6 +223,16 @@ describe('reading where the bytes were last time', () => {
     await vi.runAllTimersAsync();
     expect(await reading).toBe('bytes');
     expect(world.looks).toBe(2);
+  });
+
+  it('does not try the old chunks of other files once one has moved', async () => {
+    const refresh = vi.fn<() => Promise<void>>(async () => {});
+    const { world, read } = fileIn(OLD, { refresh });
+    const files = [NODE, { ...NODE, ino: 900 } as typeof NODE];
+    for (const file of files) await read(file);
+    Object.assign(world, { chunk: NEW, chunks: new Map([[NEW, 'bytes']]) });
+    for (const file of files) expect(await read(file)).toBe('bytes');
+    expect(refresh).toHaveBeenCalledTimes(1);
   });
 
   it('tells that they are lost when the newest look says the same', async () => {

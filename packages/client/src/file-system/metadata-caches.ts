@@ -2,7 +2,7 @@
 import type { VolumeNumber } from '@holdfast/protocol';
 import { MetadataCache } from './metadata-cache.ts';
 
-/** Names, and attributes, that are kept of all volumes. Beyond that, all is forgotten of the longest unused. */
+/** Names, and attributes, that are kept of all volumes. Beyond that, the longest unused volume is forgotten. */
 const KEPT_MAX = 262_144;
 
 /** The metadata cache of each volume. */
@@ -20,7 +20,7 @@ export class MetadataCaches {
       metadataCache = new MetadataCache();
       this.#volumes.set(volume, metadataCache);
     }
-    // The one before has grown since it was handed out.
+    // The cache that was handed out last may have grown since.
     if (this.#last !== undefined) this.#count(this.#last);
     if (this.#last !== volume) {
       this.#uncount(volume);

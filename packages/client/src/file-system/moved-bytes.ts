@@ -49,7 +49,7 @@ function isUnreadable(error: unknown): boolean {
   return error.kind === 'damage' || error.code === 'NO_REPLICA';
 }
 
-/** Whether some bytes lie in a chunk that none lay in before. */
+/** Whether `now` names a chunk that `before` does not. */
 export function hasOtherChunks(now: readonly Extent[], before: readonly Extent[]): boolean {
   const known = new Set(before.map(({ source }) => source.kind === 'chunk' && source.chunk));
   return now.some(({ source }) => source.kind === 'chunk' && !known.has(source.chunk));

@@ -155,7 +155,7 @@ export class VolumeSender {
       }
       session.answered(request);
       if (losses === this.#losses) this.#options.onLost(error);
-      // As it is, it would tell programs EBUSY, as if another try could help.
+      // CONFLICT would reach programs as EBUSY, as if another try could help.
       throw isConflict(error)
         ? new HoldfastError('SESSION_EXPIRED', undefined, { cause: error })
         : error;

@@ -35,13 +35,13 @@ export const INLINE_LIMITS = {
   youngSeconds: 60,
   /** Unused bytes in such chunks from which on a volume is repacked. */
   wastedBytesMin: 4 * 2 ** 20,
-  /** Such chunks that one look at a volume remembers, and bytes that it copies. */
+  /** Sparse chunks that one search of a volume remembers, and bytes that are copied after it. */
   sparseChunksMax: 65_536,
   repackedBytesMax: 256 * 2 ** 20,
-  /** Milliseconds between two rounds of looks at all volumes. A large one rests longer, by the records that were read. */
+  /** Milliseconds between two searches of a volume: at least, and for each record that the last one read. */
   repackMs: 60_000,
   restMsPerRecord: 5,
-  /** Milliseconds of a pause within a look, and between two volumes. */
+  /** Milliseconds of a pause within a search, and between two volumes. */
   lookPauseMs: 20,
 } as const;
 

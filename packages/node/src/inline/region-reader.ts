@@ -8,7 +8,7 @@ import type { InlineLimits } from './limits.ts';
 import type { InlineMoverOptions } from './options.ts';
 import { assembled, type Rewrite } from './rewrite.ts';
 
-/** For one round: neighbouring regions have their pieces in the same blocks of the same chunks, which it caches. */
+/** Lives for one round. It caches blocks of chunks, because neighbouring regions often need the same ones. */
 export class RegionReader {
   readonly #state: StateSource;
   readonly #cache: SegmentCache;

@@ -1,4 +1,4 @@
-/** Frees chunks of which little is used, by copying that into new ones, while this peer leads the shard. */
+/** Copies what is still used of sparse chunks into new ones, while this peer leads the shard. */
 import { pinnedUpTo, type RegionUse, regionUses, treeAfter } from '@holdfast/metadata';
 import { type ChunkId, HoldfastError, type VolumeNumber } from '@holdfast/protocol';
 import { Pace, pause, Rounds } from '@holdfast/waiting';
@@ -10,8 +10,8 @@ import { sparseChunks } from './sparse-chunks.ts';
 
 /** Records that are looked at without a pause. */
 const RECORDS_AT_ONCE = 128;
-/** What a short read counts for the pace: it has to check a whole block. */
-const READ_BYTES_MIN = 32 * 1024;
+/** Bytes that each read counts for the pace: even a short one has to check a whole block. */
+const READ_COST_BYTES = 32 * 1024;
 
 /** The repacking of one tree. */
 interface Job {
@@ -31,7 +31,7 @@ export class Repacker {
   readonly #limits: InlineLimits;
   readonly #pace: Pace;
   readonly #rounds = new Rounds((signal) => this.#round(signal));
-  /** Trees that rest after a look, and until when. */
+  /** Trees that rest after a search, and until when. */
   readonly #restsUntilMs = new Map<VolumeNumber, number>();
   /** Records that were looked at in the present tree. */
   #records = 0;
@@ -75,7 +75,7 @@ export class Repacker {
     return restMs;
   }
 
-  /** Resolves to whether there may be more to do than one look takes on. */
+  /** Resolves to whether it copied so much that more may be waiting. */
   async #repack(tree: VolumeNumber, signal: AbortSignal): Promise<boolean> {
     const { state, nowNs, metrics } = this.#options;
     const limits = this.#limits;
@@ -112,7 +112,7 @@ export class Repacker {
     for (const extent of extents) {
       const { offset, length, source } = extent;
       if (source.kind !== 'chunk' || !sparse.has(source.chunk)) continue;
-      await pause(this.#pace.delayMs(READ_BYTES_MIN, this.#options.now()), signal);
+      await pause(this.#pace.delayMs(READ_COST_BYTES, this.#options.now()), signal);
       const bytes = await reader.read({ offset, length, extents: [extent] }).catch(throwOutage);
       if (bytes === undefined) sparse.delete(source.chunk);
       else await packer.add(tree, { ino, contentVersion, offset, bytes, beside: [extent] });
