@@ -1,7 +1,8 @@
 /** A program on one host that does something at random to a volume that others use too. */
-import { HoldfastError, LIMITS, type LockRequest, type NodeAnswer } from '@holdfast/protocol';
+import { HoldfastError, type LockRequest } from '@holdfast/protocol';
 import type { Random } from '../../simulation/random.ts';
-import { HOLE } from './file-rules.ts';
+import { anyAttributeCall, anyContentCall, anyWrite, callOnFile, statOn } from './file-calls.ts';
+import { type AttributeCall, type ContentCall, FIRST_MODE } from './file-rules.ts';
 import type { CallNotes, History } from './history.ts';
 import type { Request, TestHost } from './host.ts';
 import type { KnownInodes } from './known-inodes.ts';
@@ -10,11 +11,7 @@ import type { NameCall, NameChange, Place } from './name-rules.ts';
 import { pause } from './virtual-time.ts';
 
 const NAMES = ['a', 'b', 'c'];
-const LETTERS = 'abcdefghijklmnopqrstuvwxyz'.split('');
-/** A letter of a small file is some bytes, one of a large file a chunk of its own. */
-const SMALL = 3;
-const LARGE = LIMITS.inlineBytesMax + 1;
-const LETTERS_MAX = 8;
+const RENAME_FLAGS = ['replace', 'replace', 'noreplace', 'exchange'] as const;
 
 /** How often a caller looks up a name while it waits for a change, and milliseconds in between. */
 const LOOKS = 8;
@@ -35,6 +32,8 @@ export interface CallerOptions {
   readonly number: number;
   /** All callers of its host. */
   readonly onHost: readonly number[];
+  /** An fsync has returned. */
+  readonly onSynced: () => void;
   readonly host: TestHost;
   readonly history: History;
   readonly known: KnownInodes;
@@ -61,7 +60,7 @@ export class Caller {
     else if (lot < 0.15) await this.#sync();
     else if (lot < 0.45) await this.#names(this.#nameCall());
     else if (lot < 0.6 || this.#open.length === 0) await this.#openOne();
-    else if (lot < 0.9) await this.#content(random.pick(this.#open));
+    else if (lot < 0.9) await this.#useFile(random.pick(this.#open));
     else await this.#lock(random.pick(this.#open));
   }
 
@@ -124,7 +123,7 @@ export class Caller {
     else if (lot < 0.55) await this.#names({ op: 'links', ino: file });
     else if (lot < 0.6) await this.#sync();
     else if (lot < 0.67) await this.#lock(file);
-    else await this.#content(file);
+    else await this.#useFile(file);
   }
 
   /** Makes a file for its host beside those of the others, and keeps writing it, as a task does with its log. */
@@ -136,7 +135,7 @@ export class Caller {
     for (let call = 0; call < WORK_CALLS; call += 1) {
       await pause(random.around(LOG_PAUSE_MS));
       const [file] = this.#open;
-      if (file !== undefined) await this.#write(file, { append: false });
+      if (file !== undefined) await this.#content(file, anyWrite(random));
       if (call >= WORK_CALLS - 6 && random.chance(0.4)) await this.act();
     }
   }
@@ -154,11 +153,11 @@ export class Caller {
       const lot = random.unit();
       const file = this.#open.at(-1);
       const beside = { parent: 1, name: random.pick(NAMES.slice(1)) };
-      if (lot < 0.005) await this.#names({ op: 'rename', ...beside, to: inside() });
-      else if (lot < 0.01) await this.#names({ op: 'rename', ...inside(), to: beside });
+      if (lot < 0.005) await this.#names(this.#rename(beside, inside()));
+      else if (lot < 0.01) await this.#names(this.#rename(inside(), beside));
       else if (lot < 0.25) await this.#names({ op: 'lookup', ...beside });
       else if (lot < 0.35 || file === undefined) await this.#openOne(inside());
-      else if (lot < 0.6) await this.#content(file);
+      else if (lot < 0.6) await this.#useFile(file);
       else await this.#names(this.#callIn(inside));
     }
   }
@@ -168,7 +167,7 @@ export class Caller {
     const lot = this.#options.random.between(0, 9);
     if (lot < 3) return { op: 'create', ...place(), kind: 'file' };
     if (lot < 4) return { op: 'unlink', ...place() };
-    if (lot < 5) return { op: 'rename', ...place(), to: place() };
+    if (lot < 5) return this.#rename(place(), place());
     return lot < 6 ? { op: 'list', parent: place().parent } : { op: 'lookup', ...place() };
   }
 
@@ -179,13 +178,15 @@ export class Caller {
 
   /** As fsync(2): what the host did before is never lost again, if this says so. */
   async #sync(): Promise<void> {
-    const { history, host, onHost } = this.#options;
+    const { history, host, onHost, onSynced } = this.#options;
     const { moment } = history;
     const node = nodeOf(this.#open.at(-1) ?? 1);
     const how = { dataOnly: false };
     const sync: Request<void> = (fileSystem, context) => fileSystem.sync(node, how, context);
     const isDone = await host.request(sync).then(() => true, isRefused);
-    if (isDone) history.synced(onHost, moment);
+    if (!isDone) return;
+    history.synced(onHost, moment);
+    onSynced();
   }
 
   /** Looks up one name again and again: finds a host that goes on showing what others have changed. */
@@ -203,7 +204,7 @@ export class Caller {
     for (let parent = left.pop(); parent !== undefined; parent = left.pop()) {
       for (const [, ino] of await this.#list(parent)) {
         await this.#names({ op: 'links', ino });
-        if (this.#options.known.isFile(ino)) await this.#read(ino);
+        if (this.#options.known.isFile(ino)) await this.#lookAtFile(ino);
         else left.push(ino);
       }
     }
@@ -257,6 +258,10 @@ export class Caller {
     return { parent, name: random.pick(NAMES) };
   }
 
+  #rename(from: Place, to: Place): NameCall {
+    return { op: 'rename', ...from, to, flag: this.#options.random.pick(RENAME_FLAGS) };
+  }
+
   #nameCall(): NameCall {
     const { random } = this.#options;
     const place = this.#place();
@@ -266,7 +271,7 @@ export class Caller {
     if (lot < 11) return { op: 'lookup', ...place };
     if (lot < 13) return { op: 'unlink', ...place };
     if (lot < 14) return { op: 'rmdir', ...place };
-    if (lot < 17) return { op: 'rename', ...place, to: this.#place() };
+    if (lot < 17) return this.#rename(place, this.#place());
     if (lot < 18) return { op: 'list', parent: place.parent };
     const file = this.#open.at(-1);
     if (file === undefined) return { op: 'links', ino: place.parent };
@@ -285,7 +290,7 @@ export class Caller {
   async #doNames(call: NameCall, notes: CallNotes): Promise<string> {
     const { host } = this.#options;
     if (call.op === 'links') {
-      const { attributes } = await this.#attributes(call.ino);
+      const { attributes } = await statOn(host, call.ino);
       return String(attributes.nlink);
     }
     const parent = nodeOf(call.parent);
@@ -314,65 +319,30 @@ export class Caller {
     return answer;
   }
 
-  #attributes(ino: number): Promise<NodeAnswer> {
-    return this.#options.host.look(`${ino}`, (fileSystem, context) =>
-      fileSystem.getAttributes(nodeOf(ino), context),
-    );
+  async #useFile(ino: number): Promise<void> {
+    const { random } = this.#options;
+    if (random.chance(0.75)) return this.#content(ino, anyContentCall(random));
+    // Several, so that one finds what another has left in a cache.
+    for (let call = 0; call < 3 && this.#open.includes(ino); call += 1)
+      await this.#attributes(ino, anyAttributeCall(random));
   }
 
-  async #content(ino: number): Promise<void> {
-    const { number, history, host, random } = this.#options;
-    const scale = scaleOf(ino);
-    const lot = random.between(0, 9);
-    if (lot < 4) return this.#read(ino);
-    const about = { about: 'content', ino } as const;
-    if (lot < 5) {
-      const size = async (): Promise<string> =>
-        String((await this.#attributes(ino)).attributes.size / scale);
-      await history.run(number, { ...about, call: { op: 'size' } }, size);
-      return;
-    }
-    if (lot < 6) {
-      const length = random.between(0, 3);
-      const truncate: Request<string> = async (fileSystem, context) => {
-        await fileSystem.setAttributes(nodeOf(ino), { size: length * scale }, context);
-        return 'ok';
-      };
-      const call = { op: 'truncate', length } as const;
-      await history.run(number, { ...about, call }, (notes) =>
-        host.change([`${ino}`], truncate, notes),
-      );
-      return;
-    }
-    await this.#write(ino, { append: lot === 6 });
-  }
-
-  async #write(ino: number, { append }: { readonly append: boolean }): Promise<void> {
-    const { number, history, host, random } = this.#options;
-    const scale = scaleOf(ino);
-    const about = { about: 'content', ino } as const;
-    const letter = random.pick(LETTERS);
-    const at = random.between(0, LETTERS_MAX);
-    const write: Request<string> = async (fileSystem, context) => {
-      const bytes = Buffer.alloc(scale, letter);
-      const how = { append, killPrivileges: false };
-      const offset = await fileSystem.write(nodeOf(ino), at * scale, bytes, how, context);
-      return append ? String(offset / scale) : 'ok';
-    };
-    const call = append
-      ? ({ op: 'append', letter } as const)
-      : ({ op: 'write', at, letter } as const);
-    await history.run(number, { ...about, call }, (notes) => host.change([`${ino}`], write, notes));
-  }
-
-  async #read(ino: number): Promise<void> {
+  async #content(ino: number, call: ContentCall): Promise<void> {
     const { number, history, host } = this.#options;
-    const read: Request<string> = async (fileSystem, context) => {
-      const pieces = await fileSystem.read(nodeOf(ino), 0, LIMITS.ioBytesMax, context);
-      return lettersOf(Buffer.concat(pieces), scaleOf(ino));
-    };
-    const call = { about: 'content', ino, call: { op: 'read' } } as const;
-    await history.run(number, call, () => host.request(read));
+    const what = { about: 'content', ino, call } as const;
+    await history.run(number, what, (notes) => callOnFile(host, what, notes));
+  }
+
+  async #attributes(ino: number, call: AttributeCall): Promise<void> {
+    const { number, history, host } = this.#options;
+    const what = { about: 'attributes', ino, call } as const;
+    await history.run(number, what, (notes) => callOnFile(host, what, notes));
+  }
+
+  async #lookAtFile(ino: number): Promise<void> {
+    await this.#content(ino, { op: 'read' });
+    await this.#attributes(ino, { op: 'mode' });
+    await this.#attributes(ino, { op: 'list-xattrs' });
   }
 
   async #lock(ino: number): Promise<void> {
@@ -411,7 +381,7 @@ function changeOf(call: NameChange): Request<string> {
   return async (fileSystem, context) => {
     switch (call.op) {
       case 'create': {
-        const how = { kind: call.kind, mode: 0o755, rdev: 0, target: '', exclusive: true };
+        const how = { kind: call.kind, mode: FIRST_MODE, rdev: 0, target: '', exclusive: true };
         return String((await fileSystem.create(parent, name, how, context)).node.ino);
       }
       case 'unlink':
@@ -425,7 +395,7 @@ function changeOf(call: NameChange): Request<string> {
         return 'ok';
       case 'rename': {
         const to = { parent: nodeOf(call.to.parent), name: call.to.name };
-        await fileSystem.rename({ parent, name }, to, 'replace', context);
+        await fileSystem.rename({ parent, name }, to, call.flag, context);
         return 'ok';
       }
     }
@@ -442,19 +412,4 @@ function isGone(error: unknown): false {
   if (error instanceof HoldfastError && ['ESTALE', 'SESSION_EXPIRED'].includes(error.code))
     return false;
   throw error;
-}
-
-function scaleOf(ino: number): number {
-  return ino % 4 === 0 ? LARGE : SMALL;
-}
-
-/** The letters of a content; the bytes of one are all the same. */
-function lettersOf(bytes: Uint8Array, scale: number): string {
-  let letters = '';
-  for (let at = 0; at < bytes.length; at += scale) {
-    const first = bytes[at] ?? 0;
-    const isWhole = Buffer.alloc(scale, first).equals(bytes.subarray(at, at + scale));
-    letters += isWhole ? (first === 0 ? HOLE : String.fromCharCode(first)) : '?';
-  }
-  return letters;
 }

@@ -1,4 +1,4 @@
-/** What calls on one file do and answer when they come one after the other: its content, and a lock on it. */
+/** What calls on one file do and answer when they come one after the other: its content, its attributes, and a lock on it. */
 import type { SequentialRules } from '../search-order.ts';
 
 /** The answer of a call that may have taken effect, or not: its host was cut off meanwhile. */
@@ -9,6 +9,7 @@ export type ContentCall =
   | { readonly op: 'read' | 'size' }
   | { readonly op: 'write'; readonly at: number; readonly letter: string }
   | { readonly op: 'append'; readonly letter: string }
+  | { readonly op: 'punch'; readonly at: number }
   | { readonly op: 'truncate'; readonly length: number };
 
 /** What a hole shows. */
@@ -24,6 +25,8 @@ function doContent(content: string, call: ContentCall): readonly [answer: string
       return [String(content.length), content + call.letter];
     case 'truncate':
       return ['ok', content.slice(0, call.length).padEnd(call.length, HOLE)];
+    case 'punch':
+      return ['ok', [...content].map((letter, at) => (at === call.at ? HOLE : letter)).join('')];
     case 'write': {
       const { at, letter } = call;
       return ['ok', content.slice(0, at).padEnd(at, HOLE) + letter + content.slice(at + 1)];
@@ -32,15 +35,73 @@ function doContent(content: string, call: ContentCall): readonly [answer: string
 }
 
 /** The rules for the content of a file. */
-export const CONTENT_RULES: SequentialRules<string, ContentCall> = {
-  start: '',
-  next: (content, _caller, { call, answer }) => {
-    const [possible, state] = doContent(content, call);
-    if (answer === UNKNOWN) return [content, state].map((one) => ({ state: one, isDone: true }));
-    return possible === answer ? [{ state, isDone: true }] : [];
-  },
-  keyOf: (content) => content,
-};
+export const CONTENT_RULES = rulesOf('', doContent);
+
+/** A call on a file's mode, or on its extended attributes, each of which is one letter. */
+export type AttributeCall =
+  | { readonly op: 'mode' | 'list-xattrs' }
+  | { readonly op: 'chmod'; readonly mode: number }
+  | { readonly op: 'get-xattr' | 'remove-xattr'; readonly name: string }
+  | {
+      readonly op: 'set-xattr';
+      readonly name: string;
+      readonly letter: string;
+      readonly mustBeNew: boolean;
+    };
+
+interface FileAttributes {
+  readonly mode: number;
+  readonly xattrs: Readonly<Record<string, string>>;
+}
+
+/** The mode of a new file. */
+export const FIRST_MODE = 0o755;
+
+function doAttributes(
+  state: FileAttributes,
+  call: AttributeCall,
+): readonly [answer: string, FileAttributes] {
+  const { mode, xattrs } = state;
+  switch (call.op) {
+    case 'mode':
+      return [String(mode), state];
+    case 'chmod':
+      return ['ok', { mode: call.mode, xattrs }];
+    case 'list-xattrs':
+      return [Object.keys(xattrs).sort().join(), state];
+    case 'get-xattr':
+      return [xattrs[call.name] ?? 'ENODATA', state];
+    case 'remove-xattr': {
+      const { [call.name]: removed, ...others } = xattrs;
+      return [removed === undefined ? 'ENODATA' : 'ok', { mode, xattrs: others }];
+    }
+    case 'set-xattr':
+      if (call.mustBeNew && call.name in xattrs) return ['EEXIST', state];
+      return ['ok', { mode, xattrs: { ...xattrs, [call.name]: call.letter } }];
+  }
+}
+
+/** The rules for the attributes of a file. */
+export const ATTRIBUTE_RULES = rulesOf<FileAttributes, AttributeCall>(
+  { mode: FIRST_MODE, xattrs: {} },
+  doAttributes,
+);
+
+/** For calls that have one possible answer in each state. */
+function rulesOf<State, Call>(
+  start: State,
+  act: (state: State, call: Call) => readonly [answer: string, State],
+): SequentialRules<State, Call> {
+  return {
+    start,
+    next: (before, _caller, { call, answer }) => {
+      const [possible, after] = act(before, call);
+      if (answer === UNKNOWN) return [before, after].map((state) => ({ state, isDone: true }));
+      return possible === answer ? [{ state: after, isDone: true }] : [];
+    },
+    keyOf: (state) => JSON.stringify(state),
+  };
+}
 
 /**
  * A call on the lock of a file, which one caller at a time has. Answers 'ok' or 'EAGAIN'. 'end': the session of these

@@ -2,6 +2,8 @@
 import { type FileKind, HoldfastError } from '@holdfast/protocol';
 import { type AnsweredCall, contradiction, type SequentialRules } from '../search-order.ts';
 import {
+  ATTRIBUTE_RULES,
+  type AttributeCall,
   CONTENT_RULES,
   type ContentCall,
   LOCK_RULES,
@@ -10,10 +12,11 @@ import {
 } from './file-rules.ts';
 import { type NameCall, nameRules } from './name-rules.ts';
 
-/** A call, by what it is about. Names are one object; so is each file's content, and each file's lock. */
+/** A call, by what it is about. Names are one object; each file is three: its content, its attributes and its lock. */
 export type HostCall =
   | { readonly about: 'names'; readonly call: NameCall }
   | { readonly about: 'content'; readonly ino: number; readonly call: ContentCall }
+  | { readonly about: 'attributes'; readonly ino: number; readonly call: AttributeCall }
   | { readonly about: 'lock'; readonly ino: number; readonly call: LockCall };
 
 /** What is noted of a call beside its answer. */
@@ -124,6 +127,7 @@ export class History {
       ]);
       const found =
         judge(of<ContentCall>(callers, 'content', ino), CONTENT_RULES) ??
+        judge(of<AttributeCall>(callers, 'attributes', ino), ATTRIBUTE_RULES) ??
         judge([...of<LockCall>(callers, 'lock', ino), ...ends], LOCK_RULES);
       if (found !== undefined) return `file ${ino}: ${found}`;
     }

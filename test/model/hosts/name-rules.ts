@@ -1,4 +1,5 @@
 /** What calls on the names of a volume do and answer when they come one after the other. */
+import type { RenameFlag } from '@holdfast/protocol';
 import type { SequentialRules } from '../search-order.ts';
 import { UNKNOWN } from './file-rules.ts';
 
@@ -13,7 +14,7 @@ export type NameChange =
   | (Place & { readonly op: 'create'; readonly kind: 'file' | 'directory' })
   | (Place & { readonly op: 'unlink' | 'rmdir' })
   | (Place & { readonly op: 'link'; readonly ino: number })
-  | (Place & { readonly op: 'rename'; readonly to: Place });
+  | (Place & { readonly op: 'rename'; readonly to: Place; readonly flag: RenameFlag });
 
 /** A call on names. */
 export type NameCall =
@@ -137,12 +138,18 @@ function renamed(
     readonly isDirectory: (ino: number) => boolean;
   },
 ): readonly (string | Names)[] {
-  const { to } = call;
+  const { to, flag } = call;
   if (!tree.isAlive(to.parent)) return GONE;
   const [moved, target] = [names.get(keyOf(call)), names.get(keyOf(to))];
   if (moved === undefined) return ['ENOENT'];
-  if (isDirectory(moved) && tree.isWithin(to.parent, moved)) return ['EINVAL'];
+  if (flag === 'exchange' && target === undefined) return ['ENOENT'];
+  if (flag === 'noreplace' && target !== undefined) return ['EEXIST'];
+  if (tree.isWithin(to.parent, moved)) return ['EINVAL'];
   if (target === moved) return [names];
+  if (flag === 'exchange' && target !== undefined)
+    return [
+      tree.isWithin(call.parent, target) ? 'EINVAL' : put(names, [call, target], [to, moved]),
+    ];
   if (target !== undefined) {
     if (isDirectory(moved) && !isDirectory(target)) return ['ENOTDIR'];
     if (!isDirectory(moved) && isDirectory(target)) return ['EISDIR'];

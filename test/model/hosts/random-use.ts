@@ -69,6 +69,7 @@ class World {
   /** Whose turn it is. */
   #host = 0;
   #isOver = false;
+  #onSynced: ((host: number) => void) | undefined;
 
   constructor(seed: number, directory: string, faults: Faults) {
     this.#faults = faults;
@@ -110,7 +111,8 @@ class World {
       const known = this.#known[number % HOSTS] as KnownInodes;
       const history = this.#history;
       const onHost = this.#callersOn(number % HOSTS);
-      return new Caller({ number, onHost, host, history, known, random: random.fork() });
+      const onSynced = () => this.#onSynced?.(number % HOSTS);
+      return new Caller({ number, onHost, onSynced, host, history, known, random: random.fork() });
     });
   }
 
@@ -123,7 +125,7 @@ class World {
     const disturbing = Promise.all([
       this.#every(faults.leaderEveryMs, () => this.#changeLeader()),
       this.#every(faults.killEveryMs, async () => this.#random.pick(this.#hosts).restart()),
-      this.#every(faults.cutEveryMs, () => this.#cutOff(this.#random.pick(this.#hosts))),
+      this.#every(faults.cutEveryMs, () => this.#cutOne()),
       this.#every(faults.uncacheEveryMs, () => this.#uncache()),
       this.#every(faults.turnMs, async () => {
         this.#host = (this.#host + 1) % HOSTS;
@@ -178,9 +180,21 @@ class World {
     await this.#shard.run({ op: 'stop-caching', ino, isTree: this.#random.chance(0.3) });
   }
 
-  async #cutOff(host: TestHost): Promise<void> {
+  /** Where hosts take turns, mostly right after an fsync: the shard would have its changes a moment later. */
+  async #cutOne(): Promise<void> {
+    const isAfterSync = this.#faults.turnMs > 0 && this.#random.chance(0.7);
+    const number = isAfterSync ? await this.#nextSync() : undefined;
+    const host = this.#hosts[number ?? this.#random.between(0, HOSTS - 1)] as TestHost;
     host.cut(this.#random.chance(0.5));
     await pause(this.#random.around(8_000));
     host.mend();
+  }
+
+  /** The host on which an fsync returns next; undefined: none within a turn. */
+  #nextSync(): Promise<number | undefined> {
+    const synced = new Promise<number>((resolve) => {
+      this.#onSynced = resolve;
+    });
+    return Promise.race([synced, pause(this.#faults.turnMs).then(() => undefined)]);
   }
 }
