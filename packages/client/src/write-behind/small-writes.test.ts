@@ -8,6 +8,7 @@ import {
   LIMITS,
   type Operation,
 } from '@holdfast/protocol';
+import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { INTENDED_BYTES_MAX } from './change-log.ts';
 import type { LoggedStep } from './log-records.ts';
@@ -46,6 +47,15 @@ function write(ino: number, offset: number, fill: number, append = false): Logge
     killPrivileges: false,
   } as const;
   return step(operation, append ? offset : undefined);
+}
+
+const ZEROS = Buffer.alloc(LIMITS.inlineBytesMax);
+
+function zeros(ino: number, offset: number, length: number): LoggedStep {
+  const extents = [
+    { offset, length, source: { kind: 'inline', bytes: ZEROS.subarray(0, length) } },
+  ];
+  return step({ ...write(ino, 0, 0).operation, extents } as Operation);
 }
 
 /** A new file of one page. */
@@ -128,18 +138,48 @@ describe('small writes of a batch', () => {
     expect(encode(batch).length).toBeLessThan(LIMITS.entryBytesMax);
   });
 
-  it('of many files are taken as far as the log has room for them', () => {
-    const writes = new BatchSize();
-    let taken = 0;
-    while (writes.add(write(taken + 2, 0, 1))) taken++;
-    expect(taken).toBeGreaterThanOrEqual((512 * 1024) / PAGE - 1);
-    expect(taken * PAGE).toBeLessThan(1024 * 1024);
+  it('of many old files share chunks when they are much together', async () => {
+    const pages = Array.from({ length: 32 }, (_, i) => write(i + 2, PAGE, i));
+    expect((await sent(pages)).fills).toEqual([...pages.keys()]);
+    expect((await sent(pages.slice(1))).chunks).toEqual([]);
   });
 
-  it('of one file are taken up to half a chunk', () => {
+  it('of emptied files count as those of new ones, of which 16 are enough however small', async () => {
+    const steps = Array.from({ length: 16 }, (_, i) => [
+      step({ op: 'set-attributes', ino: (i + 2) as InodeNumber, size: 0 }),
+      zeros(i + 2, 0, 10),
+    ]);
+    expect((await sent(steps.flat())).chunks).toHaveLength(1);
+    expect((await sent(steps.slice(1).flat())).chunks).toEqual([]);
+  });
+
+  it('leave no more for the log than was counted, whatever their files, lengths and places', async () => {
+    const some = fc.record({
+      files: fc.constantFrom(1, 7, 30, 1000),
+      length: fc.constantFrom(10, 4095, 4096, 32_768),
+      places: fc.constantFrom(1, 1000),
+      count: fc.constantFrom(7, 60, 400),
+    });
+    const property = fc.asyncProperty(fc.array(some), async (groups) => {
+      const size = new BatchSize();
+      const steps = groups.flatMap(({ files, length, places, count }, group) =>
+        Array.from({ length: count }, (_, i) =>
+          zeros(group * 1000 + (i % files), (i % places) * length, length),
+        ),
+      );
+      const batch = await packed(
+        steps.filter((one) => size.add(one)),
+        async () => '1'.repeat(32) as ChunkId,
+      );
+      expect(encode(batch).length).toBeLessThan((512 + 64) * 1024);
+    });
+    await fc.assert(property);
+  });
+
+  it.each([1, 1000])('of %i files are taken up to half a chunk', (files) => {
     const writes = new BatchSize();
     let taken = 0;
-    while (writes.add(write(2, taken * PAGE, 1))) taken++;
+    while (writes.add(write(2 + (taken % files), taken * PAGE, 1))) taken++;
     expect(taken * PAGE).toBeGreaterThanOrEqual(2 * 2 ** 20);
     expect(taken * PAGE).toBeLessThan(4 * 2 ** 20);
   });

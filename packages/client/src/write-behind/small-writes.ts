@@ -1,7 +1,7 @@
 /**
  * Packs the bytes of many small writes into chunks before they are sent. So they do not go through the shard's log, from
  * where they would move to chunks later. That is done for files that are written at length in small pieces, as databases
- * do, and for many new files.
+ * do, for many new files, and for many files that each get a few pages.
  */
 import {
   type BatchStep,
@@ -19,6 +19,12 @@ import { allocatedBy, bytesOf, chunkLengths, EXTENT_BYTES } from './steps.ts';
 
 /** Bytes of small writes to one file, or to all new files, from which on they travel in chunks. */
 const PACKED_BYTES_MIN = 64 * 1024;
+/**
+ * The same for all other files together that get at least a page. Below that, the batch is far from full: in the log, such slow
+ * writes gather to longer pieces before they move.
+ */
+const SPREAD_BYTES_MIN = 256 * 1024;
+const PAGE_BYTES = 4096;
 /** Files that share a chunk: it stays until the last of them is gone. */
 const FILES_MAX = 16;
 /** Bytes of a file from which on it shares no chunk: a small file that stays would keep them. */
@@ -29,11 +35,7 @@ const LOG_BYTES_MAX = 512 * 1024;
 type SmallWrite = ExtentWrite & { readonly source: { readonly kind: 'inline' } };
 
 /** The small writes that share a chunk. */
-interface Pack {
-  readonly writes: readonly SmallWrite[];
-  /** The batch has room for them, should the chunk stores have none. */
-  readonly fitsInLog: boolean;
-}
+type Pack = readonly SmallWrite[];
 
 /** Says how many steps fit into a batch, once it is {@link packed}. */
 export class BatchSize {
@@ -42,7 +44,11 @@ export class BatchSize {
   readonly #files = new Map<InodeNumber, number>();
   #count = 0;
   #smallBytes = 0;
-  #logBytes = 0;
+  /** Of the small bytes: those in writes of a page or more, and those within each file's first `#bytesMin`. */
+  #pageBytes = 0;
+  #firstBytes = 0;
+  /** All but the small bytes. */
+  #stepBytes = 0;
   #allocatedBytes = 0;
 
   constructor(bytesMin = PACKED_BYTES_MIN) {
@@ -61,16 +67,25 @@ export class BatchSize {
     this.#allocatedBytes += allocatedBy(operation);
     if (this.#allocatedBytes > LIMITS.allocateBytesMax && this.#count > 0) return false;
     this.#count += 1;
-    this.#logBytes += step.bytes;
+    this.#stepBytes += step.bytes;
     if (operation.op !== 'write-extents') return true;
-    const bytes = bytesOf(operation.extents.filter(isSmall));
-    const ofFile = (this.#files.get(operation.ino) ?? 0) + bytes;
+    let ofFile = this.#files.get(operation.ino) ?? 0;
+    for (const { length } of operation.extents.filter(isSmall)) {
+      this.#firstBytes += Math.max(0, Math.min(length, this.#bytesMin - ofFile));
+      if (length >= PAGE_BYTES) this.#pageBytes += length;
+      this.#smallBytes += length;
+      this.#stepBytes -= length;
+      ofFile += length;
+    }
     this.#files.set(operation.ino, ofFile);
-    this.#smallBytes += bytes;
-    // Bytes beyond the bound are either packed or overwritten.
-    const beyond = Math.min(bytes, Math.max(0, ofFile - this.#bytesMin));
-    this.#logBytes += operation.extents.length * EXTENT_BYTES - beyond;
+    this.#stepBytes += operation.extents.length * EXTENT_BYTES;
     return true;
+  }
+
+  /** At most so many bytes are left for the log, whatever is overwritten. Both bounds follow from {@link packsOf}. */
+  get #logBytes(): number {
+    const packedPages = Math.max(0, this.#pageBytes - this.#bytesMin - SPREAD_BYTES_MIN);
+    return this.#stepBytes + Math.min(this.#firstBytes, this.#smallBytes - packedPages);
   }
 }
 
@@ -83,11 +98,11 @@ export async function packed(
   const steps = netEffect(logged);
   const moved = new Map<ExtentWrite, ExtentWrite>();
   const packs = packsOf(steps, bytesMin);
-  const storing = (growsTooMuch(logged, packs) ? [] : packs).map(async ({ writes, fitsInLog }) => {
+  const storing = (growsTooMuch(logged, packs) ? [] : packs).map(async (writes) => {
     const body = Buffer.concat(writes.map(({ source }) => source.bytes));
     const chunk = await store(body).catch((error: unknown) => {
       const isRefused = error instanceof HoldfastError && error.kind !== 'outage';
-      if (!isRefused || !(fitsInLog || fitsUnpacked(logged))) throw error;
+      if (!isRefused || !fitsUnpacked(logged)) throw error;
     });
     if (chunk === undefined) return;
     let chunkOffset = 0;
@@ -110,8 +125,7 @@ export async function packed(
 function growsTooMuch(logged: readonly LoggedStep[], packs: readonly Pack[]): boolean {
   let bytes = logged.reduce((sum, step) => sum + step.bytes, 0);
   if (bytes > INTENDED_BYTES_MAX) return false; // BatchSize has left room
-  for (const { writes } of packs)
-    bytes += Math.max(0, writes.length * EXTENT_BYTES - bytesOf(writes));
+  for (const writes of packs) bytes += Math.max(0, writes.length * EXTENT_BYTES - bytesOf(writes));
   return bytes > INTENDED_BYTES_MAX;
 }
 
@@ -129,12 +143,14 @@ export function fitsUnpacked(logged: readonly LoggedStep[]): boolean {
   return logged.every((step) => size.add(step));
 }
 
-/** Small new files have chunks of their own: one that stays would keep pages that a database overwrites soon. */
+/** Small new or emptied files have chunks of their own: one that stays would keep pages that a database overwrites soon. */
 function packsOf(steps: readonly AnsweredStep[], bytesMin: number): Pack[] {
+  if (bytesMin === Number.POSITIVE_INFINITY) return [];
   const created = new Set<InodeNumber | undefined>();
   const files = new Map<InodeNumber, SmallWrite[]>();
   for (const { operation, answer } of steps) {
     if (answer.created === true) created.add(answer.attributes?.ino);
+    if (operation.op === 'set-attributes' && operation.size === 0) created.add(operation.ino);
     if (answer.orphan !== undefined) created.delete(answer.orphan);
     if (operation.op !== 'write-extents') continue;
     const writes = files.get(operation.ino) ?? [];
@@ -144,21 +160,27 @@ function packsOf(steps: readonly AnsweredStep[], bytesMin: number): Pack[] {
   const alone: Pack[] = [];
   const long: SmallWrite[][] = [];
   const small: SmallWrite[][] = [];
+  const spread: SmallWrite[][] = [];
   for (const [ino, writes] of files) {
     // Whoever reads the file from front to back then finds neighbours in one block of the chunk.
     writes.sort((a, b) => a.offset - b.offset);
     const bytes = bytesOf(writes);
-    if (bytes >= Math.max(bytesMin, ALONE_BYTES_MIN)) alone.push({ writes, fitsInLog: false });
+    if (bytes >= Math.max(bytesMin, ALONE_BYTES_MIN)) alone.push(writes);
     else if (bytes >= bytesMin) long.push(writes);
     else if (created.has(ino)) small.push(writes);
+    else if (bytes >= PAGE_BYTES) spread.push(writes);
   }
-  const areMany = bytesOf(small.flat()) >= bytesMin;
-  return [...alone, ...inPacks(long, false), ...inPacks(areMany ? small : [], true)];
+  const areMany = small.length >= FILES_MAX || bytesOf(small.flat()) >= bytesMin;
+  return [
+    ...alone,
+    ...inPacks(long),
+    ...inPacks(areMany ? small : []),
+    ...inPacks(bytesOf(spread.flat()) >= SPREAD_BYTES_MIN ? spread : []),
+  ];
 }
 
-function* inPacks(files: readonly SmallWrite[][], fitsInLog: boolean): Generator<Pack> {
-  for (let at = 0; at < files.length; at += FILES_MAX)
-    yield { writes: files.slice(at, at + FILES_MAX).flat(), fitsInLog };
+function* inPacks(files: readonly SmallWrite[][]): Generator<Pack> {
+  for (let at = 0; at < files.length; at += FILES_MAX) yield files.slice(at, at + FILES_MAX).flat();
 }
 
 /** Extents that follow one another, in the file and in their chunk, become one. */
