@@ -13,6 +13,7 @@ import {
   type VolumeNumber,
 } from '@holdfast/protocol';
 import type { Session } from '../session/session.ts';
+import { SlowVoters } from './slow-voters.ts';
 
 /** Calls a peer. Throws what it answers, and outages. */
 export type IntentCall = (peer: PeerNumber, method: string, header: object) => Promise<unknown>;
@@ -64,7 +65,8 @@ export class IntentLog {
   #opening: Promise<void> | undefined;
   #retryAtMs = 0;
   /** Of a log that was not begun everywhere, or that the shard may know. */
-  #turn: number | undefined;
+  #begun: { readonly turn: number; readonly toldPeers?: readonly PeerNumber[] } | undefined;
+  readonly #slow = new SlowVoters(() => performance.now());
 
   constructor(options: IntentLogOptions) {
     this.#options = options;
@@ -113,27 +115,60 @@ export class IntentLog {
   }
 
   async #begin(): Promise<void> {
-    const { shard, session, call, voters, settle, newTurn } = this.#options;
+    const { shard, session, voters, settle } = this.#options;
     this.#retryAtMs = performance.now() + RETRY_MS;
-    const known = voters();
-    const peers = known.slice(0, Math.floor(known.length / 2) + 1);
-    if (known.length === 0) return;
+    const peers = this.#slow.choose(voters());
+    if (peers.length === 0) return;
     try {
       // What was synced by way of earlier logs: nobody looks into these any more.
       await settle();
-      this.#turn ??= newTurn();
-      const turn = this.#turn;
+      const turn = this.#turnFor(peers);
       const id = { shard, session: session.idWith(shard), turn };
-      await Promise.all(peers.map((peer) => call(peer, 'intents.begin', id)));
+      await Promise.all(peers.map((peer) => this.#beginOn(peer, id)));
+      this.#begun = { turn, toldPeers: peers };
       const operation = { op: 'keep-intents', peers, turn } as const;
       const address = { shard, volume: ROOT_VOLUME };
       await session.execute(address, operation, session.internalContext());
-      this.#turn = undefined;
+      this.#begun = undefined;
       this.#retryAtMs = 0;
       this.#open = { id, peers, next: 1, unsettled: new Map(), volumes: new Set(), bytes: 0 };
     } catch (error) {
       if (!(error instanceof HoldfastError)) throw error;
     }
+  }
+
+  /**
+   * Tries share a number, so that peers do not gather empty logs. But for the shard a number stands for one set of peers: a leader
+   * that has read the log on one of them counts on nothing more being acknowledged under that number.
+   */
+  #turnFor(peers: readonly PeerNumber[]): number {
+    if (this.#begun === undefined || !areSame(this.#begun.toldPeers ?? peers, peers))
+      this.#begun = { turn: this.#options.newTurn() };
+    return this.#begun.turn;
+  }
+
+  #beginOn(peer: PeerNumber, id: IntentLogId): Promise<unknown> {
+    return this.#options
+      .call(peer, 'intents.begin', id)
+      .catch((error) => this.#failed(peer, error));
+  }
+
+  #appendOn(peer: PeerNumber, header: object): Promise<boolean> {
+    const startMs = performance.now();
+    return this.#options.call(peer, 'intents.append', header).then(
+      () => this.#slow.took(peer, performance.now() - startMs),
+      (error) => this.#failed(peer, error),
+    );
+  }
+
+  #failed(peer: PeerNumber, error: unknown): never {
+    this.#slow.failed(peer);
+    throw error;
+  }
+
+  /** The next `fsync` begins the other logs. */
+  #leaveSlowPeers({ peers }: OpenLog): void {
+    if (!areSame(peers, this.#slow.choose(this.#options.voters(), peers))) this.#open = undefined;
   }
 
   /**
@@ -152,10 +187,10 @@ export class IntentLog {
     log.bytes += bytes.length;
     const header = { ...log.id, index, settled: settledBelow(log), intent: bytes };
     try {
-      await Promise.all(
-        log.peers.map((peer) => this.#options.call(peer, 'intents.append', header)),
-      );
-      return log === this.#open;
+      const endsRound = await Promise.all(log.peers.map((peer) => this.#appendOn(peer, header)));
+      if (log !== this.#open) return false;
+      if (endsRound.includes(true)) this.#leaveSlowPeers(log);
+      return true;
     } catch (error) {
       if (!(error instanceof HoldfastError)) throw error;
       if (log === this.#open) this.end();
@@ -188,6 +223,10 @@ export class IntentLog {
     for (const peer of log.peers)
       this.#options.call(peer, 'intents.settle', header).catch(() => {});
   }
+}
+
+function areSame(peers: readonly PeerNumber[], others: readonly PeerNumber[]): boolean {
+  return peers.length === others.length && peers.every((peer) => others.includes(peer));
 }
 
 /** The shard has all entries below this position. */
