@@ -1,10 +1,11 @@
 /** Background plans that are late, lost, or done twice: leaders change at any point. */
-import { planReclaim } from '@holdfast/metadata';
+import { planReclaim, ReclaimPlaces } from '@holdfast/metadata';
 import type { Operation } from '@holdfast/protocol';
 import type { RealShard } from './real-shard.ts';
 
 /** Plans that some leader made, some time. */
 export class Plans {
+  readonly #places = new ReclaimPlaces();
   readonly #real: RealShard;
   readonly #made: Operation[] = [];
 
@@ -14,7 +15,7 @@ export class Plans {
 
   /** A leader looks for garbage. */
   async begin(count: number): Promise<void> {
-    const plan = await planReclaim(this.#real.state, count);
+    const plan = await planReclaim(this.#real.state, count, this.#places);
     if (plan !== undefined) this.#made.push(plan);
   }
 

@@ -1,11 +1,20 @@
-import { ROOT_INODE } from '@holdfast/protocol';
-import { describe, expect, it } from 'vitest';
+import { type InodeNumber, ROOT_INODE } from '@holdfast/protocol';
+import { describe, expect, it, vi } from 'vitest';
 import { filesWithInline, freedChunks, planReclaim } from './background.ts';
 import { check } from './check.ts';
 import { chunkKey, inodeKey, regionKey, volumeKey } from './keys.ts';
+import { ReclaimPlaces } from './reclaim-places.ts';
+import { REGION, VERSIONS } from './records.ts';
 import { chunkExtent, chunkId, inlineExtent, TestShard, textOf } from './test-shard.ts';
 
 const MiB = 1024 * 1024;
+
+function sparseFile(shard: TestShard, regions: number): InodeNumber {
+  const { ino } = shard.create(String(regions));
+  for (let index = 0; index < regions; index++)
+    shard.write(ino, chunkExtent(index * MiB, 10, ino * 1000 + index));
+  return ino;
+}
 
 describe('background work', () => {
   it('is none in a state without garbage', async () => {
@@ -109,6 +118,35 @@ describe('background work', () => {
     const before = (await shard.view({ view: 'space' })).usedBytes;
     shard.internal({ op: 'reclaim', keys: (await planReclaim(shard.state, 10))?.keys ?? [] });
     expect((await shard.view({ view: 'space' })).usedBytes).toBe(before - 100);
+  });
+
+  it('frees a short cut beside a long one, and says so until both are done', async () => {
+    const shard = new TestShard();
+    shard.internal({ op: 'set-quota', quotaBytes: MiB, quotaInodes: 0 });
+    const [long, short] = [sparseFile(shard, 400), sparseFile(shard, 70)];
+    for (const ino of [long, short]) shard.do({ op: 'set-attributes', ino, size: 1 });
+    shard.internal({ op: 'reclaim', keys: (await planReclaim(shard.state, 140))?.keys ?? [] });
+    expect(shard.state.get(regionKey(shard.volume, short, 69))).toBeUndefined();
+    expect(await shard.view({ view: 'space' })).toHaveProperty('isShrinking');
+    await shard.reclaimAll();
+    expect(await shard.view({ view: 'space' })).not.toHaveProperty('isShrinking');
+  });
+
+  it('does not go through what it has freed under a snapshot again and again', async () => {
+    const shard = new TestShard();
+    const ino = sparseFile(shard, 1000);
+    shard.internal({ op: 'create-snapshot', name: 's' });
+    shard.do({ op: 'set-attributes', ino, size: 1 });
+    const places = new ReclaimPlaces();
+    const spies = [vi.spyOn(VERSIONS, 'decode'), vi.spyOn(REGION, 'decode')];
+    for (let slice = 0; slice < 100; slice++)
+      shard.internal({
+        op: 'reclaim',
+        keys: (await planReclaim(shard.state, 10, places))?.keys ?? [],
+      });
+    for (const spy of spies) expect(spy.mock.calls.length).toBeLessThan(10_000);
+    expect(await planReclaim(shard.state, 10)).toBeUndefined();
+    expect(await check(shard.state)).toEqual([]);
   });
 
   it('works in slices of about the given number of keys', async () => {

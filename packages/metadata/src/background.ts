@@ -23,6 +23,7 @@ import {
 import { recordsAt } from './past-scan.ts';
 import { planClosedTrees } from './plan-closed-trees.ts';
 import { planVersions } from './plan-versions.ts';
+import { ReclaimPlaces } from './reclaim-places.ts';
 import { FREED_CHUNK, INODE, REGION, VOLUME } from './records.ts';
 import { restsOnPart } from './remote-bases.ts';
 import { DEAD_VOLUME, LOCKS, ORPHAN, SESSION, SESSION_ID } from './shard-records.ts';
@@ -163,15 +164,17 @@ export async function openSessions(state: StateSource): Promise<OpenSession[]> {
  * The next 'reclaim' of at most about `count` keys, or undefined when the state holds no garbage.
  * First comes what programs may be waiting for: what ended sessions held, and cut-off parts of files, which count against
  * a quota. Then destroyed volumes, contents, what only removed snapshots saw, and what a rollback left behind.
+ * Give it the same `places` each time.
  */
 export async function planReclaim(
   state: StateSource,
   count: number,
+  places = new ReclaimPlaces(),
 ): Promise<Extract<Operation, { op: 'reclaim' }> | undefined> {
   const keys: Uint8Array[] = [];
   const plans = [planSessions, planCuts, planVolumes, planContents, planVersions, planClosedTrees];
   for (const plan of plans) {
-    await plan(state, keys, count);
+    await plan(state, keys, count, places);
     if (keys.length >= count) break;
   }
   return keys.length === 0 ? undefined : { op: 'reclaim', keys };
@@ -214,61 +217,93 @@ const TABLES_BY_VOLUME = [
   'closedTree',
 ] as const;
 
-async function planVolumes(state: StateSource, keys: Uint8Array[], count: number): Promise<void> {
+async function planVolumes(
+  state: StateSource,
+  keys: Uint8Array[],
+  count: number,
+  places: ReclaimPlaces,
+): Promise<void> {
   for await (const [key, bytes] of entriesOf(state, shardKindRange('deadVolume'))) {
     if (DEAD_VOLUME.decode(bytes).empty) continue;
     const volume = parseKey(key).subject;
     const tables = TABLES_BY_VOLUME.map((kind) => shardKindRange(kind, volume));
     for (const range of [volumeRange(volume), ...tables]) {
-      await collectKeys(state, range, keys, count);
+      keys.push(...(await keysIn(state, range, count - keys.length, places)));
       if (keys.length >= count) return;
     }
     keys.push(key);
   }
 }
 
-async function collectKeys(
+async function keysIn(
   state: StateSource,
   range: KeyRange,
-  keys: Uint8Array[],
   count: number,
-): Promise<void> {
-  for await (const [key] of state.scan(range.from, range.to, count - keys.length)) keys.push(key);
+  places: ReclaimPlaces,
+): Promise<Uint8Array[]> {
+  return count > 0 ? places.next(range, count, ({ from, to }) => state.scan(from, to, count)) : [];
 }
 
 function isDeadVolume(state: StateReader, volume: VolumeNumber): boolean {
   return state.get(deadVolumeKey(volume)) !== undefined;
 }
 
-async function planContents(state: StateSource, keys: Uint8Array[], count: number): Promise<void> {
+async function planContents(
+  state: StateSource,
+  keys: Uint8Array[],
+  count: number,
+  places: ReclaimPlaces,
+): Promise<void> {
   for await (const [key] of entriesOf(state, shardKindRange('deadContent'))) {
     const { subject, ino: content } = parseKey(key);
     if (isDeadVolume(state, subject)) continue;
-    await collectKeys(state, contentRange(subject, content), keys, count);
+    keys.push(
+      ...(await keysIn(state, contentRange(subject, content), count - keys.length, places)),
+    );
     if (keys.length >= count) return;
     keys.push(key);
   }
 }
 
-async function planCuts(state: StateSource, keys: Uint8Array[], count: number): Promise<void> {
+/** Cuts share the plan, so that a short one does not wait for a long one. */
+async function planCuts(
+  state: StateSource,
+  keys: Uint8Array[],
+  count: number,
+  places: ReclaimPlaces,
+): Promise<void> {
+  const marks: Uint8Array[] = [];
   for await (const [key] of entriesOf(state, shardKindRange('contentCut'))) {
-    const { subject: volume, ino, number: epoch } = parseKey(key);
+    const { subject: volume } = parseKey(key);
     // What was cut off below is found when all of it is here.
     if (isDeadVolume(state, volume) || restsOnPart(state, volume)) continue;
-    const now = Number.MAX_SAFE_INTEGER;
-    const inode = recordAt(state, INODE, inodeKey(volume, ino), now);
-    const cut = inode?.cuts.find((other) => other.epoch === epoch);
-    if (inode !== undefined && cut !== undefined) {
-      const range = {
-        from: regionKey(volume, inode.content, cut.from),
-        to: regionKey(volume, inode.content, cut.to),
-      };
-      for await (const [region, record] of recordsAt(state, REGION, range, now)) {
-        if (!isCutOff([cut], parseKey(region).number, record)) continue;
-        keys.push(region);
-        if (keys.length >= count) return;
-      }
-    }
-    keys.push(key);
+    if (marks.push(key) >= count - keys.length) break;
   }
+  for (const [at, mark] of marks.entries()) {
+    const share = Math.ceil((count - keys.length) / (marks.length - at));
+    const regions = await cutOffRegions(state, mark, share, places);
+    keys.push(...regions);
+    if (regions.length < share) keys.push(mark);
+  }
+}
+
+async function cutOffRegions(
+  state: StateSource,
+  mark: Uint8Array,
+  count: number,
+  places: ReclaimPlaces,
+): Promise<Uint8Array[]> {
+  const { subject: volume, ino, number: epoch } = parseKey(mark);
+  const now = Number.MAX_SAFE_INTEGER;
+  const inode = recordAt(state, INODE, inodeKey(volume, ino), now);
+  const cut = inode?.cuts.find((other) => other.epoch === epoch);
+  if (inode === undefined || cut === undefined) return [];
+  const range = {
+    from: regionKey(volume, inode.content, cut.from),
+    to: regionKey(volume, inode.content, cut.to),
+  };
+  return places.next(range, count, async function* (part) {
+    for await (const entry of recordsAt(state, REGION, part, now, 2 * count))
+      if (isCutOff([cut], parseKey(entry[0]).number, entry[1])) yield entry;
+  });
 }

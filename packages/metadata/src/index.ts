@@ -48,6 +48,7 @@ export {
   viewWithBase,
 } from './partial-clones.ts';
 export { changesUncached, type Position, positionOf, uncachedPartsOf } from './positions.ts';
+export { ReclaimPlaces } from './reclaim-places.ts';
 export { SortedKeys } from './sorted-keys.ts';
 export type { StateReader, StateScanner, StateSource, StateWriter } from './state.ts';
 export { homeOf, treeShownBy } from './trees.ts';

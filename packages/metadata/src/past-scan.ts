@@ -23,8 +23,8 @@ type Entry = [Uint8Array, Uint8Array];
 /**
  * The records of [from, to), keys of one volume and kind, that a pinned generation saw (or the
  * present one does: any number above it), in the order of their keys. A clone's own records are
- * merged with those of the snapshot that it was made of. `pageEntries`: what is looked at at a time, for
- * who wants but a few.
+ * merged with those of the snapshot that it was made of. `pageEntries`: what is looked at first, for
+ * who wants but a few; later pages are larger.
  */
 export async function* recordsAt<T extends HeadRecord>(
   state: StateSource,
@@ -79,12 +79,13 @@ async function* ownRecordsAt<T extends HeadRecord>(
   { from, to }: KeyRange,
   { generation, pageEntries }: { readonly generation: number; readonly pageEntries: number },
 ): AsyncGenerator<[Uint8Array, T]> {
+  let size = pageEntries;
   for (let next = from; Buffer.compare(next, to) < 0; ) {
-    const heads = await page(state, { from: next, to }, pageEntries);
-    const older = (await page(state, versionsOf({ from: next, to }), pageEntries)).map(
+    const heads = await page(state, { from: next, to }, size);
+    const older = (await page(state, versionsOf({ from: next, to }), size)).map(
       ([key, bytes]): Entry => [headOfVersions(key), bytes],
     );
-    const ends = [heads, older].map((entries) => endOfPage(entries, pageEntries));
+    const ends = [heads, older].map((entries) => endOfPage(entries, size));
     const end = firstOf(to, ...ends);
     const found: [Uint8Array, T][] = [];
     for (const [key, bytes] of heads) {
@@ -98,6 +99,7 @@ async function* ownRecordsAt<T extends HeadRecord>(
     }
     yield* inOrder(found, end);
     next = end;
+    if (size < PAGE_ENTRIES) size *= 2;
   }
 }
 

@@ -18,6 +18,7 @@ import {
 import { apply, OF_SHARD } from './apply.ts';
 import { planReclaim } from './background.ts';
 import { MemoryState } from './memory-state.ts';
+import { ReclaimPlaces } from './reclaim-places.ts';
 import { view } from './views.ts';
 
 type Create = Extract<Operation, { op: 'create' }>;
@@ -171,8 +172,9 @@ export class TestShard {
 
   /** Deletes all garbage as a leader does; gives the number of commands that it took. */
   async reclaimAll(count = 100): Promise<number> {
+    const places = new ReclaimPlaces();
     for (let commands = 0; ; commands++) {
-      const operation = await planReclaim(this.state, count);
+      const operation = await planReclaim(this.state, count, places);
       if (operation === undefined) return commands;
       this.internal(operation);
     }

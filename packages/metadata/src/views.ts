@@ -18,7 +18,7 @@ import { difference } from './difference.ts';
 import { type DirectoryHold, holdsToAsk } from './held/held-directories.ts';
 import { recordsFrom } from './held/records-from.ts';
 import { attributesOf, directoryOf, fileOf, inodeOf } from './inodes.ts';
-import { sessionKey, volumeKey } from './keys.ts';
+import { sessionKey, shardKindRange, volumeKey } from './keys.ts';
 import { type KnownChunksView, knownChunks } from './known-chunks.ts';
 import { listEntries } from './listing.ts';
 import { conflictingLock, holdersOf, type LockHolder } from './operations/locks.ts';
@@ -247,7 +247,7 @@ function answerOf(
     case 'chunks':
       return volumeChunks(state, context, wanted);
     case 'space':
-      return space(context);
+      return space(state, context);
     case 'stored-bytes':
       return storedBytes(state, context);
     case 'parent':
@@ -291,7 +291,7 @@ function extents(context: Context, { ino, offset, length }: Of<'extents'>): Answ
   return { attributes: withCaching(context, attributesOf(inode)), extents: found, contentVersion };
 }
 
-function space(context: Context): Answer<'space'> {
+async function space(state: StateSource, context: Context): Promise<Answer<'space'>> {
   if (context.at !== undefined) {
     const { usedBytes, usedInodes } = snapshotRecordOf(
       context.transaction,
@@ -301,5 +301,9 @@ function space(context: Context): Answer<'space'> {
     return { usedBytes, usedInodes, quotaBytes: 0, quotaInodes: 0 };
   }
   const { usedBytes, usedInodes, quotaBytes, quotaInodes } = volumeOf(context);
-  return { usedBytes, usedInodes, quotaBytes, quotaInodes };
+  const now = { usedBytes, usedInodes, quotaBytes, quotaInodes };
+  if (quotaBytes === 0) return now;
+  const { from, to } = shardKindRange('contentCut', context.volume);
+  for await (const _ of state.scan(from, to, 1)) return { ...now, isShrinking: true };
+  return now;
 }

@@ -179,4 +179,6 @@ export interface VolumeSpace {
   /** 0: no limit. */
   readonly quotaBytes: number;
   readonly quotaInodes: number;
+  /** Parts that were cut off files still count against the quota, and are being freed. */
+  readonly isShrinking?: true;
 }

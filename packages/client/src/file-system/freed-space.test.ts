@@ -10,14 +10,23 @@ afterEach(() => {
 });
 
 /** What becomes of a change that is refused at first, when each look finds the next use; the last one stays. */
-async function outcome(detail: Record<string, number>, uses: readonly number[]): Promise<unknown> {
+async function outcome(
+  detail: Record<string, number>,
+  uses: readonly number[],
+  shrinksFor = 0,
+): Promise<unknown> {
   let looks = 0;
   const result = withFreedSpace(
     async (index) => {
       if (index === 0) throw new HoldfastError('EDQUOT', undefined, { detail });
       return `done after ${looks} looks`;
     },
-    async () => ({ usedBytes: uses[Math.min(looks++, uses.length - 1)] ?? 0, usedInodes: 0 }),
+    async () => ({
+      usedBytes: uses[Math.min(looks++, uses.length - 1)] ?? 0,
+      usedInodes: 0,
+      quotaBytes: 9,
+      ...(looks <= shrinksFor && { isShrinking: true }),
+    }),
   ).catch((error: HoldfastError) => `${error.code} after ${looks} looks`);
   await vi.runAllTimersAsync();
   return result;
@@ -29,9 +38,14 @@ it('tries again as soon as enough is free', async () => {
 });
 
 it('gives up on removed files that stay open', async () => {
-  expect(await outcome({ usedBytes: 9, fitsUpTo: 5 }, [9])).toBe('EDQUOT after 9 looks');
+  expect(await outcome({ usedBytes: 9, fitsUpTo: 5 }, [9])).toBe('EDQUOT after 10 looks');
 });
 
 it('does not wait when removed files would not make room', async () => {
-  expect(await outcome({ usedBytes: 9 }, [0])).toBe('EDQUOT after 0 looks');
+  expect(await outcome({ usedBytes: 9 }, [9])).toBe('EDQUOT after 1 looks');
+});
+
+it('waits for parts that were cut off, but not for ever', async () => {
+  expect(await outcome({ usedBytes: 9 }, [9, 6, 2], 2)).toBe('done after 3 looks');
+  expect(await outcome({ usedBytes: 9 }, [9], 999)).toBe('EDQUOT after 200 looks');
 });

@@ -1,9 +1,17 @@
-/** Lets a change use the room of files that were removed a moment ago. They count until every host has said that it has not opened them. */
-import { HoldfastError, type VolumeSpace } from '@holdfast/protocol';
+/**
+ * Lets a change use room that was freed a moment ago. Removed files count until every host has said that it has not opened them,
+ * and large parts that were cut off a file until the shard has deleted them.
+ */
+import { HoldfastError, LIMITS, type VolumeSpace } from '@holdfast/protocol';
 
 /** Milliseconds between looks at the volume's use: 2.5 s in all. After that, somebody has the files open. */
 const PAUSES_MS = [0, 10, 20, 40, 80, 160, 320, 640, 1_280];
 const FIELDS = ['usedBytes', 'usedInodes'] as const;
+/** Looks at a volume that shrinks, at most, and milliseconds between them. The shard frees about 1 GiB a second. */
+const SHRINK_LOOKS = 200;
+const SHRINK_PAUSE_MS = 50;
+
+type Use = () => Promise<Omit<VolumeSpace, 'quotaInodes'>>;
 
 /**
  * Tries a change, and once more if it was refused by a quota (EDQUOT) for room that is then freed. `attempt` gets the number
@@ -11,7 +19,7 @@ const FIELDS = ['usedBytes', 'usedInodes'] as const;
  */
 export async function withFreedSpace<T>(
   attempt: (index: number) => Promise<T>,
-  use: () => Promise<Pick<VolumeSpace, (typeof FIELDS)[number]>>,
+  use: Use,
 ): Promise<T> {
   try {
     return await attempt(0);
@@ -19,9 +27,26 @@ export async function withFreedSpace<T>(
     if (!(error instanceof HoldfastError) || error.code !== 'EDQUOT') throw error;
     const fitsUpTo = error.detail?.['fitsUpTo'];
     const field = FIELDS.find((name) => error.detail?.[name] !== undefined);
-    if (typeof fitsUpTo !== 'number' || field === undefined) throw error;
-    if (await fitsSoon(async () => (await use())[field] <= fitsUpTo)) return attempt(1);
+    if (field === undefined) throw error;
+    const isFree =
+      typeof fitsUpTo === 'number' &&
+      (await fitsSoon(async () => (await use())[field] <= fitsUpTo));
+    if (
+      isFree ||
+      (field === 'usedBytes' && (await usedAfterCuts(use)) < Number(error.detail?.[field]))
+    )
+      return attempt(1);
     throw error;
+  }
+}
+
+/** Bytes in use when nothing more is being freed, or any one change fits. */
+async function usedAfterCuts(use: Use): Promise<number> {
+  for (let look = 1; ; look++) {
+    const { usedBytes, quotaBytes, isShrinking } = await use();
+    const isEnough = quotaBytes - usedBytes >= LIMITS.allocateBytesMax;
+    if (isShrinking !== true || isEnough || look === SHRINK_LOOKS) return usedBytes;
+    await new Promise((resolve) => setTimeout(resolve, SHRINK_PAUSE_MS));
   }
 }
 

@@ -86,7 +86,7 @@ async function nextRegionAt(
     at === undefined && (state.isOfHolder === true || volumeOf(context).baseVolume === 0);
   const regions = isPlain
     ? state.scan(range.from, range.to, 1)
-    : recordsAt(state, REGION, range, at ?? Number.MAX_SAFE_INTEGER);
+    : recordsAt(state, REGION, range, at ?? Number.MAX_SAFE_INTEGER, 1);
   for await (const [key] of regions) {
     return parseKey(key).number * REGION_BYTES;
   }

@@ -1,5 +1,11 @@
 /** Deletes what is left of removed files and volumes, while this peer leads the shard. */
-import { type FreedPlace, freedChunks, planReclaim, type StateSource } from '@holdfast/metadata';
+import {
+  type FreedPlace,
+  freedChunks,
+  planReclaim,
+  ReclaimPlaces,
+  type StateSource,
+} from '@holdfast/metadata';
 import type { ChunkId, Operation } from '@holdfast/protocol';
 import { Rounds } from '@holdfast/waiting';
 
@@ -30,11 +36,10 @@ export class Housekeeping {
   readonly #options: HousekeepingOptions;
   readonly #pauses: { readonly busyMs: number; readonly idleMs: number };
   readonly #graceNs: bigint;
+  readonly #places = new ReclaimPlaces();
+  readonly #reclaiming = new Rounds(() => this.#paced(this.#reclaim()));
   /** Apart, because collecting waits for peers that do not answer, and programs may be waiting for what is reclaimed. */
-  readonly #rounds = [
-    new Rounds(() => this.#paced(this.#reclaim())),
-    new Rounds(() => this.#paced(this.#collect())),
-  ];
+  readonly #rounds = [this.#reclaiming, new Rounds(() => this.#paced(this.#collect()))];
   /** Freed chunks after this place are next; those before it could not be deleted just now. */
   #place = 0;
 
@@ -49,6 +54,11 @@ export class Housekeeping {
     for (const rounds of this.#rounds) rounds.start();
   }
 
+  /** A program may be waiting for room. */
+  wake(): void {
+    this.#reclaiming.wake();
+  }
+
   /** Ends after the round under way. */
   async stop(): Promise<void> {
     await Promise.all(this.#rounds.map((rounds) => rounds.stop()));
@@ -61,7 +71,7 @@ export class Housekeeping {
   }
 
   async #reclaim(): Promise<boolean> {
-    const reclaim = await planReclaim(this.#options.state, KEYS_MAX);
+    const reclaim = await planReclaim(this.#options.state, KEYS_MAX, this.#places);
     if (reclaim !== undefined) await this.#options.propose(reclaim);
     return reclaim !== undefined;
   }

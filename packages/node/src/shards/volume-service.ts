@@ -328,6 +328,7 @@ export class VolumeService {
       );
       if (!result.ok && result.code === 'DELEGATED') throw refusalOf(result);
       if (!result.ok) this.#inlineMover?.refused(command, result.detail);
+      if (!result.ok && result.code === 'EDQUOT') this.#housekeeping.wake();
       // A flock whose conversion was refused is given up.
       if (!result.ok && result.code === 'EAGAIN') this.#lockWaits.applied(command);
       return result;

@@ -1,0 +1,30 @@
+/** Remembers how far ranges of garbage have been deleted. A scan from their beginning would pass over all that is gone, each time. */
+import { keyFromText, keyText } from './key-text.ts';
+import type { KeyRange } from './keys.ts';
+
+/** Ranges that are remembered. With more, all begin anew. */
+const RANGES_MAX = 1024;
+
+/** Only saves time: that a range is done is always found by a look at all of it. */
+export class ReclaimPlaces {
+  readonly #places = new Map<string, string>();
+
+  /** The next `count` keys of garbage in a range, at least 1; fewer: that is all. `garbageIn` finds them, in order. */
+  async next(
+    range: KeyRange,
+    count: number,
+    garbageIn: (part: KeyRange) => AsyncIterable<readonly [Uint8Array, unknown]>,
+  ): Promise<Uint8Array[]> {
+    const name = keyText(range.from) + keyText(range.to);
+    const place = this.#places.get(name);
+    this.#places.delete(name);
+    const from = place === undefined ? range.from : keyFromText(place);
+    const keys: Uint8Array[] = [];
+    for await (const [key] of garbageIn({ from, to: range.to })) if (keys.push(key) >= count) break;
+    if (keys.length < count) return place === undefined ? keys : this.next(range, count, garbageIn);
+    if (this.#places.size >= RANGES_MAX) this.#places.clear();
+    // The first one, since this plan may never be carried out.
+    this.#places.set(name, keyText(keys[0] as Uint8Array));
+    return keys;
+  }
+}
