@@ -245,3 +245,22 @@ describe('consensus driver', () => {
     for (const peer of on.peers.values()) expect(texts(peer).at(-1)).toBe('after');
   });
 });
+
+it('a leader whose disk hangs hands over, and catches up when it goes on', async () => {
+  const onSlowDisk = vi.fn();
+  const peers = await start(3, { driver: { onSlowDisk } });
+  const old = await peers.leader(ONE);
+  const disk = Promise.withResolvers<void>();
+  const append = old.wal.append.bind(old.wal);
+  vi.spyOn(old.wal, 'append').mockImplementation((what) => append(what).then(() => disk.promise));
+  old.driver.propose(ONE, bytes('a')).catch(() => {});
+  const next = await peers.leader(
+    ONE,
+    [1, 2, 3].filter((peer) => peer !== old.number),
+  );
+  await next.driver.propose(ONE, bytes('b'));
+  disk.resolve();
+  expect(texts(next)).toEqual(['a', 'b']);
+  expect(onSlowDisk).toHaveBeenCalled();
+  await peers.until(() => texts(old).length === 2);
+});

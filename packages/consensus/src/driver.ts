@@ -61,6 +61,8 @@ export interface DriverOptions {
   readonly clock?: Clock;
   /** Uniform in [0, 1): spreads elections. */
   readonly random?: () => number;
+  /** A shard is being handed over, because the disk here is an election timeout behind those of a majority. */
+  readonly onSlowDisk?: (shard: ShardId, to: PeerNumber) => void;
   /** Milliseconds of one tick. 100. */
   readonly tickMs?: number;
   /** Ticks between heartbeats, which are most of what an idle peer does. 2. */
@@ -119,6 +121,7 @@ export class ConsensusDriver implements ShardHost {
     this.#options = {
       clock: SYSTEM_CLOCK,
       random: Math.random,
+      onSlowDisk: () => {},
       tickMs: 100,
       heartbeatTicks: 2,
       electionTicks: 10,
@@ -317,6 +320,7 @@ export class ConsensusDriver implements ShardHost {
       },
       isLeaving,
       needsFullFollower: this.#options.needsFullFollower,
+      onSlowDisk: this.#options.onSlowDisk,
       wake: () => this.#wake(replica),
       onFatal: (error) => this.#fatal(error),
       onApplied: (entries, seconds) => observer.applied(shard, entries, seconds),

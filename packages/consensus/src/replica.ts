@@ -9,6 +9,7 @@ import {
   type Ready,
   type SnapshotMeta,
 } from '@holdfast/raft';
+import { DiskLag } from './disk-lag.ts';
 import type { GroupLog } from './group-log.ts';
 import { type CompactionLimits, type CompactionTail, LogCompaction } from './log-compaction.ts';
 import type { AppliedEntry, LeaderChange, ShardCallOptions, StateMachine } from './shard-host.ts';
@@ -39,6 +40,8 @@ export interface ReplicaOptions {
   readonly isLeaving: (shard: ShardId) => boolean;
   /** See DriverOptions.needsFullFollower. */
   readonly needsFullFollower: (shard: ShardId) => boolean;
+  /** See DriverOptions.onSlowDisk. */
+  readonly onSlowDisk: (shard: ShardId, to: PeerNumber) => void;
   /** There is something to do: `turn` should be called soon. */
   readonly wake: () => void;
   readonly onFatal: (error: unknown) => void;
@@ -55,6 +58,7 @@ export class ShardReplica {
   readonly #proposals = new ProposalWaiters();
   readonly #reads = new ReadWaiters();
   readonly #compaction: LogCompaction;
+  readonly #diskLag: DiskLag;
   /** Highest index that the state machine shows. */
   #applied: LogIndex;
   /** Readies handed to the log and not advanced. */
@@ -72,6 +76,7 @@ export class ShardReplica {
     this.#options = options;
     const { log, machine, self, electionTicks, random, leaseReads, wal } = options;
     this.#applied = Math.max(machine.applied, log.firstIndex() - 1);
+    this.#diskLag = new DiskLag(electionTicks);
     this.group = new RaftGroup({
       id: self,
       storage: log,
@@ -209,6 +214,13 @@ export class ShardReplica {
     const now = this.#options.now();
     this.#proposals.expire(now, this.#isLeader);
     this.#reads.expire(now);
+    if (this.#isLeader && this.#underWay > 0) this.#leaveSlowDisk();
+  }
+
+  #leaveSlowDisk(): void {
+    const to = this.#diskLag.tick(this.group.status());
+    if (to !== undefined && this.group.transferLeadership(to) === 'accepted')
+      this.#options.onSlowDisk(this.shard, to as PeerNumber);
   }
 
   /** A peer's message; what a correct peer would not send is dropped. */

@@ -329,6 +329,7 @@ async function openConsensus(
     spoolDirectory,
     onFatal,
     observer: consensusMetrics,
+    onSlowDisk: (shard, to) => holder.leadership?.leavesSlowDisk(shard, to),
     isLeaving: (shard) => holder.leadership?.isLeaving(shard) ?? false,
     needsFullFollower: (shard) => holder.leadership?.needsFullFollower(shard) ?? false,
   });
@@ -344,8 +345,11 @@ function leadershipOf(
   { wal, host, map, peers }: Pick<Core, 'wal' | 'host' | 'map' | 'peers'>,
 ): Pick<Core, 'leadership' | 'leaderRoom'> {
   const statePath = join(config.dataDirectory, DATA_NAMES.state);
-  const roomHere = (): Promise<LeaderRoom> => leaderRoom(wal, statePath);
-  const leadership = new Leadership({
+  const roomHere = async (): Promise<LeaderRoom> => ({
+    ...(await leaderRoom(wal, statePath)),
+    isSlow: leadership.isSlow,
+  });
+  const leadership: Leadership = new Leadership({
     self: identity.number,
     host,
     isUp: (peer) => map.peer(peer)?.state === 'up',

@@ -8,6 +8,8 @@ export interface LeaderRoom {
   readonly isFull: boolean;
   /** Of the fuller disk, beside the reserve. */
   readonly freeBytes: number;
+  /** It has lately given a shard away because it writes too slowly. */
+  readonly isSlow?: boolean;
 }
 
 /** The room here, looked at anew. `statePath`: any place on the disk of the metadata. */

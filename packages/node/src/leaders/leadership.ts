@@ -11,6 +11,8 @@ const AMPLE_BYTES = 64 * 2 ** 20;
 /** Milliseconds between two questions to a follower how much room it has; and to one that had little. */
 const ROOM_ASKED_MS = 10_000;
 const SHORT_ASKED_MS = 500;
+/** Milliseconds for which a peer whose disk was too slow is given no shard for balance. */
+const SLOW_MS = 600_000;
 
 /** What {@link Leadership} works with. */
 export interface LeadershipOptions {
@@ -35,9 +37,21 @@ export class Leadership {
   /** When followers were asked for their room, and those that had little the last time that they said. */
   readonly #askedAtMs = new Map<PeerNumber, number>();
   readonly #short = new Map<PeerNumber, LeaderRoom>();
+  #slowUntilMs = 0;
 
   constructor(options: LeadershipOptions) {
     this.#options = options;
+  }
+
+  /** See LeaderRoom.isSlow. */
+  get isSlow(): boolean {
+    return performance.now() < this.#slowUntilMs;
+  }
+
+  /** See DriverOptions.onSlowDisk. */
+  leavesSlowDisk(shard: ShardId, to: PeerNumber): void {
+    this.#slowUntilMs = performance.now() + SLOW_MS;
+    this.#options.log.warn({ event: 'shard.leaves-slow-disk', shard, to });
   }
 
   /** Hands over all, each shard to the voter that leads least; for a stop in order. */
@@ -59,7 +73,7 @@ export class Leadership {
       const to = this.#others(shard).find((member) => this.#leads(member) + 2 <= led.length);
       if (to === undefined) continue;
       const room = await this.#options.roomAt(to);
-      if (room === undefined || room.isFull || room.freeBytes < AMPLE_BYTES) continue;
+      if (room === undefined || room.isFull || room.isSlow === true || !isAmple(room)) continue;
       await this.#transfer(shard, to);
       return;
     }
