@@ -133,7 +133,9 @@ export class ChunkReader {
   }
 
   #hedgeMs(): number {
-    return Math.min(HEDGE_MS_MAX, Math.max(HEDGE_MS_MIN, this.#usualMs * HEDGE_FACTOR));
+    // When this host's own link is full, every read is slow, and a second one only makes that worse.
+    const mostMs = Math.max(HEDGE_MS_MAX, 2 * this.#usualMs);
+    return Math.min(mostMs, Math.max(HEDGE_MS_MIN, this.#usualMs * HEDGE_FACTOR));
   }
 }
 

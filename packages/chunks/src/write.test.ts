@@ -127,3 +127,23 @@ it.each([
   const cluster = { map: { peers: states.map((state) => ({ state })) } } as unknown as ChunkCluster;
   expect(new ChunkWriter(cluster).hasPeersFor({ replicas: 3, minReplicas })).toBe(expected);
 });
+
+it('gives a peer whose copy ran out of time one at a time, unless it is needed or has answered again', async () => {
+  const answer: Answer = { header: {}, body: new Uint8Array() };
+  const { cluster, answers } = threePeers();
+  const writer = new ChunkWriter(cluster);
+  /** The copy for the third peer, if it got one. */
+  const store = async (minReplicas = 2) => {
+    await new Promise(setImmediate);
+    void writer.store(Buffer.from('bytes'), { replicas: 3, minReplicas });
+    await new Promise(setImmediate);
+    for (const { resolve } of answers.splice(0, 2)) resolve(answer);
+    return answers.pop();
+  };
+  (await store())?.reject(new HoldfastError('DEADLINE'));
+  const trial = await store();
+  expect(await store()).toBeUndefined();
+  expect(await store(3)).toBeDefined();
+  trial?.resolve(answer);
+  expect([await store(), await store()]).not.toContain(undefined);
+});

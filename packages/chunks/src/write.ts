@@ -75,6 +75,8 @@ export class ChunkWriter {
   #unfinishedBytes = 0;
   /** Peers that said with their last copy that they have much room, and when. */
   readonly #ampleAtMs = new Map<PeerNumber, number>();
+  /** Peers whose last copy ran out of time, and whether the next one is under way. */
+  readonly #overdue = new Map<PeerNumber, boolean>();
   /** The most durable copies that a chunk has needed. */
   #neededMax = 1;
   #waiting: (() => void)[] = [];
@@ -254,7 +256,8 @@ export class ChunkWriter {
     full: Set<PeerNumber>,
     onTaken: (() => void) | undefined,
   ): Promise<void> {
-    const { chunk, peers, needed } = place;
+    const { chunk, needed } = place;
+    const peers = this.#withoutOverdue(place);
     this.#neededMax = Math.max(this.#neededMax, needed);
     this.#unfinishedBytes += bytes.length;
     const checked = { body: bytes, checksums: blockChecksums(bytes) };
@@ -265,10 +268,13 @@ export class ChunkWriter {
       const copies = peers.map((peer) =>
         this.#copy(asked, checked, peer).then(
           () => {
+            this.#overdue.delete(peer);
             if (++durable === needed) resolve();
           },
           (error: unknown) => {
             this.#ampleAtMs.delete(peer);
+            if (codeOf(error) === 'DEADLINE') this.#overdue.set(peer, false);
+            else this.#overdue.delete(peer);
             if (codeOf(error) === 'ENOSPC') full.add(peer);
             if (codeOf(error) === 'STALE_MAP') void this.#cluster.refresh();
             if (failures.push(error) > peers.length - needed)
@@ -281,6 +287,16 @@ export class ChunkWriter {
         if (failures.length === 0) onTaken?.();
       });
     });
+  }
+
+  /**
+   * A peer whose disk hangs stays up. Copies for it would fill LIMITS.unfinishedBytesMax, and stop all writes until they time
+   * out. So it gets one at a time, unless it is needed; repair brings it the others.
+   */
+  #withoutOverdue({ peers, needed }: Place): readonly PeerNumber[] {
+    const others = peers.filter((peer) => this.#overdue.get(peer) !== true);
+    for (const peer of others) if (this.#overdue.has(peer)) this.#overdue.set(peer, true);
+    return others.length >= needed ? others : peers;
   }
 
   /** A chunk that is not promised may use the share too, or a disk would seem full early. It leaves room for what is owed. */
