@@ -144,13 +144,15 @@ describe('small writes of a batch', () => {
     expect((await sent(pages.slice(1))).chunks).toEqual([]);
   });
 
-  it('of emptied files count as those of new ones, of which 16 are enough however small', async () => {
-    const steps = Array.from({ length: 16 }, (_, i) => [
-      step({ op: 'set-attributes', ino: (i + 2) as InodeNumber, size: 0 }),
-      zeros(i + 2, 0, 10),
+  it('of 16 tiny files make a chunk when these are new, and not when they are rewritten', async () => {
+    const inos = Array.from({ length: 16 }, (_, i) => (i + 2) as InodeNumber);
+    const made = inos.flatMap((ino) => newFile(ino).with(1, zeros(ino, 0, 10)));
+    const again = inos.flatMap((ino) => [
+      step({ op: 'set-attributes', ino, size: 0 }),
+      zeros(ino, 0, 10),
     ]);
-    expect((await sent(steps.flat())).chunks).toHaveLength(1);
-    expect((await sent(steps.slice(1).flat())).chunks).toEqual([]);
+    expect((await sent(made)).chunks).toHaveLength(1);
+    expect((await sent(again)).chunks).toEqual([]);
   });
 
   it('leave no more for the log than was counted, whatever their files, lengths and places', async () => {

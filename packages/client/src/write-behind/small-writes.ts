@@ -20,8 +20,8 @@ import { allocatedBy, bytesOf, chunkLengths, EXTENT_BYTES } from './steps.ts';
 /** Bytes of small writes to one file, or to all new files, from which on they travel in chunks. */
 const PACKED_BYTES_MIN = 64 * 1024;
 /**
- * The same for all other files together that get at least a page. Below that, the batch is far from full: in the log, such slow
- * writes gather to longer pieces before they move.
+ * The same for all other files together that get at least a page, or were emptied. Slower writes are better off in the
+ * log: there they gather to longer pieces, or are overwritten, before they move.
  */
 const SPREAD_BYTES_MIN = 256 * 1024;
 const PAGE_BYTES = 4096;
@@ -143,14 +143,15 @@ export function fitsUnpacked(logged: readonly LoggedStep[]): boolean {
   return logged.every((step) => size.add(step));
 }
 
-/** Small new or emptied files have chunks of their own: one that stays would keep pages that a database overwrites soon. */
+/** Small new files have chunks of their own: one that stays would keep pages that a database overwrites soon. */
 function packsOf(steps: readonly AnsweredStep[], bytesMin: number): Pack[] {
   if (bytesMin === Number.POSITIVE_INFINITY) return [];
   const created = new Set<InodeNumber | undefined>();
+  const emptied = new Set<InodeNumber>();
   const files = new Map<InodeNumber, SmallWrite[]>();
   for (const { operation, answer } of steps) {
     if (answer.created === true) created.add(answer.attributes?.ino);
-    if (operation.op === 'set-attributes' && operation.size === 0) created.add(operation.ino);
+    if (operation.op === 'set-attributes' && operation.size === 0) emptied.add(operation.ino);
     if (answer.orphan !== undefined) created.delete(answer.orphan);
     if (operation.op !== 'write-extents') continue;
     const writes = files.get(operation.ino) ?? [];
@@ -168,7 +169,7 @@ function packsOf(steps: readonly AnsweredStep[], bytesMin: number): Pack[] {
     if (bytes >= Math.max(bytesMin, ALONE_BYTES_MIN)) alone.push(writes);
     else if (bytes >= bytesMin) long.push(writes);
     else if (created.has(ino)) small.push(writes);
-    else if (bytes >= PAGE_BYTES) spread.push(writes);
+    else if (bytes >= PAGE_BYTES || emptied.has(ino)) spread.push(writes);
   }
   const areMany = small.length >= FILES_MAX || bytesOf(small.flat()) >= bytesMin;
   return [
