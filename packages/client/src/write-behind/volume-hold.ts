@@ -160,6 +160,8 @@ export class VolumeHold {
     this.lose();
     // An earlier process of the same session may have held some.
     for (const directory of granted.directories ?? []) this.#directories.add(directory);
+    // Unlike a directory, all of the volume was not held until now.
+    if (granted.directories === undefined) this.#shared.held([]);
     this.#shared.held(granted.directories ?? [ROOT_INODE]);
     // Recalled meanwhile: it is about to be given back.
     if (granted.directories === undefined && !isCached()) return;
@@ -202,6 +204,9 @@ export class VolumeHold {
   lookedAt(): void {
     this.#looks += 1;
     this.#wasWanted = true;
+    // The second short hold in a row: that host keeps reading, and can cache nothing until the changes here lie in a held part.
+    const isShort = this.isWhole && performance.now() - this.#heldAtMs <= WORTH_IT_MS;
+    if (isShort && this.#pauseMs > PAUSE_MS_MIN) this.wanted(ROOT_INODE);
   }
 
   /** Tells the shard that others may look, after the hold has ended. True: it was wanted again meanwhile. Throws outages. */
