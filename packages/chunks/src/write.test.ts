@@ -140,7 +140,10 @@ it('gives a peer whose copy ran out of time one at a time, unless it is needed o
     for (const { resolve } of answers.splice(0, 2)) resolve(answer);
     return answers.pop();
   };
-  (await store())?.reject(new HoldfastError('DEADLINE'));
+  const [first, second] = [await store(), await store()];
+  first?.reject(new HoldfastError('DEADLINE'));
+  expect(await store()).toBeUndefined();
+  second?.reject(new HoldfastError('DEADLINE'));
   const trial = await store();
   expect(await store()).toBeUndefined();
   expect(await store(3)).toBeDefined();

@@ -75,8 +75,9 @@ export class ChunkWriter {
   #unfinishedBytes = 0;
   /** Peers that said with their last copy that they have much room, and when. */
   readonly #ampleAtMs = new Map<PeerNumber, number>();
-  /** Peers whose last copy ran out of time, and whether the next one is under way. */
-  readonly #overdue = new Map<PeerNumber, boolean>();
+  /** Peers whose last copy ran out of time. */
+  readonly #overdue = new Set<PeerNumber>();
+  readonly #copiesUnderWay = new Map<PeerNumber, number>();
   /** The most durable copies that a chunk has needed. */
   #neededMax = 1;
   #waiting: (() => void)[] = [];
@@ -258,6 +259,7 @@ export class ChunkWriter {
   ): Promise<void> {
     const { chunk, needed } = place;
     const peers = this.#withoutOverdue(place);
+    for (const peer of peers) this.#copiesUnderWay.set(peer, this.#copiesTo(peer) + 1);
     this.#neededMax = Math.max(this.#neededMax, needed);
     this.#unfinishedBytes += bytes.length;
     const checked = { body: bytes, checksums: blockChecksums(bytes) };
@@ -268,13 +270,12 @@ export class ChunkWriter {
       const copies = peers.map((peer) =>
         this.#copy(asked, checked, peer).then(
           () => {
-            this.#overdue.delete(peer);
+            this.#copyEnded(peer, { isOverdue: false });
             if (++durable === needed) resolve();
           },
           (error: unknown) => {
             this.#ampleAtMs.delete(peer);
-            if (codeOf(error) === 'DEADLINE') this.#overdue.set(peer, false);
-            else this.#overdue.delete(peer);
+            this.#copyEnded(peer, { isOverdue: codeOf(error) === 'DEADLINE' });
             if (codeOf(error) === 'ENOSPC') full.add(peer);
             if (codeOf(error) === 'STALE_MAP') void this.#cluster.refresh();
             if (failures.push(error) > peers.length - needed)
@@ -294,9 +295,18 @@ export class ChunkWriter {
    * out. So it gets one at a time, unless it is needed; repair brings it the others.
    */
   #withoutOverdue({ peers, needed }: Place): readonly PeerNumber[] {
-    const others = peers.filter((peer) => this.#overdue.get(peer) !== true);
-    for (const peer of others) if (this.#overdue.has(peer)) this.#overdue.set(peer, true);
+    const others = peers.filter((peer) => !this.#overdue.has(peer) || this.#copiesTo(peer) === 0);
     return others.length >= needed ? others : peers;
+  }
+
+  #copiesTo(peer: PeerNumber): number {
+    return this.#copiesUnderWay.get(peer) ?? 0;
+  }
+
+  #copyEnded(peer: PeerNumber, { isOverdue }: { readonly isOverdue: boolean }): void {
+    this.#copiesUnderWay.set(peer, this.#copiesTo(peer) - 1);
+    if (isOverdue) this.#overdue.add(peer);
+    else this.#overdue.delete(peer);
   }
 
   /** A chunk that is not promised may use the share too, or a disk would seem full early. It leaves room for what is owed. */

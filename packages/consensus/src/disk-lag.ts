@@ -10,6 +10,7 @@ export class DiskLag {
   /** An entry that the others have committed by themselves, and the ticks since then. */
   #index = 0;
   #ticks = 0;
+  #tries = 0;
 
   constructor(ticksMax: number) {
     this.#ticksMax = ticksMax;
@@ -23,10 +24,12 @@ export class DiskLag {
     }
     if (++this.#ticks <= this.#ticksMax || transferTo !== 0) return undefined;
     const voters = followers.filter(
-      ({ id, isActive }) => isActive && membership.voters.includes(id),
+      ({ id, isActive, match }) =>
+        isActive && match >= this.#index && membership.voters.includes(id),
     );
     // An election needs a majority that can write down its votes.
     if (voters.length <= membership.voters.length / 2) return undefined;
-    return voters.reduce((best, next) => (next.match > best.match ? next : best)).id;
+    // In turn: one whose state is lost or not checked yet does not take over, and does not say so.
+    return voters[this.#tries++ % voters.length]?.id;
   }
 }

@@ -247,7 +247,7 @@ describe('consensus driver', () => {
 });
 
 it('a leader whose disk hangs hands over, and catches up when it goes on', async () => {
-  const onSlowDisk = vi.fn();
+  const onSlowDisk = vi.fn<() => void>();
   const peers = await start(3, { driver: { onSlowDisk } });
   const old = await peers.leader(ONE);
   const disk = Promise.withResolvers<void>();

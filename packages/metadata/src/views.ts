@@ -302,7 +302,8 @@ async function space(state: StateSource, context: Context): Promise<Answer<'spac
   }
   const { usedBytes, usedInodes, quotaBytes, quotaInodes } = volumeOf(context);
   const now = { usedBytes, usedInodes, quotaBytes, quotaInodes };
-  if (quotaBytes === 0) return now;
+  // A clone's cuts are not freed before all of its base is here.
+  if (quotaBytes === 0 || context.transaction.restsOnPart(context.volume)) return now;
   const { from, to } = shardKindRange('contentCut', context.volume);
   for await (const _ of state.scan(from, to, 1)) return { ...now, isShrinking: true };
   return now;

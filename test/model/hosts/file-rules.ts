@@ -26,7 +26,7 @@ function doContent(content: string, call: ContentCall): readonly [answer: string
     case 'truncate':
       return ['ok', content.slice(0, call.length).padEnd(call.length, HOLE)];
     case 'punch':
-      return ['ok', [...content].map((letter, at) => (at === call.at ? HOLE : letter)).join('')];
+      return ['ok', content.slice(0, call.at) + content.slice(call.at).replace(/./, HOLE)];
     case 'write': {
       const { at, letter } = call;
       return ['ok', content.slice(0, at).padEnd(at, HOLE) + letter + content.slice(at + 1)];

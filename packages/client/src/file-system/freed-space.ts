@@ -31,11 +31,9 @@ export async function withFreedSpace<T>(
     const isFree =
       typeof fitsUpTo === 'number' &&
       (await fitsSoon(async () => (await use())[field] <= fitsUpTo));
-    if (
-      isFree ||
-      (field === 'usedBytes' && (await usedAfterCuts(use)) < Number(error.detail?.[field]))
-    )
-      return attempt(1);
+    if (isFree) return attempt(1);
+    const usedBytes = error.detail?.['usedBytes'];
+    if (typeof usedBytes === 'number' && (await usedAfterCuts(use)) < usedBytes) return attempt(1);
     throw error;
   }
 }

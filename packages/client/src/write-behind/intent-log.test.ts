@@ -45,7 +45,7 @@ class Syncing {
       if (this.#log.isReady) void this.#log.append(INTENT);
       await vi.advanceTimersByTimeAsync(Math.max(10, ...this.callMs));
     }
-    return this.told.map(({ peers }) => peers.toSorted().join(''));
+    return this.told.map(({ peers }) => peers.toSorted((a, b) => a - b).join(''));
   }
 }
 

@@ -150,14 +150,14 @@ export class IntentLog {
   #beginOn(peer: PeerNumber, id: IntentLogId): Promise<unknown> {
     return this.#options
       .call(peer, 'intents.begin', id)
-      .catch((error) => this.#failed(peer, error));
+      .catch((error: unknown) => this.#failed(peer, error));
   }
 
   #appendOn(peer: PeerNumber, header: object): Promise<boolean> {
     const startMs = performance.now();
     return this.#options.call(peer, 'intents.append', header).then(
       () => this.#slow.took(peer, performance.now() - startMs),
-      (error) => this.#failed(peer, error),
+      (error: unknown) => this.#failed(peer, error),
     );
   }
 

@@ -73,7 +73,7 @@ export class Leadership {
       const to = this.#others(shard).find((member) => this.#leads(member) + 2 <= led.length);
       if (to === undefined) continue;
       const room = await this.#options.roomAt(to);
-      if (room === undefined || room.isFull || room.isSlow === true || !isAmple(room)) continue;
+      if (room === undefined || room.isFull || rankOf(room) > 0) continue;
       await this.#transfer(shard, to);
       return;
     }
@@ -144,7 +144,7 @@ export class Leadership {
       const others = this.#others(shard);
       const [to] = others
         .filter((peer) => rooms.get(peer)?.isFull === false)
-        .sort((a, b) => Number(isAmple(rooms.get(b))) - Number(isAmple(rooms.get(a))));
+        .sort((a, b) => rankOf(rooms.get(a)) - rankOf(rooms.get(b)));
       const isKnown = others.every((peer) => rooms.get(peer) !== undefined);
       if (to !== undefined) {
         this.#stuck.delete(shard);
@@ -188,6 +188,8 @@ export class Leadership {
   }
 }
 
-function isAmple(room: LeaderRoom | undefined): boolean {
-  return room !== undefined && room.freeBytes >= AMPLE_BYTES;
+/** 0: fit to lead. A slow disk is worse than little room: it would hand the shard straight back. */
+function rankOf(room: LeaderRoom | undefined): number {
+  if (room === undefined || room.isSlow === true) return 2;
+  return room.freeBytes >= AMPLE_BYTES ? 0 : 1;
 }
