@@ -5,11 +5,11 @@ import type { KeyRange } from './keys.ts';
 /** Ranges that are remembered. With more, all begin anew. */
 const RANGES_MAX = 1024;
 
-/** Only saves time: that a range is done is always found by a look at all of it. */
+/** A wrong place only costs time: before a range counts as done, all of it is scanned once more. */
 export class ReclaimPlaces {
   readonly #places = new Map<string, string>();
 
-  /** The next `count` keys of garbage in a range, at least 1; fewer: that is all. `garbageIn` finds them, in order. */
+  /** The next `count` keys of garbage in a range, or fewer if that is all. `count` is at least 1. `garbageIn` finds them, in order. */
   async next(
     range: KeyRange,
     count: number,

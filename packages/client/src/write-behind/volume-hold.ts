@@ -160,7 +160,7 @@ export class VolumeHold {
     this.lose();
     // An earlier process of the same session may have held some.
     for (const directory of granted.directories ?? []) this.#directories.add(directory);
-    // Unlike a directory, all of the volume was not held until now.
+    // A hold of the whole volume is always new: the time of the last grant must not count for it.
     if (granted.directories === undefined) this.#shared.held([]);
     this.#shared.held(granted.directories ?? [ROOT_INODE]);
     // Recalled meanwhile: it is about to be given back.
