@@ -16,14 +16,16 @@ interface Sending {
   readonly checksums: readonly number[];
   part: number;
   offset: number;
+  leftBytes: number;
   readonly done: () => void;
 }
 
-/** Writes frames to a socket: small messages at once, bodies in turn, a segment each. */
+/** Writes frames to a socket: small messages at once, bodies a segment at a time. */
 export class Outbox {
   readonly #socket: Socket;
   readonly #bodies: Sending[] = [];
   #corked = false;
+  #isTurnOfOldest = false;
 
   constructor(socket: Socket) {
     this.#socket = socket;
@@ -52,6 +54,7 @@ export class Outbox {
         checksums,
         part: 0,
         offset: 0,
+        leftBytes: bodyBytes,
         done: resolve,
       });
       this.#pump();
@@ -71,10 +74,21 @@ export class Outbox {
 
   #pump(): void {
     while (this.#bodies.length > 0 && this.#socket.writableLength < WIRE_LIMITS.unsentBytesMax) {
-      const body = this.#bodies.shift() as Sending;
-      if (this.#segment(body)) body.done();
-      else this.#bodies.push(body); // round and round, so that none waits for another's end
+      const body = this.#next();
+      if (!this.#segment(body)) continue;
+      this.#bodies.splice(this.#bodies.indexOf(body), 1);
+      body.done();
     }
+  }
+
+  /**
+   * The oldest body and the shortest one take turns, so a small one passes large ones but cannot starve them. If all took
+   * turns, all would arrive at the very end, and on a slow link all would miss their deadline.
+   */
+  #next(): Sending {
+    this.#isTurnOfOldest = !this.#isTurnOfOldest;
+    if (this.#isTurnOfOldest) return this.#bodies[0] as Sending;
+    return this.#bodies.reduce((best, body) => (body.leftBytes < best.leftBytes ? body : best));
   }
 
   /** Writes one segment; true when it was the last. */
@@ -84,6 +98,7 @@ export class Outbox {
     const crc = body.checksums[body.offset / WIRE_LIMITS.segmentBytes];
     this.#write(encodeHead(FRAME.segment, body.id, bytes, { crc }), bytes);
     body.offset += bytes.length;
+    body.leftBytes -= bytes.length;
     if (body.offset < part.length) return false;
     body.part++;
     body.offset = 0;
