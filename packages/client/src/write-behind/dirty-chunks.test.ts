@@ -45,6 +45,7 @@ describe('dirty chunks', () => {
       isBehind: () => isBehind,
       policyOf: async () => POLICY,
       lengths: new Map(),
+      nowMs: () => 0,
       source: {
         read: async (chunk, ...[, offset, length]) => {
           const text = stored.get(chunk);
@@ -150,6 +151,15 @@ describe('dirty chunks', () => {
     storing.get(chunk)?.resolve(chunk);
     await again;
     expect(stored.get(chunk)).toBe('bytes');
+  });
+
+  it('are few until the peers have shown their speed, also when they go elsewhere', async () => {
+    const dirty = open();
+    const { chunk } = await dirty.write(Buffer.alloc(2 * MiB), VOLUME);
+    const waiting = dirty.write(Buffer.from('bytes'), VOLUME);
+    expect(await isPending(waiting)).toBe(true);
+    storing.get(chunk)?.resolve(idOf(99));
+    expect(await isPending(waiting)).toBe(false);
   });
 
   it('are so many bytes at most: writers wait, can be interrupted, and hear of an outage', async () => {

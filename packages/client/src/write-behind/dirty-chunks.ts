@@ -15,6 +15,7 @@ import { BodyBuffers } from '@holdfast/wire';
 import type { ChunkSource } from '../file-system/extent-bytes.ts';
 import type { ChunkSink } from '../file-system/file-data.ts';
 import { ChunkFiles } from './chunk-files.ts';
+import { WriteWindow } from './write-window.ts';
 
 /** Chunks that are being stored at a time: a peer receives the next ones while it flushes several together. */
 const STORING_MAX = 16;
@@ -59,6 +60,8 @@ export interface DirtyChunksOptions {
   readonly policyOf: (volume: VolumeNumber) => Promise<CopyPolicy>;
   /** From ChangeLog.chunkLengths: how long the chunks are that still grew when an earlier process was killed. */
   readonly lengths: ReadonlyMap<ChunkId, number>;
+  /** Milliseconds of a clock that never goes back; by default that of the process. */
+  readonly nowMs?: () => number;
 }
 
 /**
@@ -72,12 +75,14 @@ export class DirtyChunks implements ChunkSink, ChunkSource {
   readonly #files: ChunkFiles | undefined;
   readonly #buffers = new BodyBuffers();
   readonly #storing = new Budget({ items: STORING_MAX, bytes: LIMITS.dirtyBytesMax });
+  readonly #window: WriteWindow;
   #dirtyBytes = 0;
   #waiting: PromiseWithResolvers<void>[] = [];
 
   /** Goes on with what an earlier process has noted and not stored. */
   constructor(options: DirtyChunksOptions) {
     this.#options = options;
+    this.#window = new WriteWindow(options.nowMs);
     const { directory } = options;
     this.#files = directory === undefined ? undefined : new ChunkFiles(directory);
     for (const { chunk, bytes, policy } of this.#files?.found(options.lengths) ?? []) {
@@ -238,13 +243,15 @@ export class DirtyChunks implements ChunkSink, ChunkSource {
     dirty.readers += 1;
     // After a failure this is never called: a connection may hold on to the bytes.
     const onTaken = (): void => this.#unread(dirty);
-    dirty.stored = this.#storing.spend(bytes.length, () =>
+    const storing = this.#storing.spend(bytes.length, () =>
       writer.store(bytes, policy, { chunk, isPromised, onTaken }),
     );
+    dirty.stored = this.#window.count(bytes.length, storing);
     dirty.stored.then(
       (id) => {
         // Under another id it is still asked for by the first one, until the shard knows better.
         if (id === chunk) this.#drop(chunk);
+        this.#wake();
       },
       (error: unknown) => {
         dirty.hasFailed = true;
@@ -264,6 +271,10 @@ export class DirtyChunks implements ChunkSink, ChunkSource {
 
   #freed(bytes: number): void {
     this.#dirtyBytes -= bytes;
+    this.#wake();
+  }
+
+  #wake(): void {
     for (const { resolve } of this.#waiting.splice(0)) resolve();
   }
 
@@ -274,7 +285,7 @@ export class DirtyChunks implements ChunkSink, ChunkSource {
 
   /** Resolves when so many more bytes may be dirty, and counts them. Throws what keeps the others from being stored, and EINTR. */
   async #room(bytes: number, signal: AbortSignal | undefined): Promise<void> {
-    while (this.#dirtyBytes > 0 && this.#dirtyBytes + bytes > LIMITS.dirtyBytesMax) {
+    while (this.#window.isFull || this.#dirtyBytes + bytes > LIMITS.dirtyBytesMax) {
       for (const [chunk, dirty] of this.#dirty) if (dirty.hasFailed) this.#begin(chunk, dirty);
       const room = Promise.withResolvers<void>();
       const interrupt = (): void => room.reject(new HoldfastError('EINTR'));
