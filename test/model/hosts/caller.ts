@@ -165,7 +165,7 @@ export class Caller {
   /** A call on names of files in one directory. */
   #callIn(place: () => Place): NameCall {
     const lot = this.#options.random.between(0, 9);
-    if (lot < 3) return { op: 'create', ...place(), kind: 'file' };
+    if (lot < 3) return this.#fileOrSymlink(place());
     if (lot < 4) return { op: 'unlink', ...place() };
     if (lot < 5) return this.#rename(place(), place());
     return lot < 6 ? { op: 'list', parent: place().parent } : { op: 'lookup', ...place() };
@@ -205,6 +205,7 @@ export class Caller {
       for (const [, ino] of await this.#list(parent)) {
         await this.#names({ op: 'links', ino });
         if (this.#options.known.isFile(ino)) await this.#lookAtFile(ino);
+        else if (this.#options.known.isSymlink(ino)) await this.#names({ op: 'readlink', ino });
         else left.push(ino);
       }
     }
@@ -222,6 +223,7 @@ export class Caller {
     if (this.#open.length === OPEN_MAX) await this.close(1);
     const { restarts } = host;
     const ino = Number(await this.#names({ op: 'lookup', ...place }));
+    if (known.isSymlink(ino)) await this.#names({ op: 'readlink', ino });
     if (!known.isFile(ino)) return;
     // When it was removed in between, the kernel would look for the name once more.
     if (!(await host.open(nodeOf(ino)).catch(isGone))) return;
@@ -258,6 +260,12 @@ export class Caller {
     return { parent, name: random.pick(NAMES) };
   }
 
+  #fileOrSymlink(place: Place): NameCall {
+    const { random } = this.#options;
+    if (random.chance(0.85)) return { op: 'create', ...place, kind: 'file' };
+    return { op: 'create', ...place, kind: 'symlink', target: `to-${random.between(0, 9_999)}` };
+  }
+
   #rename(from: Place, to: Place): NameCall {
     return { op: 'rename', ...from, to, flag: this.#options.random.pick(RENAME_FLAGS) };
   }
@@ -266,7 +274,7 @@ export class Caller {
     const { random } = this.#options;
     const place = this.#place();
     const lot = random.between(0, 19);
-    if (lot < 5) return { op: 'create', ...place, kind: 'file' };
+    if (lot < 5) return this.#fileOrSymlink(place);
     if (lot < 7) return { op: 'create', ...place, kind: 'directory' };
     if (lot < 11) return { op: 'lookup', ...place };
     if (lot < 13) return { op: 'unlink', ...place };
@@ -289,6 +297,8 @@ export class Caller {
 
   async #doNames(call: NameCall, notes: CallNotes): Promise<string> {
     const { host } = this.#options;
+    if (call.op === 'readlink')
+      return host.request((fileSystem, context) => fileSystem.readLink(nodeOf(call.ino), context));
     if (call.op === 'links') {
       const { attributes } = await statOn(host, call.ino);
       return String(attributes.nlink);
@@ -381,7 +391,8 @@ function changeOf(call: NameChange): Request<string> {
   return async (fileSystem, context) => {
     switch (call.op) {
       case 'create': {
-        const how = { kind: call.kind, mode: FIRST_MODE, rdev: 0, target: '', exclusive: true };
+        const target = call.kind === 'symlink' ? call.target : '';
+        const how = { kind: call.kind, mode: FIRST_MODE, rdev: 0, target, exclusive: true };
         return String((await fileSystem.create(parent, name, how, context)).node.ino);
       }
       case 'unlink':

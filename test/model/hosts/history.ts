@@ -146,6 +146,11 @@ export class History {
       call.op === 'create' && call.kind === 'directory' ? [-startNs] : [],
     );
     return nameRules({
+      targetsOf: (ino) =>
+        calls.flatMap(({ call, answer }) => {
+          const isMaker = answer === (unclaimed.includes(ino) ? UNKNOWN : String(ino));
+          return isMaker && 'target' in call ? [call.target] : [];
+        }),
       isDirectory: (ino) => ino === 1 || found.get(ino) === 'directory' || unseen.includes(ino),
       perhapsMadeBy: (call) => [...unclaimed, -(start.get(call) ?? 0)],
     }) as SequentialRules<unknown, NameCall>;

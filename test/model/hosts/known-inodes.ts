@@ -20,6 +20,10 @@ export class KnownInodes {
     return this.#kinds.get(ino) === 'file';
   }
 
+  isSymlink(ino: number): boolean {
+    return this.#kinds.get(ino) === 'symlink';
+  }
+
   /** The session has made these. */
   made(ino: number): void {
     this.#made.push(ino);

@@ -12,6 +12,7 @@ export interface Place {
 /** A call that changes names; answers the number of the inode that it made, 'ok', or the name of an errno. */
 export type NameChange =
   | (Place & { readonly op: 'create'; readonly kind: 'file' | 'directory' })
+  | (Place & { readonly op: 'create'; readonly kind: 'symlink'; readonly target: string })
   | (Place & { readonly op: 'unlink' | 'rmdir' })
   | (Place & { readonly op: 'link'; readonly ino: number })
   | (Place & { readonly op: 'rename'; readonly to: Place; readonly flag: RenameFlag });
@@ -23,6 +24,8 @@ export type NameCall =
   | (Place & { readonly op: 'lookup' })
   /** Answers all names with their inodes, sorted. */
   | { readonly op: 'list'; readonly parent: number }
+  /** Answers the target of a symbolic link. */
+  | { readonly op: 'readlink'; readonly ino: number }
   /** Answers how many links an inode has. */
   | { readonly op: 'links'; readonly ino: number };
 
@@ -87,7 +90,7 @@ function put(names: Names, ...entries: readonly (readonly [Place, number | undef
 function outcomes(
   names: Names,
   call: NameCall,
-  { made, isDirectory }: { readonly made: number; readonly isDirectory: (ino: number) => boolean },
+  { made, isDirectory, targetsOf }: InodesOfHistory & { readonly made: number },
 ): readonly (readonly [answer: string, Names])[] {
   const tree = new Tree(names, isDirectory);
   const refused = (...codes: readonly string[]) => codes.map((code) => [code, names] as const);
@@ -95,6 +98,8 @@ function outcomes(
     const links = tree.links(call.ino);
     return refused(String(links), ...(links === 0 ? GONE : []));
   }
+  if (call.op === 'readlink')
+    return refused(...targetsOf(call.ino), ...(tree.isAlive(call.ino) ? [] : GONE));
   if (!tree.isAlive(call.parent)) return refused(...GONE, ...(call.op === 'list' ? [''] : []));
   if (call.op === 'list') {
     const entries = tree.inside(call.parent).map(([key, ino]) => `${key.split('/')[1]}=${ino}`);
@@ -161,22 +166,23 @@ function renamed(
 /** What {@link nameRules} knows of inodes. */
 export interface InodesOfHistory {
   readonly isDirectory: (ino: number) => boolean;
+  /** What a symbolic link may point to: one target, unless nobody knows which call made it. */
+  readonly targetsOf: (ino: number) => readonly string[];
   /** Which inodes a call may have made whose answer nobody knows. */
   readonly perhapsMadeBy: (call: NameCall) => readonly number[];
 }
 
 /** The rules for names. */
-export function nameRules({
-  isDirectory,
-  perhapsMadeBy,
-}: InodesOfHistory): SequentialRules<Names, NameCall> {
+export function nameRules(inodes: InodesOfHistory): SequentialRules<Names, NameCall> {
   return {
     start: new Map(),
     next: (names, _caller, { call, answer }) => {
       const isUnknown = answer === UNKNOWN;
-      const made = isUnknown ? perhapsMadeBy(call) : [/^\d+$/.test(answer) ? Number(answer) : 0];
+      const made = isUnknown
+        ? inodes.perhapsMadeBy(call)
+        : [/^\d+$/.test(answer) ? Number(answer) : 0];
       const states = made
-        .flatMap((ino) => outcomes(names, call, { made: ino, isDirectory }))
+        .flatMap((ino) => outcomes(names, call, { ...inodes, made: ino }))
         .filter(([possible]) => isUnknown || possible === answer)
         .map(([, state]) => state);
       return [...(isUnknown ? [names] : []), ...states].map((state) => ({ state, isDone: true }));
