@@ -93,6 +93,11 @@ export class TestShard {
     return this.#services.map((_, index) => (index + 1) as PeerNumber);
   }
 
+  /** How many entries have been committed. */
+  get commits(): number {
+    return this.#index;
+  }
+
   /** The service of a peer. Throws NOT_LEADER. */
   service(peer: PeerNumber): VolumeService {
     const service = this.#services[peer - 1];

@@ -14,8 +14,8 @@ it('wishes for a file only when it is changed again and again', () => {
   expect(changes.takeWish()).toEqual({ around: FILE });
   expect(changes.takeWish()).toBeUndefined();
   change(changes, 1);
-  expect(changes.takeWish()).toEqual({ around: FILE, orFile: true });
-  changes.add({ op: 'unlink', parent: DIRECTORY, name: 'other' });
+  expect(changes.takeWish()).toEqual({ around: FILE, isBusy: true });
+  for (let i = 0; i < 32; i++) changes.add({ op: 'unlink', parent: DIRECTORY, name: 'other' });
   change(changes, 7);
   expect(changes.takeWish()).toEqual({ around: FILE });
 });
@@ -37,5 +37,5 @@ it('wishes for a place in an uncached part only when it keeps to that place', ()
   };
   for (let i = 0; i < 100; i++) expect(unlinkIn(10 + (i % 8))).toBeUndefined();
   for (let i = 0; i < 14; i++) expect(unlinkIn(2 + (i % 2))).toBeUndefined();
-  expect(unlinkIn(2)).toEqual({ around: 2 });
+  expect(unlinkIn(2)).toEqual({ around: 2, isBusy: true });
 });

@@ -7,47 +7,72 @@ import {
 } from '@holdfast/protocol';
 import { OF_LOCKS } from './steps.ts';
 
-/** After so many changes of one file in a row, more are expected. Making a small file takes fewer. */
-const IN_A_ROW_MIN = 8;
+/** Changes that are remembered. */
+const CHANGES_KEPT = 32;
+/** A place is busy when so many of them were in it. Making a small file takes fewer. */
+const BUSY_CHANGES = 8;
 
-/** Changes in uncached parts that are remembered. A place there is asked for when IN_A_ROW_MIN of them were in it. */
-const UNCACHED_KEPT = 32;
-
-/** What to ask for: see 'acquire-delegation'. */
+/** What to ask for. */
 export interface Wish {
+  /** See 'acquire-delegation'. */
   readonly around: InodeNumber;
-  readonly orFile?: boolean;
+  /** Many more changes are expected there: it is worth holding even as a single file, or in place of an older hold. */
+  readonly isBusy?: boolean;
 }
 
-/** Asks for a file only while it keeps being written, because making another file beside it ends the hold. */
+/** Knows the place of the last change, and whether this host keeps coming back to it. */
 export class LastChanges {
-  #place: InodeNumber | undefined;
-  #inARow = 0;
-  #isNew = false;
-  readonly #uncached: InodeNumber[] = [];
+  readonly #places: InodeNumber[] = [];
+  #wish: Wish | undefined;
+  /** The two directories of the last move, and how many changes came after it. */
+  #move: { readonly ends: readonly InodeNumber[]; age: number } | undefined;
 
-  /** The shard has done it. */
-  add(operation: Operation, { attributes, directories }: OperationAnswer = {}): void {
+  /** The shard has done it. `withLocks`: a write lock counts as a change too. */
+  add(
+    operation: Operation,
+    { attributes, directories = [] }: OperationAnswer = {},
+    { withLocks = false } = {},
+  ): void {
     // A program that makes a directory mostly works in it next.
     const isMkdir = operation.op === 'create' && operation.kind === 'directory';
-    const place = isMkdir ? attributes?.ino : placeOf(operation);
+    const around = isMkdir ? attributes?.ino : placeOf(operation);
     // Who only reads takes locks too: a hold for that would cost all other readers their caches.
-    if (place === undefined || OF_LOCKS.has(operation.op)) return;
-    this.#inARow = place === this.#place ? this.#inARow + 1 : 1;
-    this.#place = place;
-    this.#isNew = (directories?.[0] ?? attributes)?.isUncached !== true || this.#staysIn(place);
+    const isLock = OF_LOCKS.has(operation.op);
+    if (around === undefined || (isLock && !(withLocks && isWriteLock(operation)))) return;
+    if (this.#places.push(around) > CHANGES_KEPT) this.#places.shift();
+    // Others keep changing an uncached part too, so most holds there would be recalled unused.
+    const isUncached = (directories[0] ?? attributes)?.isUncached === true;
+    if (this.#isBusy(around)) this.#wish = { around, isBusy: true };
+    else if (!isLock) this.#wish = isUncached ? undefined : { around };
+    if (operation.op === 'rename' && operation.newParent !== around)
+      this.#move = { ends: [around, operation.newParent], age: 0 };
+    else if (this.#move !== undefined && ++this.#move.age > CHANGES_KEPT) this.#move = undefined;
   }
 
-  /** Others keep changing an uncached part too, so most holds there would be recalled unused. */
-  #staysIn(place: InodeNumber): boolean {
-    if (this.#uncached.push(place) > UNCACHED_KEPT) this.#uncached.shift();
-    return this.#uncached.filter((other) => other === place).length >= IN_A_ROW_MIN;
+  #isBusy(place: InodeNumber): boolean {
+    return this.#places.filter((other) => other === place).length >= BUSY_CHANGES;
   }
 
-  /** Undefined: nothing was changed since the last time. */
+  /** Undefined: nothing is worth asking for. */
+  get wish(): Wish | undefined {
+    return this.#wish;
+  }
+
+  /** The same, once for each change. */
   takeWish(): Wish | undefined {
-    if (!this.#isNew || this.#place === undefined) return undefined;
-    this.#isNew = false;
-    return { around: this.#place, ...(this.#inARow >= IN_A_ROW_MIN && { orFile: true }) };
+    const wish = this.#wish;
+    this.#wish = undefined;
+    return wish;
   }
+
+  /** Both directories of a recent move, once. If only one of them were held, the next such move would end all holds. */
+  takeMove(): readonly InodeNumber[] {
+    const ends = this.#move?.ends ?? [];
+    this.#move = undefined;
+    return ends;
+  }
+}
+
+function isWriteLock(operation: Operation): boolean {
+  return operation.op === 'set-lock' && operation.lock.type === 'write';
 }

@@ -54,13 +54,18 @@ export class SharedDirectories {
     this.#grantedAtMs = new Map([...directories].map((ino) => [ino, before.get(ino) ?? nowMs]));
   }
 
+  /** Whether a directory was found to be shared in the last two minutes. */
+  wasShared(directory: InodeNumber): boolean {
+    const wantedAtMs = this.#wantedAtMs.get(directory) ?? Number.NEGATIVE_INFINITY;
+    return this.#nowMs() - wantedAtMs <= REMEMBERED_MS;
+  }
+
   /** Another host wants a directory. True: it counts as shared, and had not been found so before. */
   recalled(directory: InodeNumber): boolean {
     const grantedAtMs = this.#grantedAtMs.get(directory);
     this.#grantedAtMs.delete(directory);
     if (grantedAtMs === undefined || this.#nowMs() - grantedAtMs > AT_WORK_MS) return false;
-    const wantedAtMs = this.#wantedAtMs.get(directory) ?? Number.NEGATIVE_INFINITY;
-    const isNew = this.#nowMs() - wantedAtMs > REMEMBERED_MS;
+    const isNew = !this.wasShared(directory);
     this.#wantedAtMs.delete(directory);
     this.#wantedAtMs.set(directory, this.#nowMs());
     for (const oldest of this.#wantedAtMs.keys()) {

@@ -352,9 +352,13 @@ export class VolumeChanges {
   /** Others want a directory that is held by itself; without one: all of these. Throws outages. */
   async giveBack(directory?: InodeNumber, { mayWait } = WAITING): Promise<void> {
     if (directory !== undefined) this.#hold.wanted(directory);
-    await this.#ending(mayWait, async () => {
+    await this.#giveBack(directory === undefined ? undefined : [directory], mayWait);
+  }
+
+  #giveBack(directories: readonly InodeNumber[] | undefined, mayWait: boolean): Promise<void> {
+    return this.#ending(mayWait, async () => {
       await this.#sendAll();
-      await this.#hold.giveBack(directory === undefined ? undefined : [directory]);
+      await this.#hold.giveBack(directories);
     });
   }
 
@@ -448,16 +452,25 @@ export class VolumeChanges {
   /** The volume is being changed: holding it exclusively would be worth it, or that part of it. */
   #wish(operation: Operation, answer: OperationAnswer): void {
     const { session, address } = this.#options;
-    this.#lastChanges.add(operation, answer);
+    const place = placeOf(operation);
+    // Beside a hold, each lock in the shard costs a batch too.
+    const withLocks = this.isHeld && place !== undefined && !this.#hold.wasShared(place);
+    this.#lastChanges.add(operation, answer, { withLocks });
     this.#hold.othersAt(answer.othersAt ?? []);
-    if (placeOf(operation) === undefined || this.#gate.isClosed || !this.#hold.isDue) return;
+    if (place === undefined || this.#gate.isClosed || !this.#hold.isDue) return;
     if (this.#options.hasRepeats?.() === true) return;
     // The word that others may look could arrive later, and end what was granted.
     if (this.#sharing !== undefined || !session.hasAmpleRoom(address.shard)) return;
+    const surplus = this.#hold.surplusFor(this.#lastChanges.wish);
+    if (surplus !== undefined) {
+      if (!this.isEnding) this.#giveBack([surplus], true).catch(leaveRefusal);
+      return;
+    }
     const acquire = async (): Promise<void> => {
       const wish = this.#lastChanges.takeWish();
       await this.sync();
       await this.#hold.acquire(wish);
+      if (this.isHeld) await this.#hold.acquireToo(this.#lastChanges.takeMove());
     };
     this.#gate.inQuiet(acquire, QUIET_MS_MAX).catch(leaveRefusal);
   }

@@ -2,6 +2,7 @@
 import { HeldVolume } from '@holdfast/metadata';
 import {
   type InodeNumber,
+  LIMITS,
   type Operation,
   type OperationAnswer,
   ROOT_INODE,
@@ -129,6 +130,26 @@ export class VolumeHold {
     }
   }
 
+  /** Asks for more directories beside those that are held, until one is refused. Throws as {@link acquire}. */
+  async acquireToo(directories: readonly InodeNumber[]): Promise<void> {
+    for (const around of directories) {
+      if (this.#directories.size === 0 || this.#directories.has(around)) continue;
+      const turn = this.#turn;
+      await this.#ask({ around }, { mayBeWhole: false });
+      if (turn === this.#turn) return;
+    }
+  }
+
+  /** The directory to give back so that a wish has room: the oldest. If it is still in use, it is soon asked for again. */
+  surplusFor(wish: Wish | undefined): InodeNumber | undefined {
+    if (wish?.isBusy !== true || this.#directories.size < LIMITS.heldDirectoriesMax)
+      return undefined;
+    // Each new hold costs the other hosts their caches.
+    const isWorthIt =
+      this.#changes >= WORTH_IT_CHANGES || performance.now() - this.#heldAtMs >= ASK_AGAIN_MS;
+    return isWorthIt ? this.#directories.values().next().value : undefined;
+  }
+
   async #ask(
     wish: Wish | undefined,
     { mayBeWhole }: { readonly mayBeWhole: boolean },
@@ -147,7 +168,8 @@ export class VolumeHold {
     try {
       const shared = this.#shared.all;
       const whole = async () => (mayBeWhole && isCached() ? ask({}) : undefined);
-      const part = async () => (wish === undefined ? undefined : ask({ ...wish, shared }));
+      const part = async () =>
+        wish && ask({ around: wish.around, shared, ...(wish.isBusy && { orFile: true }) });
       granted =
         shared.length > 0
           ? ((await part()) ?? (await whole()))
@@ -193,6 +215,11 @@ export class VolumeHold {
     if (!this.#shared.othersAt(places)) return;
     this.#pauseMs = PAUSE_MS_MIN;
     this.#askAtMs = 0;
+  }
+
+  /** See SharedDirectories.wasShared. */
+  wasShared(place: InodeNumber): boolean {
+    return this.#shared.wasShared(place);
   }
 
   /** A change was done here, to be sent later. */

@@ -343,9 +343,14 @@ export function whereIs(context: Visitor, operation: Operation): Whereabouts {
   const isInside = insideOf(context);
   if (first.some(isInside))
     return [...inodesOf(context, about)].every(isInside) ? 'inside' : 'across';
-  // A name above what is held may lead to it.
+  // Other hosts change names above what is held, so these may be out of date here. Those that lead to it cannot be: it is
+  // recalled before one of them changes.
   const above = withAllAround(context, directories).add(ROOT_INODE);
-  return first.some((ino) => above.has(ino)) ? 'across' : 'outside';
+  const leadsToHeld = (place: Place): boolean => {
+    const entry = above.has(place.parent) ? findEntry(context, place) : undefined;
+    return entry !== undefined && above.has(entry.ino);
+  };
+  return places.some(leadsToHeld) ? 'across' : 'outside';
 }
 
 /**

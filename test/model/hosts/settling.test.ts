@@ -1,0 +1,77 @@
+import { describe, expect, it } from 'vitest';
+import { type PathHost, withTwoHosts } from './path-host.ts';
+import { pause } from './virtual-time.ts';
+
+const STEP_MS = 10;
+const SETTLING_STEPS = 600;
+const COUNTED_STEPS = 200;
+
+/** What a task does again and again; `own` is its name. */
+type Step = (host: PathHost, own: string, index: number) => Promise<void>;
+
+/** What a step costs after two tasks have had time to find their places. `paths` are made first, with each task's name for `*`. */
+async function costOf(paths: readonly string[], step: Step) {
+  const cost = { commits: 0, recalls: 0 };
+  await withTwoHosts(async (a, b, shard) => {
+    const all = paths.flatMap((path) => ['a', 'b'].map((own) => path.replace('*', own)));
+    for (const path of new Set(all)) await a.make(path, path.includes('.') ? 'file' : 'directory');
+    const work = (first: number, count: number) =>
+      Promise.all(
+        Object.entries({ a, b }).map(async ([own, host]) => {
+          for (let index = first; index < first + count; index++) {
+            await step(host, own, index);
+            await pause(STEP_MS);
+          }
+        }),
+      );
+    await work(0, SETTLING_STEPS);
+    const [commits, recalls] = [shard.commits, a.recalls + b.recalls];
+    await work(SETTLING_STEPS, COUNTED_STEPS);
+    cost.commits = (shard.commits - commits) / (2 * COUNTED_STEPS);
+    cost.recalls = (a.recalls + b.recalls - recalls) / (2 * COUNTED_STEPS);
+  });
+  return cost;
+}
+
+const underLock =
+  (path: string): Step =>
+  async (host, own, index) => {
+    await host.flock(path.replace('*', own), 'write');
+    await host.make(`/${own}/${index}`);
+    await host.flock(path.replace('*', own), 'unlock');
+  };
+
+describe('tasks on two hosts', () => {
+  it.each<[string, string[], Step]>([
+    [
+      'moves files from one directory of its own into another',
+      ['/tmp', '/tmp/*', '/done', '/done/*'],
+      async (host, own, index) => {
+        await host.make(`/tmp/${own}/new`);
+        await host.move(`/tmp/${own}/new`, `/done/${own}/${index}`);
+      },
+    ],
+    [
+      'writes two logs in turn, beside those of the other',
+      ['/*.0', '/*.1'],
+      (host, own, index) => host.write(`/${own}.${index % 2}`, 'line'),
+    ],
+    ['locks a file of its own beside its directory', ['/*', '/*.lock'], underLock('/*.lock')],
+    [
+      'makes a file above its directory now and then',
+      ['/*'],
+      (host, own, index) => host.make(`/${own}${index % 50 === 0 ? '-' : '/'}${index}`),
+    ],
+    [
+      'has worked in more directories than it can hold',
+      Array.from({ length: 26 }, (_, day) => `/*${day}`),
+      (host, own, index) => host.make(`/${own}${Math.min(25, Math.floor(index / 20))}/${index}`),
+    ],
+  ])('send their changes in batches when each %s', async (_, paths, step) => {
+    expect((await costOf(paths, step)).commits).toBeLessThan(0.2);
+  });
+
+  it('stop asking for a file that both lock', async () => {
+    expect((await costOf(['/*', '/all.lock'], underLock('/all.lock'))).recalls).toBe(0);
+  });
+});
