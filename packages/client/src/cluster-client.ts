@@ -269,7 +269,7 @@ export class ClusterClient {
         isCached: (node) => this.#fileSystem?.isCached(node) === true,
         refresh,
         cachedAttributes: ({ volume, ino }) => this.#fileSystem?.caching.known(volume, ino),
-        isHeld: (volume) => session.isWhole(volume),
+        isHeld: (node) => session.holds(node),
         isWrittenBehind: (volume, node) =>
           contents.isWrittenBehind(volume) && session.mayGather(node, volume.policy.minReplicas),
       }),

@@ -72,6 +72,19 @@ describe('an uncached part of a volume', () => {
     });
   });
 
+  it('is cached again also by a host that holds a file in it, and sends only batches', async () => {
+    await onTwoHosts(async ({ a, uncache }) => {
+      await uncache('/var');
+      const [file, how] = [await a.node('/var/file'), { append: true, killPrivileges: false }];
+      for (let line = 0; line < 100; line++) {
+        await a.call((context) => a.files.write(file, 0, Buffer.from('line'), how, context));
+        await pause(CALM_MS / 100);
+      }
+      const { validMs } = await a.call((context) => a.files.getAttributes(file, context));
+      expect(validMs).toBeGreaterThan(0);
+    });
+  });
+
   it('is not taken for empty because it once was', async () => {
     await onTwoHosts(async ({ a, b, uncache }) => {
       await uncache('/var/sub');

@@ -65,8 +65,8 @@ export interface FileDataOptions {
   readonly isCached: (node: NodeReference) => boolean;
   /** A file's attributes, when they are cached. Without it, no files are read ahead. */
   readonly cachedAttributes?: (node: NodeReference) => Attributes | undefined;
-  /** Whether `session` answers questions about a volume by itself, without the shard. */
-  readonly isHeld?: (volume: VolumeNumber) => boolean;
+  /** Whether `session` answers questions about a file by itself, without the shard. */
+  readonly isHeld?: (node: NodeReference) => boolean;
   /** Whether what is written to a file now is sent later, and the peers have room for it. */
   readonly isWrittenBehind?: (volume: VolumeRecord, node: NodeReference) => boolean;
   /** Where the bytes of a volume are has to be asked of the shard, whoever keeps it elsewhere. */
@@ -165,7 +165,7 @@ export class FileData {
 
   /** Questions that are sent together cost much less than one after the other: they share a message, and the leader's call to its quorum. */
   #readNextFiles(volume: VolumeRecord, node: NodeReference): void {
-    if (this.#isHeld?.(node.volume) === true) return;
+    if (this.#isHeld?.(node) === true) return;
     this.#nextFiles.read(node);
     if (this.#extents.has(node)) return;
     for (const next of this.#nextFiles.after(node)) {
@@ -200,7 +200,7 @@ export class FileData {
   ): Promise<readonly Uint8Array[]> {
     const known = this.#extents.get(node, offset);
     // A database reads a page and writes another, and each write would cost a whole window.
-    if (known === undefined && this.#isHeld?.(node.volume) === true)
+    if (known === undefined && this.#isHeld?.(node) === true)
       return this.#readOnce(volume, node, offset, length, context);
     const found = known ?? (await this.#fetchWindow(volume, node, offset, context.signal));
     return this.#bytesOf(volume, node, found, { from: offset, to: offset + length }, context);

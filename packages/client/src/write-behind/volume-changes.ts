@@ -264,8 +264,10 @@ export class VolumeChanges {
     try {
       const told = await contents.durable(operation);
       const answer = await session.execute(address, told, context, options);
-      // What is known here has the bytes in other chunks.
-      if (told !== operation) this.refresh().catch(leaveRefusal);
+      const isCachedAgain =
+        operation.op === 'batch' && this.#hold.known?.hasEndedPart(answer.uncached ?? []);
+      // What is known here has the bytes in other chunks, or keeps the kernel from caching.
+      if (told !== operation || isCachedAgain) this.refresh().catch(leaveRefusal);
       return answer;
     } finally {
       if (operation.op !== 'batch') contents.forget(operation);

@@ -103,6 +103,22 @@ describe('a directory that one session holds', () => {
     expect(send()).toBe('CONFLICT');
   });
 
+  it('stays held when its holder changes a name above it, unless the name leads to it', async () => {
+    const around = shard.create('deep', { parent: theirs, kind: 'directory' }).ino;
+    shard.do({ op: 'acquire-delegation', exclusive: true, around, shared: [theirs] });
+    const move = (name: string, newName: string) => {
+      const parents = { parent: ROOT_INODE, newParent: ROOT_INODE };
+      return execute({ op: 'rename', ...parents, name, newName, flag: 'exchange' });
+    };
+    shard.mkdir('beside');
+    expect(await execute(create(ROOT_INODE, 'new'))).toBe('outside');
+    expect(await move('beside', 'new')).toBe('outside');
+    for (const name of ['mine', 'theirs']) {
+      expect(await move(name, 'beside')).toBeUndefined();
+      expect(await move('beside', name)).toBeUndefined();
+    }
+  });
+
   it('lets its holder look elsewhere without sending, unless unsent changes could show there', async () => {
     const at = (ino: InodeNumber) => held.view({ view: 'attributes', ino });
     const list = (ino: InodeNumber) =>

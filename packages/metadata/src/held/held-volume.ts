@@ -114,22 +114,30 @@ export class HeldVolume {
 
   /** Undefined while the volume's record is not known. */
   get use(): OwnUse | undefined {
-    try {
-      const { usedBytes, usedInodes } = volumeOf(this.#visitor(this.#state));
-      return { usedBytes, usedInodes, basis: this.#basis };
-    } catch (error) {
-      if (missingIn(error) === undefined) throw error;
-      return undefined;
-    }
+    const record = this.#ifKnown(volumeOf);
+    if (record === undefined) return undefined;
+    return { usedBytes: record.usedBytes, usedInodes: record.usedInodes, basis: this.#basis };
+  }
+
+  /** Whether a part counts as uncached here that is not among these any more. It stays so until {@link forget}. */
+  hasEndedPart(uncached: readonly InodeNumber[]): boolean {
+    return this.#ifKnown(volumeOf)?.uncached.some(({ ino }) => !uncached.includes(ino)) === true;
   }
 
   /** Whether it is known, without asking, that an inode lies in a directory that is held by itself. */
   isInDirectories(ino: InodeNumber): boolean {
+    return (
+      this.#ifKnown((visitor) => whereIsSeen(visitor, { view: 'attributes', ino })) === 'inside'
+    );
+  }
+
+  /** Undefined when the shard would have to be asked. */
+  #ifKnown<T>(read: (visitor: Visitor) => T): T | undefined {
     try {
-      return whereIsSeen(this.#visitor(this.#state), { view: 'attributes', ino }) === 'inside';
+      return read(this.#visitor(this.#state));
     } catch (error) {
       if (missingIn(error) === undefined) throw error;
-      return false;
+      return undefined;
     }
   }
 

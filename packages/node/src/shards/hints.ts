@@ -1,9 +1,9 @@
 /** Adds to an answer what the session should know of others. Nothing that is promised rests on it. */
-import { delegationsOf, type StateReader } from '@holdfast/metadata';
+import { delegationsOf, type StateReader, uncachedPartsOf } from '@holdfast/metadata';
 import type { Command, CommandResult } from '@holdfast/protocol';
 import type { RecentWriters } from './recent-writers.ts';
 
-/** The result with `delegation.isShared` or `othersAt`, where they apply. */
+/** The result with `delegation.isShared`, `othersAt` or `uncached`, where they apply. */
 export function withHints(
   { state, writers }: { readonly state: StateReader; readonly writers: RecentWriters },
   command: Command,
@@ -11,6 +11,10 @@ export function withHints(
 ): CommandResult {
   if (!result.ok) return result;
   const { answer } = result;
+  if (command.operation.op === 'batch') {
+    const uncached = uncachedPartsOf(state, command.volume).map(({ ino }) => ino);
+    return uncached.length === 0 ? result : { ok: true, answer: { ...answer, uncached } };
+  }
   const { delegation } = answer;
   if (delegation?.directories !== undefined) writers.movedOn(command);
   else if (delegation?.granted === true && delegationsOf(state, command.volume) > 1)

@@ -62,8 +62,11 @@ export class UncachedParts {
       const places = operation.steps.values().flatMap((step) => placesOf(step.operation));
       this.#volumes.peek(volume)?.contention.held(places);
     }
-    if (!mayBeSentLater(operation) || BESIDE_DELEGATION.has(operation.op)) return;
     const { state, nowMs } = this.#options;
+    // When each host holds what it works on, batches are all that the leader gets.
+    if (operation.op === 'batch' && uncachedPartsOf(state, volume).length > 0)
+      this.#reviewed(volume);
+    if (!mayBeSentLater(operation) || BESIDE_DELEGATION.has(operation.op)) return;
     const watched = this.#reviewed(volume);
     watched.changedAtMs = nowMs();
     for (const ino of placesOf(operation)) {
