@@ -1,6 +1,5 @@
 /** Carries Raft messages and states over gRPC. */
 import {
-  Client,
   type ClientDuplexStream,
   type ClientOptions,
   credentials,
@@ -19,7 +18,7 @@ import {
   type PeerNumber,
   toWireError,
 } from '@holdfast/protocol';
-import { callerVersion, type MemberCall } from '@holdfast/rpc';
+import { callerVersion, type MemberCall, PeerChannel } from '@holdfast/rpc';
 import { describeCertificate } from '@holdfast/rpc/certificates';
 import type { PeerIdentity, TlsMaterial } from '@holdfast/wire';
 import { decodeFrame, decodeStatePart, type GroupMessage } from './raft-codec.ts';
@@ -69,7 +68,7 @@ type FrameStream = ServerDuplexStream<Buffer, Buffer> | ClientDuplexStream<Buffe
 export class GrpcRaftTransport implements RaftTransport {
   readonly #options: RaftTransportOptions;
   readonly #links = new Map<PeerNumber, PeerLink>();
-  readonly #clients = new Map<PeerNumber, { address: string; client: Client }>();
+  readonly #channels = new Map<PeerNumber, { address: string; channel: PeerChannel }>();
   #receiver: TransportReceiver | undefined;
   #isClosed = false;
 
@@ -122,13 +121,13 @@ export class GrpcRaftTransport implements RaftTransport {
   #dial(peer: PeerNumber): LinkStream | undefined {
     const address = this.#options.addressOf(peer);
     if (address === undefined) return undefined;
-    let kept = this.#clients.get(peer);
+    let kept = this.#channels.get(peer);
     if (kept === undefined || kept.address !== address) {
-      kept?.client.close();
-      kept = { address, client: this.#connect(peer, address) };
-      this.#clients.set(peer, kept);
+      kept?.channel.close();
+      kept = { address, channel: this.#connect(peer, address) };
+      this.#channels.set(peer, kept);
     }
-    const call = kept.client.makeBidiStreamRequest<Buffer, Buffer>(
+    const call = kept.channel.client.makeBidiStreamRequest<Buffer, Buffer>(
       EXCHANGE,
       same,
       same,
@@ -140,13 +139,13 @@ export class GrpcRaftTransport implements RaftTransport {
     return stream;
   }
 
-  #connect(peer: PeerNumber, address: string): Client {
+  #connect(peer: PeerNumber, address: string): PeerChannel {
     const { ca, key, cert } = this.#options.tls();
     const [caBytes, keyBytes, certBytes] = [ca, key, cert].map((pem) => Buffer.from(pem));
-    const channel = credentials.createSsl(caBytes, keyBytes, certBytes, {
+    const tls = credentials.createSsl(caBytes, keyBytes, certBytes, {
       checkServerIdentity: (_host, certificate) => this.#wrongPeer(peer, address, certificate.raw),
     });
-    return new Client(address, channel, CHANNEL_OPTIONS);
+    return new PeerChannel(address, tls, CHANNEL_OPTIONS);
   }
 
   #wrongPeer(peer: PeerNumber, address: string, raw: Buffer): Error | undefined {
@@ -221,11 +220,11 @@ export class GrpcRaftTransport implements RaftTransport {
     if (address === undefined) {
       throw new HoldfastError('UNREACHABLE', `the address of peer ${peer} is not known`);
     }
-    const client = this.#connect(peer, address);
+    const channel = this.#connect(peer, address);
     try {
-      await sendParts(client, stateParts(begin, stream), signal);
+      await sendParts(channel.client, stateParts(begin, stream), signal);
     } finally {
-      client.close();
+      channel.close();
     }
   }
 
@@ -246,8 +245,8 @@ export class GrpcRaftTransport implements RaftTransport {
 
   /** Connections made from now on show the present certificate; those open are made anew. */
   reconnect(): void {
-    for (const { client } of this.#clients.values()) client.close();
-    this.#clients.clear();
+    for (const { channel } of this.#channels.values()) channel.close();
+    this.#channels.clear();
   }
 
   close(): Promise<void> {

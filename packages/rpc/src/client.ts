@@ -1,5 +1,5 @@
 /** Control calls to one peer, by gRPC. */
-import { Client, type ClientOptions, credentials, type ServiceError, status } from '@grpc/grpc-js';
+import { type ClientOptions, credentials, type ServiceError, status } from '@grpc/grpc-js';
 import {
   decode,
   encode,
@@ -12,6 +12,7 @@ import {
 import type { TlsMaterial } from '@holdfast/wire';
 import { callerVersion } from './caller-version.ts';
 import { describeCertificate } from './certificates.ts';
+import { PeerChannel } from './peer-channel.ts';
 import { ERROR_KEY } from './server.ts';
 
 /** Milliseconds for one control call when its caller says nothing else. */
@@ -31,18 +32,18 @@ export interface RpcClientOptions {
 /** Checks by the certificate that the other side is a peer of the cluster, then which one. */
 export class RpcClient {
   readonly address: string;
-  readonly #client: Client;
+  readonly #channel: PeerChannel;
 
   constructor(options: RpcClientOptions) {
     this.address = options.address;
     const { ca, key, cert } = options.tls;
-    const channel = credentials.createSsl(
+    const tls = credentials.createSsl(
       Buffer.from(ca),
       key === undefined ? null : Buffer.from(key),
       cert === undefined ? null : Buffer.from(cert),
       { checkServerIdentity: (_host, certificate) => wrongPeer(options, certificate.raw) },
     );
-    this.#client = new Client(options.address, channel, CHANNEL_OPTIONS);
+    this.#channel = new PeerChannel(options.address, tls, CHANNEL_OPTIONS);
   }
 
   /** Throws the peer's own error; UNREACHABLE when there is no answer, DEADLINE when none in time. */
@@ -55,7 +56,7 @@ export class RpcClient {
     const payload = Buffer.from(encode(request));
     const deadline = Date.now() + (o.deadlineMs ?? CALL_MS);
     return new Promise((resolve, reject) => {
-      const call = this.#client.makeUnaryRequest(
+      const call = this.#channel.client.makeUnaryRequest(
         path,
         identity,
         identity,
@@ -90,7 +91,7 @@ export class RpcClient {
 
   /** Calls in flight are cancelled. */
   close(): void {
-    this.#client.close();
+    this.#channel.close();
   }
 }
 

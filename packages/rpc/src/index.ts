@@ -32,5 +32,6 @@ export {
   type RenewAnswer,
   RPC,
 } from './messages.ts';
+export { PeerChannel } from './peer-channel.ts';
 export { Peers } from './peers.ts';
 export { type MemberCall, RpcServer } from './server.ts';
