@@ -186,11 +186,15 @@ export interface ClusterMap {
 
 /**
  * The peers that vote in a shard, first those that live: whoever looks for its leader waits for each dead one that it asks.
- * None when the map does not have the shard, or there is no map.
+ * None when the map does not have the shard, or there is no map. `order` sorts the living, and the dead, among themselves.
  */
-export function membersOf(map: ClusterMap | undefined, shard: ShardId): readonly PeerNumber[] {
+export function membersOf(
+  map: ClusterMap | undefined,
+  shard: ShardId,
+  order: (a: PeerNumber, b: PeerNumber) => number = () => 0,
+): readonly PeerNumber[] {
   const members = map?.shards.find((record) => record.shard === shard)?.members ?? [];
-  return members.toSorted((a, b) => Number(isDead(map, a)) - Number(isDead(map, b)));
+  return members.toSorted((a, b) => Number(isDead(map, a)) - Number(isDead(map, b)) || order(a, b));
 }
 
 /** Whether the cluster takes a peer for dead. */

@@ -4,4 +4,5 @@ export { Deadlines } from './deadlines.ts';
 export { followLeader, type LeaderSearch } from './follow-leader.ts';
 export { pause, withDeadline } from './pause.ts';
 export { Rounds } from './rounds.ts';
+export { SilentPeers } from './silent-peers.ts';
 export { interruptible, unlessAborted } from './unless-aborted.ts';

@@ -3,7 +3,7 @@ import { createServer } from 'node:tls';
 import { type ClusterMap, HoldfastError, type ShardId, SYSTEM_SHARD } from '@holdfast/protocol';
 import { WireServer } from '@holdfast/wire';
 import { TestAuthority } from '@holdfast/wire/testing';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { Volumes } from '../volumes.ts';
 import { Cluster } from './cluster.ts';
 
@@ -96,6 +96,30 @@ describe('the cluster as a client sees it', () => {
     answers.resolve();
     await cluster.callLeader(SHARD, 'meta.keepalive', {});
     expect([calls, silentCalls]).toEqual([1, 0]);
+  });
+
+  it('gets past silent members, the old leader among them, when each takes all the time of a call', async () => {
+    await cluster.ready();
+    Object.assign(cluster.map, { peers: [], shards: [{ shard: SHARD, members: [1, 2, 3, 4, 5] }] });
+    const asked: number[] = [];
+    let gone: number[] = [];
+    let time = new AbortController();
+    const call = async (peer: number): Promise<unknown> => {
+      asked.push(peer);
+      if (!gone.includes(peer)) return { header: {} };
+      time.abort(new DOMException('', 'TimeoutError'));
+      throw new HoldfastError('EINTR');
+    };
+    vi.spyOn(cluster.connections, 'to').mockImplementation(
+      (peer) => ({ call: () => call(peer) }) as never,
+    );
+    await cluster.callLeader(SHARD, 'meta.keepalive', {});
+    gone = [1, 2];
+    for (let i = 0; i < 3; i++) {
+      time = new AbortController();
+      await cluster.callLeader(SHARD, 'meta.keepalive', {}, time.signal).catch(() => {});
+    }
+    expect(asked).toEqual([1, 1, 2, 3]);
   });
 
   it('says at once that its peers speak another version of the protocol', async () => {

@@ -8,7 +8,7 @@ import {
   type PeerNumber,
   type ShardId,
 } from '@holdfast/protocol';
-import { BoundedWait, followLeader, type LeaderSearch } from '@holdfast/waiting';
+import { BoundedWait, followLeader, type LeaderSearch, SilentPeers } from '@holdfast/waiting';
 import { Connections, type TlsMaterial, type WireClient } from '@holdfast/wire';
 import type { ClientIdentity } from './identity.ts';
 
@@ -44,6 +44,7 @@ export class Cluster {
   /** Why the peers that were asked last refused us, when it was our version. */
   #versionRefusal: HoldfastError | undefined;
   readonly #leaders = new Map<ShardId, PeerNumber>();
+  readonly #silent = new SilentPeers();
   #tls: TlsMaterial;
 
   constructor(options: ClusterOptions) {
@@ -104,8 +105,9 @@ export class Cluster {
 
   async #refreshFromAny(): Promise<void> {
     const known = this.#map?.peers.filter((peer) => peer.state === 'up') ?? [];
+    const peers = known.map(({ number }) => number).sort(this.#silent.order());
     const clients = [
-      ...known.map((peer) => this.connections.to(peer.number, 'meta')),
+      ...peers.map((peer) => this.connections.to(peer, 'meta')),
       ...this.identity.addresses.map((address) => this.connections.at(address, 'meta')),
     ];
     const asked: Promise<true>[] = [];
@@ -152,12 +154,13 @@ export class Cluster {
     await this.ready(signal);
     const wait = new BoundedWait(this.operationWaitMs, signal);
     let retried = false;
+    const silentLast = this.#silent.order();
     const search: LeaderSearch = {
       leader: () => {
         const known = this.#leaders.get(shard) ?? 0;
         return known !== 0 && isDead(this.#map, known) ? 0 : known;
       },
-      members: () => membersOf(this.#map, shard),
+      members: () => membersOf(this.#map, shard, silentLast),
       wait,
       isPassing: ({ kind }) => kind === 'outage',
       onFailure: async (failure, { isRoundOver }) => {
@@ -174,13 +177,21 @@ export class Cluster {
       if (client === undefined)
         throw new HoldfastError('NO_QUORUM', `shard ${shard} has no known member`);
       const sent: unknown = typeof header === 'function' ? header() : header;
-      const answer = await client.call<T>(method, sent, {
-        deadlineMs: wait.remainingMs(TRY_MS_MAX),
-        connectMs: CONNECT_MS_MAX,
-        ...(signal !== undefined && { signal }),
-      });
-      this.#leaders.set(shard, peer);
-      return { header: answer.header, retried };
+      try {
+        const answer = await client.call<T>(method, sent, {
+          deadlineMs: wait.remainingMs(TRY_MS_MAX),
+          connectMs: CONNECT_MS_MAX,
+          ...(signal !== undefined && { signal }),
+        });
+        this.#leaders.set(shard, peer);
+        this.#silent.answered(peer);
+        return { header: answer.header, retried };
+      } catch (error) {
+        this.#silent.failed(peer, error);
+        // The caller's time may be shorter than one try: its next call must get past a leader that is gone.
+        if (hasTimedOut(signal)) this.#leaders.delete(shard);
+        throw error;
+      }
     });
   }
 
@@ -202,6 +213,10 @@ async function isSoon(any: Promise<true>, last: Promise<true>): Promise<boolean>
   const isAnswered = await Promise.race([any.catch(() => false), failed, later]);
   clearTimeout(timer);
   return isAnswered;
+}
+
+function hasTimedOut(signal: AbortSignal | undefined): boolean {
+  return signal?.reason instanceof DOMException && signal.reason.name === 'TimeoutError';
 }
 
 function isOtherVersion(error: unknown): error is HoldfastError {

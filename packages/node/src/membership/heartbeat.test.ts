@@ -1,6 +1,6 @@
-import { HoldfastError, type PeerNumber } from '@holdfast/protocol';
+import { HoldfastError, type PeerNumber, SYSTEM_SHARD } from '@holdfast/protocol';
 import type { HeartbeatRequest } from '@holdfast/rpc';
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { createLog } from '../process/log.ts';
 import { HeartbeatSender } from './heartbeat.ts';
 
@@ -37,4 +37,37 @@ it('tells who leads after it was said to lead itself, and does not any more', as
   await heartbeat.close();
   expect(told.length).toBeGreaterThanOrEqual(2);
   expect(heartbeat.isHeard).toBe(true);
+});
+
+it('asks no silent member twice while it looks for a new leader', async () => {
+  vi.useFakeTimers({ toFake: ['performance'] });
+  onTestFinished(() => void vi.useRealTimers());
+  const asked: PeerNumber[] = [];
+  const found = Promise.withResolvers<void>();
+  const call = async (peer: PeerNumber): Promise<unknown> => {
+    if (asked.push(peer) === 1)
+      throw new HoldfastError('NOT_LEADER', undefined, { detail: { leader: 2 } });
+    if (peer === 2) {
+      vi.advanceTimersByTime(2_000);
+      throw new HoldfastError('DEADLINE');
+    }
+    found.resolve();
+    return { epoch: 0 };
+  };
+  const map = { epoch: 1, peers: [], shards: [{ shard: SYSTEM_SHARD, members: [1, 2, 4] }] };
+  const heartbeat = new HeartbeatSender({
+    self: SELF,
+    registry: { isLeader: false, leader: 0 },
+    peers: { to: (peer) => ({ call: () => call(peer) as never }) },
+    map: { current: map as never, offer: () => {} },
+    downAfterMs: 40,
+    facts: () => ({}) as HeartbeatRequest,
+    heardHere: async () => {},
+    search: async () => {},
+    log: createLog('silent'),
+  });
+  heartbeat.start();
+  await found.promise;
+  await heartbeat.close();
+  expect(asked).toEqual([1, 2, 4]);
 });

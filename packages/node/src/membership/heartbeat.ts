@@ -7,7 +7,7 @@ import {
   type Peers,
   RPC,
 } from '@holdfast/rpc';
-import { BoundedWait, followLeader, pause } from '@holdfast/waiting';
+import { BoundedWait, followLeader, pause, SilentPeers } from '@holdfast/waiting';
 import type { Log } from '../process/log.ts';
 import type { MapCache } from './map-cache.ts';
 import type { Registry } from './registry.ts';
@@ -40,6 +40,7 @@ export interface HeartbeatOptions {
 export class HeartbeatSender {
   readonly #options: HeartbeatOptions;
   readonly #stop = new AbortController();
+  readonly #silent = new SilentPeers();
   #running: Promise<void> | undefined;
   #failures = 0;
   #refusal: HoldfastError | undefined;
@@ -86,9 +87,15 @@ export class HeartbeatSender {
     // The only peer, before it leads: there is nobody to tell.
     if (members.length === 0 && search.leader() === 0) return;
     try {
-      await followLeader(search, (leader) => {
+      await followLeader(search, async (leader) => {
         asked = leader;
-        return leader === self ? this.#tellHere() : this.#tell(leader);
+        try {
+          await (leader === self ? this.#tellHere() : this.#tell(leader));
+          this.#silent.answered(leader);
+        } catch (error) {
+          this.#silent.failed(leader, error);
+          throw error;
+        }
       });
       this.#failures = 0;
       this.#refusal = undefined;
@@ -109,12 +116,12 @@ export class HeartbeatSender {
     }
   }
 
-  /** Others of the system shard, each time with another one first: one that is silent takes a sign's whole time. */
+  /** Others of the system shard, each time with another one first. Silent ones come last: each takes a sign's whole time. */
   #othersInTurn(): readonly PeerNumber[] {
     const { map, self } = this.#options;
     const others = membersOf(map.current, SYSTEM_SHARD).filter((member) => member !== self);
     const first = this.#failures % Math.max(1, others.length);
-    return [...others.slice(first), ...others.slice(0, first)];
+    return [...others.slice(first), ...others.slice(0, first)].sort(this.#silent.order());
   }
 
   async #tellHere(): Promise<void> {
