@@ -1,9 +1,11 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { closeSync, mkdtempSync, openSync, rmSync, writeFileSync } from 'node:fs';
+import { stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { type CopyOnDisk, LIMITS, makeChunkId, type PartitionId } from '@holdfast/protocol';
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { ChunkConnection } from './cluster.ts';
 import { CopyOnThisHost } from './copy-on-this-host.ts';
 
@@ -50,6 +52,34 @@ describe('the copy of a chunk on this host', () => {
   };
   const read = (offset: number, length: number) =>
     copies.read(connection, { chunk: CHUNK, offset, length });
+
+  it('is read from its file also by more readers than there are threads', async () => {
+    nowMs += 60_000;
+    const all = await Promise.all(Array.from({ length: 64 }, () => read(0, BLOCK)));
+    expect(all.map((bytes) => bytes?.length)).toEqual(all.map(() => BLOCK));
+  });
+
+  it('leaves threads to others while the disk hangs, and soon queues no more reads', async () => {
+    // Opening a FIFO hangs until it has a writer.
+    const hung = mkdtempSync(join(tmpdir(), 'holdfast-hung-'));
+    const fifos = Array.from({ length: 32 }, (_, at) => join(hung, String(at)));
+    execFileSync('mkfifo', fifos);
+    const reads = fifos.map((fifo, at) => {
+      file = fifo;
+      const chunk = makeChunkId(8 as PartitionId, 'abcdefabcdef', at);
+      return copies.read(connection, { chunk, offset: 0, length: BLOCK });
+    });
+    onTestFinished(async () => {
+      const writers = fifos.map((fifo) => openSync(fifo, 'r+'));
+      await Promise.all(reads);
+      for (const writer of writers) closeSync(writer);
+      rmSync(hung, { recursive: true });
+    });
+    await new Promise(setImmediate);
+    expect((await stat(directory)).isDirectory()).toBe(true);
+    nowMs += 1_000;
+    expect(await read(0, BLOCK)).toBeUndefined();
+  });
 
   it('is read from its file, any part of it, and the peer is asked once', async () => {
     for (const [offset, length] of [

@@ -2,6 +2,7 @@
 import { type FileHandle, open } from 'node:fs/promises';
 import { type MemoryFor, readChecked } from '@holdfast/durable/checksummed-blocks';
 import { type ChunkId, type CopyOnDisk, LIMITS } from '@holdfast/protocol';
+import { Budget } from '@holdfast/waiting';
 import { LRUCache } from 'lru-cache';
 import type { ChunkConnection } from './cluster.ts';
 
@@ -15,6 +16,10 @@ const PLACE_MS_MAX = 5_000;
 const PAUSE_MS = 10_000;
 /** Milliseconds that a file stays open after its last use: one that was deleted takes its space until then. */
 const OPEN_MS = 1_000;
+/** Threads of libuv's pool that may wait for the disk. One that hangs must leave those that notify a mount's kernel. */
+const THREADS_MAX = Math.max(2, Math.floor((Number(process.env['UV_THREADPOOL_SIZE']) || 4) / 3));
+/** Milliseconds for which all of these threads may be stuck before no more reads queue for them. */
+const STUCK_MS = 1_000;
 
 /** Bytes of a chunk that are wanted. */
 export interface Range {
@@ -39,6 +44,9 @@ export class CopyOnThisHost {
   readonly #memoryFor: MemoryFor | undefined;
   readonly #places = new LRUCache<ChunkId, Promise<CopyOnDisk | undefined>>({ max: PLACES_MAX });
   readonly #open = new Map<string, OpenFile>();
+  readonly #threads = new Budget({ items: THREADS_MAX, bytes: Number.POSITIVE_INFINITY });
+  #busyThreads = 0;
+  #lastBegunAtMs = 0;
   #pausedUntilMs = 0;
 
   /** `nowMs`: milliseconds of a clock that never goes back. */
@@ -53,15 +61,32 @@ export class CopyOnThisHost {
     if (length < BYTES_MIN || this.#nowMs() < this.#pausedUntilMs) return undefined;
     const wasKnown = this.#places.has(chunk);
     const copy = await this.#placeOf(connection, chunk);
-    if (copy === undefined || offset + length > copy.length) return undefined;
+    if (copy === undefined || offset + length > copy.length || this.#isStuck()) return undefined;
     const read = (file: FileHandle) => readChecked(file, copy, range, this.#memoryFor);
-    const bytes = await this.#use(copy.file, read).catch(() => {
+    const bytes = await this.#inTurn(() => this.#use(copy.file, read)).catch(() => {
       if (!wasKnown) this.#pausedUntilMs = this.#nowMs() + PAUSE_MS;
       return undefined;
     });
     // Compaction may have moved it.
     if (bytes === undefined) this.#places.delete(chunk);
     return bytes;
+  }
+
+  /** Runs `work`, which uses one thread at a time, as soon as it may have one. */
+  #inTurn<T>(work: () => Promise<T>): Promise<T> {
+    return this.#threads.spend(0, async () => {
+      this.#busyThreads += 1;
+      this.#lastBegunAtMs = this.#nowMs();
+      try {
+        return await work();
+      } finally {
+        this.#busyThreads -= 1;
+      }
+    });
+  }
+
+  #isStuck(): boolean {
+    return this.#busyThreads === THREADS_MAX && this.#nowMs() - this.#lastBegunAtMs >= STUCK_MS;
   }
 
   #placeOf(connection: ChunkConnection, chunk: ChunkId): Promise<CopyOnDisk | undefined> {
@@ -90,7 +115,7 @@ export class CopyOnThisHost {
   #close(path: string, { handle }: OpenFile): void {
     this.#open.delete(path);
     handle.then(
-      (file) => file.close(),
+      (file) => this.#inTurn(() => file.close()),
       () => {}, // it could not be opened
     );
   }
