@@ -150,3 +150,21 @@ it('gives a peer whose copy ran out of time one at a time, unless it is needed o
   trial?.resolve(answer);
   expect([await store(), await store()]).not.toContain(undefined);
 });
+
+it('tries a peer that the map calls down when too few of the others can be reached', async () => {
+  const { cluster } = threePeers();
+  const peers = [1, 2, 3].map((number) => ({ number, state: number === 3 ? 'down' : 'up' }));
+  const asked: PeerNumber[] = [];
+  const to = (peer: PeerNumber): ChunkConnection =>
+    ({
+      call: async () => {
+        asked.push(peer);
+        if (peer === 1) throw new HoldfastError('UNREACHABLE');
+        return { header: {}, body: new Uint8Array() };
+      },
+    }) as ChunkConnection;
+  const map = { ...cluster.map, peers } as unknown as ClusterMap;
+  const writer = new ChunkWriter({ ...cluster, map, connections: { to } });
+  await writer.store(Buffer.from('bytes'), { replicas: 3, minReplicas: 2 });
+  expect(asked).toEqual([1, 2, 1, 2, 3]);
+});

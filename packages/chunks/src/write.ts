@@ -123,9 +123,10 @@ export class ChunkWriter {
     for (let wanted = chunk; ; wanted = undefined) {
       const { map } = this.#cluster;
       const isLastResort = isPromised && noRoom !== undefined;
+      const isAfterOutage = hasFailed && noRoom === undefined;
       const place =
         wanted === undefined
-          ? this.#place(map, policy, full, isLastResort)
+          ? this.#place(map, policy, full, { isLastResort, isAfterOutage })
           : placeOf(map, policy, wanted);
       if (noRoom !== undefined && place.peers.some((peer) => full.has(peer))) throw noRoom;
       try {
@@ -195,12 +196,13 @@ export class ChunkWriter {
   /**
    * A new chunk in the next partition whose replicas are all up and have room, if there is one nearby. `isLastResort`:
    * all partitions are searched for one with enough such replicas, since only a few peers may have set room aside.
+   * `isAfterOutage`: replicas that are down are asked too. The map says whom the system shard's leader reaches, not this host.
    */
   #place(
     map: ClusterMap,
     { replicas, minReplicas }: CopyPolicy,
     full: ReadonlySet<PeerNumber>,
-    isLastResort = false,
+    { isLastResort = false, isAfterOutage = false } = {},
   ): Place {
     const up = new Set(
       map.peers
@@ -225,7 +227,7 @@ export class ChunkWriter {
     return {
       chunk: this.#newChunk(best.partition as PartitionId),
       // A peer that is down would only be waited for; repair gives it its copy when it is back.
-      peers: best.up.length >= needed ? best.up : best.row,
+      peers: best.up.length >= needed && !isAfterOutage ? best.up : best.row,
       needed,
       copies: replicas,
     };
