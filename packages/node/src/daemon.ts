@@ -170,16 +170,21 @@ function noCluster(dataDirectory: string): HoldfastError {
   );
 }
 
-async function serve(core: Core): Promise<void> {
-  const { registry, map, rpc, wire, teardown, volumes, identity, config } = core;
-  const { clusterId, clusterName, authority } = identity;
-  const liveness = new Liveness({
+function newLiveness({ config, rpc, map, registry }: Core): Liveness {
+  return new Liveness({
     downAfterMs: config.downAfterMs,
     outAfterMs: config.outAfterMs,
     now: () => performance.now(),
+    isClockInDoubt: () => rpc.isClockInDoubt,
     peer: (number) => map.peer(number),
     execute: (change) => registry.execute(change),
   });
+}
+
+async function serve(core: Core): Promise<void> {
+  const { registry, map, rpc, wire, teardown, volumes, identity, config } = core;
+  const { clusterId, clusterName, authority } = identity;
+  const liveness = newLiveness(core);
   serveMembership(rpc, {
     clusterId,
     clusterName,

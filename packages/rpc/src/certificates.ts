@@ -209,7 +209,8 @@ export function describeCertificate(pem: string | Buffer): {
 
 /**
  * The identity in a certificate (PEM or DER) after checking that the cluster's authority signed it
- * and that it is valid at `now`. That the peer holds its key is TLS's to check. Throws FORBIDDEN.
+ * and that it is valid at `now`. That the peer holds its key is TLS's to check. Throws FORBIDDEN,
+ * with `isByDate` in its detail when only the dates are wrong.
  */
 export function verifyCertificate(
   ca: string,
@@ -220,7 +221,8 @@ export function verifyCertificate(
   if (now < notBefore.getTime() || now > notAfter.getTime()) {
     throw new HoldfastError(
       'FORBIDDEN',
-      `the certificate of '${identity.name}' is valid from ${notBefore.toISOString()} to ${notAfter.toISOString()} only`,
+      `the certificate of '${identity.name}' is valid from ${notBefore.toISOString()} to ${notAfter.toISOString()} only, and the host that checks it has ${new Date(now).toISOString()}; check the clocks`,
+      { detail: { isByDate: true } },
     );
   }
   return identity;

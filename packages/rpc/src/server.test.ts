@@ -4,9 +4,9 @@ import { connect as connectTls } from 'node:tls';
 import { Client, credentials, type ServiceError } from '@grpc/grpc-js';
 import { decode, encode, HoldfastError } from '@holdfast/protocol';
 import type { TlsMaterial } from '@holdfast/wire';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { callerVersion } from './caller-version.ts';
-import { createAuthority } from './certificates.ts';
+import { createAuthority, type KeyPair } from './certificates.ts';
 import { RpcClient } from './client.ts';
 import { ERROR_KEY, RpcServer } from './server.ts';
 import { CLUSTER_ID, certificateFor } from './testing/certificate-for.ts';
@@ -18,11 +18,12 @@ const MEMBERS = '/test/Members';
 describe('control calls', () => {
   let server: RpcServer;
   let member: TlsMaterial;
+  let authority: KeyPair;
   let port: number;
   const clients: RpcClient[] = [];
 
   beforeEach(async () => {
-    const authority = await createAuthority(CLUSTER_ID, Date.now());
+    authority = await createAuthority(CLUSTER_ID, Date.now());
     const tls = await certificateFor(authority, 1);
     member = await certificateFor(authority, 2);
     const at = { host: '127.0.0.1', port: 0 };
@@ -32,6 +33,7 @@ describe('control calls', () => {
     ({ port } = await server.listen());
   });
   afterEach(async () => {
+    vi.useRealTimers();
     for (const client of clients.splice(0)) client.close();
     await server.close();
   });
@@ -47,6 +49,33 @@ describe('control calls', () => {
     expect(await stranger.call(JOIN, 'me')).toEqual({ request: 'me' });
     await expect(stranger.call(MEMBERS, {})).rejects.toMatchObject({ code: 'FORBIDDEN' });
     expect(await client(member).call(MEMBERS, {})).toEqual({ number: 2 });
+  });
+
+  const BY_DATE = {
+    code: 'FORBIDDEN',
+    message: expect.stringContaining('check the clocks'),
+    detail: { isByDate: true },
+  };
+
+  it.each([2, -400])(
+    'say to check the clocks to a certificate made %i days from now',
+    async (days) => {
+      vi.setSystemTime(Date.now() + days * 86_400_000);
+      const tls = await certificateFor(authority, 3);
+      vi.useRealTimers();
+      await expect(client(tls).call(MEMBERS, {})).rejects.toMatchObject(BY_DATE);
+      expect(server.isClockInDoubt).toBe(false);
+      server.renew(tls);
+      expect(server.isClockInDoubt).toBe(true);
+    },
+  );
+
+  it('say to check the clocks when the clock is set back under an open connection', async () => {
+    const caller = client(member);
+    await caller.call(MEMBERS, {});
+    vi.setSystemTime(Date.now() - 86_400_000);
+    await expect(caller.call(MEMBERS, {})).rejects.toMatchObject(BY_DATE);
+    expect(server.isClockInDoubt).toBe(true);
   });
 
   it('refuse hosts of another protocol version, members and those that join, and tell them both', async () => {

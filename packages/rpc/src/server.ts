@@ -28,7 +28,7 @@ import {
 } from '@holdfast/wire';
 import { listenFailure } from './addresses.ts';
 import { checkCallerVersion } from './caller-version.ts';
-import { verifyCertificate } from './certificates.ts';
+import { describeCertificate, verifyCertificate } from './certificates.ts';
 
 /** Metadata key under which an error travels whole. */
 export const ERROR_KEY = 'holdfast-error-bin';
@@ -37,6 +37,8 @@ const STRANGERS = { connectionsMax: 64, lifeMsMax: 30_000 } as const;
 /** Bytes of the one message that a stranger may send, a request to join, and how many at a time. */
 const STRANGER_MESSAGE_BYTES_MAX = 16 * 1024;
 const STRANGER_CALLS_MAX = 2;
+/** What OpenSSL says of a certificate whose dates do not include the present. */
+const DATE_FAULTS = new Set(['CERT_NOT_YET_VALID', 'CERT_HAS_EXPIRED']);
 /** Milliseconds that calls in flight get when the server stops. */
 const STOP_MS_MAX = 2_000;
 
@@ -59,7 +61,7 @@ export interface RpcCall<Request> {
 type Unary = ServerUnaryCall<Buffer, Buffer>;
 
 /** What of a call, unary or stream, tells who calls. */
-export type MemberCall = Pick<Unary, 'getAuthContext' | 'metadata'>;
+export type MemberCall = Pick<Unary, 'getAuthContext' | 'getPeer' | 'metadata'>;
 
 /**
  * Speaks TLS with everyone and asks for a certificate. Who has one of the cluster's authority is served
@@ -78,6 +80,9 @@ export class RpcServer {
     lifeMsMax: WIRE_LIMITS.handshakeMsMax,
   });
   readonly #strangers = new Strangers(STRANGERS);
+  /** address:port of the strangers whose certificate TLS has refused for its dates. */
+  readonly #refusedByDate = new Set<string>();
+  #dates: { readonly notBefore: Date; readonly notAfter: Date };
 
   constructor(options: RpcServerOptions) {
     this.#options = options;
@@ -94,6 +99,7 @@ export class RpcServer {
       'grpc-node.max_session_memory': 1,
     });
     const { ca, cert, key } = options.tls;
+    this.#dates = describeCertificate(cert);
     this.#tls = createServer({
       ca,
       cert,
@@ -124,6 +130,11 @@ export class RpcServer {
     if (socket.authorized) to.members.injectConnection(socket);
     else {
       this.#strangers.add(socket);
+      if (DATE_FAULTS.has(String(socket.authorizationError))) {
+        const caller = `${socket.remoteAddress}:${socket.remotePort}`;
+        this.#refusedByDate.add(caller);
+        socket.once('close', () => this.#refusedByDate.delete(caller));
+      }
       to.strangers.injectConnection(socket);
     }
   }
@@ -163,6 +174,7 @@ export class RpcServer {
     checkCallerVersion(call);
     const certificate = call.getAuthContext().sslPeerCertificate;
     if (certificate === undefined) {
+      if (this.#refusedByDate.has(call.getPeer())) throw refusalByDate();
       throw new HoldfastError(
         'FORBIDDEN',
         "a certificate of this cluster is needed; run 'holdfast join TOKEN'",
@@ -181,8 +193,15 @@ export class RpcServer {
     return peer;
   }
 
+  /** Whether this host's clock is outside the dates of its own certificate. It then refuses those of the others too, most likely. */
+  get isClockInDoubt(): boolean {
+    const now = Date.now();
+    return now < this.#dates.notBefore.getTime() || now > this.#dates.notAfter.getTime();
+  }
+
   /** Connections made from now on see this certificate. */
   renew({ ca, cert, key }: TlsMaterial): void {
+    this.#dates = describeCertificate(cert);
     this.#tls.setSecureContext({ ca, cert, key, minVersion: 'TLSv1.3' });
   }
 
@@ -222,6 +241,11 @@ export class RpcServer {
     this.#shakingHands.cut();
     for (const socket of this.#sockets) socket.destroy();
   }
+}
+
+function refusalByDate(): HoldfastError {
+  const text = `the certificate is not valid at ${new Date().toISOString()}, the time of the host that checks it; check the clocks`;
+  return new HoldfastError('FORBIDDEN', text, { detail: { isByDate: true } });
 }
 
 function asStatus(error: unknown): { code: status; details: string; metadata: Metadata } {

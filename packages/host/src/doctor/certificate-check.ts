@@ -37,7 +37,7 @@ function judge({ fromMs, untilMs, nowMs, isPeer }: Life): Finding {
     return wrong(`valid only from ${new Date(fromMs).toISOString()}; set the clock`);
   if (nowMs >= untilMs)
     return wrong(
-      `ended at ${until}; empty the data directory of a host without data and join again with 'holdfast join TOKEN'`,
+      `ended at ${until}; check the clock; if it is right, this host has to join again with 'holdfast join TOKEN'`,
     );
   const way = isPeer
     ? "'holdfast node' renews it while it runs: see its log for certificate.unrenewed"

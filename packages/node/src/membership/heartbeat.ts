@@ -57,8 +57,8 @@ export class HeartbeatSender {
   }
 
   /** Why the others do not take this peer for one of them, as after `node rm`; not before several signs have failed. */
-  get refusal(): string | undefined {
-    return this.#failures >= FAILURES_BEFORE_SEARCH ? this.#refusal?.message : undefined;
+  get refusal(): HoldfastError | undefined {
+    return this.#failures >= FAILURES_BEFORE_SEARCH ? this.#refusal : undefined;
   }
 
   start(): void {

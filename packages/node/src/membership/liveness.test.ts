@@ -15,12 +15,14 @@ const sign = {
 
 class Bench {
   now = 1_000;
+  isClockInDoubt = false;
   readonly peers = new Map<number, PeerRecord>();
   readonly executed: RegistryChange[] = [];
   readonly liveness = new Liveness({
     downAfterMs: 5_000,
     outAfterMs: 60_000,
     now: () => this.now,
+    isClockInDoubt: () => this.isClockInDoubt,
     peer: (number) => this.peers.get(number),
     execute: async (change) => {
       this.executed.push(change);
@@ -53,6 +55,18 @@ describe('liveness', () => {
     expect(bench.verdicts()).toEqual(['1 down', '2 down']);
     bench.liveness.begin();
     expect(bench.verdicts()).toEqual([]);
+  });
+
+  it('judges nobody while its clock is in doubt, and gives a whole lease after that', () => {
+    const bench = new Bench();
+    bench.isClockInDoubt = true;
+    bench.now += 100_000;
+    expect(bench.verdicts()).toEqual([]);
+    bench.isClockInDoubt = false;
+    bench.now += 4_999;
+    expect(bench.verdicts()).toEqual([]);
+    bench.now += 1;
+    expect(bench.verdicts()).toEqual(['1 down', '2 down']);
   });
 
   it('does not hold signs of an earlier leadership against anyone', async () => {

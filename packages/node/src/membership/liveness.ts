@@ -31,6 +31,8 @@ export interface PeerSilence {
 /** What {@link Liveness} works with. Times are milliseconds of a clock that never jumps. */
 export interface LivenessOptions extends LivenessLimits {
   readonly now: () => number;
+  /** Whether the date on this host seems wrong, so that it refuses the certificates of healthy peers. */
+  readonly isClockInDoubt: () => boolean;
   readonly peer: (number: PeerNumber) => PeerRecord | undefined;
   readonly execute: (change: RegistryChange) => Promise<unknown>;
 }
@@ -97,6 +99,11 @@ export class Liveness {
 
   /** What silence has made of the peers. */
   verdicts(peers: readonly PeerRecord[]): RegistryChange[] {
+    if (this.#options.isClockInDoubt()) {
+      // The silence is our own fault. Everyone gets a whole lease once the clock is right.
+      this.begin();
+      return [];
+    }
     const now = this.#options.now();
     return peers.flatMap((peer): RegistryChange[] => {
       const sign = this.#signs.get(peer.number) ?? { at: this.#since, downSince: undefined };

@@ -121,7 +121,7 @@ export interface ConditionSource {
   readonly space: () => Promise<StoreSpace>;
   readonly diskFailure: () => HoldfastError | undefined;
   /** See HeartbeatSender.refusal. */
-  readonly refusal: () => string | undefined;
+  readonly refusal: () => HoldfastError | undefined;
   readonly silences: () => readonly PeerSilence[];
   readonly schedules: () => readonly ScheduleStatus[];
   readonly backups: () => readonly BackupStatus[];

@@ -1,4 +1,10 @@
-import type { ClusterMap, Epoch, PeerNumber, PeerState } from '@holdfast/protocol';
+import {
+  type ClusterMap,
+  type Epoch,
+  HoldfastError,
+  type PeerNumber,
+  type PeerState,
+} from '@holdfast/protocol';
 import { describe, expect, it } from 'vitest';
 import type { RepositoryStatus } from '../jobs/job-status.ts';
 import type { BackupStatus } from '../jobs/overdue-backups.ts';
@@ -43,7 +49,9 @@ function lookAt({
   restores = [],
   copyChanges = [],
   peers = [peer(1), peer(2), peer(3)],
+  refusal,
 }: {
+  readonly refusal?: HoldfastError;
   readonly schedules?: readonly ScheduleStatus[];
   readonly backups?: readonly BackupStatus[];
   readonly repositories?: readonly RepositoryStatus[];
@@ -71,10 +79,18 @@ function lookAt({
     repositories,
     restores,
     copyChanges,
+    refusal,
   });
 }
 
 describe('the health of a cluster', () => {
+  it('advises a host that is refused for the date to check the clocks, and to empty nothing', () => {
+    const refusal = new HoldfastError('FORBIDDEN', undefined, { detail: { isByDate: true } });
+    const [reason] = lookAt({ refusal }).reasons;
+    expect(reason?.fix).toContain('check the clocks');
+    expect(reason?.fix).not.toMatch(/empty|delete/);
+  });
+
   it('is ok while three peers are up with all their copies and room', () => {
     expect(look(peer(1), peer(2), peer(3))).toMatchObject({ health: 'ok', reasons: [] });
   });

@@ -93,7 +93,7 @@ interface StatusInput {
   readonly copyChanges: readonly CopyChange[];
   readonly trash?: TrashStatus | undefined;
   /** What the others say who refuse this peer. */
-  readonly refusal?: string | undefined;
+  readonly refusal?: HoldfastError | undefined;
 }
 
 /** Makes the answer. */
@@ -140,10 +140,17 @@ export function describeCluster(input: StatusInput): ClusterStatus {
   };
 }
 
-function refused(refusal: string): StatusReason {
+function refused(refusal: HoldfastError): StatusReason {
+  if (refusal.detail['isByDate'] === true) {
+    return {
+      code: 'host.refused',
+      message: `another peer refuses this host, so what is shown here may be out of date: ${refusal.message}`,
+      fix: "check the clocks of all hosts, first that of the leader of shard 0; 'holdfast doctor' compares a host's clock with its certificate",
+    };
+  }
   return {
     code: 'host.refused',
-    message: `the cluster refuses this host, so all that is shown here is out of date: ${refusal}`,
+    message: `the cluster refuses this host, so all that is shown here is out of date: ${refusal.message}`,
     fix: 'ask another host how the cluster is; if this one was removed and is to join again, stop Holdfast here, empty its data directory (/var/lib/holdfast), delete /etc/holdfast, start it, and join',
   };
 }
