@@ -371,7 +371,7 @@ export interface OperationAnswer {
   };
   /** Added by the leader to a change of files: the {@link placeOf} of what other sessions have changed just now. */
   readonly othersAt?: readonly InodeNumber[];
-  /** Added by the leader to a batch: the tops of the volume's uncached parts, if it has any. */
+  /** Added by the leader to a batch: the tops of the volume's uncached parts. */
   readonly uncached?: readonly InodeNumber[];
   /** leave-volume: see there. */
   readonly isUsed?: boolean;

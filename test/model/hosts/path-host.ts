@@ -24,13 +24,16 @@ export class PathHost {
   readonly files: FileSystem;
   /** How often it had to drop its cache. */
   recalls = 0;
+  /** How often it gave back something that it held exclusively. */
+  returns = 0;
   #requests = 0;
 
   constructor(mount: Mount) {
     this.mount = mount;
     this.files = mount.fileSystem;
     this.files.onInvalidate(async ({ what }) => {
-      if (what !== 'hold') this.recalls += 1;
+      if (what === 'hold') this.returns += 1;
+      else this.recalls += 1;
     });
   }
 

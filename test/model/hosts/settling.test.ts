@@ -11,7 +11,7 @@ type Step = (host: PathHost, own: string, index: number) => Promise<void>;
 
 /** What a step costs after two tasks have had time to find their places. `paths` are made first, with each task's name for `*`. */
 async function costOf(paths: readonly string[], step: Step) {
-  const cost = { commits: 0, recalls: 0 };
+  const cost = { commits: 0, returns: 0 };
   await withTwoHosts(async (a, b, shard) => {
     const all = paths.flatMap((path) => ['a', 'b'].map((own) => path.replace('*', own)));
     for (const path of new Set(all)) await a.make(path, path.includes('.') ? 'file' : 'directory');
@@ -25,10 +25,10 @@ async function costOf(paths: readonly string[], step: Step) {
         }),
       );
     await work(0, SETTLING_STEPS);
-    const [commits, recalls] = [shard.commits, a.recalls + b.recalls];
+    const [commits, returns] = [shard.commits, a.returns + b.returns];
     await work(SETTLING_STEPS, COUNTED_STEPS);
     cost.commits = (shard.commits - commits) / (2 * COUNTED_STEPS);
-    cost.recalls = (a.recalls + b.recalls - recalls) / (2 * COUNTED_STEPS);
+    cost.returns = (a.returns + b.returns - returns) / (2 * COUNTED_STEPS);
   });
   return cost;
 }
@@ -71,7 +71,13 @@ describe('tasks on two hosts', () => {
     expect((await costOf(paths, step)).commits).toBeLessThan(0.2);
   });
 
+  it('give up no directory that is in use for another', async () => {
+    const paths = Array.from({ length: 18 }, (_, task) => `/*${task}`);
+    const step: Step = (host, own, index) => host.make(`/${own}${index % 18}/${index}`);
+    expect((await costOf(paths, step)).returns).toBe(0);
+  });
+
   it('stop asking for a file that both lock', async () => {
-    expect((await costOf(['/*', '/all.lock'], underLock('/all.lock'))).recalls).toBe(0);
+    expect((await costOf(['/*', '/all.lock'], underLock('/all.lock'))).returns).toBe(0);
   });
 });

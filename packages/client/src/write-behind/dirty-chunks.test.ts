@@ -158,6 +158,8 @@ describe('dirty chunks', () => {
     const { chunk } = await dirty.write(Buffer.alloc(2 * MiB), VOLUME);
     const waiting = dirty.write(Buffer.from('bytes'), VOLUME);
     expect(await isPending(waiting)).toBe(true);
+    const needsFewer = { policy: { ...POLICY, minReplicas: 1 } } as VolumeRecord;
+    expect(await isPending(dirty.write(Buffer.from('bytes'), needsFewer))).toBe(false);
     storing.get(chunk)?.resolve(idOf(99));
     expect(await isPending(waiting)).toBe(false);
   });

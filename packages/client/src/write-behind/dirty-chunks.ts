@@ -75,14 +75,14 @@ export class DirtyChunks implements ChunkSink, ChunkSource {
   readonly #files: ChunkFiles | undefined;
   readonly #buffers = new BodyBuffers();
   readonly #storing = new Budget({ items: STORING_MAX, bytes: LIMITS.dirtyBytesMax });
-  readonly #window: WriteWindow;
+  /** By `minReplicas`: chunks that lack peers must not stop those that need fewer. */
+  readonly #windows = new Map<number, WriteWindow>();
   #dirtyBytes = 0;
   #waiting: PromiseWithResolvers<void>[] = [];
 
   /** Goes on with what an earlier process has noted and not stored. */
   constructor(options: DirtyChunksOptions) {
     this.#options = options;
-    this.#window = new WriteWindow(options.nowMs);
     const { directory } = options;
     this.#files = directory === undefined ? undefined : new ChunkFiles(directory);
     for (const { chunk, bytes, policy } of this.#files?.found(options.lengths) ?? []) {
@@ -117,7 +117,7 @@ export class DirtyChunks implements ChunkSink, ChunkSource {
     // Before anything is waited for: the caller may use its buffer again as soon as it has the promise.
     const own = this.#buffers.copyOf(bytes);
     const chunk = writer.newChunk(policy);
-    await this.#room(own.length, signal);
+    await this.#room(own.length, policy, signal);
     // Asked again: what peers have set aside is for the dirty chunks, and not for all who waited behind them.
     const isNoted = writer.hasAmpleRoom(policy) && this.#files.add({ chunk, bytes: own, policy });
     const { stored } = this.#add(chunk, own, policy, isNoted);
@@ -138,7 +138,7 @@ export class DirtyChunks implements ChunkSink, ChunkSource {
     const policy = await policyOf(volume);
     if (this.#files === undefined || !writer.hasAmpleRoom(policy)) return undefined;
     const chunk = writer.newChunk(policy);
-    await this.#room(GROWN_BYTES_MAX, signal);
+    await this.#room(GROWN_BYTES_MAX, policy, signal);
     const file = this.#files.grow(chunk, policy);
     if (file === undefined) {
       this.#freed(GROWN_BYTES_MAX);
@@ -246,7 +246,7 @@ export class DirtyChunks implements ChunkSink, ChunkSource {
     const storing = this.#storing.spend(bytes.length, () =>
       writer.store(bytes, policy, { chunk, isPromised, onTaken }),
     );
-    dirty.stored = this.#window.count(bytes.length, storing);
+    dirty.stored = this.#windowOf(policy).count(bytes.length, storing);
     dirty.stored.then(
       (id) => {
         // Under another id it is still asked for by the first one, until the shard knows better.
@@ -258,6 +258,12 @@ export class DirtyChunks implements ChunkSink, ChunkSource {
         for (const { reject } of this.#waiting.splice(0)) reject(error);
       },
     );
+  }
+
+  #windowOf({ minReplicas }: CopyPolicy): WriteWindow {
+    const window = this.#windows.get(minReplicas) ?? new WriteWindow(this.#options.nowMs);
+    this.#windows.set(minReplicas, window);
+    return window;
   }
 
   #drop(chunk: ChunkId): void {
@@ -284,8 +290,8 @@ export class DirtyChunks implements ChunkSink, ChunkSource {
   }
 
   /** Resolves when so many more bytes may be dirty, and counts them. Throws what keeps the others from being stored, and EINTR. */
-  async #room(bytes: number, signal: AbortSignal | undefined): Promise<void> {
-    while (this.#window.isFull || this.#dirtyBytes + bytes > LIMITS.dirtyBytesMax) {
+  async #room(bytes: number, policy: CopyPolicy, signal: AbortSignal | undefined): Promise<void> {
+    while (this.#windowOf(policy).isFull || this.#dirtyBytes + bytes > LIMITS.dirtyBytesMax) {
       for (const [chunk, dirty] of this.#dirty) if (dirty.hasFailed) this.#begin(chunk, dirty);
       const room = Promise.withResolvers<void>();
       const interrupt = (): void => room.reject(new HoldfastError('EINTR'));

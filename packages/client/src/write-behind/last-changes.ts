@@ -44,7 +44,8 @@ export class LastChanges {
     const isUncached = (directories[0] ?? attributes)?.isUncached === true;
     if (this.#isBusy(around)) this.#wish = { around, isBusy: true };
     else if (!isLock) this.#wish = isUncached ? undefined : { around };
-    if (operation.op === 'rename' && operation.newParent !== around)
+    const isShared = directories.some((directory) => directory.isUncached);
+    if (operation.op === 'rename' && operation.newParent !== around && !isShared)
       this.#move = { ends: [around, operation.newParent], age: 0 };
     else if (this.#move !== undefined && ++this.#move.age > CHANGES_KEPT) this.#move = undefined;
   }

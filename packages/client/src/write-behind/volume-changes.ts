@@ -203,7 +203,7 @@ export class VolumeChanges {
   /** See ChangeLog.append. */
   #note(step: Parameters<ChangeLog['append']>[1]): boolean {
     const isSafe = this.#sender.add(step);
-    this.#hold.served();
+    this.#hold.served(step.operation);
     if (this.#lockWaits > 0 && OF_LOCKS.has(step.operation.op)) this.#sender.sendUnasked();
     return isSafe;
   }
@@ -264,8 +264,7 @@ export class VolumeChanges {
     try {
       const told = await contents.durable(operation);
       const answer = await session.execute(address, told, context, options);
-      const isCachedAgain =
-        operation.op === 'batch' && this.#hold.known?.hasEndedPart(answer.uncached ?? []);
+      const isCachedAgain = answer.uncached && this.#hold.known?.hasEndedPart(answer.uncached);
       // What is known here has the bytes in other chunks, or keeps the kernel from caching.
       if (told !== operation || isCachedAgain) this.refresh().catch(leaveRefusal);
       return answer;
@@ -471,8 +470,7 @@ export class VolumeChanges {
     const acquire = async (): Promise<void> => {
       const wish = this.#lastChanges.takeWish();
       await this.sync();
-      await this.#hold.acquire(wish);
-      if (this.isHeld) await this.#hold.acquireToo(this.#lastChanges.takeMove());
+      if (await this.#hold.acquire(wish)) await this.#hold.acquireToo(this.#lastChanges.takeMove());
     };
     this.#gate.inQuiet(acquire, QUIET_MS_MAX).catch(leaveRefusal);
   }

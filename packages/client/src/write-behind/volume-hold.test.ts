@@ -98,7 +98,7 @@ it.each([1, 2, 3, 4, 5])(
 
 it('asks again soon after many changes in a short time, unless another host wanted it', async () => {
   const change = (): void => {
-    for (let i = 0; i < 16; i++) hold.served();
+    for (let i = 0; i < 16; i++) hold.served({ op: 'unlink', parent: ROOT_INODE, name: 'a' });
   };
   const changeAndLose = (): void => {
     change();

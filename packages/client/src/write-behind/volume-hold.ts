@@ -5,6 +5,7 @@ import {
   LIMITS,
   type Operation,
   type OperationAnswer,
+  placeOf,
   ROOT_INODE,
   type View,
   type ViewAnswers,
@@ -36,6 +37,9 @@ const WORTH_IT_MS = 500;
 /** Changes that it must have served otherwise, if no other host wanted it: a large file is written in less time. */
 const WORTH_IT_CHANGES = 16;
 
+/** Milliseconds without a change after which a held directory may have to make room for another. */
+const IDLE_MS = 2_000;
+
 /** Milliseconds without a delegation after which others seem to use the volume too: who is alone has one sooner. */
 const BESIDE_OTHERS_MS = 1_000;
 
@@ -57,8 +61,8 @@ type Granted = NonNullable<OperationAnswer['delegation']>;
 export class VolumeHold {
   readonly #options: VolumeHoldOptions;
   #known: HeldVolume | undefined;
-  /** None while the whole volume is held. */
-  readonly #directories = new Set<InodeNumber>();
+  /** When each was granted or last changed. None while the whole volume is held. */
+  readonly #directories = new Map<InodeNumber, number>();
   readonly #shared = new SharedDirectories(() => performance.now());
   #askAtMs = 0;
   #pauseMs = PAUSE_MS_MIN;
@@ -113,10 +117,10 @@ export class VolumeHold {
   }
 
   /**
-   * Asks for the whole volume, or else for a part of it, if one is wished for. Throws outages: then nobody
-   * can say what is held, and nothing is counted on.
+   * Asks for the whole volume, or else for a part of it, if one is wished for. True: it was granted. Throws outages:
+   * then nobody can say what is held, and nothing is counted on.
    */
-  async acquire(wish: Wish | undefined): Promise<void> {
+  async acquire(wish: Wish | undefined): Promise<boolean> {
     this.#askAtMs = performance.now() + ASK_AGAIN_MS;
     const turn = this.#turn;
     const before = this.#directories.size;
@@ -128,26 +132,26 @@ export class VolumeHold {
       const soonMs = ASK_AGAIN_MS_FIRST * 2 ** this.#refusals++;
       this.#askAtMs = Math.min(this.#askAtMs, performance.now() + soonMs);
     }
+    return turn !== this.#turn;
   }
 
-  /** Asks for more directories beside those that are held, until one is refused. Throws as {@link acquire}. */
+  /** Asks for more directories beside those that are held, until one is shared or refused. Throws as {@link acquire}. */
   async acquireToo(directories: readonly InodeNumber[]): Promise<void> {
     for (const around of directories) {
-      if (this.#directories.size === 0 || this.#directories.has(around)) continue;
+      if (this.#directories.size === 0 || this.#shared.all.includes(around)) return;
+      if (this.#directories.has(around)) continue;
       const turn = this.#turn;
       await this.#ask({ around }, { mayBeWhole: false });
       if (turn === this.#turn) return;
     }
   }
 
-  /** The directory to give back so that a wish has room: the oldest. If it is still in use, it is soon asked for again. */
+  /** The directory to give back so that a wish has room. Never one that is in use: each new hold costs the other hosts their caches. */
   surplusFor(wish: Wish | undefined): InodeNumber | undefined {
     if (wish?.isBusy !== true || this.#directories.size < LIMITS.heldDirectoriesMax)
       return undefined;
-    // Each new hold costs the other hosts their caches.
-    const isWorthIt =
-      this.#changes >= WORTH_IT_CHANGES || performance.now() - this.#heldAtMs >= ASK_AGAIN_MS;
-    return isWorthIt ? this.#directories.values().next().value : undefined;
+    const sinceMs = performance.now() - IDLE_MS;
+    return this.#directories.entries().find(([, changedAtMs]) => changedAtMs < sinceMs)?.[0];
   }
 
   async #ask(
@@ -179,9 +183,11 @@ export class VolumeHold {
       throw error;
     }
     if (granted === undefined) return;
+    const before = new Map(this.#directories);
     this.lose();
     // An earlier process of the same session may have held some.
-    for (const directory of granted.directories ?? []) this.#directories.add(directory);
+    for (const directory of granted.directories ?? [])
+      this.#directories.set(directory, before.get(directory) ?? performance.now());
     // A hold of the whole volume is always new: the time of the last grant must not count for it.
     if (granted.directories === undefined) this.#shared.held([]);
     this.#shared.held(granted.directories ?? [ROOT_INODE]);
@@ -203,7 +209,7 @@ export class VolumeHold {
    * more of the volume: changes elsewhere may be on their way to the shard, and would be missing in what is known here.
    */
   async renew(): Promise<void> {
-    const [directory] = this.#directories;
+    const [directory] = this.#directories.keys();
     const spent = this.#known;
     if (directory === undefined || spent?.isSpent !== true) return;
     await this.#ask({ around: directory }, { mayBeWhole: false });
@@ -223,8 +229,14 @@ export class VolumeHold {
   }
 
   /** A change was done here, to be sent later. */
-  served(): void {
+  served(operation: Operation): void {
     this.#changes += 1;
+    // Finding its directory takes time, and matters only when there is little room for more.
+    if (this.#directories.size < LIMITS.heldDirectoriesMax / 2) return;
+    const place = operation.op === 'rename' ? operation.newParent : placeOf(operation);
+    const directory = place && this.#known?.directoryWith(place);
+    if (directory !== undefined && this.#directories.has(directory))
+      this.#directories.set(directory, performance.now());
   }
 
   /** Another host wants the volume, perhaps only to look at it. */
@@ -265,7 +277,9 @@ export class VolumeHold {
    * Gives a directory back, or all of them. Throws outages: then nothing is counted on any more, and whoever wants a
    * directory asks again.
    */
-  async giveBack(directories: readonly InodeNumber[] = [...this.#directories]): Promise<void> {
+  async giveBack(
+    directories: readonly InodeNumber[] = [...this.#directories.keys()],
+  ): Promise<void> {
     const { session, address } = this.#options;
     for (const directory of directories) {
       this.#turn += 1;

@@ -370,6 +370,11 @@ export function whereIsSeen(context: Visitor, wanted: View): Whereabouts {
   return own.some((one) => recordOf(context, one)?.parent === wanted.ino) ? 'across' : 'outside';
 }
 
+/** Which of the directories that a session holds an inode lies in, or is. */
+export function ownDirectoryWith(context: Visitor, ino: InodeNumber): InodeNumber | undefined {
+  return oneAround(context, ino, ownHold(context)?.directories ?? []);
+}
+
 function insideOf(context: Visitor): (ino: InodeNumber) => boolean {
   const own = ownHold(context);
   const holds = own === undefined ? [] : placesOf(own);

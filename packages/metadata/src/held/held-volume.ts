@@ -23,7 +23,7 @@ import { openSessionOf } from '../operations/sessions.ts';
 import { Transaction } from '../transaction.ts';
 import { presentTree } from '../trees.ts';
 import { view } from '../views.ts';
-import { whereIsSeen } from './held-directories.ts';
+import { ownDirectoryWith, whereIsSeen } from './held-directories.ts';
 import type { QuotaShare } from './held-record.ts';
 import { type AskRecords, KnownState } from './known-state.ts';
 import { nextNumberOf, ownHold, type Visitor } from './own-hold.ts';
@@ -129,6 +129,11 @@ export class HeldVolume {
     return (
       this.#ifKnown((visitor) => whereIsSeen(visitor, { view: 'attributes', ino })) === 'inside'
     );
+  }
+
+  /** The held directory in which an inode lies, if that is known without asking. */
+  directoryWith(ino: InodeNumber): InodeNumber | undefined {
+    return this.#ifKnown((visitor) => ownDirectoryWith(visitor, ino));
   }
 
   /** Undefined when the shard would have to be asked. */

@@ -13,7 +13,7 @@ export function withHints(
   const { answer } = result;
   if (command.operation.op === 'batch') {
     const uncached = uncachedPartsOf(state, command.volume).map(({ ino }) => ino);
-    return uncached.length === 0 ? result : { ok: true, answer: { ...answer, uncached } };
+    return { ok: true, answer: { ...answer, uncached } };
   }
   const { delegation } = answer;
   if (delegation?.directories !== undefined) writers.movedOn(command);
