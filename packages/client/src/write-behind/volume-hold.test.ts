@@ -57,6 +57,14 @@ it('asks again soon, however often another host looks in after a while', async (
   for (let look = 0; look < 5; look++) expect(await pauseAfter(1_000)).toBe(250);
 });
 
+it('asks again soon after a long hold, although one more directory was just granted', async () => {
+  directories = [2 as InodeNumber];
+  await hold.acquire({ around: 2 as InodeNumber });
+  vi.advanceTimersByTime(1_000);
+  directories = [2, 3] as InodeNumber[];
+  expect(await pauseAfter(10)).toBe(250);
+});
+
 it('leaves another host that has looked more time when the shard is slow', async () => {
   const pauses = [];
   for (answerMs of [0, 100, 5_000]) {

@@ -66,6 +66,9 @@ export class VolumeHold {
   readonly #shared = new SharedDirectories(() => performance.now());
   #askAtMs = 0;
   #pauseMs = PAUSE_MS_MIN;
+  /** Of the last grant. */
+  #grantedAtMs = 0;
+  /** Since when something has been held without a break. */
   #heldAtMs = 0;
   /** Since then. */
   #changes = 0;
@@ -193,8 +196,11 @@ export class VolumeHold {
     this.#shared.held(granted.directories ?? [ROOT_INODE]);
     // Recalled meanwhile: it is about to be given back.
     if (granted.directories === undefined && !isCached()) return;
-    this.#heldAtMs = performance.now();
-    this.#changes = 0;
+    this.#grantedAtMs = performance.now();
+    if (before.size === 0 || granted.directories === undefined) {
+      this.#heldAtMs = this.#grantedAtMs;
+      this.#changes = 0;
+    }
     this.#wasWanted = false;
     this.#silences = silences;
     this.#known = new HeldVolume({
@@ -267,7 +273,7 @@ export class VolumeHold {
     this.#wasWanted = true;
     // Other directories stay held, so `end` will set no pause.
     if (this.#directories.size > 1 && this.#directories.has(directory))
-      this.#askAtMs = Math.max(this.#askAtMs, this.#heldAtMs + ASK_AGAIN_MS);
+      this.#askAtMs = Math.max(this.#askAtMs, this.#grantedAtMs + ASK_AGAIN_MS);
     if (!this.#shared.recalled(directory)) return;
     this.#pauseMs = PAUSE_MS_MIN;
     this.#askAtMs = Math.min(this.#askAtMs, performance.now() + PAUSE_MS_MIN);

@@ -50,6 +50,15 @@ describe('what is to be uncached', () => {
     expect(inTurn(1, () => DIRECTORY)).toEqual(PART);
   });
 
+  it('is a directory above a busy hold only when it is changed very often', () => {
+    const aboveHold = (): Position => {
+      contention.busyAt(at(true, 9, VAR), nowMs);
+      return DIRECTORY;
+    };
+    expect(inTurn(100, aboveHold, 500)).toBeUndefined();
+    expect(inTurn(100, aboveHold)).toEqual(PART);
+  });
+
   it('is only the file when they keep changing one, else its directory', () => {
     expect(inTurn(100, () => file(9))).toEqual({ ino: 9 });
     expect(inTurn(100, (index) => file(10 + index))).toEqual(PART);

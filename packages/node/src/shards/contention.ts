@@ -18,6 +18,8 @@ const TREE_TURNS_TO_STOP = 16;
 export const TREE_BRANCHES_MIN = 8;
 /** With fewer turns than this, a part is cached again. */
 const TURNS_TO_KEEP = 5;
+/** Above a busy hold, so many turns count as one: each path through an uncached directory costs two questions to the leader. */
+const ABOVE_HOLD_FACTOR = 4;
 /** Changes of one session in a row that show it to be alone in a place: it should hold it. */
 export const IN_A_ROW_MAX = 128;
 /** How many more looks than changes are remembered, or the other way round. */
@@ -31,6 +33,8 @@ class Turns {
   #user: SessionId | undefined;
   #isShared = false;
   #inARow = 0;
+  /** When a session last made many changes in a hold below it. */
+  busyBelowAtMs = Number.NEGATIVE_INFINITY;
   /** Of a tree: when there was last a change below each directory in its top. */
   readonly branches = new Map<InodeNumber, number>();
 
@@ -52,7 +56,7 @@ class Turns {
 
   count(nowMs: number): number {
     while ((this.#atMs[0] ?? nowMs) < nowMs - WINDOW_MS) this.#atMs.shift();
-    return this.#atMs.length;
+    return this.#atMs.length / (nowMs - this.busyBelowAtMs < WINDOW_MS ? ABOVE_HOLD_FACTOR : 1);
   }
 
   /** Counts as contended for a whole window. */
@@ -129,6 +133,14 @@ export class Contention {
   /** A session has made many changes in places that it holds. That serves it better, also when others look in now and then. */
   held(places: Iterable<InodeNumber>): void {
     for (const ino of places) this.#places.peek(String(ino))?.reset();
+  }
+
+  /** A session has made many changes in a place that it holds. Its paths lead through the directories above. */
+  busyAt({ above }: Position, nowMs: number): void {
+    for (const ino of above) {
+      for (const turns of [this.#places.peek(String(ino)), this.#parts.get(ino)])
+        if (turns !== undefined) turns.busyBelowAtMs = nowMs;
+    }
   }
 
   /** Of all parts that are uncached now, those that should be cached again. One that is new gets a whole window. */

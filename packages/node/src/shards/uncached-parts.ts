@@ -1,6 +1,7 @@
 /** Has hosts stop caching what they keep taking from each other, and cache it again when that is over. */
 import { positionOf, type StateReader, uncachedPartsOf } from '@holdfast/metadata';
 import {
+  type BatchStep,
   BESIDE_DELEGATION,
   type Command,
   HoldfastError,
@@ -58,10 +59,8 @@ export class UncachedParts {
 
   /** To be told of each command when it comes. */
   changed({ volume, session, operation }: Command): void {
-    if (operation.op === 'batch' && operation.steps.length >= IN_A_ROW_MAX / 2) {
-      const places = operation.steps.values().flatMap((step) => placesOf(step.operation));
-      this.#volumes.peek(volume)?.contention.held(places);
-    }
+    if (operation.op === 'batch' && operation.steps.length >= IN_A_ROW_MAX / 2)
+      this.#held(volume, operation.steps);
     const { state, nowMs } = this.#options;
     // When each host holds what it works on, batches are all that the leader gets.
     if (operation.op === 'batch' && uncachedPartsOf(state, volume).length > 0)
@@ -75,6 +74,19 @@ export class UncachedParts {
       if (part !== undefined && uncachedPartsOf(state, volume).length < LIMITS.uncachedPartsMax)
         this.#run(volume, watched, { op: 'stop-caching', ...part });
     }
+  }
+
+  /** A session has made many changes in what it holds. */
+  #held(volume: VolumeNumber, steps: readonly BatchStep[]): void {
+    const { state, nowMs } = this.#options;
+    const contention = this.#volumes.peek(volume)?.contention;
+    if (contention === undefined) return;
+    contention.held(steps.values().flatMap(({ operation }) => placesOf(operation)));
+    // Only names tell of paths: a log that stays open gains nothing from a cached directory.
+    const named = steps.find(({ operation }) => 'parent' in operation);
+    const directory = named && placeOf(named.operation);
+    const position = directory && positionOf(state, volume, directory);
+    if (position) contention.busyAt(position, nowMs());
   }
 
   /** Leadership has ended. */
