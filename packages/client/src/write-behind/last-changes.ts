@@ -16,7 +16,7 @@ const BUSY_CHANGES = 8;
 export interface Wish {
   /** See 'acquire-delegation'. */
   readonly around: InodeNumber;
-  /** Many more changes are expected there: it is worth holding even as a single file, or in place of an older hold. */
+  /** Many more changes are expected there: it is worth holding even as a single file, or in place of an idle hold. */
   readonly isBusy?: boolean;
 }
 

@@ -9,7 +9,7 @@ import {
   type VolumeNumber,
 } from '@holdfast/protocol';
 import { beforeEach, expect, it, onTestFinished, vi } from 'vitest';
-import { AT_WORK_MS, GOES_ON_MS, RecentWriters } from './recent-writers.ts';
+import { AT_WORK_MS, BUSY_STEPS, GOES_ON_MS, RecentWriters } from './recent-writers.ts';
 import { SHARD, start, stop, VolumeSession } from './testing/volume-peers.ts';
 
 const [A, B, C] = ['a', 'b', 'c'] as [SessionId, SessionId, SessionId];
@@ -47,6 +47,14 @@ it('does not count a host that works in what it holds, or only closes files', ()
   writers.note({ volume: ONE, session: C, operation: { op: 'release-orphans', inos: [] } });
   expect(besideAnother()).toEqual([B, C]);
   nowMs = GOES_ON_MS;
+  expect(besideAnother()).toEqual([]);
+});
+
+it('expects no more changes of a host that is busy again in what it holds', () => {
+  const steps = Array.from({ length: BUSY_STEPS }, () => ({ timeNs: 0n, operation: UNLINK }));
+  for (const operation of [UNLINK, BATCH]) writers.note({ volume: ONE, session: A, operation });
+  expect(besideAnother()).toEqual([B, C]);
+  writers.note({ volume: ONE, session: A, operation: { ...BATCH, steps } });
   expect(besideAnother()).toEqual([]);
 });
 

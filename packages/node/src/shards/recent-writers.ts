@@ -18,6 +18,9 @@ export const AT_WORK_MS = 1_000;
  */
 export const GOES_ON_MS = 400;
 
+/** Steps of a batch which show that its session is busy in what it holds. */
+export const BUSY_STEPS = 16;
+
 /** What programs do to files. Not batches: what a host holds by itself it changes without disturbing anybody. */
 const CHANGES: ReadonlySet<OperationName> = new Set<OperationName>([
   'create',
@@ -38,7 +41,7 @@ interface Work {
   changedAtMs: number;
   /** Of that change. */
   place?: InodeNumber | undefined;
-  /** It has got a directory to itself since then, so its next changes will disturb nobody. */
+  /** Since then it has got a directory to itself, or has been busy in one. So its next changes will disturb nobody. */
   hasMovedOn?: boolean;
   batchAtMs: number;
   /** It was changing the volume by itself, and had to let others look. */
@@ -73,8 +76,10 @@ export class RecentWriters {
       interruptedAtMs: NEVER,
     };
     this.#volumes.set(volume, writers.set(session, work));
-    if (operation.op === 'batch') work.batchAtMs = nowMs;
-    else if (!letsOthersLook) {
+    if (operation.op === 'batch') {
+      work.batchAtMs = nowMs;
+      if (operation.steps.length >= BUSY_STEPS) work.hasMovedOn = true;
+    } else if (!letsOthersLook) {
       work.changedAtMs = nowMs;
       work.place = placeOf(operation);
       work.hasMovedOn = false;

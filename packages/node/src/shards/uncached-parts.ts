@@ -16,6 +16,7 @@ import {
 } from '@holdfast/protocol';
 import { LRUCache } from 'lru-cache';
 import { Contention, IN_A_ROW_MAX, WINDOW_MS } from './contention.ts';
+import { BUSY_STEPS } from './recent-writers.ts';
 
 /** Volumes that are watched; the longest unused is dropped first. */
 const VOLUMES_MAX = 256;
@@ -59,7 +60,7 @@ export class UncachedParts {
 
   /** To be told of each command when it comes. */
   changed({ volume, session, operation }: Command): void {
-    if (operation.op === 'batch' && operation.steps.length >= IN_A_ROW_MAX / 2)
+    if (operation.op === 'batch' && operation.steps.length >= BUSY_STEPS)
       this.#held(volume, operation.steps);
     const { state, nowMs } = this.#options;
     // When each host holds what it works on, batches are all that the leader gets.
@@ -81,7 +82,8 @@ export class UncachedParts {
     const { state, nowMs } = this.#options;
     const contention = this.#volumes.peek(volume)?.contention;
     if (contention === undefined) return;
-    contention.held(steps.values().flatMap(({ operation }) => placesOf(operation)));
+    if (steps.length >= IN_A_ROW_MAX / 2)
+      contention.held(steps.values().flatMap(({ operation }) => placesOf(operation)));
     // Only names tell of paths: a log that stays open gains nothing from a cached directory.
     const named = steps.find(({ operation }) => 'parent' in operation);
     const directory = named && placeOf(named.operation);
