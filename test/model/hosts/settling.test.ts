@@ -71,6 +71,39 @@ describe('tasks on two hosts', () => {
     expect((await costOf(paths, step)).commits).toBeLessThan(0.2);
   });
 
+  it.each<[string, Step]>([
+    [
+      'moves a result out of its directory',
+      async (host, own, index) => {
+        await host.make(`/${own}/${index}`);
+        if (index % 40 === 0) await host.move(`/${own}/${index}`, `/${own}.out`);
+      },
+    ],
+    [
+      'renames its directory and begins a new one',
+      async (host, own, index) => {
+        await host.make(`/${own}/${index}`);
+        if (index % 40 !== 0) return;
+        await host.move(`/${own}`, `/${own}-${index}`);
+        await host.make(`/${own}`, 'directory');
+      },
+    ],
+    [
+      'makes, uses and renames a second directory',
+      async (host, own, index) => {
+        await host.make(`/${own}/${index}`);
+        if (index % 40 !== 0) return;
+        await host.make(`/${own}-new`, 'directory');
+        await host.make(`/${own}-new/file`);
+        await host.move(`/${own}-new`, `/${own}-${index}`);
+      },
+    ],
+  ])('go on in batches when one now and then %s', async (_, ofA) => {
+    const step: Step = (host, own, index) =>
+      own === 'a' ? ofA(host, own, index) : host.make(`/${own}/${index}`);
+    expect((await costOf(['/*'], step)).commits).toBeLessThan(0.2);
+  });
+
   it('give up no directory that is in use for another', async () => {
     const paths = Array.from({ length: 18 }, (_, task) => `/*${task}`);
     const step: Step = (host, own, index) => host.make(`/${own}${index % 18}/${index}`);

@@ -220,7 +220,8 @@ export class VolumeChanges {
     if (!this.#hold.isWhole) {
       // Other hosts may hold some of what it is about, and wait for what is held here.
       await this.#before(operation, context, this.sync());
-      await this.#before(operation, context, this.giveBack(undefined, endingFor(operation)));
+      await this.#before(operation, context, this.#makeWayFor(operation));
+      if (this.isHeld) return this.execute(operation, context, options);
       return this.#elsewhere(operation, context, options);
     }
     return this.#gate.alone(async () => {
@@ -363,6 +364,15 @@ export class VolumeChanges {
     });
   }
 
+  #makeWayFor(operation: Operation): Promise<void> {
+    const isOfNames = 'parent' in operation;
+    if (!this.isBehind || !isOfNames) return this.giveBack(undefined, endingFor(operation));
+    return this.#ending(true, async () => {
+      await this.#sendAll();
+      await this.#hold.makeWayFor(operation);
+    });
+  }
+
   /** Runs what may end the hold, after the last changes that were put off because of it. */
   async #ending(mayWait: boolean, end: () => Promise<void>): Promise<void> {
     this.#endings += 1;
@@ -459,7 +469,7 @@ export class VolumeChanges {
     this.#lastChanges.add(operation, answer, { withLocks });
     this.#hold.othersAt(answer.othersAt ?? []);
     if (place === undefined || this.#gate.isClosed || !this.#hold.isDue) return;
-    if (this.#options.hasRepeats?.() === true) return;
+    if (this.#options.hasRepeats?.() === true || this.#hold.hasMadeWayFor(operation)) return;
     // The word that others may look could arrive later, and end what was granted.
     if (this.#sharing !== undefined || !session.hasAmpleRoom(address.shard)) return;
     const surplus = this.#hold.surplusFor(this.#lastChanges.wish);

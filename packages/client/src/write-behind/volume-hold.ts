@@ -13,6 +13,7 @@ import {
 import { cachedBytesDropped } from '@holdfast/wire';
 import type { Session, VolumeAddress } from '../session/session.ts';
 import type { Wish } from './last-changes.ts';
+import { leaveRefusal } from './outcomes.ts';
 import { SharedDirectories } from './shared-directories.ts';
 
 /** Milliseconds until it is asked again. */
@@ -57,12 +58,19 @@ export type AttributesView = Extract<View, { view: 'attributes' }>;
 type Acquisition = Extract<Operation, { op: 'acquire-delegation' }>;
 type Granted = NonNullable<OperationAnswer['delegation']>;
 
+/** How a held directory has been used. */
+interface DirectoryUse {
+  /** When it was granted or last changed. */
+  atMs: number;
+  changes: number;
+}
+
 /** Asks for it, and gives it back. Who calls has sent all that was done, and does nothing meanwhile. */
 export class VolumeHold {
   readonly #options: VolumeHoldOptions;
   #known: HeldVolume | undefined;
-  /** When each was granted or last changed. None while the whole volume is held. */
-  readonly #directories = new Map<InodeNumber, number>();
+  /** None while the whole volume is held. */
+  readonly #directories = new Map<InodeNumber, DirectoryUse>();
   readonly #shared = new SharedDirectories(() => performance.now());
   #askAtMs = 0;
   #pauseMs = PAUSE_MS_MIN;
@@ -83,6 +91,7 @@ export class VolumeHold {
   #turn = 0;
   /** Of the session, when it asked for what is held. */
   #silences = 0;
+  #madeWayFor: Operation | undefined;
 
   constructor(options: VolumeHoldOptions) {
     this.#options = options;
@@ -154,7 +163,7 @@ export class VolumeHold {
     if (wish?.isBusy !== true || this.#directories.size < LIMITS.heldDirectoriesMax)
       return undefined;
     const sinceMs = performance.now() - IDLE_MS;
-    return this.#directories.entries().find(([, changedAtMs]) => changedAtMs < sinceMs)?.[0];
+    return this.#directories.entries().find(([, { atMs }]) => atMs < sinceMs)?.[0];
   }
 
   async #ask(
@@ -190,7 +199,10 @@ export class VolumeHold {
     this.lose();
     // An earlier process of the same session may have held some.
     for (const directory of granted.directories ?? [])
-      this.#directories.set(directory, before.get(directory) ?? performance.now());
+      this.#directories.set(
+        directory,
+        before.get(directory) ?? { atMs: performance.now(), changes: 0 },
+      );
     // A hold of the whole volume is always new: the time of the last grant must not count for it.
     if (granted.directories === undefined) this.#shared.held([]);
     this.#shared.held(granted.directories ?? [ROOT_INODE]);
@@ -237,12 +249,18 @@ export class VolumeHold {
   /** A change was done here, to be sent later. */
   served(operation: Operation): void {
     this.#changes += 1;
-    // Finding its directory takes time, and matters only when there is little room for more.
-    if (this.#directories.size < LIMITS.heldDirectoriesMax / 2) return;
+    const use = this.#useFor(operation);
+    if (use === undefined) return;
+    use.atMs = performance.now();
+    use.changes += 1;
+  }
+
+  #useFor(operation: Operation): DirectoryUse | undefined {
+    // Finding its directory takes time.
+    if (this.#directories.size <= 1) return this.#directories.values().next().value;
     const place = operation.op === 'rename' ? operation.newParent : placeOf(operation);
     const directory = place && this.#known?.directoryWith(place);
-    if (directory !== undefined && this.#directories.has(directory))
-      this.#directories.set(directory, performance.now());
+    return directory && this.#directories.get(directory);
   }
 
   /** Another host wants the volume, perhaps only to look at it. */
@@ -301,6 +319,31 @@ export class VolumeHold {
       // Not before: the shard would have told that it is still held.
       this.forget();
     }
+  }
+
+  /**
+   * Gives back the directories that an operation for the shard touches; all, when none can be named. Throws as {@link giveBack}.
+   * Those that were worth holding may be asked for again at once: the operation costs other hosts their caches anyway.
+   */
+  async makeWayFor(operation: Operation): Promise<void> {
+    if (this.#directories.size === 0) return;
+    const touched =
+      this.#directories.size > 1
+        ? await this.#known?.directoriesAt(operation).catch(leaveRefusal)
+        : [];
+    const all = [...this.#directories];
+    const some = all.filter(([directory]) => touched?.includes(directory));
+    const inTheWay = some.length > 0 ? some : all;
+    await this.giveBack(inTheWay.map(([directory]) => directory));
+    this.#madeWayFor = operation;
+    const hasServed = inTheWay.some(([, { changes }]) => changes >= WORTH_IT_CHANGES);
+    if (hasServed && !this.#wasWanted) this.#askAtMs = 0;
+    else if (this.#known !== undefined) this.#askAtMs = performance.now() + ASK_AGAIN_MS;
+  }
+
+  /** Such an operation tells where work has ended. Only the next one tells what to ask for. */
+  hasMadeWayFor(operation: Operation): boolean {
+    return operation === this.#madeWayFor;
   }
 
   /**

@@ -370,6 +370,23 @@ export function whereIsSeen(context: Visitor, wanted: View): Whereabouts {
   return own.some((one) => recordOf(context, one)?.parent === wanted.ino) ? 'across' : 'outside';
 }
 
+/** Which of the directories that a session holds an operation changes, moves or removes. */
+export function ownDirectoriesAt(context: Visitor, operation: Operation): readonly InodeNumber[] {
+  const { directories = [] } = ownHold(context) ?? {};
+  const about = aboutOf(operation);
+  if (about === undefined) return directories;
+  const changed = [...about.inodes, ...about.places.map(({ parent }) => parent)].map((ino) =>
+    oneAround(context, ino, directories),
+  );
+  const above = withAllAround(context, directories).add(ROOT_INODE);
+  const named = about.places
+    .filter(({ parent }) => above.has(parent))
+    .flatMap((place) => findEntry(context, place)?.ino ?? []);
+  return directories.filter(
+    (one) => changed.includes(one) || oneAround(context, one, named) !== undefined,
+  );
+}
+
 /** Which of the directories that a session holds an inode lies in, or is. */
 export function ownDirectoryWith(context: Visitor, ino: InodeNumber): InodeNumber | undefined {
   return oneAround(context, ino, ownHold(context)?.directories ?? []);

@@ -23,7 +23,7 @@ import { openSessionOf } from '../operations/sessions.ts';
 import { Transaction } from '../transaction.ts';
 import { presentTree } from '../trees.ts';
 import { view } from '../views.ts';
-import { ownDirectoryWith, whereIsSeen } from './held-directories.ts';
+import { ownDirectoriesAt, ownDirectoryWith, whereIsSeen } from './held-directories.ts';
 import type { QuotaShare } from './held-record.ts';
 import { type AskRecords, KnownState } from './known-state.ts';
 import { nextNumberOf, ownHold, type Visitor } from './own-hold.ts';
@@ -134,6 +134,11 @@ export class HeldVolume {
   /** The held directory in which an inode lies, if that is known without asking. */
   directoryWith(ino: InodeNumber): InodeNumber | undefined {
     return this.#ifKnown((visitor) => ownDirectoryWith(visitor, ino));
+  }
+
+  /** The held directories that an operation touches. Undefined: what is known contradicts itself. Throws outages of questions. */
+  directoriesAt(operation: Operation): Promise<readonly InodeNumber[] | undefined> {
+    return this.#untilKnown((state) => ownDirectoriesAt(this.#visitor(state), operation));
   }
 
   /** Undefined when the shard would have to be asked. */
