@@ -434,7 +434,7 @@ export class VolumeChanges {
 
   /** Before a change: waits while too much was not sent or for too long, and ends a hold that is doubtful, or whose shard's disk is nearly full. */
   async #room(operation: Operation, context: RequestContext): Promise<void> {
-    const { session, log, address, nowNs } = this.#options;
+    const { session, log, address } = this.#options;
     if (!session.hasAmpleRoom(address.shard) || this.#hold.isDoubtful) {
       await this.#before(operation, context, this.sync()); // this gives up in an outage
       const how = endingFor(operation);
@@ -456,7 +456,7 @@ export class VolumeChanges {
       await this.#before(operation, context, this.sync());
     else this.#sender.sendWhenMuch();
     // Not until all is sent: the shard would lie idle while the next changes are made.
-    while (this.isHeld && log.isLate(address.volume, nowNs()))
+    while (this.isHeld && this.#sender.isLate)
       await this.#before(operation, context, this.#sender.sendOne());
   }
 

@@ -9,6 +9,7 @@ import { RETRY_MS } from './send-all.ts';
 import { BEHIND_MS, SEND_BYTES_MIN, SYNCED_BYTES_MIN } from './sending-limits.ts';
 import type { VolumeChangesOptions } from './volume-changes-options.ts';
 import { VolumeIntents } from './volume-intents.ts';
+import { WriteWindow } from './write-window.ts';
 
 /** What {@link VolumeSender} works with. `onLost` has to call {@link VolumeSender.lost}. */
 export interface VolumeSenderOptions extends VolumeChangesOptions {
@@ -27,6 +28,7 @@ export class VolumeSender {
   readonly #options: VolumeSenderOptions;
   readonly #next: NextBatch;
   readonly #intents: VolumeIntents;
+  readonly #window = new WriteWindow();
   readonly lostFiles = new LostFiles();
   #sending: Promise<void> | undefined;
   #timer: NodeJS.Timeout | undefined;
@@ -56,6 +58,13 @@ export class VolumeSender {
   /** The last batch met an outage: programs are to wait for the next one, and hear of it. */
   get isStuck(): boolean {
     return this.#isStuck;
+  }
+
+  /** Whether programs are to wait for a batch: a change has been unsent for a second, or sending all would take as long. */
+  get isLate(): boolean {
+    const { log, address, nowNs } = this.#options;
+    const isTooMuch = log.unsent(address.volume).bytes >= this.#window.bytes;
+    return isTooMuch || log.isLate(address.volume, nowNs());
   }
 
   /** Logs a step, to be sent within BEHIND_MS. Returns as ChangeLog.append. */
@@ -145,8 +154,9 @@ export class VolumeSender {
     const context = { uid: 0, gid: 0, pid: 0, requestId: request };
     const losses = this.#losses;
     try {
-      const operation = await this.#next.send((one) => tell(one, context, { moment }));
-      contents.forget(operation);
+      const sending = this.#next.send((one) => tell(one, context, { moment }));
+      const bytes = steps.reduce((sum, step) => sum + step.bytes, 0);
+      contents.forget(await this.#window.count(bytes, sending));
     } catch (error) {
       // It goes on with the same number; what became of it is not known before.
       if (isOutage(error) && isForBulkOnly !== true && losses === this.#losses) {

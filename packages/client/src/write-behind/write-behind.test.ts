@@ -1,6 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setImmediate } from 'node:timers/promises';
 import {
   HoldfastError,
   type InodeNumber,
@@ -258,7 +259,7 @@ it('syncs all other volumes before it tells that one has failed', async () => {
   expect(behind.holdings.unsentChanges).toBe(3);
   shard.before = async ({ volume }) => {
     if (volume === ADDRESS.volume) throw new HoldfastError('NO_QUORUM');
-    await new Promise(setImmediate);
+    await setImmediate();
   };
   await expect(behind.syncAll()).rejects.toMatchObject({ code: 'NO_QUORUM' });
   expect(behind.holdings.unsentChanges).toBe(2);
@@ -307,12 +308,37 @@ it('does not keep what was written to many volumes in memory', async () => {
   expect(await kindOfBytes()).toBe('chunk');
 });
 
+it.for([
+  [10, 12],
+  [500, 4],
+  [3_000, 2],
+] as const)('after 2 MiB took %i ms, lets %i of 12 MiB run ahead', async ([tookMs, aheadMib]) => {
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] });
+  const shard = new SessionShard();
+  const behind = begin(false, undefined, shard);
+  const file = await heldFile(behind, shard, 2);
+  await file.write(2);
+  shard.before = async () => void vi.advanceTimersByTime(tookMs);
+  await behind.syncAll();
+  const slow = Promise.withResolvers<void>();
+  shard.before = () => slow.promise;
+  const writing = file.write(12);
+  await setImmediate();
+  expect(Math.round((behind.holdings.dirtyBytes - CONTENT_BYTES) / 2 ** 20)).toBe(aheadMib);
+  slow.resolve();
+  await writing;
+});
+
 it('gathers no more writes while many volumes together have much that is not sent', async () => {
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] });
   const shard = new SessionShard();
   const behind = begin(false, undefined, shard);
   const [first, second] = [await heldFile(behind, shard, 2), await heldFile(behind, shard, 3)];
   const third = await heldFile(behind, shard, 4);
   const file = { volume: first.address.volume, ino: first.ino };
+  // The peers have been quick so far.
+  for (const one of [first, second, third]) await one.write(1);
+  await behind.syncAll();
   const slow = Promise.withResolvers<void>();
   shard.before = () => slow.promise;
   await first.write(15);

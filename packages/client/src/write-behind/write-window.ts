@@ -1,4 +1,4 @@
-/** Limits the chunks that wait to be stored to what the peers take in a second. */
+/** Limits the bytes that wait to be stored to what the peers take in a second. */
 import { LIMITS } from '@holdfast/protocol';
 
 /** Milliseconds that it should take to store a full window. A recall or an `fsync` waits that long. */
@@ -6,7 +6,7 @@ const DRAIN_MS = 1_000;
 /** The smallest window, and the first one: a chunk is sent while the one before is flushed. */
 const BYTES_MIN = 2 * 2 ** 20;
 
-/** Measures how many bytes are stored while each chunk is on its way. */
+/** Measures how many bytes are stored while each chunk, or each batch, is on its way. */
 export class WriteWindow {
   readonly #nowMs: () => number;
   #windowBytes = BYTES_MIN;
@@ -18,12 +18,17 @@ export class WriteWindow {
     this.#nowMs = nowMs;
   }
 
+  /** What the peers take in a second: 2 MiB to LIMITS.dirtyBytesMax. */
+  get bytes(): number {
+    return this.#windowBytes;
+  }
+
   /** Whether programs have to wait until a chunk is stored, or has failed. */
   get isFull(): boolean {
     return this.#waitingBytes >= this.#windowBytes;
   }
 
-  /** Counts the bytes of a chunk until `storing` ends, and ends as that does. */
+  /** Counts bytes until `storing` ends, and ends as that does. */
   async count<T>(bytes: number, storing: Promise<T>): Promise<T> {
     const [startMs, storedBefore] = [this.#nowMs(), this.#storedBytes];
     this.#waitingBytes += bytes;
