@@ -4,6 +4,10 @@ import { join } from 'node:path';
 import { HoldfastError, type NodeReference } from '@holdfast/protocol';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { EndedLocks } from './ended-locks.ts';
+import { FILE_HANDLERS } from './handlers/files.ts';
+import type { MountState } from './handlers/handler.ts';
+import { LockOwners } from './lock-owners.ts';
+import type { PendingRequest } from './pending-request.ts';
 
 const node = { volume: 1, ino: 5 } as NodeReference;
 
@@ -57,6 +61,35 @@ describe('EndedLocks', () => {
     await vi.advanceTimersByTimeAsync(60_000);
     expect(told).toHaveLength(1);
     locks.close();
+  });
+
+  it('has no try left on its way when the owner may lock again', async () => {
+    const releaseLocks = vi.fn<typeof fileSystem.releaseLocks>(fileSystem.releaseLocks);
+    const locks = new EndedLocks({ releaseLocks });
+    await locks.giveUp({ node, family: 'posix', owner: '7' });
+    const slow = Promise.withResolvers<void>();
+    releaseLocks.mockImplementationOnce(() => slow.promise.then(() => void told.push('released')));
+    isReachable = true;
+    await vi.advanceTimersByTimeAsync(5_000);
+    const locking = locks.settled(node, '7').then(() => told.push('locked'));
+    await vi.advanceTimersByTimeAsync(0);
+    slow.resolve();
+    await locking;
+    expect(told).toEqual(['released', 'locked']);
+    locks.close();
+  });
+
+  it('ends the locks of a process that exits in an outage, while its parent has the file open', async () => {
+    const [endedLocks, lockOwners] = [new EndedLocks(fileSystem), new LockOwners()];
+    const handles = new Map([[2, { write: false }]]);
+    const state = { endedLocks, fileSystem, handles, lockOwners } as unknown as MountState;
+    lockOwners.locking(node, '7', 2);
+    const close = { op: 'flush', handle: 2, lockOwner: '7' } as const;
+    await FILE_HANDLERS.flush(close, { node } as PendingRequest, state);
+    isReachable = true;
+    await vi.advanceTimersByTimeAsync(5_000);
+    expect(told).toEqual(['5 posix 7']);
+    endedLocks.close();
   });
 
   it('has nothing to tell of locks that ended with their file', async () => {

@@ -13,13 +13,14 @@ interface LocksOfOwner {
 }
 
 /**
- * Gives up locks whose holders are gone. The kernel tells of a last close once only, and a lock that stays
+ * Gives up locks whose holders are gone. The kernel tells of a close once only, and a lock that stays
  * is in everybody's way for as long as this mount lives. So what the cluster could not be told of in an
  * outage is kept, in a journal for the next daemon too, and told later.
  */
 export class EndedLocks {
   readonly #fileSystem: Pick<FileSystem, 'releaseLocks'>;
   readonly #left = new Map<string, LocksOfOwner>();
+  readonly #telling = new Map<string, Promise<void>>();
   readonly #journal: LineJournal | undefined;
   #timer: NodeJS.Timeout | undefined;
   #isClosed = false;
@@ -48,8 +49,8 @@ export class EndedLocks {
   }
 
   /**
-   * To be called before an owner locks again: the kernel may have given its name to another open file, whose
-   * locks would end with those of the first. Throws the outage that keeps them.
+   * To be called before an owner locks again, or the new locks would end with the old ones. The kernel may also have
+   * given its name to another process or open file. Throws the outage that keeps them.
    */
   async settled(node: NodeReference, owner: string): Promise<void> {
     if (this.#left.size === 0) return;
@@ -74,11 +75,16 @@ export class EndedLocks {
     }
   }
 
-  async #finish(ended: LocksOfOwner): Promise<void> {
-    await this.#tell(ended);
+  /** One try at a time: a second one could arrive after the owner has locked again. */
+  #finish(ended: LocksOfOwner): Promise<void> {
     const key = keyOf(ended);
-    if (!this.#left.delete(key)) return;
-    this.#journal?.retract(`-${key}`);
+    const tell = async (): Promise<void> => {
+      await this.#tell(ended);
+      if (this.#left.delete(key)) this.#journal?.retract(`-${key}`);
+    };
+    const telling = this.#telling.get(key) ?? tell().finally(() => this.#telling.delete(key));
+    this.#telling.set(key, telling);
+    return telling;
   }
 
   #tryLater(): void {

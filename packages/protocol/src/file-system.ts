@@ -213,8 +213,8 @@ export interface FileSystem {
     context: RequestContext,
     hold?: number,
   ): Promise<void>;
-  /** close(2) of one descriptor: reports a failed write-behind; gives up the owner's POSIX locks, unless it is ''. */
-  flush(node: NodeReference, lockOwner: string, context: RequestContext): Promise<void>;
+  /** close(2) of one descriptor: reports a failed write-behind. */
+  flush(node: NodeReference, context: RequestContext): Promise<void>;
   /** P1. */
   sync(node: NodeReference, options: { dataOnly: boolean }, context: RequestContext): Promise<void>;
   allocate(

@@ -169,7 +169,10 @@ export class TestHost {
 
   /** As the last close(2) of a file: it gives up all locks of its process. */
   async close(node: NodeReference, lockOwner: string): Promise<void> {
-    await this.request((fileSystem, context) => fileSystem.flush(node, lockOwner, context));
+    await this.request(async (fileSystem, context) => {
+      if (lockOwner !== '') await fileSystem.releaseLocks(node, 'posix', lockOwner);
+      await fileSystem.flush(node, context);
+    });
     const index = this.#open.findIndex(({ ino }) => ino === node.ino);
     if (index >= 0) this.#open.splice(index, 1);
     await this.request((fileSystem) => fileSystem.release(node, { write: true }));

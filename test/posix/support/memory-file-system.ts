@@ -328,11 +328,7 @@ export class MemoryFileSystem implements FileSystem {
     this.#inode(node).atimeNs = this.#table.now();
   }
 
-  async flush(node: NodeReference, lockOwner: string): Promise<void> {
-    if (lockOwner === '') return;
-    this.lockReleases += 1;
-    await this.releaseLocks(node, 'posix', lockOwner);
-  }
+  async flush(): Promise<void> {}
 
   async sync(): Promise<void> {}
 
@@ -416,6 +412,7 @@ export class MemoryFileSystem implements FileSystem {
 
   async releaseLocks(node: NodeReference, family: 'posix' | 'flock', owner: string): Promise<void> {
     const inode = this.#inode(node);
+    this.lockReleases += 1;
     inode.locks = inode.locks.filter((held) => held.family !== family || held.owner !== owner);
   }
 

@@ -302,8 +302,7 @@ export class ClusterFileSystem implements FileSystem {
     });
   }
 
-  async flush(node: NodeReference, lockOwner: string): Promise<void> {
-    if (lockOwner !== '') await this.releaseLocks(node, 'posix', lockOwner);
+  async flush(node: NodeReference): Promise<void> {
     this.#session.tellLoss(node);
   }
 

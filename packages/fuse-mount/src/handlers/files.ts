@@ -19,8 +19,6 @@ import { done, type HandlerTable, kept, type MountState, modesOf } from './handl
 
 type Files = 'open' | 'create' | 'read' | 'write' | 'flush' | 'fsync' | 'release' | 'lseek';
 
-/** In place of a lock owner: nothing to give up. */
-const NO_LOCKS = '';
 const EMPTY = { data: [] } as const;
 
 /** Handlers of open files. */
@@ -103,17 +101,15 @@ export const FILE_HANDLERS: HandlerTable<Files> = {
     return encodeLength(bytes.length);
   },
 
-  flush: async ({ handle, lockOwner }, request, { fileSystem, handles, lockOwners }) => {
+  flush: async ({ handle, lockOwner: owner }, request, state) => {
+    const { endedLocks, fileSystem, handles, lockOwners } = state;
     const { node } = request;
-    // Lost writes are told once: a reader must not take that from the writer.
-    const isWriter = handles.get(handle)?.write !== false;
-    if (lockOwners.mayHold(node, lockOwner)) {
-      await lockOwners.release(node, lockOwner, () =>
-        isWriter
-          ? fileSystem.flush(node, lockOwner, request)
-          : fileSystem.releaseLocks(node, 'posix', lockOwner),
+    if (lockOwners.mayHold(node, owner))
+      await lockOwners.release(node, owner, () =>
+        endedLocks.giveUp({ node, family: 'posix', owner }),
       );
-    } else if (isWriter) await fileSystem.flush(node, NO_LOCKS, request);
+    // Lost writes are told once: a reader must not take that from the writer.
+    if (handles.get(handle)?.write !== false) await fileSystem.flush(node, request);
     return done();
   },
 

@@ -237,8 +237,8 @@ export class BrowsableFileSystem implements FileSystem {
     if (this.#past(node) === undefined) this.#live.accessed(node);
   }
 
-  async flush(node: NodeReference, lockOwner: string, context: RequestContext): Promise<void> {
-    if (this.#past(node) === undefined) await this.#live.flush(node, lockOwner, context);
+  async flush(node: NodeReference, context: RequestContext): Promise<void> {
+    if (this.#past(node) === undefined) await this.#live.flush(node, context);
   }
 
   async sync(

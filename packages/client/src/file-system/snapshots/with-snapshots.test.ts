@@ -232,7 +232,7 @@ describe('.snapshots of a volume', () => {
     fileSystem.reopen(f, { write: false, isAlone: true });
     const looks = world.views.length;
     await fileSystem.open(f, { write: false, truncate: false }, CONTEXT);
-    await fileSystem.flush(f, '1', CONTEXT);
+    await fileSystem.flush(f, CONTEXT);
     await fileSystem.releaseLocks(f, 'flock', '1');
     await fileSystem.sync(f, { dataOnly: false }, CONTEXT);
     await fileSystem.release(f, { write: false });
