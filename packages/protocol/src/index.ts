@@ -12,7 +12,7 @@ export { parseHostPort } from './host-port.ts';
 export * from './ids.ts';
 export * from './job-runs.ts';
 export { LIMITS, storableTime } from './limits.ts';
-export type { LockRequest } from './lock-request.ts';
+export type { AwaitedLock, LockRequest } from './lock-request.ts';
 export { nodeKey } from './node-key.ts';
 export * from './operations.ts';
 export { ownBytes } from './own-bytes.ts';

@@ -13,6 +13,11 @@ export interface LockRequest {
   readonly pid: number;
 }
 
+/** A lock that a program waits for. */
+export interface AwaitedLock extends Pick<LockRequest, 'family' | 'start' | 'end'> {
+  readonly ino: InodeNumber;
+}
+
 /** A look at the locks of a file. */
 export type LockView =
   /**

@@ -3,7 +3,7 @@
 import type { AccessOperation } from './access-times.ts';
 import type { Attributes, FileKind } from './attributes.ts';
 import type { ChunkId, InodeNumber, PeerNumber, SessionId, ShardId, VolumeNumber } from './ids.ts';
-import type { LockRequest } from './lock-request.ts';
+import type { AwaitedLock, LockRequest } from './lock-request.ts';
 import type { OwnerOperation } from './owner-operations.ts';
 import type { HeldSnapshot, RemoteCloneOperation } from './remote-clones.ts';
 import type { UseOperation } from './single-host.ts';
@@ -366,6 +366,8 @@ export interface OperationAnswer {
     readonly directories?: readonly InodeNumber[];
     /** Added by the leader: other sessions have one too. */
     readonly isShared?: boolean;
+    /** Added by the leader: locks in what is now held exclusively, for which other sessions wait. */
+    readonly awaited?: readonly AwaitedLock[];
     /** Some answers may say `isUncached` while it lasts. */
     readonly hasUncached?: boolean;
   };

@@ -24,17 +24,12 @@ import { answerOf, isConflict, leaveRefusal } from './outcomes.ts';
 import { sendAll } from './send-all.ts';
 import { QUIET_MS_MAX } from './sending-limits.ts';
 import { SequentialWrites } from './sequential-writes.ts';
-import { isStep, OF_LOCKS } from './steps.ts';
+import { endingFor, isStep, OF_LOCKS } from './steps.ts';
 import type { VolumeChangesOptions } from './volume-changes-options.ts';
 import { type AttributesView, VolumeHold } from './volume-hold.ts';
 import { VolumeSender } from './volume-sender.ts';
 
 const WAITING = { mayWait: true };
-
-/** A change of contents that ends a hold must not wait for `beforeEnd`: the write-back of mapped pages may be waiting for it. */
-function endingFor({ op }: Operation): typeof WAITING {
-  return { mayWait: op !== 'write-extents' && op !== 'fallocate' && op !== 'set-attributes' };
-}
 
 /**
  * How changes of one volume reach its shard: each at once, or, while the volume is held exclusively, later and
@@ -102,6 +97,11 @@ export class VolumeChanges {
     return this.#endings > 0;
   }
 
+  /** Whether the shard knows of programs here that wait for a lock. */
+  get hasLockWaits(): boolean {
+    return this.#lockWaits > 0;
+  }
+
   /** See HeldVolume.bytes; 0 when nothing is held. */
   get knownBytes(): number {
     return this.#hold.known?.bytes ?? 0;
@@ -149,7 +149,7 @@ export class VolumeChanges {
   async #before(
     operation: Operation,
     { signal }: RequestContext,
-    work: Promise<void>,
+    work: Promise<unknown>,
   ): Promise<void> {
     try {
       await interruptible(work, signal);
@@ -432,32 +432,27 @@ export class VolumeChanges {
     return session.trustedUntilMs(address.shard) > performance.now() && !this.#hold.isDoubtful;
   }
 
-  /** Before a change: waits while too much was not sent or for too long, and ends a hold that is doubtful, or whose shard's disk is nearly full. */
+  /**
+   * Before a change: waits while too much was not sent or for too long. Ends a hold that is doubtful, whose shard's disk is
+   * nearly full, or that would keep a lock from another host.
+   */
   async #room(operation: Operation, context: RequestContext): Promise<void> {
     const { session, log, address } = this.#options;
-    if (!session.hasAmpleRoom(address.shard) || this.#hold.isDoubtful) {
-      await this.#before(operation, context, this.sync()); // this gives up in an outage
+    const wait = (work: Promise<unknown>) => this.#before(operation, context, work);
+    const isAwaited = this.#hold.awaitedLocks.areTouchedBy(operation);
+    if (isAwaited || !session.hasAmpleRoom(address.shard) || this.#hold.isDoubtful) {
+      await wait(this.sync()); // this gives up in an outage
       const how = endingFor(operation);
-      await this.#before(
-        operation,
-        context,
-        this.#hold.isWhole ? this.end(how) : this.giveBack(undefined, how),
-      );
-      return;
+      if (!this.#hold.isWhole) return wait(this.giveBack(undefined, how));
+      return wait(isAwaited ? this.share() : this.end(how));
     }
-    if (this.#hold.known?.isFull === true) await this.#before(operation, context, this.refresh());
+    if (this.#hold.known?.isFull === true) await wait(this.refresh());
     else if (this.#hold.known?.isSpent === true)
-      await this.#before(
-        operation,
-        context,
-        this.#ending(false, () => this.sync().then(() => this.#hold.renew())),
-      );
-    else if (log.isFull(address.volume) || this.#sender.isStuck)
-      await this.#before(operation, context, this.sync());
+      await wait(this.#ending(false, () => this.sync().then(() => this.#hold.renew())));
+    else if (log.isFull(address.volume) || this.#sender.isStuck) await wait(this.sync());
     else this.#sender.sendWhenMuch();
     // Not until all is sent: the shard would lie idle while the next changes are made.
-    while (this.isHeld && this.#sender.isLate)
-      await this.#before(operation, context, this.#sender.sendOne());
+    while (this.isHeld && this.#sender.isLate) await wait(this.#sender.sendOne());
   }
 
   /** The volume is being changed: holding it exclusively would be worth it, or that part of it. */

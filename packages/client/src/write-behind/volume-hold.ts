@@ -12,6 +12,7 @@ import {
 } from '@holdfast/protocol';
 import { cachedBytesDropped } from '@holdfast/wire';
 import type { Session, VolumeAddress } from '../session/session.ts';
+import { AwaitedLocks } from './awaited-locks.ts';
 import type { Wish } from './last-changes.ts';
 import { leaveRefusal } from './outcomes.ts';
 import { SharedDirectories } from './shared-directories.ts';
@@ -72,6 +73,7 @@ export class VolumeHold {
   /** None while the whole volume is held. */
   readonly #directories = new Map<InodeNumber, DirectoryUse>();
   readonly #shared = new SharedDirectories(() => performance.now());
+  readonly awaitedLocks = new AwaitedLocks();
   #askAtMs = 0;
   #pauseMs = PAUSE_MS_MIN;
   /** Of the last grant. */
@@ -215,6 +217,7 @@ export class VolumeHold {
     }
     this.#wasWanted = false;
     this.#silences = silences;
+    this.awaitedLocks.granted(granted.awaited);
     this.#known = new HeldVolume({
       session: session.idWith(address.shard),
       volume: address.volume,

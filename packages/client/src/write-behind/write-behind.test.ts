@@ -293,6 +293,26 @@ async function heldFile(
   return { address, ino, write };
 }
 
+it('tells the shard of a wait only after the locks that were given up in its other volumes', async () => {
+  const shard = new SessionShard();
+  const behind = begin(false, undefined, shard);
+  const [first, second] = [await heldFile(behind, shard, 2), await heldFile(behind, shard, 3)];
+  const lock = { family: 'posix', type: 'write', start: 0, end: 1, owner: '1', pid: 1 } as const;
+  const waitIn = ({ address, ino }: typeof first) =>
+    behind.view(address, { view: 'wait-for-lock', ino, lock, waitedMs: 0 });
+  await behind.syncAll();
+  const slow = Promise.withResolvers<void>();
+  shard.before = () => slow.promise;
+  await first.write(1);
+  const waits = Promise.all([waitIn(first), setImmediate().then(() => waitIn(second))]);
+  const calls = vi.spyOn(shard, 'callLeader');
+  await setImmediate();
+  await setImmediate();
+  expect(calls.mock.calls.map(([, method]) => method)).not.toContain('meta.view');
+  slow.resolve();
+  await waits;
+});
+
 it('does not keep what was written to many volumes in memory', async () => {
   const shard = new SessionShard();
   const behind = begin(false, undefined, shard);

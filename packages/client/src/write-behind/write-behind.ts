@@ -16,6 +16,7 @@ import {
   type VolumeNumber,
   type VolumeSpace,
 } from '@holdfast/protocol';
+import { interruptible } from '@holdfast/waiting';
 import type { ExecuteOptions, Session, VolumeAddress } from '../session/session.ts';
 import { type ChangeLog, isOfKernel } from './change-log.ts';
 import type { DirtyChunks } from './dirty-chunks.ts';
@@ -23,7 +24,7 @@ import { HeldBytes } from './held-bytes.ts';
 import { HeldSpace } from './held-space.ts';
 import { IntentLog, type IntentLogOptions } from './intent-log.ts';
 import { LateAnswers } from './late-answers.ts';
-import { isOutage } from './outcomes.ts';
+import { isOutage, leaveRefusal } from './outcomes.ts';
 import { VolumeChanges } from './volume-changes.ts';
 
 /** Unsent bytes of all volumes up to which writes are gathered: more than one volume may have. */
@@ -292,9 +293,15 @@ export class WriteBehind {
     signal?: AbortSignal,
   ): Promise<ViewAnswers[V['view']]> {
     const to = this.#of(address);
-    return to === undefined
-      ? this.#options.session.view(address, view, signal)
-      : to.view(view, signal);
+    if (to === undefined) return this.#options.session.view(address, view, signal);
+    if (view.view !== 'wait-for-lock') return to.view(view, signal);
+    // The shard would take a lock for a deadlock that was given up in another of its volumes.
+    const sent = [...this.#volumes.values()]
+      .filter(
+        (other) => other !== to && other.address.shard === address.shard && other.hasLockWaits,
+      )
+      .map((other) => other.sync().catch(leaveRefusal));
+    return interruptible(Promise.all(sent), signal).then(() => to.view(view, signal));
   }
 
   /** What a volume uses and may use, with all that was done to it here. */

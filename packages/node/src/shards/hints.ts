@@ -1,11 +1,18 @@
 /** Adds to an answer what the session should know of others. Nothing that is promised rests on it. */
 import { delegationsOf, type StateReader, uncachedPartsOf } from '@holdfast/metadata';
 import type { Command, CommandResult } from '@holdfast/protocol';
+import type { LockWaits } from './lock-waits.ts';
 import type { RecentWriters } from './recent-writers.ts';
 
-/** The result with `delegation.isShared`, `othersAt` or `uncached`, where they apply. */
+interface HintSources {
+  readonly state: StateReader;
+  readonly writers: RecentWriters;
+  readonly lockWaits: LockWaits;
+}
+
+/** The result with `delegation.isShared`, `delegation.awaited`, `othersAt` or `uncached`, where they apply. */
 export function withHints(
-  { state, writers }: { readonly state: StateReader; readonly writers: RecentWriters },
+  { state, writers, lockWaits }: HintSources,
   command: Command,
   result: CommandResult,
 ): CommandResult {
@@ -19,6 +26,9 @@ export function withHints(
   if (delegation?.directories !== undefined) writers.movedOn(command);
   else if (delegation?.granted === true && delegationsOf(state, command.volume) > 1)
     return { ok: true, answer: { ...answer, delegation: { ...delegation, isShared: true } } };
+  const awaited = delegation?.granted === true ? lockWaits.awaitedOf(command) : [];
+  if (delegation !== undefined && awaited.length > 0)
+    return { ok: true, answer: { ...answer, delegation: { ...delegation, awaited } } };
   const othersAt = writers.othersAt(command);
   return othersAt.length === 0 ? result : { ok: true, answer: { ...answer, othersAt } };
 }

@@ -108,6 +108,21 @@ describe('waits for locks', () => {
     await short;
   });
 
+  it('keep the turn for the first when the last owner also closes the file', async () => {
+    const { run, lock, wait, one } = leader();
+    lock(A, one, posix('write'));
+    const woken: SessionId[] = [];
+    for (const host of [B, C]) void wait(host, one, posix('write')).then(() => woken.push(host));
+    lock(A, one, posix('unlock'));
+    run(A, { op: 'release-locks', ino: one, family: 'posix', owner: '1' });
+    await vi.advanceTimersByTimeAsync(0);
+    expect(woken).toEqual([B]);
+    lock(B, one, posix('write'));
+    lock(B, one, posix('unlock'));
+    await vi.advanceTimersByTimeAsync(0);
+    expect(woken).toEqual([B, C]);
+  });
+
   it('do not hang on one who was let go and never came', async () => {
     const { lock, wait, one } = leader();
     lock(A, one, posix('write'));

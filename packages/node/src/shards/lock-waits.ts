@@ -1,11 +1,14 @@
 /** Programs that wait for a file lock, in the leader's memory. */
 import {
+  holdsInTheWay,
   type LockHolder,
   lockHolders,
   type StateSource,
   type ViewRequest,
+  writerToAsk,
 } from '@holdfast/metadata';
 import {
+  type AwaitedLock,
   type Command,
   HoldfastError,
   type InodeNumber,
@@ -18,6 +21,9 @@ import {
 
 /** Milliseconds for the one whose turn it is to take the lock; then the next one may try as well. */
 const TURN_MS = 100;
+
+/** Awaited locks that a new holder is told of. Who waits for a further one may be passed over until it asks again. */
+const AWAITED_MAX = 256;
 
 /** Operations by which locks of many files may end. */
 const ENDS_LOCKS: ReadonlySet<OperationName> = new Set<OperationName>([
@@ -51,6 +57,8 @@ export class LockWaits {
   readonly #files = new Map<string, Wait[]>();
   /** Of each owner, by {@link nameOf}, what it waits for: several things when it has threads. */
   readonly #owners = new Map<string, Set<LockWaitCall>>();
+  /** Of each file, who was told that the lock is free and has not tried yet; each with the timer that ends the turn. */
+  readonly #turns = new Map<string, Map<LockWaitCall, NodeJS.Timeout>>();
 
   /** `now`: milliseconds on a clock that never goes back. */
   constructor(state: StateSource, now: () => number) {
@@ -102,11 +110,31 @@ export class LockWaits {
     if (calls?.delete(wait.call) === true && calls.size === 0) this.#owners.delete(name);
   }
 
-  /** Keeps up with what was applied. */
-  applied({ operation, volume }: Command): void {
-    if (this.#files.size === 0) return;
+  /** The locks that others wait for in what a session holds exclusively of a volume. */
+  awaitedOf({ session, volume }: Pick<Command, 'session' | 'volume'>): readonly AwaitedLock[] {
+    const isHeld = (call: LockWaitCall): boolean =>
+      writerToAsk(this.#state, call) === session ||
+      holdsInTheWay(this.#state, call).some((hold) => hold.session === session);
+    const locks = new Map<string, AwaitedLock>();
+    for (const { call } of [...this.#files.values()].flat()) {
+      if (call.volume !== volume || locks.size >= AWAITED_MAX) continue;
+      const { ino } = call.view;
+      const { family, start, end } = call.view.lock;
+      const key = `${ino} ${family} ${start} ${end}`;
+      if (!locks.has(key) && isHeld(call)) locks.set(key, { ino, family, start, end });
+    }
+    return [...locks.values()];
+  }
+
+  /** Keeps up with what was applied, and with locks that were refused. */
+  applied({ operation, volume, session }: Command): void {
+    if (this.#files.size === 0 && this.#turns.size === 0) return;
     if (operation.op === 'set-lock' || operation.op === 'release-locks') {
-      this.#look(keyOf(volume, operation.ino));
+      const key = keyOf(volume, operation.ino);
+      const { owner } = operation.op === 'set-lock' ? operation.lock : operation;
+      for (const call of this.#turns.get(key)?.keys() ?? [])
+        if (call.session === session && call.view.lock.owner === owner) this.#endTurn(key, call);
+      this.#look(key);
     } else if (ENDS_LOCKS.has(operation.op)) {
       for (const key of this.#files.keys()) this.#look(key);
     }
@@ -114,15 +142,20 @@ export class LockWaits {
 
   /** Locks of a file have changed: lets those go who may have theirs now, and finds who never will. */
   #look(key: string): void {
-    const going: LockWaitCall[] = [];
     for (const wait of this.#files.get(key)?.slice() ?? []) {
       const { call } = wait;
       // It is the other's turn.
-      if (going.some((other) => isInTheWay(other, call))) continue;
+      if (
+        this.#turns
+          .get(key)
+          ?.keys()
+          .some((other) => isInTheWay(other, call))
+      )
+        continue;
       try {
         const holders = lockHolders(this.#state, call);
         if (holders.length === 0) {
-          going.push(call);
+          this.#beginTurn(key, call);
           this.#remove(key, wait);
           wait.resolve(true);
         } else if (this.#isDeadlock(call, holders)) throw new HoldfastError('EDEADLK');
@@ -132,9 +165,22 @@ export class LockWaits {
         wait.reject(error);
       }
     }
+  }
+
+  #beginTurn(key: string, call: LockWaitCall): void {
     // Whose turn it is may have been killed in this moment: then nothing changes by which others would hear.
-    if (going.length > 0 && this.#files.has(key))
-      setTimeout(() => this.#look(key), TURN_MS).unref();
+    const timer = setTimeout(() => {
+      this.#endTurn(key, call);
+      this.#look(key);
+    }, TURN_MS).unref();
+    const turns = this.#turns.get(key) ?? new Map<LockWaitCall, NodeJS.Timeout>();
+    this.#turns.set(key, turns.set(call, timer));
+  }
+
+  #endTurn(key: string, call: LockWaitCall): void {
+    const turns = this.#turns.get(key);
+    clearTimeout(turns?.get(call));
+    if (turns?.delete(call) === true && turns.size === 0) this.#turns.delete(key);
   }
 
   /**

@@ -277,7 +277,11 @@ export class VolumeService {
     // Else one that changes could wait for ever, while ever more hosts begin to look.
     const { operation } = command;
     const isWanted = this.#recalls.isWanted(command.volume);
-    const sources = { state: this.#shard.state, writers: this.#writers };
+    const sources = {
+      state: this.#shard.state,
+      writers: this.#writers,
+      lockWaits: this.#lockWaits,
+    };
     if (operation.op === 'acquire-delegation' && operation.exclusive === true)
       return withHints(sources, command, await this.#acquireAlone(command, { isWanted, signal }));
     const isToCache = operation.op === 'acquire-delegation' && operation.exclusive !== false;
