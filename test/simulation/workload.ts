@@ -139,7 +139,8 @@ export class SimulatedClients {
   #changeMembership(): void {
     this.#onLeader((node) => {
       const { membership } = node.group.status();
-      if (isJoint(membership)) return;
+      // A paused node comes to it late, and could give a vote to a host that is gone for good by then.
+      if (this.isOver || isJoint(membership)) return;
       const voters = new Set(membership.voters);
       const learners = new Set(membership.learners);
       for (let steps = this.#random.pick([1, 1, 2, 3]); steps > 0; steps -= 1) {
