@@ -99,6 +99,18 @@ describe('link to a peer', () => {
     link.close();
   });
 
+  it('lets no empty append overtake the entries that it asks about', async () => {
+    const { link, dialed } = linkOf();
+    const { group, message } = append(2, 0);
+    link.send(append(1, 10));
+    link.send({ group, message: { ...message, entries: [] } as Message });
+    await turn();
+    expect(dialed[0]!.frames[0]).toMatchObject(
+      [0, 1].map((prevIndex) => ({ message: { prevIndex } })),
+    );
+    link.close();
+  });
+
   it('drops what exceeds its bound, and says so', async () => {
     const { link, dialed, events } = linkOf();
     link.send(heartbeat(1));

@@ -62,7 +62,8 @@ export class PeerLink {
       this.#options.onUnreachable();
       return;
     }
-    if (message.message.kind === 'append' && bytes > 0) {
+    // An empty one too: ahead of the others it would be refused, and they would all be sent again.
+    if (message.message.kind === 'append') {
       this.#appends.push(message);
       this.#appendBytes += bytes;
     } else this.#urgent.push(message);

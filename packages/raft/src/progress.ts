@@ -87,6 +87,7 @@ export class Progress {
   /** Send an append, empty if need be: the answer tells whether something on the way was lost. */
   isNudged = false;
   #matchAtHeartbeat: LogIndex = 0;
+  #isProbed = false;
 
   constructor(id: ReplicaId, next: LogIndex, limits: WindowLimits) {
     this.id = id;
@@ -103,11 +104,20 @@ export class Progress {
     return this.next <= lastIndex && !this.window.isFull;
   }
 
+  /**
+   * False when an append only asks whether those on the way have arrived. A probe is repeated for each answer to a heartbeat,
+   * and reads bring on thousands of them a second.
+   */
+  get takesEntries(): boolean {
+    return !this.#isProbed && !this.window.isFull;
+  }
+
   /** An append with entries up to `lastIndex` (none: `next - 1`) was sent. */
   sent(lastIndex: LogIndex, bytes: number): void {
     this.isNudged = false;
     if (this.state === 'probe') {
       this.isPaused = true;
+      this.#isProbed = true;
       return;
     }
     if (lastIndex < this.next) return;
@@ -180,6 +190,7 @@ export class Progress {
     this.pendingSnapshot = 0;
     this.isPaused = false;
     this.isNudged = false;
+    this.#isProbed = false;
     this.window.clear();
   }
 }

@@ -85,8 +85,7 @@ function sendAppend(replica: Replica, progress: Progress): void {
   const { log, settings } = replica;
   const prevIndex = progress.next - 1;
   const prevTerm = log.term(prevIndex);
-  // A nudge with a full window asks only whether what is on the way has arrived.
-  const to = progress.window.isFull ? progress.next : log.lastIndex + 1;
+  const to = progress.takesEntries ? log.lastIndex + 1 : progress.next;
   const entries = log.slice(progress.next, to, settings.limits.messageBytesMax);
   if (entries === 'compacted' || typeof prevTerm !== 'number') {
     sendSnapshot(replica, progress);
