@@ -1,9 +1,11 @@
+import { subscribe, unsubscribe } from 'node:diagnostics_channel';
+import type { Http2Session, Http2Stream } from 'node:http2';
 import type { PeerNumber } from '@holdfast/protocol';
 import { RpcServer } from '@holdfast/rpc';
 import { createAuthority, type KeyPair } from '@holdfast/rpc/certificates';
 import { CLUSTER_ID, certificateFor } from '@holdfast/rpc/testing/certificate-for';
 import type { TlsMaterial } from '@holdfast/wire';
-import { afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import type { GroupMessage } from './raft-codec.ts';
 import { GrpcRaftTransport } from './transport.ts';
 
@@ -92,6 +94,24 @@ describe('raft over gRPC', () => {
     two.transport.send(heartbeat(2, 1, 9));
     await until(() => one.received.length > 0);
     expect(one.received.at(-1)).toEqual(heartbeat(2, 1, 9));
+  });
+
+  it('may have a whole frame under way in each direction', async () => {
+    const sessions = new Set<Http2Session | undefined>();
+    const note = (message: unknown) =>
+      void sessions.add((message as { stream: Http2Stream }).stream.session);
+    for (const side of ['client', 'server']) {
+      subscribe(`http2.${side}.stream.start`, note);
+      onTestFinished(() => void unsubscribe(`http2.${side}.stream.start`, note));
+    }
+    const [one, two] = [await startPeer(1), await startPeer(2)];
+    await connect(one, two, [1, 2]);
+    await connect(two, one, [2, 1]);
+    expect(sessions.size).toBe(2);
+    for (const session of sessions) {
+      expect(session?.remoteSettings.initialWindowSize).toBe(2 ** 20);
+      expect(session?.state.remoteWindowSize).toBeGreaterThan(2 ** 19);
+    }
   });
 
   it('drops what a peer says in the name of another, or to another', async () => {

@@ -21,6 +21,7 @@ import {
 import { callerVersion, type MemberCall, PeerChannel } from '@holdfast/rpc';
 import { describeCertificate } from '@holdfast/rpc/certificates';
 import type { PeerIdentity, TlsMaterial } from '@holdfast/wire';
+import { FLOW_WINDOW_BYTES, widenServerWindows } from './flow-window.ts';
 import { decodeFrame, decodeStatePart, type GroupMessage } from './raft-codec.ts';
 import { type LinkStream, PeerLink } from './raft-link.ts';
 import type { RaftTransport, TransportReceiver } from './raft-transport.ts';
@@ -38,6 +39,7 @@ const CHANNEL_OPTIONS: ClientOptions = {
   // A connection of its own: chunks, control calls and whole states never delay a sign of life.
   'grpc.use_local_subchannel_pool': 1,
   'grpc.enable_retries': 0,
+  'grpc-node.flow_control_window': FLOW_WINDOW_BYTES,
   // Certificates name roles, not hosts; and an IP address must not be sent as a server's name (RFC 6066).
   'grpc.ssl_target_name_override': 'holdfast',
   'grpc.max_receive_message_length': 4 * LIMITS.frameBytesMax,
@@ -70,6 +72,7 @@ export class GrpcRaftTransport implements RaftTransport {
   readonly #links = new Map<PeerNumber, PeerLink>();
   readonly #channels = new Map<PeerNumber, { address: string; channel: PeerChannel }>();
   #receiver: TransportReceiver | undefined;
+  readonly #stopWidening = widenServerWindows([EXCHANGE, INSTALL]);
   #isClosed = false;
 
   constructor(options: RaftTransportOptions) {
@@ -251,6 +254,7 @@ export class GrpcRaftTransport implements RaftTransport {
 
   close(): Promise<void> {
     this.#isClosed = true;
+    this.#stopWidening();
     for (const link of this.#links.values()) link.close();
     this.reconnect();
     return Promise.resolve();

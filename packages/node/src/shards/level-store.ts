@@ -387,7 +387,7 @@ export class LevelStore {
     const iterator = this.#database.iterator({
       gte: keyFromText(from),
       lt: keyFromText(to),
-      ...(limit < Number.MAX_SAFE_INTEGER && { limit: limit + deletions }),
+      ...(limit < Number.MAX_SAFE_INTEGER ? { limit: limit + deletions } : WHOLE_SCAN),
     });
     return merge(sorted, iterator, limit);
   }
@@ -459,6 +459,9 @@ export class LevelStore {
     await this.#database.close();
   }
 }
+
+/** By default an iterator fetches only 16 KiB at a time. */
+const WHOLE_SCAN = { highWaterMarkBytes: 256 * 1024 };
 
 function headIn(key: string, sealed: Uint8Array | undefined): Head {
   return sealed === undefined ? EMPTY_HEAD : decode<Head>(unseal(keyFromText(key), sealed));

@@ -2,8 +2,9 @@
 import { keyFromText, keyText } from '@holdfast/metadata';
 import type { Pair } from './state-stream.ts';
 
-/** Entries that an iterator fetches at a time. */
-const FETCH_ENTRIES = 256;
+/** Entries that an iterator fetches at first, and then. Each fetch waits for a turn of the event loop, which may be busy. */
+const FIRST_ENTRIES = 256;
+const FETCH_ENTRIES = 2_048;
 
 interface PairIterator {
   nextv(size: number): Promise<[Uint8Array, Uint8Array][]>;
@@ -19,7 +20,7 @@ export async function* merge(
   let left = limit;
   let at = 0;
   try {
-    let page = await iterator.nextv(FETCH_ENTRIES);
+    let page = await iterator.nextv(FIRST_ENTRIES);
     let inPage = 0;
     while (left > 0) {
       if (inPage === page.length && page.length > 0) {
