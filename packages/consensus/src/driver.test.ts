@@ -129,7 +129,13 @@ describe('consensus driver', () => {
   });
 
   it('sends its state to a peer that was away longer than the log goes back', async () => {
-    const compaction = { everyEntries: 50, everyBytes: 1e6, tailEntries: 10, tailBytes: 1e6 };
+    const compaction = {
+      everyEntries: 50,
+      everyBytes: 1e6,
+      tailEntries: 10,
+      tailBytes: 1e6,
+      silentMs: 0,
+    };
     const on = await start(3, { driver: { compaction } });
     const leader = await on.leader(ONE);
     const away = [1, 2, 3].find((peer) => peer !== leader.number)!;
@@ -149,8 +155,59 @@ describe('consensus driver', () => {
     expect(texts(again).at(-1)).toBe('last');
   });
 
+  it('sends its state only once to a peer that is slow to install it, and says who is behind', async () => {
+    const compaction = {
+      everyEntries: 5,
+      everyBytes: 1e6,
+      tailEntries: 1,
+      tailBytes: 1e6,
+      silentMs: 0,
+    };
+    const onState = vi.fn<() => void>();
+    const on = await start(3, { shards: [ONE], driver: { compaction, onState } });
+    const { driver, number } = await on.leader(ONE);
+    const away = [1, 2, 3].find((peer) => peer !== number)!;
+    await on.kill(away);
+    for (let i = 0; i < 30; i += 1) await propose(on, `entry ${i}`);
+    await on.until(() => driver.status(ONE)!.firstIndex > 10);
+    const slow = Promise.withResolvers<void>();
+    const installing = vi.spyOn(TallyMachine.prototype, 'install');
+    installing.mockImplementationOnce(async function (this: TallyMachine, ...state) {
+      await slow.promise;
+      await this.install(...state);
+    });
+    onState.mockClear();
+    const back = await on.startPeer(away, 'join');
+    await on.until(() => installing.mock.calls.length > 0);
+    for (let i = 30; i < 60; i += 1) await propose(on, `entry ${i}`);
+    await on.until(() => driver.behind(ONE).includes(back.number));
+    const ownWord = back.driver.behind(ONE);
+    slow.resolve();
+    await allShow(on, 60);
+    expect(ownWord).toEqual([away]);
+    expect(onState).toHaveBeenCalledOnce();
+    // Without a further entry.
+    await on.until(() => driver.status(ONE)!.firstIndex > 40 && driver.behind(ONE).length === 0);
+  });
+
+  it('keeps as many large entries as the tail has room for', async () => {
+    const compaction = { everyEntries: 1e6, everyBytes: 1000, tailEntries: 100, tailBytes: 350 };
+    const on = await start(1, { shards: [ONE], driver: { compaction } });
+    const { driver } = await on.leader(ONE);
+    for (let i = 0; i < 10; i += 1) await propose(on, 'x'.repeat(100));
+    await on.until(() => driver.status(ONE)!.firstIndex > 1);
+    const { firstIndex, lastIndex } = driver.status(ONE)!;
+    expect(lastIndex - firstIndex + 1).toBe(3);
+  });
+
   it('puts its state off for a peer that had no room, and sends it again later', async () => {
-    const compaction = { everyEntries: 5, everyBytes: 1e6, tailEntries: 1, tailBytes: 1e6 };
+    const compaction = {
+      everyEntries: 5,
+      everyBytes: 1e6,
+      tailEntries: 1,
+      tailBytes: 1e6,
+      silentMs: 0,
+    };
     const on = await start(3, { shards: [ONE], driver: { compaction } });
     const leader = await on.leader(ONE);
     const away = [1, 2, 3].find((peer) => peer !== leader.number)!;

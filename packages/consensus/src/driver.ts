@@ -63,6 +63,8 @@ export interface DriverOptions {
   readonly random?: () => number;
   /** A shard is being handed over, because the disk here is an election timeout behind those of a majority. */
   readonly onSlowDisk?: (shard: ShardId, to: PeerNumber) => void;
+  /** The whole state of a shard begins to come in. */
+  readonly onState?: (shard: ShardId, from: PeerNumber) => void;
   /** Milliseconds of one tick. 100. */
   readonly tickMs?: number;
   /** Ticks between heartbeats, which are most of what an idle peer does. 2. */
@@ -91,6 +93,7 @@ const DEFAULT_COMPACTION: CompactionLimits = {
   everyBytes: 32 * 1024 * 1024,
   tailEntries: 4096,
   tailBytes: 16 * 1024 * 1024,
+  silentMs: 20_000,
 };
 /** Ticks made up for at once when the process was held up: more would only bring on elections. */
 const LATE_TICKS_MAX = 2;
@@ -122,6 +125,7 @@ export class ConsensusDriver implements ShardHost {
       clock: SYSTEM_CLOCK,
       random: Math.random,
       onSlowDisk: () => {},
+      onState: () => {},
       tickMs: 100,
       heartbeatTicks: 2,
       electionTicks: 10,
@@ -225,6 +229,7 @@ export class ConsensusDriver implements ShardHost {
       throw new HoldfastError('CONFLICT', 'the state cannot be taken now');
     }
     this.#incoming.add(shard);
+    this.#options.onState(shard, message.from as PeerNumber);
     let installed: Promise<void>;
     try {
       const spooled = await this.#spool.store(shard, message.snapshot, stream);
@@ -372,6 +377,11 @@ export class ConsensusDriver implements ShardHost {
 
   status(shard: ShardId): GroupStatus | undefined {
     return this.#replicas.get(shard)?.group.status();
+  }
+
+  behind(shard: ShardId): readonly PeerNumber[] {
+    if (this.#incoming.has(shard)) return [this.#options.self];
+    return this.#replicas.get(shard)?.behind ?? [];
   }
 
   /** Proposals in flight of each shard. */

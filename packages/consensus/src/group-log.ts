@@ -113,6 +113,16 @@ export class GroupLog implements LogStorage {
     return bytes;
   }
 
+  /** The lowest index above which the entries have at most so many bytes. */
+  indexBelow(bytesMax: number): LogIndex {
+    let bytes = 0;
+    const at = this.#slots.findLastIndex((slot) => {
+      bytes += slot.bytes;
+      return bytes > bytesMax;
+    });
+    return this.#mark.index + at + 1;
+  }
+
   /**
    * Adds entries that follow one another, dropping what was at or above the first one's index. Their
    * data must lie in buffers of their own (ownBytes), or more is kept than is counted.

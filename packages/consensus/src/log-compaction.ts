@@ -15,7 +15,12 @@ export interface CompactionLimits extends CompactionTail {
   readonly everyEntries: number;
   /** Bytes of entries applied since the last one that do. */
   readonly everyBytes: number;
+  /** Milliseconds for which the log is kept for a follower that takes no entries: long enough for a restart. */
+  readonly silentMs: number;
 }
+
+/** Entries that are kept for a follower at most. Each takes memory, also when its data is only on disk. */
+const NEEDED_ENTRIES_MAX = 2 ** 18;
 
 /** Options of {@link LogCompaction}. */
 export interface LogCompactionOptions {
@@ -23,6 +28,8 @@ export interface LogCompactionOptions {
   readonly machine: StateMachine;
   readonly limits: CompactionLimits;
   readonly appliedInGroup: () => LogIndex;
+  /** See FollowerLag.neededAbove. */
+  readonly neededAbove: () => LogIndex;
   /** Entries up to `index` may go. */
   readonly cut: (index: LogIndex, term: Term) => void;
   readonly onError: (error: unknown) => void;
@@ -33,6 +40,8 @@ export class LogCompaction {
   readonly #options: LogCompactionOptions;
   #isRunning = false;
   #bytes = 0;
+  /** Up to here the log would be cut, if no follower needed it. */
+  #due: LogIndex = 0;
 
   constructor(options: LogCompactionOptions) {
     this.#options = options;
@@ -42,7 +51,7 @@ export class LogCompaction {
   applied(index: LogIndex, entries: readonly Entry[]): void {
     for (const { data } of entries) this.#bytes += data.byteLength;
     const { limits, log } = this.#options;
-    const kept = index - log.snapshot().index;
+    const kept = index - Math.max(this.#due, log.snapshot().index);
     if (kept >= limits.everyEntries + limits.tailEntries || this.#bytes >= limits.everyBytes) {
       this.compact(limits);
     }
@@ -58,16 +67,30 @@ export class LogCompaction {
       .flushed()
       .then((durable) => {
         this.#isRunning = false;
-        this.#cut(durable, tail);
+        this.#due = Math.max(this.#due, this.#beforeTail(durable, tail));
+        this.cutWhatIsDue();
       })
       .catch(onError);
   }
 
-  #cut(durable: LogIndex, { tailEntries, tailBytes }: CompactionTail): void {
-    const { log, appliedInGroup, cut } = this.#options;
-    const highest = Math.min(durable, appliedInGroup());
-    let index = Math.min(highest, log.lastIndex() - tailEntries);
-    if (log.bytesAbove(index) > tailBytes) index = highest;
+  /** The state is lost: what was durable in it says nothing of the next one. */
+  forget(): void {
+    this.#due = 0;
+  }
+
+  #beforeTail(durable: LogIndex, { tailEntries, tailBytes }: CompactionTail): LogIndex {
+    const { log, appliedInGroup } = this.#options;
+    const index = Math.max(log.lastIndex() - tailEntries, log.indexBelow(tailBytes));
+    return Math.min(index, durable, appliedInGroup());
+  }
+
+  /** To be called now and then: followers that have held up a cut may have moved on. */
+  cutWhatIsDue(): void {
+    const { log, appliedInGroup, neededAbove, cut } = this.#options;
+    if (this.#due < log.firstIndex()) return;
+    const needed = neededAbove();
+    const isTooMany = log.lastIndex() - needed > NEEDED_ENTRIES_MAX;
+    const index = Math.min(this.#due, appliedInGroup(), isTooMany ? Infinity : needed);
     const term = log.term(index);
     if (index >= log.firstIndex() && typeof term === 'number') cut(index, term);
   }

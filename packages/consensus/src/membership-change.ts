@@ -29,7 +29,10 @@ export class MembershipChange {
       // Newcomers get the log first, or the group would wait for them to commit anything.
       const kept = membership.learners.filter((id) => !added.includes(id as PeerNumber));
       await this.#apply({ voters: membership.voters, learners: [...kept, ...added] });
-      await this.#until((status) => added.every((id) => isNear(status, id)));
+      await this.#until(
+        (status) => added.every((id) => isNear(status, id)),
+        `new members are still catching up: ${added.join(', ')}`,
+      );
     }
     await this.#apply({ voters, learners });
   }
@@ -61,18 +64,18 @@ export class MembershipChange {
     while (this.#replica.group.status().leader !== to) await this.#pause();
   }
 
-  async #until(isDone: (status: GroupStatus) => boolean): Promise<void> {
+  async #until(isDone: (status: GroupStatus) => boolean, why?: string): Promise<void> {
     for (;;) {
       const status = this.#replica.group.status();
       // A leader that removed itself is done as a follower.
       if (isDone(status)) return;
       if (status.role !== 'leader') throw this.#replica.notLeader();
-      await this.#pause();
+      await this.#pause(why);
     }
   }
 
-  async #pause(): Promise<void> {
-    if (this.#isOver()) throw new HoldfastError('NO_QUORUM');
+  async #pause(why?: string): Promise<void> {
+    if (this.#isOver()) throw new HoldfastError('NO_QUORUM', why);
     await new Promise((resolve) => setTimeout(resolve, LOOK_MS));
   }
 }

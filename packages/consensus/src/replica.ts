@@ -10,6 +10,7 @@ import {
   type SnapshotMeta,
 } from '@holdfast/raft';
 import { DiskLag } from './disk-lag.ts';
+import { FollowerLag } from './follower-lag.ts';
 import type { GroupLog } from './group-log.ts';
 import { type CompactionLimits, type CompactionTail, LogCompaction } from './log-compaction.ts';
 import type { AppliedEntry, LeaderChange, ShardCallOptions, StateMachine } from './shard-host.ts';
@@ -50,6 +51,8 @@ export interface ReplicaOptions {
 
 /** Milliseconds after a lost leadership until proposals in flight are told as unknown. */
 const LOST_WAIT_MS = 3000;
+/** Committed entries that a replica may have left to apply, and still count as caught up. */
+const LAG_ENTRIES_MAX = 1_000;
 
 /** One group on this peer: does what its Readies ask for, in the order that keeps Raft's promises. */
 export class ShardReplica {
@@ -59,6 +62,10 @@ export class ShardReplica {
   readonly #reads = new ReadWaiters();
   readonly #compaction: LogCompaction;
   readonly #diskLag: DiskLag;
+  readonly #followerLag: FollowerLag;
+  #ticks = 0;
+  /** What a leader said last. The group's own commit index goes no further than its log. */
+  #leaderCommit: LogIndex = 0;
   /** Highest index that the state machine shows. */
   #applied: LogIndex;
   /** Readies handed to the log and not advanced. */
@@ -77,6 +84,7 @@ export class ShardReplica {
     const { log, machine, self, electionTicks, random, leaseReads, wal } = options;
     this.#applied = Math.max(machine.applied, log.firstIndex() - 1);
     this.#diskLag = new DiskLag(electionTicks);
+    this.#followerLag = new FollowerLag(options.now, options.compaction.silentMs);
     this.group = new RaftGroup({
       id: self,
       storage: log,
@@ -96,6 +104,8 @@ export class ShardReplica {
       limits: options.compaction,
       // What the group has not been told as applied may still be read from the log.
       appliedInGroup: () => (this.#isInstalling ? 0 : this.group.status().applied),
+      neededAbove: () =>
+        wal.mayGrow ? this.#followerLag.neededAbove(this.group.status()) : Infinity,
       cut: (index, term) => {
         const membership = this.group.membershipAt(index);
         if (!this.#isClosed) wal.compact(options.shard, { index, term, membership });
@@ -135,6 +145,14 @@ export class ShardReplica {
     return this.#isStateless;
   }
 
+  /** See ShardHost.behind. */
+  get behind(): readonly PeerNumber[] {
+    const status = this.group.status();
+    const unapplied = Math.max(this.#leaderCommit, status.commit) - status.applied;
+    const followers = this.#followerLag.behind(status) as readonly PeerNumber[];
+    return unapplied > LAG_ENTRIES_MAX ? [this.#options.self, ...followers] : followers;
+  }
+
   /** See ShardHost.loseState. */
   loseState(): void {
     this.#forgetState();
@@ -143,6 +161,7 @@ export class ShardReplica {
 
   #forgetState(): void {
     this.#isStateless = true;
+    this.#compaction.forget();
     this.#options.machine.forget?.();
     this.group.loseState();
   }
@@ -215,6 +234,9 @@ export class ShardReplica {
     this.#proposals.expire(now, this.#isLeader);
     this.#reads.expire(now);
     if (this.#isLeader && this.#underWay > 0) this.#leaveSlowDisk();
+    if (++this.#ticks % this.#options.electionTicks !== 0) return;
+    this.#followerLag.look(this.group.status());
+    if (!this.#isStateless) this.#compaction.cutWhatIsDue();
   }
 
   #leaveSlowDisk(): void {
@@ -228,6 +250,7 @@ export class ShardReplica {
     if (this.#isClosed) return;
     try {
       this.group.step(message);
+      if (message.kind === 'append') this.#leaderCommit = message.commit;
     } catch (error) {
       if (!(error instanceof HoldfastError) || error.code !== 'BAD_REQUEST') throw error;
     }
@@ -257,6 +280,7 @@ export class ShardReplica {
     this.#applied = meta.index;
     this.#isStateless = false;
     this.#proposals.skipped(meta.index);
+    this.#compaction.forget();
     this.group.adoptState(meta.index);
     this.#options.wake();
   }
@@ -287,8 +311,10 @@ export class ShardReplica {
 
   #send(messages: readonly Message[]): void {
     for (const message of messages) {
-      if (message.kind === 'installSnapshot') this.#options.sendState(message);
-      else this.#options.send(message);
+      if (message.kind === 'installSnapshot') {
+        this.#followerLag.sendsState(message.to);
+        this.#options.sendState(message);
+      } else this.#options.send(message);
     }
   }
 

@@ -111,6 +111,11 @@ export interface ShardHost {
   loseState(shard: ShardId): void;
   /** Shards whose state here is void, until another member's has come. */
   stateless(): readonly ShardId[];
+  /**
+   * Members of a shard that have much to catch up on, as far as this peer knows. A leader knows it of those that have not kept
+   * up for 5 s or get the whole state. Each knows it of itself while that comes, or over 1,000 entries are left to apply.
+   */
+  behind(shard: ShardId): readonly PeerNumber[];
   /** Stops taking part, keeps the log. Calls in flight end with SHUTTING_DOWN. */
   closeShard(shard: ShardId): Promise<void>;
   /** Forgets a closed shard's log, once this peer is no member of it any more. */

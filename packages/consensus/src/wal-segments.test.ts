@@ -109,3 +109,29 @@ it('a log waits when a disk that copies on write has no room for the header of a
   expect([...crashed.groups.keys()]).toEqual([1]);
   await crashed.close();
 });
+
+it('a log grows for others only so far, and shrinks again without a further entry', async () => {
+  const disk = new FaultyDisk();
+  const free = vi.spyOn(disk, 'freeBytes').mockResolvedValue(500 * MIB);
+  const wal = await Wal.open({ disk, onFatal, segmentBytes: 16 * 1024 });
+  const membership = membershipOf([1]);
+  await wal.create(1, membership);
+  await wal.freeBytes();
+  expect(wal.mayGrow).toBe(false);
+  free.mockResolvedValue(5_000 * MIB);
+  await wal.freeBytes();
+  let index = 0;
+  while (wal.mayGrow && index < 100) {
+    const entry = { index: ++index, term: 1, kind: 'normal', data: new Uint8Array(9_000) } as const;
+    await wal.append({ group: 1, entries: [entry], mustSync: true });
+  }
+  expect(wal.segmentCount).toBe(17);
+  wal.compact(1, { index: index - 1, term: 1, membership });
+  await expect.poll(() => wal.segmentCount).toBeLessThan(3);
+  const again = await Wal.open({ disk: disk.afterCrash(), onFatal });
+  expect([again.groups.get(1)?.firstIndex(), again.groups.get(1)?.lastIndex()]).toEqual([
+    index,
+    index,
+  ]);
+  await Promise.all([wal.close(), again.close()]);
+});

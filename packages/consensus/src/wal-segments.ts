@@ -17,6 +17,10 @@ const GROWTH = 4;
 const SMALL_SEGMENT_BYTES = 16 * 1024 * 1024;
 const SEGMENTS_MIN = 16;
 
+/** How far the log may grow for followers that are behind: in segments, and while so much more is free than must be. */
+const KEPT_SEGMENTS_MAX = 16;
+const KEPT_FREE_BYTES_MIN = 2 ** 30;
+
 /** Options of {@link SegmentSet}. */
 export interface SegmentSetOptions {
   readonly disk: LogDisk;
@@ -49,6 +53,7 @@ export class SegmentSet {
   /** Others have nearly filled the disk. */
   #isLow = false;
   #isScarce = false;
+  #freeBytes = 0;
   #lookedAt = 0;
   #isClosed = false;
   #stopWaiting: () => void = () => {};
@@ -69,6 +74,12 @@ export class SegmentSet {
     return this.isFull || this.#isScarce;
   }
 
+  /** Whether there is room to keep entries that only other peers need. */
+  get mayGrow(): boolean {
+    const hasRoom = this.#freeBytes >= this.#options.scarceBytes + KEPT_FREE_BYTES_MIN;
+    return hasRoom && this.count <= KEPT_SEGMENTS_MAX;
+  }
+
   /** Looks at the free space when the last look is not fresh any more. */
   lookAtSpace(): void {
     if (performance.now() - this.#lookedAt >= this.#options.retryMs) this.#look();
@@ -87,6 +98,7 @@ export class SegmentSet {
   /** Bytes free on the disk now; `isFull` knows of them, too. */
   async freeBytes(): Promise<number> {
     const free = await this.#options.disk.freeBytes();
+    this.#freeBytes = free;
     this.#isLow = free < this.#options.reserveBytes;
     this.#isScarce = free < this.#options.scarceBytes;
     return free;

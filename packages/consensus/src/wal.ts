@@ -66,6 +66,8 @@ export interface WalRequest {
   readonly mustSync: boolean;
 }
 
+/** With no more segments than these, old ones are only given back when a new one is begun. */
+const USUAL_SEGMENTS_MAX = 3;
 const OPEN_PLACES = new Set<string>();
 /** Bytes of a segment kept free for headers and for records that must share a batch. */
 const SEGMENT_SLACK_BYTES = 2048;
@@ -88,6 +90,7 @@ export class Wal {
   /** Those who wait for something to be durable. Not a promise raced by each: that would remember them all. */
   readonly #waiting = new Set<(error: HoldfastError) => void>();
   #isClosed = false;
+  #isCleaningDue = false;
   /** Bytes that the last recovery found cut off and zeroed. */
   tornBytes = 0;
 
@@ -158,6 +161,11 @@ export class Wal {
   /** Little room is left: changes that need some should be refused, and those let pass that make some. */
   get isScarce(): boolean {
     return this.#segments.isScarce;
+  }
+
+  /** See SegmentSet.mayGrow. */
+  get mayGrow(): boolean {
+    return this.#segments.mayGrow;
   }
 
   /** Bytes free on the disk, looked at now; then `isFull` is of now as well. */
@@ -234,8 +242,14 @@ export class Wal {
   compact(group: number, mark: SnapshotMeta): void {
     const log = this.#groups.get(group);
     if (log === undefined || mark.index <= log.snapshot().index) return;
+    const oldest = log.oldestEntrySegment();
     log.compact(mark);
     this.#queue.later(log, { mark });
+    // A log that has grown must shrink, also when little is written from now on.
+    const isLong = this.segmentCount > USUAL_SEGMENTS_MAX;
+    if (!isLong || log.oldestEntrySegment() === oldest || this.#isClosed) return;
+    this.#isCleaningDue = true;
+    this.#running ??= this.#run();
   }
 
   #enqueue(records: readonly QueuedRecord[]): Promise<void> {
@@ -264,10 +278,12 @@ export class Wal {
     // What all groups ask for in this turn belongs to the first flush.
     await Promise.resolve();
     try {
-      while (this.#queue.length > 0 && !this.#failure) {
+      while ((this.#queue.length > 0 || this.#isCleaningDue) && !this.#failure) {
         const segment = this.#segments.current?.header.number;
-        await this.#writeBatch(this.#queue.take(this.#batchBytesMax));
-        if (this.#segments.current?.header.number !== segment) await this.#clean();
+        if (this.#queue.length > 0) await this.#writeBatch(this.#queue.take(this.#batchBytesMax));
+        if (this.#segments.current?.header.number === segment && !this.#isCleaningDue) continue;
+        this.#isCleaningDue = false;
+        await this.#clean();
       }
     } catch (error) {
       this.#fail(error);

@@ -330,6 +330,7 @@ async function openConsensus(
     onFatal,
     observer: consensusMetrics,
     onSlowDisk: (shard, to) => holder.leadership?.leavesSlowDisk(shard, to),
+    onState: (shard, from) => log.info({ event: 'shard.receives-state', shard, from }),
     isLeaving: (shard) => holder.leadership?.isLeaving(shard) ?? false,
     needsFullFollower: (shard) => holder.leadership?.needsFullFollower(shard) ?? false,
   });

@@ -30,7 +30,7 @@ import { type RestoreStatus, restoreStatuses } from './restore-status.ts';
 export interface StatusParts {
   readonly self: PeerNumber;
   readonly identity: Pick<Identity, 'clusterName'>;
-  readonly host: Pick<ShardHost, 'shards' | 'status' | 'leaderOf'>;
+  readonly host: Pick<ShardHost, 'shards' | 'status' | 'leaderOf' | 'behind'>;
   readonly map: Pick<MapCache, 'current'>;
   readonly registry: Pick<Registry, 'isLeader' | 'applied'>;
   readonly systemShard: () => SystemShard | undefined;
@@ -91,9 +91,17 @@ export function shardStatuses(parts: ShardParts): readonly ShardStatus[] {
   });
 }
 
+/** A member of a shard that has much to catch up on. */
+export interface LateMember {
+  readonly shard: ShardId;
+  readonly peer: PeerNumber;
+}
+
 /** What a peer tells others of itself and of the shards that it holds. */
 export interface PeerAnswer {
   readonly shards: readonly ShardStatus[];
+  /** See ShardHost.behind. */
+  readonly behind?: readonly LateMember[];
   /** Volumes in the registry; absent where the system shard is not. */
   readonly volumes?: number;
   readonly condition?: PeerCondition;
@@ -144,8 +152,12 @@ export async function answerHere(parts: StatusParts, source: ConditionSource): P
   const epoch = parts.map.current?.epoch ?? 0;
   const trash = source.trash();
   const failure = source.diskFailure()?.message;
+  const shards = shardStatuses(parts);
   return {
-    shards: shardStatuses(parts),
+    shards,
+    behind: shards.flatMap(({ shard }) =>
+      parts.host.behind(shard).map((peer) => ({ shard, peer })),
+    ),
     ...(volumes === undefined ? {} : { volumes }),
     ...(space === undefined
       ? {}

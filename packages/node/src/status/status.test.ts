@@ -9,6 +9,7 @@ import { describe, expect, it } from 'vitest';
 import type { RepositoryStatus } from '../jobs/job-status.ts';
 import type { BackupStatus } from '../jobs/overdue-backups.ts';
 import type { ScheduleStatus } from '../jobs/schedule-metrics.ts';
+import type { LateMember } from './peer-answer.ts';
 import { type ClusterStatus, describeCluster, type PeerStatus } from './status.ts';
 
 const GIB = 2 ** 30;
@@ -50,7 +51,9 @@ function lookAt({
   copyChanges = [],
   peers = [peer(1), peer(2), peer(3)],
   refusal,
+  behind = [],
 }: {
+  readonly behind?: readonly LateMember[];
   readonly refusal?: HoldfastError;
   readonly schedules?: readonly ScheduleStatus[];
   readonly backups?: readonly BackupStatus[];
@@ -68,6 +71,7 @@ function lookAt({
     revoked: [],
   };
   return describeCluster({
+    behind,
     clusterName: 'c',
     self: 1 as PeerNumber,
     map,
@@ -208,4 +212,13 @@ describe('the health of a cluster', () => {
       ].map((reason) => ({ ...reason, message: expect.stringMatching(reason.message) })),
     );
   });
+});
+
+it('names a peer that is behind with metadata once, unless it is down', () => {
+  const behind = [2, 2, 3].map((number) => ({ shard: 4, peer: number }) as LateMember);
+  const { reasons } = lookAt({ behind, peers: [peer(1), peer(2), peer(3, { state: 'down' })] });
+  expect(reasons.map(({ message }) => message)).toEqual([
+    "peer 3 'n3' is down",
+    "peer 2 'n2' is behind with the metadata of shard 4",
+  ]);
 });

@@ -22,6 +22,7 @@ import {
   answerHere,
   ask,
   type ConditionSource,
+  type LateMember,
   type PeerAnswer,
   type PeerCondition,
   type ShardStatus,
@@ -92,6 +93,7 @@ interface StatusInput {
   readonly restores: readonly RestoreStatus[];
   readonly copyChanges: readonly CopyChange[];
   readonly trash?: TrashStatus | undefined;
+  readonly behind?: readonly LateMember[];
   /** What the others say who refuse this peer. */
   readonly refusal?: HoldfastError | undefined;
 }
@@ -111,6 +113,7 @@ export function describeCluster(input: StatusInput): ClusterStatus {
       ...unrepaired(peer),
       ...crowded(peer),
       ...fetching(peer),
+      ...catchingUp(peer, input.behind ?? []),
     ]),
     ...late(input.schedules),
     ...unbacked(input.backups),
@@ -273,6 +276,22 @@ function fetching({ number, name, metadata }: PeerStatus): StatusReason[] {
   ];
 }
 
+/** A peer that is up, and yet could not stand in for another member of its shards. */
+function catchingUp(
+  { number, name, state }: PeerStatus,
+  behind: readonly LateMember[],
+): StatusReason[] {
+  const shards = new Set(behind.filter(({ peer }) => peer === number).map(({ shard }) => shard));
+  if (shards.size === 0 || state === 'down' || state === 'out') return [];
+  return [
+    {
+      code: 'shard.behind',
+      message: `peer ${number} '${name}' is behind with the metadata of shard ${[...shards].join(', ')}`,
+      fix: `stop no other peer until it has caught up; if it does not, check the disk and the network of ${name}`,
+    },
+  ];
+}
+
 /** Room below both is worth a word: a share of what a peer has, and bytes. */
 const FREE_SHARE_MIN = 0.05;
 const FREE_BYTES_MIN = 5 * 2 ** 30;
@@ -331,6 +350,7 @@ export async function clusterStatus(
     restores: told.find((answer) => answer.restores !== undefined)?.restores ?? [],
     copyChanges: copyChanges(goals, peers),
     trash: told.find((answer) => answer.trash !== undefined)?.trash,
+    behind: told.flatMap((answer) => answer.behind ?? []),
     refusal: source.refusal(),
   });
 }
@@ -373,9 +393,6 @@ async function askAll(
   return answers;
 }
 
-/** Entries that a replica may lag behind and still count as caught up. */
-const LAG_ENTRIES_MAX = 1_000;
-
 /** Why this peer cannot do its work now; empty when it can. */
 export function notReady(
   parts: Pick<StatusParts, 'host' | 'map' | 'self' | 'stateGuard'>,
@@ -410,17 +427,17 @@ export function notReady(
       message: 'the leader of the system shard does not answer',
       fix: 'start peers until more than half run, or look at the firewall between them',
     });
-  for (const { shard, leader, commit, applied } of shardStatuses(parts)) {
+  for (const { shard, leader } of shardStatuses(parts)) {
     if (leader === 0)
       reasons.push({
         code: 'shard.leaderless',
         message: `shard ${shard} has no leader`,
         fix: 'start the members that are down',
       });
-    else if (commit - applied > LAG_ENTRIES_MAX) {
+    else if (parts.host.behind(shard).includes(parts.self)) {
       reasons.push({
         code: 'shard.behind',
-        message: `shard ${shard} has ${commit - applied} entries to apply`,
+        message: `this peer is behind with the metadata of shard ${shard}`,
         fix: 'nothing: it catches up by itself',
       });
     }

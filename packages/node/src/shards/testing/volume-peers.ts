@@ -64,7 +64,7 @@ export async function start(
     peers,
     shards: [SHARD],
     driver: {
-      compaction: { everyEntries: o.everyEntries ?? 8192, tailEntries: 10 },
+      compaction: { everyEntries: o.everyEntries ?? 8192, tailEntries: 10, silentMs: 0 },
     },
     async openMachine(directory, shard, peer) {
       const logs = new IntentLogs(peer.wal);
