@@ -138,6 +138,19 @@ describe('cost', () => {
     expect(last.bytes).toBeLessThan(5000);
   });
 
+  it('of a new file does not depend on how many rollbacks lie below it', () => {
+    const reads = [1, 4].map((depth) => {
+      const shard = new TestShard();
+      for (let level = 0; level < depth; level++) {
+        shard.do({ op: 'create-snapshot', name: `s${level}` });
+        shard.do({ op: 'rollback-volume', snapshot: `s${level}`, keep: `k${level}` });
+        shard.do({ op: 'acknowledge-rollback' });
+      }
+      return costOf(shard, create(shard.mkdir('d'), 'new')).reads;
+    });
+    expect(reads[1]).toBe(reads[0]);
+  });
+
   it('of an append to a log stays small, however many there were', () => {
     const shard = new TestShard();
     const { ino } = shard.create('log');

@@ -2,9 +2,9 @@
 
 import type { VolumeNumber } from '@holdfast/protocol';
 import { keyText } from './key-text.ts';
-import { isHeadKey, volumeIn, volumeKey } from './keys.ts';
+import { isHeadKey, parseKey, snapshotKey, volumeIn, volumeKey } from './keys.ts';
 import type { RecordType } from './record-type.ts';
-import { type HeadRecord, VOLUME } from './records.ts';
+import { type HeadRecord, SNAPSHOT, VOLUME } from './records.ts';
 import { restsOnPart } from './remote-bases.ts';
 import type { StateReader, StateWriter } from './state.ts';
 import { takenOver } from './versions.ts';
@@ -117,6 +117,9 @@ export class Transaction {
     if (this.isOfHolder || !isHeadKey(key)) return undefined;
     const volume = this.read(VOLUME, volumeKey(volumeIn(key)));
     if (volume === undefined || volume.baseVolume === 0) return undefined;
+    // The snapshot has nothing under a number that was given later. Finding that out would take four reads a level.
+    const snapshot = this.read(SNAPSHOT, snapshotKey(volume.baseVolume, volume.baseGeneration));
+    if (snapshot !== undefined && parseKey(key).ino >= snapshot.nextInode) return undefined;
     const head = type as unknown as RecordType<HeadRecord>;
     const generation = Number.MAX_SAFE_INTEGER;
     return takenOver(this.#state, head, key, { volume, generation }) as T | undefined;
