@@ -110,6 +110,16 @@ describe('tasks on two hosts', () => {
     expect((await costOf(paths, step)).returns).toBe(0);
   });
 
+  it('give up the directories of finished tasks for many new ones side by side', async () => {
+    const paths = Array.from({ length: 26 }, (_, task) => `/*${task}`);
+    const step: Step = async (host, own, index) => {
+      const task = index < 200 ? index % 16 : 16 + (index % 10);
+      await host.make(`/${own}${task}/${index}`);
+      await host.write(`/${own}${task}/${index}`, 'line');
+    };
+    expect((await costOf(paths, step)).commits).toBeLessThan(0.2);
+  });
+
   it('stop asking for a file that both lock', async () => {
     expect((await costOf(['/*', '/all.lock'], underLock('/all.lock'))).returns).toBe(0);
   });

@@ -5,6 +5,7 @@ import {
   type OperationAnswer,
   placeOf,
 } from '@holdfast/protocol';
+import { SteadyPlaces } from './steady-places.ts';
 import { OF_LOCKS } from './steps.ts';
 
 /** Changes that are remembered. */
@@ -23,7 +24,10 @@ export interface Wish {
 /** Knows the place of the last change, and whether this host keeps coming back to it. */
 export class LastChanges {
   readonly #places: InodeNumber[] = [];
+  readonly #steady = new SteadyPlaces();
   #wish: Wish | undefined;
+  /** What room was made for. It comes first, or any passing change would take the room. */
+  #favoured: Wish | undefined;
   /** The two directories of the last move, and how many changes came after it. */
   #move: { readonly ends: readonly InodeNumber[]; age: number } | undefined;
 
@@ -44,6 +48,7 @@ export class LastChanges {
     const isUncached = (directories[0] ?? attributes)?.isUncached === true;
     if (this.#isBusy(around)) this.#wish = { around, isBusy: true };
     else if (!isLock) this.#wish = isUncached ? undefined : { around };
+    if (!isLock && !isUncached) this.#steady.add(around);
     const isShared = directories.some((directory) => directory.isUncached);
     if (operation.op === 'rename' && operation.newParent !== around && !isShared)
       this.#move = { ends: [around, operation.newParent], age: 0 };
@@ -54,14 +59,25 @@ export class LastChanges {
     return this.#places.filter((other) => other === place).length >= BUSY_CHANGES;
   }
 
-  /** Undefined: nothing is worth asking for. */
-  get wish(): Wish | undefined {
-    return this.#wish;
+  /**
+   * The hold to give back so that the next wish has room, if a place is worth that. `surplus`: see VolumeHold.surplus.
+   * A steady place displaces only a hold that was idle all the while: places that take turns must not displace each other.
+   */
+  displace(surplus: (sinceMs?: number) => InodeNumber | undefined): InodeNumber | undefined {
+    if (this.#wish?.isBusy === true) return surplus();
+    const steady = this.#steady.last;
+    const idle = steady && surplus(steady.sinceMs);
+    if (steady === undefined || idle === undefined) return undefined;
+    this.#favoured = { around: steady.around };
+    return idle;
   }
 
-  /** The same, once for each change. */
+  /** What is worth asking for, if anything; once for each change. */
   takeWish(): Wish | undefined {
-    const wish = this.#wish;
+    const wish = this.#favoured ?? this.#wish;
+    if (this.#favoured !== undefined) this.#steady.madeRoomFor(this.#favoured.around);
+    this.#steady.forgetLast();
+    this.#favoured = undefined;
     this.#wish = undefined;
     return wish;
   }

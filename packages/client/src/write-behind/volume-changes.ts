@@ -467,7 +467,7 @@ export class VolumeChanges {
     if (this.#options.hasRepeats?.() === true || this.#hold.hasMadeWayFor(operation)) return;
     // The word that others may look could arrive later, and end what was granted.
     if (this.#sharing !== undefined || !session.hasAmpleRoom(address.shard)) return;
-    const surplus = this.#hold.surplusFor(this.#lastChanges.wish);
+    const surplus = this.#lastChanges.displace((sinceMs) => this.#hold.surplus(sinceMs));
     if (surplus !== undefined) {
       if (!this.isEnding) this.#giveBack([surplus], true).catch(leaveRefusal);
       return;

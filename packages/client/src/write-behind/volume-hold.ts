@@ -160,11 +160,13 @@ export class VolumeHold {
     }
   }
 
-  /** The directory to give back so that a wish has room. Never one that is in use: each new hold costs the other hosts their caches. */
-  surplusFor(wish: Wish | undefined): InodeNumber | undefined {
-    if (wish?.isBusy !== true || this.#directories.size < LIMITS.heldDirectoriesMax)
-      return undefined;
-    const sinceMs = performance.now() - IDLE_MS;
+  /**
+   * The directory to give back so that another has room. Never one that is in use, or was changed since `idleSinceMs`: each new
+   * hold costs the other hosts their caches.
+   */
+  surplus(idleSinceMs = Number.POSITIVE_INFINITY): InodeNumber | undefined {
+    if (this.#directories.size < LIMITS.heldDirectoriesMax) return undefined;
+    const sinceMs = Math.min(idleSinceMs, performance.now() - IDLE_MS);
     return this.#directories.entries().find(([, { atMs }]) => atMs < sinceMs)?.[0];
   }
 
