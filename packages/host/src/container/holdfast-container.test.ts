@@ -39,3 +39,12 @@ it('has the socket that lives on beside it, as docker/compose.yaml has', () => {
   expect(socket).toContain('command: ["docker-socket"]\n');
   expect(socket).toContain(`restart: ${SOCKET_HOST_CONFIG.RestartPolicy.Name}\n`);
 });
+
+it('the plugin takes each setting that the compose file hands on', () => {
+  const plugin = readFileSync(
+    new URL('../../../../docker/plugin/config.json', import.meta.url),
+    'utf8',
+  );
+  const settings = compose.match(/(?<=- )HOLDFAST_\w+/g);
+  expect(settings?.filter((name) => !plugin.includes(`"${name}"`))).toEqual([]);
+});
