@@ -190,6 +190,16 @@ describe('consensus driver', () => {
     await on.until(() => driver.status(ONE)!.firstIndex > 40 && driver.behind(ONE).length === 0);
   });
 
+  it('applies a backlog in small parts', async () => {
+    const on = await start(1, { shards: [ONE] });
+    const { driver } = await on.leader(ONE);
+    const { mock } = vi.spyOn(TallyMachine.prototype, 'apply');
+    await Promise.all(
+      Array.from({ length: 20 }, () => driver.propose(ONE, Buffer.alloc(100_000, 'x'))),
+    );
+    expect(Math.max(...mock.calls.map(([entries]) => entries.length))).toBe(1);
+  });
+
   it('keeps as many large entries as the tail has room for', async () => {
     const compaction = { everyEntries: 1e6, everyBytes: 1000, tailEntries: 100, tailBytes: 350 };
     const on = await start(1, { shards: [ONE], driver: { compaction } });

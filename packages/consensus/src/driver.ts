@@ -384,6 +384,11 @@ export class ConsensusDriver implements ShardHost {
     return this.#replicas.get(shard)?.behind ?? [];
   }
 
+  mayLead(shard: ShardId): boolean {
+    const isSound = this.#replicas.get(shard)?.isSound === true;
+    return isSound && !this.behind(shard).includes(this.#options.self);
+  }
+
   /** Proposals in flight of each shard. */
   *proposals(): Generator<readonly [ShardId, number]> {
     for (const [shard, replica] of this.#replicas) yield [shard, replica.proposalCount];

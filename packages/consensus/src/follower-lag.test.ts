@@ -51,3 +51,9 @@ it('keeps it however long a state takes, unless that has failed', () => {
   expect(pass(1, () => ({ state: 'probe', match: 7, next: 8 })).needed).toBe(Infinity);
   expect(pass(1, (commit) => ({ match: commit })).behind).toEqual([]);
 });
+
+it('does not take a follower for caught up at the first look, while it installs a state', () => {
+  const { lag, pass } = leader();
+  lag.sendsState(2);
+  expect(pass(60, () => ({ state: 'probe', match: 7, next: 51 })).needed).toBe(50);
+});

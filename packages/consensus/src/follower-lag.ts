@@ -31,13 +31,13 @@ export class FollowerLag {
   }
 
   /** To be called about once a second. */
-  look({ commit, followers }: LeaderView): void {
+  look({ commit, firstIndex, followers }: LeaderView): void {
     const now = this.#nowMs();
     for (const id of this.#seen.keys())
       if (!followers.some((follower) => follower.id === id)) this.#seen.delete(id);
-    for (const { id, match, state } of followers) {
+    for (const { id, match } of followers) {
       const seen = this.#of(id);
-      const keepsUp = match > 0 && match >= this.#commit && state !== 'snapshot';
+      const keepsUp = match >= Math.max(1, this.#commit, firstIndex - 1);
       if (keepsUp || match > seen.match) seen.movedAtMs = now;
       seen.match = match;
       if (!keepsUp) continue;

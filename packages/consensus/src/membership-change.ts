@@ -61,7 +61,8 @@ export class MembershipChange {
       if (answer.code === 'not-leader') throw this.#replica.notLeader();
       throw new HoldfastError('BAD_REQUEST', `peer ${to} is not a voter of the shard, or leads it`);
     }
-    while (this.#replica.group.status().leader !== to) await this.#pause();
+    while (this.#replica.group.status().leader !== to)
+      await this.#pause(`peer ${to} has not taken the lead`);
   }
 
   async #until(isDone: (status: GroupStatus) => boolean, why?: string): Promise<void> {

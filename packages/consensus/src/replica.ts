@@ -9,6 +9,7 @@ import {
   type Ready,
   type SnapshotMeta,
 } from '@holdfast/raft';
+import { APPLY_BYTES_MAX, ApplyPace } from './apply-pace.ts';
 import { DiskLag } from './disk-lag.ts';
 import { FollowerLag } from './follower-lag.ts';
 import type { GroupLog } from './group-log.ts';
@@ -53,6 +54,7 @@ export interface ReplicaOptions {
 const LOST_WAIT_MS = 3000;
 /** Committed entries that a replica may have left to apply, and still count as caught up. */
 const LAG_ENTRIES_MAX = 1_000;
+const LAG_BYTES_MAX = 8 * 2 ** 20;
 
 /** One group on this peer: does what its Readies ask for, in the order that keeps Raft's promises. */
 export class ShardReplica {
@@ -63,6 +65,8 @@ export class ShardReplica {
   readonly #compaction: LogCompaction;
   readonly #diskLag: DiskLag;
   readonly #followerLag: FollowerLag;
+  readonly #pace = new ApplyPace(() => this.#backlogBytes);
+  #isVerified = false;
   #ticks = 0;
   /** What a leader said last. The group's own commit index goes no further than its log. */
   #leaderCommit: LogIndex = 0;
@@ -96,7 +100,10 @@ export class ShardReplica {
       firstTick: options.firstTick,
       random,
       leaseReads,
-      limits: { entryBytesMax: Math.min(8 * 1024 * 1024, wal.entryBytesMax) },
+      limits: {
+        entryBytesMax: Math.min(8 * 1024 * 1024, wal.entryBytesMax),
+        applyingBytesMax: APPLY_BYTES_MAX,
+      },
     });
     this.#compaction = new LogCompaction({
       log,
@@ -150,7 +157,18 @@ export class ShardReplica {
     const status = this.group.status();
     const unapplied = Math.max(this.#leaderCommit, status.commit) - status.applied;
     const followers = this.#followerLag.behind(status) as readonly PeerNumber[];
-    return unapplied > LAG_ENTRIES_MAX ? [this.#options.self, ...followers] : followers;
+    const isBehind = unapplied > LAG_ENTRIES_MAX || this.#backlogBytes > LAG_BYTES_MAX;
+    return isBehind ? [this.#options.self, ...followers] : followers;
+  }
+
+  get #backlogBytes(): number {
+    const { log } = this.#options;
+    return log.bytesAbove(this.#applied) - log.bytesAbove(log.hardState.commit);
+  }
+
+  /** Whether there is a state, and {@link verify} has found it sound. */
+  get isSound(): boolean {
+    return this.#isVerified && !this.#isStateless;
   }
 
   /** See ShardHost.loseState. */
@@ -175,6 +193,7 @@ export class ShardReplica {
       if (this.#isClosed) return;
       this.group.trustState(true);
     }
+    this.#isVerified = true;
     // A group of one need not wait for a leader that cannot come.
     this.group.campaign();
     wake();
@@ -407,8 +426,9 @@ export class ShardReplica {
       this.#proposals.applied(entry.index, entry.term, isApplied ? results[next] : undefined);
       if (isApplied) next += 1;
     }
-    this.#options.onApplied(committed.length, (performance.now() - began) / 1000);
-    this.#settle(last.index);
+    const tookMs = performance.now() - began;
+    this.#options.onApplied(committed.length, tookMs / 1000);
+    this.#settle(last.index, this.#pace.after(tookMs));
     this.#compaction.applied(this.#applied, committed);
   }
 
@@ -424,11 +444,13 @@ export class ShardReplica {
   }
 
   /** The group hands out no more than a bounded amount until the machine has room again. */
-  #settle(index: LogIndex): void {
-    const settling = this.#options.machine.settled().then(() => {
+  #settle(index: LogIndex, pause: Promise<void> | undefined): void {
+    const { machine, log, wake } = this.#options;
+    const settling = (pause?.then(() => machine.settled()) ?? machine.settled()).then(() => {
       if (this.#isClosed) return;
       this.group.applied(index);
-      this.#options.wake();
+      if (log.hardState.commit > this.#applied) this.turn();
+      else wake();
     });
     this.#settling = settling;
     settling.catch((error: unknown) => this.#fail(error));

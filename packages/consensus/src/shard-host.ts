@@ -113,9 +113,11 @@ export interface ShardHost {
   stateless(): readonly ShardId[];
   /**
    * Members of a shard that have much to catch up on, as far as this peer knows. A leader knows it of those that have not kept
-   * up for 5 s or get the whole state. Each knows it of itself while that comes, or over 1,000 entries are left to apply.
+   * up for 5 s or get the whole state. Each knows it of itself while that comes, or over 1,000 entries or 8 MiB are left to apply.
    */
   behind(shard: ShardId): readonly PeerNumber[];
+  /** Whether this peer could serve a shard at once: its state is checked, and it is not behind. */
+  mayLead(shard: ShardId): boolean;
   /** Stops taking part, keeps the log. Calls in flight end with SHUTTING_DOWN. */
   closeShard(shard: ShardId): Promise<void>;
   /** Forgets a closed shard's log, once this peer is no member of it any more. */
