@@ -349,6 +349,7 @@ function leadershipOf(
   const roomHere = async (): Promise<LeaderRoom> => ({
     ...(await leaderRoom(wal, statePath)),
     isSlow: leadership.isSlow,
+    unready: host.shards().filter((shard) => !host.mayLead(shard)),
   });
   const leadership: Leadership = new Leadership({
     self: identity.number,

@@ -1,6 +1,7 @@
 /** Tells whether a peer has enough room on its disks to lead shards. */
 import type { Wal } from '@holdfast/consensus';
 import { diskReserve } from '@holdfast/durable';
+import type { ShardId } from '@holdfast/protocol';
 
 /** Of the disks of a peer's log and of its metadata, which are one as a rule. */
 export interface LeaderRoom {
@@ -10,6 +11,8 @@ export interface LeaderRoom {
   readonly freeBytes: number;
   /** It has lately given a shard away because it writes too slowly. */
   readonly isSlow?: boolean;
+  /** The shards that it could not serve at once: see ShardHost.mayLead. */
+  readonly unready?: readonly ShardId[];
 }
 
 /** The room here, looked at anew. `statePath`: any place on the disk of the metadata. */

@@ -64,3 +64,47 @@ describe('a leader', () => {
     expect(leadership.needsShortFollower(SHARD)).toBe(false);
   });
 });
+
+describe('a leader of two shards', () => {
+  type Voter = 'ready' | 'behind' | 'checking' | 'silent' | 'failing';
+
+  /** The peers to which peer 0 tries to hand SHARD. */
+  async function triesOf(act: 'handOver' | 'spread', voters: readonly Voter[]): Promise<number[]> {
+    const tries: number[] = [];
+    const leaders = new Map<number, number>();
+    const host = {
+      shards: () => [SHARD, 2],
+      isLeader: (shard: number) => !leaders.has(shard),
+      leaderOf: (shard: number) => leaders.get(shard) ?? 0,
+      status: () => ({ membership: { voters: [0, 1, 2] } }),
+      behind: () => [1, 2].filter((peer) => voters[peer - 1] === 'behind'),
+      transfer: async (shard: number, to: number) => {
+        if (shard === SHARD) tries.push(to);
+        if (voters[to - 1] === 'ready') leaders.set(shard, to);
+      },
+    };
+    const roomAt = async (peer: number) => {
+      const unready = voters[peer - 1] === 'checking' ? [SHARD] : [];
+      return voters[peer - 1] === 'silent'
+        ? undefined
+        : { isFull: false, freeBytes: FREE_BYTES.roomy, unready };
+    };
+    const options = { self: 0, host, roomAt, isUp: () => true, isDraining: () => false };
+    await new Leadership(options as unknown as LeadershipOptions)[act]();
+    return tries;
+  }
+
+  it.each<['handOver' | 'spread', Voter[], number[]]>([
+    ['handOver', ['ready', 'ready'], [1]],
+    ['handOver', ['behind', 'ready'], [2]],
+    ['handOver', ['checking', 'ready'], [2]],
+    ['handOver', ['silent', 'ready'], [2]],
+    ['handOver', ['failing', 'ready'], [1, 2]],
+    ['handOver', ['silent', 'silent'], [1]],
+    ['spread', ['ready', 'ready'], [1]],
+    ['spread', ['checking', 'ready'], []],
+    ['spread', ['ready', 'behind'], []],
+  ])('in %s, beside voters that are %j, tries %j', async (act, voters, tries) => {
+    expect(await triesOf(act, voters)).toEqual(tries);
+  });
+});

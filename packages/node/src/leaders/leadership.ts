@@ -17,7 +17,10 @@ const SLOW_MS = 600_000;
 /** What {@link Leadership} works with. */
 export interface LeadershipOptions {
   readonly self: PeerNumber;
-  readonly host: Pick<ShardHost, 'shards' | 'isLeader' | 'leaderOf' | 'status' | 'transfer'>;
+  readonly host: Pick<
+    ShardHost,
+    'shards' | 'isLeader' | 'leaderOf' | 'status' | 'transfer' | 'behind'
+  >;
   /** Whether a peer is up, as far as the map tells. */
   readonly isUp: (peer: PeerNumber) => boolean;
   /** Whether this peer is being emptied. */
@@ -54,12 +57,22 @@ export class Leadership {
     this.#options.log.warn({ event: 'shard.leaves-slow-disk', shard, to });
   }
 
-  /** Hands over all, each shard to the voter that leads least; for a stop in order. */
+  /** Hands over all, each shard to the voter that is ready and leads least, or else to the next; for a stop in order. */
   async handOver(): Promise<void> {
-    for (const shard of this.#led()) {
-      const [to] = this.#others(shard);
-      if (to !== undefined) await this.#transfer(shard, to);
+    const led = this.#led();
+    const rooms = await this.#roomsOf(new Set(led.flatMap((shard) => this.#others(shard))));
+    for (const shard of led) {
+      const others = this.#others(shard);
+      const ready = others.filter((peer) => this.#isReady(shard, peer, rooms.get(peer)));
+      for (const to of ready.length > 0 ? ready.slice(0, 2) : others.slice(0, 1))
+        if (this.#options.host.isLeader(shard)) await this.#transfer(shard, to);
     }
+  }
+
+  /** A try with a peer that is not ready stops the shard's changes for a second. */
+  #isReady(shard: ShardId, peer: PeerNumber, room: LeaderRoom | undefined): boolean {
+    if (room === undefined || room.unready?.includes(shard) === true) return false;
+    return !this.#options.host.behind(shard).includes(peer);
   }
 
   /**
@@ -71,9 +84,10 @@ export class Leadership {
     const led = this.#led();
     for (const shard of led) {
       const to = this.#others(shard).find((member) => this.#leads(member) + 2 <= led.length);
-      if (to === undefined) continue;
+      // Only the leader has kept the log for a member that is catching up.
+      if (to === undefined || this.#options.host.behind(shard).some(this.#options.isUp)) continue;
       const room = await this.#options.roomAt(to);
-      if (room === undefined || room.isFull || rankOf(room) > 0) continue;
+      if (!this.#isReady(shard, to, room) || room?.isFull === true || rankOf(room) > 0) continue;
       await this.#transfer(shard, to);
       return;
     }

@@ -52,7 +52,9 @@ function lookAt({
   peers = [peer(1), peer(2), peer(3)],
   refusal,
   behind = [],
+  silent = [],
 }: {
+  readonly silent?: readonly PeerNumber[];
   readonly behind?: readonly LateMember[];
   readonly refusal?: HoldfastError;
   readonly schedules?: readonly ScheduleStatus[];
@@ -72,6 +74,7 @@ function lookAt({
   };
   return describeCluster({
     behind,
+    silent,
     clusterName: 'c',
     self: 1 as PeerNumber,
     map,
@@ -221,4 +224,9 @@ it('names a peer that is behind with metadata once, unless it is down', () => {
     "peer 3 'n3' is down",
     "peer 2 'n2' is behind with the metadata of shard 4",
   ]);
+});
+
+it('is not ok while a peer that counts as up does not answer', () => {
+  const status = lookAt({ silent: [2 as PeerNumber] });
+  expect(status).toMatchObject({ health: 'warning', reasons: [{ code: 'peer.silent' }] });
 });

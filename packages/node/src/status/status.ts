@@ -94,6 +94,8 @@ interface StatusInput {
   readonly copyChanges: readonly CopyChange[];
   readonly trash?: TrashStatus | undefined;
   readonly behind?: readonly LateMember[];
+  /** Peers that did not tell how they are. */
+  readonly silent?: readonly PeerNumber[];
   /** What the others say who refuse this peer. */
   readonly refusal?: HoldfastError | undefined;
 }
@@ -105,6 +107,7 @@ export function describeCluster(input: StatusInput): ClusterStatus {
   const errors = input.refusal === undefined ? leaderless(shards) : [refused(input.refusal)];
   const warnings = [
     ...absent(peers, shards),
+    ...unanswering(peers.filter(({ number }) => input.silent?.includes(number))),
     ...growing(map, shards),
     ...movingReasons(moving),
     ...thin(map),
@@ -180,6 +183,17 @@ function absent(peers: readonly PeerStatus[], shards: readonly ShardStatus[]): S
         isLeftVoting(peer.left, peers, shards)
           ? `add a peer, which takes its shards, or give it data again with 'holdfast node activate ${peer.name}'`
           : wayOut(peer),
+    }));
+}
+
+/** Such a peer may have stopped a moment ago, or lack anything. */
+function unanswering(peers: readonly PeerStatus[]): StatusReason[] {
+  return peers
+    .filter(({ state }) => state === 'up')
+    .map(({ number, name }) => ({
+      code: 'peer.silent',
+      message: `peer ${number} '${name}' counts as up, but has not told how it is`,
+      fix: 'ask again before you stop another peer: it may be starting, very busy, or cut off from this host',
     }));
 }
 
@@ -351,6 +365,7 @@ export async function clusterStatus(
     copyChanges: copyChanges(goals, peers),
     trash: told.find((answer) => answer.trash !== undefined)?.trash,
     behind: told.flatMap((answer) => answer.behind ?? []),
+    silent: map.peers.map(({ number }) => number).filter((number) => !answers.has(number)),
     refusal: source.refusal(),
   });
 }
