@@ -92,6 +92,18 @@ describe('EndedLocks', () => {
     endedLocks.close();
   });
 
+  it('does not end a lock that was waited for while a close of another thread failed', async () => {
+    const locks = new EndedLocks(fileSystem);
+    await locks.locking(node, '7', async () => {
+      if (!isReachable) await locks.giveUp({ node, family: 'posix', owner: '7' });
+      isReachable = true;
+      told.push('locked');
+    });
+    await vi.advanceTimersByTimeAsync(60_000);
+    expect(told).toEqual(['locked', '5 posix 7', 'locked']);
+    locks.close();
+  });
+
   it('has nothing to tell of locks that ended with their file', async () => {
     const gone = { releaseLocks: () => Promise.reject(new HoldfastError('ENOENT')) };
     const locks = new EndedLocks(gone, path);

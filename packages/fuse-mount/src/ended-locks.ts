@@ -24,6 +24,8 @@ export class EndedLocks {
   readonly #journal: LineJournal | undefined;
   #timer: NodeJS.Timeout | undefined;
   #isClosed = false;
+  /** How many releases were put off. */
+  #putOff = 0;
 
   /** As for OpenHandles. */
   constructor(fileSystem: Pick<FileSystem, 'releaseLocks'>, path?: string) {
@@ -42,6 +44,7 @@ export class EndedLocks {
     } catch (error) {
       if (!(error instanceof HoldfastError)) throw error;
       const key = keyOf(ended);
+      this.#putOff += 1;
       this.#left.set(key, ended);
       this.#journal?.append(`+${key}`);
       this.#tryLater();
@@ -56,6 +59,15 @@ export class EndedLocks {
     if (this.#left.size === 0) return;
     const ended = this.#left.get(keyOf({ node, family: 'posix', owner }));
     if (ended !== undefined) await this.#finish(ended);
+  }
+
+  /** Has `lock` run when all is {@link settled}; once more if a close has failed meanwhile, whose next try would end the lock. */
+  async locking(node: NodeReference, owner: string, lock: () => Promise<void>): Promise<void> {
+    for (let seen = -1; seen !== this.#putOff; ) {
+      seen = this.#putOff;
+      await this.settled(node, owner);
+      await lock();
+    }
   }
 
   /** Ends the tries; what is left is the next daemon's. */

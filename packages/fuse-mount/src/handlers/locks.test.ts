@@ -1,5 +1,6 @@
 import type { NodeReference } from '@holdfast/protocol';
 import { expect, it } from 'vitest';
+import { EndedLocks } from '../ended-locks.ts';
 import { LockOwners } from '../lock-owners.ts';
 import type { PendingRequest } from '../pending-request.ts';
 import { WriteLocks } from '../write-locks.ts';
@@ -26,7 +27,7 @@ it.each(['before', 'after'])(
       fileSystem: { setLock },
       writeLocks: new WriteLocks(),
       released: async () => {},
-      endedLocks: { settled: async () => {} },
+      endedLocks: new EndedLocks({ releaseLocks: async () => {} }),
       mappedPages: { refresh: async () => {} },
     } as unknown as MountState;
     await LOCK_HANDLERS.setlkw(

@@ -23,15 +23,16 @@ async function setLock(
 ): Promise<Reply> {
   const isLocking = lock.type !== 'unlock';
   await state.released(request.node, request);
-  if (isLocking && lock.family === 'posix') {
-    await state.endedLocks.settled(request.node, lock.owner);
-    state.lockOwners.locking(request.node, lock.owner, handle);
-  } else if (isLocking) state.lockOwners.flocking(handle);
-  if (state.writeLocks.mayEnd(request.node, lock) && state.mappedPages.mayHave(request.node))
-    await state.unlockedStores.unlocking(request.node);
-  await state.fileSystem.setLock(request.node, lock, { wait: wait && isLocking }, request);
-  if (isLocking && lock.family === 'posix')
-    state.lockOwners.locking(request.node, lock.owner, handle);
+  const isPosixLock = isLocking && lock.family === 'posix';
+  const set = async (): Promise<void> => {
+    if (isPosixLock) state.lockOwners.locking(request.node, lock.owner, handle);
+    else if (isLocking) state.lockOwners.flocking(handle);
+    if (state.writeLocks.mayEnd(request.node, lock) && state.mappedPages.mayHave(request.node))
+      await state.unlockedStores.unlocking(request.node);
+    await state.fileSystem.setLock(request.node, lock, { wait: wait && isLocking }, request);
+    if (isPosixLock) state.lockOwners.locking(request.node, lock.owner, handle);
+  };
+  await (isPosixLock ? state.endedLocks.locking(request.node, lock.owner, set) : set());
   state.writeLocks.changed(request.node, handle, lock);
   // Who has the lock sees what its last owner left, in a mapping too.
   if (isLocking) await state.mappedPages.refresh(request.node);
