@@ -165,7 +165,8 @@ describe('consensus driver', () => {
     };
     const onState = vi.fn<() => void>();
     const on = await start(3, { shards: [ONE], driver: { compaction, onState } });
-    const { driver, number } = await on.leader(ONE);
+    const { driver, number, wal } = await on.leader(ONE);
+    vi.spyOn(wal, 'mayGrow', 'get').mockReturnValue(true);
     const away = [1, 2, 3].find((peer) => peer !== number)!;
     await on.kill(away);
     for (let i = 0; i < 30; i += 1) await propose(on, `entry ${i}`);

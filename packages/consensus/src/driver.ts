@@ -229,6 +229,7 @@ export class ConsensusDriver implements ShardHost {
       throw new HoldfastError('CONFLICT', 'the state cannot be taken now');
     }
     this.#incoming.add(shard);
+    replica.leaderCommit = message.snapshot.index;
     this.#options.onState(shard, message.from as PeerNumber);
     let installed: Promise<void>;
     try {

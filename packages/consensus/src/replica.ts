@@ -69,7 +69,7 @@ export class ShardReplica {
   #isVerified = false;
   #ticks = 0;
   /** What a leader said last. The group's own commit index goes no further than its log. */
-  #leaderCommit: LogIndex = 0;
+  leaderCommit: LogIndex = 0;
   /** Highest index that the state machine shows. */
   #applied: LogIndex;
   /** Readies handed to the log and not advanced. */
@@ -155,7 +155,7 @@ export class ShardReplica {
   /** See ShardHost.behind. */
   get behind(): readonly PeerNumber[] {
     const status = this.group.status();
-    const unapplied = Math.max(this.#leaderCommit, status.commit) - status.applied;
+    const unapplied = Math.max(this.leaderCommit, status.commit) - status.applied;
     const followers = this.#followerLag.behind(status) as readonly PeerNumber[];
     const isBehind = unapplied > LAG_ENTRIES_MAX || this.#backlogBytes > LAG_BYTES_MAX;
     return isBehind ? [this.#options.self, ...followers] : followers;
@@ -269,7 +269,7 @@ export class ShardReplica {
     if (this.#isClosed) return;
     try {
       this.group.step(message);
-      if (message.kind === 'append') this.#leaderCommit = message.commit;
+      if (message.kind === 'append') this.leaderCommit = message.commit;
     } catch (error) {
       if (!(error instanceof HoldfastError) || error.code !== 'BAD_REQUEST') throw error;
     }

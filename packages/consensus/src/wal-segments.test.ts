@@ -126,6 +126,8 @@ it('a log grows for others only so far, and shrinks again without a further entr
     await wal.append({ group: 1, entries: [entry], mustSync: true });
   }
   expect(wal.segmentCount).toBe(17);
+  // It is written after the cleaning that the last segment has brought on.
+  await wal.append({ group: 1, hardState: { term: 1, vote: 1, commit: index }, mustSync: true });
   wal.compact(1, { index: index - 1, term: 1, membership });
   await expect.poll(() => wal.segmentCount).toBeLessThan(3);
   const again = await Wal.open({ disk: disk.afterCrash(), onFatal });

@@ -66,10 +66,11 @@ describe('a leader', () => {
 });
 
 describe('a leader of two shards', () => {
+  type Act = 'handOver' | 'spread' | 'drain';
   type Voter = 'ready' | 'behind' | 'checking' | 'silent' | 'failing';
 
   /** The peers to which peer 0 tries to hand SHARD. */
-  async function triesOf(act: 'handOver' | 'spread', voters: readonly Voter[]): Promise<number[]> {
+  async function triesOf(act: Act, voters: readonly Voter[]): Promise<number[]> {
     const tries: number[] = [];
     const leaders = new Map<number, number>();
     const host = {
@@ -89,12 +90,14 @@ describe('a leader of two shards', () => {
         ? undefined
         : { isFull: false, freeBytes: FREE_BYTES.roomy, unready };
     };
-    const options = { self: 0, host, roomAt, isUp: () => true, isDraining: () => false };
-    await new Leadership(options as unknown as LeadershipOptions)[act]();
+    const options = { self: 0, host, roomAt, isUp: () => true, isDraining: () => act === 'drain' };
+    await new Leadership(options as unknown as LeadershipOptions)[
+      act === 'drain' ? 'spread' : act
+    ]();
     return tries;
   }
 
-  it.each<['handOver' | 'spread', Voter[], number[]]>([
+  it.each<[Act, Voter[], number[]]>([
     ['handOver', ['ready', 'ready'], [1]],
     ['handOver', ['behind', 'ready'], [2]],
     ['handOver', ['checking', 'ready'], [2]],
@@ -104,6 +107,9 @@ describe('a leader of two shards', () => {
     ['spread', ['ready', 'ready'], [1]],
     ['spread', ['checking', 'ready'], []],
     ['spread', ['ready', 'behind'], []],
+    ['drain', ['checking', 'ready'], [2]],
+    ['drain', ['ready', 'behind'], []],
+    ['drain', ['silent', 'checking'], []],
   ])('in %s, beside voters that are %j, tries %j', async (act, voters, tries) => {
     expect(await triesOf(act, voters)).toEqual(tries);
   });

@@ -57,16 +57,24 @@ export class Leadership {
     this.#options.log.warn({ event: 'shard.leaves-slow-disk', shard, to });
   }
 
-  /** Hands over all, each shard to the voter that is ready and leads least, or else to the next; for a stop in order. */
-  async handOver(): Promise<void> {
-    const led = this.#led();
+  /**
+   * Hands over all, each shard to the voter that is ready and leads least, or else to the next; for a stop in order.
+   * With `mayWait`, a shard stays while nobody is ready or a member is catching up.
+   */
+  async handOver({ mayWait = false } = {}): Promise<void> {
+    const led = this.#led().filter((shard) => !mayWait || !this.#keepsLog(shard));
     const rooms = await this.#roomsOf(new Set(led.flatMap((shard) => this.#others(shard))));
     for (const shard of led) {
       const others = this.#others(shard);
       const ready = others.filter((peer) => this.#isReady(shard, peer, rooms.get(peer)));
-      for (const to of ready.length > 0 ? ready.slice(0, 2) : others.slice(0, 1))
+      for (const to of ready.length > 0 || mayWait ? ready.slice(0, 2) : others.slice(0, 1))
         if (this.#options.host.isLeader(shard)) await this.#transfer(shard, to);
     }
+  }
+
+  /** Whether a member is catching up: no other voter has kept the log for it. */
+  #keepsLog(shard: ShardId): boolean {
+    return this.#options.host.behind(shard).some(this.#options.isUp);
   }
 
   /** A try with a peer that is not ready stops the shard's changes for a second. */
@@ -80,12 +88,11 @@ export class Leadership {
    * peer is emptied.
    */
   async spread(): Promise<void> {
-    if (this.#options.isDraining()) return this.handOver();
+    if (this.#options.isDraining()) return this.handOver({ mayWait: true });
     const led = this.#led();
     for (const shard of led) {
       const to = this.#others(shard).find((member) => this.#leads(member) + 2 <= led.length);
-      // Only the leader has kept the log for a member that is catching up.
-      if (to === undefined || this.#options.host.behind(shard).some(this.#options.isUp)) continue;
+      if (to === undefined || this.#keepsLog(shard)) continue;
       const room = await this.#options.roomAt(to);
       if (!this.#isReady(shard, to, room) || room?.isFull === true || rankOf(room) > 0) continue;
       await this.#transfer(shard, to);
