@@ -6,7 +6,8 @@ import { blockChecksums } from '@holdfast/durable/checksummed-blocks';
 import { type ChunkId, makeChunkId, type PartitionId } from '@holdfast/protocol';
 import { Registry } from 'prom-client';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { encodeHead, RECORD_ALIGNMENT } from './record.ts';
+import { ChunkIndex } from './chunk-index.ts';
+import { encodeHead, RECORD_ALIGNMENT, recordBytes } from './record.ts';
 import { ChunkStore } from './store.ts';
 
 let counter = 0;
@@ -58,6 +59,17 @@ describe('the end of the segment that grew', () => {
     writeFileSync(segment(), image);
     await open();
   }
+
+  it('is read at one start, and not again at each later one', async () => {
+    const { bytes } = await add();
+    await meanwhile(() => {});
+    await store.close();
+    const index = await ChunkIndex.open(join(directory, 'index'));
+    const scanned = index.scannedUpTo(1);
+    await index.close();
+    await open();
+    expect(scanned).toBe(recordBytes(bytes.length));
+  });
 
   it.each(['head', 'bytes'])(
     'keeps a last record whose %s rotted, if it was known: told, not written over, healed by a copy',

@@ -84,8 +84,8 @@ export class ChunkStore {
   /** Deletions under way: a copy on its way must not be written behind them. */
   readonly #deleting = new Map<ChunkId, number>();
   #sinceCheckpoint = 0;
-  /** What the last checkpoint could have claimed. */
-  #scanned = new Map<number, number>();
+  /** How far the index knew the segments at the last checkpoint, or at the start. */
+  #scanned: ReadonlyMap<number, number>;
 
   private constructor(parts: Parts) {
     this.#parts = parts;
@@ -113,6 +113,7 @@ export class ChunkStore {
       onFlush: (seconds) => this.#metrics.flushSeconds.observe(seconds),
       onFailure: (error) => options.onFailure?.(error),
     });
+    this.#scanned = this.#ends();
     const { capacityBytes = 0 } = options;
     this.#room = new Room(
       directory,
@@ -455,7 +456,7 @@ export class ChunkStore {
 
   async #durable(batch: readonly Appended[]): Promise<void> {
     await this.#ledger.enter(batch);
-    this.#sinceCheckpoint += batch.reduce((sum, { append }) => sum + append.bytes.length, 0);
+    for (const { append } of batch) this.#sinceCheckpoint += recordBytes(append.bytes.length);
     const { checkpointBytes = CHUNK_STORE_LIMITS.checkpointBytes } = this.#parts.options;
     if (this.#sinceCheckpoint <= checkpointBytes) return;
     // What is kept of freed chunks gives way to what is written.
@@ -476,12 +477,15 @@ export class ChunkStore {
   async #checkpoint(): Promise<void> {
     const { space, index } = this.#parts;
     const claims = [...this.#scanned].filter(([segment]) => space.has(segment));
-    const scanned = new Map(
-      [...space.segments()].map((segment) => [segment, Number.MAX_SAFE_INTEGER]),
-    );
-    scanned.set(this.#writer.segment, this.#writer.offset);
+    const scanned = this.#ends();
     await index.write([], { scanned: new Map(claims), sync: true });
     this.#scanned = scanned;
     this.#sinceCheckpoint = 0;
+  }
+
+  #ends(): ReadonlyMap<number, number> {
+    const ends = new Map<number, number>();
+    for (const segment of this.#parts.space.segments()) ends.set(segment, Number.MAX_SAFE_INTEGER);
+    return ends.set(this.#writer.segment, this.#writer.offset);
   }
 }
