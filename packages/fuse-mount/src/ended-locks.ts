@@ -61,7 +61,10 @@ export class EndedLocks {
     if (ended !== undefined) await this.#finish(ended);
   }
 
-  /** Has `lock` run when all is {@link settled}; once more if a close has failed meanwhile, whose next try would end the lock. */
+  /**
+   * Runs `lock` after {@link settled}. A release that is put off meanwhile would end the new lock later. So then both
+   * steps are repeated.
+   */
   async locking(node: NodeReference, owner: string, lock: () => Promise<void>): Promise<void> {
     for (let seen = -1; seen !== this.#putOff; ) {
       seen = this.#putOff;

@@ -144,14 +144,8 @@ export class LockWaits {
   #look(key: string): void {
     for (const wait of this.#files.get(key)?.slice() ?? []) {
       const { call } = wait;
-      // It is the other's turn.
-      if (
-        this.#turns
-          .get(key)
-          ?.keys()
-          .some((other) => isInTheWay(other, call))
-      )
-        continue;
+      const served = this.#turns.get(key)?.keys();
+      if (served?.some((other) => isInTheWay(other, call))) continue;
       try {
         const holders = lockHolders(this.#state, call);
         if (holders.length === 0) {
