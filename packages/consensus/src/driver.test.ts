@@ -1,5 +1,6 @@
 import { HoldfastError, type PeerNumber, type ShardId } from '@holdfast/protocol';
 import { afterEach, describe, expect, it, vi } from 'vitest';
+import { FollowerLag } from './follower-lag.ts';
 import { NO_ROOM_RETRY_MS } from './state-transfer/sender.ts';
 import { StateSpool } from './state-transfer/spool.ts';
 import { ConsensusCluster, type TestClusterOptions, type TestPeer } from './testing/cluster.ts';
@@ -8,6 +9,7 @@ import { TallyMachine } from './testing/tally-machine.ts';
 
 const ONE = 1 as ShardId;
 const TWO = 2 as ShardId;
+const SHORT_LOG = { everyEntries: 5, tailEntries: 1, silentMs: 0 };
 type Cluster = ConsensusCluster<TallyMachine>;
 let cluster: Cluster | undefined;
 
@@ -129,13 +131,7 @@ describe('consensus driver', () => {
   });
 
   it('sends its state to a peer that was away longer than the log goes back', async () => {
-    const compaction = {
-      everyEntries: 50,
-      everyBytes: 1e6,
-      tailEntries: 10,
-      tailBytes: 1e6,
-      silentMs: 0,
-    };
+    const compaction = { ...SHORT_LOG, everyEntries: 50, tailEntries: 10 };
     const on = await start(3, { driver: { compaction } });
     const leader = await on.leader(ONE);
     const away = [1, 2, 3].find((peer) => peer !== leader.number)!;
@@ -156,15 +152,8 @@ describe('consensus driver', () => {
   });
 
   it('sends its state only once to a peer that is slow to install it, and says who is behind', async () => {
-    const compaction = {
-      everyEntries: 5,
-      everyBytes: 1e6,
-      tailEntries: 1,
-      tailBytes: 1e6,
-      silentMs: 0,
-    };
     const onState = vi.fn<() => void>();
-    const on = await start(3, { shards: [ONE], driver: { compaction, onState } });
+    const on = await start(3, { shards: [ONE], driver: { compaction: SHORT_LOG, onState } });
     const { driver, number, wal } = await on.leader(ONE);
     vi.spyOn(wal, 'mayGrow', 'get').mockReturnValue(true);
     const away = [1, 2, 3].find((peer) => peer !== number)!;
@@ -191,6 +180,29 @@ describe('consensus driver', () => {
     await on.until(() => driver.status(ONE)!.firstIndex > 40 && driver.behind(ONE).length === 0);
   });
 
+  it('lets a peer catch up from the log of the next leader', async () => {
+    const onState = vi.fn<() => void>();
+    const compaction = { ...SHORT_LOG, silentMs: Infinity };
+    const on = await start(3, { shards: [ONE], driver: { compaction, onState } });
+    for (const { wal } of on.peers.values()) vi.spyOn(wal, 'mayGrow', 'get').mockReturnValue(true);
+    await propose(on, 'first');
+    await allShow(on, 1);
+    const { number } = await on.leader(ONE);
+    const away = [1, 2, 3].find((peer) => peer !== number)!;
+    await on.kill(away);
+    const { mock } = vi.spyOn(FollowerLag.prototype, 'heard');
+    await on.until(() => mock.lastCall?.[0].keepFrom);
+    for (let i = 0; i < 30; i += 1) await propose(on, `entry ${i}`);
+    await on.kill(number);
+    await on.startPeer(away, 'join');
+    await allShow(on, 31);
+    expect(onState).not.toHaveBeenCalled();
+    await on.startPeer(number, 'join');
+    await on.until(() =>
+      on.peers.values().every(({ driver }) => driver.status(ONE)!.firstIndex > 10),
+    );
+  });
+
   it('applies a backlog in small parts', async () => {
     const on = await start(1, { shards: [ONE] });
     const { driver } = await on.leader(ONE);
@@ -212,14 +224,7 @@ describe('consensus driver', () => {
   });
 
   it('puts its state off for a peer that had no room, and sends it again later', async () => {
-    const compaction = {
-      everyEntries: 5,
-      everyBytes: 1e6,
-      tailEntries: 1,
-      tailBytes: 1e6,
-      silentMs: 0,
-    };
-    const on = await start(3, { shards: [ONE], driver: { compaction } });
+    const on = await start(3, { shards: [ONE], driver: { compaction: SHORT_LOG } });
     const leader = await on.leader(ONE);
     const away = [1, 2, 3].find((peer) => peer !== leader.number)!;
     await on.kill(away);

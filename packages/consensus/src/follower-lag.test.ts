@@ -10,7 +10,7 @@ function leader() {
     const view = (): LeaderView => {
       const commit = 100 * seconds;
       const follower = { id: 2, state: 'replicate', ...stands(commit) } as ProgressStatus;
-      return { commit, firstIndex: 51, followers: [follower] };
+      return { role: 'leader', commit, firstIndex: 51, followers: [follower] };
     };
     for (let left = count; left > 0; left--) {
       seconds += 1;
@@ -47,7 +47,7 @@ it('keeps it however long a state takes, unless that has failed', () => {
   pass(30, () => ({ state: 'probe', match: 7, next: 8 }));
   lag.sendsState(2);
   expect(pass(600, () => ({ state: 'snapshot', match: 7, next: 51 })).needed).toBe(50);
-  expect(pass(600, () => ({ state: 'probe', match: 7, next: 51 })).needed).toBe(50);
+  expect(pass(590, () => ({ state: 'probe', match: 7, next: 51 })).needed).toBe(50);
   expect(pass(1, () => ({ state: 'probe', match: 7, next: 8 })).needed).toBe(Infinity);
   expect(pass(1, (commit) => ({ match: commit })).behind).toEqual([]);
 });
@@ -56,4 +56,20 @@ it('does not take a follower for caught up at the first look, while it installs 
   const { lag, pass } = leader();
   lag.sendsState(2);
   expect(pass(60, () => ({ state: 'probe', match: 7, next: 51 })).needed).toBe(50);
+});
+
+it('gives up a follower that never answers after it got the state', () => {
+  const { lag, pass } = leader();
+  lag.sendsState(2);
+  expect(pass(601, () => ({ state: 'probe', match: 7, next: 51 })).needed).toBe(Infinity);
+});
+
+it.each([
+  ['has answered', 1, 80, 80],
+  ['has been silent for too long', 15, 0, Infinity],
+])('keeps what the last leader kept until the follower %s', (_, seconds, match, needed) => {
+  const { lag, pass } = leader();
+  lag.heard({ kind: 'heartbeat', from: 3, to: 1, term: 1, commit: 99, round: 1, keepFrom: 61 });
+  expect(pass(15, () => ({ state: 'probe', match: 0, next: 100 })).needed).toBe(60);
+  expect(pass(seconds, () => ({ match })).needed).toBe(needed);
 });

@@ -22,6 +22,8 @@ interface Slot {
   readonly term: Term;
   readonly kind: Entry['kind'];
   readonly bytes: number;
+  /** Bytes of all entries before it, counted from where the log was last empty. */
+  readonly bytesBefore: number;
   /** The entry itself while it is kept in memory; always while it is not written. */
   entry: Entry | undefined;
   place: RecordPlace;
@@ -107,10 +109,13 @@ export class GroupLog implements LogStorage {
 
   /** Bytes of the entries above `index`. */
   bytesAbove(index: LogIndex): number {
-    let bytes = 0;
-    for (const slot of this.#slots.slice(Math.max(0, index - this.#mark.index)))
-      bytes += slot.bytes;
-    return bytes;
+    const first = this.#slots[Math.max(0, index - this.#mark.index)];
+    return first === undefined ? 0 : this.#bytesToEnd() - first.bytesBefore;
+  }
+
+  #bytesToEnd(): number {
+    const last = this.#slots.at(-1);
+    return last === undefined ? 0 : last.bytesBefore + last.bytes;
   }
 
   /** The lowest index above which the entries have at most so many bytes. */
@@ -131,7 +136,8 @@ export class GroupLog implements LogStorage {
     for (const entry of entries) {
       if (entry.index <= this.lastIndex()) this.#truncate(entry.index);
       const { term, kind, data } = entry;
-      const slot: Slot = { term, kind, bytes: data.byteLength, entry, place };
+      const bytesBefore = this.#bytesToEnd();
+      const slot: Slot = { term, kind, bytes: data.byteLength, bytesBefore, entry, place };
       this.#slots.push(slot);
       this.#cachedBytes += memoryOf(slot);
     }

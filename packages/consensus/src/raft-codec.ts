@@ -118,6 +118,7 @@ function writeBody(writer: ProtobufWriter, message: Message): void {
       writer.uint(1, message.index);
       return;
     case 'heartbeat':
+      writer.uint(3, message.keepFrom ?? 0);
       writer.uint(2, message.round);
       writer.uint(1, message.commit);
       return;
@@ -204,7 +205,13 @@ function readBody(kind: MessageKind, envelope: Envelope, body: Uint8Array): Mess
         hintTerm: at(4),
       };
     case 'heartbeat':
-      return { ...envelope, kind, commit: at(1), round: at(2) };
+      return {
+        ...envelope,
+        kind,
+        commit: at(1),
+        round: at(2),
+        ...(at(3) > 0 && { keepFrom: at(3) }),
+      };
     case 'heartbeatReply':
       return { ...envelope, kind, round: at(1), needsState: at(2) !== 0 };
     case 'timeoutNow':

@@ -12,43 +12,11 @@ import {
 import { APPLY_BYTES_MAX, ApplyPace } from './apply-pace.ts';
 import { DiskLag } from './disk-lag.ts';
 import { FollowerLag } from './follower-lag.ts';
-import type { GroupLog } from './group-log.ts';
-import { type CompactionLimits, type CompactionTail, LogCompaction } from './log-compaction.ts';
-import type { AppliedEntry, LeaderChange, ShardCallOptions, StateMachine } from './shard-host.ts';
+import { type CompactionTail, LogCompaction } from './log-compaction.ts';
+import type { ReplicaOptions } from './replica-options.ts';
+import type { AppliedEntry, ShardCallOptions, StateMachine } from './shard-host.ts';
 import type { SpooledState } from './state-transfer/spool.ts';
 import { ProposalWaiters, ReadWaiters, type Waiter, waiter } from './waiters.ts';
-import type { Wal } from './wal.ts';
-
-/** What one replica works with; shared by all of a process. */
-export interface ReplicaOptions {
-  readonly shard: ShardId;
-  readonly self: PeerNumber;
-  readonly log: GroupLog;
-  readonly machine: StateMachine;
-  readonly wal: Wal;
-  readonly electionTicks: number;
-  readonly heartbeatTicks: number;
-  readonly firstTick: number;
-  readonly leaseReads: boolean;
-  readonly random: () => number;
-  readonly compaction: CompactionLimits;
-  readonly proposalsMax: number;
-  readonly waitMs: number;
-  readonly now: () => number;
-  readonly send: (message: Message) => void;
-  readonly sendState: (message: InstallSnapshot) => void;
-  readonly onLeader: (change: LeaderChange) => void;
-  /** See DriverOptions.isLeaving. */
-  readonly isLeaving: (shard: ShardId) => boolean;
-  /** See DriverOptions.needsFullFollower. */
-  readonly needsFullFollower: (shard: ShardId) => boolean;
-  /** See DriverOptions.onSlowDisk. */
-  readonly onSlowDisk: (shard: ShardId, to: PeerNumber) => void;
-  /** There is something to do: `turn` should be called soon. */
-  readonly wake: () => void;
-  readonly onFatal: (error: unknown) => void;
-  readonly onApplied: (entries: number, seconds: number) => void;
-}
 
 /** Milliseconds after a lost leadership until proposals in flight are told as unknown. */
 const LOST_WAIT_MS = 3000;
@@ -270,6 +238,8 @@ export class ShardReplica {
     try {
       this.group.step(message);
       if (message.kind === 'append') this.leaderCommit = message.commit;
+      if (message.kind === 'heartbeat' && message.from === this.#leader)
+        this.#followerLag.heard(message);
     } catch (error) {
       if (!(error instanceof HoldfastError) || error.code !== 'BAD_REQUEST') throw error;
     }
@@ -333,6 +303,8 @@ export class ShardReplica {
       if (message.kind === 'installSnapshot') {
         this.#followerLag.sendsState(message.to);
         this.#options.sendState(message);
+      } else if (message.kind === 'heartbeat') {
+        this.#options.send(this.#followerLag.withKeepFrom(message));
       } else this.#options.send(message);
     }
   }

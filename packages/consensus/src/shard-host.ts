@@ -112,8 +112,9 @@ export interface ShardHost {
   /** Shards whose state here is void, until another member's has come. */
   stateless(): readonly ShardId[];
   /**
-   * Members of a shard that have much to catch up on, as far as this peer knows. A leader knows it of those that have not kept
-   * up for 5 s or get the whole state. Each knows it of itself while that comes, or over 1,000 entries or 8 MiB are left to apply.
+   * Members of a shard that have much to catch up on, as far as this peer knows. A leader names the followers that get the
+   * whole state or have not kept up for 5 s. Any member names itself while it gets the whole state, or while it has over
+   * 1,000 entries or 8 MiB left to apply.
    */
   behind(shard: ShardId): readonly PeerNumber[];
   /** Whether this peer could serve a shard at once: its state is checked, and it is not behind. */

@@ -17,8 +17,9 @@ const GROWTH = 4;
 const SMALL_SEGMENT_BYTES = 16 * 1024 * 1024;
 const SEGMENTS_MIN = 16;
 
-/** How far the log may grow for followers that are behind: in segments, and while so much more is free than must be. */
+/** Segments up to which the log may grow for followers that are behind. */
 const KEPT_SEGMENTS_MAX = 16;
+/** It grows for them only while so many bytes are free beyond the disk's reserve. */
 const KEPT_FREE_BYTES_MIN = 2 ** 30;
 
 /** Options of {@link SegmentSet}. */

@@ -14,6 +14,7 @@ export {
 export {
   type Append,
   checkMessage,
+  type Heartbeat,
   type InstallSnapshot,
   type Message,
   type MessageKind,

@@ -64,6 +64,8 @@ export interface Heartbeat extends Envelope {
   readonly commit: LogIndex;
   /** Counts the rounds of one leadership; carried back, so that reads and the lease know when. */
   readonly round: number;
+  /** The first entry that some member still needs. The driver sets and reads it, since the driver cuts the log. */
+  readonly keepFrom?: LogIndex;
 }
 
 export interface HeartbeatReply extends Envelope {
