@@ -216,7 +216,7 @@ function ownWork(
 }
 
 async function openVolumeShards(
-  { config, identity, teardown, onFatal }: CoreInput,
+  { config, identity, teardown, log, onFatal }: CoreInput,
   {
     map,
     book,
@@ -243,6 +243,7 @@ async function openVolumeShards(
     peers: { ...peers, self: identity.number, map },
     registry,
     metrics,
+    log,
     teardown,
   });
   const intentPeers = new ChunkPeers(peers);

@@ -5,6 +5,7 @@ import { InlineMetrics } from './inline/metrics.ts';
 import type { InlineDestination } from './inline/options.ts';
 import { VolumePolicies } from './inline/policies.ts';
 import type { Registry } from './membership/registry.ts';
+import type { Log } from './process/log.ts';
 import type { Teardown } from './process/teardown.ts';
 import { PeerCluster, type PeerClusterOptions } from './repair/peer-cluster.ts';
 
@@ -13,12 +14,13 @@ export interface InlineParts {
   readonly peers: PeerClusterOptions;
   readonly registry: Pick<Registry, 'view'>;
   readonly metrics: MetricsRegistry;
+  readonly log: Log;
   readonly teardown: Teardown;
 }
 
 /** Where the shards of a peer move small writes to: chunks on the peers of the cluster. */
 export function openInlineDestination(parts: InlineParts): InlineDestination {
-  const { peers, registry, metrics, teardown } = parts;
+  const { peers, registry, metrics, log, teardown } = parts;
   const cluster = new PeerCluster(peers);
   teardown.add('inline chunks', () => cluster.close());
   const policies = new VolumePolicies({
@@ -42,5 +44,6 @@ export function openInlineDestination(parts: InlineParts): InlineDestination {
       return policy !== undefined && writer.hasPeersFor(policy) ? policy : undefined;
     },
     metrics: new InlineMetrics(metrics),
+    onError: (shard, error) => log.warn({ event: 'inline.move.failed', shard, error }),
   };
 }

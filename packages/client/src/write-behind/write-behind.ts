@@ -295,7 +295,7 @@ export class WriteBehind {
     const to = this.#of(address);
     if (to === undefined) return this.#options.session.view(address, view, signal);
     if (view.view !== 'wait-for-lock') return to.view(view, signal);
-    // The shard would take a lock for a deadlock that was given up in another of its volumes.
+    // The shard looks for deadlocks across all its volumes. It would find a false one if it had not heard of an unlock.
     const sent = [...this.#volumes.values()]
       .filter(
         (other) => other !== to && other.address.shard === address.shard && other.hasLockWaits,

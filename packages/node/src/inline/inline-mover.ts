@@ -101,9 +101,11 @@ export class InlineMover {
         this.#scanAtMs = now() + intervalMs;
       }
       return Math.max(0, this.#scanAtMs - now());
-    } catch {
+    } catch (error) {
       // Nothing is lost: bytes are where they were, or in their chunk. Another round goes on.
-      if (!signal.aborted) metrics.failures.inc({ shard });
+      if (signal.aborted) return failedMs;
+      metrics.failures.inc({ shard });
+      this.#options.onError?.(shard, error);
       return failedMs;
     }
   }

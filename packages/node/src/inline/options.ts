@@ -12,6 +12,8 @@ export interface InlineDestination {
   /** Copies that a volume wants; undefined when it is gone, or so many peers are down that it would only hold others up. Rejects in an outage. */
   readonly policyOf: (volume: VolumeNumber) => Promise<CopyPolicy | undefined>;
   readonly metrics: InlineMetrics;
+  /** Told why a round has failed. Nothing is lost, and a later round tries again. */
+  readonly onError?: (shard: ShardId, error: unknown) => void;
   readonly limits?: Partial<InlineLimits>;
 }
 

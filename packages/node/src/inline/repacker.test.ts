@@ -65,6 +65,15 @@ describe('the repacker', () => {
     expect(world.moves).toMatchObject([{ ino: first?.ino }, { ino }]);
   });
 
+  it('tells why a round has failed, and does its work in a later one', async () => {
+    const outage = new Error('no peer has room');
+    world.onWritten = () => {
+      if (world.errors.length === 0) throw outage;
+    };
+    await untilFreed(overwritten('a', 2).chunk);
+    expect(world.errors).toEqual([outage]);
+  });
+
   it('goes on behind a chunk that cannot be read', async () => {
     world.chunks.delete(overwritten('a', 2).chunk);
     await untilFreed(overwritten('b', 2).chunk);

@@ -54,9 +54,13 @@ export class Repacker {
   async #round(signal: AbortSignal): Promise<number> {
     const { state, now, metrics, shard } = this.#options;
     const { repackMs, intervalMs, restMsPerRecord, lookPauseMs } = this.#limits;
+    let failures = 0;
     // Nothing is lost: bytes are in their old chunk, or in the new one.
-    const failed = (): undefined => {
-      if (!signal.aborted) metrics.failures.inc({ shard });
+    const failed = (error: unknown): undefined => {
+      if (signal.aborted) return;
+      metrics.failures.inc({ shard });
+      // In an outage each tree fails for the same reason.
+      if (++failures === 1) this.#options.onError?.(shard, error);
     };
     for (const [tree, ms] of this.#restsUntilMs) if (ms <= now()) this.#restsUntilMs.delete(tree);
     let restMs = repackMs;

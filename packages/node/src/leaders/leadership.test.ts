@@ -66,7 +66,7 @@ describe('a leader', () => {
 });
 
 describe('a leader of two shards', () => {
-  type Act = 'handOver' | 'spread' | 'drain';
+  type Act = 'handOver' | 'spread' | 'drain' | 'leaveFullDisk';
   type Voter = 'ready' | 'behind' | 'checking' | 'silent' | 'failing';
 
   /** The peers to which peer 0 tries to hand SHARD. */
@@ -90,7 +90,16 @@ describe('a leader of two shards', () => {
         ? undefined
         : { isFull: false, freeBytes: FREE_BYTES.roomy, unready };
     };
-    const options = { self: 0, host, roomAt, isUp: () => true, isDraining: () => act === 'drain' };
+    const roomHere = async () => ({ isFull: true });
+    const options = {
+      self: 0,
+      host,
+      roomAt,
+      roomHere,
+      log: { warn: () => {} },
+      isUp: () => true,
+      isDraining: () => act === 'drain',
+    };
     await new Leadership(options as unknown as LeadershipOptions)[
       act === 'drain' ? 'spread' : act
     ]();
@@ -107,6 +116,8 @@ describe('a leader of two shards', () => {
     ['spread', ['ready', 'ready'], [1]],
     ['spread', ['checking', 'ready'], []],
     ['spread', ['ready', 'behind'], []],
+    ['leaveFullDisk', ['checking', 'ready'], [2]],
+    ['leaveFullDisk', ['silent', 'behind'], [2]],
     ['drain', ['checking', 'ready'], [2]],
     ['drain', ['ready', 'behind'], []],
     ['drain', ['silent', 'checking'], []],

@@ -62,7 +62,7 @@ export class Leadership {
    * With `mayWait`, a shard stays while nobody is ready or a member is catching up.
    */
   async handOver({ mayWait = false } = {}): Promise<void> {
-    const led = this.#led().filter((shard) => !mayWait || !this.#keepsLog(shard));
+    const led = this.#led().filter((shard) => !mayWait || !this.#hasMemberBehind(shard));
     const rooms = await this.#roomsOf(new Set(led.flatMap((shard) => this.#others(shard))));
     for (const shard of led) {
       const others = this.#others(shard);
@@ -72,8 +72,8 @@ export class Leadership {
     }
   }
 
-  /** Whether a member is catching up: no other voter has kept the log for it. */
-  #keepsLog(shard: ShardId): boolean {
+  /** Whether a member is catching up: another leader would have to begin its state transfer anew. */
+  #hasMemberBehind(shard: ShardId): boolean {
     return this.#options.host.behind(shard).some(this.#options.isUp);
   }
 
@@ -92,7 +92,7 @@ export class Leadership {
     const led = this.#led();
     for (const shard of led) {
       const to = this.#others(shard).find((member) => this.#leads(member) + 2 <= led.length);
-      if (to === undefined || this.#keepsLog(shard)) continue;
+      if (to === undefined || this.#hasMemberBehind(shard)) continue;
       const room = await this.#options.roomAt(to);
       if (!this.#isReady(shard, to, room) || room?.isFull === true || rankOf(room) > 0) continue;
       await this.#transfer(shard, to);
@@ -163,9 +163,10 @@ export class Leadership {
     const rooms = await this.#roomsOf(new Set(led.flatMap((shard) => this.#others(shard))));
     for (const shard of led) {
       const others = this.#others(shard);
-      const [to] = others
+      const roomy = others
         .filter((peer) => rooms.get(peer)?.isFull === false)
         .sort((a, b) => rankOf(rooms.get(a)) - rankOf(rooms.get(b)));
+      const to = roomy.find((peer) => this.#isReady(shard, peer, rooms.get(peer))) ?? roomy[0];
       const isKnown = others.every((peer) => rooms.get(peer) !== undefined);
       if (to !== undefined) {
         this.#stuck.delete(shard);

@@ -36,6 +36,7 @@ export class InlineWorld {
   /** Seconds before which the writer was told that its chunks are fenced. */
   readonly fenced: number[] = [];
   readonly moves: Operation[] = [];
+  readonly errors: unknown[] = [];
   nowMs = 1_000_000;
   /** Called between a chunk's write and the commands that refer to it. */
   onWritten: () => void | Promise<void> = () => {};
@@ -72,6 +73,7 @@ export class InlineWorld {
       now: () => this.nowMs,
       nowNs: () => BigInt(this.nowMs) * 1_000_000n,
       metrics: new InlineMetrics(new Registry()),
+      onError: (_shard, error) => this.errors.push(error),
       limits: { settleMs: 1000, intervalMs: 0, failedMs: 0, ...limits },
     });
   }
