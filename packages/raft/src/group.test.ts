@@ -74,6 +74,14 @@ describe('a group', () => {
     expect(groups.get(1)!.reads).toEqual([{ context: 7, index: 4 }]);
   });
 
+  it('forgets a silent leader, also where it cannot be elected itself', () => {
+    const { group } = new RaftCluster({ ...membershipOf([2]), learners: [1] }).at(1);
+    group.step({ kind: 'heartbeat', from: 2, to: 1, term: 1, commit: 0, round: 1 });
+    expect(group.status().leader).toBe(2);
+    for (let tick = 0; tick < 20; tick++) group.tick();
+    expect(group.status().leader).toBe(0);
+  });
+
   it('has nothing more to do while a snapshot is being installed', () => {
     const membership = membershipOf([1, 2, 3]);
     const replica = new RaftCluster(membership).at(1);

@@ -78,7 +78,10 @@ export class RaftGroup {
       return;
     }
     replica.leaderElapsed += 1;
-    if (replica.electionElapsed < replica.patience || !replica.mayCampaign) return;
+    if (replica.electionElapsed < replica.patience) return;
+    // Also one that cannot be elected: it would name a dead leader for good.
+    replica.leader = 0;
+    if (!replica.mayCampaign) return;
     replica.electionElapsed = 0;
     this.campaign();
   }
