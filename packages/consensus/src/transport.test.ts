@@ -1,8 +1,9 @@
+import { X509Certificate } from 'node:crypto';
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import type { Http2Session, Http2Stream } from 'node:http2';
 import type { PeerNumber } from '@holdfast/protocol';
 import { RpcServer } from '@holdfast/rpc';
-import { createAuthority, type KeyPair } from '@holdfast/rpc/certificates';
+import { createAuthority, describeCertificate, type KeyPair } from '@holdfast/rpc/certificates';
 import { CLUSTER_ID, certificateFor } from '@holdfast/rpc/testing/certificate-for';
 import type { TlsMaterial } from '@holdfast/wire';
 import { afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
@@ -125,7 +126,7 @@ describe('raft over gRPC', () => {
     expect(two.received.every(({ message }) => message.from === 1)).toBe(true);
   });
 
-  it('takes nothing from a client, another cluster or a revoked peer', async () => {
+  it('takes nothing from a client or another cluster', async () => {
     const two = await startPeer(2);
     const foreign = await createAuthority('ffeeddccbbaa99887766554433221100', Date.now());
     const impostors = [
@@ -140,6 +141,21 @@ describe('raft over gRPC', () => {
     }
     expect(two.received).toEqual([]);
   });
+
+  it.each([1, 2])(
+    'takes nothing more from a revoked peer on a stream that peer %i has opened',
+    async (first) => {
+      const tls = await certificateFor(authority, 2);
+      const [one, two] = [await startPeer(1), await startPeer(2, { tls })];
+      (first === 1 ? one : two).transport.send(heartbeat(first, 3 - first));
+      await until(() => one.received.length + two.received.length > 0);
+      one.received.length = 0;
+      revoked.add(describeCertificate(new X509Certificate(tls.cert).raw).identity.serial);
+      two.transport.send(heartbeat(2, 1));
+      await until(() => one.unreachable.includes(2) || one.received.length > 0);
+      expect(one.received).toEqual([]);
+    },
+  );
 
   it('does not take one peer for another that has its address now', async () => {
     const [one, two] = [await startPeer(1), await startPeer(2)];

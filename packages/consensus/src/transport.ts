@@ -66,11 +66,19 @@ export interface RaftTransportOptions {
 /** The stream of either side. */
 type FrameStream = ServerDuplexStream<Buffer, Buffer> | ClientDuplexStream<Buffer, Buffer>;
 
+/** A connection that this peer has made. */
+interface Dialed {
+  readonly address: string;
+  readonly channel: PeerChannel;
+  /** Whether the certificate that the other side showed has been revoked since. */
+  readonly isRevoked: () => boolean;
+}
+
 /** Raft over gRPC as packages/protocol/proto/raft.proto describes it. */
 export class GrpcRaftTransport implements RaftTransport {
   readonly #options: RaftTransportOptions;
   readonly #links = new Map<PeerNumber, PeerLink>();
-  readonly #channels = new Map<PeerNumber, { address: string; channel: PeerChannel }>();
+  readonly #channels = new Map<PeerNumber, Dialed>();
   #receiver: TransportReceiver | undefined;
   readonly #stopWidening = widenServerWindows([EXCHANGE, INSTALL]);
   #isClosed = false;
@@ -125,9 +133,9 @@ export class GrpcRaftTransport implements RaftTransport {
     const address = this.#options.addressOf(peer);
     if (address === undefined) return undefined;
     let kept = this.#channels.get(peer);
-    if (kept === undefined || kept.address !== address) {
+    if (kept === undefined || kept.address !== address || kept.isRevoked()) {
       kept?.channel.close();
-      kept = { address, channel: this.#connect(peer, address) };
+      kept = this.#connect(peer, address);
       this.#channels.set(peer, kept);
     }
     const call = kept.channel.client.makeBidiStreamRequest<Buffer, Buffer>(
@@ -138,21 +146,25 @@ export class GrpcRaftTransport implements RaftTransport {
     );
     const stream = linkStream(call, () => call.cancel());
     call.on('metadata', () => this.#linkTo(peer).alive());
-    this.#receive(peer, call, stream, () => call.cancel());
+    this.#receive(peer, call, stream, () => call.cancel(), kept.isRevoked);
     return stream;
   }
 
-  #connect(peer: PeerNumber, address: string): PeerChannel {
+  #connect(peer: PeerNumber, address: string): Dialed {
     const { ca, key, cert } = this.#options.tls();
     const [caBytes, keyBytes, certBytes] = [ca, key, cert].map((pem) => Buffer.from(pem));
+    let shown: PeerIdentity | undefined;
     const tls = credentials.createSsl(caBytes, keyBytes, certBytes, {
-      checkServerIdentity: (_host, certificate) => this.#wrongPeer(peer, address, certificate.raw),
+      checkServerIdentity: (_host, certificate) => {
+        shown = describeCertificate(certificate.raw).identity;
+        return this.#wrongPeer(peer, address, shown);
+      },
     });
-    return new PeerChannel(address, tls, CHANNEL_OPTIONS);
+    const isRevoked = () => shown !== undefined && this.#options.isRevoked(shown.serial);
+    return { address, channel: new PeerChannel(address, tls, CHANNEL_OPTIONS), isRevoked };
   }
 
-  #wrongPeer(peer: PeerNumber, address: string, raw: Buffer): Error | undefined {
-    const { identity } = describeCertificate(raw);
+  #wrongPeer(peer: PeerNumber, address: string, identity: PeerIdentity): Error | undefined {
     const { clusterId, isRevoked } = this.#options;
     const isPeer =
       identity.role === 'node' && identity.clusterId === clusterId && identity.number === peer;
@@ -173,7 +185,7 @@ export class GrpcRaftTransport implements RaftTransport {
     const peer = identity.number!;
     const stream = linkStream(call, cancel);
     call.sendMetadata(new Metadata());
-    this.#receive(peer, call, stream, cancel, identity.serial);
+    this.#receive(peer, call, stream, cancel, () => this.#options.isRevoked(identity.serial));
     this.#linkTo(peer).accepted(stream);
   }
 
@@ -182,12 +194,12 @@ export class GrpcRaftTransport implements RaftTransport {
     call: FrameStream,
     stream: LinkStream,
     cancel: () => void,
-    serial?: string,
+    isRevoked: () => boolean,
   ): void {
     const link = this.#linkTo(peer);
     const close = () => link.closed(stream);
     call.on('data', (bytes: Buffer) => {
-      if (serial !== undefined && this.#options.isRevoked(serial)) cancel();
+      if (isRevoked()) cancel();
       else this.#deliver(peer, bytes, cancel);
     });
     call.on('end', () => {
@@ -223,7 +235,7 @@ export class GrpcRaftTransport implements RaftTransport {
     if (address === undefined) {
       throw new HoldfastError('UNREACHABLE', `the address of peer ${peer} is not known`);
     }
-    const channel = this.#connect(peer, address);
+    const { channel } = this.#connect(peer, address);
     try {
       await sendParts(channel.client, stateParts(begin, stream), signal);
     } finally {
