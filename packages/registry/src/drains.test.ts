@@ -7,18 +7,24 @@ const numberOf = (number: number): PeerNumber => number as PeerNumber;
 
 /** A cluster of so many peers that are up, all partitions in their place. */
 function withPeers(count: number): RegistryBench {
+  const bench = grown(count);
+  settle(bench);
+  return bench;
+}
+
+/** The same before any peer has fetched from the first. */
+function grown(count: number): RegistryBench {
   const bench = begun();
   for (const name of 'bcdefg'.slice(0, count - 1)) {
     const { peer } = bench.do({ op: 'register-peer', peer: facts(name), serial: `${name}1` });
     bench.do({ op: 'set-peer-state', peer: peer?.number ?? numberOf(0), state: 'up' });
   }
-  settle(bench);
   return bench;
 }
 
-/** Every peer has fetched what it is to have. */
-function settle(bench: RegistryBench): void {
-  const { epoch, peers } = bench.map;
+/** These peers have fetched what they are to have. */
+function settle(bench: RegistryBench, peers = bench.map.peers): void {
+  const { epoch } = bench.map;
   const partitions = Array.from({ length: PARTITION_COUNT }, (_, index) => index as never);
   for (const { number } of peers)
     bench.do({
@@ -145,5 +151,49 @@ describe('a peer that is drained', () => {
     expect(bench.try(join)).toMatchObject(refusal);
     bench.do({ op: 'set-peer-state', peer: numberOf(3), state: 'up' });
     bench.do({ op: 'remove-peer', ...which });
+  });
+});
+
+describe('a peer whose data others have not fetched yet', () => {
+  const REFUSAL = { message: expect.stringMatching(/only copy of a part of volume 'v'/) };
+  const volume = (replicas: number) =>
+    ({ op: 'create-volume', name: 'v', policy: { replicas } }) as const;
+  const remove = (peer: number) =>
+    ({ op: 'remove-peer', peer: numberOf(peer), force: false }) as const;
+  const mark = (peer: number, state: PeerRecord['state']) =>
+    ({ op: 'set-peer-state', peer: numberOf(peer), state }) as const;
+
+  it('is forgotten only when one of them has', () => {
+    const bench = grown(3);
+    bench.do(volume(3));
+    bench.do(mark(1, 'down'));
+    settle(bench, bench.map.peers.slice(0, 1));
+    expect(bench.try(remove(1))).toMatchObject(REFUSAL);
+    settle(bench, bench.map.peers.slice(1, 2));
+    bench.do(remove(1));
+  });
+
+  it('is still needed when they have stopped waiting for it, until it was back', () => {
+    const bench = grown(4);
+    bench.do(volume(3));
+    bench.do(mark(1, 'out'));
+    settle(bench);
+    expect(bench.try(remove(1))).toMatchObject(REFUSAL);
+    expect(bench.try(drain(1))).toMatchObject(REFUSAL);
+    bench.do(mark(1, 'up'));
+    settle(bench);
+    bench.do(mark(1, 'out'));
+    bench.do(remove(1));
+  });
+
+  it.each([2, 3])('is not forgotten as the last of %i that go one after the other', (count) => {
+    const bench = withPeers(6);
+    bench.do(volume(count));
+    for (let peer = 1; peer < count; peer++) {
+      bench.do(mark(peer, 'down'));
+      bench.do(remove(peer));
+    }
+    bench.do(mark(count, 'down'));
+    expect(bench.try(remove(count))).toMatchObject(REFUSAL);
   });
 });

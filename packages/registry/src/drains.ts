@@ -7,16 +7,12 @@ import {
   type VolumeRecord,
 } from '@holdfast/protocol';
 import type { ChangeOf, RegistryResult } from './commands.ts';
+import { isGivenUp, lastKeeperOf, putPeerState } from './last-keeper.ts';
 import type { RegistryRecords } from './records.ts';
 import { done, refuse, unchanged } from './results.ts';
 
 /** Peers that keep copies and metadata, below which the loss of one more could stop the cluster. */
 const KEEPERS_MIN = 3;
-
-/** Others stopped waiting for the data of one that is out, unless it is drained: it may still have all of it. */
-function isGivenUp({ state, isDrained }: PeerRecord): boolean {
-  return state === 'out' && isDrained !== true;
-}
 
 function mayHaveData(records: RegistryRecords, peer: PeerRecord): boolean {
   return isGivenUp(peer) || holdingsOf(peer.number, records.partitions, []).partitions > 0;
@@ -34,12 +30,21 @@ export function whyNeeded(records: RegistryRecords, peer: PeerRecord): string | 
     .filter((one) => one.number === number || one.state === 'down' || one.state === 'out')
     .filter((one) => mayHaveData(records, one));
   const thin = records.volumes.values().find(({ record }) => record.policy.replicas <= away.length);
-  if (thin === undefined) return undefined;
+  if (thin === undefined) return whyLastKeeper(records, peer);
   const { replicas } = thin.record.policy;
   if (replicas === 1)
     return `${volumeText(thin.record)} has one copy only, and '${name}' may have a part of it; start that peer and empty it ('holdfast node drain'), or force it (--force)`;
   const names = away.map((one) => `'${one.name}'`).join(', ');
   return `${volumeText(thin.record)} has ${replicas} copies, and all copies of a part of it may be on ${names}, which are away: start one of them first, or force it (--force)`;
+}
+
+function whyLastKeeper(records: RegistryRecords, { number, name }: PeerRecord): string | undefined {
+  const counts = lastKeeperOf(records, number);
+  const volume = records.volumes
+    .values()
+    .find(({ record }) => counts.includes(record.policy.replicas));
+  if (volume === undefined) return undefined;
+  return `'${name}' went away before other peers had fetched its data, and may have the only copy of a part of ${volumeText(volume.record)}: start it and wait until 'holdfast status' says ok, or force it (--force)`;
 }
 
 /** One that was removed is not in the list of volumes, so this says where it is. */
@@ -106,6 +111,6 @@ export function activatePeer(
   const { isDrained: _, ...rest } = peer.record;
   // One that is out comes up with its next sign of life; one whose disk failed says so again.
   const record: PeerRecord = { ...rest, state: rest.state === 'draining' ? 'up' : rest.state };
-  records.putPeer({ ...peer, record });
+  putPeerState(records, peer, record);
   return done({ peer: record });
 }

@@ -19,6 +19,7 @@ describe('a partition that moves', () => {
     expect(records.partitions[0]).toEqual({
       replicas: [5, 4],
       previous: [1, 2, 3, 4],
+      settledOn: [1, 2],
       movedAt: 3,
       synced: [],
     });
@@ -32,6 +33,7 @@ describe('a partition that moves', () => {
     expect(records.partitions[0]).toEqual({
       replicas: [3, 2],
       previous: [2],
+      settledOn: [1, 2],
       movedAt: 2,
       synced: [],
     });

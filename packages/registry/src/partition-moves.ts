@@ -39,7 +39,8 @@ function placed(
   // Not yet settled: what the older table held may not have reached the replicas that are replaced now.
   const holders = [...new Set([...(present.previous ?? []), ...present.replicas])].filter(isKnown);
   if (holders.length === 0) return { replicas, movedAt: epoch };
-  return { replicas, previous: holders, movedAt: epoch, synced: [] };
+  const settledOn = present.settledOn ?? present.replicas;
+  return { replicas, previous: holders, movedAt: epoch, synced: [], settledOn };
 }
 
 function withoutGone(

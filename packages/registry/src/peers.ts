@@ -11,6 +11,7 @@ import {
 import { detachEverywhere } from './attachments.ts';
 import { type ChangeOf, type PeerFacts, REGISTRY_LIMITS, type RegistryResult } from './commands.ts';
 import { whyNeeded } from './drains.ts';
+import { putPeerState } from './last-keeper.ts';
 import { checkFacts } from './names.ts';
 import { markSynced } from './partition-moves.ts';
 import type { RegistryRecords, StoredPeer } from './records.ts';
@@ -164,7 +165,7 @@ export function setPeerState(
   if (state === wanted || change.from?.includes(state) === false)
     return unchanged({ peer: peer.record });
   const record: PeerRecord = { ...peer.record, state: wanted };
-  records.putPeer({ ...peer, record });
+  putPeerState(records, peer, record);
   return done({ peer: record });
 }
 

@@ -43,6 +43,8 @@ export interface StoredPeer {
   readonly record: PeerRecord;
   /** Serials of the certificates it was given, newest last. */
   readonly serials: readonly string[];
+  /** While others do not wait for it: see lastKeeperOf. */
+  readonly lastKeeperOf?: readonly number[];
 }
 
 /** A volume and what only the registry needs to know of it. */
@@ -68,6 +70,8 @@ export interface StoredPartition extends PartitionPlacement {
   readonly movedAt: Epoch;
   /** Replicas that have everything; only while `previous` is there. */
   readonly synced?: readonly PeerNumber[];
+  /** The replicas when it was last in its place, also those that were removed since; only while `previous` is there. */
+  readonly settledOn?: readonly PeerNumber[];
 }
 
 /** One record as kept on disk; `value` undefined means it is gone. */

@@ -46,6 +46,7 @@ export interface ShardStatus {
   readonly term: number;
   readonly commit: number;
   readonly applied: number;
+  /** Its voters; while they are changed, the old and the new ones. */
   readonly members: readonly PeerNumber[];
 }
 
@@ -85,7 +86,7 @@ export function shardStatuses(parts: ShardParts): readonly ShardStatus[] {
         term,
         commit,
         applied,
-        members: membership.voters as readonly PeerNumber[],
+        members: [...new Set([...membership.voters, ...membership.votersOutgoing])] as PeerNumber[],
       },
     ];
   });

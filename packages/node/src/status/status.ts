@@ -10,7 +10,6 @@ import {
   type PeerHoldings,
   type PeerNumber,
   type PeerRecord,
-  type ShardId,
 } from '@holdfast/protocol';
 import { votersFor } from '@holdfast/registry';
 import type { RepositoryStatus } from '../jobs/job-status.ts';
@@ -30,6 +29,7 @@ import {
   shardStatuses,
 } from './peer-answer.ts';
 import type { RestoreStatus } from './restore-status.ts';
+import { mayVoteIn, mergeShards } from './shard-members.ts';
 import {
   crowdedOut,
   failing,
@@ -166,7 +166,7 @@ function leaderless(shards: readonly ShardStatus[]): StatusReason[] {
     .filter((shard) => shard.leader === 0)
     .map(({ shard, members }) => ({
       code: 'shard.leaderless',
-      message: `shard ${shard} has no leader among its members ${members.join(', ')}`,
+      message: `shard ${shard} has no leader among its members ${members.join(', ')}`.trimEnd(),
       fix: 'start the members that are down',
     }));
 }
@@ -339,24 +339,19 @@ export async function clusterStatus(
     throw new HoldfastError('NO_QUORUM', 'this peer has no map of the cluster yet');
   }
   const answers = await askAll(parts, source);
-  const known = new Map<ShardId, ShardStatus>();
-  // This peer's own word first.
-  for (const { shards } of answers.values()) {
-    for (const status of shards) if (!known.has(status.shard)) known.set(status.shard, status);
-  }
-  for (const { shard, members } of map.shards) {
-    if (!known.has(shard))
-      known.set(shard, { shard, leader: 0, term: 0, commit: 0, applied: 0, members });
-  }
   const told = [...answers.values()];
-  const peers = peerStatuses(map, answers, [...known.values()]);
+  const shards = mergeShards(
+    map.shards,
+    told.flatMap((answer) => answer.shards),
+  );
+  const peers = peerStatuses(map, answers, shards);
   const goals = told.find((answer) => answer.copyGoals !== undefined)?.copyGoals ?? [];
   return describeCluster({
     clusterName: parts.identity.clusterName,
     self: parts.self,
     map,
     peers,
-    shards: [...known.values()].sort((a, b) => a.shard - b.shard),
+    shards,
     volumes: told.find((answer) => answer.volumes !== undefined)?.volumes ?? 0,
     schedules: told.find((answer) => answer.schedules !== undefined)?.schedules ?? [],
     backups: told.find((answer) => answer.backups !== undefined)?.backups ?? [],
@@ -383,7 +378,10 @@ function peerStatuses(
       ...peer,
       ...answers.get(peer.number)?.condition,
       ...((peer.isDrained === true || peer.state === 'draining') && {
-        left: holdingsOf(peer.number, map.partitions, shards),
+        left: {
+          ...holdingsOf(peer.number, map.partitions, []),
+          shards: shards.filter((shard) => mayVoteIn(shard, peer.number)).length,
+        },
       }),
       ...(silence === undefined ? {} : { silentMs: silence.silentMs }),
     };

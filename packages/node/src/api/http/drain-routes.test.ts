@@ -1,7 +1,12 @@
 import type { PeerNumber } from '@holdfast/protocol';
 import { describe, expect, it } from 'vitest';
 import type { ClusterStatus } from '../../status/status.ts';
-import { refuseOverfilling, refuseWhileCopying, refuseWithoutRoom } from './drain-routes.ts';
+import {
+  refuseForgetting,
+  refuseOverfilling,
+  refuseWhileCopying,
+  refuseWithoutRoom,
+} from './drain-routes.ts';
 
 /** Peer 1 has 6 bytes, and peer 2 room for 4. */
 function statusOf(drained: { readonly isDrained?: true }): ClusterStatus {
@@ -53,5 +58,24 @@ describe('a peer that is away while a volume gets more copies', () => {
     expect(giveUp(0, ['a', 'b'])).toThrow(/'a' may have the only copy/);
     expect(giveUp(5, ['a'])).toThrow(/'a' may have the only copy/);
     expect(giveUp(0, ['a'])).not.toThrow();
+  });
+});
+
+describe('a peer that a shard may need', () => {
+  function forget(state: string, leader: number, shards = 0): Promise<void> {
+    const nodes = [{ number: 1, name: 'a', state, left: { partitions: 0, shards } }];
+    const status = { nodes, shards: [{ shard: 1, leader }], copyChanges: [] };
+    return refuseForgetting(async () => status as unknown as ClusterStatus, 1 as PeerNumber);
+  }
+
+  it('is not forgotten while it is drained and still votes', async () => {
+    await expect(forget('draining', 2, 1)).rejects.toThrow(/not empty yet: 1 shard/);
+    await forget('draining', 2);
+  });
+
+  it('is not forgotten while it is away and no other peer leads', async () => {
+    await expect(forget('out', 0)).rejects.toThrow(/shard 1 has no leader without 'a'/);
+    await expect(forget('down', 1)).rejects.toThrow(/shard 1 has no leader without 'a'/);
+    await forget('down', 2, 1);
   });
 });

@@ -1,6 +1,12 @@
 /** Routes of the admin API that empty a peer, give it data again, and have a new one take its place. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { bytesText, HoldfastError, isEmpty, type PeerNumber } from '@holdfast/protocol';
+import {
+  bytesText,
+  HoldfastError,
+  holdingsText,
+  isEmpty,
+  type PeerNumber,
+} from '@holdfast/protocol';
 import { z } from 'zod';
 import type { Registry } from '../../membership/registry.ts';
 import type { CreateToken } from '../../membership/tokens.ts';
@@ -75,18 +81,46 @@ export function addDrains(
   api.post('/v1/nodes/:number/replace', { schema: replace, config }, async ({ params, body }) => {
     const peer = params.number as PeerNumber;
     const { force } = body;
-    if (!force) refuseWhileCopying(await statusOfAll(status, peer), peer);
+    if (!force) await refuseForgetting(status, peer);
     const expiresAt = new Date(Date.now() + REPLACE_MS).toISOString();
     const { token, record } = await createToken('node', expiresAt, { peer, force });
     return { token, id: record.id, role: record.role, expiresAt };
   });
 }
 
+/** Throws CONFLICT when a peer may have something that no other has, in the ways that the registry cannot see. */
+export async function refuseForgetting(
+  status: () => Promise<ClusterStatus>,
+  peer: PeerNumber,
+): Promise<void> {
+  const known = await statusOfAll(status, peer);
+  refuseWhileCopying(known, peer);
+  refuseWhileVoting(known, peer);
+}
+
+/** Throws CONFLICT unless all shards work without a peer. The registry knows only which voters are wanted. */
+function refuseWhileVoting({ nodes, shards }: ClusterStatus, number: PeerNumber): void {
+  const peer = nodes.find((node) => node.number === number);
+  // The registry refuses these, and says more.
+  if (peer === undefined || peer.state === 'up') return;
+  if (peer.state === 'draining' && peer.left !== undefined && !isEmpty(peer.left))
+    throw new HoldfastError(
+      'CONFLICT',
+      `peer '${peer.name}' is not empty yet: ${holdingsText(peer.left)} are left; 'holdfast status' says whether to wait or to add a peer, or force it (--force)`,
+    );
+  const stuck = shards.find(({ leader }) => leader === 0 || leader === number);
+  if (stuck === undefined) return;
+  throw new HoldfastError(
+    'CONFLICT',
+    `shard ${stuck.shard} has no leader without '${peer.name}', which may have the only copy of its metadata: start the peers that are down and try again, or force it (--force)`,
+  );
+}
+
 /**
  * The status when each peer but this one has answered, or is known to be down: one that died a moment ago still counts
  * as up, and would be relied on. Throws CONFLICT when a peer stays silent.
  */
-export async function statusOfAll(
+async function statusOfAll(
   status: () => Promise<ClusterStatus>,
   but: PeerNumber,
 ): Promise<ClusterStatus> {
@@ -112,10 +146,10 @@ export function refuseWithoutRoom({ nodes }: ClusterStatus, number: PeerNumber):
   // Asked for before: the others have part of its data by now, and less room for that.
   if (peer?.isDrained === true) return;
   const usedBytes = peer?.space?.usedBytes ?? 0;
-  const freeBytes = nodes
-    .filter((node) => node.number !== number && node.state === 'up')
-    .reduce((sum, { space }) => sum + (space?.freeBytes ?? 0), 0);
-  if (usedBytes <= freeBytes) return;
+  const keepers = nodes.filter((node) => node.number !== number && node.state === 'up');
+  const freeBytes = keepers.reduce((sum, { space }) => sum + (space?.freeBytes ?? 0), 0);
+  // Without any, the registry says so.
+  if (usedBytes <= freeBytes || keepers.length === 0) return;
   throw new HoldfastError(
     'CONFLICT',
     `the peer has ${bytesText(usedBytes)}, and all others together have room for ${bytesText(freeBytes)}: add a peer or a disk first, or force it (--force)`,

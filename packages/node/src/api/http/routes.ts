@@ -10,7 +10,7 @@ import type { VolumeSnapshots } from '../../volumes/snapshots.ts';
 import type { VolumeLifecycle } from '../../volumes/volumes.ts';
 import type { Api } from './api.ts';
 import { addAttachments } from './attachment-routes.ts';
-import { addDrains, refuseWhileCopying, statusOfAll } from './drain-routes.ts';
+import { addDrains, refuseForgetting } from './drain-routes.ts';
 import { addProbes, type ProbeOperations } from './probes.ts';
 import { addRepositories } from './repository-routes.ts';
 import * as schemas from './schemas.ts';
@@ -101,7 +101,7 @@ function addNodes(api: Api, { map, registry, status }: AdminOperations): void {
     async (request) => {
       const peer = request.params.number as PeerNumber;
       const { force } = request.query;
-      if (!force) refuseWhileCopying(await statusOfAll(status, peer), peer);
+      if (!force) await refuseForgetting(status, peer);
       await registry.execute({ op: 'remove-peer', peer, force });
       return {};
     },

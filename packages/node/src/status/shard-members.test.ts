@@ -1,0 +1,19 @@
+import type { PeerNumber } from '@holdfast/protocol';
+import { expect, it } from 'vitest';
+import type { ShardStatus } from './peer-answer.ts';
+import { mayVoteIn, mergeShards } from './shard-members.ts';
+
+function replica(applied: number, ...members: readonly number[]): ShardStatus {
+  return { shard: 1, leader: 0, term: 2, commit: applied, applied, members } as ShardStatus;
+}
+
+it.each([
+  ['the first to tell is joining', true, [replica(0), replica(9, 1)]],
+  ['only a joining one tells', true, [replica(0)]],
+  ['nobody tells', true, []],
+  ['the first to tell has not heard of it', true, [replica(5, 2), replica(9, 1, 2, 3)]],
+  ['others have its place', false, [replica(0), replica(5, 1), replica(9, 2, 3, 4)]],
+])('a drained peer counts as a voter when %s: %s', (_, votes, told) => {
+  const merged = mergeShards([replica(0, 2, 3, 4)], told);
+  expect(merged.map((shard) => mayVoteIn(shard, 1 as PeerNumber))).toEqual([votes]);
+});
