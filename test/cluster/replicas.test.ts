@@ -52,11 +52,14 @@ describe('a volume with data that is to have another number of copies', () => {
     const sum = (await stored()).reduce((all, count) => all + count, 0);
 
     const away = await cluster.leaderOf('v');
+    const onAway = await away.metric('holdfast_chunks_stored');
     await away.killNode();
     await setReplicas(3);
-    await until('only what is away is not counted', async () => {
-      return (await inspect()).copying?.uncounted.join() === away.name;
-    });
+    for (const peer of cluster.peers.filter((other) => other !== away))
+      await until('it has the copies of the other peer that is up', async () => {
+        return (await peer.metric('holdfast_chunks_stored')) === sum - onAway;
+      });
+    expect((await inspect()).copying?.uncounted).toContain(away.name);
     away.startNode();
     await away.ready();
     // While that one gets its copies.
@@ -64,7 +67,7 @@ describe('a volume with data that is to have another number of copies', () => {
     await leader.killNode();
     leader.startNode();
     await leader.ready();
-    await until('nothing is left', async () => (await inspect()).copying === undefined);
+    await until('nothing is left', async () => (await stored()).every((count) => count >= sum));
     expect(await stored()).toEqual([sum, sum, sum]);
 
     await setReplicas(1);

@@ -67,7 +67,7 @@ describe('room that peers have promised to a mount', () => {
       writer,
       source: { read: async () => [], ahead: () => {} },
       isBehind: () => true,
-      policyOf: async () => POLICY,
+      policyOf: () => POLICY,
       lengths: new Map(),
     });
     const stall = (): (() => void) => {

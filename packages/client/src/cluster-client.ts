@@ -234,7 +234,7 @@ export class ClusterClient {
       writer,
       source: new SegmentCache(new ChunkReader(this.cluster, memoryForSegment), cacheBytes),
       isBehind: ({ number }) => this.#writeBehind?.isBehind(number) === true,
-      policyOf: (volume) => this.volumes.policyOf(volume),
+      policyOf: (volume) => this.volumes.recentPolicy(volume) ?? this.volumes.policyOf(volume),
       lengths: log.chunkLengths,
     });
     const chunks = { sink: contents, source: contents };
@@ -270,8 +270,11 @@ export class ClusterClient {
         refresh,
         cachedAttributes: ({ volume, ino }) => this.#fileSystem?.caching.known(volume, ino),
         isHeld: (node) => session.holds(node),
-        isWrittenBehind: (volume, node) =>
-          contents.isWrittenBehind(volume) && session.mayGather(node, volume.policy.minReplicas),
+        isWrittenBehind: (volume, node) => {
+          const policy =
+            contents.isWrittenBehind(volume) && this.volumes.recentPolicy(volume.number);
+          return policy ? session.mayGather(node, policy.minReplicas) : false;
+        },
       }),
       clusterSpace: cachedFor(SPACE_VALID_MS, () => this.space()),
       close: () => this.close(),

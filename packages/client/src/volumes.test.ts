@@ -1,5 +1,5 @@
-import type { VolumeNumber, VolumeRecord } from '@holdfast/protocol';
-import { describe, expect, it } from 'vitest';
+import { LIMITS, type VolumeNumber, type VolumeRecord } from '@holdfast/protocol';
+import { afterEach, describe, expect, it, vi } from 'vitest';
 import type { Cluster } from './cluster/cluster.ts';
 import { Volumes } from './volumes.ts';
 
@@ -34,5 +34,44 @@ describe('a volume that came out of the trash under another name', () => {
     volumes.forget(stale);
     expect(volumes.knownByNumber(FIRST)?.name).toBe('former');
     expect((await volumes.byName('site')).number).toBe(2);
+  });
+});
+
+describe('the policy for writing, after it was changed from one copy to three', () => {
+  afterEach(() => vi.useRealTimers());
+
+  async function changedAgo(ms: number) {
+    vi.useFakeTimers({ toFake: ['performance'] });
+    const callLeader = vi.fn<() => Promise<unknown>>(async () => ({
+      header: { volume: record(FIRST, 'v', 1) },
+    }));
+    const volumes = new Volumes({ callLeader } as unknown as Cluster);
+    await volumes.get('v');
+    await volumes.policyOf(FIRST);
+    callLeader.mockClear().mockResolvedValue({ header: { volume: record(FIRST, 'v', 3) } });
+    vi.advanceTimersByTime(ms);
+    return { volumes, callLeader };
+  }
+
+  it('is waited for by all writers when it is too old, with one question', async () => {
+    const { volumes, callLeader } = await changedAgo(LIMITS.policyKnownMs);
+    const policies = await Promise.all([volumes.policyOf(FIRST), volumes.policyOf(FIRST)]);
+    expect(policies).toEqual([{ replicas: 3 }, { replicas: 3 }]);
+    expect(callLeader).toHaveBeenCalledOnce();
+  });
+
+  it('is renewed before a busy writer has to wait', async () => {
+    const { volumes } = await changedAgo(LIMITS.policyKnownMs / 2);
+    expect(volumes.recentPolicy(FIRST)).toEqual({ replicas: 1 });
+    await new Promise((resolve) => setImmediate(resolve));
+    vi.advanceTimersByTime(LIMITS.policyKnownMs / 2);
+    expect(volumes.recentPolicy(FIRST)).toEqual({ replicas: 3 });
+  });
+
+  it('is the last known one in an outage, and the next write does not wait', async () => {
+    const { volumes, callLeader } = await changedAgo(LIMITS.policyKnownMs);
+    callLeader.mockRejectedValue(new Error('nobody leads'));
+    expect(await volumes.policyOf(FIRST)).toEqual({ replicas: 1 });
+    expect(volumes.recentPolicy(FIRST)).toEqual({ replicas: 1 });
   });
 });

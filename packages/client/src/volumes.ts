@@ -6,6 +6,7 @@ import {
   HoldfastError,
   type LastBackup,
   type LastVerification,
+  LIMITS,
   type MeantVolume,
   nameAndNumber,
   type RemovedVolume,
@@ -17,8 +18,9 @@ import {
 } from '@holdfast/protocol';
 import type { Cluster } from './cluster/cluster.ts';
 
-/** Milliseconds for which a volume's policy is good enough for writing, and that a write waits for a newer one. */
-const POLICY_VALID_MS = 30_000;
+/** Milliseconds after which a policy in use is asked for again: early enough that a busy writer never waits for it. */
+const POLICY_RENEW_MS = LIMITS.policyKnownMs / 2;
+/** Milliseconds that the answer is waited for. */
 const POLICY_WAIT_MS = 2_000;
 
 /** The cluster's volumes: list, create, remove, and who has them attached. */
@@ -26,7 +28,9 @@ export class Volumes {
   readonly #cluster: Pick<Cluster, 'callLeader'>;
   readonly #byName = new Map<string, VolumeRecord>();
   readonly #byNumber = new Map<VolumeNumber, VolumeRecord>();
+  /** When the last question for a policy began that has ended; and the questions under way. */
   readonly #policyAskedMs = new Map<VolumeNumber, number>();
+  readonly #policyAsking = new Map<VolumeNumber, Promise<VolumePolicy>>();
   /** Names this process in its tries to attach, which it counts. */
   readonly #by = randomUUID();
   #attempts = 0;
@@ -262,18 +266,37 @@ export class Volumes {
   }
 
   /**
-   * How a volume is kept, as of the last half minute: data is written with the number of copies that somebody has just
-   * asked for. In an outage, as last known. Throws ESTALE when there is none.
+   * How a volume is kept, as of LIMITS.policyKnownMs ago or later. In an outage of the system shard, as last known: writes
+   * do not need that shard otherwise. Throws ESTALE when there is none.
    */
   async policyOf(number: VolumeNumber): Promise<VolumePolicy> {
-    const known = await this.byNumber(number);
-    const nowMs = performance.now();
-    if (nowMs - (this.#policyAskedMs.get(number) ?? Number.NEGATIVE_INFINITY) < POLICY_VALID_MS)
-      return known.policy;
-    // Before the answer: others need not wait for it.
-    this.#policyAskedMs.set(number, nowMs);
-    const asked = this.#askAgain(known, AbortSignal.timeout(POLICY_WAIT_MS));
-    return ((await asked.catch(() => undefined)) ?? known).policy;
+    return this.recentPolicy(number) ?? this.#renewPolicy(await this.byNumber(number));
+  }
+
+  /** As {@link policyOf}; undefined when that would wait. */
+  recentPolicy(number: VolumeNumber): VolumePolicy | undefined {
+    const known = this.#byNumber.get(number);
+    if (known === undefined) return undefined;
+    const ageMs = performance.now() - (this.#policyAskedMs.get(number) ?? Number.NEGATIVE_INFINITY);
+    // For later writes. It never rejects.
+    if (ageMs >= POLICY_RENEW_MS) void this.#renewPolicy(known);
+    return ageMs < LIMITS.policyKnownMs ? known.policy : undefined;
+  }
+
+  #renewPolicy(known: VolumeRecord): Promise<VolumePolicy> {
+    const { number } = known;
+    const ask = async (): Promise<VolumePolicy> => {
+      const askedMs = performance.now();
+      const signal = AbortSignal.timeout(POLICY_WAIT_MS);
+      const present = await this.#askAgain(known, signal).catch(() => undefined);
+      this.#policyAsking.delete(number);
+      // Also without an answer: else each write would wait during an outage.
+      if (this.#byNumber.has(number)) this.#policyAskedMs.set(number, askedMs);
+      return (present ?? known).policy;
+    };
+    const asking = this.#policyAsking.get(number) ?? ask();
+    this.#policyAsking.set(number, asking);
+    return asking;
   }
 
   /** The present record of a volume, which may have come out of the trash under another name. */

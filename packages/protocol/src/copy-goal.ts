@@ -16,4 +16,6 @@ export interface CopyProgress extends Pick<CopyGoal, 'volume' | 'copies' | 'turn
   readonly missingBytes: number;
   /** Bytes that it has, and should not have any more. */
   readonly surplusBytes: number;
+  /** It has counted while writers may still have used the old number, and will count again. */
+  readonly isEarly?: boolean;
 }

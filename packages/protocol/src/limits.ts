@@ -37,6 +37,8 @@ export const LIMITS = {
   unfinishedBytesMax: 64 * 1024 * 1024,
   /** Milliseconds for which a mount makes promises on a peer's word that it has set room aside. */
   roomKnownMs: 5_000,
+  /** Milliseconds for which a writer goes by a volume's number of copies without asking again. */
+  policyKnownMs: 10_000,
   /** Answers of one session kept for retries; a session has at most so many requests in flight. */
   sessionRequestsMax: 1024,
   /** Milliseconds without a sign of life after which a session is fenced. */

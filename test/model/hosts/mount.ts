@@ -98,7 +98,7 @@ export class Mount {
       writer: chunks,
       source: chunks,
       isBehind: ({ number }) => this.writeBehind.isBehind(number),
-      policyOf: async () => POLICY,
+      policyOf: () => POLICY,
       lengths: log.chunkLengths,
     });
     this.writeBehind = new WriteBehind({

@@ -9,7 +9,7 @@ import {
   type VolumeRecord,
 } from '@holdfast/protocol';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { DirtyChunks } from './dirty-chunks.ts';
+import { DirtyChunks, type DirtyChunksOptions } from './dirty-chunks.ts';
 
 const POLICY = { replicas: 3, minReplicas: 2 };
 const VOLUME = { policy: POLICY } as VolumeRecord;
@@ -39,11 +39,11 @@ describe('dirty chunks', () => {
 
   const idOf = (number: number): ChunkId => number.toString(16).padStart(32, '0') as ChunkId;
 
-  function open(): DirtyChunks {
+  function open(policyOf: DirtyChunksOptions['policyOf'] = () => POLICY): DirtyChunks {
     return new DirtyChunks({
       directory,
       isBehind: () => isBehind,
-      policyOf: async () => POLICY,
+      policyOf,
       lengths: new Map(),
       nowMs: () => 0,
       source: {
@@ -114,6 +114,16 @@ describe('dirty chunks', () => {
     expect(readdirSync(directory)).toEqual([]);
   });
 
+  it('get the copies that their volume wants now, whatever its record says', async () => {
+    const dirty = open(async () => ({ replicas: 5, minReplicas: 4 }));
+    const buffer = Buffer.from('bytes');
+    const writing = dirty.write(buffer, VOLUME);
+    buffer.fill(0);
+    const { chunk } = await writing;
+    expect(readdirSync(directory)).toEqual([`${chunk}.5.4.5`]);
+    expect(await textOf(dirty, chunk)).toBe('yte');
+  });
+
   it('are stored by the successor of a killed process', async () => {
     const { chunk } = await open().write(Buffer.from('bytes'), VOLUME);
     const { chunk: cut } = await open().write(Buffer.from('other'), VOLUME);
@@ -154,11 +164,11 @@ describe('dirty chunks', () => {
   });
 
   it('are few until the peers have shown their speed, also when they go elsewhere', async () => {
-    const dirty = open();
+    const dirty = open((volume) => (volume === 2 ? { ...POLICY, minReplicas: 1 } : POLICY));
     const { chunk } = await dirty.write(Buffer.alloc(2 * MiB), VOLUME);
     const waiting = dirty.write(Buffer.from('bytes'), VOLUME);
     expect(await isPending(waiting)).toBe(true);
-    const needsFewer = { policy: { ...POLICY, minReplicas: 1 } } as VolumeRecord;
+    const needsFewer = { number: 2 } as VolumeRecord;
     expect(await isPending(dirty.write(Buffer.from('bytes'), needsFewer))).toBe(false);
     storing.get(chunk)?.resolve(idOf(99));
     expect(await isPending(waiting)).toBe(false);

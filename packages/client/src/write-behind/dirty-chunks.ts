@@ -57,7 +57,8 @@ export interface DirtyChunksOptions {
   readonly source: ChunkSource;
   /** Whether changes of a volume are sent later: else the bytes might as well be stored at once. */
   readonly isBehind: (volume: VolumeRecord) => boolean;
-  readonly policyOf: (volume: VolumeNumber) => Promise<CopyPolicy>;
+  /** As Volumes.policyOf; a promise only when it has to be asked for. */
+  readonly policyOf: (volume: VolumeNumber) => CopyPolicy | Promise<CopyPolicy>;
   /** From ChangeLog.chunkLengths: how long the chunks are that still grew when an earlier process was killed. */
   readonly lengths: ReadonlyMap<ChunkId, number>;
   /** Milliseconds of a clock that never goes back; by default that of the process. */
@@ -97,9 +98,9 @@ export class DirtyChunks implements ChunkSink, ChunkSource {
   }
 
   /** Whether a program may be told now that bytes are written which no peer has yet. */
-  isWrittenBehind(volume: VolumeRecord): boolean {
+  isWrittenBehind(volume: VolumeRecord, policy: CopyPolicy = volume.policy): boolean {
     const { writer, isBehind } = this.#options;
-    return this.#files !== undefined && isBehind(volume) && writer.hasAmpleRoom(volume.policy);
+    return this.#files !== undefined && isBehind(volume) && writer.hasAmpleRoom(policy);
   }
 
   /** As {@link ChunkSink.write}: but the bytes need only be noted here, while the volume's changes are sent later. */
@@ -108,11 +109,22 @@ export class DirtyChunks implements ChunkSink, ChunkSource {
     volume: VolumeRecord,
     signal?: AbortSignal,
   ): Promise<{ chunk: ChunkId; chunkLength: number }> {
-    const { writer, policyOf } = this.#options;
-    const { policy } = volume;
-    // For the next writes: somebody may have asked for more copies since.
-    policyOf(volume.number).catch(() => {});
-    if (this.#files === undefined || !this.isWrittenBehind(volume))
+    // Not that of the record, which may be of any age.
+    const policy = this.#options.policyOf(volume.number);
+    if (!(policy instanceof Promise)) return this.#write(bytes, volume, policy, signal);
+    // The caller may use its buffer again meanwhile. That a volume is gone is for its shard to say.
+    const own = Uint8Array.prototype.slice.call(bytes);
+    return this.#write(own, volume, await policy.catch(() => volume.policy), signal);
+  }
+
+  async #write(
+    bytes: Uint8Array,
+    volume: VolumeRecord,
+    policy: CopyPolicy,
+    signal: AbortSignal | undefined,
+  ): Promise<{ chunk: ChunkId; chunkLength: number }> {
+    const { writer } = this.#options;
+    if (this.#files === undefined || !this.isWrittenBehind(volume, policy))
       return writer.write(bytes, policy, signal);
     // Before anything is waited for: the caller may use its buffer again as soon as it has the promise.
     const own = this.#buffers.copyOf(bytes);

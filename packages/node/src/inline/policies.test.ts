@@ -33,9 +33,9 @@ describe('policies of volumes', () => {
     const { world, replicas } = policiesOf();
     expect(await replicas(1)).toBe(3);
     world.volumes = [volume(1, 2)];
-    world.ms = 29_999;
+    world.ms = 9_999;
     expect(await replicas(1)).toBe(3);
-    world.ms = 30_000;
+    world.ms = 10_000;
     expect(await replicas(1)).toBe(2);
     expect(world.asked).toBe(2);
   });

@@ -1,9 +1,9 @@
 /** Remembers how many copies each volume wants. */
 import type { CopyPolicy } from '@holdfast/chunks';
-import type { VolumeNumber, VolumeRecord } from '@holdfast/protocol';
+import { LIMITS, type VolumeNumber, type VolumeRecord } from '@holdfast/protocol';
 
 /** Milliseconds for which the list of volumes is good enough; and before it is asked for one it lacks. */
-const VALID_MS = 30_000;
+const VALID_MS = LIMITS.policyKnownMs;
 const UNKNOWN_MS = 2_000;
 
 /** What {@link VolumePolicies} works with. */

@@ -22,7 +22,7 @@ describe('a volume that is to have another number of copies', () => {
   let chunks: ChunkId[];
   const followers: ChangedCopies[] = [];
 
-  const follow = (peer: ChunkPeer): ChangedCopies => {
+  const follow = (peer: ChunkPeer, nowMs = () => performance.now()): ChangedCopies => {
     const follower = new ChangedCopies({
       self: peer.number,
       map: () => peer.map,
@@ -38,6 +38,7 @@ describe('a volume that is to have another number of copies', () => {
       handOver: (partitions) => peer.repair.handOver(partitions),
       log: SILENT,
       intervalMs: 50,
+      nowMs,
     });
     followers.push(follower);
     follower.start();
@@ -101,6 +102,29 @@ describe('a volume that is to have another number of copies', () => {
     });
     const left = followers.flatMap((follower) => follower.progress());
     expect(left.filter(({ missingBytes }) => missingBytes > 0)).toHaveLength(3);
+  });
+
+  it('gets them for chunks that come late with the old number; counts are early until writers know', async () => {
+    let nowMs = 0;
+    for (const peer of cluster.peers) follow(peer, () => nowMs);
+    const counted = (isEarly: boolean): Promise<void> =>
+      until(() => {
+        for (const one of followers)
+          expect(one.progress()).toMatchObject([{ missingBytes: 0, isEarly }]);
+      });
+    setReplicas('v', 3);
+    await counted(true);
+    for (const seconds of [15, 100, 1_000]) {
+      const late = cluster.chunkIn(seconds);
+      for (const number of wanted(late, 2))
+        await cluster.peer(number).store.write(late, Buffer.alloc(BYTES), 2);
+      chunks = [late];
+      const before = followers.map((one) => one.progress()[0]);
+      nowMs = seconds * 1_000;
+      await vi.waitUntil(() => followers.every((one) => !before.includes(one.progress()[0])), WAIT);
+      await haveCopies(3);
+      await counted(false);
+    }
   });
 
   it('keeps a copy that is too many while one that is to stay is bad', async () => {

@@ -6,6 +6,7 @@ import {
   type CopyGoal,
   type CopyProgress,
   codeOf,
+  LIMITS,
   type PartitionId,
   type PeerNumber,
   partitionOf,
@@ -33,6 +34,8 @@ export interface ChangedCopiesParts {
   readonly handOver: (partitions: ReadonlySet<PartitionId>) => void;
   readonly log: Log;
   readonly intervalMs: number;
+  /** Milliseconds of a clock that never jumps. */
+  readonly nowMs: () => number;
 }
 
 interface Look {
@@ -40,12 +43,15 @@ interface Look {
   /** Milliseconds, of a clock that never jumps. */
   readonly atMs: number;
   readonly tookMs: number;
-  /** Whether the look before found nothing to do either. */
-  readonly isQuiet: boolean;
+  /** When the first look for this goal began: the number was changed before that. */
+  readonly firstMs: number;
 }
 
 /** Looks through a volume never take more than this part of the time. */
 const SHARE_MAX = 1 / 5;
+
+/** Milliseconds after a change until writers know of it, and the shard knows of the chunks that they began before. */
+const SETTLED_MS = LIMITS.policyKnownMs + 5_000;
 
 /**
  * Each peer goes through the chunks of such a volume by itself, as the volume's shard lists them. It notes the new
@@ -100,27 +106,31 @@ export class ChangedCopies {
   #isDue({ volume, copies, turn }: CopyGoal): boolean {
     const look = this.#looks.get(volume);
     if (look === undefined) return true;
-    const { progress, atMs, tookMs, isQuiet } = look;
+    const { progress, atMs, tookMs, firstMs } = look;
     if (progress.copies !== copies || progress.turn !== turn) return true;
-    const restMs = performance.now() - atMs;
+    const restMs = this.#parts.nowMs() - atMs;
     const isDone = progress.missingBytes + progress.surplusBytes === 0;
-    // Writers may not have heard of the new number yet: so one more look comes soon, however quiet it is.
-    const againMs = isQuiet ? REPAIR_LIMITS.copiesAgainMsMax : REPAIR_LIMITS.copiesAgainMs;
+    const { copiesAgainMs, copiesAgainMsMax } = REPAIR_LIMITS;
+    // An outage can hold up a chunk with the old number for any time: so looks go on, and the rests double.
+    const againMs = progress.isEarly
+      ? firstMs + SETTLED_MS - atMs
+      : Math.min(Math.max(atMs - firstMs, copiesAgainMs), copiesAgainMsMax);
     return restMs >= Math.max(tookMs / SHARE_MAX, isDone ? againMs : 0);
   }
 
   async #follow(goal: CopyGoal): Promise<void> {
     const { volume, copies, turn } = goal;
-    const beganMs = performance.now();
+    const beganMs = this.#parts.nowMs();
     const before = this.#looks.get(volume);
     const isSame = before?.progress.turn === turn && before.progress.copies === copies;
+    const firstMs = isSame ? before.firstMs : beganMs;
+    const isEarly = beganMs - firstMs < SETTLED_MS;
     let missingBytes = 0;
     let surplusBytes = 0;
     const note = (): void => {
-      const atMs = performance.now();
-      const isQuiet = isSame && missingBytes + surplusBytes === 0;
-      const progress = { volume, copies, turn, missingBytes, surplusBytes };
-      this.#looks.set(volume, { progress, atMs, tookMs: atMs - beganMs, isQuiet });
+      const atMs = this.#parts.nowMs();
+      const progress = { volume, copies, turn, missingBytes, surplusBytes, isEarly };
+      this.#looks.set(volume, { progress, atMs, tookMs: atMs - beganMs, firstMs });
     };
     const surplus = new Set<PartitionId>();
     await this.#through(goal, async (chunks) => {

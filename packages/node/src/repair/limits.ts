@@ -54,8 +54,8 @@ export const REPAIR_LIMITS = {
   /** Milliseconds between two questions of a search: shards have clients. */
   orphanBatchMs: 1_000,
   /**
-   * Milliseconds until the chunks of a volume are looked through again whose number of copies was changed: writers hear of
-   * it within a minute; later it is for index files that were made anew.
+   * Milliseconds until the chunks of a volume are looked through again whose number of copies was changed, at least and at
+   * most: for chunks that an outage has held up, and for index files that were made anew.
    */
   copiesAgainMs: 60_000,
   copiesAgainMsMax: 6 * 3_600_000,

@@ -122,6 +122,7 @@ export async function openChunks(
     handOver: (partitions) => repair.handOver(partitions),
     log,
     intervalMs: config.repairIntervalMs,
+    nowMs: () => performance.now(),
   });
   return { store, repair, orphans: searchOrphans(parts, store), copies };
 }

@@ -15,8 +15,17 @@ it('adds up what peers still have to copy, and names those that have not told it
     { name: 'gone', state: 'out' },
   ] as const;
   const changes = copyChanges([goal], peers);
-  const left = { missingBytes: 3_072, surplusBytes: 1, uncounted: ['h3'] };
+  const left = { missingBytes: 3_072, surplusBytes: 1, uncounted: ['h3'], isCounting: false };
   expect(changes).toEqual([{ volume: 'photos', copies: 3, ...left }]);
   expect(thinner(changes)).toMatchObject([{ message: expect.stringMatching(/3 KiB are still/) }]);
   expect(copyChanges([goal], [{ name: 'h1', state: 'up', copies: [told] }])).toEqual([]);
+});
+
+it('warns until each peer that is up has counted after writers knew the new number', () => {
+  for (const copies of [[], [{ ...told, isEarly: true }]]) {
+    const changes = copyChanges([goal], [{ name: 'h1', state: 'up', copies }]);
+    expect(changes).toMatchObject([{ uncounted: ['h1'] }]);
+    expect(thinner(changes)).toMatchObject([{ code: 'copies.changing' }]);
+    expect(thinner(copyChanges([goal], [{ name: 'h1', state: 'down', copies }]))).toEqual([]);
+  }
 });

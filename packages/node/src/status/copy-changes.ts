@@ -11,6 +11,8 @@ export interface CopyChange {
   readonly surplusBytes: number;
   /** Peers that have not said what they lack, because they are down or still count. */
   readonly uncounted: readonly string[];
+  /** Whether one of those is up. */
+  readonly isCounting: boolean;
 }
 
 type Told = Pick<PeerRecord, 'name' | 'state'> & { readonly copies?: readonly CopyProgress[] };
@@ -23,7 +25,7 @@ export function copyChanges(
   const keepers = peers.filter(({ state }) => state !== 'out');
   return goals.flatMap(({ volume, name, copies, turn }) => {
     const told = keepers.map((peer) => ({
-      name: peer.name,
+      peer,
       progress: peer.copies?.find(
         (known) => known.volume === volume && known.copies === copies && known.turn === turn,
       ),
@@ -32,19 +34,21 @@ export function copyChanges(
       told.reduce((all, { progress }) => all + (progress?.[what] ?? 0), 0);
     const missingBytes = sum('missingBytes');
     const surplusBytes = sum('surplusBytes');
-    const uncounted = told.filter(({ progress }) => progress === undefined).map((one) => one.name);
+    const open = told.filter(({ progress }) => progress === undefined || progress.isEarly);
+    const uncounted = open.map(({ peer }) => peer.name);
+    const isCounting = open.some(({ peer }) => peer.state === 'up');
     if (missingBytes + surplusBytes + uncounted.length === 0) return [];
-    return [{ volume: name, copies, missingBytes, surplusBytes, uncounted }];
+    return [{ volume: name, copies, missingBytes, surplusBytes, uncounted, isCounting }];
   });
 }
 
-/** The volumes whose data has too few copies. */
+/** The volumes whose data has too few copies, or may have. */
 export function thinner(changes: readonly CopyChange[]): readonly StatusReason[] {
   return changes
-    .filter(({ missingBytes }) => missingBytes > 0)
+    .filter(({ missingBytes, isCounting }) => missingBytes > 0 || isCounting)
     .map(({ volume, copies, missingBytes }) => ({
       code: 'copies.changing',
-      message: `volume '${volume}' is to have ${copies} copies: ${bytesText(missingBytes)} are still to be copied`,
+      message: `volume '${volume}' is to have ${copies} copies: ${missingBytes > 0 ? `${bytesText(missingBytes)} are still to be copied` : 'peers still count what they lack'}`,
       fix: 'nothing: it ends by itself while peers have room',
     }));
 }

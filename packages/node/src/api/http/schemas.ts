@@ -270,6 +270,7 @@ export const STATUS = z
           missingBytes: COUNT.describe('still to be copied'),
           surplusBytes: COUNT.describe('of copies that are still to be removed'),
           uncounted: z.array(z.string()).readonly().describe('peers that have not told yet'),
+          isCounting: z.boolean().describe('whether one of those is up'),
         }),
       )
       .readonly()
