@@ -1,4 +1,5 @@
 /** Backs up a source tree: writes its data into packs and indexes, and then one snapshot file. */
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { HoldfastError } from '@holdfast/protocol';
 import type { SourceEntry, TreeSource, Xattr } from '@holdfast/tree';
 import { Chunker, gearTable } from './format/chunker.ts';
@@ -302,7 +303,8 @@ class BackupRun {
   #knownBlobs(known: TreeNode): KnownBlob[] | undefined {
     const blobs: KnownBlob[] = [];
     for (const id of known.content) {
-      const length = this.#reader.lengthOf(id);
+      const last = blobs.at(-1); // a hole is one blob, again and again
+      const length = last?.id === id ? last.length : this.#reader.lengthOf(id);
       if (length === undefined) return undefined;
       blobs.push({ id, length });
     }
@@ -314,6 +316,7 @@ class BackupRun {
     entry: SourceEntry,
     known: readonly KnownBlob[] | undefined,
   ): Promise<FileContent> {
+    if (entry.size > BACKUP_LIMITS.fileBytesMax) throw tooLong(path);
     const file = await this.#source.open(path, entry);
     try {
       const content: StorageId[] = [];
@@ -321,6 +324,7 @@ class BackupRun {
       let size = 0;
       for await (const piece of filePieces(file, this.#chunker, known)) {
         this.#signal.throwIfAborted();
+        if ((content.length + 1) % BACKUP_LIMITS.turnBlobs === 0) await nextTurn();
         if (piece.what === 'known') {
           content.push(piece.id);
           size += piece.length;
@@ -335,7 +339,7 @@ class BackupRun {
         if (bytes !== undefined) this.counts.bytesRead += length;
         const id = bytes === undefined ? this.#zeroId(length) : storageIdOf(bytes);
         content.push(id);
-        if (this.#index.has(id, 'data')) continue;
+        if (id === content.at(-2) || this.#writer.has('data', id)) continue;
         const write = this.#writer.addKnown('data', id, bytes ?? new Uint8Array(length));
         write.catch(() => {});
         // Two blobs of a file on their way at once: one is compressed while the next is read.
@@ -365,6 +369,12 @@ class BackupRun {
 
 /** Codes by which a source says that one entry cannot be read. */
 const SOURCE_PROBLEMS: ReadonlySet<string> = new Set(['NOT_FOUND', 'FORBIDDEN', 'DISK_FAILED']);
+
+function tooLong(path: string): HoldfastError {
+  const name = JSON.stringify(Buffer.from(path, 'latin1').toString());
+  const limit = `${BACKUP_LIMITS.fileBytesMax / 2 ** 40} TiB with its holes`;
+  return new HoldfastError('TOO_LARGE', `${name} has more than ${limit}; shorten or remove it`);
+}
 
 function namesOf(path: string): string[] {
   const names = Buffer.from(path).toString('latin1').split('/');

@@ -26,6 +26,10 @@ export const BACKUP_LIMITS = {
   indexBlobs: 40_000,
   /** Holes shorter than this are read as zeros: they would only make small blobs. */
   holeBytesMin: 4 * MIB,
+  /** Blobs of a file after which the event loop gets a turn: those of a hole wait for nothing. */
+  turnBlobs: 1024,
+  /** Bytes of a file with its holes. A tree names each blob, and must fit a string of V8 (512 MiB). */
+  fileBytesMax: 30 * MIB * MIB,
   /** Bytes that a reader fetches of a pack at once: neighbours in a pack are neighbours in the tree. */
   windowBytes: 4 * MIB,
   /** Bytes of such windows that a reader keeps. */

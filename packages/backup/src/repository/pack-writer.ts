@@ -71,12 +71,16 @@ export class PackWriter {
     return id;
   }
 
+  /** Whether a blob is in the repository, or on its way there. */
+  has(type: BlobType, id: StorageId): boolean {
+    return this.#index.has(id, type) || this.#pending.has(`${type}:${id}`);
+  }
+
   /** As {@link add}, when the id is known; true: the blob was new. */
   async addKnown(type: BlobType, id: StorageId, plaintext: Uint8Array): Promise<boolean> {
     this.#check();
-    const name = `${type}:${id}`;
-    if (this.#index.has(id, type) || this.#pending.has(name)) return false;
-    this.#pending.add(name);
+    if (this.has(type, id)) return false;
+    this.#pending.add(`${type}:${id}`);
     await this.#blobGate.run(() => this.#pack(type, id, plaintext));
     this.#check();
     return true;

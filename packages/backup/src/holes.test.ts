@@ -1,0 +1,81 @@
+import { mkdir, mkdtemp, open, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { DirectorySource } from '@holdfast/tree';
+import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { type BackupOptions, backup } from './backup.ts';
+import { BACKUP_LIMITS } from './limits.ts';
+import { PackWriter } from './repository/pack-writer.ts';
+import { initRepository, type Repository } from './repository/repository.ts';
+import { DirectoryStore } from './store/directory.ts';
+import { quickSurroundings } from './testing/quick-surroundings.ts';
+
+const TURN_BYTES = BACKUP_LIMITS.turnBlobs * BACKUP_LIMITS.chunkBytesMax;
+
+let root: string;
+let repository: Repository;
+beforeEach(async () => {
+  root = await mkdtemp(join(tmpdir(), 'holdfast-holes-'));
+  repository = await initRepository({
+    store: new DirectoryStore(join(root, 'repository')),
+    password: 'secret',
+    cost: { N: 1024, r: 8, p: 1 },
+    surroundings: quickSurroundings(),
+  });
+});
+afterEach(async () => {
+  vi.restoreAllMocks();
+  await rm(root, { recursive: true, force: true });
+});
+
+/** Makes the file `f` in a new folder. */
+async function make(folder: string, size: number, parts: [number, Buffer][] = []): Promise<void> {
+  await mkdir(join(root, folder));
+  await using file = await open(join(root, folder, 'f'), 'w');
+  for (const [offset, bytes] of parts) await file.write(bytes, 0, bytes.length, offset);
+  await file.truncate(size);
+}
+
+function backUp(more: Partial<BackupOptions> = {}) {
+  return backup(repository, {
+    source: new DirectorySource(join(root, 'source')),
+    path: '/',
+    ...more,
+  });
+}
+
+/** Notes the most bytes that were done without a turn of the event loop. */
+function watchTurns() {
+  let from: number | undefined;
+  const watch = {
+    mostBytes: 0,
+    onProgress: ({ bytesDone }: { bytesDone: number }): void => {
+      if (from === undefined)
+        setImmediate(() => {
+          from = undefined;
+        });
+      from ??= bytesDone;
+      watch.mostBytes = Math.max(watch.mostBytes, bytesDone - from);
+    },
+  };
+  return watch;
+}
+
+it('a backup of a long hole makes its zeros once, and lets other work run', async () => {
+  await make('source', 3 * TURN_BYTES);
+  const added = vi.spyOn(PackWriter.prototype, 'addKnown');
+  const watch = watchTurns();
+  await backUp(watch);
+  expect(added.mock.calls.filter(([type]) => type === 'data').length).toBe(1);
+  expect(watch.mostBytes).toBeLessThanOrEqual(TURN_BYTES);
+});
+
+it('a backup names a file that is too long for a tree', async () => {
+  await make('source', 0);
+  const source = new DirectorySource(join(root, 'source'));
+  const entry = await source.root();
+  vi.spyOn(source, 'list').mockImplementation(async function* () {
+    yield { ...entry, name: 'f', kind: 'file' as const, size: 2 ** 50 }; // more than ext4 takes
+  });
+  await expect(backUp({ source })).rejects.toThrow('"f" has more than 30 TiB');
+});
