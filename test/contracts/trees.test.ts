@@ -97,6 +97,19 @@ describe.each(Object.keys(PLACES))('a tree in a %s', (name) => {
     await top.finish();
   });
 
+  it('punches a hole into a file that is there, also beyond its end', async () => {
+    const top = await place.sink.root();
+    const first = await top.file(entry('one', { size: 4 }));
+    await first?.write(Buffer.from('abcd'), 0);
+    await first?.finish();
+    const second = await top.file(entry('one', { size: 5 }));
+    await second?.punch({ offset: 1, length: 1 });
+    await second?.punch({ offset: 3, length: 2 });
+    await second?.finish();
+    expect((await seeTree(place.source())).get('one')?.content).toBe('a\0c\0\0');
+    await top.finish();
+  });
+
   it('takes a file of the same size and time for complete, unless it is to be fresh', async () => {
     const top = await place.sink.root();
     const write = async (text: string, fresh: boolean): Promise<boolean> => {

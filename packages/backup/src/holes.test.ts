@@ -1,15 +1,17 @@
-import { mkdir, mkdtemp, open, rm } from 'node:fs/promises';
+import { mkdir, mkdtemp, open, readFile, rm, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { DirectorySource } from '@holdfast/tree';
+import { DirectorySink, DirectorySource } from '@holdfast/tree';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { type BackupOptions, backup } from './backup.ts';
 import { BACKUP_LIMITS } from './limits.ts';
 import { PackWriter } from './repository/pack-writer.ts';
 import { initRepository, type Repository } from './repository/repository.ts';
+import { restore } from './restore.ts';
 import { DirectoryStore } from './store/directory.ts';
 import { quickSurroundings } from './testing/quick-surroundings.ts';
 
+const MIB = 1024 * 1024;
 const TURN_BYTES = BACKUP_LIMITS.turnBlobs * BACKUP_LIMITS.chunkBytesMax;
 
 let root: string;
@@ -78,4 +80,33 @@ it('a backup names a file that is too long for a tree', async () => {
     yield { ...entry, name: 'f', kind: 'file' as const, size: 2 ** 50 }; // more than ext4 takes
   });
   await expect(backUp({ source })).rejects.toThrow('"f" has more than 30 TiB');
+});
+
+it('a restore of a long hole lets other work run', async () => {
+  await make('source', 3 * TURN_BYTES);
+  const { snapshot } = await backUp();
+  const watch = watchTurns();
+  await restore(repository, { snapshot, sink: new DirectorySink(join(root, 'target')), ...watch });
+  expect(watch.mostBytes).toBeLessThanOrEqual(TURN_BYTES);
+});
+
+it.each([
+  ['nothing', undefined],
+  ['an empty file', 0],
+  ['a shorter file', MIB + 5],
+  ['a longer file', 13 * MIB],
+])('a restore over %s keeps holes', async (_, oldSize) => {
+  const block = Buffer.alloc(4096, 1);
+  await make(
+    'source',
+    12 * MIB,
+    [0.5, 1, 2, 7].map((at) => [at * MIB, block]),
+  );
+  if (oldSize !== undefined) await make('target', oldSize, [[0, Buffer.alloc(oldSize, 2)]]);
+  const { snapshot } = await backUp();
+  const sink = new DirectorySink(join(root, 'target'));
+  expect(await restore(repository, { snapshot, sink })).toMatchObject({ bytesWritten: 4 * 4096 });
+  const target = join(root, 'target', 'f');
+  expect((await readFile(target)).equals(await readFile(join(root, 'source', 'f')))).toBe(true);
+  expect((await stat(target)).blocks * 512).toBeLessThan(MIB / 2);
 });

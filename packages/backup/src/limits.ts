@@ -26,6 +26,8 @@ export const BACKUP_LIMITS = {
   indexBlobs: 40_000,
   /** Holes shorter than this are read as zeros: they would only make small blobs. */
   holeBytesMin: 4 * MIB,
+  /** Zeros in a row that a restore leaves as a hole. Fewer would cut the pages of a database into tiny writes. */
+  restoredHoleBytesMin: MIB / 16,
   /** Blobs of a file after which the event loop gets a turn: those of a hole wait for nothing. */
   turnBlobs: 1024,
   /** Bytes of a file with its holes. A tree names each blob, and must fit a string of V8 (512 MiB). */

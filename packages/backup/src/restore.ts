@@ -1,7 +1,8 @@
 /** Restores a snapshot, or a path of one, into a sink. */
 import { HoldfastError } from '@holdfast/protocol';
-import { isSafeName, type SinkDirectory, type SinkFile, type TreeSink } from '@holdfast/tree';
-import { type StorageId, storageIdOf } from './format/ids.ts';
+import { isSafeName, type SinkDirectory, type TreeSink } from '@holdfast/tree';
+import { FileFiller } from './file-filler.ts';
+import type { StorageId } from './format/ids.ts';
 import type { BackupSnapshot } from './format/snapshot.ts';
 import type { TreeNode } from './format/tree.ts';
 import { BACKUP_LIMITS } from './limits.ts';
@@ -105,8 +106,7 @@ class RestoreRun {
   /** Aborted with the first error that ends the restore. Files are written in the background, so the walk would not hear of it. */
   readonly #failed = new AbortController();
   readonly #links = new Map<string, { names: readonly string[]; done: Promise<void> }>();
-  /** Blobs of nothing but zeros that were seen, so that a hole is not decompressed again and again. */
-  readonly #zeroIds = new Set<StorageId>();
+  readonly #filler: FileFiller;
 
   constructor(
     repository: Repository,
@@ -116,6 +116,7 @@ class RestoreRun {
     this.#options = options;
     this.#signal = parts.signal;
     this.#reader = new BlobReader(repository, parts.index, parts.signal);
+    this.#filler = new FileFiller(this.#reader, parts.signal);
   }
 
   async root(): Promise<void> {
@@ -363,7 +364,11 @@ class RestoreRun {
       return file.abandon();
     }
     try {
-      await this.#fill(file, node);
+      await this.#filler.fill(file, node, (bytesDone, bytesWritten) => {
+        this.counts.bytesDone += bytesDone;
+        this.counts.bytesWritten += bytesWritten;
+        this.#options.onProgress?.(this.counts);
+      });
     } catch (error) {
       await file.abandon();
       // Half a file under its name would be taken for the whole one.
@@ -374,57 +379,6 @@ class RestoreRun {
     await file.finish();
     this.counts.files++;
     this.#options.onProgress?.(this.counts);
-  }
-
-  /** Blob by blob; the next ones are fetched while one is written. */
-  async #fill(file: SinkFile, node: TreeNode): Promise<void> {
-    const ahead: { offset: number; length: number; bytes: Promise<Uint8Array | undefined> }[] = [];
-    const flush = async (): Promise<void> => {
-      const next = ahead.shift();
-      if (next === undefined) return;
-      const bytes = await next.bytes;
-      if (bytes !== undefined) {
-        await file.write(bytes, next.offset);
-        this.counts.bytesWritten += bytes.length;
-      }
-      this.counts.bytesDone += next.length;
-      this.#options.onProgress?.(this.counts);
-    };
-    let offset = 0;
-    for (const id of node.content) {
-      this.#signal.throwIfAborted();
-      const length = this.#reader.lengthOf(id);
-      if (length === undefined)
-        throw new HoldfastError('CORRUPT', `no index lists the data blob ${id}`);
-      const bytes = this.#missing(file, id, offset, length);
-      bytes.catch(() => {});
-      ahead.push({ offset, length, bytes });
-      offset += length;
-      if (ahead.length > FETCH_AHEAD) await flush();
-    }
-    while (ahead.length > 0) await flush();
-    if (offset !== node.size)
-      throw new HoldfastError('CORRUPT', 'the blobs of a file do not add up to its size', {
-        detail: { size: node.size, blobs: offset },
-      });
-  }
-
-  /** The bytes to write at a place; `undefined` where they are there already or a hole will do. */
-  async #missing(
-    file: SinkFile,
-    id: StorageId,
-    offset: number,
-    length: number,
-  ): Promise<Uint8Array | undefined> {
-    if (!file.isNew) {
-      const there = Buffer.allocUnsafe(length);
-      const count = await file.read(there, offset);
-      if (count === length && storageIdOf(there) === id) return undefined;
-    } else if (this.#zeroIds.has(id)) return undefined;
-    const bytes = await this.#reader.read(id, 'data');
-    if (!isZero(bytes)) return bytes;
-    if (this.#zeroIds.size < ZERO_IDS_MAX) this.#zeroIds.add(id);
-    return file.isNew ? undefined : bytes;
   }
 }
 
@@ -443,22 +397,8 @@ function atPath(error: unknown, path: readonly string[]): unknown {
   });
 }
 
-/** Blobs of one file that are fetched before the oldest of them is written. */
-const FETCH_AHEAD = 3;
-const ZERO_IDS_MAX = 10_000;
-
 /** Errors that no other entry will escape. */
 const FINAL: ReadonlySet<string> = new Set(['ENOSPC', 'UNREACHABLE', 'SESSION_EXPIRED']);
-
-const ZEROS = new Uint8Array(64 * 1024);
-
-function isZero(bytes: Uint8Array): boolean {
-  for (let at = 0; at < bytes.length; at += ZEROS.length) {
-    const part = bytes.subarray(at, at + ZEROS.length);
-    if (Buffer.compare(part, ZEROS.subarray(0, part.length)) !== 0) return false;
-  }
-  return true;
-}
 
 /**
  * Restores a snapshot. May be run again after a kill: files that are complete (size and time of

@@ -18,7 +18,7 @@ import {
   unlink,
 } from 'node:fs/promises';
 import { aclBitOf, type FileKind, HoldfastError } from '@holdfast/protocol';
-import type { Xattr } from './entry.ts';
+import type { ByteRange, Xattr } from './entry.ts';
 import { bytesOf, O_PATH } from './open-directory.ts';
 import type {
   AttributeProblem,
@@ -34,6 +34,7 @@ import { isCopyName } from './stage-names.ts';
 import {
   listXattrs,
   makeNode,
+  punchHole,
   removeXattr,
   setTimes,
   setXattr,
@@ -41,6 +42,9 @@ import {
 } from './system-calls.ts';
 
 const { O_CREAT, O_DIRECTORY, O_EXCL, O_NOFOLLOW, O_RDONLY, O_RDWR } = constants;
+
+/** Bytes that are zeroed at a time where no hole can be punched. */
+const ZEROING_BYTES = 1024 * 1024;
 
 const TYPE_BITS: Readonly<Partial<Record<FileKind, number>>> = {
   fifo: constants.S_IFIFO,
@@ -183,6 +187,20 @@ class OpenFile implements SinkFile {
         done += bytesWritten;
       }
     });
+  }
+
+  async punch({ offset, length }: ByteRange): Promise<void> {
+    if (this.isNew || (await punchHole(this.#handle.fd, offset, length))) return;
+    // Not every file system can. Write zeros only over data, so that holes stay.
+    const zeros = Buffer.alloc(Math.min(length, ZEROING_BYTES));
+    const there = Buffer.alloc(zeros.length);
+    for (let done = 0; done < length; ) {
+      const count = await this.read(there.subarray(0, length - done), offset + done);
+      if (count === 0) return;
+      const part = zeros.subarray(0, count);
+      if (!part.equals(there.subarray(0, count))) await this.write(part, offset + done);
+      done += count;
+    }
   }
 
   async finish(): Promise<void> {

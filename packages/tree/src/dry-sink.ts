@@ -14,6 +14,8 @@ class DryFile implements SinkFile {
 
   async write(): Promise<void> {}
 
+  async punch(): Promise<void> {}
+
   async finish(): Promise<void> {}
 
   async abandon(): Promise<void> {}

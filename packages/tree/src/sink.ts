@@ -1,6 +1,6 @@
 /** The interface for writing trees, to directories and volumes. */
 import type { FileKind } from '@holdfast/protocol';
-import type { TreeEntry, Xattr } from './entry.ts';
+import type { ByteRange, TreeEntry, Xattr } from './entry.ts';
 
 /** An entry that is to be made. */
 export interface SinkEntry extends TreeEntry {
@@ -14,6 +14,8 @@ export interface SinkFile {
   /** Fills `into` from `offset` with what an earlier attempt left; the bytes read. */
   read(into: Uint8Array, offset: number): Promise<number>;
   write(bytes: Uint8Array, offset: number): Promise<void>;
+  /** Turns what the file had in a range when it was opened into zeros: a hole, where there can be one. */
+  punch(range: ByteRange): Promise<void>;
   /** Sets length, owner, mode, xattrs and times, and gives up the file. The times come last: they say that it is complete. */
   finish(): Promise<void>;
   /** Gives up a file that failed. */

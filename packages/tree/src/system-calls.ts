@@ -20,12 +20,14 @@ const cUtimens = libc.func(
 );
 const cFlock = libc.func('int flock(int fd, int operation)');
 const cSyncfs = libc.func('int syncfs(int fd)');
+const cFallocate = libc.func('int fallocate(int fd, int mode, int64_t offset, int64_t length)');
 const cSeek = libc.func('int64_t lseek(int fd, int64_t offset, int whence)');
 
 const AT_FDCWD = -100;
 const AT_SYMLINK_NOFOLLOW = 0x100;
 const ENXIO = 6;
 const LOCK_EX_NB = 2 | 4;
+const PUNCH_HOLE_KEEP_SIZE = 2 | 1;
 const ENOSYS = 38;
 const RENAME_FLAGS = { noreplace: 1, exchange: 2 } as const;
 const SEEK_DATA = 3;
@@ -109,6 +111,15 @@ export function syncFileSystem(fd: number): Promise<void> {
       if (error === null && result === 0) resolve();
       else reject(new HoldfastError('DISK_FAILED', 'cannot bring the copy to disk'));
     });
+  });
+}
+
+/** Makes a hole with fallocate(2), beside the event loop: whether that worked. */
+export function punchHole(fd: number, offset: number, length: number): Promise<boolean> {
+  return new Promise((resolve) => {
+    cFallocate.async(fd, PUNCH_HOLE_KEEP_SIZE, offset, length, (error: unknown, result: number) =>
+      resolve(error === null && result === 0),
+    );
   });
 }
 

@@ -9,6 +9,7 @@ import {
   type NodeReference,
   SNAPSHOTS_NAME,
 } from '@holdfast/protocol';
+import type { ByteRange } from './entry.ts';
 import type {
   AttributeProblem,
   EnterOptions,
@@ -30,6 +31,7 @@ class VolumeFile implements SinkFile {
   readonly #node: NodeReference;
   readonly #entry: SinkEntry;
   readonly #isBare: boolean;
+  readonly #oldSize: number;
 
   constructor(
     writer: VolumeWriter,
@@ -41,6 +43,7 @@ class VolumeFile implements SinkFile {
     this.isNew = file.isNew;
     this.#isBare = file.isNew && isBare(attributes);
     this.#entry = file.entry;
+    this.#oldSize = attributes.size;
   }
 
   async read(into: Uint8Array, offset: number): Promise<number> {
@@ -56,6 +59,12 @@ class VolumeFile implements SinkFile {
       const { fileSystem } = this.#writer;
       await fileSystem.write(this.#node, offset + at, part, options, this.#writer.context());
     }
+  }
+
+  async punch({ offset, length }: ByteRange): Promise<void> {
+    if (offset >= this.#oldSize) return;
+    const hole = { mode: 'punch', keepSize: true, offset, length } as const;
+    await this.#writer.fileSystem.allocate(this.#node, hole, this.#writer.context());
   }
 
   async finish(): Promise<void> {
