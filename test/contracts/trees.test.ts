@@ -126,6 +126,15 @@ describe.each(Object.keys(PLACES))('a tree in a %s', (name) => {
     await top.finish();
   });
 
+  it('makes a file with several names anew when it is not trusted', async () => {
+    const top = await place.sink.root();
+    await (await top.file(entry('one')))?.finish();
+    await top.link({ name: 'two' }, ['one']);
+    await (await top.file(entry('two'), { trusts: ({ links }) => links === 1 }))?.finish();
+    expect(await top.look('one')).toMatchObject({ links: 1 });
+    await top.finish();
+  });
+
   it('never follows a symbolic link', async () => {
     await mkdir(join(scratch, 'outside'));
     const top = await place.sink.root();

@@ -91,6 +91,23 @@ describe('a restore of a part', () => {
     expect((await stat(at('made', 'data'))).mode & 0o777).toBe(0o750);
   });
 
+  it.each([
+    ['a', 'b'],
+    ['b', 'a'],
+  ])('parts files of one size and time after %s was linked over %s', async (kept, lost) => {
+    const folder = `linked-${kept}`;
+    await mkdir(at(folder));
+    for (const name of [kept, lost]) {
+      await writeFile(at(folder, name), name);
+      await utimes(at(folder, name), 1_000, 1_000);
+    }
+    const both = await backup(repository, { source: new DirectorySource(at(folder)), path: '/v' });
+    await rm(at(folder, lost));
+    await link(at(folder, kept), at(folder, lost));
+    await run(folder, { snapshot: both.snapshot });
+    for (const name of [kept, lost]) expect(await readFile(at(folder, name), 'utf8')).toBe(name);
+  });
+
   it('does not remove what it leaves out', async () => {
     const filter = new PathFilter({ exclude: ['logs'] });
     await expect(run('kept', { filter, isExact: true })).rejects.toMatchObject({ code: 'EINVAL' });

@@ -106,6 +106,8 @@ class RestoreRun {
   /** Aborted with the first error that ends the restore. Files are written in the background, so the walk would not hear of it. */
   readonly #failed = new AbortController();
   readonly #links = new Map<string, { names: readonly string[]; done: Promise<void> }>();
+  /** Inodes of the sink that were found with several names. */
+  readonly #shared = new Set<bigint>();
   readonly #filler: FileFiller;
 
   constructor(
@@ -347,10 +349,18 @@ class RestoreRun {
     }
   }
 
+  /** Size and time say nothing of a file that was linked since: it may be another one of the backup. */
+  #trusts(node: TreeNode, { inode, links }: { inode: bigint; links: number }): boolean {
+    if (this.#shared.has(inode)) return false;
+    if (links <= 1) return true;
+    this.#shared.add(inode);
+    return links <= node.links;
+  }
+
   async #file(into: SinkDirectory, node: TreeNode): Promise<void> {
     this.#failed.signal.throwIfAborted();
     const compare = this.#options.overwrite === 'always';
-    const file = await into.file(node, { compare });
+    const file = await into.file(node, { compare, trusts: (there) => this.#trusts(node, there) });
     if (file === undefined) {
       this.counts.skippedFiles++;
       this.counts.bytesDone += node.size;

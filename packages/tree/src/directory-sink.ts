@@ -259,17 +259,20 @@ class OpenDirectory implements SinkDirectory {
 
   file(
     entry: SinkEntry,
-    { fresh = false, compare = false }: FileOptions = {},
+    { fresh = false, compare = false, trusts = () => true }: FileOptions = {},
   ): Promise<SinkFile | undefined> {
     return guarded(entry.name, async () => {
       const path = this.#at(entry.name);
       const found = await existing(path);
-      // A file with other names is never written in place: it would change under those names too.
-      const mayPass = !fresh && !compare && found?.isFile() === true;
+      const isTrusted =
+        found?.isFile() === true &&
+        trusts({ inode: BigInt(found.ino), links: Number(found.nlink) });
+      const mayPass = !fresh && !compare && isTrusted;
       if (mayPass && (await this.#isComplete(path, entry))) {
         await this.#attributes.set(path, entry, (mode) => chmodName(path, mode));
         return undefined;
       }
+      // A file with other names is never written in place: it would change under those names too.
       const isReusable = !fresh && found?.isFile() === true && Number(found.nlink) === 1;
       if (!isReusable) await clear(path, entry.name);
       const flags = O_RDWR | O_NOFOLLOW | (isReusable ? 0 : O_CREAT | O_EXCL);
@@ -284,7 +287,8 @@ class OpenDirectory implements SinkDirectory {
       const path = this.#at(name);
       if ((await existing(path)) === undefined) return undefined;
       const found = await lstat(bytesOf(path), { bigint: true });
-      return { kind: kindOf(found), size: Number(found.size), mtimeNs: found.mtimeNs };
+      const { size, mtimeNs, ino: inode, nlink } = found;
+      return { kind: kindOf(found), size: Number(size), mtimeNs, inode, links: Number(nlink) };
     });
   }
 

@@ -43,10 +43,11 @@ class DryDirectory implements SinkDirectory {
 
   async file(
     { name, size, mtimeNs }: SinkEntry,
-    { fresh = false, compare = false }: FileOptions = {},
+    { fresh = false, compare = false, trusts = () => true }: FileOptions = {},
   ): Promise<SinkFile | undefined> {
     const found = await this.#refuseDirectory(name);
-    const isAlike = found?.kind === 'file' && found.size === size && found.mtimeNs === mtimeNs;
+    const isTrusted = found?.kind === 'file' && trusts(found);
+    const isAlike = isTrusted && found.size === size && found.mtimeNs === mtimeNs;
     return isAlike && !fresh && !compare ? undefined : new DryFile();
   }
 

@@ -28,6 +28,8 @@ export interface FileOptions {
   readonly fresh?: boolean;
   /** Reopens it whatever its size and time are: they are not trusted. */
   readonly compare?: boolean;
+  /** Asked once about a file that has the name. False has the effect of `compare`. */
+  readonly trusts?: (there: Pick<Present, 'inode' | 'links'>) => boolean;
 }
 
 /** How {@link SinkDirectory.enter} deals with a directory. */
@@ -42,6 +44,9 @@ export interface Present {
   /** Bytes of a file. */
   readonly size: number;
   readonly mtimeNs: bigint;
+  readonly inode: bigint;
+  /** How many names it has. */
+  readonly links: number;
 }
 
 /** A directory that is being written. Names were checked by the caller with isSafeName. */

@@ -142,13 +142,14 @@ class VolumeDirectory implements SinkDirectory {
 
   async file(
     entry: SinkEntry,
-    { fresh = false, compare = false }: FileOptions = {},
+    { fresh = false, compare = false, trusts = () => true }: FileOptions = {},
   ): Promise<SinkFile | undefined> {
     const made = await this.#makeOrFind(entry);
     const { attributes, node } = made;
     if (!made.isNew && !fresh && attributes.kind === 'file') {
       const isAlike = attributes.size === entry.size && attributes.mtimeNs === entry.mtimeNs;
-      if (isAlike && !compare) {
+      const isTrusted = trusts({ inode: BigInt(node.ino), links: attributes.nlink });
+      if (isAlike && isTrusted && !compare) {
         await this.#writer.finish(node, entry, { isBare: false });
         return undefined;
       }
@@ -163,8 +164,8 @@ class VolumeDirectory implements SinkDirectory {
   async look(name: string): Promise<Present | undefined> {
     const found = await this.#writer.look(this.#node, name);
     if (found === undefined) return undefined;
-    const { kind, size, mtimeNs } = found.attributes;
-    return { kind, size, mtimeNs };
+    const { kind, size, mtimeNs, nlink } = found.attributes;
+    return { kind, size, mtimeNs, inode: BigInt(found.node.ino), links: nlink };
   }
 
   async names(): Promise<readonly string[]> {
