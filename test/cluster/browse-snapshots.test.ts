@@ -239,6 +239,20 @@ describe('.snapshots', () => {
     expect(readdirSync(at('name')).toSorted()).toEqual(['d', 'f']);
   });
 
+  it('cannot be stopped by a program that marks the volume as incomplete', async () => {
+    await cluster.volume('marks');
+    mkdirSync(at('marks', 'd'));
+    for (const name of ['.holdfast-receive', '.holdfast-import-notes']) {
+      const [mark, below] = [at('marks', name), at('marks', `d/${name}`)];
+      writeFileSync(below, ''); // elsewhere the name means nothing
+      expect(codeOf(() => writeFileSync(mark, ''))).toBe('EPERM');
+      expect(codeOf(() => mkdirSync(mark))).toBe('EPERM');
+      for (const make of [symlinkSync, linkSync, renameSync])
+        expect(codeOf(() => make(below, mark))).toBe('EPERM');
+    }
+    await take('marks', 'a');
+  });
+
   it('does not notice that the mount daemon is killed', async () => {
     await cluster.volume('killed');
     const bytes = pattern(3 * 2 ** 20, 4);

@@ -11,6 +11,7 @@ import {
 import { CAPABILITY, callerOf } from '../device/caller.ts';
 import { OPEN_FLAG } from '../kernel/flags.ts';
 import type { PendingRequest } from '../pending-request.ts';
+import { refuseMark } from './marks.ts';
 
 const READ = 4;
 const WRITE = 2;
@@ -25,6 +26,7 @@ export async function createOrFind(
   request: PendingRequest,
   fileSystem: Pick<FileSystem, 'create' | 'getAttributes' | 'forgotten'>,
 ): Promise<NodeAnswer & { created: boolean }> {
+  refuseMark(request.node, name);
   try {
     const answer = await fileSystem.create(request.node, name, options, request);
     if (answer.created) return answer;

@@ -55,3 +55,18 @@ it('has the owners checked in both directories of a rename', async () => {
   const renaming = NAME_HANDLERS.rename(body, { node: DIRECTORY } as PendingRequest, state);
   await expect(renaming).rejects.toEqual([DIRECTORY, newParent]);
 });
+
+it('lets the mark of an incomplete volume be moved away, but not exchanged', async () => {
+  const state = {
+    invalidator: { namesMoving: () => {} },
+    movedNames: { renaming: () => {} },
+    ownerRights: { remove: async () => {} },
+    movedDirectories: new MovedDirectories(async () => {}),
+  } as unknown as MountState;
+  const names = { name: '.holdfast-receive', newParent: DIRECTORY, newName: 'b' };
+  const request = { node: DIRECTORY } as PendingRequest;
+  const rename = (flags: number) =>
+    NAME_HANDLERS.rename({ op: 'rename', ...names, flags }, request, state);
+  await rename(0);
+  await expect(rename(RENAME_FLAG.exchange)).rejects.toMatchObject({ code: 'EPERM' });
+});

@@ -12,6 +12,7 @@ import { encodeAbsence, encodeText, kindOf } from '../kernel/encode.ts';
 import { RENAME_FLAG } from '../kernel/flags.ts';
 import type { PendingRequest } from '../pending-request.ts';
 import { done, entryReply, type HandlerTable, type MountState, modesOf } from './handler.ts';
+import { refuseMark } from './marks.ts';
 
 type Names =
   | 'lookup'
@@ -77,6 +78,7 @@ export const NAME_HANDLERS: HandlerTable<Names> = {
   },
 
   link: async ({ node, newName }, request, state) => {
+    refuseMark(request.node, newName);
     try {
       const answer = await state.fileSystem.link(node, request.node, newName, request);
       state.linksTriedAgain.delete(request.pid);
@@ -106,6 +108,8 @@ export const NAME_HANDLERS: HandlerTable<Names> = {
     const to = { parent: newParent, name: newName };
     state.movedNames.renaming(request);
     const flag = renameFlag(flags);
+    refuseMark(newParent, newName);
+    if (flag === 'exchange') refuseMark(request.node, name);
     // Before: while it is under way the kernel holds back who wants to drop these names.
     invalidator.namesMoving(from, to);
     if (flag === 'exchange') invalidator.namesMoving(to, from);
@@ -123,6 +127,7 @@ async function make(
   request: PendingRequest,
   state: MountState,
 ): Promise<Reply> {
+  refuseMark(request.node, name);
   const answer = await state.fileSystem.create(request.node, name, options, request);
   state.ownerRights.settled(answer, request);
   return entryReply(answer, name, request, state);
