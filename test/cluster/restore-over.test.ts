@@ -246,4 +246,19 @@ describe('a restore into what is there', () => {
     expect(await see(root)).toEqual(original);
     expect(fs.readFileSync(join(outside, 'precious'), 'utf8')).toBe('p');
   });
+
+  it('says what to do when the volume is too small, and makes room with --delete', async () => {
+    await done('volume', 'create', 'small', '--size', '3M');
+    fs.mkdirSync(at('small', 'd'));
+    fs.writeFileSync(at('small', 'd', 'f'), Buffer.alloc(2 * 2 ** 20, 1));
+    await done('backup', 'create', 'small');
+    // In a copy: the mount keeps a file that it has just used for some seconds.
+    await restore('--volume', 'small', '--to', 'tight');
+    fs.renameSync(at('tight', 'd'), at('tight', 'renamed'));
+    const over = ['--volume', 'small', '--to', 'tight', '--overwrite'];
+    const { stderr } = await here('backup', 'restore', 'latest', ...over);
+    expect(stderr).toContain('holdfast volume set tight size=');
+    await restore(...over, '--delete');
+    expect(fs.readdirSync(at('tight'))).toEqual(['d']);
+  });
 });

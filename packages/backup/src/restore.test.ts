@@ -108,6 +108,21 @@ describe('a restore of a part', () => {
     for (const name of [kept, lost]) expect(await readFile(at(folder, name), 'utf8')).toBe(name);
   });
 
+  it.each([
+    [true, []],
+    [false, ['renamed']],
+  ])('removes before it writes only if that can be undone (%s)', async (canBeUndone, left) => {
+    const folder = `undone-${canBeUndone}`;
+    const directory = await new DirectorySink(at(folder)).root();
+    await writeFile(at(folder, 'renamed'), 'the only copy');
+    vi.spyOn(directory, 'file').mockRejectedValue(new Error('full'));
+    const sink = { root: async () => directory };
+    await expect(
+      run(folder, { sink, path: '/v/logs', isExact: true, canBeUndone }),
+    ).rejects.toThrow('full');
+    expect(await names(folder)).toEqual(left);
+  });
+
   it('does not remove what it leaves out', async () => {
     const filter = new PathFilter({ exclude: ['logs'] });
     await expect(run('kept', { filter, isExact: true })).rejects.toMatchObject({ code: 'EINVAL' });

@@ -66,6 +66,8 @@ export interface RestoreOptions {
   readonly overwrite?: Overwrite;
   /** Removes what the backup does not have, below the directories that it has. EINVAL for a single file. */
   readonly isExact?: boolean;
+  /** What the sink had is kept elsewhere. So `isExact` removes first in each directory, which makes room. */
+  readonly canBeUndone?: boolean;
   /** Which entries; paths count from what is restored. EINVAL together with `isExact`. */
   readonly filter?: PathFilter;
   /**
@@ -158,10 +160,12 @@ class RestoreRun {
     node: TreeNode | undefined,
     { nodes, names }: { nodes: readonly TreeNode[]; names: readonly string[] },
   ): Promise<void> {
+    const { isExact = false, canBeUndone = false } = this.#options;
     let isComplete = false;
     try {
+      if (isExact && canBeUndone) await this.#removeOthers(directory, nodes, names);
       await this.#children(directory, nodes, names);
-      if (this.#options.isExact === true) await this.#removeOthers(directory, nodes, names);
+      if (isExact && !canBeUndone) await this.#removeOthers(directory, nodes, names);
       isComplete = true;
     } finally {
       await directory.finish(isComplete ? node : undefined);

@@ -280,10 +280,12 @@ export async function restoreInto(
     request,
     found,
     isNewRoot = false,
+    canBeUndone = false,
   }: {
     readonly request: RestoreRequest;
     readonly found: BackupContent;
     readonly isNewRoot?: boolean;
+    readonly canBeUndone?: boolean;
   },
   { onExpected, onProgress, onWarning, signal }: WorkReport<RestoreCounts>,
 ): Promise<RestoreCounts> {
@@ -303,7 +305,7 @@ export async function restoreInto(
     ...(skipsDamaged && { onProblem }),
   };
   const isDryRun = sink instanceof DrySink;
-  const what = { snapshot, sink, path: found.path, isNewRoot, isDryRun };
+  const what = { snapshot, sink, path: found.path, isNewRoot, canBeUndone, isDryRun };
   return restore(repository, { ...what, ...rules, lockWaitMs, signal, onProgress });
 }
 
@@ -373,7 +375,7 @@ export async function restoreIntoVolume(
   try {
     const found = await lookInto(repository, request, report.signal);
     const { result, kept } = await restoreOver(client, over, report, (sink) =>
-      restoreInto(repository, sink, { request, found }, report),
+      restoreInto(repository, sink, { request, found, canBeUndone: true }, report),
     );
     return { counts: result, kept };
   } catch (error) {

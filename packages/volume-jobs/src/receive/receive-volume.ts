@@ -27,6 +27,7 @@ import {
 import { VolumeStage } from '@holdfast/tree';
 import { STANDARD_STREAM, standardInput } from '../archive-files.ts';
 import { attributeWarning } from '../attribute-warning.ts';
+import { withQuotaAdvice } from '../quota-advice.ts';
 import { identityOf, type StreamReport } from '../send-volume.ts';
 import { presentOf } from '../snapshot-hold.ts';
 import { policyElsewhere } from '../volume-record.ts';
@@ -376,7 +377,7 @@ async function receiveChange(
     const snapshot = await complete(receiving, hold, mark);
     return resultOf(receiving, snapshot, { wasThere: false, ...(kept && { kept }) });
   } catch (error) {
-    throw await undone(error, hold, mark, own);
+    throw await undone(withQuotaAdvice(error, volume.name), hold, mark, own);
   }
 }
 

@@ -12,6 +12,7 @@ import {
 import { type SinkDirectory, type SinkEntry, type TreeSink, VolumeSink } from '@holdfast/tree';
 import { attributeWarning } from '../attribute-warning.ts';
 import { DEAD_WAIT_MS } from '../fill-volume.ts';
+import { withQuotaAdvice } from '../quota-advice.ts';
 import { presentOf, setLock } from '../snapshot-hold.ts';
 
 /** Milliseconds between two looks whether who fills the volume has ended. */
@@ -114,7 +115,7 @@ export async function restoreOver<T>(
   try {
     return { result: await write(new PlaceInVolume(sink, names)), kept };
   } catch (error) {
-    throw withKept(error, `${volume}@${kept}`);
+    throw withKept(withQuotaAdvice(error, volume), `${volume}@${kept}`);
   } finally {
     await setLock(fileSystem, root, { start: RESTORES_AT, type: 'unlock' }).catch(() => {});
   }
