@@ -43,6 +43,14 @@ describe('a file that lost its last name', () => {
     expect(released).toEqual([F.ino]);
   });
 
+  it('is released at once when it was found long ago, and nothing since', async () => {
+    const { files, released, find, clock } = bench();
+    await find(F);
+    clock.ms += 2 * FOUND_MS;
+    files.orphaned(V, [F.ino]);
+    expect(released).toEqual([F.ino]);
+  });
+
   it('stays until its last close', async () => {
     const { files, released } = bench();
     files.opened(F);

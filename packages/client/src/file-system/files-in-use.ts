@@ -149,6 +149,7 @@ export class FilesInUse {
       return { volume, ino, lookup: this.#lastLookup, isOwn, mayBeOpen };
     });
     for (const node of nodes) this.#orphans.set(nodeKey(node), node);
+    this.#turn(); // an idle host has had no lookup to do that
     void this.#releaseUnused(nodes.map(nodeKey));
   }
 
