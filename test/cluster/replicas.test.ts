@@ -74,6 +74,7 @@ describe('a volume with data that is to have another number of copies', () => {
     await until('one copy is left', async () => {
       return (await stored()).reduce((all, count) => all + count, 0) === sum;
     });
+    await until('all have counted', async () => (await inspect()).copying === undefined);
     const other = join(cluster.peer(1).mountPath, 'v');
     expect(await digest(join(other, 'new'))).toBe(present);
     expect(await digest(join(other, '.snapshots', 's', 'old'))).toBe(old);

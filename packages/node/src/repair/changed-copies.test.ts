@@ -127,6 +127,16 @@ describe('a volume that is to have another number of copies', () => {
     }
   });
 
+  it('is counted again at once after copying has taken hours', async () => {
+    const peer = cluster.peer(1);
+    const had = peer.store.digests.total;
+    const follower = follow(peer, () => (peer.store.digests.total > had ? 7_200_000 : 0));
+    setReplicas('v', 3);
+    await until(() =>
+      expect(follower.progress()).toMatchObject([{ missingBytes: 0, isEarly: false }]),
+    );
+  });
+
   it('keeps a copy that is too many while one that is to stay is bad', async () => {
     const chunk = chunks[0] as ChunkId;
     const [first = 0, second = 0] = cluster.map.partitions[partitionOf(chunk)]?.replicas ?? [];

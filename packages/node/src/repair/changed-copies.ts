@@ -110,11 +110,11 @@ export class ChangedCopies {
     if (progress.copies !== copies || progress.turn !== turn) return true;
     const restMs = this.#parts.nowMs() - atMs;
     const isDone = progress.missingBytes + progress.surplusBytes === 0;
+    // The status warns until this next look, so it does not wait longer after a long one.
+    if (isDone && progress.isEarly) return atMs + restMs >= firstMs + SETTLED_MS;
     const { copiesAgainMs, copiesAgainMsMax } = REPAIR_LIMITS;
     // An outage can hold up a chunk with the old number for any time: so looks go on, and the rests double.
-    const againMs = progress.isEarly
-      ? firstMs + SETTLED_MS - atMs
-      : Math.min(Math.max(atMs - firstMs, copiesAgainMs), copiesAgainMsMax);
+    const againMs = Math.min(Math.max(atMs - firstMs, copiesAgainMs), copiesAgainMsMax);
     return restMs >= Math.max(tookMs / SHARE_MAX, isDone ? againMs : 0);
   }
 
