@@ -173,7 +173,7 @@ describe('a peer whose data others have not fetched yet', () => {
     bench.do(remove(1));
   });
 
-  it('is still needed when they have stopped waiting for it, until it was back', () => {
+  it('is still needed when they have stopped waiting for it, until they have it', () => {
     const bench = grown(4);
     bench.do(volume(3));
     bench.do(mark(1, 'out'));
@@ -181,9 +181,28 @@ describe('a peer whose data others have not fetched yet', () => {
     expect(bench.try(remove(1))).toMatchObject(REFUSAL);
     expect(bench.try(drain(1))).toMatchObject(REFUSAL);
     bench.do(mark(1, 'up'));
+    expect(bench.map.partitions.every(({ previous }) => previous?.includes(numberOf(1)))).toBe(
+      true,
+    );
+    bench.do(mark(1, 'down'));
+    expect(bench.try(remove(1))).toMatchObject(REFUSAL);
+    bench.do(mark(1, 'up'));
     settle(bench);
     bench.do(mark(1, 'out'));
     bench.do(remove(1));
+  });
+
+  it('is not forgotten for the sake of another one that is out too', () => {
+    const bench = withPeers(2);
+    bench.do(volume(3));
+    for (const [at, name] of ['c', 'd', 'e'].entries()) {
+      bench.do({ op: 'register-peer', peer: facts(name), serial: `${name}1` });
+      bench.do(mark(3 + at, 'up'));
+    }
+    for (const peer of [1, 2]) bench.do(mark(peer, 'out'));
+    settle(bench);
+    bench.do(remove(1));
+    expect(bench.try(remove(2))).toMatchObject(REFUSAL);
   });
 
   it.each([2, 3])('is not forgotten as the last of %i that go one after the other', (count) => {

@@ -110,7 +110,7 @@ function registerAgain(
   }
   const { number, state, isDrained } = known.record;
   const record: PeerRecord = { ...facts, number, state, ...(isDrained && { isDrained }) };
-  records.putPeer({ record, serials: withSerial(known.serials, serial) });
+  records.putPeer({ ...known, record, serials: withSerial(known.serials, serial) });
   return done({ peer: record });
 }
 

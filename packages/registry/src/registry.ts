@@ -22,6 +22,7 @@ import {
 } from './commands.ts';
 import { noteDatabase } from './databases.ts';
 import { activatePeer, drainPeer } from './drains.ts';
+import { awaitLastKeepers } from './last-keeper.ts';
 import { moveTo } from './partition-moves.ts';
 import * as peers from './peers.ts';
 import { doubtPolicy, policyTold } from './policy-turns.ts';
@@ -209,6 +210,7 @@ export class RegistryState {
     if (!result.ok || !result.answer.changed) return result;
     this.#records.advanceEpoch();
     if (this.#shares() !== before) this.#placePartitions();
+    awaitLastKeepers(this.#records);
     return result;
   }
 

@@ -64,7 +64,14 @@ describe('a peer that is away while a volume gets more copies', () => {
 describe('a peer that a shard may need', () => {
   function forget(state: string, leader: number, shards = 0): Promise<void> {
     const nodes = [{ number: 1, name: 'a', state, left: { partitions: 0, shards } }];
-    const status = { nodes, shards: [{ shard: 1, leader }], copyChanges: [] };
+    const status = {
+      nodes,
+      shards: [
+        { shard: 1, leader, members: [1, 2, 3] },
+        { shard: 2, leader: 0, members: [2, 3, 4] },
+      ],
+      copyChanges: [],
+    };
     return refuseForgetting(async () => status as unknown as ClusterStatus, 1 as PeerNumber);
   }
 

@@ -10,6 +10,7 @@ import {
 import { z } from 'zod';
 import type { Registry } from '../../membership/registry.ts';
 import type { CreateToken } from '../../membership/tokens.ts';
+import { mayVoteIn } from '../../status/shard-members.ts';
 import type { ClusterStatus } from '../../status/status.ts';
 import type { Api } from './api.ts';
 import { answers, MADE_TOKEN, NO_QUERY, NOTHING, NUMBER } from './schemas.ts';
@@ -93,7 +94,8 @@ export async function refuseForgetting(
   status: () => Promise<ClusterStatus>,
   peer: PeerNumber,
 ): Promise<void> {
-  const known = await statusOfAll(status, peer);
+  // Of this peer too: else it could be up for these checks, and down a moment later for those of the registry.
+  const known = await statusOfAll(status);
   refuseWhileCopying(known, peer);
   refuseWhileVoting(known, peer);
 }
@@ -108,7 +110,9 @@ function refuseWhileVoting({ nodes, shards }: ClusterStatus, number: PeerNumber)
       'CONFLICT',
       `peer '${peer.name}' is not empty yet: ${holdingsText(peer.left)} are left; 'holdfast status' says whether to wait or to add a peer, or force it (--force)`,
     );
-  const stuck = shards.find(({ leader }) => leader === 0 || leader === number);
+  const stuck = shards
+    .filter((shard) => mayVoteIn(shard, number))
+    .find(({ leader }) => leader === 0 || leader === number);
   if (stuck === undefined) return;
   throw new HoldfastError(
     'CONFLICT',
@@ -117,12 +121,12 @@ function refuseWhileVoting({ nodes, shards }: ClusterStatus, number: PeerNumber)
 }
 
 /**
- * The status when each peer but this one has answered, or is known to be down: one that died a moment ago still counts
+ * The status when each peer, except `but`, has answered, or is known to be down: one that died a moment ago still counts
  * as up, and would be relied on. Throws CONFLICT when a peer stays silent.
  */
 async function statusOfAll(
   status: () => Promise<ClusterStatus>,
-  but: PeerNumber,
+  but?: PeerNumber,
 ): Promise<ClusterStatus> {
   const deadline = performance.now() + SILENT_MS_MAX;
   for (;;) {
