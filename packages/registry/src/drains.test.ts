@@ -201,8 +201,35 @@ describe('a peer whose data others have not fetched yet', () => {
     }
     for (const peer of [1, 2]) bench.do(mark(peer, 'out'));
     settle(bench);
-    bench.do(remove(1));
-    expect(bench.try(remove(2))).toMatchObject(REFUSAL);
+    for (const peer of [1, 2]) expect(bench.try(remove(peer))).toMatchObject(REFUSAL);
+  });
+
+  it.each([
+    [1, [4], true],
+    [2, [4, 5], true],
+    [2, [5, 4], true],
+    [3, [4, 5], false],
+  ])(
+    'with %i copies, is waited for everywhere when it is back after %j were out: %s',
+    (count, away, isAwaited) => {
+      const bench = withPeers(5);
+      bench.do(volume(count));
+      for (const peer of away) bench.do(mark(peer, 'out'));
+      settle(bench);
+      bench.do(mark(4, 'up'));
+      const { partitions } = bench.map;
+      expect(partitions.every(({ previous }) => previous?.includes(numberOf(4)))).toBe(isAwaited);
+    },
+  );
+
+  it('does not lose its place to an empty disk that joins under its name', () => {
+    const bench = grown(3);
+    bench.do(volume(3));
+    bench.do(mark(1, 'down'));
+    const join = { op: 'register-peer', peer: facts('a', 'new'), serial: 'a2' } as const;
+    expect(bench.try(join)).toMatchObject({ message: expect.stringMatching(/old disk of 'a'/) });
+    bench.do({ ...remove(1), force: true });
+    bench.do(join);
   });
 
   it.each([2, 3])('is not forgotten as the last of %i that go one after the other', (count) => {

@@ -13,33 +13,65 @@ export function isGivenUp({ state, isDrained }: PeerRecord): boolean {
  */
 export function lastKeeperOf(records: RegistryRecords, peer: PeerNumber): readonly number[] {
   const noted = records.peers.get(peer)?.lastKeeperOf ?? [];
-  const counts = new Set(records.volumes.values().map(({ record }) => record.policy.replicas));
-  const isOther = (one: PeerNumber): boolean => {
-    const other = records.peers.get(one)?.record;
-    return one !== peer && other !== undefined && !isGivenUp(other);
-  };
-  const isLast = (
-    { settledOn = [], replicas, synced }: StoredPartition,
-    count: number,
-  ): boolean => {
-    const before = settledOn.slice(0, count).filter((one) => records.peers.has(one));
-    if (before.length === count || !before.includes(peer) || before.some(isOther)) return false;
-    return !replicas.slice(0, count).some((one) => isOther(one) && synced?.includes(one));
-  };
-  const found = [...counts].filter((count) => records.partitions.some((one) => isLast(one, count)));
+  const found = replicaCounts(records).filter((count) =>
+    records.partitions.some(
+      (partition) =>
+        keepersOf(records, partition, count).length < count &&
+        isOnlySource(records, peer, partition, count),
+    ),
+  );
   return [...new Set([...noted, ...found])].sort((a, b) => a - b);
 }
 
-/** Stores a peer's new state. Partitions settle without one that is given up, so what it alone has is noted before that. */
+function replicaCounts({ volumes }: RegistryRecords): number[] {
+  return [...new Set(volumes.values().map(({ record }) => record.policy.replicas))];
+}
+
+/** The peers that had the partition's chunks of `count` copies when it was last in its place, and still exist. */
+function keepersOf(
+  { peers }: RegistryRecords,
+  { replicas, settledOn = replicas }: StoredPartition,
+  count: number,
+): PeerNumber[] {
+  return settledOn.slice(0, count).filter((one) => peers.has(one));
+}
+
+/** Whether `peer` has these chunks, and all others that are known to have them are given up. */
+function isOnlySource(
+  records: RegistryRecords,
+  peer: PeerNumber,
+  partition: StoredPartition,
+  count: number,
+): boolean {
+  const keepers = keepersOf(records, partition, count);
+  if (!keepers.includes(peer)) return false;
+  const fetched = partition.replicas
+    .slice(0, count)
+    .filter((one) => partition.synced?.includes(one));
+  return [...keepers, ...fetched].every((one) => {
+    const other = records.peers.get(one)?.record;
+    return one === peer || other === undefined || isGivenUp(other);
+  });
+}
+
+/** Stores a peer's new state. Partitions settle without peers that are given up, so what only these have is noted before that. */
 export function putPeerState(records: RegistryRecords, peer: StoredPeer, record: PeerRecord): void {
-  const counts = isGivenUp(record) ? lastKeeperOf(records, record.number) : [];
-  records.putPeer({ ...peer, record, ...(counts.length > 0 && { lastKeeperOf: counts }) });
+  records.putPeer({ ...peer, record });
+  if (!isGivenUp(record)) return;
+  const counts = replicaCounts(records);
+  for (const one of [...records.peers.values()].filter((known) => isGivenUp(known.record))) {
+    const { number } = one.record;
+    const isMissed = records.partitions.some((partition) =>
+      counts.some((count) => isOnlySource(records, number, partition, count)),
+    );
+    if (isMissed) records.putPeer({ ...one, lastKeeperOf: lastKeeperOf(records, number) });
+  }
 }
 
 /** Has all partitions wait again for last keepers that are back. To be called in a new epoch. */
 export function awaitLastKeepers(records: RegistryRecords): void {
   const back = [...records.peers.values()].filter(
-    (peer) => peer.lastKeeperOf !== undefined && peer.record.state === 'up',
+    (peer) => peer.lastKeeperOf !== undefined && ['up', 'draining'].includes(peer.record.state),
   );
   if (back.length === 0) return;
   const { epoch } = records.present;

@@ -11,7 +11,7 @@ import {
 import { detachEverywhere } from './attachments.ts';
 import { type ChangeOf, type PeerFacts, REGISTRY_LIMITS, type RegistryResult } from './commands.ts';
 import { whyNeeded } from './drains.ts';
-import { putPeerState } from './last-keeper.ts';
+import { lastKeeperOf, putPeerState } from './last-keeper.ts';
 import { checkFacts } from './names.ts';
 import { markSynced } from './partition-moves.ts';
 import type { RegistryRecords, StoredPeer } from './records.ts';
@@ -92,6 +92,12 @@ export function registerPeer(
   }
   if (namesake === undefined && records.peers.size >= REGISTRY_LIMITS.peersMax) {
     return refuse('CONFLICT', `a cluster has at most ${REGISTRY_LIMITS.peersMax} peers`);
+  }
+  if (namesake !== undefined && lastKeeperOf(records, namesake.record.number).length > 0) {
+    return refuse(
+      'CONFLICT',
+      `the old disk of '${peer.name}' may have the only copy of some data: mount it and start that peer; if it is lost, run 'holdfast node rm --force ${peer.name}' on another host and join again`,
+    );
   }
   if (namesake !== undefined) dropPeer(records, namesake);
   // Its first sign of life makes it up; until then nothing may depend on it.

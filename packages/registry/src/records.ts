@@ -43,7 +43,7 @@ export interface StoredPeer {
   readonly record: PeerRecord;
   /** Serials of the certificates it was given, newest last. */
   readonly serials: readonly string[];
-  /** While others do not wait for it: see lastKeeperOf. */
+  /** Present, even if empty, when others gave it up without having all its data. See lastKeeperOf. */
   readonly lastKeeperOf?: readonly number[];
 }
 
