@@ -28,8 +28,9 @@ export class FollowerLag {
   readonly #silentMs: number;
   readonly #seen = new Map<number, Seen>();
   #commit: LogIndex = 0;
-  /** {@link neededAbove} at the last look, and as another leader has told it. */
+  /** {@link neededAbove} at the last look or heartbeat. */
   #needed: LogIndex = Infinity;
+  /** The index above which the log is needed, as the last heartbeat of another leader said. */
   #told: LogIndex = Infinity;
 
   /** `silentMs`: see CompactionLimits. */

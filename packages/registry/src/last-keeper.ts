@@ -8,8 +8,8 @@ export function isGivenUp({ state, isDrained }: PeerRecord): boolean {
 }
 
 /**
- * Values of `replicas`. A volume with one of them may have data that lacks copies, and that others can only get from this
- * peer. For data with all its copies it is enough to count the peers that are away.
+ * For which values of `replicas` this peer may have the last copy of data that never got all its copies, or has lost some.
+ * Data with all its copies is left to whyNeeded, which counts the peers that are away.
  */
 export function lastKeeperOf(records: RegistryRecords, peer: PeerNumber): readonly number[] {
   const noted = records.peers.get(peer)?.lastKeeperOf ?? [];

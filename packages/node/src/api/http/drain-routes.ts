@@ -94,7 +94,7 @@ export async function refuseForgetting(
   status: () => Promise<ClusterStatus>,
   peer: PeerNumber,
 ): Promise<void> {
-  // Of this peer too: else it could be up for these checks, and down a moment later for those of the registry.
+  // Wait for this peer too. If it has just died, these checks would skip it as up, and the registry would then remove it as down.
   const known = await statusOfAll(status);
   refuseWhileCopying(known, peer);
   refuseWhileVoting(known, peer);
@@ -152,7 +152,7 @@ export function refuseWithoutRoom({ nodes }: ClusterStatus, number: PeerNumber):
   const usedBytes = peer?.space?.usedBytes ?? 0;
   const keepers = nodes.filter((node) => node.number !== number && node.state === 'up');
   const freeBytes = keepers.reduce((sum, { space }) => sum + (space?.freeBytes ?? 0), 0);
-  // Without any, the registry says so.
+  // When no other peer is up, the registry refuses with a better message.
   if (usedBytes <= freeBytes || keepers.length === 0) return;
   throw new HoldfastError(
     'CONFLICT',
