@@ -143,6 +143,7 @@ describe('one truth on every host', () => {
       renameSync(at(a, `uploads/${round}`), at(a, 'uploads/last'));
       expect(readFileSync(at(b, 'uploads/last'), 'utf8')).toBe('ab');
       expect(readdirSync(at(b, 'uploads'))).toEqual(['last']);
+      expect(statSync(at(b, 'uploads')).mtimeMs).toBe(statSync(at(a, 'uploads')).mtimeMs);
     };
     const reader = cluster.peer(1);
     const requests = (): Promise<number> =>
@@ -156,6 +157,8 @@ describe('one truth on every host', () => {
     };
     await waitFor('the code to be cached', isCached, 120_000);
     for (let i = 0; i < 6; i++) upload();
+    renameSync(at(round, 'uploads'), at(round, 'moved'));
+    expect(existsSync(at(round + 1, 'uploads'))).toBe(false);
     writeFileSync(at(0, 'code'), 'newer');
     expect(statSync(at(1, 'code')).size).toBe(5);
     await reader.holdfast('volume', 'rm', 'site', '--force');

@@ -47,7 +47,14 @@ export {
   planAdoption,
   viewWithBase,
 } from './partial-clones.ts';
-export { changesUncached, type Position, positionOf, uncachedPartsOf } from './positions.ts';
+export {
+  changesUncached,
+  filesChangedBy,
+  nextInodeOf,
+  type Position,
+  positionOf,
+  uncachedPartsOf,
+} from './positions.ts';
 export { ReclaimPlaces } from './reclaim-places.ts';
 export { SortedKeys } from './sorted-keys.ts';
 export type { StateReader, StateScanner, StateSource, StateWriter } from './state.ts';

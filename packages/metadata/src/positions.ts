@@ -1,9 +1,9 @@
 /** Tells a leader where in a volume sessions are at work, and what of it is uncached. */
 import type { Command, InodeNumber, UncachedPart, VolumeNumber } from '@holdfast/protocol';
 import type { InVolume } from './context.ts';
-import { isAllUncached } from './held/held-directories.ts';
+import { inodesChangedBy, isAllUncached } from './held/held-directories.ts';
 import { volumeKey } from './keys.ts';
-import { VOLUME } from './records.ts';
+import { type ShardVolumeRecord, VOLUME } from './records.ts';
 import type { StateReader } from './state.ts';
 import { Transaction } from './transaction.ts';
 import { presentTree } from './trees.ts';
@@ -30,10 +30,19 @@ function inVolume(state: StateReader, home: VolumeNumber): InVolume | undefined 
   return isForMany && !transaction.restsOnPart(volume) ? { transaction, volume } : undefined;
 }
 
+function recordOf(state: StateReader, home: VolumeNumber): ShardVolumeRecord | undefined {
+  const transaction = new Transaction(state);
+  return transaction.read(VOLUME, volumeKey(presentTree(transaction, home)));
+}
+
 /** The parts of a volume that no host caches. */
 export function uncachedPartsOf(state: StateReader, home: VolumeNumber): readonly UncachedPart[] {
-  const transaction = new Transaction(state);
-  return transaction.read(VOLUME, volumeKey(presentTree(transaction, home)))?.uncached ?? [];
+  return recordOf(state, home)?.uncached ?? [];
+}
+
+/** A number that is higher than those of all inodes of a volume. */
+export function nextInodeOf(state: StateReader, home: VolumeNumber): number {
+  return recordOf(state, home)?.nextInode ?? 0;
 }
 
 /** Undefined for a volume that can have no uncached parts. */
@@ -43,7 +52,21 @@ export function positionOf(
   ino: InodeNumber,
 ): Position | undefined {
   const context = inVolume(state, home);
-  if (context === undefined) return undefined;
+  return context && positionIn(context, ino);
+}
+
+/** The files that a command would now change, rename or remove. */
+export function filesChangedBy(
+  state: StateReader,
+  { volume, operation }: Command,
+): readonly Position[] {
+  const context = inVolume(state, volume);
+  if (context === undefined) return [];
+  const files = inodesChangedBy(context, operation).filter((ino) => !isDirectory(context, ino));
+  return files.map((ino) => positionIn(context, ino));
+}
+
+function positionIn(context: InVolume, ino: InodeNumber): Position {
   const above = [...directoriesAbove(context, ino).take(ABOVE_MAX)];
   return { ino, isDirectory: isDirectory(context, ino), above, part: partWith(context, ino) };
 }

@@ -90,6 +90,40 @@ describe('an uncached part', () => {
     expect(chmod(file)).toBe('DELEGATED');
   });
 
+  it('leaves out old files, and takes them in again only by a recall', async () => {
+    const newer = shard.create('newer', { parent: top }).ino;
+    stop(top);
+    otherCaches();
+    for (const below of [newer, file]) shard.internal({ op: 'resume-caching', ino: top, below });
+    const { entries } = await shard.view({ view: 'read-directory', ino: top, after: 0, count: 9 });
+    expect(entries.filter(({ attributes }) => attributes.isUncached)).toMatchObject([
+      { name: 'newer' },
+    ]);
+    expect([top, newer, file].map(chmod)).toEqual(['ok', 'ok', 'DELEGATED']);
+    expect([shard.code(move(top, 'file', top)), stop(top)]).toEqual(['DELEGATED', 'DELEGATED']);
+    shard.do({ op: 'return-delegation' }, { session: other });
+    stop(top);
+    expect((await shard.attributes(file)).isUncached).toBe(true);
+  });
+
+  it.each([false, true])(
+    'lets just those names be cached whose change recalls (tree: %s)',
+    async (isTree) => {
+      stop(top, isTree);
+      stop(sub);
+      otherCaches();
+      for (const [parent, name, isCached] of [
+        [sub, 'deep', false],
+        [top, 'sub', !isTree],
+        [ROOT_INODE, 'top', true],
+      ] as const) {
+        const { attributes } = await shard.view({ view: 'lookup', parent, name });
+        expect(attributes.isNameCached === true).toBe(isCached);
+        expect(shard.code(move(parent, name, parent))).toBe(isCached ? 'DELEGATED' : 'ok');
+      }
+    },
+  );
+
   it('keeps a file that has lost its name, but not one with two names', () => {
     stop(top);
     const second = shard.create('second', { parent: top }).ino;

@@ -1,6 +1,7 @@
 /**
  * Parts of a volume that no host caches, so that changing them recalls nothing. One rule keeps that safe: an inode only
  * becomes uncached while nobody has a delegation. So what an answer allows to cache stays so until the next recall.
+ * The same goes for names, which are uncached only below the top of a part.
  */
 import {
   type Attributes,
@@ -29,8 +30,8 @@ export function isDirectory({ transaction, volume }: InVolume, ino: InodeNumber)
   return transaction.read(INODE, inodeKey(volume, ino))?.kind === 'directory';
 }
 
-/** Those of some parts that have an inode because of where it lies, the nearest first. */
-function partsAbove(
+/** Those of some parts that reach to where an inode lies, the nearest first. */
+function partsAround(
   context: InVolume,
   ino: InodeNumber,
   parts: readonly UncachedPart[],
@@ -40,6 +41,24 @@ function partsAbove(
   const hasIt = ({ ino: top, isTree }: UncachedPart): boolean =>
     isTree === true || (top === above[0] && !isDirectory(context, ino));
   return above.flatMap((directory) => parts.filter((one) => one.ino === directory && hasIt(one)));
+}
+
+/** Those of them that have it. */
+function partsAbove(
+  context: InVolume,
+  ino: InodeNumber,
+  parts: readonly UncachedPart[],
+): UncachedPart[] {
+  return partsAround(context, ino, parts).filter((part) => !leavesOut(part, ino));
+}
+
+function leavesOut({ from = 0 }: UncachedPart, ino: InodeNumber): boolean {
+  return ino < from;
+}
+
+/** Whether the names of an inode may change without a recall. */
+export function hasUncachedNames(context: InVolume, ino: InodeNumber): boolean {
+  return partsAbove(context, ino, volumeOf(context).uncached).length > 0;
 }
 
 /** The widest of some parts that has an inode; by default of those that are uncached. */
@@ -58,7 +77,7 @@ export function partWith(
  */
 export function keepingCached<T>(context: InVolume, ino: InodeNumber, move: () => T): T {
   const { uncached } = volumeOf(context);
-  if (uncached.length === 0 || partsAbove(context, ino, uncached).length > 0) return move();
+  if (uncached.length === 0 || hasUncachedNames(context, ino)) return move();
   const moved = move();
   const entered = partsAbove(context, ino, uncached);
   if (entered.length > 0)
@@ -75,18 +94,29 @@ export function withCaching(
   return isUncached ? { ...attributes, isUncached } : attributes;
 }
 
+/** {@link withCaching} for an inode that was found by its name. */
+export function withCachingOfName(
+  context: InVolume & { readonly at?: number },
+  attributes: Attributes,
+): Attributes {
+  const told = withCaching(context, attributes);
+  const isNameCached = told.isUncached === true && !hasUncachedNames(context, told.ino);
+  return isNameCached ? { ...told, isNameCached } : told;
+}
+
 /** {@link withCaching} for the many inodes of a listing: the way to the root, which may be long, is not gone for each. */
 export function withCachingOfMany(
   context: InVolume & { readonly at?: number },
 ): (attributes: Attributes, parent: InodeNumber) => Attributes {
   const parts = context.at === undefined ? volumeOf(context).uncached : [];
   if (parts.length === 0) return (attributes) => attributes;
-  const byPlace = new Map<string, boolean>();
+  const byPlace = new Map<string, readonly UncachedPart[]>();
   return (attributes, parent) => {
     const { ino, kind } = attributes;
     const place = `${parent} ${kind}`;
-    const isBelow = byPlace.get(place) ?? partsAbove(context, ino, parts).length > 0;
-    byPlace.set(place, isBelow);
+    const around = byPlace.get(place) ?? partsAround(context, ino, parts);
+    byPlace.set(place, around);
+    const isBelow = around.some((part) => !leavesOut(part, ino));
     const isUncached = isBelow || parts.some((part) => part.ino === ino);
     return isUncached ? { ...attributes, isUncached } : attributes;
   };

@@ -234,7 +234,7 @@ const OPERATIONS: {
   'leave-volume': {},
   'use-alone': {},
   'stop-caching': { ino, isTree: optional(flag) },
-  'resume-caching': { ino },
+  'resume-caching': { ino, below: optional(quota) },
   'destroy-volume': { force: flag, turn: optional(quota) },
   'trash-volume': { force: flag, turn: quota },
   'untrash-volume': { name: latin1(LIMITS.volumeNameBytesMax), turn: quota },

@@ -35,7 +35,7 @@ import { storedBytes } from './stored-bytes.ts';
 import { Transaction } from './transaction.ts';
 import { checkReachable, checkVolumeName } from './trash.ts';
 import { checkFence, presentTree, treeAt } from './trees.ts';
-import { withCaching } from './uncached.ts';
+import { withCaching, withCachingOfName } from './uncached.ts';
 import { checkView } from './validate.ts';
 import type { ViewRequest } from './view-request.ts';
 import { volumeChunks } from './volume-chunks.ts';
@@ -259,7 +259,7 @@ function lookup(context: Context, { parent, name }: Of<'lookup'>): Answer<'looku
   directoryOf(context, parent);
   checkName(name);
   const entry = entryOf(context, { parent, name });
-  return { attributes: withCaching(context, attributesOf(inodeOf(context, entry.ino))) };
+  return { attributes: withCachingOfName(context, attributesOf(inodeOf(context, entry.ino))) };
 }
 
 function readLink(context: Context, { ino }: Of<'read-link'>): Answer<'read-link'> {

@@ -30,4 +30,6 @@ export interface Attributes {
   readonly hasXattrs?: true;
   /** Other hosts change it without a recall: nothing of it may be cached, nor its name, nor that a name is absent in it. */
   readonly isUncached?: true;
+  /** Beside `isUncached`, in the answer to a lookup: the name may be cached all the same. */
+  readonly isNameCached?: true;
 }

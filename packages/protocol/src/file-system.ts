@@ -49,7 +49,10 @@ export interface ListedPage {
   readonly nextCookie?: number;
 }
 
-/** Attributes of a node and how long the kernel may cache name and attributes without asking (milliseconds; 0: not at all). */
+/**
+ * Attributes of a node and how long the kernel may cache name and attributes without asking (milliseconds; 0: not at all).
+ * Beside attributes that say `isUncached`, that time is only for the name.
+ */
 export interface NodeAnswer {
   readonly node: NodeReference;
   readonly attributes: Attributes;

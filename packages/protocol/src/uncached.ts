@@ -5,6 +5,8 @@ import type { InodeNumber } from './ids.ts';
 export interface UncachedPart {
   readonly ino: InodeNumber;
   readonly isTree?: boolean;
+  /** Never for a tree: files with lower inode numbers are left out. */
+  readonly from?: number;
 }
 
 /** Internal, by the leader. */
@@ -14,6 +16,6 @@ export type UncachedOperation =
    * until all delegations are back, and what is held in the part. Without effect when the volume has
    * LIMITS.uncachedPartsMax already, is for one host at a time, or is a clone that is still being copied.
    */
-  | ({ readonly op: 'stop-caching' } & UncachedPart)
-  /** The part may be cached again. Nobody has to be told. */
-  | { readonly op: 'resume-caching'; readonly ino: InodeNumber };
+  | ({ readonly op: 'stop-caching' } & Omit<UncachedPart, 'from'>)
+  /** The part may be cached again; with `below`, only a directory's files with lower inode numbers. Nobody has to be told. */
+  | { readonly op: 'resume-caching'; readonly ino: InodeNumber; readonly below?: number };

@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { type PathHost, withTwoHosts } from './path-host.ts';
 import { pause } from './virtual-time.ts';
 
@@ -53,7 +53,7 @@ describe('an uncached part of a volume', () => {
       expect(await seen()).toEqual([['sub', 'new:3'], 'two']);
       await expect(a.stat('/var/file')).rejects.toMatchObject({ code: 'ENOENT' });
       expect(await a.stat('/var/new')).toMatchObject({ node: file, validMs: 0 });
-      for (const path of ['/app/code', '/var/sub'])
+      for (const path of ['/app/code', '/var', '/var/sub'])
         expect((await a.stat(path)).validMs).toBeGreaterThan(0);
       expect(a.recalls).toBe(0);
     });
@@ -140,6 +140,24 @@ describe('an uncached part of a volume', () => {
     });
   });
 
+  it('opens a file that was just found without asking, but none that may be gone', async () => {
+    await onTwoHosts(async ({ a, b, uncache }) => {
+      await uncache('/var');
+      const [file, how] = [await a.node('/var/file'), { write: true, truncate: false }];
+      const open = () => a.call((context) => a.files.open(file, how, context));
+      const { parent, name } = await b.place('/var/file');
+      await b.call((context) => b.files.unlink(parent, name, context));
+      const asked = vi.spyOn(a.files, 'getAttributes');
+      await open();
+      expect(asked).not.toHaveBeenCalled();
+      expect(await a.read(file)).toBe('');
+      await a.files.release(file, how);
+      a.files.forgotten(file, Number.POSITIVE_INFINITY);
+      await pause(SETTLE_MS);
+      await expect(open()).rejects.toMatchObject({ code: 'ESTALE' });
+    });
+  });
+
   it('leaves a file cached that was open before', async () => {
     await onTwoHosts(async ({ a, uncache }) => {
       const code = await a.node('/app/code');
@@ -203,7 +221,24 @@ describe('the leader', () => {
       await pause(CALM_MS);
       await a.stat('/var');
       await pause(SETTLE_MS);
-      expect((await a.stat('/var')).validMs).toBeGreaterThan(0);
+      expect(a.files.isCached(await a.node('/var'))).toBe(true);
+    });
+  });
+
+  it.each([
+    ['written', (host: PathHost, round: number) => host.write(`/var/a${round}`, 'new')],
+    ['renamed', (host: PathHost, round: number) => host.move(`/var/a${round}`, `/var/c${round}`)],
+  ])('has its old files cached, until they are %s', async (_, change) => {
+    await onTwoHosts(async ({ a, b }) => {
+      const work = (round: number): Promise<unknown> =>
+        Promise.all([a.make(`/var/a${round}`), b.make(`/var/b${round}`), pause(500)]);
+      const isCached = async (path: string) => a.files.isCached(await a.node(path));
+      for (let round = 0; round < 40; round++) await work(round);
+      expect([await isCached('/var/file'), await isCached('/var/a39')]).toEqual([true, false]);
+      a.recalls = 0;
+      for (let round = 0; round < 40; round++)
+        await Promise.all([change(b, round), work(40 + round)]);
+      expect(a.recalls).toBe(1);
     });
   });
 });

@@ -227,8 +227,9 @@ export class ClusterFileSystem implements FileSystem {
     await this.leaving.over(node.volume);
     try {
       const { truncate, killPrivileges = false } = options;
+      const isThere = this.#metadata.wasUncached(node) && this.#inUse.isFound(node);
       if (truncate) await this.setAttributes(node, { size: 0, killPrivileges }, context);
-      else await this.getAttributes(node, context);
+      else if (!isThere) await this.getAttributes(node, context);
       return { isAlone: !options.write && (await this.#metadata.isAlone(node, context)) };
     } catch (error) {
       void this.#inUse.closed(node);

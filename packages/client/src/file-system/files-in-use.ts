@@ -124,6 +124,11 @@ export class FilesInUse {
     }
   }
 
+  /** Whether a node was found by its name so lately that the shard still keeps it for this host. */
+  isFound(node: NodeReference): boolean {
+    return this.#timesFound(nodeKey(node)) > 0;
+  }
+
   /** Whoever was told of a node has forgotten that many of the answers. */
   forgotten(node: NodeReference, times: number): void {
     const key = nodeKey(node);

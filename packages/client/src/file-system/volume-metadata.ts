@@ -363,7 +363,7 @@ export class VolumeMetadata {
       this.#delegations.foundUncached(volume);
     }
     if (this.#delegations.hasUncached(volume)) this.#held(volume)?.told(attributes);
-    const validMs = attributes.isUncached ? 0 : cachedMs;
+    const validMs = attributes.isUncached && !attributes.isNameCached ? 0 : cachedMs;
     const node = { volume, ino: attributes.ino };
     return { node, attributes: this.#accessTimes.shown(volume, attributes), validMs };
   }
@@ -382,6 +382,11 @@ export class VolumeMetadata {
   isCached({ volume, ino }: NodeReference): boolean {
     if (!this.#delegations.hasUncached(volume)) return this.hasDelegation(volume);
     return this.known(volume, ino) !== undefined;
+  }
+
+  /** Whether an inode was last found to be uncached, under a delegation that still counts. */
+  wasUncached({ volume, ino }: NodeReference): boolean {
+    return this.#held(volume)?.wasUncached(ino) === true;
   }
 
   /** Whether a read at an offset of a file is known to bring nothing. Most programs read until they get that. */

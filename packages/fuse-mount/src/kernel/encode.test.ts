@@ -69,6 +69,13 @@ describe('replies', () => {
     expect(body(encode.encodeEntry(ANSWER, 0))).toBe(ENTRY_HEX);
   });
 
+  it('let only the name of an uncached inode be cached', () => {
+    const attributes = { ...ANSWER.attributes, isUncached: true } as const;
+    const entry = Buffer.from(body(encode.encodeEntry({ ...ANSWER, attributes }, 0)), 'hex');
+    // entry_valid, attr_valid, and the nanoseconds of both.
+    expect([16, 24, 32, 36].map((at) => entry.readUInt32LE(at))).toEqual([1, 0, 500_000_000, 0]);
+  });
+
   it('carry attributes', () => {
     const validity = '01000000000000000065cd1d00000000';
     expect(body(encode.encodeAttributes(ANSWER))).toBe(validity + ATTRIBUTES_HEX);

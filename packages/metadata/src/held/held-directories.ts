@@ -23,7 +23,7 @@ import { isOpen } from '../open-sessions.ts';
 import { isLeftToOthers } from '../orphan-inodes.ts';
 import { INODE, type InodeRecord } from '../records.ts';
 import { SESSION_ID } from '../shard-records.ts';
-import { partWith } from '../uncached.ts';
+import { hasUncachedNames, partWith } from '../uncached.ts';
 import type { HeldDirectories } from './held-record.ts';
 import { ownHold, type Visitor } from './own-hold.ts';
 import { newShare } from './quota-shares.ts';
@@ -113,15 +113,25 @@ function aboutOf(
 
 /** The inodes that an operation changes or tells of, the directories of names first. */
 function* inodesOf(
-  context: Visitor,
+  context: InVolume,
   { places, inodes }: NonNullable<ReturnType<typeof aboutOf>>,
 ): Generator<InodeNumber> {
   yield* inodes;
   for (const { parent } of places) yield parent;
+  yield* inodesAt(context, places);
+}
+
+function* inodesAt(context: InVolume, places: readonly Place[]): Generator<InodeNumber> {
   for (const place of places) {
     const entry = findEntry(context, place);
     if (entry !== undefined) yield entry.ino;
   }
+}
+
+/** The inodes that an operation changes, renames or removes, and the directories of its names. */
+export function inodesChangedBy(context: InVolume, operation: Operation): readonly InodeNumber[] {
+  const about = aboutOf(operation);
+  return about === undefined ? [] : [...inodesOf(context, about)];
 }
 
 /**
@@ -150,7 +160,11 @@ export function isAllUncached(context: Visitor, operation: Operation): boolean {
   if (volumeOf(context).uncached.length === 0 || !mayBeSentLater(operation)) return false;
   const about = aboutOf(operation);
   const isUncached = (ino: InodeNumber): boolean => partWith(context, ino) !== undefined;
-  return about !== undefined && inodesOf(context, about).every(isUncached);
+  return (
+    about !== undefined &&
+    inodesOf(context, about).every(isUncached) &&
+    inodesAt(context, about.places).every((ino) => hasUncachedNames(context, ino))
+  );
 }
 
 /** The held directories that an operation moves or removes, by themselves or with one in which they lie. */

@@ -28,8 +28,16 @@ export function stopCaching(
   return {};
 }
 
-export function resumeCaching(context: Context, { ino }: Of<'resume-caching'>): OperationAnswer {
-  const uncached = volumeOf(context).uncached.filter((part) => part.ino !== ino);
+export function resumeCaching(
+  context: Context,
+  { ino, below }: Of<'resume-caching'>,
+): OperationAnswer {
+  const uncached = volumeOf(context).uncached.flatMap((part) => {
+    if (part.ino !== ino) return [part];
+    if (below === undefined) return [];
+    // Never lower: that would take in files that hosts have cached.
+    return [part.isTree === true ? part : { ino, from: Math.max(below, part.from ?? 0) }];
+  });
   changeVolume(context, { uncached });
   return {};
 }

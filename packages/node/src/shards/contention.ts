@@ -18,7 +18,7 @@ const TREE_TURNS_TO_STOP = 16;
 export const TREE_BRANCHES_MIN = 8;
 /** With fewer turns than this, a part is cached again. */
 const TURNS_TO_KEEP = 5;
-/** Above a busy hold, so many turns count as one: each path through an uncached directory costs two questions to the leader. */
+/** Above a busy hold, so many turns count as one: each path through an uncached directory costs a question to the leader. */
 const ABOVE_HOLD_FACTOR = 4;
 /** Changes of one session in a row that show it to be alone in a place: it should hold it. */
 export const IN_A_ROW_MAX = 128;
