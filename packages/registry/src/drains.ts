@@ -1,8 +1,8 @@
 /** Peers that an administrator has emptied, before they are stopped for long or leave for good. */
 import {
   holdingsOf,
-  holdingsText,
   isEmpty,
+  notEmptyText,
   type PeerRecord,
   type VolumeRecord,
 } from '@holdfast/protocol';
@@ -22,8 +22,7 @@ function mayHaveData(records: RegistryRecords, peer: PeerRecord): boolean {
 export function whyNeeded(records: RegistryRecords, peer: PeerRecord): string | undefined {
   const { number, name, state } = peer;
   const held = holdingsOf(number, records.partitions, records.shards.values());
-  if (state === 'draining' && !isEmpty(held))
-    return `peer '${name}' is not empty yet: ${holdingsText(held)} are left; 'holdfast status' says whether to wait or to add a peer, or force it (--force)`;
+  if (state === 'draining' && !isEmpty(held)) return notEmptyText(name, held);
   if (!mayHaveData(records, peer)) return undefined;
   const away = [...records.peers.values()]
     .map(({ record }) => record)

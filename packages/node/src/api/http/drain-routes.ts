@@ -3,8 +3,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import {
   bytesText,
   HoldfastError,
-  holdingsText,
   isEmpty,
+  notEmptyText,
   type PeerNumber,
 } from '@holdfast/protocol';
 import { z } from 'zod';
@@ -106,10 +106,7 @@ function refuseWhileVoting({ nodes, shards }: ClusterStatus, number: PeerNumber)
   // The registry refuses these, and says more.
   if (peer === undefined || peer.state === 'up') return;
   if (peer.state === 'draining' && peer.left !== undefined && !isEmpty(peer.left))
-    throw new HoldfastError(
-      'CONFLICT',
-      `peer '${peer.name}' is not empty yet: ${holdingsText(peer.left)} are left; 'holdfast status' says whether to wait or to add a peer, or force it (--force)`,
-    );
+    throw new HoldfastError('CONFLICT', notEmptyText(peer.name, peer.left));
   const stuck = shards
     .filter((shard) => mayVoteIn(shard, number))
     .find(({ leader }) => leader === 0 || leader === number);
