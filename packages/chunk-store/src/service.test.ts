@@ -128,7 +128,13 @@ describe('the chunk service', () => {
   });
 
   it('lets clients read and write only', async () => {
-    for (const method of ['chunk.list', 'chunk.delete', 'chunk.undelete', 'chunk.digest'])
+    for (const method of [
+      'chunk.list',
+      'chunk.kept',
+      'chunk.delete',
+      'chunk.undelete',
+      'chunk.digest',
+    ])
       await expect(client.call(method, {})).rejects.toMatchObject({ code: 'FORBIDDEN' });
     expect(
       (await client.call<{ totalBytes: number }>('chunk.space', {})).header.totalBytes,

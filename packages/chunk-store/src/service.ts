@@ -18,9 +18,9 @@ import { CHUNK_STORE_LIMITS } from './limits.ts';
 import { ReadGate } from './read-gate.ts';
 import type { ChunkStore } from './store.ts';
 
-/** Chunks of one listing, and of one deletion. */
+/** Chunks of one listing, and that one call names. */
 const LIST_COUNT_MAX = 10_000;
-const DELETE_COUNT_MAX = 10_000;
+const NAMED_COUNT_MAX = 10_000;
 
 const CHUNK = z.custom<ChunkId>(isChunkId, 'a chunk has an id of 32 hexadecimal digits');
 const EPOCH = z.int().min(0) as unknown as z.ZodType<Epoch>;
@@ -47,7 +47,7 @@ const LIST = shapeOf(
     count: z.int().min(1).max(LIST_COUNT_MAX),
   }),
 );
-const DELETE = shapeOf(z.strictObject({ chunks: z.array(CHUNK).max(DELETE_COUNT_MAX) }));
+const CHUNKS = shapeOf(z.strictObject({ chunks: z.array(CHUNK).max(NAMED_COUNT_MAX) }));
 const DIGEST = shapeOf(
   z.strictObject({ instance: z.string().max(16), version: z.int().min(0) }).partial(),
 );
@@ -104,12 +104,15 @@ export function serveChunks(
       throw new HoldfastError('BAD_REQUEST', 'a listing goes on after a chunk of its partition');
     return { header: await store.list(partition, after, count) };
   });
-  server.handle('chunk.delete', ['node'], DELETE, async ({ header: { chunks } }) => {
+  server.handle('chunk.kept', ['node'], CHUNKS, async ({ header: { chunks } }) => ({
+    header: { chunks: chunks.filter((chunk) => store.length(chunk) !== undefined) },
+  }));
+  server.handle('chunk.delete', ['node'], CHUNKS, async ({ header: { chunks } }) => {
     rules.givenUp(chunks);
     await store.delete(chunks);
     return { header: {} };
   });
-  server.handle('chunk.undelete', ['node'], DELETE, async ({ header: { chunks } }) => {
+  server.handle('chunk.undelete', ['node'], CHUNKS, async ({ header: { chunks } }) => {
     await store.undelete(chunks);
     return { header: {} };
   });

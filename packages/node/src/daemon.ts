@@ -194,7 +194,7 @@ async function serve(core: Core): Promise<void> {
     liveness,
     isFounding: () => isFounding(config.dataDirectory),
   });
-  const { store, repair, orphans, copies } = await openChunks(core);
+  const { store, repair, orphans, copies, findAbsent } = await openChunks(core);
   const schedules = new SnapshotSchedules({ ...core, now: Date.now });
   const jobs = new BackupJobs({ ...core, now: Date.now, clock: () => performance.now() });
   const backups = new BackupWatch({ ...core, now: Date.now, jobs });
@@ -234,7 +234,7 @@ async function serve(core: Core): Promise<void> {
     work.start();
     teardown.add(name, () => work.close());
   }
-  const operations = adminOperations(core, { heartbeat, status, store });
+  const operations = adminOperations(core, { heartbeat, status, store, findAbsent });
   observePeer(core.metrics, {
     map: () => map.current,
     shards: () => shardStatuses(core),
@@ -375,6 +375,7 @@ function adminOperations(
     readonly heartbeat: HeartbeatSender;
     readonly status: () => Promise<ClusterStatus>;
     readonly store: ChunkStore;
+    readonly findAbsent: AdminOperations['findAbsent'];
   },
 ): AdminOperations {
   const { registry, volumes, snapshots, map, identity } = core;
@@ -384,6 +385,7 @@ function adminOperations(
     volumes,
     snapshots,
     status: o.status,
+    findAbsent: o.findAbsent,
     map: () => {
       if (map.current === undefined)
         throw new HoldfastError('NO_QUORUM', 'this peer has no map of the cluster yet');

@@ -21,6 +21,7 @@ import type { Log } from '../process/log.ts';
 import type { Teardown } from '../process/teardown.ts';
 import { ChunkCollector } from '../shards/chunk-collector.ts';
 import { type AskReplica, askReplicas, knownToAny } from '../shards/replica-answers.ts';
+import { absentDataFinder, type FindAbsentData } from './absent-data.ts';
 import { ChangedCopies } from './changed-copies.ts';
 import { chunkRules } from './chunk-rules.ts';
 import { FreedChunkReview } from './freed-chunk-review.ts';
@@ -55,14 +56,20 @@ export interface ChunkParts {
   readonly onFatal: (error: unknown) => void;
 }
 
+interface OpenChunks {
+  readonly store: ChunkStore;
+  readonly repair: Repair;
+  readonly orphans: Orphans;
+  readonly copies: ChangedCopies;
+  readonly findAbsent: FindAbsentData;
+}
+
 /**
  * Opens the chunks of a peer, registers the methods that serve them, and makes what keeps them whole and
  * what frees those that nobody names. Both begin with their `start`, when other peers can reach this one.
  * Throws as ChunkStore.open.
  */
-export async function openChunks(
-  parts: ChunkParts,
-): Promise<{ store: ChunkStore; repair: Repair; orphans: Orphans; copies: ChangedCopies }> {
+export async function openChunks(parts: ChunkParts): Promise<OpenChunks> {
   const { self, map, book, config, identity, registry, metrics, log, teardown, wire } = parts;
   const holder: { repair?: Repair; store?: ChunkStore } = {};
   // Here too, when the map places them elsewhere: these may be the last bytes that there are.
@@ -124,7 +131,8 @@ export async function openChunks(
     intervalMs: config.repairIntervalMs,
     nowMs: () => performance.now(),
   });
-  return { store, repair, orphans: searchOrphans(parts, store), copies };
+  const findAbsent = absentDataFinder({ ...parts, map: () => map.current, call: peers.call });
+  return { store, repair, orphans: searchOrphans(parts, store), copies, findAbsent };
 }
 
 /** All of a cluster are made with its first entry: every map has them. */

@@ -1,5 +1,6 @@
 import type { PeerNumber } from '@holdfast/protocol';
 import { describe, expect, it } from 'vitest';
+import type { FindAbsentData } from '../../repair/absent-data.ts';
 import type { ClusterStatus } from '../../status/status.ts';
 import {
   refuseForgetting,
@@ -62,7 +63,12 @@ describe('a peer that is away while a volume gets more copies', () => {
 });
 
 describe('a peer that a shard may need', () => {
-  function forget(state: string, leader: number, shards = 0): Promise<void> {
+  function forget(
+    state: string,
+    leader: number,
+    shards = 0,
+    findAbsent: FindAbsentData = async () => [],
+  ): Promise<void> {
     const nodes = [{ number: 1, name: 'a', state, left: { partitions: 0, shards } }];
     const status = {
       nodes,
@@ -72,8 +78,16 @@ describe('a peer that a shard may need', () => {
       ],
       copyChanges: [],
     };
-    return refuseForgetting(async () => status as unknown as ClusterStatus, 1 as PeerNumber);
+    const facts = { status: async () => status as unknown as ClusterStatus, findAbsent };
+    return refuseForgetting(facts, 1 as PeerNumber, new AbortController().signal);
   }
+
+  it('is not forgotten while others lack some data, or that is not known', async () => {
+    const some: FindAbsentData = async () => [{ name: 'v', state: 'ready', bytes: 1024 }];
+    await expect(forget('down', 2, 0, some)).rejects.toThrow(/1 KiB of volume 'v'.*start it/);
+    const failing: FindAbsentData = () => Promise.reject(new Error('no leader'));
+    await expect(forget('out', 2, 0, failing)).rejects.toThrow(/not known.*no leader/);
+  });
 
   it('is not forgotten while it is drained and still votes', async () => {
     await expect(forget('draining', 2, 1)).rejects.toThrow(/not empty yet: 1 shard/);

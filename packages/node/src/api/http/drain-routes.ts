@@ -6,13 +6,16 @@ import {
   isEmpty,
   notEmptyText,
   type PeerNumber,
+  type PeerRecord,
 } from '@holdfast/protocol';
 import { z } from 'zod';
 import type { Registry } from '../../membership/registry.ts';
 import type { CreateToken } from '../../membership/tokens.ts';
+import { absentText, type FindAbsentData } from '../../repair/absent-data.ts';
 import { mayVoteIn } from '../../status/shard-members.ts';
 import type { ClusterStatus } from '../../status/status.ts';
 import type { Api } from './api.ts';
+import { longCall } from './long-call.ts';
 import { answers, MADE_TOKEN, NO_QUERY, NOTHING, NUMBER } from './schemas.ts';
 
 const DRAIN = z.strictObject({
@@ -29,16 +32,22 @@ const REPLACE_MS = 24 * 3_600_000;
 const SILENT_MS_MAX = 15_000;
 const LOOK_MS = 500;
 
+/** What tells whether a peer is still needed. */
+interface Facts {
+  readonly status: () => Promise<ClusterStatus>;
+  readonly findAbsent: FindAbsentData;
+}
+
 /** Adds them. */
 export function addDrains(
   api: Api,
   {
     registry,
     status,
+    findAbsent,
     createToken,
-  }: {
+  }: Facts & {
     readonly registry: Registry;
-    readonly status: () => Promise<ClusterStatus>;
     readonly createToken: CreateToken;
   },
 ): void {
@@ -79,25 +88,56 @@ export function addDrains(
     body: REPLACE,
     response: answers(MADE_TOKEN),
   };
-  api.post('/v1/nodes/:number/replace', { schema: replace, config }, async ({ params, body }) => {
-    const peer = params.number as PeerNumber;
-    const { force } = body;
-    if (!force) await refuseForgetting(status, peer);
-    const expiresAt = new Date(Date.now() + REPLACE_MS).toISOString();
-    const { token, record } = await createToken('node', expiresAt, { peer, force });
-    return { token, id: record.id, role: record.role, expiresAt };
-  });
+  api.post(
+    '/v1/nodes/:number/replace',
+    { schema: replace, config },
+    async ({ params, body }, reply) => {
+      const peer = params.number as PeerNumber;
+      const { force } = body;
+      if (!force)
+        await longCall(reply.raw, (gone) => refuseForgetting({ status, findAbsent }, peer, gone));
+      const expiresAt = new Date(Date.now() + REPLACE_MS).toISOString();
+      const { token, record } = await createToken('node', expiresAt, { peer, force });
+      return { token, id: record.id, role: record.role, expiresAt };
+    },
+  );
 }
 
 /** Throws CONFLICT when a peer may have something that no other has, in the ways that the registry cannot see. */
 export async function refuseForgetting(
-  status: () => Promise<ClusterStatus>,
+  { status, findAbsent }: Facts,
   peer: PeerNumber,
+  signal: AbortSignal,
 ): Promise<void> {
   // Wait for this peer too. If it has just died, these checks would skip it as up, and the registry would then remove it as down.
   const known = await statusOfAll(status);
   refuseWhileCopying(known, peer);
   refuseWhileVoting(known, peer);
+  const record = known.nodes.find(({ number }) => number === peer);
+  // The registry refuses the others.
+  if (record !== undefined && record.state !== 'up')
+    await refuseLastCopies(findAbsent, record, signal);
+}
+
+/** Throws CONFLICT unless other peers say that they have all that this one may have. */
+async function refuseLastCopies(
+  findAbsent: FindAbsentData,
+  { number, name, state }: PeerRecord,
+  signal: AbortSignal,
+): Promise<void> {
+  const absent = await findAbsent(signal, number).catch((cause: Error) => {
+    throw new HoldfastError(
+      'CONFLICT',
+      `it is not known whether '${name}' has the only copy of some data (${cause.message}): see 'holdfast status' and try again, or force it (--force)`,
+      { cause },
+    );
+  });
+  if (absent.length === 0) return;
+  const first = state === 'draining' ? 'keep it running' : 'start it';
+  throw new HoldfastError(
+    'CONFLICT',
+    `'${name}' may have the only copy of ${absentText(absent)}, which no other running peer has: ${first} and wait until 'holdfast status' shows no missing copies, or give that data up (--force)`,
+  );
 }
 
 /** Throws CONFLICT unless all shards work without a peer. The registry knows only which voters are wanted. */

@@ -5,12 +5,14 @@ import { isSerial } from '@holdfast/rpc/certificates';
 import { roomsOf, withRisk } from '../../jobs/trash-space.ts';
 import type { Registry } from '../../membership/registry.ts';
 import type { CreateToken } from '../../membership/tokens.ts';
+import type { FindAbsentData } from '../../repair/absent-data.ts';
 import type { ClusterStatus } from '../../status/status.ts';
 import type { VolumeSnapshots } from '../../volumes/snapshots.ts';
 import type { VolumeLifecycle } from '../../volumes/volumes.ts';
 import type { Api } from './api.ts';
 import { addAttachments } from './attachment-routes.ts';
 import { addDrains, refuseForgetting } from './drain-routes.ts';
+import { longCall } from './long-call.ts';
 import { addProbes, type ProbeOperations } from './probes.ts';
 import { addRepositories } from './repository-routes.ts';
 import * as schemas from './schemas.ts';
@@ -26,6 +28,7 @@ export interface AdminOperations extends ProbeOperations {
   /** Throws NO_QUORUM while there is none. */
   readonly map: () => ClusterMap;
   readonly createToken: CreateToken;
+  readonly findAbsent: FindAbsentData;
 }
 
 const ADMINS = ['node', 'admin'] as const;
@@ -65,7 +68,7 @@ function addCluster(api: Api, operations: AdminOperations): void {
   api.get('/v1/openapi.json', hidden, () => (api as unknown as { swagger(): object }).swagger());
 }
 
-function addNodes(api: Api, { map, registry, status }: AdminOperations): void {
+function addNodes(api: Api, { map, registry, status, findAbsent }: AdminOperations): void {
   const tags = ['nodes'];
   const querystring = schemas.NO_QUERY;
   const list = {
@@ -98,10 +101,11 @@ function addNodes(api: Api, { map, registry, status }: AdminOperations): void {
   api.delete(
     '/v1/nodes/:number',
     { schema: remove, config: { roles: ADMINS } },
-    async (request) => {
+    async (request, reply) => {
       const peer = request.params.number as PeerNumber;
       const { force } = request.query;
-      if (!force) await refuseForgetting(status, peer);
+      if (!force)
+        await longCall(reply.raw, (gone) => refuseForgetting({ status, findAbsent }, peer, gone));
       await registry.execute({ op: 'remove-peer', peer, force });
       return {};
     },

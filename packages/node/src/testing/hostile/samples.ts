@@ -108,6 +108,7 @@ export function wireSamples(volume: number): readonly Sample[] {
     on('chunk.read', { chunk: CHUNK, offset: 0, length: 10 }),
     on('chunk.place', { chunk: CHUNK }),
     on('chunk.list', { partition: 1, after: '', count: 10 }),
+    on('chunk.kept', { chunks: [CHUNK] }),
     on('chunk.delete', { chunks: [CHUNK] }),
     on('chunk.digest', { instance: '', version: 0 }),
     on('chunk.space', {}),

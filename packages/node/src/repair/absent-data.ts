@@ -1,0 +1,167 @@
+/** Finds data that volumes show, and that no running peer has. The map cannot tell: a replica may have missed writes. */
+import {
+  bytesText,
+  type ChunkId,
+  type ClusterMap,
+  codeOf,
+  countText,
+  HoldfastError,
+  LIMITS,
+  type PeerNumber,
+  type PeerRecord,
+  partitionOf,
+  ROOT_VOLUME,
+  type ViewAnswers,
+  type VolumeRecord,
+} from '@holdfast/protocol';
+import type { LookInShard } from '../leaders/shard-calls.ts';
+import type { Registry } from '../membership/registry.ts';
+import { isNamed } from './holdings.ts';
+import { REPAIR_LIMITS } from './limits.ts';
+import type { PeerCall } from './peers.ts';
+
+/** How much of a volume and its snapshots is absent. Chunks count whole. */
+export interface AbsentData extends Pick<VolumeRecord, 'name' | 'state'> {
+  readonly bytes: number;
+}
+
+/** What {@link absentDataFinder} works with. */
+export interface AbsentDataParts {
+  readonly map: () => ClusterMap | undefined;
+  readonly registry: Pick<Registry, 'view'>;
+  readonly lookInShard: LookInShard;
+  readonly call: PeerCall;
+}
+
+/**
+ * The volumes with data that no running peer has, most first. With `leaving`: what no other one has, unless that peer
+ * says that it lacks it too. Goes through all chunk records, a page at a time, and reads no data. Throws an outage when a
+ * shard, or a peer that it depends on, does not answer; and the signal's reason.
+ */
+export type FindAbsentData = (
+  signal: AbortSignal,
+  leaving?: PeerNumber,
+) => Promise<readonly AbsentData[]>;
+
+interface Search extends AbsentDataParts {
+  readonly signal: AbortSignal;
+  readonly leaving: PeerNumber | undefined;
+  /** Not asked again, or each page would wait for them. */
+  readonly silent: Set<PeerNumber>;
+}
+
+/** Volumes that a message names. */
+const VOLUMES_SHOWN = 8;
+
+/** For people: "3 MiB of volume 'a', 1 MiB of volume 'b' in the trash". */
+export function absentText(absent: readonly AbsentData[]): string {
+  const shown = absent
+    .slice(0, VOLUMES_SHOWN)
+    .map(
+      ({ name, state, bytes }) =>
+        `${bytesText(bytes)} of volume '${name}'${state === 'trashed' ? ' in the trash' : ''}`,
+    );
+  const more = absent.length - shown.length;
+  return shown.join(', ') + (more > 0 ? `, and parts of ${countText(more, 'more volume')}` : '');
+}
+
+/** See {@link FindAbsentData}. */
+export function absentDataFinder(parts: AbsentDataParts): FindAbsentData {
+  return async (signal, leaving) => {
+    const search: Search = { ...parts, signal, leaving, silent: new Set() };
+    const volumes = new Map<number, VolumeRecord>();
+    // The third list has one that has left the trash between the first two.
+    for (const view of ['volumes', 'trash', 'volumes'] as const)
+      for (const volume of (await parts.registry.view({ view })).volumes)
+        volumes.set(volume.number, volume);
+    const absent: AbsentData[] = [];
+    for (const volume of volumes.values()) {
+      const bytes = await absentBytes(search, volume);
+      if (bytes > 0) absent.push({ name: volume.name, state: volume.state, bytes });
+    }
+    signal.throwIfAborted();
+    return absent.sort((a, b) => b.bytes - a.bytes);
+  };
+}
+
+async function absentBytes(search: Search, volume: VolumeRecord): Promise<number> {
+  const count = LIMITS.knownChunksMax;
+  let bytes = 0;
+  for (let after: ChunkId | '' | undefined = ''; after !== undefined; ) {
+    search.signal.throwIfAborted();
+    let page: ViewAnswers['chunks'];
+    try {
+      page = await search.lookInShard(volume.shard, volume.number, {
+        view: 'chunks',
+        after,
+        count,
+      });
+    } catch (error) {
+      // Deleted meanwhile, or not made yet.
+      if (codeOf(error) === 'ENOENT') return 0;
+      throw error;
+    }
+    // A volume that was rolled back has longer pages.
+    for (let at = 0; at < page.chunks.length; at += count) {
+      const some = page.chunks.slice(at, at + count);
+      const absent = await absentAmong(
+        search,
+        volume,
+        some.map(({ chunk }) => chunk),
+      );
+      for (const { chunk, length } of some) if (absent.has(chunk)) bytes += length;
+    }
+    after = page.next;
+  }
+  return bytes;
+}
+
+async function absentAmong(
+  search: Search,
+  { shard }: VolumeRecord,
+  listed: readonly ChunkId[],
+): Promise<ReadonlySet<ChunkId>> {
+  const map = search.map();
+  if (map === undefined)
+    throw new HoldfastError('NO_QUORUM', 'this peer has no map of the cluster yet');
+  const running = map.peers.filter(({ state }) => state === 'up' || state === 'draining');
+  const others = running.filter(({ number }) => number !== search.leaving);
+  const leaving = running.find(({ number }) => number === search.leaving);
+  const left = new Set(listed);
+  const askOthers = (isAsked: (peer: PeerNumber, chunk: ChunkId) => boolean): Promise<unknown> =>
+    Promise.all(
+      others.map(async (peer) => {
+        const asked = [...left].filter((chunk) => isAsked(peer.number, chunk));
+        for (const chunk of (await keptBy(search, peer, asked)) ?? []) left.delete(chunk);
+      }),
+    );
+  await askOthers((peer, chunk) => isNamed(map, partitionOf(chunk), peer));
+  // The rest may wait elsewhere to be handed over, or have moved between two answers.
+  await askOthers(() => true);
+  const chunks = (leaving && (await keptBy(search, leaving, [...left]))) ?? [...left];
+  if (chunks.length === 0) return new Set();
+  // Asked last: a shard gives a chunk up before any peer deletes it.
+  const { inUse } = await search.lookInShard(shard, ROOT_VOLUME, { view: 'known-chunks', chunks });
+  const silent = others.find(({ number }) => search.silent.has(number));
+  if (inUse.length > 0 && silent !== undefined)
+    throw new HoldfastError('UNREACHABLE', `peer '${silent.name}' does not say what it has`);
+  return new Set(inUse);
+}
+
+/** Those of the chunks that a peer has; undefined when it does not say. */
+async function keptBy(
+  { call, signal, silent }: Search,
+  { number }: PeerRecord,
+  chunks: readonly ChunkId[],
+): Promise<readonly ChunkId[] | undefined> {
+  if (chunks.length === 0) return [];
+  if (silent.has(number)) return undefined;
+  const options = { signal, deadlineMs: REPAIR_LIMITS.answerMsMax };
+  try {
+    return (await call<{ chunks: ChunkId[] }>(number, 'chunk.kept', { chunks }, options)).header
+      .chunks;
+  } catch {
+    silent.add(number);
+    return undefined;
+  }
+}
