@@ -49,6 +49,7 @@ import { createToken } from './membership/tokens.ts';
 import { createLog, type Log } from './process/log.ts';
 import { Teardown } from './process/teardown.ts';
 import { openChunks } from './repair/start.ts';
+import { AbsentDataWatch } from './status/absent-data-watch.ts';
 import { observePeer } from './status/metrics.ts';
 import { answerHere, shardStatuses } from './status/peer-answer.ts';
 import { type ClusterStatus, clusterStatus, notReady } from './status/status.ts';
@@ -198,10 +199,12 @@ async function serve(core: Core): Promise<void> {
   const schedules = new SnapshotSchedules({ ...core, now: Date.now });
   const jobs = new BackupJobs({ ...core, now: Date.now, clock: () => performance.now() });
   const backups = new BackupWatch({ ...core, now: Date.now, jobs });
+  const absent = new AbsentDataWatch({ ...core, findAbsent });
   let heartbeat: HeartbeatSender | undefined;
   const source = {
     repair: () => repair.status(),
     copies: () => copies.progress(),
+    absentData: () => absent.status(),
     space: () => store.space(),
     diskFailure: () => store.failure,
     refusal: () => heartbeat?.refusal,
@@ -230,7 +233,7 @@ async function serve(core: Core): Promise<void> {
   const controller = new Controller({ ...core, liveness });
   controller.start();
   teardown.add('controller', () => controller.close());
-  for (const [name, work] of Object.entries({ schedules, jobs, trash, orphans, copies })) {
+  for (const [name, work] of Object.entries({ schedules, jobs, trash, orphans, copies, absent })) {
     work.start();
     teardown.add(name, () => work.close());
   }

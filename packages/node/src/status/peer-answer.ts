@@ -21,6 +21,7 @@ import type { Identity } from '../membership/identity.ts';
 import type { PeerSilence } from '../membership/liveness.ts';
 import type { MapCache } from '../membership/map-cache.ts';
 import type { Registry } from '../membership/registry.ts';
+import type { AbsentData } from '../repair/absent-data.ts';
 import type { RepairStatus } from '../repair/metrics.ts';
 import type { MetadataCondition, StateGuard } from '../shards/state-guard.ts';
 import type { SystemShard } from '../shards/system-shard.ts';
@@ -122,6 +123,8 @@ export interface PeerAnswer {
   readonly trash?: TrashStatus;
   /** Likewise. */
   readonly copyGoals?: readonly CopyGoal[];
+  /** Likewise. */
+  readonly absentData?: readonly AbsentData[];
 }
 
 /** Where a peer's condition comes from. */
@@ -136,6 +139,7 @@ export interface ConditionSource {
   readonly backups: () => readonly BackupStatus[];
   readonly repositories: () => readonly RepositoryStatus[];
   readonly trash: () => TrashStatus | undefined;
+  readonly absentData: () => readonly AbsentData[];
   readonly copies: () => readonly CopyProgress[];
 }
 
@@ -180,6 +184,7 @@ export async function answerHere(parts: StatusParts, source: ConditionSource): P
           schedules: source.schedules().slice(0, TOLD_MAX),
           backups: source.backups().slice(0, TOLD_MAX),
           repositories: source.repositories().slice(0, TOLD_MAX),
+          absentData: source.absentData().slice(0, TOLD_MAX),
           copyGoals: copyGoals(parts.registry.applied().volumes).slice(0, TOLD_MAX),
           restores: restoreStatuses(parts.registry.applied().volumes).slice(0, TOLD_MAX),
         }

@@ -9,6 +9,7 @@ import { describe, expect, it } from 'vitest';
 import type { RepositoryStatus } from '../jobs/job-status.ts';
 import type { BackupStatus } from '../jobs/overdue-backups.ts';
 import type { ScheduleStatus } from '../jobs/schedule-metrics.ts';
+import type { AbsentData } from '../repair/absent-data.ts';
 import type { LateMember } from './peer-answer.ts';
 import { type ClusterStatus, describeCluster, type PeerStatus } from './status.ts';
 
@@ -53,7 +54,9 @@ function lookAt({
   refusal,
   behind = [],
   silent = [],
+  absentData = [],
 }: {
+  readonly absentData?: readonly AbsentData[];
   readonly silent?: readonly PeerNumber[];
   readonly behind?: readonly LateMember[];
   readonly refusal?: HoldfastError;
@@ -75,6 +78,7 @@ function lookAt({
   return describeCluster({
     behind,
     silent,
+    absentData,
     clusterName: 'c',
     self: 1 as PeerNumber,
     map,
@@ -96,6 +100,16 @@ describe('the health of a cluster', () => {
     const [reason] = lookAt({ refusal }).reasons;
     expect(reason?.fix).toContain('check the clocks');
     expect(reason?.fix).not.toMatch(/empty|delete/);
+  });
+
+  it('is an error when data is absent with a peer, and advises only to start it', () => {
+    const { health, reasons } = lookAt({
+      peers: [peer(1), peer(2), peer(3, { state: 'out' })],
+      absentData: [{ name: 'v', state: 'ready', bytes: GIB }],
+    });
+    expect(health).toBe('error');
+    expect(reasons[0]?.message).toContain("1 GiB of volume 'v'");
+    for (const { fix } of reasons) expect(fix).toMatch(/^start n3(?!.*node replace)/);
   });
 
   it('is ok while three peers are up with all their copies and room', () => {

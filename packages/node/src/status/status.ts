@@ -16,6 +16,7 @@ import type { RepositoryStatus } from '../jobs/job-status.ts';
 import type { BackupStatus } from '../jobs/overdue-backups.ts';
 import type { ScheduleStatus } from '../jobs/schedule-metrics.ts';
 import type { TrashStatus } from '../jobs/trash-metrics.ts';
+import { type AbsentData, absentText } from '../repair/absent-data.ts';
 import { type CopyChange, copyChanges, thinner } from './copy-changes.ts';
 import {
   answerHere,
@@ -93,6 +94,7 @@ interface StatusInput {
   readonly restores: readonly RestoreStatus[];
   readonly copyChanges: readonly CopyChange[];
   readonly trash?: TrashStatus | undefined;
+  readonly absentData?: readonly AbsentData[];
   readonly behind?: readonly LateMember[];
   /** Peers that did not tell how they are. */
   readonly silent?: readonly PeerNumber[];
@@ -104,9 +106,11 @@ interface StatusInput {
 export function describeCluster(input: StatusInput): ClusterStatus {
   const { map, peers, shards, trash } = input;
   const moving = map.partitions.filter((partition) => partition.previous !== undefined).length;
-  const errors = input.refusal === undefined ? leaderless(shards) : [refused(input.refusal)];
+  const missed = unreadable(input.absentData ?? [], peers);
+  const errors =
+    input.refusal === undefined ? [...leaderless(shards), ...missed] : [refused(input.refusal)];
   const warnings = [
-    ...absent(peers, shards),
+    ...absent(peers, shards, missed.length > 0),
     ...unanswering(peers.filter(({ number }) => input.silent?.includes(number))),
     ...growing(map, shards),
     ...movingReasons(moving),
@@ -171,7 +175,23 @@ function leaderless(shards: readonly ShardStatus[]): StatusReason[] {
     }));
 }
 
-function absent(peers: readonly PeerStatus[], shards: readonly ShardStatus[]): StatusReason[] {
+function unreadable(data: readonly AbsentData[], peers: readonly PeerStatus[]): StatusReason[] {
+  const away = peers.filter(({ state }) => state === 'down' || state === 'out');
+  if (data.length === 0 || away.length === 0) return [];
+  return [
+    {
+      code: 'data.absent',
+      message: `no running peer has ${absentText(data)}: reads of that fail`,
+      fix: `start ${away.map(({ name }) => name).join(', ')}, which may have the only copy; removing or replacing a peer does not bring it back`,
+    },
+  ];
+}
+
+function absent(
+  peers: readonly PeerStatus[],
+  shards: readonly ShardStatus[],
+  isDataAbsent: boolean,
+): StatusReason[] {
   return peers
     .filter((peer) => peer.state !== 'up')
     .map((peer) => ({
@@ -182,7 +202,7 @@ function absent(peers: readonly PeerStatus[], shards: readonly ShardStatus[]): S
         peer.left !== undefined &&
         isLeftVoting(peer.left, peers, shards)
           ? `add a peer, which takes its shards, or give it data again with 'holdfast node activate ${peer.name}'`
-          : wayOut(peer),
+          : wayOut(peer, isDataAbsent),
     }));
 }
 
@@ -202,11 +222,12 @@ function leftText({ left }: PeerStatus): string {
   return isEmpty(left) ? ', and empty' : `: ${holdingsText(left)} are left`;
 }
 
-function wayOut({ name, state, isDrained, left }: PeerStatus): string {
+function wayOut({ name, state, isDrained, left }: PeerStatus, isDataAbsent: boolean): string {
+  const start = `start ${name}, or Holdfast there (its container, its service, or 'holdfast run')`;
+  if (isDataAbsent && state !== 'draining') return start;
   if (isDrained === true && left !== undefined && isEmpty(left))
     return `stop it, or have it forgotten with 'holdfast node rm ${name}'; 'holdfast node activate ${name}' gives it data again`;
   if (state === 'draining') return 'nothing: its data is being copied to others';
-  const start = `start ${name}, or Holdfast there (its container, its service, or 'holdfast run')`;
   return isDrained === true
     ? `${start}, and others get the rest; if it will not come back, 'holdfast node rm ${name}'`
     : `${start}; if it will not come back, 'holdfast node replace ${name}'`;
@@ -359,6 +380,7 @@ export async function clusterStatus(
     restores: told.find((answer) => answer.restores !== undefined)?.restores ?? [],
     copyChanges: copyChanges(goals, peers),
     trash: told.find((answer) => answer.trash !== undefined)?.trash,
+    absentData: told.find((answer) => answer.absentData !== undefined)?.absentData ?? [],
     behind: told.flatMap((answer) => answer.behind ?? []),
     silent: map.peers.map(({ number }) => number).filter((number) => !answers.has(number)),
     refusal: source.refusal(),
