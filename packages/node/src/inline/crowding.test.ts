@@ -11,6 +11,7 @@ import { Crowding } from './crowding.ts';
 
 const MiB = 2 ** 20;
 const INO = 5 as InodeNumber;
+const VOLUME = 3 as VolumeNumber;
 
 function inline(offset: number): ExtentWrite {
   return { offset, length: 1, source: { kind: 'inline', bytes: new Uint8Array(1) } };
@@ -38,36 +39,36 @@ describe('crowding', () => {
   it('gives neighbouring regions side by side', () => {
     const { crowding } = crowdingOf(1);
     crowding.applied(write([2, 10, 1].map((region) => inline(region * MiB))), OK);
-    expect(crowding.take().map(({ region }) => region)).toEqual([1, 2, 10]);
+    expect(crowding.take(VOLUME).map(({ region }) => region)).toEqual([1, 2, 10]);
   });
 
   it('tells of a region that gathered many small writes, once until it was taken', () => {
     const { crowding, told } = crowdingOf(3);
     crowding.applied(write([inline(MiB), inline(2 * MiB)]), OK);
     crowding.applied(write([inline(MiB + 5)]), OK);
-    expect(crowding.take()).toEqual([]);
+    expect(crowding.take(VOLUME)).toEqual([]);
     for (let i = 0; i < 4; i++) crowding.applied(write([inline(MiB + i)]), OK);
     expect(told).toEqual([1]);
-    expect(crowding.take()).toEqual([{ file: { volume: 3, ino: INO }, region: 1 }]);
-    expect(crowding.take()).toEqual([]);
+    expect(crowding.take(VOLUME)).toEqual([{ file: { volume: 3, ino: INO }, region: 1 }]);
+    expect(crowding.take(VOLUME)).toEqual([]);
   });
 
   it('knows where an append landed', () => {
     const { crowding } = crowdingOf(1);
     crowding.applied(write([inline(0)], true), { offset: 7 * MiB });
-    expect(crowding.take()).toMatchObject([{ region: 7 }]);
+    expect(crowding.take(VOLUME)).toMatchObject([{ region: 7 }]);
   });
 
   it('tells at once of a region for which writers are refused', () => {
     const { crowding } = crowdingOf(100);
     crowding.refused({ file: { volume: 3 as VolumeNumber, ino: INO }, region: 1 });
-    expect(crowding.take()).toMatchObject([{ region: 1 }]);
+    expect(crowding.take(VOLUME)).toMatchObject([{ region: 1 }]);
   });
 
   it('counts neither zeros nor other operations', () => {
     const { crowding } = crowdingOf(1);
     crowding.applied(write([{ ...inline(0), source: { kind: 'zero', allocated: true } }]), OK);
     crowding.applied(commandOf({ op: 'return-delegation' }), OK);
-    expect(crowding.take()).toEqual([]);
+    expect(crowding.take(VOLUME)).toEqual([]);
   });
 });

@@ -1,6 +1,6 @@
 /** Notices files that gather very many small writes, so that these are moved at once. */
 import { type InodeOfShard, REGION_BYTES } from '@holdfast/metadata';
-import { type Command, LIMITS, type OperationAnswer } from '@holdfast/protocol';
+import { type Command, LIMITS, type OperationAnswer, type VolumeNumber } from '@holdfast/protocol';
 
 /** One region of a file. */
 export interface RegionOfFile {
@@ -21,7 +21,7 @@ export class Crowding {
   readonly #writesMax: number;
   readonly #onCrowding: () => void;
   readonly #counts = new Map<string, number>();
-  readonly #crowding = new Map<string, RegionOfFile>();
+  readonly #crowding = new Map<VolumeNumber, Map<string, RegionOfFile>>();
 
   constructor(o: { readonly writesMax: number; readonly onCrowding: () => void }) {
     this.#writesMax = o.writesMax;
@@ -54,18 +54,22 @@ export class Crowding {
       return;
     }
     this.#counts.delete(key);
-    if (this.#crowding.has(key)) return;
-    this.#crowding.set(key, what);
+    const regions = this.#crowding.get(what.file.volume) ?? new Map<string, RegionOfFile>();
+    if (regions.has(key)) return;
+    this.#crowding.set(what.file.volume, regions.set(key, what));
     this.#onCrowding();
   }
 
-  /** The regions to look at now, neighbours side by side; they are counted from 0 again. */
-  take(): RegionOfFile[] {
-    const regions = [...this.#crowding.values()];
-    this.#crowding.clear();
-    return regions.sort(
-      (a, b) => a.file.volume - b.file.volume || a.file.ino - b.file.ino || a.region - b.region,
-    );
+  /** The volumes that have regions to look at, first the one that has waited longest. */
+  volumes(): VolumeNumber[] {
+    return [...this.#crowding.keys()];
+  }
+
+  /** A volume's regions to look at now, neighbours side by side; they are counted from 0 again. */
+  take(volume: VolumeNumber): RegionOfFile[] {
+    const regions = [...(this.#crowding.get(volume)?.values() ?? [])];
+    this.#crowding.delete(volume);
+    return regions.sort((a, b) => a.file.ino - b.file.ino || a.region - b.region);
   }
 
   /** Forgets everything. */

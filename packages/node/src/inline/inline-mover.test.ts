@@ -1,6 +1,6 @@
 import { check, freedChunks } from '@holdfast/metadata';
 import { HoldfastError, INTERNAL_SESSION, ROOT_INODE, type VolumeNumber } from '@holdfast/protocol';
-import { afterEach, describe, expect, it } from 'vitest';
+import { afterEach, describe, expect, it, vi } from 'vitest';
 import { InlineWorld, TWO } from './testing/world.ts';
 
 let world: InlineWorld;
@@ -272,5 +272,80 @@ describe('inline mover', () => {
     await world.mover.stop();
     world.chunks.set(chunk, bytes);
     expect((await world.read(ino)).text).toBe(`x${'-'.repeat(99)}`.repeat(6) + '-'.repeat(400));
+  });
+});
+
+describe('inline mover, with one volume in trouble', () => {
+  const limits = { crowdedPieces: 8, crowdingWrites: 6 };
+
+  /** Three regions of the first volume, whose rewriting needs a chunk each. */
+  function crowdFirst(): void {
+    const ino = world.file('a');
+    for (const base of [0, 2 ** 20, 2 ** 21]) {
+      world.writeChunk(ino, base, Buffer.alloc(1000, '-'));
+      for (let i = 0; i < 6; i++) world.write(ino, base + i * 100, 'x');
+    }
+  }
+
+  /** Crowds a region of the other volume; the result tells whether it has moved. */
+  function crowdOther(): () => Promise<boolean> {
+    const ino = world.file('b', TWO);
+    for (let i = 0; i < 12; i++) world.write(ino, i * 10, 'x', TWO);
+    return async () => (await world.read(ino, { volume: TWO })).inline === 0;
+  }
+
+  async function scanBoth(): Promise<void> {
+    crowdFirst();
+    const isMoved = crowdOther();
+    world.pass(1000);
+    world.mover.start();
+    await world.until(isMoved);
+  }
+
+  it.each(['settled', 'crowded'])(
+    'serves another while a read for %s bytes hangs',
+    async (kind) => {
+      world = new InlineWorld(limits);
+      const read = vi.fn<() => Promise<void>>(() => new Promise<void>(() => {}));
+      world.onRead = read;
+      if (kind === 'crowded') world.mover.start();
+      crowdFirst();
+      if (kind === 'settled') {
+        world.pass(1000);
+        world.mover.start();
+      }
+      await world.until(() => read.mock.calls.length > 0);
+      await world.until(crowdOther());
+      expect(world.moves).toHaveLength(1);
+    },
+  );
+
+  it('waits only once in a scan for chunks that are out of reach', async () => {
+    world = new InlineWorld(limits);
+    world.onRead = vi.fn<() => Promise<void>>(() =>
+      Promise.reject(new HoldfastError('UNREACHABLE')),
+    );
+    await scanBoth();
+    expect(world.onRead).toHaveBeenCalledTimes(1);
+    expect(await world.isMoved()).toBe(true);
+  });
+
+  it('reads nothing of a volume that has too few peers for its copies', async () => {
+    world = new InlineWorld(limits);
+    world.onRead = vi.fn<() => Promise<void>>();
+    world.hasPeers = (volume) => volume === TWO;
+    await scanBoth();
+    expect(world.onRead).not.toHaveBeenCalled();
+  });
+
+  it('goes on to the next volume after a failure, and tells of it', async () => {
+    world = new InlineWorld(limits);
+    world.onPropose = async (command) => {
+      if (command.volume !== TWO) throw new HoldfastError('ENOSPC');
+      return world.apply(command);
+    };
+    await scanBoth();
+    await world.until(() => world.errors.length > 0);
+    expect(world.errors[0]).toMatchObject({ code: 'ENOSPC' });
   });
 });

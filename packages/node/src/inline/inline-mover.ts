@@ -7,7 +7,12 @@ import {
   nextInlineRegion,
   treeShownBy,
 } from '@holdfast/metadata';
-import type { Command, HoldfastError, OperationAnswer } from '@holdfast/protocol';
+import {
+  type Command,
+  HoldfastError,
+  type OperationAnswer,
+  type VolumeNumber,
+} from '@holdfast/protocol';
 import { Pace, Rounds } from '@holdfast/waiting';
 import { Crowding, type RegionOfFile } from './crowding.ts';
 import { INLINE_LIMITS, type InlineLimits } from './limits.ts';
@@ -19,12 +24,16 @@ import { Repacker } from './repacker.ts';
 import { rewritesOf } from './rewrite.ts';
 import { Settling } from './settling.ts';
 
-/** What lasts for one round. */
+/** What lasts for one turn of one volume. */
 interface Moving {
+  readonly volume: VolumeNumber;
   readonly signal: AbortSignal;
   readonly packer: Packer;
   /** Made when it is first needed. */
   reader?: RegionReader;
+  /** A chunk was out of reach. Finding that out takes seconds each time. */
+  hasOutage?: boolean;
+  hasFailed?: boolean;
 }
 
 /**
@@ -32,6 +41,9 @@ interface Moving {
  * chunk first, then the commands that refer to it. The bytes are the same before and after, so nobody
  * needs to be told, whatever they cache; what was overwritten in between stays overwritten. The {@link Repacker}
  * works beside it.
+ *
+ * One scan goes through all volumes for bytes that have settled. Writers may be waiting for crowded regions, so these
+ * are moved beside the scan, each volume's by themselves.
  */
 export class InlineMover {
   readonly #options: InlineMoverOptions;
@@ -39,9 +51,11 @@ export class InlineMover {
   readonly #settling: Settling;
   readonly #crowding: Crowding;
   readonly #pace: Pace;
-  readonly #rounds = new Rounds((signal) => this.#round(signal));
+  readonly #scans = new Rounds((signal) => this.#scan(signal));
+  readonly #crowdedRounds = new Rounds(async (signal) => this.#beginCrowded(signal));
+  /** Volumes whose crowded regions are being moved. */
+  readonly #underWay = new Map<VolumeNumber, Promise<void>>();
   readonly #repacker: Repacker;
-  #scanAtMs = Number.NEGATIVE_INFINITY;
   #countedBytes = 0;
   #isLeading = false;
 
@@ -53,7 +67,7 @@ export class InlineMover {
     this.#pace = new Pace(this.#limits.bytesPerSecond);
     this.#crowding = new Crowding({
       writesMax: this.#limits.crowdingWrites,
-      onCrowding: () => this.#rounds.wake(),
+      onCrowding: () => this.#crowdedRounds.wake(),
     });
   }
 
@@ -62,8 +76,8 @@ export class InlineMover {
     this.#isLeading = true;
     this.#settling.clear();
     this.#crowding.clear();
-    this.#scanAtMs = Number.NEGATIVE_INFINITY;
-    this.#rounds.start();
+    this.#scans.start();
+    this.#crowdedRounds.start();
     this.#repacker.start();
   }
 
@@ -71,7 +85,12 @@ export class InlineMover {
   async stop(): Promise<void> {
     this.#isLeading = false;
     this.#options.metrics.resigned(this.#options.shard);
-    await Promise.all([this.#rounds.stop(), this.#repacker.stop()]);
+    await Promise.all([
+      this.#scans.stop(),
+      this.#crowdedRounds.stop(),
+      this.#repacker.stop(),
+      ...this.#underWay.values(),
+    ]);
   }
 
   /** Keeps up with what was applied. */
@@ -89,68 +108,102 @@ export class InlineMover {
     this.#crowding.refused({ file: { volume, ino: operation.ino }, region });
   }
 
-  async #round(signal: AbortSignal): Promise<number> {
-    const { now, metrics, shard } = this.#options;
-    const { intervalMs, failedMs } = this.#limits;
-    const how = { limits: this.#limits, pace: this.#pace, movedBytes: metrics.movedBytes, signal };
-    const round = { signal, packer: new Packer(this.#options, how) };
+  #turnOf(volume: VolumeNumber, signal: AbortSignal): Moving {
+    const { movedBytes } = this.#options.metrics;
+    const how = { limits: this.#limits, pace: this.#pace, movedBytes, signal };
+    return { volume, signal, packer: new Packer(this.#options, how) };
+  }
+
+  /** Nothing is lost: bytes are where they were, or in their chunk. Another turn goes on. */
+  #failed(error: unknown, signal: AbortSignal): void {
+    if (signal.aborted) return;
+    const { metrics, shard } = this.#options;
+    metrics.failures.inc({ shard });
+    this.#options.onError?.(shard, error);
+  }
+
+  #beginCrowded(signal: AbortSignal): number {
+    for (const volume of this.#crowding.volumes()) {
+      if (this.#underWay.size >= this.#limits.crowdedVolumes) break;
+      if (this.#underWay.has(volume)) continue;
+      const moving = this.#moveCrowded(this.#turnOf(volume, signal))
+        .catch((error: unknown) => this.#failed(error, signal))
+        .finally(() => {
+          this.#underWay.delete(volume);
+          this.#crowdedRounds.wake();
+        });
+      this.#underWay.set(volume, moving);
+    }
+    return this.#limits.intervalMs;
+  }
+
+  async #moveCrowded(turn: Moving): Promise<void> {
+    const regions = this.#crowding.take(turn.volume);
+    if ((await turn.packer.policyOf(turn.volume)) === undefined) return;
+    for (const crowded of regions) {
+      if (turn.signal.aborted) return;
+      await this.#moveRegion(crowded, 0, turn);
+    }
+    await turn.packer.flush();
+  }
+
+  async #scan(signal: AbortSignal): Promise<number> {
     try {
-      await this.#moveCrowded(round);
-      if (now() >= this.#scanAtMs) {
-        await this.#moveSettled(round);
-        this.#scanAtMs = now() + intervalMs;
-      }
-      return Math.max(0, this.#scanAtMs - now());
+      await this.#moveSettled(signal);
+      return this.#limits.intervalMs;
     } catch (error) {
-      // Nothing is lost: bytes are where they were, or in their chunk. Another round goes on.
-      if (signal.aborted) return failedMs;
-      metrics.failures.inc({ shard });
-      this.#options.onError?.(shard, error);
-      return failedMs;
+      this.#failed(error, signal);
+      return this.#limits.failedMs;
     }
   }
 
-  async #moveCrowded(round: Moving): Promise<void> {
-    for (const crowded of this.#crowding.take()) {
-      if (round.signal.aborted) return;
-      await this.#moveRegion(crowded, 0, round);
-    }
-    await round.packer.flush();
-  }
-
-  async #moveSettled(round: Moving): Promise<void> {
+  /** A failure ends the turn of its volume. The first is thrown when the others have had theirs. */
+  async #moveSettled(signal: AbortSignal): Promise<void> {
     const { state, metrics, shard } = this.#options;
     const { filesPerLook } = this.#limits;
+    const failures: unknown[] = [];
+    let turn: Moving | undefined;
+    const failed = (error: unknown): void => {
+      failures.push(error);
+      if (turn !== undefined) turn.hasFailed = true;
+    };
     this.#countedBytes = 0;
     let files: InodeOfShard[] = [];
     do {
       files = await filesWithInline(state, files.at(-1), filesPerLook);
       for (const file of files) {
-        if (round.signal.aborted) return;
-        await this.#moveFile(file, round);
+        if (signal.aborted) return;
+        if (turn?.volume !== file.volume) {
+          await turn?.packer.flush().catch(failed);
+          turn = this.#turnOf(file.volume, signal);
+        }
+        await this.#moveFile(file, turn).catch(failed);
       }
     } while (files.length === filesPerLook);
-    await round.packer.flush();
-    if (!round.signal.aborted) metrics.inlineBytes.set({ shard }, this.#countedBytes);
+    await turn?.packer.flush().catch(failed);
+    if (!signal.aborted) metrics.inlineBytes.set({ shard }, this.#countedBytes);
+    if (failures.length > 0) throw failures[0];
   }
 
-  async #moveFile(file: InodeOfShard, round: Moving): Promise<void> {
+  async #moveFile(file: InodeOfShard, turn: Moving): Promise<void> {
     const { state, now, nowNs } = this.#options;
     const seen = inlineFile(state, file);
     if (seen === undefined) return;
     this.#countedBytes += seen.inlineBytes;
     const settled = this.#settling.settledUpTo(file, seen, { ms: now(), ns: nowNs() });
-    if (settled === 0) return;
+    if (settled === 0 || turn.hasFailed) return;
+    // What cannot be stored is not read, and uses up none of the pace.
+    if ((await turn.packer.policyOf(file.volume)) === undefined) return;
     for (let from = 0; ; ) {
       const region = await nextInlineRegion(state, file, from);
-      if (region === undefined || round.signal.aborted) return;
-      await this.#moveRegion({ file, region }, settled, round);
+      if (region === undefined || turn.signal.aborted) return;
+      await this.#moveRegion({ file, region }, settled, turn);
       from = region + 1;
     }
   }
 
   /** `settled`: inline bytes up to this content version move; 0 for a region that has gathered many writes. */
-  async #moveRegion({ file, region }: RegionOfFile, settled: number, round: Moving): Promise<void> {
+  async #moveRegion({ file, region }: RegionOfFile, settled: number, turn: Moving): Promise<void> {
     const look = inlineRegion(this.#options.state, file, region);
     if (look === undefined) return;
     // All of one look is read in its turn: afterwards other commands are applied.
@@ -159,8 +212,11 @@ export class InlineMover {
     const isScattered = look.chunkCount >= scatteredChunks;
     const chosen = this.#chosen(file, look, isCrowded ? Number.POSITIVE_INFINITY : settled);
     const isWhole = isCrowded || (isScattered && (settled === 0 || chosen.length > 0));
-    const whole = isWhole ? this.#wholeRegion({ file, region }, isScattered, round) : undefined;
-    for (const seen of (await whole) ?? chosen) await round.packer.add(file.volume, seen);
+    // Other volumes wait behind the scan.
+    const mayRead = settled === 0 || !turn.hasOutage;
+    const whole =
+      isWhole && mayRead ? this.#wholeRegion({ file, region }, isScattered, turn) : undefined;
+    for (const seen of (await whole) ?? chosen) await turn.packer.add(file.volume, seen);
   }
 
   #chosen({ ino }: InodeOfShard, look: InlineRegion, settled: number): SeenBytes[] {
@@ -177,24 +233,25 @@ export class InlineMover {
   async #wholeRegion(
     { file, region }: RegionOfFile,
     isEvery: boolean,
-    round: Moving,
+    turn: Moving,
   ): Promise<SeenBytes[] | undefined> {
-    round.reader ??= new RegionReader(this.#options, {
+    turn.reader ??= new RegionReader(this.#options, {
       limits: this.#limits,
-      signal: round.signal,
+      signal: turn.signal,
     });
     try {
-      const { extents, contentVersion } = await round.reader.look({ file, region });
+      const { extents, contentVersion } = await turn.reader.look({ file, region });
       const seen: SeenBytes[] = [];
       const rules = { extentsMax: this.#limits.rangesPerPart, isEvery };
       for (const rewrite of rewritesOf(extents, rules)) {
-        const bytes = await round.reader.read(rewrite);
+        const bytes = await turn.reader.read(rewrite);
         const beside = rewrite.extents.filter(({ source }) => source.kind !== 'inline');
         seen.push({ ino: file.ino, contentVersion, offset: rewrite.offset, bytes, beside });
       }
       return seen;
     } catch (error) {
-      if (round.signal.aborted) throw error;
+      if (turn.signal.aborted) throw error;
+      turn.hasOutage ||= error instanceof HoldfastError && error.kind === 'outage';
       return undefined;
     }
   }

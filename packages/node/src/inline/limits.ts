@@ -11,6 +11,8 @@ export const INLINE_LIMITS = {
   scatteredChunks: 64,
   /** Small writes to a region since it was last looked at after which it is looked at without delay. */
   crowdingWrites: 512,
+  /** Volumes whose crowded regions are moved at a time. Each may take `cacheBytes` and a chunk of memory. */
+  crowdedVolumes: 4,
   /** Bytes a second that are moved, and what a command adds to them: clients come first. */
   bytesPerSecond: 32 * 2 ** 20,
   commandBytes: 4_096,

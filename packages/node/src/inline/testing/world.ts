@@ -40,6 +40,10 @@ export class InlineWorld {
   nowMs = 1_000_000;
   /** Called between a chunk's write and the commands that refer to it. */
   onWritten: () => void | Promise<void> = () => {};
+  /** Called before a chunk is read. */
+  onRead: () => void | Promise<void> = () => {};
+  /** Whether enough peers are up for a volume's copies. */
+  hasPeers: (volume: VolumeNumber) => boolean = () => true;
   onPropose: (command: Command) => Promise<CommandResult> = (command) =>
     Promise.resolve(this.apply(command));
   readonly mover: InlineMover;
@@ -68,7 +72,7 @@ export class InlineWorld {
         },
         read: (chunk, offset, length) => this.#read(chunk, offset, length),
       },
-      policyOf: () => Promise.resolve(POLICY),
+      policyOf: (volume) => Promise.resolve(this.hasPeers(volume) ? POLICY : undefined),
       deleteChunks: (chunks) => Promise.resolve(this.deleted.push(...chunks)),
       now: () => this.nowMs,
       nowNs: () => BigInt(this.nowMs) * 1_000_000n,
@@ -90,10 +94,11 @@ export class InlineWorld {
     return chunk;
   }
 
-  #read(chunk: ChunkId, offset: number, length: number): Promise<Uint8Array> {
+  async #read(chunk: ChunkId, offset: number, length: number): Promise<Uint8Array> {
+    await this.onRead();
     const bytes = this.chunks.get(chunk);
-    if (bytes === undefined) return Promise.reject(new HoldfastError('CHUNK_MISSING'));
-    return Promise.resolve(bytes.subarray(offset, offset + length));
+    if (bytes === undefined) throw new HoldfastError('CHUNK_MISSING');
+    return bytes.subarray(offset, offset + length);
   }
 
   command(operation: Operation, volume: VolumeNumber, session = SESSION): Command {
