@@ -87,6 +87,20 @@ export class Looks {
     }
   }
 
+  async #dataRanges(ino: InodeNumber, size: number): Promise<{ from: number; to: number }[]> {
+    const found: { from: number; to: number }[] = [];
+    for (let at = 0; at < size; ) {
+      const page = await this.view({ view: 'data-ranges', ino, offset: at, length: size - at });
+      for (const { offset, length } of page.ranges) {
+        const last = found.at(-1);
+        if (last?.to === offset) last.to += length;
+        else found.push({ from: offset, to: offset + length });
+      }
+      at = page.next ?? size;
+    }
+    return found;
+  }
+
   /** Data is where the model has it, and each byte of it is the same. */
   async compareContent(node: ModelNode): Promise<void> {
     const ino = node.ino as InodeNumber;
@@ -102,6 +116,7 @@ export class Looks {
       found.push({ from: data.offset, to: at });
     }
     expect(found).toEqual(node.content.segments(node.size));
+    expect(await this.#dataRanges(ino, node.size)).toEqual(found);
     for (const { from, to } of found) {
       for (let at = Math.max(0, from - 10); at < to; at += LIMITS.extentsViewBytesMax) {
         const end = Math.min(to + 10, at + LIMITS.extentsViewBytesMax, node.size);

@@ -41,8 +41,8 @@ class StartedFile implements SourceFile {
     this.#first = first;
   }
 
-  static async of(file: SourceFile): Promise<StartedFile> {
-    const ranges = await file.dataRanges();
+  static async of(file: SourceFile, holes: boolean): Promise<StartedFile> {
+    const ranges = holes ? await file.dataRanges() : undefined;
     const isSmall = ranges === undefined && file.size <= ARCHIVE_LIMITS.aheadBytes;
     const first = Buffer.alloc(isSmall ? file.size : 0);
     const count = first.length === 0 ? 0 : await file.read(first, 0);
@@ -107,6 +107,8 @@ export interface WalkOptions {
   readonly warn: ArchiveWarning;
   /** Whether further names of a file say so; else each has the content. */
   readonly hardLinks: boolean;
+  /** Whether files tell of their holes; else they seem to have none. */
+  readonly holes: boolean;
 }
 
 class Walk {
@@ -114,11 +116,13 @@ class Walk {
   readonly #warn: ArchiveWarning;
   readonly #names = new FirstNames();
   readonly #hardLinks: boolean;
+  readonly #holes: boolean;
 
-  constructor(source: TreeSource, { warn, hardLinks }: WalkOptions) {
+  constructor(source: TreeSource, { warn, hardLinks, holes }: WalkOptions) {
     this.#source = source;
     this.#warn = warn;
     this.#hardLinks = hardLinks;
+    this.#holes = holes;
   }
 
   /**
@@ -201,7 +205,7 @@ class Walk {
       if (entry.kind !== 'file') return { path, entry, xattrs };
       const file = await this.#source.open(path, entry);
       try {
-        return { path, entry, xattrs, file: await StartedFile.of(file) };
+        return { path, entry, xattrs, file: await StartedFile.of(file, this.#holes) };
       } catch (error) {
         await file.close();
         throw error;

@@ -387,6 +387,7 @@ const VIEWS: {
   xattr: { ino, name },
   'xattr-names': { ino },
   extents: { ino, ...range },
+  'data-ranges': { ino, offset, length: offset },
   seek: { ino, offset, whence: oneOf('data', 'hole') },
   'test-lock': { ino, lock, confirmed: optional(flag) },
   'wait-for-lock': { ino, lock, waitedMs: whole(Number.MAX_SAFE_INTEGER) },

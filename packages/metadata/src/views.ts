@@ -11,7 +11,7 @@ import {
 import { baseRange, baseRecords, checkHolder } from './base-records.ts';
 import { changedRanges } from './content/changed-ranges.ts';
 import { extentsBetween } from './content/content-reader.ts';
-import { seek } from './content/seek.ts';
+import { dataRanges, seek } from './content/seek.ts';
 import { type Context, volumeOf } from './context.ts';
 import { checkName, entryOf } from './dentries.ts';
 import { difference } from './difference.ts';
@@ -45,8 +45,8 @@ type Of<Name extends View['view']> = Extract<View, { view: Name }>;
 type Answer<Name extends View['view']> = ViewAnswers[Name];
 
 /**
- * Answers a look from the present state. All but 'read-directory' and 'seek' read in the turn of the
- * call and see staged changes; those two also scan, so the caller settles the state first. Throws
+ * Answers a look from the present state. All but 'read-directory', 'seek' and 'data-ranges' read in the turn of the
+ * call and see staged changes; those also scan, so the caller settles the state first. Throws
  * HoldfastError: the refusals of {@link ViewAnswers}, SESSION_EXPIRED, BAD_REQUEST.
  */
 export async function view<V extends View>(
@@ -217,6 +217,8 @@ function answerOf(
       return { names: shown(context, wanted).map(([name]) => name) };
     case 'extents':
       return extents(context, wanted);
+    case 'data-ranges':
+      return dataRanges(state, context, wanted);
     case 'seek':
       return seek(state, context, wanted);
     case 'snapshot-space':

@@ -7,6 +7,7 @@ import type { InodeNumber, VolumeNumber } from './ids.ts';
 import type { LockRequest } from './lock-request.ts';
 import type { Extent } from './operations.ts';
 import type { RenameFlag, TimeStamp } from './owner-operations.ts';
+import type { ViewAnswers } from './views.ts';
 
 /**
  * An inode of the namespace. The list of volumes is volume 0, inode 1; a volume's root is inode 1 of
@@ -239,6 +240,12 @@ export interface FileSystem {
     whence: 'data' | 'hole',
     context: RequestContext,
   ): Promise<number>;
+  /** Where a range of a file has data, many stretches at a time. Reserved room is a hole, as for `seek`. */
+  dataRanges(
+    node: NodeReference,
+    range: { offset: number; length: number },
+    context: RequestContext,
+  ): Promise<ViewAnswers['data-ranges']>;
   getXattr(node: NodeReference, name: string, context: RequestContext): Promise<Uint8Array>;
   listXattrs(node: NodeReference, context: RequestContext): Promise<readonly string[]>;
   setXattr(

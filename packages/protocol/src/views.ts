@@ -50,6 +50,13 @@ type LookAt =
       readonly offset: number;
       readonly whence: 'data' | 'hole';
     }
+  /** Where a range has data, as 'seek' would tell step by step. */
+  | {
+      readonly view: 'data-ranges';
+      readonly ino: InodeNumber;
+      readonly offset: number;
+      readonly length: number;
+    }
   | LockView
   | { readonly view: 'space' }
   /** What deleting the volume with all its snapshots would give back. Costs as much as it has chunks. */
@@ -110,6 +117,11 @@ export interface ViewAnswers {
     readonly contentVersion: number;
   };
   seek: { readonly offset: number };
+  /** Ascending. `next`: where to ask again, if this is not all; a range may go on there. */
+  'data-ranges': {
+    readonly ranges: readonly { readonly offset: number; readonly length: number }[];
+    readonly next?: number;
+  };
   /** `isOwn`: all locks in the way are those of the session that asks. */
   'test-lock': { readonly conflict?: LockRequest; readonly isOwn?: boolean };
   'wait-for-lock': { readonly isFree: boolean };

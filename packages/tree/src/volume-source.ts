@@ -17,6 +17,11 @@ import { readInto } from './volume-read.ts';
 
 /** Targets of symbolic links that are asked for at a time. */
 const TARGETS_MAX = 16;
+/**
+ * Reserved room counts as allocated, so a file that looks full may have holes. From this length on
+ * a range of it is asked about: the question then costs little beside the reading.
+ */
+const ASKED_BYTES_MIN = 2 ** 20;
 
 function entryOf(
   name: string,
@@ -76,17 +81,20 @@ class VolumeFile implements SourceFile {
   async dataRanges(
     { offset, length }: ByteRange = { offset: 0, length: this.size },
   ): Promise<readonly ByteRange[] | undefined> {
-    if (!this.#isSparse) return undefined;
+    if (!this.#isSparse && length < ASKED_BYTES_MIN) return undefined;
     const ranges: ByteRange[] = [];
-    const last = Math.min(this.size, offset + length);
-    for (let at = offset; at < last; ) {
-      const start = await this.#seek(at, 'data');
-      if (start === undefined || start >= last) break;
-      const end = Math.min(last, (await this.#seek(start, 'hole')) ?? last);
-      ranges.push({ offset: start, length: end - start });
-      at = end;
+    const end = Math.min(this.size, offset + length);
+    for (let at = offset; at < end; ) {
+      const rest = { offset: at, length: end - at };
+      const page = await this.#fileSystem.dataRanges(this.#node, rest, this.#context);
+      for (const range of page.ranges) {
+        const last = ranges.at(-1);
+        if (last === undefined || last.offset + last.length < range.offset) ranges.push(range);
+        else ranges[ranges.length - 1] = { ...last, length: last.length + range.length };
+      }
+      at = page.next ?? end;
     }
-    return ranges;
+    return ranges[0]?.length === this.size ? undefined : ranges;
   }
 
   async changedRanges(): Promise<undefined> {
@@ -95,15 +103,6 @@ class VolumeFile implements SourceFile {
 
   async close(): Promise<void> {
     await this.#fileSystem.release(this.#node, { write: false });
-  }
-
-  async #seek(offset: number, whence: 'data' | 'hole'): Promise<number | undefined> {
-    try {
-      return await this.#fileSystem.seek(this.#node, offset, whence, this.#context);
-    } catch (error) {
-      if (codeOf(error) === 'ENXIO') return undefined;
-      throw error;
-    }
   }
 }
 

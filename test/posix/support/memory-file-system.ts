@@ -25,6 +25,7 @@ import {
   attributesOf,
   checkName,
   conflicts,
+  dataIn,
   InodeTable,
   killPrivileges,
   type MemoryInode,
@@ -355,6 +356,9 @@ export class MemoryFileSystem implements FileSystem {
   async seek(node: NodeReference, offset: number, whence: 'data' | 'hole'): Promise<number> {
     return seekIn(this.#inode(node), offset, whence);
   }
+
+  readonly dataRanges: FileSystem['dataRanges'] = async (node, range) =>
+    dataIn(this.#inode(node), range);
 
   async getXattr(node: NodeReference, name: string): Promise<Uint8Array> {
     const value = node.volume === 0 ? undefined : this.#inode(node).xattrs.get(name);

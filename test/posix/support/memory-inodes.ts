@@ -1,9 +1,11 @@
 import {
   type Attributes,
+  codeOf,
   type FileKind,
   HoldfastError,
   type InodeNumber,
   type LockRequest,
+  type ViewAnswers,
 } from '@holdfast/protocol';
 
 const BLOCK_BYTES = 64 * 1024;
@@ -231,4 +233,19 @@ export function aborted(signal: AbortSignal | undefined, ms: number): Promise<vo
       resolve();
     });
   });
+}
+
+/** The first stretch of data in a range. */
+export function dataIn(
+  inode: MemoryInode,
+  { offset, length }: { offset: number; length: number },
+): ViewAnswers['data-ranges'] {
+  try {
+    const from = seekIn(inode, offset, 'data');
+    const next = Math.min(offset + length, seekIn(inode, from, 'hole'));
+    return { ranges: from < next ? [{ offset: from, length: next - from }] : [], next };
+  } catch (error) {
+    if (codeOf(error) === 'ENXIO') return { ranges: [] };
+    throw error;
+  }
 }

@@ -200,7 +200,11 @@ async function* entryBytes(walked: Walked, warn: ArchiveWarning): AsyncGenerator
 /** A tree as the bytes of a tar archive. The same tree gives the same bytes. */
 export async function* tarBytes(source: TreeSource, report: WriterReport): AsyncGenerator<Buffer> {
   let total = 0;
-  for await (const walked of walk(source, { warn: report.onWarning, hardLinks: true })) {
+  for await (const walked of walk(source, {
+    warn: report.onWarning,
+    hardLinks: true,
+    holes: true,
+  })) {
     for await (const bytes of entryBytes(walked, report.onWarning)) {
       total += bytes.length;
       yield bytes;

@@ -187,7 +187,11 @@ class ZipWriter {
 /** A tree as the bytes of a zip archive. Memory: about 150 bytes and the path of every entry. */
 export async function* zipBytes(source: TreeSource, report: WriterReport): AsyncGenerator<Buffer> {
   const writer = new ZipWriter(report.onWarning);
-  for await (const walked of walk(source, { warn: report.onWarning, hardLinks: false })) {
+  for await (const walked of walk(source, {
+    warn: report.onWarning,
+    hardLinks: false,
+    holes: false,
+  })) {
     yield* writer.entry(walked);
     report.onEntry(walked);
   }

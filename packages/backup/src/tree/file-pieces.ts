@@ -119,7 +119,6 @@ export async function* filePieces(
   known?: readonly KnownBlob[],
 ): AsyncGenerator<BackupPiece> {
   const changed = known === undefined ? undefined : await file.changedRanges();
-  const data = await file.dataRanges();
   const whole = [{ read: { offset: 0, length: file.size } }];
   const steps =
     changed === undefined || known === undefined ? whole : plan(file.size, known, changed);
@@ -128,6 +127,8 @@ export async function* filePieces(
       yield { what: 'known', ...step.keep };
       continue;
     }
+    const mayHaveHole = step.read.length >= BACKUP_LIMITS.holeBytesMin;
+    const data = mayHaveHole ? await file.dataRanges(step.read) : undefined;
     for (const stretch of stretches(step.read, data)) {
       if (stretch.what === 'data') yield* cutStretch(file, stretch, chunker);
       else yield* zeros(stretch.length);

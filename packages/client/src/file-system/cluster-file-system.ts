@@ -322,16 +322,16 @@ export class ClusterFileSystem implements FileSystem {
     else await allocateInSteps(options, { room, step }, context);
   }
 
-  async seek(
-    node: NodeReference,
-    offset: number,
-    whence: 'data' | 'hole',
-    context: RequestContext,
-  ): Promise<number> {
+  readonly seek: FileSystem['seek'] = async (node, offset, whence, context) => {
     const volume = await this.#metadata.volume(node, context);
     const view = { view: 'seek', ino: node.ino, offset, whence } as const;
     return (await this.#metadata.detail(volume, view, context)).offset;
-  }
+  };
+
+  readonly dataRanges: FileSystem['dataRanges'] = async (node, range, context) => {
+    const view = { view: 'data-ranges', ino: node.ino, ...range } as const;
+    return this.#metadata.detail(await this.#metadata.volume(node, context), view, context);
+  };
 
   async getXattr(node: NodeReference, name: string, context: RequestContext): Promise<Uint8Array> {
     if (isRoot(node)) throw new HoldfastError('ENODATA');

@@ -17,7 +17,7 @@ const OVERHEAD_BYTES = 400;
 /** A look whose answer only changes with a change of its inode. */
 export type DetailView = Extract<
   View,
-  { view: 'read-link' | 'xattr' | 'xattr-names' | 'seek' | 'parent' }
+  { view: 'read-link' | 'xattr' | 'xattr-names' | 'seek' | 'data-ranges' | 'parent' }
 >;
 
 type Detail = ViewAnswers[DetailView['view']];

@@ -1,5 +1,5 @@
 /** Finds the next data or hole in a file, as lseek(2) does. */
-import { HoldfastError, type View } from '@holdfast/protocol';
+import { HoldfastError, type View, type ViewAnswers } from '@holdfast/protocol';
 import { type Context, volumeOf } from '../context.ts';
 import { fileOf } from '../inodes.ts';
 import { contentRange, parseKey, regionKey } from '../keys.ts';
@@ -12,6 +12,8 @@ import type { Piece } from './pieces.ts';
 
 /** Regions in a row that are read without a pause: a file of 1 TiB has a million. */
 const REGIONS_AT_ONCE = 256;
+/** An answer of {@link dataRanges} ends after so many regions, or with the region that makes it so many ranges. */
+const PAGE = { regions: 64, ranges: 4_096 };
 
 type Seek = Extract<View, { view: 'seek' }>;
 
@@ -46,6 +48,34 @@ export async function seek(
     if (whence === 'data') at = next;
   }
   return endedAt(size, size, whence);
+}
+
+/** The first stretches of data in a range. The work is bounded, however large the file is. */
+export async function dataRanges(
+  state: StateSource,
+  context: Context,
+  { ino, offset, length }: Extract<View, { view: 'data-ranges' }>,
+): Promise<ViewAnswers['data-ranges']> {
+  const { record } = fileOf(context, ino);
+  const end = Math.min(record.size, offset + length);
+  const ranges: { offset: number; length: number }[] = [];
+  const first = Math.floor(offset / REGION_BYTES);
+  for (let index = first; index * REGION_BYTES < end; index++) {
+    if (index - first >= PAGE.regions || ranges.length >= PAGE.ranges) {
+      const next = await nextRegionAt(state, context, record.content, index);
+      return next < end ? { ranges, next } : { ranges };
+    }
+    const base = index * REGION_BYTES;
+    for (const piece of alivePieces(context.transaction, context.volume, record, index)) {
+      const from = Math.max(offset, base + piece.at);
+      const to = Math.min(end, base + piece.at + piece.length);
+      if (piece.source.kind === 'zero' || to <= from) continue;
+      const last = ranges.at(-1);
+      if (last !== undefined && last.offset + last.length === from) last.length += to - from;
+      else ranges.push({ offset: from, length: to - from });
+    }
+  }
+  return { ranges };
 }
 
 /** An offset found; at the end of file there is a hole, but no data. */

@@ -56,6 +56,7 @@ const LOOKS_HERE: ReadonlySet<View['view']> = new Set<View['view']>([
   'xattr-names',
   'extents',
   'seek',
+  'data-ranges',
   'parent',
 ]);
 

@@ -272,6 +272,9 @@ export class BrowsableFileSystem implements FileSystem {
     return (this.#past(node) ?? this.#live).seek(node, offset, whence, context);
   }
 
+  readonly dataRanges: FileSystem['dataRanges'] = async (node, range, context) =>
+    (this.#past(node) ?? this.#live).dataRanges(node, range, context);
+
   async getXattr(node: NodeReference, name: string, context: RequestContext): Promise<Uint8Array> {
     return (this.#past(node) ?? this.#live).getXattr(node, name, context);
   }

@@ -17,6 +17,7 @@ export interface ReadOnlyPlace
     | 'readLink'
     | 'read'
     | 'seek'
+    | 'dataRanges'
     | 'getXattr'
     | 'listXattrs'
     | 'space'

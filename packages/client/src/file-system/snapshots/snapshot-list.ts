@@ -120,6 +120,10 @@ export class SnapshotList implements ReadOnlyPlace {
     return Promise.reject(new HoldfastError('EISDIR'));
   }
 
+  dataRanges(): Promise<never> {
+    return Promise.reject(new HoldfastError('EISDIR'));
+  }
+
   seek(): Promise<number> {
     return Promise.reject(new HoldfastError('EISDIR'));
   }

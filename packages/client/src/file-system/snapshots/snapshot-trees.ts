@@ -120,6 +120,9 @@ export class SnapshotTrees implements ReadOnlyPlace {
     return (await this.#metadata.detail(node.volume, view, signal)).offset;
   }
 
+  readonly dataRanges: ReadOnlyPlace['dataRanges'] = async (node, range, { signal }) =>
+    this.#metadata.detail(node.volume, { view: 'data-ranges', ino: node.ino, ...range }, signal);
+
   async getXattr(
     node: NodeReference,
     name: string,

@@ -63,6 +63,7 @@ const VIEWS: readonly object[] = [
   { view: 'xattr', ino: 2, name: 'user.a' },
   { view: 'xattr-names', ino: 2 },
   { view: 'extents', ino: 2, offset: 0, length: 100 },
+  { view: 'data-ranges', ino: 2, offset: 0, length: 4096 },
   { view: 'seek', ino: 2, offset: 0, whence: 'data' },
   { view: 'test-lock', ino: 2, lock: LOCK },
   { view: 'wait-for-lock', ino: 2, lock: LOCK, waitedMs: 0 },
