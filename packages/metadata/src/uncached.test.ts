@@ -36,7 +36,7 @@ const otherCaches = (): unknown =>
   shard.do({ op: 'acquire-delegation' }, { session: other }).delegation;
 const hold = (around: InodeNumber): unknown =>
   shard.do({ op: 'acquire-delegation', exclusive: true, around, orFile: true }).delegation;
-const chmod = (ino: InodeNumber): string => shard.code({ op: 'set-attributes', ino, mode: 1 });
+const touch = (ino: InodeNumber): string => shard.code({ op: 'set-attributes', ino, mtime: 'now' });
 const parts = (): unknown => uncachedPartsOf(shard.state, shard.volume).map(({ ino }) => ino);
 
 function move(parent: InodeNumber, name: string, newParent: InodeNumber): Operation {
@@ -54,7 +54,7 @@ describe('an uncached part', () => {
     for (const ino of [ROOT_INODE, top, file, sub, deep, beside]) {
       const isIn = expected().includes(ino);
       expect((await shard.attributes(ino)).isUncached === true).toBe(isIn);
-      expect(chmod(ino)).toBe(isIn ? 'ok' : 'DELEGATED');
+      expect(touch(ino)).toBe(isIn ? 'ok' : 'DELEGATED');
     }
   });
 
@@ -87,7 +87,7 @@ describe('an uncached part', () => {
     stop(top);
     otherCaches();
     shard.internal({ op: 'resume-caching', ino: top });
-    expect(chmod(file)).toBe('DELEGATED');
+    expect(touch(file)).toBe('DELEGATED');
   });
 
   it('leaves out old files, and takes them in again only by a recall', async () => {
@@ -99,7 +99,7 @@ describe('an uncached part', () => {
     expect(entries.filter(({ attributes }) => attributes.isUncached)).toMatchObject([
       { name: 'newer' },
     ]);
-    expect([top, newer, file].map(chmod)).toEqual(['ok', 'ok', 'DELEGATED']);
+    expect([top, newer, file].map(touch)).toEqual(['ok', 'ok', 'DELEGATED']);
     expect([shard.code(move(top, 'file', top)), stop(top)]).toEqual(['DELEGATED', 'DELEGATED']);
     shard.do({ op: 'return-delegation' }, { session: other });
     stop(top);
@@ -123,6 +123,15 @@ describe('an uncached part', () => {
       }
     },
   );
+
+  it.each(['uid', 'gid', 'mode'] as const)('recalls for another %s of its top', async (field) => {
+    stop(top);
+    otherCaches();
+    const set = (ino: InodeNumber, value: number): string =>
+      shard.code({ op: 'set-attributes', ino, [field]: value });
+    const same = (await shard.attributes(top))[field];
+    expect([set(top, 7), set(top, same), set(file, 7)]).toEqual(['DELEGATED', 'ok', 'ok']);
+  });
 
   it('keeps a file that has lost its name, but not one with two names', () => {
     stop(top);

@@ -158,12 +158,22 @@ export function isInOwnHold(context: Visitor, operation: Operation): boolean {
 /** Whether an operation changes files, and only such as no host caches. */
 export function isAllUncached(context: Visitor, operation: Operation): boolean {
   if (volumeOf(context).uncached.length === 0 || !mayBeSentLater(operation)) return false;
+  if (changesRightsOfCachedName(context, operation)) return false;
   const about = aboutOf(operation);
   const isUncached = (ino: InodeNumber): boolean => partWith(context, ino) !== undefined;
   return (
     about !== undefined &&
     inodesOf(context, about).every(isUncached) &&
     inodesAt(context, about.places).every((ino) => hasUncachedNames(context, ino))
+  );
+}
+
+/** While the kernel has a name cached, it judges chmod(2) and the like by the owner and mode that it knows, without asking. */
+function changesRightsOfCachedName(context: InVolume, operation: Operation): boolean {
+  if (operation.op !== 'set-attributes' || hasUncachedNames(context, operation.ino)) return false;
+  const record = recordOf(context, operation.ino);
+  return (['uid', 'gid', 'mode'] as const).some(
+    (field) => operation[field] !== undefined && operation[field] !== record?.[field],
   );
 }
 

@@ -4,7 +4,7 @@
 export const QUIET_MS_MIN = 8_000;
 export const QUIET_MS_MAX = 512_000;
 /** Milliseconds for which they must have been cached to be worth a recall. After less, the quiet has to last twice as long. */
-export const WORTH_IT_MS = 60_000;
+export const WORTH_IT_MS = 600_000;
 
 /** Goes by inode numbers, which mostly grow with time. Nothing that is promised rests on it. Times never go back. */
 export class OldFiles {
