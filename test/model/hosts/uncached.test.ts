@@ -140,21 +140,24 @@ describe('an uncached part of a volume', () => {
     });
   });
 
-  it('opens a file that was just found without asking, but none that may be gone', async () => {
+  it('opens a file without asking only if it was just found, and so is kept', async () => {
     await onTwoHosts(async ({ a, b, uncache }) => {
       await uncache('/var');
       const [file, how] = [await a.node('/var/file'), { write: true, truncate: false }];
       const open = () => a.call((context) => a.files.open(file, how, context));
+      const asked = vi.spyOn(a.files, 'getAttributes');
+      a.files.forgotten(file, Number.POSITIVE_INFINITY);
+      await open();
+      await a.files.release(file, how);
+      expect(asked).toHaveBeenCalledOnce();
+      await a.stat('/var/file');
       const { parent, name } = await b.place('/var/file');
       await b.call((context) => b.files.unlink(parent, name, context));
-      const asked = vi.spyOn(a.files, 'getAttributes');
+      await pause(SETTLE_MS);
+      asked.mockClear();
       await open();
       expect(asked).not.toHaveBeenCalled();
       expect(await a.read(file)).toBe('');
-      await a.files.release(file, how);
-      a.files.forgotten(file, Number.POSITIVE_INFINITY);
-      await pause(SETTLE_MS);
-      await expect(open()).rejects.toMatchObject({ code: 'ESTALE' });
     });
   });
 
