@@ -43,7 +43,7 @@ function partsAround(
   return above.flatMap((directory) => parts.filter((one) => one.ino === directory && hasIt(one)));
 }
 
-/** Those of them that have it. */
+/** {@link partsAround}, without those that leave the inode out as an old file. */
 function partsAbove(
   context: InVolume,
   ino: InodeNumber,

@@ -5,7 +5,7 @@ import type { InodeNumber } from './ids.ts';
 export interface UncachedPart {
   readonly ino: InodeNumber;
   readonly isTree?: boolean;
-  /** Never for a tree: files with lower inode numbers are left out. */
+  /** Files with lower inode numbers are left out, and may be cached. A tree has no such bound. */
   readonly from?: number;
 }
 
