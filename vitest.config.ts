@@ -1,6 +1,7 @@
 import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
 import { CoverageReporter } from './scripts/coverage-reporter.ts';
+import { SlowFilesFirst } from './scripts/slow-files-first.ts';
 import { TallyReporter } from './scripts/tally-reporter.ts';
 
 const realParts = {
@@ -12,6 +13,7 @@ const realParts = {
 export default defineConfig({
   test: {
     reporters: ['default', new TallyReporter(), new CoverageReporter()],
+    sequence: { sequencer: SlowFilesFirst },
     projects: [
       {
         test: {
