@@ -16,7 +16,7 @@ it('searches while a peer is out until all is there, and forgets that when the p
   });
   const lookWhile = async (state: PeerState): Promise<unknown> => {
     peer.state = state;
-    await watch.look();
+    await watch.look(new AbortController().signal);
     return watch.status();
   };
   expect(await lookWhile('down')).toEqual([]);

@@ -1,6 +1,6 @@
 /** Knows for the status whether data is absent while peers are out: a search takes too long to make it when asked. */
 import type { PeerRecord } from '@holdfast/protocol';
-import { pause } from '@holdfast/waiting';
+import { Rounds } from '@holdfast/waiting';
 import type { Log } from '../process/log.ts';
 import type { AbsentData, FindAbsentData } from '../repair/absent-data.ts';
 
@@ -23,16 +23,15 @@ const REST_FACTOR = 4;
 /** Only the leader of the system shard searches. A peer that is merely down causes no search, or each restart would. */
 export class AbsentDataWatch {
   readonly #parts: AbsentDataWatchParts;
-  readonly #stop = new AbortController();
+  readonly #rounds = new Rounds((signal) => this.#round(signal));
   #found: { readonly away: string; readonly absent: readonly AbsentData[] } | undefined;
-  #running: Promise<void> = Promise.resolve();
 
   constructor(parts: AbsentDataWatchParts) {
     this.#parts = parts;
   }
 
   start(): void {
-    this.#running = this.#run();
+    this.#rounds.start();
   }
 
   /** What the last search found, while the same peers are away. */
@@ -41,17 +40,16 @@ export class AbsentDataWatch {
   }
 
   /** Searches, unless all was there without these peers: they get nothing new. Throws as FindAbsentData. */
-  async look(): Promise<void> {
+  async look(signal: AbortSignal): Promise<void> {
     const away = this.#away();
     if (this.#found?.away !== away) this.#found = undefined;
     if (away === '' || this.#found?.absent.length === 0) return;
-    this.#found = { away, absent: await this.#parts.findAbsent(this.#stop.signal) };
+    this.#found = { away, absent: await this.#parts.findAbsent(signal) };
   }
 
   /** Ends after the question that is under way. */
   async close(): Promise<void> {
-    this.#stop.abort();
-    await this.#running;
+    await this.#rounds.stop();
   }
 
   /** The numbers of the peers that are away; empty when there is no reason to search here. */
@@ -64,14 +62,12 @@ export class AbsentDataWatch {
       .join();
   }
 
-  async #run(): Promise<void> {
-    const { signal } = this.#stop;
+  async #round(signal: AbortSignal): Promise<number> {
     const { config, log } = this.#parts;
-    while (!signal.aborted) {
-      const beganMs = performance.now();
-      await this.look().catch((error: unknown) => log.debug({ event: 'data.unchecked', error }));
-      const tookMs = performance.now() - beganMs;
-      await pause(Math.max(config.repairIntervalMs, tookMs * REST_FACTOR), signal);
-    }
+    const beganMs = performance.now();
+    await this.look(signal).catch((error: unknown) =>
+      log.debug({ event: 'data.unchecked', error }),
+    );
+    return Math.max(config.repairIntervalMs, (performance.now() - beganMs) * REST_FACTOR);
   }
 }
