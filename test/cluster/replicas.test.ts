@@ -79,4 +79,10 @@ describe('a volume with data that is to have another number of copies', () => {
     expect(await digest(join(other, 'new'))).toBe(present);
     expect(await digest(join(other, '.snapshots', 's', 'old'))).toBe(old);
   });
+
+  it('does not lose its only copies to a host that joins again with an empty disk', async () => {
+    const counts = await stored();
+    const fullest = cluster.peer(counts.indexOf(Math.max(...counts)));
+    await expect(cluster.rejoin(fullest)).rejects.toThrow(/only copy of .* of volume 'v'/);
+  });
 });

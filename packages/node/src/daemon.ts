@@ -186,6 +186,7 @@ async function serve(core: Core): Promise<void> {
   const { registry, map, rpc, wire, teardown, volumes, identity, config } = core;
   const { clusterId, clusterName, authority } = identity;
   const liveness = newLiveness(core);
+  const { store, repair, orphans, copies, findAbsent } = await openChunks(core);
   serveMembership(rpc, {
     clusterId,
     clusterName,
@@ -193,9 +194,9 @@ async function serve(core: Core): Promise<void> {
     registry,
     map,
     liveness,
+    findAbsent,
     isFounding: () => isFounding(config.dataDirectory),
   });
-  const { store, repair, orphans, copies, findAbsent } = await openChunks(core);
   const schedules = new SnapshotSchedules({ ...core, now: Date.now });
   const jobs = new BackupJobs({ ...core, now: Date.now, clock: () => performance.now() });
   const backups = new BackupWatch({ ...core, now: Date.now, jobs });

@@ -10,6 +10,7 @@ export {
 } from './commands.ts';
 export { copyGoals } from './copy-goals.ts';
 export { checkHostName } from './names.ts';
+export { whyNameIsTaken } from './peers.ts';
 export type { RecordChange, StoredVolume } from './records.ts';
 export { RegistryState } from './registry.ts';
 export type { Removal } from './removal.ts';

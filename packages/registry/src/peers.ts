@@ -76,13 +76,9 @@ export function registerPeer(
   const kept = replaces && whyNotReplaced(records, replaces);
   if (kept !== undefined) return refuse('CONFLICT', kept);
   const namesake = records.peerNamed(peer.name);
-  if (namesake?.record.state === 'up' || namesake?.record.state === 'draining') {
-    return refuse(
-      'CONFLICT',
-      `peer ${namesake.record.number} is up under the name '${peer.name}'; if that was this host until now, try again in some seconds, else choose another with --name`,
-      { peer: namesake.record.number },
-    );
-  }
+  const taken = namesake && whyNameIsTaken(namesake.record);
+  if (namesake !== undefined && taken !== undefined)
+    return refuse('CONFLICT', taken, { peer: namesake.record.number });
   if (replaces !== undefined) {
     if (namesake !== undefined && namesake.record.number !== replaces.peer)
       return refuse('CONFLICT', `another peer has the name '${peer.name}': choose one with --name`);
@@ -102,6 +98,14 @@ export function registerPeer(
   if (namesake !== undefined) dropPeer(records, namesake);
   // Its first sign of life makes it up; until then nothing may depend on it.
   return done({ peer: addPeer(records, peer, serial, 'out') });
+}
+
+/** Why no host may join under the name of a peer; undefined when that peer is away. */
+export function whyNameIsTaken(
+  peer: Pick<PeerRecord, 'number' | 'name' | 'state'>,
+): string | undefined {
+  if (peer.state !== 'up' && peer.state !== 'draining') return undefined;
+  return `peer ${peer.number} is up under the name '${peer.name}'; if that was this host until now, try again in some seconds, else choose another with --name`;
 }
 
 /** A join that was cut short is repeated: the number stays, addresses and certificate are new. */

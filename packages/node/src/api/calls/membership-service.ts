@@ -29,7 +29,9 @@ import { shapeOf } from '@holdfast/wire/shape';
 import type { Liveness } from '../../membership/liveness.ts';
 import type { MapCache } from '../../membership/map-cache.ts';
 import type { Registry } from '../../membership/registry.ts';
+import { refuseJoiningOver } from '../../membership/rejoining.ts';
 import { checkToken, parseToken } from '../../membership/tokens.ts';
+import type { FindAbsentData } from '../../repair/absent-data.ts';
 
 /** What the calls work on. */
 export interface MembershipServiceOptions {
@@ -39,6 +41,7 @@ export interface MembershipServiceOptions {
   readonly registry: Registry;
   readonly map: MapCache;
   readonly liveness: Liveness;
+  readonly findAbsent: FindAbsentData;
   /** Whether this peer is just telling the cluster what `init` decided, the first tokens among that. */
   readonly isFounding: () => boolean;
 }
@@ -120,6 +123,10 @@ class MembershipService {
     if (role === 'node') {
       if (facts === undefined || facts.name !== name)
         throw new HoldfastError('BAD_REQUEST', 'a joining peer must describe itself');
+      const old = this.#presentMap().peers.find((peer) => peer.name === name);
+      // A replacement was checked when its token was made.
+      if (old !== undefined && old.incarnation !== facts.incarnation && replaces === undefined)
+        await refuseJoiningOver(old, this.#options.findAbsent);
       const answer = await registry.execute({
         op: 'register-peer',
         peer: facts,
