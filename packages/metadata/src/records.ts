@@ -9,6 +9,7 @@ import type {
   UncachedPart,
   VolumeNumber,
 } from '@holdfast/protocol';
+import { type ContentCut, packCuts, unpackCuts } from './content/cut-record.ts';
 import { packPieces, unpackPieces } from './content/piece-codec.ts';
 import type { Piece } from './content/pieces.ts';
 import type { HeldDirectories } from './held/held-record.ts';
@@ -142,15 +143,6 @@ const KINDS: readonly FileKind[] = [
   'block',
 ];
 
-/** Regions [from, to) that were cut off in one go: those with an epoch below this one are dead. */
-export interface ContentCut {
-  readonly from: number;
-  readonly to: number;
-  readonly epoch: number;
-  /** The volume's generation at the cut: what was cut off is seen by no later one. */
-  readonly generation: number;
-}
-
 /** An inode of any kind. */
 export interface InodeRecord extends HeadRecord {
   readonly kind: FileKind;
@@ -170,11 +162,10 @@ export interface InodeRecord extends HeadRecord {
   readonly hasXattrs: boolean;
   /** Symbolic link: its target as latin1. */
   readonly target: string;
-  /**
-   * The directory that holds it; the root holds itself. 0 for what is no directory: not known, since it
-   * has, or had, names in several directories, or is older than this.
-   */
+  /** The directory with all its names; the root holds itself. 0, never for a directory: see `parents`. */
   readonly parent: InodeNumber;
+  /** While its names are in several directories: the directory of each. Empty with a `parent` of 0: not known (parents.ts). */
+  readonly parents: readonly InodeNumber[];
   /** Directory: its entries. */
   readonly children: number;
   /** Directory: cookie of the next entry; never used again, so that listings go on where they were. */
@@ -204,17 +195,6 @@ export interface InodeRecord extends HeadRecord {
    */
   readonly unlinked: number;
 }
-
-/** A cut as stored; those made before there were snapshots are of generation 1 and do not say so. */
-type StoredCut = [number, number, number, number?];
-
-const packCuts = (cuts: readonly ContentCut[]): StoredCut[] =>
-  cuts.map(({ from, to, epoch, generation }) =>
-    generation === 1 ? [from, to, epoch] : [from, to, epoch, generation],
-  );
-
-const unpackCuts = (stored: StoredCut[]): ContentCut[] =>
-  stored.map(([from, to, epoch, generation = 1]) => ({ from, to, epoch, generation }));
 
 /** {@link InodeRecord} in bytes. */
 export const INODE = recordType<InodeRecord>('inode', {
@@ -255,6 +235,7 @@ export const INODE = recordType<InodeRecord>('inode', {
     unpack: unpackCuts,
   },
   unlinked: { short: 'ul', absent: 0 },
+  parents: { short: 'ps', absent: [] },
 });
 
 /** A name in a directory. */

@@ -12,17 +12,26 @@ import {
 } from '@holdfast/protocol';
 import { changeVolume, type InVolume, volumeOf } from './context.ts';
 import { inodeKey } from './keys.ts';
+import { knownParents } from './parents.ts';
 import { INODE } from './records.ts';
 
-/** The directories in which an inode lies or lay last, the nearest first. None for a file that has, or had, names in several. */
-export function* directoriesAbove(context: InVolume, ino: InodeNumber): Generator<InodeNumber> {
-  let at = ino;
-  for (let left = volumeOf(context).usedInodes; at !== ROOT_INODE && left > 0; left--) {
-    const parent = context.transaction.read(INODE, inodeKey(context.volume, at))?.parent ?? 0;
-    if (parent === 0) return;
-    at = parent as InodeNumber;
+/** The directories in which an inode lies or lay last, the nearest first. A file with several names goes by the first. */
+export function directoriesAbove(context: InVolume, ino: InodeNumber): Generator<InodeNumber> {
+  return upFrom(context, parentsOf(context, ino)[0]);
+}
+
+/** A directory, and those in which it lies. */
+function* upFrom(context: InVolume, directory: InodeNumber | undefined): Generator<InodeNumber> {
+  let at = directory;
+  for (let left = volumeOf(context).usedInodes; at !== undefined && left > 0; left--) {
     yield at;
+    [at] = parentsOf(context, at);
   }
+}
+
+function parentsOf({ transaction, volume }: InVolume, ino: InodeNumber): readonly InodeNumber[] {
+  const record = ino === ROOT_INODE ? undefined : transaction.read(INODE, inodeKey(volume, ino));
+  return record === undefined ? [] : knownParents(record);
 }
 
 /** Whether an inode is there, and is a directory. */
@@ -30,17 +39,22 @@ export function isDirectory({ transaction, volume }: InVolume, ino: InodeNumber)
   return transaction.read(INODE, inodeKey(volume, ino))?.kind === 'directory';
 }
 
-/** Those of some parts that reach to where an inode lies, the nearest first. */
+/**
+ * Those of some parts that reach to a name of an inode, the nearest first. One name is enough: a directory in a part is
+ * handed out without a recall, so nobody may have cached a file that comes to be held with it.
+ */
 function partsAround(
   context: InVolume,
   ino: InodeNumber,
   parts: readonly UncachedPart[],
 ): UncachedPart[] {
   const levels = parts.some(({ isTree }) => isTree) ? Number.POSITIVE_INFINITY : 1;
-  const above = [...directoriesAbove(context, ino).take(levels)];
-  const hasIt = ({ ino: top, isTree }: UncachedPart): boolean =>
-    isTree === true || (top === above[0] && !isDirectory(context, ino));
-  return above.flatMap((directory) => parts.filter((one) => one.ino === directory && hasIt(one)));
+  return parentsOf(context, ino).flatMap((parent) => {
+    const hasIt = ({ ino: top, isTree }: UncachedPart): boolean =>
+      isTree === true || (top === parent && !isDirectory(context, ino));
+    const above = [...upFrom(context, parent).take(levels)];
+    return above.flatMap((directory) => parts.filter((one) => one.ino === directory && hasIt(one)));
+  });
 }
 
 /** {@link partsAround}, without those that leave the inode out as an old file. */
@@ -72,7 +86,7 @@ export function partWith(
 }
 
 /**
- * Does a move of an inode. If that takes it into an uncached part, the part is cached again: the host that moves it keeps its
+ * Moves or links an inode. If that takes it into an uncached part, the part is cached again: the host that does it keeps its
  * delegation, and what it has cached of the inode.
  */
 export function keepingCached<T>(context: InVolume, ino: InodeNumber, move: () => T): T {
@@ -115,7 +129,7 @@ export function withCachingOfMany(
     const { ino, kind } = attributes;
     const place = `${parent} ${kind}`;
     const around = byPlace.get(place) ?? partsAround(context, ino, parts);
-    byPlace.set(place, around);
+    if (parent !== 0) byPlace.set(place, around);
     const isBelow = around.some((part) => !leavesOut(part, ino));
     const isUncached = isBelow || parts.some((part) => part.ino === ino);
     return isUncached ? { ...attributes, isUncached } : attributes;

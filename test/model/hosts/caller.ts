@@ -97,7 +97,7 @@ export class Caller {
       else if (lot < 0.15) await this.#names({ op: 'links', ino: all });
       else if (lot < 0.18)
         for (const name of 'uvwx') await this.#names({ op: 'lookup', parent: all, name });
-      else if (lot < 0.8) await this.#useFileIn(own);
+      else if (lot < 0.65) await this.#useFileIn(own);
       else {
         const place = lot < 0.97 ? below : { parent: all, name: random.pick(NAMES) };
         const parent = Number(await this.#names({ op: 'lookup', ...place }));

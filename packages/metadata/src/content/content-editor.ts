@@ -11,9 +11,10 @@ import { putHead, removeHead } from '../history.ts';
 import { outOfSight, takeNumber } from '../inodes.ts';
 import { blobKey, contentCutKey, perInodeKey, regionKey } from '../keys.ts';
 import { takeQuotaBytes } from '../quota.ts';
-import { BLOB, type ContentCut, type InodeRecord, REGION } from '../records.ts';
+import { BLOB, type InodeRecord, REGION } from '../records.ts';
 import { MARK } from '../shard-records.ts';
 import { countChunk, freeUnused, registerChunk } from './chunks.ts';
+import type { ContentCut } from './cut-record.ts';
 import { cutOffIn } from './cuts.ts';
 import { markDead } from './dead-content.ts';
 import {

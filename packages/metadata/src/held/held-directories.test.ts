@@ -126,7 +126,8 @@ describe('a directory that one session holds', () => {
     const below = shard.create('below', { parent: mine, kind: 'directory' }).ino;
     const linked = shard.create('linked', { parent: mine }).ino;
     const removed = shard.create('removed', { parent: mine }).ino;
-    await execute({ op: 'link', ino: linked, parent: below, name: 'second' });
+    // More names than a file keeps track of.
+    for (const name of 'abcd') await execute({ op: 'link', ino: linked, parent: below, name });
     await execute({ op: 'unlink', parent: mine, name: 'removed' });
     await execute({ op: 'release-orphans', inos: [removed] });
     for (const look of [at(ROOT_INODE), at(theirs), list(theirs)])
@@ -198,7 +199,20 @@ describe('a directory that one session holds', () => {
     expect(inTheWay({ view: 'attributes', ino })).toEqual([]);
   });
 
-  it('leaves files to the shard that have, or had, names in several directories', async () => {
+  it('keeps a file that is delivered by link and unlink, as mail is', async () => {
+    const parent = shard.mkdir('new', mine);
+    const { ino } = shard.create('mail', { parent: mine });
+    const changes: Operation[] = [
+      { op: 'link', ino, parent, name: 'mail' },
+      { op: 'set-attributes', ino, mode: 0o600 },
+      { op: 'unlink', parent: mine, name: 'mail' },
+      { op: 'unlink', parent, name: 'mail' },
+    ];
+    for (const change of changes) expect(await execute(change)).toMatchObject({ ok: true });
+    expect(send()).toBe('ok');
+  });
+
+  it('leaves files to the shard that also have a name outside', async () => {
     const { ino } = shard.create('linked', { parent: mine });
     shard.do({ op: 'link', ino, parent: theirs, name: 'linked' });
     expect(await execute({ op: 'set-attributes', ino, mode: 0o600 })).toBe('outside');

@@ -2,7 +2,7 @@
  * Directories that one session each changes without telling at once, while other hosts use the rest of the volume. None
  * lies in another one. What lies below one is told by the parents that inodes know.
  * A single file can be held too. It counts as a directory with nothing in it, wherever directories are named as held.
- * A file that has, or had, names in several directories knows no parent, so only the shard changes it.
+ * A file with names in several directories is held while one session holds all of these, and the file knows them.
  * A removed file that the holder still has open stays in its last directory, until that is removed too.
  */
 import {
@@ -75,14 +75,30 @@ function holdWith(
   ino: InodeNumber,
   holds: readonly HeldPlace[],
 ): HeldPlace | undefined {
-  const around = oneAround(
-    { transaction, volume },
-    ino,
-    holds.map(({ directory }) => directory),
-  );
-  const hold = holds.find(({ directory }) => directory === around);
+  const { parents = [] } = recordOf({ transaction, volume }, ino) ?? {};
+  const hold = holdAround({ transaction, volume }, parents.length > 0 ? parents : [ino], holds);
   if (hold === undefined) return undefined;
   return isLeftToOthers({ transaction, volume, ordinal: hold.holder }, ino) ? undefined : hold;
+}
+
+/** The hold in which the first of some inodes lies, if its holder has the others too. */
+function holdAround(
+  context: InVolume,
+  inodes: readonly InodeNumber[],
+  holds: readonly HeldPlace[],
+): HeldPlace | undefined {
+  const directories = holds.map(({ directory }) => directory);
+  const [first, ...others] = inodes.map((ino) => {
+    const around = oneAround(context, ino, directories);
+    return holds.find(({ directory }) => directory === around);
+  });
+  return others.every((hold) => hold?.holder === first?.holder) ? first : undefined;
+}
+
+/** Whether one session holds all of some directories. Ended sessions count too: a holder cannot know which have ended. */
+export function areHeldTogether(context: InVolume, directories: readonly InodeNumber[]): boolean {
+  const holds = volumeOf(context).heldDirectories.flatMap(placesOf);
+  return holds.length > 0 && holdAround(context, directories, holds) !== undefined;
 }
 
 function recordOf({ transaction, volume }: InVolume, ino: InodeNumber): InodeRecord | undefined {

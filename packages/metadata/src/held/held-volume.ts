@@ -256,7 +256,7 @@ export class HeldVolume {
         const answer = await view(state, { session, volume, view: wanted });
         // Others give their locks up without telling.
         if ('conflict' in answer && answer.isOwn !== true) return 'across';
-        // Files with names in several directories are listed here, and changed elsewhere.
+        // Files that also have names outside are listed here, and changed elsewhere.
         const listed = 'entries' in answer ? answer.entries : [];
         const isInside = ({ attributes: { ino } }: (typeof listed)[number]): boolean =>
           whereIsSeen(visitor, { view: 'attributes', ino }) === 'inside';

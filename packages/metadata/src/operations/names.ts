@@ -10,10 +10,10 @@ import {
 } from '@holdfast/protocol';
 import { type Context, changeVolume, volumeOf } from '../context.ts';
 import { addEntry, checkName, entryOf, findEntry, removeEntry } from '../dentries.ts';
+import { areHeldTogether } from '../held/held-directories.ts';
 import {
   attributesOf,
   changeInode,
-  commonParent,
   type Inode,
   inodeOf,
   namedDirectoryOf,
@@ -21,8 +21,10 @@ import {
   takeNumber,
 } from '../inodes.ts';
 import { makeOrphan } from '../orphan-inodes.ts';
+import { knownParents, type Parents, UNKNOWN_PARENTS, withName, withoutName } from '../parents.ts';
 import { takeQuotaInode } from '../quota.ts';
 import type { InodeRecord } from '../records.ts';
+import { keepingCached } from '../uncached.ts';
 import { putXattrs } from '../xattr-entries.ts';
 import { type Inheritance, inheritAcls } from './acls.ts';
 
@@ -114,6 +116,7 @@ export function freshInode(nowNs: bigint): Omit<InodeRecord, 'birth' | 'kind' | 
     hasXattrs: false,
     target: '',
     parent: 0 as InodeNumber,
+    parents: [],
     children: 0,
     nextCookie: 1,
     contentVersion: 0,
@@ -137,11 +140,8 @@ export function link(context: Context, { ino, parent, name }: Of<'link'>): Opera
   if (record.kind === 'directory') throw new HoldfastError('EPERM', 'directories have one name');
   if (record.nlink === 0) throw new HoldfastError('ENOENT', 'the file was removed');
   if (record.nlink >= LIMITS.linksMax) throw new HoldfastError('EMLINK');
-  const inode = changeInode(context, ino, {
-    nlink: record.nlink + 1,
-    ctimeNs: context.nowNs,
-    parent: commonParent(record, parent),
-  });
+  const change = { nlink: record.nlink + 1, ctimeNs: context.nowNs, ...withName(record, parent) };
+  const inode = keepingCached(context, ino, () => changeInode(context, ino, change));
   addEntry(context, directory, name, inode);
   return { attributes: attributesOf(inode) };
 }
@@ -153,7 +153,7 @@ export function unlink(context: Context, { parent, name }: Of<'unlink'>): Operat
   const target = inodeOf(context, entryOf(context, { parent, name }).ino);
   if (target.record.kind === 'directory') throw new HoldfastError('EISDIR');
   removeEntry(context, directory, name, target);
-  return dropLink(context, target);
+  return dropLink(context, target, parent);
 }
 
 /** rmdir(2). The root has no name and cannot be removed. */
@@ -164,15 +164,29 @@ export function removeDirectory(context: Context, { parent, name }: Of<'rmdir'>)
   if (target.record.kind !== 'directory') throw new HoldfastError('ENOTDIR');
   if (target.record.children > 0) throw new HoldfastError('ENOTEMPTY');
   removeEntry(context, directory, name, target);
-  return dropLink(context, target);
+  return dropLink(context, target, parent);
 }
 
-/** Takes a link away from an inode whose name is gone (all links of a directory); at zero it is an orphan. */
-export function dropLink(context: Context, { ino, record }: Inode): OperationAnswer {
+/** Takes a link away from an inode whose name in `from` is gone (all links of a directory); at zero it is an orphan. */
+export function dropLink(
+  context: Context,
+  { ino, record }: Inode,
+  from: InodeNumber,
+): OperationAnswer {
   const nlink = record.kind === 'directory' ? 0 : record.nlink - 1;
   const unlinked = nlink === 0 ? volumeOf(context).generation : 0;
-  const change = { nlink, unlinked, ctimeNs: context.nowNs };
+  const change = { nlink, unlinked, ctimeNs: context.nowNs, ...parentsLeft(context, record, from) };
   const attributes = attributesOf(changeInode(context, ino, change));
   if (nlink > 0 || !makeOrphan(context, ino).livesOn) return { attributes };
   return { attributes, orphan: ino };
+}
+
+/**
+ * A file must not come to be held by losing its last name outside of a hold. Nothing was recalled for that: the holder may know
+ * the file as it was, and the host that removes the name keeps it cached. So such a file forgets where it is.
+ */
+function parentsLeft(context: Context, record: InodeRecord, from: InodeNumber): Parents {
+  const left = withoutName(record, from);
+  if (record.parents.length === 0 || areHeldTogether(context, record.parents)) return left;
+  return areHeldTogether(context, knownParents(left)) ? UNKNOWN_PARENTS : left;
 }
