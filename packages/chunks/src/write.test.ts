@@ -151,6 +151,36 @@ it('gives a peer whose copy ran out of time one at a time, unless it is needed o
   expect([await store(), await store()]).not.toContain(undefined);
 });
 
+it.each([1, 2])(
+  'keeps chunks of %i copies away from a peer whose disk hangs, and tries it again later',
+  async (replicas) => {
+    const { cluster } = threePeers();
+    const partitions = cluster.map.partitions.map((_, at) => ({
+      replicas: [0, 1, 2].map((rank) => 1 + (((at % 4) + rank) % 3)),
+    }));
+    let [nowMs, timeouts] = [0, 0];
+    const to = (peer: PeerNumber): ChunkConnection =>
+      ({
+        call: async () => {
+          if (peer !== 3) return { header: {}, body: new Uint8Array() };
+          timeouts += 1;
+          throw new HoldfastError('DEADLINE');
+        },
+      }) as ChunkConnection;
+    const map = { ...cluster.map, partitions } as unknown as ClusterMap;
+    const writer = new ChunkWriter({ ...cluster, map, connections: { to } }, () => nowMs);
+    const policy = { replicas, minReplicas: replicas };
+    const seen = [];
+    for (const seconds of [0, 59, 100, 199, 201]) {
+      nowMs = seconds * 1000;
+      const chunks = Array.from({ length: 12 }, () => writer.newChunk(policy));
+      for (const chunk of chunks) await writer.store(Buffer.from('bytes'), policy, { chunk });
+      seen.push(timeouts);
+    }
+    expect(seen).toEqual([1, 1, 2, 2, 3]);
+  },
+);
+
 it('tries a peer that the map calls down when too few of the others can be reached', async () => {
   const { cluster } = threePeers();
   const peers = [1, 2, 3].map((number) => ({ number, state: number === 3 ? 'down' : 'up' }));

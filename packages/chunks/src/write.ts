@@ -17,6 +17,7 @@ import {
 } from '@holdfast/protocol';
 import { BoundedWait } from '@holdfast/waiting';
 import type { ChunkCluster } from './cluster.ts';
+import { OverduePeers } from './overdue-peers.ts';
 
 /** Milliseconds for one replica to take and flush a chunk. */
 const WRITE_MS_MAX = 10_000;
@@ -75,9 +76,7 @@ export class ChunkWriter {
   #unfinishedBytes = 0;
   /** Peers that said with their last copy that they have much room, and when. */
   readonly #ampleAtMs = new Map<PeerNumber, number>();
-  /** Peers whose last copy ran out of time. */
-  readonly #overdue = new Set<PeerNumber>();
-  readonly #copiesUnderWay = new Map<PeerNumber, number>();
+  readonly #overdue = new OverduePeers(() => this.#nowMs());
   /** The most durable copies that a chunk has needed. */
   #neededMax = 1;
   #waiting: (() => void)[] = [];
@@ -107,7 +106,7 @@ export class ChunkWriter {
 
   /**
    * As {@link write}, of bytes that must not change until `onTaken`; resolves with the id under which they are.
-   * That is `chunk`, when it is given, unless its peers are down or have no room.
+   * That is `chunk`, when it is given, unless its peers are down, overdue or full.
    */
   async store(
     bytes: Uint8Array,
@@ -127,7 +126,7 @@ export class ChunkWriter {
       const place =
         wanted === undefined
           ? this.#place(map, policy, full, { isLastResort, isAfterOutage })
-          : placeOf(map, policy, wanted);
+          : this.#placeOfWanted(map, policy, wanted);
       if (noRoom !== undefined && place.peers.some((peer) => full.has(peer))) throw noRoom;
       try {
         await this.#send(place, { bytes, isPromised }, full, hasFailed ? undefined : onTaken);
@@ -193,8 +192,21 @@ export class ChunkWriter {
     }).length;
   }
 
+  /** The id may have been chosen before a peer was found overdue. */
+  #placeOfWanted(map: ClusterMap, policy: CopyPolicy, wanted: ChunkId): Place {
+    const isPrompt = ({ peers, needed }: Place): boolean => this.#promptAmong(peers) >= needed;
+    const place = placeOf(map, policy, wanted);
+    if (isPrompt(place)) return place;
+    const other = this.#place(map, policy, new Set());
+    return isPrompt(other) ? other : place;
+  }
+
+  #promptAmong(peers: readonly PeerNumber[]): number {
+    return peers.filter((peer) => !this.#overdue.isAvoided(peer)).length;
+  }
+
   /**
-   * A new chunk in the next partition whose replicas are all up and have room, if there is one nearby. `isLastResort`:
+   * A new chunk in the next partition whose replicas are all up, in time and have room, if there is one nearby. `isLastResort`:
    * all partitions are searched for one with enough such replicas, since only a few peers may have set room aside.
    * `isAfterOutage`: replicas that are down are asked too. The map says whom the system shard's leader reaches, not this host.
    */
@@ -209,15 +221,22 @@ export class ChunkWriter {
         .filter(({ state, number }) => state === 'up' && !full.has(number))
         .map(({ number }) => number),
     );
-    let best: { partition: number; row: readonly PeerNumber[]; up: PeerNumber[] } | undefined;
+    let best:
+      | { partition: number; row: readonly PeerNumber[]; up: PeerNumber[]; worth: number }
+      | undefined;
     const triesMax = isLastResort && up.size >= minReplicas ? PARTITION_COUNT : PARTITION_TRIES;
     for (let i = 0; i < triesMax; i++) {
       this.#partition = (this.#partition + PARTITION_STRIDE) % PARTITION_COUNT;
       const row = placementOf(map, this.#partition as PartitionId).replicas.slice(0, replicas);
       const alive = row.filter((peer) => up.has(peer));
-      if (best === undefined || alive.length > best.up.length)
-        best = { partition: this.#partition, row, up: alive };
-      if (best.up.length === best.row.length) break;
+      // Enough that are up come first, then many that are in time.
+      const worth =
+        alive.length < Math.min(minReplicas, row.length)
+          ? alive.length - replicas
+          : this.#promptAmong(alive);
+      if (best === undefined || worth > best.worth)
+        best = { partition: this.#partition, row, up: alive, worth };
+      if (best.worth === best.row.length) break;
       if (i >= PARTITION_TRIES && best.up.length >= minReplicas) break;
     }
     if (best === undefined || best.row.length === 0) {
@@ -260,8 +279,8 @@ export class ChunkWriter {
     onTaken: (() => void) | undefined,
   ): Promise<void> {
     const { chunk, needed } = place;
-    const peers = this.#withoutOverdue(place);
-    for (const peer of peers) this.#copiesUnderWay.set(peer, this.#copiesTo(peer) + 1);
+    const peers = this.#overdue.toSendTo(place.peers, needed);
+    for (const peer of peers) this.#overdue.copyBegan(peer);
     this.#neededMax = Math.max(this.#neededMax, needed);
     this.#unfinishedBytes += bytes.length;
     const checked = { body: bytes, checksums: blockChecksums(bytes) };
@@ -272,12 +291,12 @@ export class ChunkWriter {
       const copies = peers.map((peer) =>
         this.#copy(asked, checked, peer).then(
           () => {
-            this.#copyEnded(peer, { isOverdue: false });
+            this.#overdue.copyEnded(peer, { isOverdue: false });
             if (++durable === needed) resolve();
           },
           (error: unknown) => {
             this.#ampleAtMs.delete(peer);
-            this.#copyEnded(peer, { isOverdue: codeOf(error) === 'DEADLINE' });
+            this.#overdue.copyEnded(peer, { isOverdue: codeOf(error) === 'DEADLINE' });
             if (codeOf(error) === 'ENOSPC') full.add(peer);
             if (codeOf(error) === 'STALE_MAP') void this.#cluster.refresh();
             if (failures.push(error) > peers.length - needed)
@@ -290,25 +309,6 @@ export class ChunkWriter {
         if (failures.length === 0) onTaken?.();
       });
     });
-  }
-
-  /**
-   * A peer whose disk hangs stays up. Copies for it would fill LIMITS.unfinishedBytesMax, and stop all writes until they time
-   * out. So it gets one at a time, unless it is needed; repair brings it the others.
-   */
-  #withoutOverdue({ peers, needed }: Place): readonly PeerNumber[] {
-    const others = peers.filter((peer) => !this.#overdue.has(peer) || this.#copiesTo(peer) === 0);
-    return others.length >= needed ? others : peers;
-  }
-
-  #copiesTo(peer: PeerNumber): number {
-    return this.#copiesUnderWay.get(peer) ?? 0;
-  }
-
-  #copyEnded(peer: PeerNumber, { isOverdue }: { readonly isOverdue: boolean }): void {
-    this.#copiesUnderWay.set(peer, this.#copiesTo(peer) - 1);
-    if (isOverdue) this.#overdue.add(peer);
-    else this.#overdue.delete(peer);
   }
 
   /** A chunk that is not promised may use the share too, or a disk would seem full early. It leaves room for what is owed. */

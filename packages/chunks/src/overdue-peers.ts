@@ -1,0 +1,52 @@
+/** Remembers the peers whose copies run out of time. A peer whose disk hangs stays up in the map. */
+import type { PeerNumber } from '@holdfast/protocol';
+
+/** Milliseconds for which such a peer is avoided: for as long as it has been overdue, within these bounds. */
+const AVOIDED_MS_MIN = 60_000;
+const AVOIDED_MS_MAX = 600_000;
+
+/** What one writer has seen of its copies. */
+export class OverduePeers {
+  readonly #nowMs: () => number;
+  readonly #overdue = new Map<PeerNumber, { readonly firstMs: number; readonly lastMs: number }>();
+  readonly #underWay = new Map<PeerNumber, number>();
+
+  /** `nowMs`: milliseconds of a clock that may jump. */
+  constructor(nowMs: () => number) {
+    this.#nowMs = nowMs;
+  }
+
+  copyBegan(peer: PeerNumber): void {
+    this.#underWay.set(peer, this.#copiesTo(peer) + 1);
+  }
+
+  copyEnded(peer: PeerNumber, { isOverdue }: { readonly isOverdue: boolean }): void {
+    this.#underWay.set(peer, this.#copiesTo(peer) - 1);
+    const lastMs = this.#nowMs();
+    const firstMs = this.#overdue.get(peer)?.firstMs ?? lastMs;
+    if (isOverdue) this.#overdue.set(peer, { firstMs, lastMs });
+    else this.#overdue.delete(peer);
+  }
+
+  /** Whether new chunks had better go elsewhere. That ends by itself, since only another copy can show that the peer is well. */
+  isAvoided(peer: PeerNumber): boolean {
+    const overdue = this.#overdue.get(peer);
+    if (overdue === undefined) return false;
+    const { firstMs, lastMs } = overdue;
+    const avoidedMs = Math.min(AVOIDED_MS_MAX, Math.max(AVOIDED_MS_MIN, lastMs - firstMs));
+    return Math.abs(this.#nowMs() - lastMs) < avoidedMs;
+  }
+
+  /**
+   * Those of a chunk's peers that get a copy now. Copies for an overdue one would fill LIMITS.unfinishedBytesMax, and stop all
+   * writes until they time out. So it gets one at a time, unless it is needed; repair brings it the others.
+   */
+  toSendTo(peers: readonly PeerNumber[], needed: number): readonly PeerNumber[] {
+    const others = peers.filter((peer) => !this.#overdue.has(peer) || this.#copiesTo(peer) === 0);
+    return others.length >= needed ? others : peers;
+  }
+
+  #copiesTo(peer: PeerNumber): number {
+    return this.#underWay.get(peer) ?? 0;
+  }
+}
