@@ -209,4 +209,18 @@ describe('a volume that one host holds', () => {
     expect(fs.readFileSync(join(there, 'log')).equals(bytes)).toBe(true);
     expect((await chunks()) - before).toBeLessThan(128);
   });
+
+  it('keeps open files and unsent changes when the next mount daemon cannot read the data disk', async () => {
+    const { here, there } = await held('no-disk');
+    const daemon = await cluster.peer(0).mountDaemonPid();
+    const identity = join(cluster.peer(0).dataDirectory, 'identity');
+    fs.renameSync(identity, `${identity}.away`);
+    onTestFinished(() => fs.renameSync(`${identity}.away`, identity));
+    const file = fs.openSync(join(here, 'log'), 'a');
+    fs.writeSync(file, 'line');
+    process.kill(daemon, 'SIGKILL');
+    fs.fsyncSync(file);
+    fs.closeSync(file);
+    expect(fs.readFileSync(join(there, 'log'), 'utf8')).toBe('line');
+  });
 });

@@ -19,8 +19,9 @@ import {
 import { BackupRuns } from './backup-jobs.ts';
 import { CertificateWatch } from './cluster/certificate-watch.ts';
 import { Cluster } from './cluster/cluster.ts';
-import { type ClientIdentity, loadIdentity } from './cluster/identity.ts';
+import type { ClientIdentity } from './cluster/identity.ts';
 import { missingPeers } from './cluster/missing-peers.ts';
+import { loadIdentityKeepingSpare, loadIdentityOrSpare } from './cluster/spare-identity.ts';
 import { ClusterFileSystem } from './file-system/cluster-file-system.ts';
 import { addressOf, FileData } from './file-system/file-data.ts';
 import { SnapshotNumbers } from './file-system/snapshots/snapshot-numbers.ts';
@@ -50,7 +51,7 @@ export interface ClusterClientOptions {
   readonly operationWaitMs?: number;
   /**
    * Directory for what a successor needs that goes on with the same nodes: the journal of requests
-   * in flight and the numbers of snapshots (best on tmpfs); in memory when absent.
+   * in flight, the numbers of snapshots and a copy of the identity (best on tmpfs); in memory when absent.
    */
   readonly journalDirectory?: string;
   /**
@@ -139,7 +140,9 @@ export class ClusterClient {
 
   /** Like {@link connect} but does not wait for any peer: operations will. */
   static async create(options: ClusterClientOptions): Promise<ClusterClient> {
-    const loaded = options.identity ?? (await loadIdentity(requireDirectory(options)));
+    const loaded =
+      options.identity ??
+      (await loadIdentityOrSpare(requireDirectory(options), options.journalDirectory));
     const addresses = [...new Set([...(options.addresses ?? []), ...loaded.addresses])];
     let client: ClusterClient | undefined;
     const cluster = new Cluster({
@@ -166,7 +169,8 @@ export class ClusterClient {
     };
     this.#certificate ??= new CertificateWatch({
       tls,
-      read: async () => (await loadIdentity(dataDirectory)).tls,
+      read: async () =>
+        (await loadIdentityKeepingSpare(dataDirectory, this.#options.journalDirectory)).tls,
       use: (fresh) => this.cluster.useCertificate(fresh),
       ...(role === 'node' ? {} : { renew: renewHere }),
       now: () => Date.now(),

@@ -91,7 +91,8 @@ async function readText(path: string): Promise<string> {
       const message = `${path} does not exist: this host is in no cluster yet; run 'holdfast init' or 'holdfast join TOKEN'`;
       throw new HoldfastError('NOT_FOUND', message, { cause });
     }
-    throw new HoldfastError('EACCES', `cannot read ${path} (${code}); run as root`, { cause });
+    const advice = code === 'EIO' ? 'check its disk' : 'run as root';
+    throw new HoldfastError('EACCES', `cannot read ${path} (${code}); ${advice}`, { cause });
   }
 }
 

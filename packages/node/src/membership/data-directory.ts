@@ -73,7 +73,7 @@ async function namesIn(path: string): Promise<string[] | undefined> {
     if (code === 'ENOENT') return undefined;
     throw new HoldfastError(
       'EACCES',
-      `cannot read ${path} (${code}); run as root or name another with --data`,
+      `cannot read ${path} (${code}); ${code === 'EIO' ? 'check its disk' : 'run as root'} or name another with --data`,
       { cause },
     );
   }
