@@ -5,6 +5,8 @@ import type { Schedule } from './cron.ts';
 export const RETRY_MS = { min: 10_000, max: 3_600_000 } as const;
 /** Runs that are looked at for the longest time between two. */
 const RUNS_LOOKED_AT = 32;
+/** Jobs that must fail before their repository is blamed: one may have a fault of its own. */
+const FAILED_JOBS_MIN = 2;
 /** As in a volume's own period of backups. */
 const PERIOD_MS_MAX = 366 * 86_400_000;
 
@@ -86,11 +88,29 @@ export interface JobChoice {
   readonly dueSinceMs?: number | undefined;
   /** A worker has it. */
   readonly isTaken: boolean;
+  /** When its last good run ended; when its last try did, if that failed. Milliseconds since the epoch. */
+  readonly succeededMs?: number;
+  readonly failedMs?: number;
+}
+
+/** Repositories in which several jobs failed since any succeeded, each with the time of its last failure. */
+function failingRepositories(jobs: readonly JobChoice[]): ReadonlyMap<string, number> {
+  const failing = new Map<string, number>();
+  for (const [name, own] of Map.groupBy(jobs, ({ repository }) => repository)) {
+    const goodMs = own.reduce((last, { succeededMs = 0 }) => Math.max(last, succeededMs), 0);
+    const failures = own.map(({ failedMs = 0 }) => failedMs).filter((ms) => ms > goodMs);
+    const lastMs = failures.reduce((last, ms) => Math.max(last, ms), 0);
+    if (failures.length >= FAILED_JOBS_MIN) failing.set(name, lastMs);
+  }
+  return failing;
 }
 
 /**
  * The job that a host is to run: of those that are due the one that was so first. One that needs its
  * repository for itself waits for all that runs there; nothing that was due later begins before it.
+ *
+ * A failure sends a job to the end of the line, and all jobs of a repository that is failing. Such a
+ * repository gets no second worker from a host that has others to serve: its runs may hang.
  */
 export function chooseJob<J extends JobChoice>(jobs: readonly J[], host: string): J | undefined {
   const taken = jobs.filter(({ isTaken }) => isTaken);
@@ -98,17 +118,23 @@ export function chooseJob<J extends JobChoice>(jobs: readonly J[], host: string)
   const closed = new Set(
     taken.filter(({ isAlone }) => isAlone).map(({ repository }) => repository),
   );
+  const isForHost = ({ hosts }: J): boolean => hosts.length === 0 || hosts.includes(host);
+  const failing = failingRepositories(jobs);
+  if (jobs.some((job) => isForHost(job) && !failing.has(job.repository)))
+    for (const repository of busy) if (failing.has(repository)) closed.add(repository);
+  const ownPlace = ({ dueSinceMs = 0, failedMs = 0 }: J): number => Math.max(dueSinceMs, failedMs);
+  const place = (job: J): number => Math.max(ownPlace(job), failing.get(job.repository) ?? 0);
   const due = jobs
     .filter(({ dueSinceMs, isTaken }) => dueSinceMs !== undefined && !isTaken)
-    .sort((a, b) => (a.dueSinceMs ?? 0) - (b.dueSinceMs ?? 0));
+    .sort((a, b) => place(a) - place(b) || ownPlace(a) - ownPlace(b));
   for (const job of due) {
-    const { repository, hosts, isAlone } = job;
+    const { repository, isAlone } = job;
     if (closed.has(repository)) continue;
     if (isAlone && busy.has(repository)) {
       closed.add(repository);
       continue;
     }
-    if (hosts.length === 0 || hosts.includes(host)) return job;
+    if (isForHost(job)) return job;
     // Another host's turn: what needs the repository alone is not overtaken meanwhile.
     if (isAlone) closed.add(repository);
   }

@@ -137,6 +137,41 @@ describe('the jobs of backup schedules', () => {
     expect(turns).toEqual(['slow', 'w', 'prune', 'slow', 'slow', 'w', 'prune']);
   });
 
+  /** Six volumes of 'r' are due, and two of them fail; 'good', of another repository, is due later. */
+  async function afterFailures({ hasOther }: { hasOther: boolean }): Promise<BackupJobs> {
+    bench = new Bench('a', 'b', 'c', 'd', 'e', 'f');
+    if (hasOther) {
+      const repository = { name: 's', place: '/s', id: 'cd'.repeat(32), hosts: [] };
+      const secrets = { password: 'p', credentials: {} };
+      bench.do({ op: 'put-repository', repository, secrets, replace: false });
+      const policy = { backupRepository: 's', backupSchedule: '1 * * * *' };
+      bench.do({ op: 'create-volume', name: 'good', policy });
+      bench.do({ op: 'volume-ready', volume: 7 as VolumeNumber });
+    }
+    const jobs = bench.lead();
+    bench.nowMs = HOUR;
+    const hung = [await jobs.take('w0', 'h', []), await jobs.take('w0', 'h', ['backup/1'])];
+    bench.nowMs += 120_000;
+    for (const order of hung) await jobs.end('w0', order as JobOrder, { failure: 'no answer' });
+    bench.nowMs += 60_000;
+    return jobs;
+  }
+  const takeAll = (jobs: BackupJobs, ...workers: string[]): Promise<(JobOrder | undefined)[]> =>
+    Promise.all(workers.map((worker) => jobs.take(worker, 'h', [])));
+
+  it('of a failing repository let others go first, and get one worker until one succeeds', async () => {
+    const jobs = await afterFailures({ hasOther: true });
+    const orders = await takeAll(jobs, 'w1', 'w2', 'w3');
+    expect(orders.map(named)).toEqual(['good', 'c', undefined]);
+    await jobs.end('w2', orders[1] as JobOrder);
+    expect((await takeAll(jobs, 'w2', 'w3')).map(named)).toEqual(['d', 'e']);
+  });
+
+  it('of the only repository get all workers, those that failed last', async () => {
+    const jobs = await afterFailures({ hasOther: false });
+    expect((await takeAll(jobs, 'w1', 'w2', 'w3')).map(named)).toEqual(['c', 'd', 'e']);
+  });
+
   it('are told again to a worker that does not know that it has them', async () => {
     bench = new Bench('v');
     const jobs = bench.lead();

@@ -355,6 +355,8 @@ export class BackupJobs {
         hosts: repository.hosts,
         isAlone: name.kind === 'prune',
         isTaken: runs.claim !== undefined,
+        ...(runs.doneAt !== undefined && { succeededMs: Date.parse(runs.doneAt) }),
+        ...(runs.failedAt !== undefined && { failedMs: Date.parse(runs.failedAt) }),
         dueMs,
         dueSinceMs: dueMs === undefined ? undefined : dueSince(schedule, progressOf(runs)),
       },
