@@ -22,9 +22,10 @@ import type { HeldRun } from './held-run.ts';
 
 /** What the backups of schedules carry: their rule of what to keep is applied to no others. */
 const SCHEDULE_TAG = 'holdfast-schedule';
-/** Milliseconds to wait for others who have the repository locked; to remove what no rule keeps. */
+/** Milliseconds to wait for others who have the repository for themselves. */
 const LOCK_WAIT_MS = 10 * 60_000;
-const FORGET_WAIT_MS = 5_000;
+/** Milliseconds to wait to have it alone. Few: no backup is handed out there while a prune waits. */
+const ALONE_WAIT_MS = 5_000;
 
 /** What runs work with. */
 export interface RunParts {
@@ -77,7 +78,7 @@ async function backUp(order: JobOrder, repository: Repository, parts: RunParts):
     await noteMade(order, { repository, volume, made }, parts);
   }
   const { place } = order.repository;
-  const keep = { volume, waitMs: FORGET_WAIT_MS, signal, onDamaged: told };
+  const keep = { volume, signal, onDamaged: told };
   await applyKeep(client, repository, keep).catch((error: unknown) => {
     // Others work there: the next run, or the next prune, does it.
     const isBusy = error instanceof HoldfastError && error.code === 'EBUSY';
@@ -137,12 +138,11 @@ async function applyKeep(
   repository: Repository,
   of: {
     readonly volume: VolumeRecord;
-    readonly waitMs: number;
     readonly signal: AbortSignal;
     readonly onDamaged: (backup: string, problem: string) => void;
   },
 ): Promise<number> {
-  const { volume, waitMs, signal, onDamaged } = of;
+  const { volume, signal, onDamaged } = of;
   const { backupKeep } = volume.policy;
   if (backupKeep === undefined) return 0;
   const { policy } = parseBackupKeep(backupKeep);
@@ -152,7 +152,7 @@ async function applyKeep(
     path: volumePath(volume.name),
     tags: [SCHEDULE_TAG],
     tagPrefix: runsOf(volume),
-    lockWaitMs: waitMs,
+    lockWaitMs: ALONE_WAIT_MS,
     signal,
     onDamaged,
   });
@@ -162,11 +162,11 @@ async function applyKeep(
 async function pruneAll(order: JobOrder, repository: Repository, parts: RunParts): Promise<void> {
   const { client, signal, report } = parts;
   let forgotten = 0;
-  const common = { waitMs: LOCK_WAIT_MS, signal, onDamaged: damagedIn(order, report) };
+  const common = { signal, onDamaged: damagedIn(order, report) };
   for (const volume of order.volumes)
     forgotten += await applyKeep(client, repository, { volume, ...common });
   await parts.held.confirm();
-  const result = await prune(repository, { lockWaitMs: LOCK_WAIT_MS, signal });
+  const result = await prune(repository, { lockWaitMs: ALONE_WAIT_MS, signal });
   report('backup.pruned', { repository: order.repository.name, forgotten, ...result });
 }
 
