@@ -606,6 +606,9 @@ importers:
       '@holdfast/volume-options':
         specifier: workspace:*
         version: link:../volume-options
+      '@holdfast/waiting':
+        specifier: workspace:*
+        version: link:../waiting
 
   packages/volume-options:
     dependencies:

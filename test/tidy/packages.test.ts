@@ -49,6 +49,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'transfer',
     'tree',
     'volume-options',
+    'waiting',
   ],
   host: ['client', 'fuse-mount', 'node', 'protocol', 'volume-driver', 'volume-jobs'],
   cli: [

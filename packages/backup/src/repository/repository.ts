@@ -145,14 +145,14 @@ export async function initRepository(
   throw new HoldfastError('EEXIST', 'another process made the repository at the same time');
 }
 
-async function masterKey(store: Store, password: string): Promise<CipherKey> {
+async function masterKey(store: Store, password: string, signal?: AbortSignal): Promise<CipherKey> {
   let slots = 0;
   let damage: unknown;
-  for await (const { key: name } of store.list('keys/')) {
+  for await (const { key: name } of store.list('keys/', signal)) {
     if (!isStorageId(name.slice('keys/'.length))) continue;
     if (slots++ >= KEY_SLOTS_MAX) break;
     try {
-      const key = await openSlot(decodeSlot(await store.get(name)), password);
+      const key = await openSlot(decodeSlot(await store.get(name, undefined, signal)), password);
       if (key !== undefined) return key;
     } catch (error) {
       // The next one may be the password's.
@@ -171,10 +171,13 @@ async function masterKey(store: Store, password: string): Promise<CipherKey> {
 }
 
 /** Opens what is there. NOT_FOUND without a repository, EACCES with a wrong password. */
-export async function openRepository(options: RepositoryOptions): Promise<Repository> {
+export async function openRepository(
+  options: RepositoryOptions,
+  signal?: AbortSignal,
+): Promise<Repository> {
   const { store, password, surroundings = ownSurroundings() } = options;
-  const key = await masterKey(store, password);
-  const bytes = await store.get('config');
+  const key = await masterKey(store, password, signal);
+  const bytes = await store.get('config', undefined, signal);
   try {
     const config = decodeConfig(unseal(key, bytes));
     return new Repository({ store, config, key, surroundings });

@@ -146,6 +146,7 @@ export function storeOf(at: Omit<RepositoryPlace, 'password'>): Store {
  */
 export async function openKnown(
   access: RepositoryAccess,
+  signal: AbortSignal,
   env: Environment = process.env,
 ): Promise<Repository> {
   const { AWS_REGION: s3Region, AWS_CA_BUNDLE: s3Ca } = env;
@@ -155,7 +156,7 @@ export async function openKnown(
     ...(s3Region ? { s3Region } : {}),
     ...(s3Ca ? { s3Ca } : {}),
   });
-  return openAt({ ...own, ...knownPlace(access) });
+  return openAt({ ...own, ...knownPlace(access) }, signal);
 }
 
 /** A repository that the cluster knows by name, as a place. */
@@ -219,10 +220,10 @@ export async function openPlace(options: PlaceOptions, dataDirectory: string): P
 }
 
 /** Opens the repository at a place. NOT_FOUND, EACCES (a wrong password), UNREACHABLE. */
-export async function openAt(at: RepositoryPlace): Promise<Repository> {
+export async function openAt(at: RepositoryPlace, signal?: AbortSignal): Promise<Repository> {
   const store = storeOf(at);
   try {
-    return await openRepository({ store, password: at.password });
+    return await openRepository({ store, password: at.password }, signal);
   } catch (error) {
     throw explained(error, { repo: at.place });
   }

@@ -18,7 +18,7 @@ export interface HeldRunOptions {
   readonly clock: () => number;
 }
 
-/** Renews the claim, and aborts when it is lost: the run is another worker's then. */
+/** Renews the claim, and aborts when it is lost: the run is cancelled, or another worker's. */
 export class HeldRun {
   readonly #options: HeldRunOptions;
   readonly #lost = new AbortController();
@@ -81,7 +81,8 @@ export class HeldRun {
     const late = AbortSignal.timeout(leftMs);
     try {
       const lost = await jobs.renew(worker, [report], late);
-      if (lost.includes(jobKey(job))) this.#lose('another worker has this run now');
+      if (lost.includes(jobKey(job)))
+        this.#lose('the cluster has cancelled this run, or taken it back');
       else this.#heardMs = sentMs;
     } catch (error) {
       // Tried again, until the cluster takes this worker for dead.

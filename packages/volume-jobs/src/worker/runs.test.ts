@@ -1,4 +1,7 @@
+import { once } from 'node:events';
 import { mkdtemp, rm } from 'node:fs/promises';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DirectoryStore, initRepository } from '@holdfast/backup';
@@ -48,4 +51,31 @@ it.each([
     return list(folder);
   });
   await expect(pruneAt(place, waited.signal, volumes)).rejects.toMatchObject({ code: 'EBUSY' });
+});
+
+/** A run whose store has taken its first request, and never answers. */
+async function hangingRun(signal: AbortSignal): Promise<{ readonly run: Promise<void> }> {
+  const server = createServer().listen(0, '127.0.0.1');
+  onTestFinished(() => server.close().closeAllConnections());
+  await once(server, 'listening');
+  const run = pruneAt(
+    `s3:http://127.0.0.1:${(server.address() as AddressInfo).port}/bucket`,
+    signal,
+  );
+  await once(server, 'request');
+  return { run };
+}
+
+it('can be cancelled while its repository does not open', async () => {
+  const stop = new AbortController();
+  const { run } = await hangingRun(stop.signal);
+  stop.abort(new Error('cancelled'));
+  await expect(run).rejects.toThrow('cancelled');
+});
+
+it('fails when its repository does not open in time', async () => {
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+  const { run } = await hangingRun(new AbortController().signal);
+  vi.runOnlyPendingTimers();
+  await expect(run).rejects.toMatchObject({ code: 'DEADLINE' });
 });

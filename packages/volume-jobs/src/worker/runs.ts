@@ -10,6 +10,7 @@ import {
 import type { ClusterClient } from '@holdfast/client';
 import { HoldfastError, type JobOrder, type VolumeRecord } from '@holdfast/protocol';
 import { parseBackupKeep } from '@holdfast/schedule';
+import { withDeadline } from '@holdfast/waiting';
 import {
   noteBackup,
   noteFound,
@@ -26,6 +27,8 @@ const SCHEDULE_TAG = 'holdfast-schedule';
 const LOCK_WAIT_MS = 10 * 60_000;
 /** Milliseconds to wait to have it alone. Few: no backup is handed out there while a prune waits. */
 const ALONE_WAIT_MS = 5_000;
+/** Milliseconds for a repository to open: other runs wait for the worker meanwhile. */
+const OPEN_MS = 60_000;
 
 /** What runs work with. */
 export interface RunParts {
@@ -39,7 +42,9 @@ export interface RunParts {
 
 /** Does a run; resolves when the cluster knows what came of it. */
 export async function doRun(order: JobOrder, parts: RunParts): Promise<void> {
-  const repository = await openKnown(order);
+  const repository = await withDeadline(order.repository.place, OPEN_MS, (late) =>
+    openKnown(order, AbortSignal.any([parts.signal, late])),
+  );
   if (order.job.kind === 'backup') await backUp(order, repository, parts);
   else if (order.job.kind === 'prune') await pruneAll(order, repository, parts);
   else await verifyPart(order, repository, parts);
