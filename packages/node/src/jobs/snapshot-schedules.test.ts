@@ -31,6 +31,8 @@ class World {
   readonly made: string[] = [];
   /** Called before each step; what it throws, the step throws. */
   before: (who: string, step: string) => void = () => {};
+  /** What the snapshots of a volume wait for. */
+  readonly stalls = new Map<VolumeNumber, Promise<void>>();
   #commands = 0;
 
   constructor(policy: Partial<VolumePolicy>) {
@@ -102,7 +104,8 @@ class Peer {
       snapshots: {
         list: async () => [...world.snapshots],
         isHeld: async (_volume, snapshot) => world.held.has(snapshot),
-        createScheduled: async (_record, dueMs) => {
+        createScheduled: async ({ number }, dueMs) => {
+          await world.stalls.get(number);
           step('create');
           // As the shard's answer to a name that is taken.
           if (!world.names.includes(scheduledName(dueMs))) world.take(scheduledName(dueMs));
@@ -271,6 +274,21 @@ describe('snapshot schedules', () => {
       peer.schedules.status().filter(({ failure }) => failure === 'no majority').length;
     await eventually('failures of all', () => failed() === 30);
     expect(await peer.value('failures_total')).toBe(8);
+  });
+
+  it('go on with all other volumes while one stands still', async () => {
+    const world = new World(HOURLY);
+    for (let i = 2; i <= 20; i++) {
+      world.change({ op: 'create-volume', name: `v${i}`, policy: HOURLY });
+      world.change({ op: 'volume-ready', volume: i as VolumeNumber });
+    }
+    const stall = Promise.withResolvers<void>();
+    world.stalls.set(V, stall.promise);
+    const { schedules } = start(world, 'a');
+    world.nowMs += HOUR;
+    const done = (): number => schedules.status().filter(({ made }) => made !== undefined).length;
+    await eventually('runs of the others', () => done() === 19).finally(stall.resolve);
+    await expect.poll(done).toBe(20);
   });
 
   it('are silent where nobody leads them', () => {

@@ -18,7 +18,7 @@ import {
   type ScheduleProgress,
   scheduledName,
 } from '@holdfast/schedule';
-import { Rounds } from '@holdfast/waiting';
+import { forEachOf, Rounds } from '@holdfast/waiting';
 import type { Registry as MetricsRegistry } from 'prom-client';
 import type { Registry } from '../membership/registry.ts';
 import type { Log } from '../process/log.ts';
@@ -131,10 +131,8 @@ export class SnapshotSchedules {
     // Who was led away long ago and does not know it yet must not act on what it last saw.
     const due = this.#due((await registry.read()).volumes);
     const out = new Map<ShardId, string>();
-    for (let first = 0; first < due.length; first += RUNS_MAX) {
-      if (signal.aborted || !registry.isLeader) return;
-      await Promise.all(due.slice(first, first + RUNS_MAX).map((one) => this.#run(one, out)));
-    }
+    const isOver = (): boolean => signal.aborted || !registry.isLeader;
+    await forEachOf(due, RUNS_MAX, (one) => this.#run(one, out), isOver);
   }
 
   #due(volumes: Iterable<StoredVolume>): readonly Scheduled[] {
