@@ -29,9 +29,9 @@ import { shapeOf } from '@holdfast/wire/shape';
 import type { Liveness } from '../../membership/liveness.ts';
 import type { MapCache } from '../../membership/map-cache.ts';
 import type { Registry } from '../../membership/registry.ts';
-import { refuseJoiningOver } from '../../membership/rejoining.ts';
 import { checkToken, parseToken } from '../../membership/tokens.ts';
 import type { FindAbsentData } from '../../repair/absent-data.ts';
+import { refuseJoiningOver } from '../../repair/rejoining.ts';
 
 /** What the calls work on. */
 export interface MembershipServiceOptions {

@@ -2,7 +2,7 @@
 import { HoldfastError, type PeerRecord } from '@holdfast/protocol';
 import { whyNameIsTaken } from '@holdfast/registry';
 import { withDeadline } from '@holdfast/waiting';
-import { absentText, type FindAbsentData } from '../repair/absent-data.ts';
+import { absentText, type FindAbsentData } from './absent-data.ts';
 
 /** Milliseconds for the search. The host that joins waits 20 s for its answer. */
 const SEARCH_MS_MAX = 15_000;

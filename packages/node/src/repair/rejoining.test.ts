@@ -1,6 +1,6 @@
 import type { PeerNumber } from '@holdfast/protocol';
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import type { FindAbsentData } from '../repair/absent-data.ts';
+import type { FindAbsentData } from './absent-data.ts';
 import { refuseJoiningOver } from './rejoining.ts';
 
 const OLD = { number: 2 as PeerNumber, name: 'b', state: 'down' } as const;
