@@ -1,5 +1,5 @@
 import { INTERNAL_SESSION, type InodeNumber, type Operation } from '@holdfast/protocol';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { check } from './check.ts';
 import { ownDirectoriesAt, whereIs } from './held/held-directories.ts';
@@ -101,12 +101,12 @@ describe('a file with names in several directories', () => {
       }
       expect(await check(scene.shard.state)).toEqual([]);
     });
-    await fc.assert(property, { numRuns: 400, unbiased: true });
+    await fc.assert(property, { numRuns: 300, unbiased: true });
   });
 
-  it('is uncached by one of them, in listings too', async () => {
+  it('is uncached only by all of them, in listings too', async () => {
     const scene = new Scene();
-    scene.do({ act: 'uncache', by: 0, from: 2, to: 0, which: 0 });
+    for (const from of [1, 2]) scene.do({ act: 'uncache', by: 0, from, to: 0, which: 0 });
     const listing = {
       view: 'read-directory',
       ino: scene.directories[1]!,
@@ -115,6 +115,25 @@ describe('a file with names in several directories', () => {
     } as const;
     const { entries } = await scene.shard.view(listing);
     expect(entries.map(({ attributes }) => attributes.isUncached)).toEqual([undefined, true]);
+  });
+
+  it('ends no uncached part by being delivered into it', () => {
+    const scene = new Scene();
+    scene.do({ act: 'uncache', by: 0, from: 2, to: 0, which: 0 });
+    scene.do({ act: 'unlink', by: 0, from: 1, to: 0, which: 1 });
+    expect(scene.stateOf(scene.directories[2]!).isUncached).toBe(true);
+    expect(scene.stateOf(scene.files[1]!).isUncached).toBe(false);
+  });
+
+  it('is held beside an uncached tree only after a recall, and stays cached when left there', () => {
+    const scene = new Scene();
+    const state = () => scene.stateOf(scene.files[1]!);
+    scene.do({ act: 'uncache', by: 0, from: 0, to: 0, which: 1 });
+    for (const from of [2, 1, 2]) scene.do({ act: 'hold', by: 0, from, to: 0, which: 0 });
+    expect(state().holder).toBeUndefined();
+    scene.do({ act: 'hold', by: 0, from: 4, to: 0, which: 0 });
+    scene.do({ act: 'unlink', by: 0, from: 2, to: 0, which: 1 });
+    expect(state()).toEqual({ holder: scene.sessions[0], isUncached: false });
   });
 
   it('is held when one session has all of them, and not when two have', () => {

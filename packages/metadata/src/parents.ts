@@ -1,6 +1,8 @@
 /** Keeps in an inode where its names are. Holds and uncached parts go by that. */
-import type { InodeNumber } from '@holdfast/protocol';
-import type { InodeRecord } from './records.ts';
+import { type InodeNumber, ROOT_INODE } from '@holdfast/protocol';
+import type { InVolume } from './context.ts';
+import { inodeKey } from './keys.ts';
+import { INODE, type InodeRecord } from './records.ts';
 
 /** What an inode knows of the directories with its names. */
 export type Parents = Pick<InodeRecord, 'parent' | 'parents'>;
@@ -14,6 +16,15 @@ export const UNKNOWN_PARENTS: Parents = { parent: 0 as InodeNumber, parents: [] 
 /** The directories in which an inode has names, or had its last one. None when that is not known. */
 export function knownParents({ parent, parents }: Parents): readonly InodeNumber[] {
   return parent === 0 ? parents : [parent];
+}
+
+/** {@link knownParents} of an inode. None for the root, and for one that is gone. */
+export function parentsOf(
+  { transaction, volume }: InVolume,
+  ino: InodeNumber,
+): readonly InodeNumber[] {
+  const record = ino === ROOT_INODE ? undefined : transaction.read(INODE, inodeKey(volume, ino));
+  return record === undefined ? [] : knownParents(record);
 }
 
 /** After a file has got another name in a directory. */

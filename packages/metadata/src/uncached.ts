@@ -3,16 +3,10 @@
  * becomes uncached while nobody has a delegation. So what an answer allows to cache stays so until the next recall.
  * The same goes for names, which are uncached only below the top of a part.
  */
-import {
-  type Attributes,
-  type InodeNumber,
-  type OperationAnswer,
-  ROOT_INODE,
-  type UncachedPart,
-} from '@holdfast/protocol';
+import type { Attributes, InodeNumber, OperationAnswer, UncachedPart } from '@holdfast/protocol';
 import { changeVolume, type InVolume, volumeOf } from './context.ts';
 import { inodeKey } from './keys.ts';
-import { knownParents } from './parents.ts';
+import { parentsOf } from './parents.ts';
 import { INODE } from './records.ts';
 
 /** The directories in which an inode lies or lay last, the nearest first. A file with several names goes by the first. */
@@ -29,50 +23,49 @@ function* upFrom(context: InVolume, directory: InodeNumber | undefined): Generat
   }
 }
 
-function parentsOf({ transaction, volume }: InVolume, ino: InodeNumber): readonly InodeNumber[] {
-  const record = ino === ROOT_INODE ? undefined : transaction.read(INODE, inodeKey(volume, ino));
-  return record === undefined ? [] : knownParents(record);
-}
-
 /** Whether an inode is there, and is a directory. */
 export function isDirectory({ transaction, volume }: InVolume, ino: InodeNumber): boolean {
   return transaction.read(INODE, inodeKey(volume, ino))?.kind === 'directory';
 }
 
-/**
- * Those of some parts that reach to a name of an inode, the nearest first. One name is enough: a directory in a part is
- * handed out without a recall, so nobody may have cached a file that comes to be held with it.
- */
+/** Those of some parts that reach to an inode's name in a directory, the nearest first. */
 function partsAround(
   context: InVolume,
   ino: InodeNumber,
+  parent: InodeNumber,
   parts: readonly UncachedPart[],
 ): UncachedPart[] {
   const levels = parts.some(({ isTree }) => isTree) ? Number.POSITIVE_INFINITY : 1;
-  return parentsOf(context, ino).flatMap((parent) => {
-    const hasIt = ({ ino: top, isTree }: UncachedPart): boolean =>
-      isTree === true || (top === parent && !isDirectory(context, ino));
-    const above = [...upFrom(context, parent).take(levels)];
-    return above.flatMap((directory) => parts.filter((one) => one.ino === directory && hasIt(one)));
-  });
+  const above = [...upFrom(context, parent).take(levels)];
+  const hasIt = ({ ino: top, isTree }: UncachedPart): boolean =>
+    isTree === true || (top === parent && !isDirectory(context, ino));
+  return above.flatMap((directory) => parts.filter((one) => one.ino === directory && hasIt(one)));
 }
 
-/** {@link partsAround}, without those that leave the inode out as an old file. */
+/** {@link partsAround} all names of an inode, without those that leave it out as an old file. None when one name is in none. */
 function partsAbove(
   context: InVolume,
   ino: InodeNumber,
   parts: readonly UncachedPart[],
+  parents = parentsOf(context, ino),
 ): UncachedPart[] {
-  return partsAround(context, ino, parts).filter((part) => !leavesOut(part, ino));
+  const ofNames = parents.map((parent) =>
+    partsAround(context, ino, parent, parts).filter((part) => !leavesOut(part, ino)),
+  );
+  return ofNames.every(({ length }) => length > 0) ? ofNames.flat() : [];
 }
 
 function leavesOut({ from = 0 }: UncachedPart, ino: InodeNumber): boolean {
   return ino < from;
 }
 
-/** Whether the names of an inode may change without a recall. */
-export function hasUncachedNames(context: InVolume, ino: InodeNumber): boolean {
-  return partsAbove(context, ino, volumeOf(context).uncached).length > 0;
+/** Whether the names of an inode may change without a recall; with `parents`, if they were in these directories. */
+export function hasUncachedNames(
+  context: InVolume,
+  ino: InodeNumber,
+  parents?: readonly InodeNumber[],
+): boolean {
+  return partsAbove(context, ino, volumeOf(context).uncached, parents).length > 0;
 }
 
 /** The widest of some parts that has an inode; by default of those that are uncached. */
@@ -86,7 +79,7 @@ export function partWith(
 }
 
 /**
- * Moves or links an inode. If that takes it into an uncached part, the part is cached again: the host that does it keeps its
+ * Moves or removes a name. If that takes its inode into an uncached part, the part is cached again: the host that does it keeps its
  * delegation, and what it has cached of the inode.
  */
 export function keepingCached<T>(context: InVolume, ino: InodeNumber, move: () => T): T {
@@ -126,10 +119,11 @@ export function withCachingOfMany(
   if (parts.length === 0) return (attributes) => attributes;
   const byPlace = new Map<string, readonly UncachedPart[]>();
   return (attributes, parent) => {
+    if (parent === 0) return withCaching(context, attributes);
     const { ino, kind } = attributes;
     const place = `${parent} ${kind}`;
-    const around = byPlace.get(place) ?? partsAround(context, ino, parts);
-    if (parent !== 0) byPlace.set(place, around);
+    const around = byPlace.get(place) ?? partsAround(context, ino, parent, parts);
+    byPlace.set(place, around);
     const isBelow = around.some((part) => !leavesOut(part, ino));
     const isUncached = isBelow || parts.some((part) => part.ino === ino);
     return isUncached ? { ...attributes, isUncached } : attributes;

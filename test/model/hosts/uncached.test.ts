@@ -130,15 +130,13 @@ describe('an uncached part of a volume', () => {
     await onTwoHosts(async ({ a, uncache }) => {
       const code = await a.node('/app/code');
       const parent = await a.node('/var');
-      // With so many names it does not know where they are, and stays cached.
-      for (const name of ['a', 'b', 'c', 'link'])
-        await a.call((context) => a.files.link(code, parent, name, context));
+      await a.call((context) => a.files.link(code, parent, 'link', context));
       await uncache('/var');
       await a.stat('/app/code');
       await a.move('/var/file', '/var/moved');
       expect(a.files.isCached(code)).toBe(true);
       await a.call((context) => a.files.unlink(parent, 'link', context));
-      expect((await a.stat('/app/code')).attributes.nlink).toBe(4);
+      expect((await a.stat('/app/code')).attributes.nlink).toBe(1);
     });
   });
 

@@ -208,7 +208,10 @@ describe('a directory that one session holds', () => {
       { op: 'unlink', parent: mine, name: 'mail' },
       { op: 'unlink', parent, name: 'mail' },
     ];
-    for (const change of changes) expect(await execute(change)).toMatchObject({ ok: true });
+    for (const change of changes) {
+      expect(await execute(change)).toMatchObject({ ok: true });
+      expect(held.isInDirectories(ino)).toBe(change.op === 'unlink');
+    }
     expect(send()).toBe('ok');
   });
 

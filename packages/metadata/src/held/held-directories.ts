@@ -23,7 +23,7 @@ import { isOpen } from '../open-sessions.ts';
 import { isLeftToOthers } from '../orphan-inodes.ts';
 import { INODE, type InodeRecord } from '../records.ts';
 import { SESSION_ID } from '../shard-records.ts';
-import { hasUncachedNames, partWith } from '../uncached.ts';
+import { hasUncachedNames, isDirectory, partWith } from '../uncached.ts';
 import type { HeldDirectories } from './held-record.ts';
 import { ownHold, type Visitor } from './own-hold.ts';
 import { newShare } from './quota-shares.ts';
@@ -92,10 +92,11 @@ function holdAround(
     const around = oneAround(context, ino, directories);
     return holds.find(({ directory }) => directory === around);
   });
+  if (others.length > 0 && first?.skipsLinks === true) return undefined;
   return others.every((hold) => hold?.holder === first?.holder) ? first : undefined;
 }
 
-/** Whether one session holds all of some directories. Ended sessions count too: a holder cannot know which have ended. */
+/** Whether a file with names in these directories is held. Ended sessions count too: a holder cannot know which have ended. */
 export function areHeldTogether(context: InVolume, directories: readonly InodeNumber[]): boolean {
   const holds = volumeOf(context).heldDirectories.flatMap(placesOf);
   return holds.length > 0 && holdAround(context, directories, holds) !== undefined;
@@ -213,10 +214,11 @@ function movedBy(
 interface HeldPlace {
   readonly holder: number;
   readonly directory: InodeNumber;
+  readonly skipsLinks: true | undefined;
 }
 
-function placesOf({ holder, directories }: HeldDirectories): readonly HeldPlace[] {
-  return directories.map((directory) => ({ holder, directory }));
+function placesOf({ holder, directories, skipsLinks }: HeldDirectories): readonly HeldPlace[] {
+  return directories.map((directory) => ({ holder, directory, skipsLinks }));
 }
 
 const isOfOthers =
@@ -305,14 +307,26 @@ export function holdDirectory(
   const own = new Set([...beside, chosen]);
   if (own.size > LIMITS.heldDirectoriesMax || others.length >= LIMITS.delegationHoldersMax)
     return undefined;
-  if (isNew && partWith(context, chosen) === undefined) checkCaches();
+  const isRecalled = isNew && partWith(context, chosen) === undefined;
+  if (isRecalled) checkCaches();
+  const skipsLinks =
+    !isRecalled && (ownHold(context)?.skipsLinks ?? (isNew && isDirectory(context, chosen)));
   const numbers = { next: nextInode, end: nextInode + NUMBERS };
   const bounds = Object.keys(share).length > 0 && { share };
   changeVolume(context, {
     // It had all of the volume, and does not know any more.
     isExclusive: false,
     nextInode: numbers.end,
-    heldDirectories: [...others, { holder: ordinal, directories: [...own], ...numbers, ...bounds }],
+    heldDirectories: [
+      ...others,
+      {
+        holder: ordinal,
+        directories: [...own],
+        ...numbers,
+        ...bounds,
+        ...(skipsLinks && { skipsLinks }),
+      },
+    ],
   });
   return [...own];
 }

@@ -20,6 +20,7 @@ import { applyHeld } from '../apply.ts';
 import { askUntilKnown, missingIn } from '../ask-until-known.ts';
 import { volumeOf } from '../context.ts';
 import { openSessionOf } from '../operations/sessions.ts';
+import { parentsOf } from '../parents.ts';
 import { Transaction } from '../transaction.ts';
 import { presentTree } from '../trees.ts';
 import { view } from '../views.ts';
@@ -125,11 +126,15 @@ export class HeldVolume {
     return this.#ifKnown(volumeOf)?.uncached.some(({ ino }) => !uncached.includes(ino)) === true;
   }
 
-  /** Whether it is known, without asking, that an inode lies in a directory that is held by itself. */
+  /**
+   * Whether it is known, without asking, that an inode lies in a directory that is held by itself. False for a file with names
+   * in several: nothing may be put off for it, since it can leave the hold without notice (HeldDirectories.skipsLinks).
+   */
   isInDirectories(ino: InodeNumber): boolean {
-    return (
-      this.#ifKnown((visitor) => whereIsSeen(visitor, { view: 'attributes', ino })) === 'inside'
-    );
+    const isInside = (visitor: Visitor): boolean =>
+      whereIsSeen(visitor, { view: 'attributes', ino }) === 'inside' &&
+      parentsOf(visitor, ino).length === 1;
+    return this.#ifKnown(isInside) === true;
   }
 
   /** The held directory in which an inode lies, if that is known without asking. */

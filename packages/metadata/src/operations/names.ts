@@ -24,7 +24,7 @@ import { makeOrphan } from '../orphan-inodes.ts';
 import { knownParents, type Parents, UNKNOWN_PARENTS, withName, withoutName } from '../parents.ts';
 import { takeQuotaInode } from '../quota.ts';
 import type { InodeRecord } from '../records.ts';
-import { keepingCached } from '../uncached.ts';
+import { hasUncachedNames, keepingCached } from '../uncached.ts';
 import { putXattrs } from '../xattr-entries.ts';
 import { type Inheritance, inheritAcls } from './acls.ts';
 
@@ -141,7 +141,7 @@ export function link(context: Context, { ino, parent, name }: Of<'link'>): Opera
   if (record.nlink === 0) throw new HoldfastError('ENOENT', 'the file was removed');
   if (record.nlink >= LIMITS.linksMax) throw new HoldfastError('EMLINK');
   const change = { nlink: record.nlink + 1, ctimeNs: context.nowNs, ...withName(record, parent) };
-  const inode = keepingCached(context, ino, () => changeInode(context, ino, change));
+  const inode = changeInode(context, ino, change);
   addEntry(context, directory, name, inode);
   return { attributes: attributesOf(inode) };
 }
@@ -175,18 +175,29 @@ export function dropLink(
 ): OperationAnswer {
   const nlink = record.kind === 'directory' ? 0 : record.nlink - 1;
   const unlinked = nlink === 0 ? volumeOf(context).generation : 0;
-  const change = { nlink, unlinked, ctimeNs: context.nowNs, ...parentsLeft(context, record, from) };
-  const attributes = attributesOf(changeInode(context, ino, change));
+  const change = {
+    nlink,
+    unlinked,
+    ctimeNs: context.nowNs,
+    ...parentsLeft(context, { ino, record }, from),
+  };
+  const drop = (): Inode => changeInode(context, ino, change);
+  const attributes = attributesOf(
+    record.parents.length > 0 ? keepingCached(context, ino, drop) : drop(),
+  );
   if (nlink > 0 || !makeOrphan(context, ino).livesOn) return { attributes };
   return { attributes, orphan: ino };
 }
 
 /**
- * A file must not come to be held by losing its last name outside of a hold. Nothing was recalled for that: the holder may know
- * the file as it was, and the host that removes the name keeps it cached. So such a file forgets where it is.
+ * A file must not come to be held or uncached by losing its last name elsewhere: a holder may know the file as it was, and the
+ * host that removes the name keeps it cached. So such a file forgets where it is.
  */
-function parentsLeft(context: Context, record: InodeRecord, from: InodeNumber): Parents {
+function parentsLeft(context: Context, { ino, record }: Inode, from: InodeNumber): Parents {
   const left = withoutName(record, from);
+  // A held file never forgets. Holder and shard must agree on that, and the holder's list of uncached parts may be old.
   if (record.parents.length === 0 || areHeldTogether(context, record.parents)) return left;
-  return areHeldTogether(context, knownParents(left)) ? UNKNOWN_PARENTS : left;
+  const directories = knownParents(left);
+  const entersPart = !hasUncachedNames(context, ino) && hasUncachedNames(context, ino, directories);
+  return entersPart || areHeldTogether(context, directories) ? UNKNOWN_PARENTS : left;
 }
