@@ -253,7 +253,7 @@ on_hup() {
 
 clean_up() {
   exec 3>&-
-  rm -f "$state/daemon.pid" "$state/keeper.pid"
+  rm -f "$state/daemon.pid" "$state/keeper.pid" "$state/session/identity.json"
 }
 
 if [ "$1" = --unmount ]; then

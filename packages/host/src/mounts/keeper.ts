@@ -1,7 +1,7 @@
 /** Starts and ends the keeper, the process that keeps a mount and starts its daemon again. */
 import { spawn, spawnSync } from 'node:child_process';
 import { addAbortListener } from 'node:events';
-import { closeSync, existsSync, fstatSync, mkdirSync, openSync, statSync } from 'node:fs';
+import { closeSync, existsSync, fstatSync, mkdirSync, openSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { HoldfastError } from '@holdfast/protocol';
@@ -124,6 +124,7 @@ async function endByKeeper(mount: MountPoint, pid: number): Promise<boolean> {
 async function endWithoutKeeper(mount: MountPoint): Promise<boolean> {
   const [daemon, args] = [daemonPid(mount), unmountArguments(mount)];
   if (args === undefined) return removeDeadMount(mount);
+  removeSpareIdentity(mount);
   // Opened before the daemon writes to it: once that is gone, the next keeper may remove the file at any moment.
   const sent = openSync(sentFile(mount), 'a');
   try {
@@ -139,10 +140,16 @@ async function removeDeadMount(mount: MountPoint): Promise<boolean> {
   if (!(await isDead(mount.path)))
     throw new HoldfastError('NOT_FOUND', `nothing of Holdfast is mounted at ${mount.path}`);
   const isSent = (statSync(sentFile(mount), { throwIfNoEntry: false })?.size ?? 0) > 0;
+  removeSpareIdentity(mount);
   const volumes = volumesPath(mount);
   if (await isDead(volumes)) unmountLazily(volumes);
   unmountLazily(mount.path);
   return isSent;
+}
+
+/** The copy of the host's key is for the next daemon, and without a keeper none follows. */
+function removeSpareIdentity({ stateDirectory }: MountPoint): void {
+  rmSync(join(stateDirectory, 'session', 'identity.json'), { force: true });
 }
 
 /** The mount itself is asked: its processes may live where this one does not see them, as in a container. */
