@@ -4,7 +4,7 @@
  * The same goes for names, which are uncached only below the top of a part.
  */
 import type { Attributes, InodeNumber, OperationAnswer, UncachedPart } from '@holdfast/protocol';
-import { changeVolume, type InVolume, volumeOf } from './context.ts';
+import { type Context, changeVolume, type InVolume, volumeOf } from './context.ts';
 import { inodeKey } from './keys.ts';
 import { parentsOf } from './parents.ts';
 import { INODE } from './records.ts';
@@ -82,7 +82,9 @@ export function partWith(
  * Moves or removes a name. If that takes its inode into an uncached part, the part is cached again: the host that does it keeps its
  * delegation, and what it has cached of the inode.
  */
-export function keepingCached<T>(context: InVolume, ino: InodeNumber, move: () => T): T {
+export function keepingCached<T>(context: Context, ino: InodeNumber, move: () => T): T {
+  // A holder's list may be old, so it could end a part that the shard keeps. The answer to its batch tells which have ended.
+  if (context.isHolder === true && context.isDone !== true) return move();
   const { uncached } = volumeOf(context);
   if (uncached.length === 0 || hasUncachedNames(context, ino)) return move();
   const moved = move();

@@ -215,6 +215,35 @@ describe('a directory that one session holds', () => {
     expect(send()).toBe('ok');
   });
 
+  it('leaves it to the shard to end an uncached part, and hears of that', async () => {
+    const sub = shard.mkdir('sub', theirs);
+    shard.internal({ op: 'stop-caching', ino: theirs, isTree: true });
+    hold(sub);
+    await execute(create(mine, 'a'));
+    await execute({
+      op: 'rename',
+      parent: mine,
+      name: 'a',
+      newParent: sub,
+      newName: 'a',
+      flag: 'replace',
+    });
+    expect(await held.view({ view: 'attributes', ino: sub })).toMatchObject({
+      attributes: { isUncached: true },
+    });
+    expect(send()).toBe('ok');
+    expect((await shard.attributes(sub)).isUncached).toBeUndefined();
+    expect(held.hasEndedPart([])).toBe(true);
+  });
+
+  it('is touched by a further link of a file that has several names in it', async () => {
+    const { ino } = shard.create('a', { parent: mine });
+    shard.do({ op: 'link', ino, parent: shard.mkdir('sub', mine), name: 'a' });
+    expect(await held.directoriesAt({ op: 'link', ino, parent: theirs, name: 'a' })).toEqual([
+      mine,
+    ]);
+  });
+
   it('leaves files to the shard that also have a name outside', async () => {
     const { ino } = shard.create('linked', { parent: mine });
     shard.do({ op: 'link', ino, parent: theirs, name: 'linked' });

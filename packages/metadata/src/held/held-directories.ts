@@ -21,6 +21,7 @@ import { findEntry, type Place } from '../dentries.ts';
 import { inodeKey, ordinalKey } from '../keys.ts';
 import { isOpen } from '../open-sessions.ts';
 import { isLeftToOthers } from '../orphan-inodes.ts';
+import { parentsOf } from '../parents.ts';
 import { INODE, type InodeRecord } from '../records.ts';
 import { SESSION_ID } from '../shard-records.ts';
 import { hasUncachedNames, isDirectory, partWith } from '../uncached.ts';
@@ -429,9 +430,10 @@ export function ownDirectoriesAt(context: Visitor, operation: Operation): readon
   const { directories = [] } = ownHold(context) ?? {};
   const about = aboutOf(operation);
   if (about === undefined) return directories;
-  const changed = [...about.inodes, ...about.places.map(({ parent }) => parent)].map((ino) =>
-    oneAround(context, ino, directories),
-  );
+  const changed = [
+    ...about.inodes.flatMap((ino) => [ino, ...parentsOf(context, ino)]),
+    ...about.places.map(({ parent }) => parent),
+  ].map((ino) => oneAround(context, ino, directories));
   const above = withAllAround(context, directories).add(ROOT_INODE);
   const named = about.places
     .filter(({ parent }) => above.has(parent))
