@@ -92,6 +92,33 @@ describe('calls of the engine', () => {
     expect(mounts.count('used')).toBe(1);
   });
 
+  it('leave the count on disk for the next driver until all is stored', async () => {
+    mounts.add('used', 'a');
+    driver.unmount('used', 'a').catch(() => {});
+    await vi.advanceTimersByTimeAsync(100);
+    expect(new Mounts(join(folder, 'mounts.json'), 'boot', log).count('used')).toBe(1);
+  });
+
+  it('store what a container wrote whose count was lost, but open no path outside', async () => {
+    using flush = vi.spyOn(SilentMount.prototype, 'flush').mockResolvedValue();
+    for (const name of ['used', '../etc']) await driver.unmount(name, 'a');
+    expect(flush.mock.calls.map(([name]) => name)).toEqual(['used']);
+  });
+
+  it('grant a running container the Mount for `docker cp`, or else keep it counted', async () => {
+    using _flush = vi.spyOn(SilentMount.prototype, 'flush').mockResolvedValue();
+    using _folder = vi
+      .spyOn(SilentMount.prototype, 'requireFolder')
+      .mockRejectedValue(new Error('no answer'));
+    mounts.add('used', 'a');
+    expect(await driver.mount('used', 'a')).toBe('/nowhere/used');
+    await driver.unmount('used', 'a');
+    mounts.engineChanged();
+    await expect(driver.mount('used', 'a')).rejects.toThrow('no answer');
+    await driver.unmount('used', 'a');
+    expect(mounts.count('used')).toBe(1);
+  });
+
   it('say soon which hosts are missing, when the cluster can decide nothing', async () => {
     backend.missing = 'h2 and h3 cannot be reached';
     await vi.advanceTimersByTimeAsync(2_000);

@@ -198,14 +198,16 @@ export class VolumeDriver {
 
   /**
    * Counts a caller and answers where the volume is, once that place has been seen to be the live
-   * mount. The cluster must be reachable for the first caller of this host. When it throws, nothing
-   * is counted: the engine sends no Unmount then.
+   * mount. The cluster must be reachable for the first caller of this host. When it throws, a new
+   * caller is not counted; for one that is known, see Mounts.addRefused.
    */
   async mount(name: string, id: string): Promise<string> {
     const { mounts, queue } = this.#parts;
     checkedVolumeName(name);
     const time = new CallTime();
     return queue.run(name, async () => {
+      // `docker cp` of a running container. After a refusal, Docker 20.10 would send no Unmount when that container stops.
+      if (mounts.addAgain(name, id)) return this.path(name);
       const isFirst = mounts.count(name) === 0;
       try {
         if (isFirst) await this.#attach(name, time);
@@ -220,6 +222,7 @@ export class VolumeDriver {
         if (isFirst) this.#adviseLater(name);
         return folder;
       } catch (error) {
+        mounts.addRefused(name, id);
         if (isFirst) this.#parts.onUnsettled(); // the attach may have happened all the same
         throw this.#parts.givenUp?.noted(error) ?? error;
       }
@@ -231,27 +234,36 @@ export class VolumeDriver {
    * An error tells that this could not be done; the count is gone.
    */
   async unmount(name: string, id: string): Promise<void> {
-    const { mounts, mountRoot, queue, quorum } = this.#parts;
+    const { mounts, queue, log, onUnsettled } = this.#parts;
     const time = new CallTime();
+    const leaveUnsettled = (event: string) => (error: unknown) => {
+      log.warn({ event, volume: name, reason: String(error) });
+      onUnsettled();
+    };
     await queue.run(name, async () => {
-      if (!mounts.release(name, id)) return;
-      // Without a quorum the mount goes on trying, and the engine does not wait for that.
-      const flush = (): Promise<void> =>
-        quorum.askForContainer(`storing what was written to '${name}'`, CALL_MS, () =>
-          mountRoot.flush(name, time.atMost(FLUSH_MS)),
-        );
-      if (mounts.count(name) > 0) return flush();
+      // A container may have written, although its count was lost.
+      if (!mounts.has(name, id))
+        return this.#flush(name, time).then(onUnsettled, leaveUnsettled('unmount.not-flushed'));
       try {
-        await flush();
-        void this.#adviseOn(name); // Docker does not wait for it
+        await this.#flush(name, time);
+        if (mounts.count(name) === 1) void this.#adviseOn(name); // Docker does not wait for it
       } finally {
-        await this.#detach(name, time).catch((error: unknown) => {
-          // The record of use stays for now: it only keeps others from removing the volume.
-          this.#parts.log.warn({ event: 'detach.postponed', volume: name, reason: String(error) });
-          this.#parts.onUnsettled();
-        });
+        // Not before: when this driver is killed during the flush, the next one gets the same call.
+        mounts.release(name, id);
+        // After a failure the record of use stays for now: it only keeps others from removing the volume.
+        if (mounts.count(name) === 0)
+          await this.#detach(name, time).catch(leaveUnsettled('detach.postponed'));
       }
     });
+  }
+
+  /** Without a quorum the mount goes on trying, and the engine does not wait for that. */
+  async #flush(name: string, time: CallTime): Promise<void> {
+    const { mountRoot, quorum } = this.#parts;
+    checkedVolumeName(name);
+    await quorum.askForContainer(`storing what was written to '${name}'`, CALL_MS, () =>
+      mountRoot.flush(name, time.atMost(FLUSH_MS)),
+    );
   }
 
   /** The new volume is empty: whoever looks for the data of an older one finds it in the log. */

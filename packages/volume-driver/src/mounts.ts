@@ -74,6 +74,32 @@ export class Mounts {
     }
   }
 
+  /** Counts one more Mount of a caller that certainly has one, even when that cannot be saved. False: there is no such caller. */
+  addAgain(volume: string, id: string): boolean {
+    const callers = this.#volumes.get(volume) ?? [];
+    const known = callers.find((caller) => caller.id === id && caller.suspicion === undefined);
+    if (known === undefined) return false;
+    known.count += 1;
+    this.#saveIfPossible();
+    return true;
+  }
+
+  /**
+   * A Mount has failed. If it was for `docker cp` into a running container, the engine may send an Unmount all the same, which
+   * would take the container's own count. So a caller with a suspect count gets one more.
+   */
+  addRefused(volume: string, id: string): void {
+    const suspect = this.#volumes.get(volume)?.find((caller) => caller.id === id);
+    if (suspect?.suspicion === undefined) return;
+    suspect.count += 1;
+    this.#saveIfPossible();
+  }
+
+  /** Whether a caller has a Mount without its Unmount. */
+  has(volume: string, id: string): boolean {
+    return this.#volumes.get(volume)?.some((caller) => caller.id === id) === true;
+  }
+
   /** Counts one Unmount; false when that caller has no Mount, as after a retry. */
   release(volume: string, id: string): boolean {
     const isCounted = this.#subtract(volume, id);
