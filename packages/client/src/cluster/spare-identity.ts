@@ -2,18 +2,26 @@
 import { readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parseSealedJson, sealedJson } from '@holdfast/durable/sealed-json';
-import { codeOf } from '@holdfast/protocol';
+import { codeOf, HoldfastError } from '@holdfast/protocol';
 import { type ClientIdentity, loadIdentity } from './identity.ts';
 
 const SPARE_FILE = 'identity.json';
 
-/** As loadIdentity. With a journal directory it leaves a copy there, which only its owner may read. */
+/**
+ * As loadIdentity. With a journal directory it leaves a copy there, which only its owner may read.
+ * Throws WRONG_CLUSTER when the copy is of another cluster: the journal's numbers would mean other files in this one.
+ */
 export async function loadIdentityKeepingSpare(
   dataDirectory: string,
   journalDirectory: string | undefined,
 ): Promise<ClientIdentity> {
   const identity = await loadIdentity(dataDirectory);
   if (journalDirectory === undefined) return identity;
+  const spare = await readSpare(journalDirectory).catch(() => undefined);
+  if (spare !== undefined && spare.clusterId !== identity.clusterId) {
+    const message = `${dataDirectory} is of another cluster now: unmount, and mount again`;
+    throw new HoldfastError('WRONG_CLUSTER', message);
+  }
   const path = join(journalDirectory, SPARE_FILE);
   try {
     await writeFile(`${path}.new`, sealedJson(identity), { mode: 0o600 });
@@ -24,7 +32,7 @@ export async function loadIdentityKeepingSpare(
   return identity;
 }
 
-/** The same, but answers with that copy when the data directory is unreadable, damaged or gone. */
+/** The same, but answers with that copy when the data directory is unreadable, damaged, gone or of another cluster. */
 export async function loadIdentityOrSpare(
   dataDirectory: string,
   journalDirectory: string | undefined,
@@ -33,8 +41,11 @@ export async function loadIdentityOrSpare(
     return await loadIdentityKeepingSpare(dataDirectory, journalDirectory);
   } catch (error) {
     if (journalDirectory === undefined || codeOf(error) === 'NEWER_FORMAT') throw error;
-    return readFile(join(journalDirectory, SPARE_FILE), 'utf8')
-      .then((text) => parseSealedJson(text) as ClientIdentity)
-      .catch(() => Promise.reject(error));
+    return readSpare(journalDirectory).catch(() => Promise.reject(error));
   }
+}
+
+async function readSpare(journalDirectory: string): Promise<ClientIdentity> {
+  const text = await readFile(join(journalDirectory, SPARE_FILE), 'utf8');
+  return parseSealedJson(text) as ClientIdentity;
 }
