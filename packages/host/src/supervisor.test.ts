@@ -63,3 +63,15 @@ it.each([{ stopMs: 100 }, { hurryMs: 100, hurry: 'SIGKILL' as const }])(
     await expect(stopped).resolves.toBeUndefined();
   },
 );
+
+it('sends a part its signal at a reload, and spares one that has none', async () => {
+  const ended = Promise.withResolvers<unknown>();
+  const supervisor = new Supervisor((event, fields) => {
+    if (event === 'part.ended') ended.resolve(fields);
+  });
+  onTestFinished(() => supervisor.stop());
+  supervisor.start({ name: 'peer', command: 'sleep', args: ['1000'] });
+  supervisor.start({ name: 'mount', command: 'sleep', args: ['1000'], reload: 'SIGHUP' });
+  supervisor.reload();
+  expect(await ended.promise).toMatchObject({ part: 'mount', how: 'SIGHUP' });
+});

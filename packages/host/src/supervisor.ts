@@ -22,6 +22,8 @@ export interface Part {
   readonly hurryMs?: number;
   /** Sent when the part still runs then. It tells the part to stop waiting for others, and to end in order. */
   readonly hurry?: NodeJS.Signals;
+  /** Has it read the host's identity again, if only by ending it. */
+  readonly reload?: NodeJS.Signals;
   /**
    * Ends the processes that a killed part has left, at the stop and before the next part's turn. It bounds its time
    * itself; `hurry` aborts when the signal above is due. Not called when the part took so long that it had to be killed.
@@ -52,6 +54,12 @@ export class Supervisor {
   replace(name: string): void {
     this.#report('part.stuck', { part: name });
     this.#childOf(name)?.kill('SIGKILL');
+  }
+
+  /** Sends each part its {@link Part.reload}, unless they are being stopped. */
+  reload(): void {
+    if (this.#stop.signal.aborted) return;
+    for (const { part, child } of this.#running) if (part.reload) child?.kill(part.reload);
   }
 
   /** Whether a part is {@link isAtWork}. */

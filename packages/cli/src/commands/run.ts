@@ -10,6 +10,7 @@ import { endOrphanedMount } from '@holdfast/host/mounts/keeper';
 import { mountPoint, volumesPath } from '@holdfast/host/mounts/mount-point';
 import { canonicalPath, prepareMountTarget } from '@holdfast/host/mounts/mount-target';
 import { markMounted } from '@holdfast/host/mounts/mounted-mark';
+import { watchRejoin } from '@holdfast/host/rejoin-watch';
 import { stopSignal } from '@holdfast/host/stop-signal';
 import { type Part, Supervisor } from '@holdfast/host/supervisor';
 import { HoldfastError } from '@holdfast/protocol';
@@ -109,9 +110,11 @@ async function runHost(
     ]);
     await mendIdentity(dataDirectory);
     await joinFromEnvironment(dataDirectory, command, options);
-    await loadIdentity(dataDirectory);
+    const read = () => loadIdentity(dataDirectory);
+    const member = await read();
     front ??= await openFront();
     startParts(supervisor, dataDirectory, options);
+    watchRejoin({ member, read, reload: () => supervisor.reload(), report });
     await stopSignal();
     await supervisor.stop();
   } finally {
@@ -142,16 +145,19 @@ function startParts(supervisor: Supervisor, dataDirectory: string, options: RunO
     part('mount', ['mount', ...mountArguments(options, volumes)], {
       ...quick?.mount,
       hurry: 'SIGUSR2',
+      reload: 'SIGHUP',
       endOrphans: (hurry) => endOrphanedMount(mount, hurry).then(unmark),
     });
   }
+  // Killed: an orderly end would wait for a cluster that refuses their certificate.
+  const others: Partial<Part> = { ...quick?.others, reload: 'SIGKILL' };
   if (options.driver)
     part(
       'volume-driver',
       ['volume-driver', '--mount-path', volumes, '--socket', innerDriverSocket()],
-      quick?.others,
+      others,
     );
-  if (options.backups) part('backup-worker', ['backup', 'worker'], quick?.others);
+  if (options.backups) part('backup-worker', ['backup', 'worker'], others);
 }
 
 /** Throws DIRECTORY_IN_USE; the parts would say so themselves, and be started again for ever. */
