@@ -111,6 +111,8 @@ describe('calls of the engine', () => {
       .spyOn(SilentMount.prototype, 'requireFolder')
       .mockRejectedValue(new Error('no answer'));
     mounts.add('used', 'a');
+    await expect(driver.mount('used', 'a')).rejects.toThrow('no answer'); // nothing is mounted
+    using _fuse = vi.spyOn(SilentMount.prototype, 'isFuse').mockResolvedValue(true);
     expect(await driver.mount('used', 'a')).toBe('/nowhere/used');
     await driver.unmount('used', 'a');
     mounts.engineChanged();

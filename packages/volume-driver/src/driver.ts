@@ -202,12 +202,13 @@ export class VolumeDriver {
    * caller is not counted; for one that is known, see Mounts.addRefused.
    */
   async mount(name: string, id: string): Promise<string> {
-    const { mounts, queue } = this.#parts;
+    const { mounts, mountRoot, queue } = this.#parts;
     checkedVolumeName(name);
     const time = new CallTime();
     return queue.run(name, async () => {
       // `docker cp` of a running container. After a refusal, Docker 20.10 would send no Unmount when that container stops.
-      if (mounts.addAgain(name, id)) return this.path(name);
+      const isAgain = mounts.has(name, id) && (await mountRoot.isFuse());
+      if (isAgain && mounts.addAgain(name, id)) return this.path(name);
       const isFirst = mounts.count(name) === 0;
       try {
         if (isFirst) await this.#attach(name, time);

@@ -70,6 +70,11 @@ export class MountRoot {
     return entries.findLast(({ mountPoint }) => mountPoint === this.path);
   }
 
+  /** Whether a FUSE file system is mounted at the root. It is not asked, so this also answers in an outage. */
+  async isFuse(): Promise<boolean> {
+    return (await this.entry())?.type.startsWith('fuse') === true;
+  }
+
   /**
    * The volume's folder, only when it really is one of the live mount. A container that got the bare
    * folder below a missing mount would write to this host's own disk and lose it. UNREACHABLE when
