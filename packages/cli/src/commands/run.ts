@@ -103,17 +103,18 @@ async function runHost(
   // Before the larger modules are loaded: when the host boots, Docker waits for this socket.
   let front = existsSync(driverStateDirectory(dataDirectory)) ? await openFront() : undefined;
   try {
-    const [{ mendIdentity }, { loadIdentity }, { joinFromEnvironment }] = await Promise.all([
-      import('@holdfast/node'),
-      import('@holdfast/client'),
-      import('./join-from-environment.ts'),
-    ]);
+    const [{ mendIdentity }, { loadIdentity, loadMember }, { joinFromEnvironment }] =
+      await Promise.all([
+        import('@holdfast/node'),
+        import('@holdfast/client'),
+        import('./join-from-environment.ts'),
+      ]);
     await mendIdentity(dataDirectory);
     await joinFromEnvironment(dataDirectory, command, options);
-    const read = () => loadIdentity(dataDirectory);
-    const member = await read();
+    const member = await loadIdentity(dataDirectory);
     front ??= await openFront();
     startParts(supervisor, dataDirectory, options);
+    const read = () => loadMember(dataDirectory);
     watchRejoin({ member, read, reload: () => supervisor.reload(), report });
     await stopSignal();
     await supervisor.stop();

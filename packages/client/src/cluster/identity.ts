@@ -71,6 +71,14 @@ export async function loadIdentity(dataDirectory: string): Promise<ClientIdentit
   };
 }
 
+/** Only who the host is, which costs far less than {@link loadIdentity}. Throws NOT_FOUND, CORRUPT, EACCES. */
+export async function loadMember(
+  dataDirectory: string,
+): Promise<Pick<ClientIdentity, 'clusterId' | 'name' | 'number'>> {
+  const path = join(dataDirectory, 'identity', 'identity.json');
+  return parseIdentity(await readText(path), path);
+}
+
 /** Undefined when there is none, or a damaged one: any peer has a newer one. */
 async function lastKnownMap(dataDirectory: string): Promise<ClusterMap | undefined> {
   try {
