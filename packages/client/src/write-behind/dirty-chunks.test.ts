@@ -174,6 +174,18 @@ describe('dirty chunks', () => {
     expect(await isPending(waiting)).toBe(false);
   });
 
+  it('do not fail a writer that needs fewer peers than the chunk that has failed', async () => {
+    const dirty = open((volume) => (volume === 2 ? { ...POLICY, minReplicas: 1 } : POLICY));
+    const needsFewer = { number: 2 } as VolumeRecord;
+    const failing = await dirty.write(Buffer.from('bytes'), VOLUME);
+    const { chunk } = await dirty.write(Buffer.alloc(2 * MiB), needsFewer);
+    const waiting = dirty.write(Buffer.from('bytes'), needsFewer);
+    storing.get(failing.chunk)?.reject(new HoldfastError('NO_REPLICA'));
+    expect(await isPending(waiting)).toBe(true);
+    storing.get(chunk)?.resolve(chunk);
+    expect(await waiting).toMatchObject({ chunkLength: 5 });
+  });
+
   it('are so many bytes at most: writers wait, can be interrupted, and hear of an outage', async () => {
     const dirty = open();
     const write = (signal?: AbortSignal) => dirty.write(Buffer.alloc(4 * MiB), VOLUME, signal);

@@ -79,7 +79,8 @@ export class DirtyChunks implements ChunkSink, ChunkSource {
   /** By `minReplicas`: chunks that lack peers must not stop those that need fewer. */
   readonly #windows = new Map<number, WriteWindow>();
   #dirtyBytes = 0;
-  #waiting: PromiseWithResolvers<void>[] = [];
+  /** Programs that wait for room, with the `minReplicas` of what they write. */
+  readonly #waiting = new Map<PromiseWithResolvers<void>, number>();
 
   /** Goes on with what an earlier process has noted and not stored. */
   constructor(options: DirtyChunksOptions) {
@@ -267,9 +268,15 @@ export class DirtyChunks implements ChunkSink, ChunkSource {
       },
       (error: unknown) => {
         dirty.hasFailed = true;
-        for (const { reject } of this.#waiting.splice(0)) reject(error);
+        this.#fail(policy, error);
       },
     );
+  }
+
+  /** Who needs fewer copies goes on waiting, as long as such chunks are on their way: they will make room, or fail too. */
+  #fail({ minReplicas }: CopyPolicy, error: unknown): void {
+    for (const [{ reject }, needed] of this.#waiting)
+      if (needed >= minReplicas || this.#windows.get(needed)?.isEmpty !== false) reject(error);
   }
 
   #windowOf({ minReplicas }: CopyPolicy): WriteWindow {
@@ -293,7 +300,7 @@ export class DirtyChunks implements ChunkSink, ChunkSource {
   }
 
   #wake(): void {
-    for (const { resolve } of this.#waiting.splice(0)) resolve();
+    for (const { resolve } of this.#waiting.keys()) resolve();
   }
 
   #unread(dirty: DirtyChunk): void {
@@ -307,11 +314,12 @@ export class DirtyChunks implements ChunkSink, ChunkSource {
       for (const [chunk, dirty] of this.#dirty) if (dirty.hasFailed) this.#begin(chunk, dirty);
       const room = Promise.withResolvers<void>();
       const interrupt = (): void => room.reject(new HoldfastError('EINTR'));
-      this.#waiting.push(room);
+      this.#waiting.set(room, policy.minReplicas);
       signal?.addEventListener('abort', interrupt, { once: true });
       try {
         await room.promise;
       } finally {
+        this.#waiting.delete(room);
         signal?.removeEventListener('abort', interrupt);
       }
     }

@@ -28,6 +28,11 @@ export class WriteWindow {
     return this.#waitingBytes >= this.#windowBytes;
   }
 
+  /** Whether nothing is on its way. */
+  get isEmpty(): boolean {
+    return this.#waitingBytes === 0;
+  }
+
   /** Counts bytes until `storing` ends, and ends as that does. */
   async count<T>(bytes: number, storing: Promise<T>): Promise<T> {
     const [startMs, storedBefore] = [this.#nowMs(), this.#storedBytes];
