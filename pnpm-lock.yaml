@@ -342,6 +342,9 @@ importers:
       '@holdfast/volume-jobs':
         specifier: workspace:*
         version: link:../volume-jobs
+      '@holdfast/waiting':
+        specifier: workspace:*
+        version: link:../waiting
       zod:
         specifier: 'catalog:'
         version: 4.6.7

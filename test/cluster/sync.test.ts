@@ -6,12 +6,13 @@ import { release } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { spareIdentityPath } from '../../packages/client/src/index.ts';
 import { readMetrics } from '../../packages/fuse-mount/src/metrics-socket.ts';
 import { daemonPid, keeperPid, mountPoint } from '../../packages/host/src/mounts/mount-point.ts';
 import { syncFileSystem } from '../../packages/tree/src/system-calls.ts';
 import { Acknowledger, command } from '../applications/processes.ts';
 import { type LocalCluster, startLocalCluster, until } from '../demo/local-cluster.ts';
-import { LAUNCHER } from './command-line.ts';
+import { startWholeHost, type WholeHost } from './whole-host.ts';
 
 const DAEMON = fileURLToPath(new URL('../../packages/fuse-mount/src/main.ts', import.meta.url));
 const MOUNT_OPTIONS = 'fd=3,rootmode=40000,user_id=0,group_id=0,default_permissions,allow_other';
@@ -98,29 +99,16 @@ function inVolume(...names: string[]): string {
   return join(cluster.peer(1).mountPath, ...names);
 }
 
-/** Starts 'holdfast run' on a host, in a mount namespace of its own; resolves when it has mounted. */
-async function startRun(...options: readonly string[]) {
-  const peer = cluster.peer(2);
-  await peer.stopNode();
-  // In memory: this machine is not to remember the peer, nor to keep an immutable mountpoint.
-  const inMemory = `mkdir -p /etc/holdfast; mount -t tmpfs none /etc/holdfast; mount -t tmpfs none "$0"`;
-  // Copies of the mounts of other tests would keep these from ending.
-  const script = `umount -a -c -l -t fuse.holdfast || true; ${inMemory}; exec "$@"`;
-  const host = ['-m', 'sh', '-ec', script, peer.mountPath, LAUNCHER, '--data', peer.dataDirectory];
-  const mountPath = join(peer.mountPath, 'cluster');
-  const parts = ['--no-driver', '--no-backups', '--mount-path', mountPath, ...options];
-  const run = spawn('unshare', [...host, 'run', ...parts], { stdio: 'ignore' });
-  const stopped = once(run, 'exit');
-  onTestFinished(async () => {
-    run.kill('SIGTERM');
-    await stopped;
-    peer.startNode();
-    await peer.ready();
-  });
-  await until('its mount', () =>
-    fs.readFileSync(`/proc/${run.pid}/mounts`, 'utf8').includes(mountPath),
-  );
-  return { run, stopped, mountPath };
+function startRun(...options: readonly string[]): Promise<WholeHost> {
+  return startWholeHost(cluster.peer(2), '--no-driver', ...options);
+}
+
+/** The path of a mount's copy of the key. Where /run is a disk the mount keeps it elsewhere, so a file is put there. */
+function spareKeyOf(mountPath: string): string {
+  const journalDirectory = join(mountPoint(mountPath).stateDirectory, 'session');
+  fs.mkdirSync(journalDirectory, { recursive: true });
+  fs.appendFileSync(spareIdentityPath(journalDirectory), '');
+  return spareIdentityPath(journalDirectory);
 }
 
 describe('the end of a mount', () => {
@@ -139,8 +127,10 @@ describe('the end of a mount', () => {
     const peer = cluster.peer(2);
     await peer.startMount();
     const writer = new Acknowledger('sh', ['-c', WRITE, join(peer.mountPath, 'open', 'log')]);
+    const key = spareKeyOf(peer.mountPath);
     // The write that failed may have been done too.
     expect(await bytesOver(writer, 'open', () => peer.stopMount())).toBeOneOf([0, 1]);
+    expect(fs.existsSync(key)).toBe(false);
   });
 
   it('does so at Ctrl-C, which the daemon gets too', async () => {
@@ -168,9 +158,11 @@ describe('the end of a mount', () => {
     await fs.promises.writeFile(join(peer.mountPath, 'typed', 'orphan'), 'last words');
     process.kill(peer.keeperPid, 'SIGKILL');
     await peer.stopMount(); // waits until it is gone
+    const key = spareKeyOf(peer.mountPath);
     // No process is known for this path, and yet it is not dead.
     await expect(peer.holdfast('umount', volumes)).rejects.toThrow(/nothing of Holdfast/);
     expect(await peer.holdfast('umount', peer.mountPath)).toMatch(/^unmounted/);
+    expect(fs.existsSync(key)).toBe(false);
     expect(await fs.promises.readFile(inVolume('typed', 'orphan'), 'utf8')).toBe('last words');
     expect(fs.readFileSync('/proc/mounts', 'utf8')).not.toContain(volumes);
   });

@@ -279,6 +279,12 @@ export class LocalCluster {
     await peer.stop();
     for (const name of readdirSync(peer.dataDirectory))
       rmSync(join(peer.dataDirectory, name), { recursive: true });
+    await this.joinAgain(peer);
+    await this.#start(peer);
+  }
+
+  /** Only the `holdfast join` of that. */
+  async joinAgain(peer: LocalPeer): Promise<void> {
     const other = this.peers.find((one) => one !== peer) ?? peer;
     // The others first have to notice that the old one is down.
     await until(`${peer.name} may join again`, async () => {
@@ -290,7 +296,6 @@ export class LocalCluster {
         throw error;
       }
     });
-    await this.#start(peer);
   }
 
   async #start(peer: LocalPeer): Promise<void> {

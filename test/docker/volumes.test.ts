@@ -352,7 +352,7 @@ describe('Docker volumes on three hosts', () => {
     const victims = {
       'the mount daemon': 'kill -9 $(cat /run/holdfast/mounts/mnt_cluster/daemon.pid)',
       'the peer':
-        "for p in /proc/[0-9]*; do case \"$(tr '\\0' ' ' <$p/cmdline)\" in *' node ') kill -9 $(basename $p);; esac; done",
+        "for p in /proc/[0-9]*; do case \"$(tr '\\0' ' ' <$p/cmdline)\" in *' node --host-note ') kill -9 $(basename $p); exit;; esac; done; exit 1",
     };
     for (const [victim, kill] of Object.entries(victims)) {
       await host(2).exec([...COMPOSE, 'exec', '-T', 'holdfast', 'sh', '-c', kill], {

@@ -51,7 +51,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'volume-options',
     'waiting',
   ],
-  host: ['client', 'fuse-mount', 'node', 'protocol', 'volume-driver', 'volume-jobs'],
+  host: ['client', 'fuse-mount', 'node', 'protocol', 'volume-driver', 'volume-jobs', 'waiting'],
   cli: [
     'archive',
     'backup',

@@ -5,6 +5,7 @@
 import {
   closeSync,
   existsSync,
+  lstatSync,
   openSync,
   readFileSync,
   readSync,
@@ -45,6 +46,12 @@ export const STATE_FILE = {
 export function memoryDirectory(directory: string, what: 'session' | 'pages'): string {
   const memory = join(directory, 'memory');
   return join(existsSync(memory) ? memory : directory, STATE_FILE[what]);
+}
+
+/** Where other processes find the parent of these directories: that tmpfs has no path, and is the keeper's descriptor 4. */
+export function memoryDirectoryOfKeeper(directory: string, keeperPid: number): string {
+  const link = lstatSync(join(directory, 'memory'), { throwIfNoEntry: false });
+  return link?.isSymbolicLink() === true ? `/proc/${keeperPid}/fd/4` : directory;
 }
 
 /** Writes down what was agreed; on return a killed daemon's successor will find it. */

@@ -24,6 +24,12 @@ const SOCKETS: SocketPaths = {
 /** There until the host boots: the engine may know the driver, also when the data directory has been lost since. */
 const SERVED = '/run/docker/plugins/holdfast.d/served';
 
+/**
+ * Where the driver of `holdfast run` counts which containers use which volume. Like the containers, the counts outlive the
+ * data disk and Holdfast's own container, but not a boot.
+ */
+export const COUNTS_DIRECTORY = '/run/docker/plugins/holdfast.d';
+
 /** One that the engine may be talking to. */
 export interface OpenSocket {
   close(): void;

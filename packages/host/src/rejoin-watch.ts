@@ -1,5 +1,6 @@
 /** Notices that a host has joined again while `holdfast run` is up. Its parts read their identity only when they start. */
 import type { ClientIdentity } from '@holdfast/client';
+import { Rounds } from '@holdfast/waiting';
 
 /** Milliseconds between two looks. The old certificate is revoked at the join, and programs wait from then on. */
 const LOOK_MS = 1_000;
@@ -23,11 +24,9 @@ export interface RejoinWatchOptions {
  */
 export function watchRejoin({ member, read, reload, report }: RejoinWatchOptions): void {
   let seen = member;
-  const lookLater = (): void => void setTimeout(() => void look(), LOOK_MS).unref();
   async function look(): Promise<void> {
     // The peer says what is wrong with the directory.
     const found = await read().catch(() => seen);
-    lookLater();
     if (found.clusterId === seen.clusterId && found.number === seen.number) return;
     seen = found;
     if (found.clusterId === member.clusterId && found.name === member.name) {
@@ -39,5 +38,5 @@ export function watchRejoin({ member, read, reload, report }: RejoinWatchOptions
       report('host.restart-needed', { message });
     }
   }
-  lookLater();
+  new Rounds(() => look().then(() => LOOK_MS)).start();
 }

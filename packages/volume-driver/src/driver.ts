@@ -197,9 +197,8 @@ export class VolumeDriver {
   }
 
   /**
-   * Counts a caller and answers where the volume is, once that place has been seen to be the live
-   * mount. The cluster must be reachable for the first caller of this host. When it throws, a new
-   * caller is not counted; for one that is known, see Mounts.addRefused.
+   * Counts a caller and answers where the volume is. For a new caller the mount must answer, and for the first one of this
+   * host the cluster too. When it throws, a new caller is not counted; for one that is known, see Mounts.addRefused.
    */
   async mount(name: string, id: string): Promise<string> {
     const { mounts, mountRoot, queue } = this.#parts;

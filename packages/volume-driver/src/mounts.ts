@@ -1,4 +1,4 @@
-/** Counts which containers use which volume, and keeps the counts on disk. */
+/** Counts which containers use which volume, and keeps the counts in a file. */
 import { z } from 'zod';
 import type { DriverLog } from './log.ts';
 import { StateFile } from './state-file.ts';
@@ -26,7 +26,7 @@ type Caller = z.infer<typeof callerSchema>;
 /**
  * Who on this host has which volume mounted: counted by volume and caller id, because the engine
  * mounts twice under one id (`docker cp` into a running container) and each Mount has an Unmount of
- * its own. Every change is on disk before it returns, so that a driver started again goes on counting.
+ * its own. Every change is in the file before it returns, so that a driver started again goes on counting.
  */
 export class Mounts {
   readonly #file: StateFile;
@@ -59,13 +59,10 @@ export class Mounts {
     return [...this.#volumes.keys()];
   }
 
-  /** Counts one Mount. DISK_FAILED, and it is not counted, when the count cannot be kept. */
+  /** Counts one Mount. DISK_FAILED, and it is not counted, when the count of a new caller cannot be kept. */
   add(volume: string, id: string): void {
-    const callers = this.#volumes.get(volume) ?? [];
-    const known = callers.find((caller) => caller.id === id && caller.suspicion === undefined);
-    if (known === undefined) callers.push({ id, count: 1 });
-    else known.count += 1;
-    this.#volumes.set(volume, callers);
+    if (this.addAgain(volume, id)) return;
+    this.#volumes.set(volume, [...(this.#volumes.get(volume) ?? []), { id, count: 1 }]);
     try {
       this.#save();
     } catch (error) {

@@ -28,8 +28,10 @@ export interface VolumeDriverOptions {
   readonly backend: VolumeBackend;
   /** This host's name in the cluster's records of use; unique in the cluster. */
   readonly host: string;
-  /** Folder for counts and last known volumes, on a disk that survives a restart of the host. */
+  /** Folder for the last known volumes, on a disk that survives a boot. The driver does not make it, and works without it. */
   readonly stateDirectory: string;
+  /** Folder for the counts of Mounts, which must exist; default `stateDirectory`. It may be in memory. */
+  readonly countsDirectory?: string;
   readonly log: DriverLog;
   /** Default /mnt/cluster. */
   readonly mountRoot?: string;
@@ -48,7 +50,7 @@ export interface VolumeDriverOptions {
 /** A running volume driver. */
 export interface RunningVolumeDriver {
   readonly socketPath: string;
-  /** Stops listening, lets calls under way end, removes the socket. Counts stay on disk. */
+  /** Stops listening, lets calls under way end, removes the socket. Counts stay in their file. */
   close(): Promise<void>;
 }
 
@@ -121,9 +123,9 @@ interface Assembly {
 }
 
 function assemble(options: VolumeDriverOptions, local: LocalEngine | undefined): Assembly {
-  const { backend, host, stateDirectory, log } = options;
+  const { backend, host, stateDirectory, countsDirectory = stateDirectory, log } = options;
   const bootId = readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim();
-  const mounts = new Mounts(join(stateDirectory, 'mounts.json'), bootId, log);
+  const mounts = new Mounts(join(countsDirectory, 'mounts.json'), bootId, log);
   const quorum = new QuorumWatch(backend);
   const catalogue = new Catalogue(backend, quorum, join(stateDirectory, CATALOGUE_FILE), log);
   const mountRoot = new MountRoot(options.mountRoot ?? '/mnt/cluster');

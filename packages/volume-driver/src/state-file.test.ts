@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
@@ -19,6 +19,13 @@ function written(): { file: StateFile; path: string } {
 it('counts as damaged when a flipped bit has left valid JSON', () => {
   const { file, path } = written();
   writeFileSync(path, readFileSync(path, 'utf8').replace('db2', 'db3'));
+  expect(file.read(LOG)).toBeUndefined();
+});
+
+it('counts as none when it cannot be read', () => {
+  const { file, path } = written();
+  rmSync(path);
+  mkdirSync(path);
   expect(file.read(LOG)).toBeUndefined();
 });
 

@@ -3,7 +3,6 @@ import {
   closeSync,
   existsSync,
   fsyncSync,
-  mkdirSync,
   openSync,
   readFileSync,
   renameSync,
@@ -23,31 +22,38 @@ export class StateFile {
   readonly #path: string;
   readonly #version: number;
 
-  /** `version` is that of the format; a file with a higher one is refused. */
+  /** `version` is that of the format; a file with a higher one is refused. The directory is not made. */
   constructor(path: string, version: number) {
     this.#path = path;
     this.#version = version;
-    mkdirSync(dirname(path), { recursive: true });
   }
 
   /**
    * The content; undefined when there is none yet. NEWER_FORMAT when a newer version wrote it; a
-   * damaged file is set aside, which is logged, and counts as none.
+   * damaged file is set aside. That and a file that cannot be read are logged, and count as none.
    */
   read(log: DriverLog): unknown {
-    if (!existsSync(this.#path)) return undefined;
-    const document = parse(readFileSync(this.#path, 'utf8'));
-    if (document === undefined) {
-      const aside = `${this.#path}.damaged`;
-      renameSync(this.#path, aside);
-      log.error({ event: 'state.damaged', path: aside });
-      return undefined;
-    }
+    const document = this.#document(log);
+    if (document === undefined) return undefined;
     if (document.version > this.#version) {
       const found = `${this.#path} has format ${document.version}, this program knows ${this.#version}`;
       throw new HoldfastError('NEWER_FORMAT', `${found}: start the newer version again`);
     }
     return document.content;
+  }
+
+  #document(log: DriverLog): ReturnType<typeof parse> {
+    if (!existsSync(this.#path)) return undefined;
+    try {
+      const document = parse(readFileSync(this.#path, 'utf8'));
+      if (document !== undefined) return document;
+      const aside = `${this.#path}.damaged`;
+      renameSync(this.#path, aside);
+      log.error({ event: 'state.damaged', path: aside });
+    } catch (error) {
+      log.error({ event: 'state.unreadable', path: this.#path, reason: String(error) });
+    }
+    return undefined;
   }
 
   /** Replaces the content; durable when it returns. DISK_FAILED when it cannot be written. */

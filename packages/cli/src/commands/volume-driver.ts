@@ -1,7 +1,9 @@
+import { mkdir } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
-import { ClusterClient } from '@holdfast/client';
+import { type ClientIdentity, ClusterClient, loadIdentity } from '@holdfast/client';
 import { voidFilesOf } from '@holdfast/fuse-mount/void-files';
 import {
+  COUNTS_DIRECTORY,
   DRIVER_SOCKET,
   driverStateDirectory,
   innerDriverSocket,
@@ -9,9 +11,10 @@ import {
 import { FillProcesses } from '@holdfast/host/fill-processes';
 import { watchLeftImports } from '@holdfast/host/left-imports';
 import { fencedVolumes } from '@holdfast/host/mounts/fenced-volumes';
+import { identityOfMount } from '@holdfast/host/mounts/mount-identity';
 import { mountsDirectory } from '@holdfast/host/mounts/mount-target';
 import { endSoon, stopSignal } from '@holdfast/host/stop-signal';
-import type { VolumeNumber } from '@holdfast/protocol';
+import { codeOf, type VolumeNumber } from '@holdfast/protocol';
 import { ClusterBackend } from '@holdfast/volume-driver/cluster-backend';
 import { ENGINE_SOCKET } from '@holdfast/volume-driver/engine-api';
 import type { Command } from 'commander';
@@ -40,11 +43,13 @@ export function addVolumeDriver(program: Command): void {
     .option('--engine <path>', "the engine's socket, '' for none", ENGINE_SOCKET)
     .action(async (options: DriverOptions, command: Command) => {
       const { dataDirectory } = contextOf(command);
-      const [{ createLog, refuseLostMember, renewClient }, { startVolumeDriver }] =
-        await Promise.all([import('@holdfast/node'), import('@holdfast/volume-driver')]);
-      await refuseLostMember(dataDirectory);
+      const [{ createLog, renewClient }, { startVolumeDriver }] = await Promise.all([
+        import('@holdfast/node'),
+        import('@holdfast/volume-driver'),
+      ]);
+      const identity = await prepareDriver(dataDirectory, options.mountPath);
       const log = createLog('info').child({ part: 'volume-driver' });
-      const client = await ClusterClient.create({ dataDirectory });
+      const client = await ClusterClient.create({ dataDirectory, identity });
       client.watchCertificate({
         renew: async (addresses) => {
           await renewClient(dataDirectory, addresses, Date.now());
@@ -54,9 +59,8 @@ export function addVolumeDriver(program: Command): void {
       const fills = new FillProcesses(dataDirectory, options.engine);
       const voidFiles = (volume: VolumeNumber): number =>
         voidFilesOf(mountsDirectory(), resolve(dataDirectory), volume);
-      const isForEngine =
-        dirname(options.socket) === dirname(DRIVER_SOCKET) ||
-        options.socket === innerDriverSocket();
+      const isOfRun = options.socket === innerDriverSocket();
+      const isForEngine = isOfRun || dirname(options.socket) === dirname(DRIVER_SOCKET);
       const driver = await startVolumeDriver({
         backend: new ClusterBackend(client, fills, voidFiles),
         host: client.cluster.identity.name,
@@ -66,6 +70,7 @@ export function addVolumeDriver(program: Command): void {
         fenced: fencedVolumes(options.mountPath, client),
         socketPath: options.socket,
         engineSocket: options.engine,
+        ...(isOfRun && { countsDirectory: COUNTS_DIRECTORY }),
         ...(isForEngine && { notesDirectory: NOTES_DIRECTORY }),
       });
       const stopWatching = watchLeftImports(client, fills);
@@ -76,4 +81,22 @@ export function addVolumeDriver(program: Command): void {
       await client.close();
       endSoon();
     });
+}
+
+/**
+ * Reads who the host is, and makes the driver's state directory. When the data disk has failed, a mount that still runs knows
+ * the identity. Then nothing is made: `holdfast join` wants an empty data directory.
+ */
+async function prepareDriver(dataDirectory: string, mountPath: string): Promise<ClientIdentity> {
+  const { refuseLostMember } = await import('@holdfast/node');
+  try {
+    await refuseLostMember(dataDirectory);
+    const identity = await loadIdentity(dataDirectory);
+    await mkdir(driverStateDirectory(dataDirectory), { recursive: true });
+    return identity;
+  } catch (error) {
+    const spare = codeOf(error) === 'NEWER_FORMAT' ? undefined : await identityOfMount(mountPath);
+    if (spare === undefined) throw error;
+    return spare;
+  }
 }

@@ -5,7 +5,10 @@ import { parseSealedJson, sealedJson } from '@holdfast/durable/sealed-json';
 import { codeOf, HoldfastError } from '@holdfast/protocol';
 import { type ClientIdentity, loadIdentity } from './identity.ts';
 
-const SPARE_FILE = 'identity.json';
+/** Where the copy lies. The keeper (keeper.sh) removes it under this name. */
+export function spareIdentityPath(journalDirectory: string): string {
+  return join(journalDirectory, 'identity.json');
+}
 
 /**
  * As loadIdentity. With a journal directory it leaves a copy there, which only its owner may read.
@@ -17,12 +20,12 @@ export async function loadIdentityKeepingSpare(
 ): Promise<ClientIdentity> {
   const identity = await loadIdentity(dataDirectory);
   if (journalDirectory === undefined) return identity;
-  const spare = await readSpare(journalDirectory).catch(() => undefined);
+  const spare = await readSpareIdentity(journalDirectory).catch(() => undefined);
   if (spare !== undefined && spare.clusterId !== identity.clusterId) {
     const message = `${dataDirectory} is of another cluster now: unmount, and mount again`;
     throw new HoldfastError('WRONG_CLUSTER', message);
   }
-  const path = join(journalDirectory, SPARE_FILE);
+  const path = spareIdentityPath(journalDirectory);
   try {
     await writeFile(`${path}.new`, sealedJson(identity), { mode: 0o600 });
     await rename(`${path}.new`, path);
@@ -41,11 +44,12 @@ export async function loadIdentityOrSpare(
     return await loadIdentityKeepingSpare(dataDirectory, journalDirectory);
   } catch (error) {
     if (journalDirectory === undefined || codeOf(error) === 'NEWER_FORMAT') throw error;
-    return readSpare(journalDirectory).catch(() => Promise.reject(error));
+    return readSpareIdentity(journalDirectory).catch(() => Promise.reject(error));
   }
 }
 
-async function readSpare(journalDirectory: string): Promise<ClientIdentity> {
-  const text = await readFile(join(journalDirectory, SPARE_FILE), 'utf8');
+/** Throws when there is no copy, or it is damaged. */
+export async function readSpareIdentity(journalDirectory: string): Promise<ClientIdentity> {
+  const text = await readFile(spareIdentityPath(journalDirectory), 'utf8');
   return parseSealedJson(text) as ClientIdentity;
 }

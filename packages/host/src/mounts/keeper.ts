@@ -1,11 +1,12 @@
 /** Starts and ends the keeper, the process that keeps a mount and starts its daemon again. */
 import { spawn, spawnSync } from 'node:child_process';
 import { addAbortListener } from 'node:events';
-import { closeSync, existsSync, fstatSync, mkdirSync, openSync, rmSync, statSync } from 'node:fs';
+import { closeSync, existsSync, fstatSync, mkdirSync, openSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { HoldfastError } from '@holdfast/protocol';
 import { probeMount } from '../doctor/mount-check.ts';
+import { removeSpareIdentity } from './mount-identity.ts';
 import {
   daemonPid,
   keeperPid,
@@ -145,11 +146,6 @@ async function removeDeadMount(mount: MountPoint): Promise<boolean> {
   if (await isDead(volumes)) unmountLazily(volumes);
   unmountLazily(mount.path);
   return isSent;
-}
-
-/** The copy of the host's key is for the next daemon, and without a keeper none follows. */
-function removeSpareIdentity({ stateDirectory }: MountPoint): void {
-  rmSync(join(stateDirectory, 'session', 'identity.json'), { force: true });
 }
 
 /** The mount itself is asked: its processes may live where this one does not see them, as in a container. */

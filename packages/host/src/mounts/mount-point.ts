@@ -39,9 +39,14 @@ export function mountPoint(path: string): MountPoint {
   return { path: canonical, stateDirectory: join(mountsDirectory(), stateName(canonical)) };
 }
 
-/** Where Docker finds the volumes that a mount shows: only root can enter the directory above. */
+/** Has a {@link volumesPath} for each mount that serves Docker. Only root can enter it. */
+export function volumesDirectory(): string {
+  return join(runtimeDirectory(), 'volumes');
+}
+
+/** Where Docker finds the volumes that a mount shows. */
 export function volumesPath(mount: MountPoint): string {
-  return join(runtimeDirectory(), 'volumes', stateName(mount.path));
+  return join(volumesDirectory(), stateName(mount.path));
 }
 
 /** A file name for a path: no two paths share one. */

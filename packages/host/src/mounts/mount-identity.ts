@@ -1,0 +1,25 @@
+/** The copy of the host's identity that a mount keeps for when the data disk fails. */
+import { rmSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { type ClientIdentity, readSpareIdentity, spareIdentityPath } from '@holdfast/client';
+import { memoryDirectoryOfKeeper, STATE_FILE } from '@holdfast/fuse-mount/restart';
+import { keeperPid, type MountPoint, volumesDirectory } from './mount-point.ts';
+import { mountsDirectory } from './mount-target.ts';
+
+/** That of the mount of `holdfast run` which shows containers their volumes at this path. Undefined when there is none. */
+export async function identityOfMount(volumesPath: string): Promise<ClientIdentity | undefined> {
+  if (dirname(volumesPath) !== volumesDirectory()) return undefined;
+  const stateDirectory = join(mountsDirectory(), basename(volumesPath));
+  const keeper = keeperPid({ path: volumesPath, stateDirectory });
+  if (keeper === undefined) return undefined;
+  const journalDirectory = join(
+    memoryDirectoryOfKeeper(stateDirectory, keeper),
+    STATE_FILE.session,
+  );
+  return readSpareIdentity(journalDirectory).catch(() => undefined);
+}
+
+/** For a mount that ends without its keeper, which would do this. A copy in the keeper's own tmpfs ends by itself. */
+export function removeSpareIdentity({ stateDirectory }: MountPoint): void {
+  rmSync(spareIdentityPath(join(stateDirectory, STATE_FILE.session)), { force: true });
+}

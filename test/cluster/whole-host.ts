@@ -1,0 +1,61 @@
+/** `holdfast run` on a peer of a local cluster, apart from this machine's own Docker and configuration. */
+import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { onTestFinished } from 'vitest';
+import { type LocalPeer, until } from '../demo/local-cluster.ts';
+import { LAUNCHER } from './command-line.ts';
+
+const IN_MEMORY =
+  '/etc/holdfast /etc/docker /run/docker /run/holdfast/driver /run/holdfast/volumes "$0"';
+
+/** A running `holdfast run`. */
+export interface WholeHost {
+  readonly run: ChildProcess;
+  readonly stopped: Promise<unknown>;
+  /** In the mount namespace of `run`. */
+  readonly mountPath: string;
+}
+
+/** Starts it in place of the peer, in a mount namespace of its own, until the test ends. Resolves when it has mounted. */
+export async function startWholeHost(
+  peer: LocalPeer,
+  ...options: readonly string[]
+): Promise<WholeHost> {
+  await peer.stopNode();
+  const script = [
+    // Copies of the mounts of other tests would keep these from ending.
+    'umount -a -c -l -t fuse.holdfast || true',
+    // This machine is not to remember the peer, nor to keep an immutable mountpoint.
+    `for path in ${IN_MEMORY}; do mkdir -p "$path"; mount -t tmpfs -o mode=700 none "$path"; done`,
+    'if [ -S /var/run/docker.sock ]; then mount --bind /dev/null /var/run/docker.sock; fi',
+    'exec "$@"',
+  ].join('; ');
+  const host = ['-m', 'sh', '-ec', script, peer.mountPath, LAUNCHER, '--data', peer.dataDirectory];
+  const mountPath = join(peer.mountPath, 'cluster');
+  const parts = ['--no-backups', '--mount-path', mountPath, ...options];
+  const run = spawn('unshare', [...host, 'run', ...parts], { stdio: 'ignore' });
+  const stopped = once(run, 'exit');
+  onTestFinished(async () => {
+    run.kill('SIGTERM');
+    await stopped;
+    peer.startNode();
+    await peer.ready();
+  });
+  await until('its mount', () =>
+    readFileSync(`/proc/${run.pid}/mounts`, 'utf8').includes(mountPath),
+  );
+  return { run, stopped, mountPath };
+}
+
+/** Kills the part that `holdfast run` has started with this command. Throws when there is none. */
+export function killPart({ run }: WholeHost, command: 'node' | 'volume-driver'): void {
+  const children = readFileSync(`/proc/${run.pid}/task/${run.pid}/children`, 'utf8');
+  const pid = children
+    .trim()
+    .split(' ')
+    .find((child) => readFileSync(`/proc/${child}/cmdline`, 'utf8').includes(`\0${command}\0`));
+  if (pid === undefined) throw new Error(`no part '${command}' runs`);
+  process.kill(Number(pid), 'SIGKILL');
+}
