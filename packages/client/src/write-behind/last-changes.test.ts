@@ -28,6 +28,21 @@ it('wishes for a directory that was just made, and not for the one in which it l
   expect(changes.takeWish()).toEqual({ around: made });
 });
 
+it('takes a link and an unlink of the same file for a move', () => {
+  const changes = new LastChanges();
+  const target = 4 as InodeNumber;
+  const unlink = (ino: number) =>
+    changes.add(
+      { op: 'unlink', parent: DIRECTORY, name: 'a' },
+      { attributes: { ino } as Attributes },
+    );
+  changes.add({ op: 'link', ino: FILE, parent: target, name: 'b' });
+  unlink(99);
+  expect(changes.takeMove()).toEqual([]);
+  unlink(FILE);
+  expect(changes.takeMove()).toEqual([DIRECTORY, target]);
+});
+
 it('wishes for a place in an uncached part only when it keeps to that place', () => {
   const changes = new LastChanges();
   const unlinkIn = (parent: number): unknown => {

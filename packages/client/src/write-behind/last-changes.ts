@@ -30,6 +30,8 @@ export class LastChanges {
   #favoured: Wish | undefined;
   /** The two directories of the last move, and how many changes came after it. */
   #move: { readonly ends: readonly InodeNumber[]; age: number } | undefined;
+  /** The last link. With an unlink of the same file after it, it is a move. */
+  #link: Extract<Operation, { op: 'link' }> | undefined;
 
   /** The shard has done it. `withLocks`: a write lock counts as a change too. */
   add(
@@ -50,9 +52,15 @@ export class LastChanges {
     else if (!isLock) this.#wish = isUncached ? undefined : { around };
     if (!isLock && !isUncached) this.#steady.add(around);
     const isShared = directories.some((directory) => directory.isUncached);
-    if (operation.op === 'rename' && operation.newParent !== around && !isShared)
-      this.#move = { ends: [around, operation.newParent], age: 0 };
+    if (operation.op === 'link') this.#link = isShared ? undefined : operation;
+    const to = this.#movedTo(operation, attributes?.ino) ?? around;
+    if (to !== around && !isShared) this.#move = { ends: [around, to], age: 0 };
     else if (this.#move !== undefined && ++this.#move.age > CHANGES_KEPT) this.#move = undefined;
+  }
+
+  #movedTo(operation: Operation, ino: InodeNumber | undefined): InodeNumber | undefined {
+    if (operation.op === 'rename') return operation.newParent;
+    return operation.op === 'unlink' && this.#link?.ino === ino ? this.#link?.parent : undefined;
   }
 
   #isBusy(place: InodeNumber): boolean {
