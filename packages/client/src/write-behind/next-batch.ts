@@ -27,7 +27,6 @@ export interface NextBatchOptions {
 /** Takes batches from the log, and packs each once: it may be sent again. */
 export class NextBatch {
   readonly #options: NextBatchOptions;
-  #batch: Batch | undefined;
   #packed:
     | { readonly request: number; readonly steps: readonly BatchStep[]; readonly atMs: number }
     | undefined;
@@ -43,14 +42,13 @@ export class NextBatch {
     const size = new BatchSize(
       contents.isShort || !this.#mayPack ? Number.POSITIVE_INFINITY : undefined,
     );
-    this.#batch = log.next(address.volume, (step) => size.add(step));
-    return this.#batch;
+    return log.next(address.volume, (step) => size.add(step));
   }
 
   /** Has `tell` send what was taken; resolves with it as the shard got it. Throws what `tell` does, outages, and ENOSPC. */
-  async send(tell: (operation: Operation) => Promise<unknown>): Promise<Operation> {
+  async send(batch: Batch, tell: (operation: Operation) => Promise<unknown>): Promise<Operation> {
     for (let fence = 0; ; ) {
-      const operation = await this.#operation();
+      const operation = await this.#operation(batch);
       try {
         await tell(operation);
         return operation;
@@ -64,13 +62,17 @@ export class NextBatch {
     }
   }
 
+  /** The last batch will not be sent again. Lets go of its bytes: the volume may stay idle for good. */
+  forget(): void {
+    this.#packed = undefined;
+  }
+
   get #mayPack(): boolean {
     return this.#options.mayPack?.(this.#options.address.volume) !== false;
   }
 
-  async #operation(): Promise<Extract<Operation, { op: 'batch' }>> {
+  async #operation({ request, steps }: Batch): Promise<Extract<Operation, { op: 'batch' }>> {
     const { contents, address } = this.#options;
-    const { request, steps } = this.#batch as Batch;
     const atMs = performance.now();
     let known = this.#packed;
     if (known?.request !== request || atMs - known.atMs > PACKED_MS_MAX) {

@@ -206,8 +206,9 @@ it('sends as much as the log takes, and no chunk, for a volume that may not be p
     },
     mayPack: () => false,
   });
-  next.take();
-  expect(encode(await next.send(async () => {})).length).toBeLessThan(LIMITS.entryBytesMax);
+  expect(encode(await next.send(next.take()!, async () => {})).length).toBeLessThan(
+    LIMITS.entryBytesMax,
+  );
 });
 
 it.each([8, 30, 60, 100])(

@@ -154,7 +154,7 @@ export class VolumeSender {
     const context = { uid: 0, gid: 0, pid: 0, requestId: request };
     const losses = this.#losses;
     try {
-      const sending = this.#next.send((one) => tell(one, context, { moment }));
+      const sending = this.#next.send(batch, (one) => tell(one, context, { moment }));
       const bytes = steps.reduce((sum, step) => sum + step.bytes, 0);
       contents.forget(await this.#window.count(bytes, sending));
     } catch (error) {
@@ -163,6 +163,7 @@ export class VolumeSender {
         this.#isStuck = true;
         throw error;
       }
+      this.#next.forget();
       session.answered(request);
       if (losses === this.#losses) this.#options.onLost(error);
       // CONFLICT would reach programs as EBUSY, as if another try could help.
@@ -175,6 +176,7 @@ export class VolumeSender {
       this.#sent += steps.length;
     }
     this.#isStuck = false;
+    this.#next.forget();
     this.#intents.settled(request);
     // After the log has noted it: or the next process would send it again, under another number.
     session.answered(request);
