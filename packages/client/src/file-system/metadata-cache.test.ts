@@ -338,3 +338,14 @@ describe('MetadataCache', () => {
     expect(run.metadataCache.inodeAt(at)).toBe(0);
   });
 });
+
+it('does not know a name after a change of it whose outcome is unknown', async () => {
+  const cache = new MetadataCache();
+  const name = { parent: ROOT_INODE, name: 'a' };
+  const mayKeep = () => true;
+  await cache.lookUp(name, async () => ({ ino: 2 }) as Attributes, mayKeep);
+  expect(cache.inodeAt(name)).toBe(2);
+  const fail = () => Promise.reject(new HoldfastError('UNKNOWN_OUTCOME'));
+  await cache.change({ op: 'unlink', ...name }, fail, mayKeep).catch(() => {});
+  expect(cache.inodeAt(name)).toBeUndefined();
+});

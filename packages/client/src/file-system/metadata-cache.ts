@@ -39,10 +39,10 @@ interface Busy {
   isContended: boolean;
 }
 
-/** The inode under a name; 0: there is no such name. */
+/** The inode under a name; 0: there is no such name; undefined: it has changed. */
 interface Entry {
   readonly parent: InodeNumber;
-  readonly ino: InodeNumber | 0;
+  ino: InodeNumber | 0 | undefined;
 }
 
 /**
@@ -51,19 +51,8 @@ interface Entry {
  * announced here: from before a change until after it nothing is cached of what it touches.
  */
 export class MetadataCache {
-  readonly #attributes = new LRUCache<InodeNumber, Attributes | typeof UNKNOWN>({
-    ...BOUND,
-    // Else there would be no bound on empty directories.
-    dispose: (_attributes, ino, why) => {
-      if (why === 'evict') this.#whole.delete(ino);
-    },
-  });
-  readonly #names = new LRUCache<string, Entry>({
-    ...BOUND,
-    dispose: ({ parent }, _key, why) => {
-      if (why === 'evict') this.#whole.delete(parent);
-    },
-  });
+  #attributes = this.#noAttributes();
+  #names = this.#noNames();
   /** Directories of which every name is known: made here or listed, and followed since. */
   readonly #whole = new Set<InodeNumber>();
   /** Inodes of which the last answer said `isUncached`. They may have become cached since. */
@@ -79,6 +68,25 @@ export class MetadataCache {
   /** Creations under way, and what was touched since the first of them began. */
   #creating = 0;
   readonly #changedMeanwhile = new Set<InodeNumber>();
+
+  #noAttributes(): LRUCache<InodeNumber, Attributes | typeof UNKNOWN> {
+    return new LRUCache<InodeNumber, Attributes | typeof UNKNOWN>({
+      ...BOUND,
+      // Else there would be no bound on empty directories.
+      dispose: (_attributes, ino, why) => {
+        if (why === 'evict') this.#whole.delete(ino);
+      },
+    });
+  }
+
+  #noNames(): LRUCache<string, Entry> {
+    return new LRUCache<string, Entry>({
+      ...BOUND,
+      dispose: ({ parent }, _key, why) => {
+        if (why === 'evict') this.#whole.delete(parent);
+      },
+    });
+  }
 
   /** Names, and attributes, that are kept: the larger of the two counts. */
   get size(): number {
@@ -116,6 +124,10 @@ export class MetadataCache {
       return isWhole ? 0 : undefined;
     }
     return entry.ino;
+  }
+
+  #knows(name: Name): boolean {
+    return this.#names.peek(nameKey(name))?.ino !== undefined;
   }
 
   #isBusy(key: string): boolean {
@@ -171,7 +183,7 @@ export class MetadataCache {
   listedWhole(directory: Attributes, names: readonly string[]): void {
     const parent = directory.ino;
     if (this.attributes(parent) !== directory || directory.nlink === 0) return;
-    if (names.every((name) => this.#names.has(nameKey({ parent, name })))) this.#whole.add(parent);
+    if (names.every((name) => this.#knows({ parent, name }))) this.#whole.add(parent);
   }
 
   /** Tells, when asked later, whether nothing at all was being changed from now until then. */
@@ -210,9 +222,7 @@ export class MetadataCache {
     const keys = [...writeSet.inos.map(inodeKey), ...writeSet.names.map(nameKey)];
     for (const ino of writeSet.inos) this.#begin(inodeKey(ino));
     for (const name of writeSet.names) this.#beginName(nameKey(name));
-    // Not deleted: a large Map gets slower each time that the same key is deleted and set again.
-    for (const ino of writeSet.inos) this.#attributes.set(ino, UNKNOWN);
-    for (const name of writeSet.names) this.#names.delete(nameKey(name));
+    this.#markUnknown(writeSet);
     if (operation.op === 'create') this.#creating += 1;
     if (this.#creating > 0) for (const ino of writeSet.inos) this.#changedMeanwhile.add(ino);
     let answer: OperationAnswer | undefined;
@@ -224,6 +234,15 @@ export class MetadataCache {
       if (answer !== undefined && mayKeep()) this.#learn(operation, answer, alone);
       this.#dropUnknown(writeSet);
       if (operation.op === 'create' && --this.#creating === 0) this.#changedMeanwhile.clear();
+    }
+  }
+
+  /** Nothing is deleted: a large Map gets slower each time that the same key is deleted and set again. */
+  #markUnknown({ inos, names }: WriteSet): void {
+    for (const ino of inos) if (this.#attributes.has(ino)) this.#attributes.set(ino, UNKNOWN);
+    for (const name of names) {
+      const entry = this.#names.get(nameKey(name));
+      if (entry !== undefined) entry.ino = undefined;
     }
   }
 
@@ -273,7 +292,7 @@ export class MetadataCache {
       for (const look of this.#looks.get(key) ?? []) look.isStale = true;
     return (
       inos.every((ino) => (this.#attributes.peek(ino) ?? UNKNOWN) === UNKNOWN) &&
-      !names.some((name) => this.#names.has(nameKey(name)) || this.#whole.has(name.parent))
+      !names.some((name) => this.#knows(name) || this.#whole.has(name.parent))
     );
   }
 
@@ -346,7 +365,7 @@ export class MetadataCache {
   /** A directory with a name of which it is not known whether it is there is not whole any more. */
   #dropUnknown({ names }: WriteSet): void {
     for (const name of names) {
-      if (!this.#names.has(nameKey(name))) this.#whole.delete(name.parent);
+      if (!this.#knows(name)) this.#whole.delete(name.parent);
     }
   }
 
@@ -363,8 +382,9 @@ export class MetadataCache {
 
   /** Forgets everything, and what is being asked will not be kept either. */
   forget(): void {
-    if (this.#attributes.size > 0) this.#attributes.clear();
-    if (this.#names.size > 0) this.#names.clear();
+    // New ones: `clear` keeps the memory of the largest size that they ever had, and goes through all of it.
+    if (this.#attributes.size > 0) this.#attributes = this.#noAttributes();
+    if (this.#names.size > 0) this.#names = this.#noNames();
     this.#whole.clear();
     if (this.#uncached.size > 0) this.#uncached.clear();
     for (const looks of this.#looks.values()) for (const look of looks) look.isStale = true;
