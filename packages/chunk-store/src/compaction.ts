@@ -140,7 +140,6 @@ export class Compaction {
     this.#unsure.delete(segment);
     this.#endedEarly.delete(segment);
     room.freed();
-    await this.#settleVictims(segment);
     await index.forgetSegment(segment);
     return true;
   }
@@ -214,19 +213,7 @@ export class Compaction {
     const chunks = records
       .filter(({ head }) => head.kind !== 'chunk')
       .map(({ head }) => head.chunk);
-    for (const { victim } of await index.forgetGraves(segment, chunks)) {
-      // Already counted as dead when its victim is gone: see settleVictims.
-      if (space.has(victim)) space.died(segment, recordBytes(0));
-    }
-  }
-
-  /** Tombstones whose chunk's record is no more anywhere need not be kept from now on. */
-  async #settleVictims(segment: number): Promise<void> {
-    const { index, space } = this.#parts;
-    for await (const [, grave] of index.graves()) {
-      if (grave.victim === segment && space.has(grave.segment))
-        space.died(grave.segment, recordBytes(0));
-    }
+    for (const grave of await index.forgetGraves(segment, chunks)) space.removeGrave(grave);
   }
 
   async #breathe(bytes: number): Promise<void> {

@@ -66,7 +66,7 @@ export class Ledger {
     const { space } = this.#parts;
     if (place !== undefined) space.died(place.segment, recordBytes(place.length));
     if (grave === undefined) return;
-    if (space.has(grave.victim)) space.died(grave.segment, recordBytes(0));
+    space.removeGrave(grave);
     space.drop(grave);
   }
 
@@ -82,8 +82,7 @@ export class Ledger {
     const grave = graveOf({ kind, ...(freedAt !== undefined && { freedAt }) }, segment, before);
     space.retain(grave);
     // Counted as dead, a tombstone that is needed would have its segment rewritten for ever.
-    if (space.has(grave.victim)) space.lived(segment, recordBytes(0));
-    else space.dead(segment, recordBytes(0));
+    if (!space.addGrave(grave)) space.dead(segment, recordBytes(0));
     return { chunk, grave };
   }
 }

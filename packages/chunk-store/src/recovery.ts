@@ -189,7 +189,7 @@ async function account(
   }
   for await (const [, grave] of index.graves()) {
     // One whose chunk's record is gone is needed no more: dead, as the rest of the segment.
-    if (space.has(grave.victim)) space.lived(grave.segment, recordBytes(0));
+    space.addGrave(grave);
     space.retain(grave);
   }
   for (const segment of segments) {

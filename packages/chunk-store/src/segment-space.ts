@@ -7,6 +7,8 @@ export class SegmentSpace {
   readonly #segments = new Map<number, { live: number; dead: number }>();
   /** Records of freed chunks, which can be brought back: their bytes are among the dead ones. */
   readonly #retained = new Map<number, { bytes: number; freedAt: number }>();
+  /** For each segment: the segments with graves of its chunks, and how many each has. */
+  readonly #graves = new Map<number, Map<number, number>>();
 
   lived(segment: number, bytes: number): void {
     this.#of(segment).live += bytes;
@@ -29,7 +31,30 @@ export class SegmentSpace {
     return this.#segments.has(segment);
   }
 
+  /** A grave's record is live while its victim exists. False: that is gone, and nothing was counted. */
+  addGrave({ segment, victim }: Grave): boolean {
+    if (!this.has(victim)) return false;
+    const counts = this.#graves.get(victim) ?? new Map<number, number>();
+    this.#graves.set(victim, counts.set(segment, (counts.get(segment) ?? 0) + 1));
+    this.lived(segment, recordBytes(0));
+    return true;
+  }
+
+  /** The opposite of {@link addGrave}. */
+  removeGrave({ segment, victim }: Grave): void {
+    const counts = this.#graves.get(victim);
+    const count = counts?.get(segment);
+    if (counts === undefined || count === undefined) return;
+    if (count > 1) counts.set(segment, count - 1);
+    else counts.delete(segment);
+    this.died(segment, recordBytes(0));
+  }
+
+  /** The segment was deleted, so the graves of its chunks are dead. */
   forget(segment: number): void {
+    for (const [other, count] of this.#graves.get(segment) ?? [])
+      if (this.has(other)) this.died(other, count * recordBytes(0));
+    this.#graves.delete(segment);
     this.#segments.delete(segment);
     this.#retained.delete(segment);
   }
