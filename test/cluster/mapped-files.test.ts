@@ -1,6 +1,7 @@
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { command } from '../applications/processes.ts';
 import { type LocalCluster, startLocalCluster, until } from '../demo/local-cluster.ts';
 import { Probe } from '../posix/support/probe.ts';
 
@@ -66,6 +67,44 @@ describe('a file that hosts have mapped', () => {
     });
     expect(await fs.promises.readFile(pathOn(2), 'utf8')).toContain(`held ${round};`);
   });
+
+  it.each([
+    ['linked', 'for name in 1 2 3 4; do ln d/f e/$name; done'],
+    ['removed', 'rm d/f; rmdir d'],
+    ['replaced', 'rm d/f; mv -T e d'],
+  ])(
+    'shows them also when the file leaves a held directory by being %s',
+    async (volume, script) => {
+      const own = join(await cluster.volume(volume), 'own');
+      const beside = join(cluster.peer(1).mountPath, volume, 'beside');
+      for (const path of [`${own}/d`, `${own}/e`, beside])
+        await fs.promises.mkdir(path, { recursive: true });
+      await fs.promises.writeFile(`${own}/d/f`, '.'.repeat(PAGE));
+      const probe = new Probe();
+      onTestFinished(() => probe.close());
+      const elsewhere = join(cluster.peer(2).mountPath, volume, 'own/d/f');
+      const next = await probe.call('open', elsewhere, fs.constants.O_RDWR);
+      const fd = await probe.call('open', `${own}/d/f`, fs.constants.O_RDWR);
+      const map = await probe.call('mmap', fd, PAGE);
+      let [round, heldRounds, written] = [0, 0, 0];
+      await until('unlocks that write nothing back, while another host makes changes', async () => {
+        written = await writes();
+        // So many that the directory is held, and not just the file.
+        for (let step = 0; step < 20; step++)
+          for (const path of [beside, own]) await fs.promises.utimes(path, step, step);
+        await probe.call('flock', fd, LOCK_EX);
+        await probe.call('store', map, 0, Buffer.from(`held ${++round};`));
+        await probe.call('flock', fd, LOCK_UN);
+        heldRounds = (await writes()) === written ? heldRounds + 1 : 0;
+        return heldRounds === 6;
+      });
+      await command('sh', ['-ec', `cd "$0"; ${script}`, own]);
+      // Already now: nothing obliges the next owner to recall the directory.
+      expect(await writes()).toBeGreaterThan(written);
+      await probe.call('flock', next, LOCK_EX);
+      expect((await probe.call('read', next, 0, 20)).toString()).toContain(`held ${round};`);
+    },
+  );
 
   it('does not write thousands of stored pages back one by one for a recall', async () => {
     const pages = 2_048;

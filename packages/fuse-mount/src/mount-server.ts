@@ -104,6 +104,7 @@ export class MountServer {
   readonly #writeLocks = new WriteLocks();
   readonly #unlockedStores = new UnlockedStores({
     isHeld: (node) => this.#options.fileSystem.holdOf(node, true) !== undefined,
+    inTime: (writingBack) => this.#inTime(writingBack),
     writeBack: async (node) => {
       if (this.#handles.isWritten(node)) await this.#mappedPages.writeBack(node);
     },

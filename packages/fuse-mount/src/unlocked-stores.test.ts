@@ -7,7 +7,8 @@ const ELSEWHERE = { volume: 2, ino: 5 } as NodeReference;
 
 function begin(isHeld = true) {
   const writeBack = vi.fn<(node: NodeReference) => Promise<void>>(async () => {});
-  return { writeBack, stores: new UnlockedStores({ isHeld: () => isHeld, writeBack }) };
+  const stores = new UnlockedStores({ isHeld: () => isHeld, writeBack, inTime: (work) => work });
+  return { writeBack, stores };
 }
 
 it('writes back before the unlock where others can lock', async () => {
@@ -23,6 +24,14 @@ it('writes a held file back once, when the hold of its volume ends', async () =>
   await stores.writeBack(FILE.volume);
   await stores.writeBack(FILE.volume);
   expect(writeBack.mock.calls).toEqual([[FILE]]);
+});
+
+it('puts nothing off for a file while it is linked, and leaves the others alone', async () => {
+  const { stores, writeBack } = begin();
+  for (const node of [FILE, { ...FILE, ino: 6 } as NodeReference]) await stores.unlocking(node);
+  await stores.linking(FILE, () => stores.unlocking(FILE));
+  await stores.unlocking(FILE);
+  expect(writeBack.mock.calls).toEqual([[FILE], [FILE]]);
 });
 
 it('tries again after an outage, unless the file was closed', async () => {

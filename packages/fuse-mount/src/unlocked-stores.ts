@@ -3,10 +3,12 @@ import { type NodeReference, nodeKey, type VolumeNumber } from '@holdfast/protoc
 
 /** What {@link UnlockedStores} works with. */
 export interface UnlockedStoresOptions {
-  /** Whether the file is held exclusively, and {@link UnlockedStores.writeBack} will be called before that ends. */
+  /** Whether the file is held exclusively, and {@link UnlockedStores.writeBack} will be called before that ends. Its names must stay as many. */
   readonly isHeld: (node: NodeReference) => boolean;
   /** Resolves when the kernel has written back the stored pages of a file. */
   readonly writeBack: (node: NodeReference) => Promise<void>;
+  /** Waits for write-backs, for a limited time. Does not reject. */
+  readonly inTime: (writingBack: Promise<void>) => Promise<void>;
 }
 
 /**
@@ -16,6 +18,8 @@ export interface UnlockedStoresOptions {
 export class UnlockedStores {
   readonly #options: UnlockedStoresOptions;
   readonly #putOff = new Map<string, { readonly node: NodeReference }>();
+  /** Files that are getting another name. The kernel sends one link of a file at a time. */
+  readonly #linking = new Set<string>();
   #isStopping = false;
 
   constructor(options: UnlockedStoresOptions) {
@@ -24,8 +28,31 @@ export class UnlockedStores {
 
   /** To be awaited before a mapped file loses a lock for writing. Throws outages. */
   async unlocking(node: NodeReference): Promise<void> {
-    if (!this.#isStopping && this.#options.isHeld(node)) this.putOff(node);
+    if (this.#mayPutOff(node)) this.putOff(node);
     else await this.#options.writeBack(node);
+  }
+
+  #mayPutOff(node: NodeReference): boolean {
+    return !this.#isStopping && !this.#linking.has(nodeKey(node)) && this.#options.isHeld(node);
+  }
+
+  /** Runs a link(2), which may take the file out of a hold that goes on. */
+  async linking<T>(node: NodeReference, link: () => Promise<T>): Promise<T> {
+    this.#linking.add(nodeKey(node));
+    try {
+      await this.beforeNamesChange(node.volume);
+      return await link();
+    } finally {
+      this.#linking.delete(nodeKey(node));
+    }
+  }
+
+  /** To be awaited before rmdir(2) and rename(2): a removed file leaves the hold when its last directory is removed or replaced. */
+  async beforeNamesChange(volume: VolumeNumber): Promise<void> {
+    const isDue = (node: NodeReference): boolean =>
+      node.volume === volume && !this.#mayPutOff(node);
+    if (this.#putOff.values().some(({ node }) => isDue(node)))
+      await this.#options.inTime(this.#writeBack(isDue));
   }
 
   /** The file may have stores from before an unlock. */
@@ -34,8 +61,12 @@ export class UnlockedStores {
   }
 
   /** Does what was put off in a volume, or in all. Throws outages; then it is still to be done. */
-  async writeBack(volume?: VolumeNumber): Promise<void> {
-    const due = [...this.#putOff].filter(([, { node }]) => node.volume === (volume ?? node.volume));
+  writeBack(volume?: VolumeNumber): Promise<void> {
+    return this.#writeBack((node) => node.volume === (volume ?? node.volume));
+  }
+
+  async #writeBack(isDue: (node: NodeReference) => boolean): Promise<void> {
+    const due = [...this.#putOff].filter(([, { node }]) => isDue(node));
     await Promise.all(
       due.map(async ([key, entry]) => {
         await this.#options.writeBack(entry.node);

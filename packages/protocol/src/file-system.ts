@@ -290,7 +290,7 @@ export interface FileSystem {
   readonly readFrozen: ReadFrozen;
   /**
    * The number of this host's exclusive hold on an inode, if it has one. While that stays the same, no other host changes it.
-   * `mustLast`: not one whose end has been announced by {@link onInvalidate}.
+   * `mustLast`: only one whose end is still to be announced by {@link onInvalidate}. Ask again when the inode has got or lost a name.
    */
   holdOf(node: NodeReference, mustLast?: boolean): number | undefined;
   /** What the kernel may cache must be dropped: the mount invalidates and then resolves. Asynchronous by nature (fuse.md: never before a reply). */

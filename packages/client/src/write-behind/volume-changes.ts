@@ -92,9 +92,11 @@ export class VolumeChanges {
     return this.#hold.known !== undefined && this.#isTrusted;
   }
 
-  /** Whether `beforeEnd` has been called for what is held now. */
-  get isEnding(): boolean {
-    return this.#endings > 0;
+  /** Whether `beforeEnd` will be called before a held inode leaves the hold, unless it gets or loses a name first. */
+  announcesEndOf(ino: InodeNumber): boolean {
+    return (
+      this.#endings === 0 && (this.#hold.isWhole || this.#hold.known?.hasOneName(ino) === true)
+    );
   }
 
   /** Whether the shard knows of programs here that wait for a lock. */
@@ -469,7 +471,7 @@ export class VolumeChanges {
     if (this.#sharing !== undefined || !session.hasAmpleRoom(address.shard)) return;
     const surplus = this.#lastChanges.displace((sinceMs) => this.#hold.surplus(sinceMs));
     if (surplus !== undefined) {
-      if (!this.isEnding) this.#giveBack([surplus], true).catch(leaveRefusal);
+      if (this.#endings === 0) this.#giveBack([surplus], true).catch(leaveRefusal);
       return;
     }
     const acquire = async (): Promise<void> => {

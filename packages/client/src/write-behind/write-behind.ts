@@ -271,7 +271,7 @@ export class WriteBehind {
   /** See FileSystem.holdOf. */
   holdOf({ volume, ino }: NodeReference, mustLast = false): number | undefined {
     const changes = this.#volumes.get(volume);
-    if (changes === undefined || (mustLast && changes.isEnding)) return undefined;
+    if (changes === undefined || (mustLast && !changes.announcesEndOf(ino))) return undefined;
     return changes.isBehind && changes.holds(ino) ? changes.turn : undefined;
   }
 

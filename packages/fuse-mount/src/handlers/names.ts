@@ -80,7 +80,9 @@ export const NAME_HANDLERS: HandlerTable<Names> = {
   link: async ({ node, newName }, request, state) => {
     refuseMark(request.node, newName);
     try {
-      const answer = await state.fileSystem.link(node, request.node, newName, request);
+      const answer = await state.unlockedStores.linking(node, () =>
+        state.fileSystem.link(node, request.node, newName, request),
+      );
       state.linksTriedAgain.delete(request.pid);
       return entryReply(answer, newName, request, state);
     } catch (error) {
@@ -94,8 +96,9 @@ export const NAME_HANDLERS: HandlerTable<Names> = {
     return done();
   },
 
-  rmdir: async ({ name }, request, { fileSystem, ownerRights }) => {
+  rmdir: async ({ name }, request, { fileSystem, ownerRights, unlockedStores }) => {
     const { node } = request;
+    await unlockedStores.beforeNamesChange(node.volume);
     await ownerRights.remove(request, [node], (context) =>
       fileSystem.removeDirectory(node, name, context),
     );
@@ -113,6 +116,7 @@ export const NAME_HANDLERS: HandlerTable<Names> = {
     // Before: while it is under way the kernel holds back who wants to drop these names.
     invalidator.namesMoving(from, to);
     if (flag === 'exchange') invalidator.namesMoving(to, from);
+    await state.unlockedStores.beforeNamesChange(newParent.volume);
     await ownerRights.remove(request, [request.node, newParent], (context) =>
       fileSystem.rename(from, to, flag, context),
     );

@@ -19,8 +19,10 @@ import {
 import { applyHeld } from '../apply.ts';
 import { askUntilKnown, missingIn } from '../ask-until-known.ts';
 import { volumeOf } from '../context.ts';
+import { inodeKey } from '../keys.ts';
 import { openSessionOf } from '../operations/sessions.ts';
 import { parentsOf } from '../parents.ts';
+import { INODE } from '../records.ts';
 import { Transaction } from '../transaction.ts';
 import { presentTree } from '../trees.ts';
 import { view } from '../views.ts';
@@ -135,6 +137,13 @@ export class HeldVolume {
       whereIsSeen(visitor, { view: 'attributes', ino }) === 'inside' &&
       parentsOf(visitor, ino).length === 1;
     return this.#ifKnown(isInside) === true;
+  }
+
+  /** Whether it is known that an inode has exactly one name. Only a link can then take it out of a hold that goes on. */
+  hasOneName(ino: InodeNumber): boolean {
+    const read = ({ transaction, volume }: Visitor) =>
+      transaction.read(INODE, inodeKey(volume, ino));
+    return this.#ifKnown(read)?.nlink === 1;
   }
 
   /** The held directory in which an inode lies, if that is known without asking. */
