@@ -6,7 +6,6 @@ import type { ChunkId, InodeNumber, Operation, SessionId, VolumeNumber } from '@
 import { isCutOff } from './content/cuts.ts';
 import {
   contentRange,
-  deadVolumeKey,
   freedChunkKey,
   inodeKey,
   type KeyRange,
@@ -26,30 +25,11 @@ import { planVersions } from './plan-versions.ts';
 import { ReclaimPlaces } from './reclaim-places.ts';
 import { FREED_CHUNK, INODE, REGION, VOLUME } from './records.ts';
 import { restsOnPart } from './remote-bases.ts';
+import { entriesOf, marksOfLiving } from './scans.ts';
 import { DEAD_VOLUME, LOCKS, ORPHAN, SESSION, SESSION_ID } from './shard-records.ts';
 import type { StateReader, StateSource } from './state.ts';
 import { homeOf } from './trees.ts';
 import { recordAt } from './versions.ts';
-
-/** Records that one look takes from the state at a time. */
-const SCAN_ENTRIES_MAX = 1024;
-
-/** All entries of a range, a bounded scan at a time. */
-export async function* entriesOf(
-  state: StateSource,
-  range: KeyRange,
-): AsyncGenerator<[Uint8Array, Uint8Array]> {
-  let from = range.from;
-  for (;;) {
-    let found = 0;
-    for await (const entry of state.scan(from, range.to, SCAN_ENTRIES_MAX)) {
-      found++;
-      from = keyAfter(entry[0]);
-      yield entry;
-    }
-    if (found < SCAN_ENTRIES_MAX) return;
-  }
-}
 
 /** A freed chunk and its place in the list of all. */
 export interface FreedPlace {
@@ -163,7 +143,7 @@ export async function openSessions(state: StateSource): Promise<OpenSession[]> {
 /**
  * The next 'reclaim' of at most about `count` keys, or undefined when the state holds no garbage.
  * First comes what programs may be waiting for: what ended sessions held, and cut-off parts of files, which count against
- * a quota. Then destroyed volumes, contents, what only removed snapshots saw, and what a rollback left behind.
+ * a quota. The rest takes turns: destroyed volumes, contents, what only removed snapshots saw, and what a rollback left behind.
  * Give it the same `places` each time.
  */
 export async function planReclaim(
@@ -172,8 +152,8 @@ export async function planReclaim(
   places = new ReclaimPlaces(),
 ): Promise<Extract<Operation, { op: 'reclaim' }> | undefined> {
   const keys: Uint8Array[] = [];
-  const plans = [planSessions, planCuts, planVolumes, planContents, planVersions, planClosedTrees];
-  for (const plan of plans) {
+  const rest = places.inTurn([planVolumes, planContents, planVersions, planClosedTrees]);
+  for (const plan of [planSessions, planCuts, ...rest]) {
     await plan(state, keys, count, places);
     if (keys.length >= count) break;
   }
@@ -244,19 +224,14 @@ async function keysIn(
   return count > 0 ? places.next(range, count, ({ from, to }) => state.scan(from, to, count)) : [];
 }
 
-function isDeadVolume(state: StateReader, volume: VolumeNumber): boolean {
-  return state.get(deadVolumeKey(volume)) !== undefined;
-}
-
 async function planContents(
   state: StateSource,
   keys: Uint8Array[],
   count: number,
   places: ReclaimPlaces,
 ): Promise<void> {
-  for await (const [key] of entriesOf(state, shardKindRange('deadContent'))) {
+  for await (const [key] of marksOfLiving(state, 'deadContent', count)) {
     const { subject, ino: content } = parseKey(key);
-    if (isDeadVolume(state, subject)) continue;
     keys.push(
       ...(await keysIn(state, contentRange(subject, content), count - keys.length, places)),
     );
@@ -273,10 +248,10 @@ async function planCuts(
   places: ReclaimPlaces,
 ): Promise<void> {
   const marks: Uint8Array[] = [];
-  for await (const [key] of entriesOf(state, shardKindRange('contentCut'))) {
+  for await (const [key] of marksOfLiving(state, 'contentCut', count)) {
     const { subject: volume } = parseKey(key);
     // What was cut off below is found when all of it is here.
-    if (isDeadVolume(state, volume) || restsOnPart(state, volume)) continue;
+    if (restsOnPart(state, volume)) continue;
     if (marks.push(key) >= count - keys.length) break;
   }
   for (const [at, mark] of marks.entries()) {

@@ -11,12 +11,12 @@ import {
   keyAfter,
   parseKey,
   pinsKey,
-  shardKindRange,
   unpinnedKey,
   volumeKey,
 } from './keys.ts';
 import { hasPin, pinAfter } from './pins.ts';
 import { DEATH, PINS, UNPINNED, VOLUME } from './records.ts';
+import { marksOfLiving } from './scans.ts';
 import type { StateSource } from './state.ts';
 
 /** Entries of the table of deaths that one look passes over. */
@@ -28,12 +28,10 @@ export async function planVersions(
   keys: Uint8Array[],
   count: number,
 ): Promise<void> {
-  const { from, to } = shardKindRange('unpinned');
-  for await (const [key, bytes] of state.scan(from, to, 1)) {
+  for await (const [key, bytes] of marksOfLiving(state, 'unpinned', 1)) {
     const { subject: volume, ino: generation } = parseKey(key);
     const volumeBytes = state.get(volumeKey(volume));
-    // A destroyed volume goes as a whole.
-    if (volumeBytes === undefined) return;
+    if (volumeBytes === undefined) continue;
     const pinBytes = state.get(pinsKey(volume));
     const pins = pinBytes === undefined ? [] : PINS.decode(pinBytes).generations;
     const last = Math.min(pinAfter(pins, generation), VOLUME.decode(volumeBytes).generation);
@@ -42,6 +40,7 @@ export async function planVersions(
     const range = after.length === 0 ? all : { from: keyAfter(after), to: all.to };
     const reached = await collectGarbage(state, range, pins, { keys, count });
     keys.push(unpinnedKey(volume, generation, reached));
+    return;
   }
 }
 

@@ -8,6 +8,13 @@ const RANGES_MAX = 1024;
 /** A wrong place only costs time: before a range counts as done, all of it is scanned once more. */
 export class ReclaimPlaces {
   readonly #places = new Map<string, string>();
+  #turn = 0;
+
+  /** The same kinds of garbage, with the next one first at each call. */
+  inTurn<Kind>(kinds: readonly Kind[]): Kind[] {
+    const first = this.#turn++ % kinds.length;
+    return [...kinds.slice(first), ...kinds.slice(0, first)];
+  }
 
   /** The next `count` keys of garbage in a range, or fewer if that is all. `count` is at least 1. `garbageIn` finds them, in order. */
   async next(

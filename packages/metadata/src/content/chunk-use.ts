@@ -1,6 +1,5 @@
 /** Tells how much of a tree's chunks is in use, and where. Nothing is changed here. */
 import type { ChunkId, InodeNumber, VolumeNumber } from '@holdfast/protocol';
-import { entriesOf } from '../background.ts';
 import {
   afterVolume,
   chunkIn,
@@ -12,6 +11,7 @@ import {
   volumeKey,
 } from '../keys.ts';
 import { CHUNK, REGION, VOLUME } from '../records.ts';
+import { entriesOf } from '../scans.ts';
 import type { StateReader, StateSource } from '../state.ts';
 import { tallyOf } from './pieces.ts';
 

@@ -8,6 +8,8 @@ import {
 import { describe, expect, it } from 'vitest';
 import { freedChunks, planReclaim } from '../background.ts';
 import { check } from '../check.ts';
+import { unpinnedKey } from '../keys.ts';
+import { ReclaimPlaces } from '../reclaim-places.ts';
 import { chunkExtent, inlineExtent, TestShard } from '../test-shard.ts';
 
 const init: Operation = {
@@ -52,6 +54,24 @@ describe('volumes', () => {
     expect(shard.code({ op: 'destroy-volume', force: false })).toBe('ENOTEMPTY');
     expect(shard.code({ op: 'destroy-volume', force: true })).toBe('ok');
     expect(shard.code({ op: 'destroy-volume', force: true })).toBe('ok');
+  });
+
+  it('that are being deleted do not hold up what other volumes have freed', async () => {
+    const shard = new TestShard();
+    shard.do(init, { volume: W });
+    for (let file = 0; file < 500; file++) shard.create(String(file));
+    for (const volume of [shard.volume, W]) {
+      shard.do({ op: 'create-snapshot', name: 's' }, { volume });
+      shard.do({ op: 'set-attributes', ino: ROOT_INODE, mode: 0o700 }, { volume });
+      shard.do({ op: 'remove-snapshot', name: 's' }, { volume });
+    }
+    shard.do({ op: 'destroy-volume', force: true });
+    const mark = () => shard.state.get(unpinnedKey(W, 1));
+    expect(mark()).toBeDefined();
+    const places = new ReclaimPlaces();
+    for (let round = 0; round < 4; round++)
+      shard.internal((await planReclaim(shard.state, 10, places))!);
+    expect(mark()).toBeUndefined();
   });
 
   it('leave nothing, give every chunk up, and their number is never used again', async () => {

@@ -31,7 +31,10 @@ export interface HousekeepingOptions {
 const KEYS_MAX = 64;
 const CHUNKS_MAX = 128;
 
-/** What the leader of a shard tidies up beside its clients, slowly. */
+/** While more is left to reclaim, the pause is this many times as long as the round before it, and `busyMs` at most. */
+const PAUSE_FACTOR = 2;
+
+/** What the leader of a shard tidies up beside its clients. */
 export class Housekeeping {
   readonly #options: HousekeepingOptions;
   readonly #pauses: { readonly busyMs: number; readonly idleMs: number };
@@ -64,19 +67,25 @@ export class Housekeeping {
     await Promise.all(this.#rounds.map((rounds) => rounds.stop()));
   }
 
-  async #paced(round: Promise<boolean>): Promise<number> {
-    // A round that fails has done nothing that a later one cannot do again.
-    const didWork = await round.catch(() => false);
+  /** A round answers the milliseconds until the next one. One that fails has done nothing that a later one cannot do again. */
+  #paced(round: Promise<number>): Promise<number> {
+    return round.catch(() => this.#pauses.idleMs);
+  }
+
+  #pauseMs(didWork: boolean): number {
     return didWork ? this.#pauses.busyMs : this.#pauses.idleMs;
   }
 
-  async #reclaim(): Promise<boolean> {
+  async #reclaim(): Promise<number> {
+    const startMs = performance.now();
     const reclaim = await planReclaim(this.#options.state, KEYS_MAX, this.#places);
-    if (reclaim !== undefined) await this.#options.propose(reclaim);
-    return reclaim !== undefined;
+    if (reclaim === undefined) return this.#pauses.idleMs;
+    await this.#options.propose(reclaim);
+    if (reclaim.keys.length < KEYS_MAX) return this.#pauses.busyMs;
+    return Math.min(this.#pauses.busyMs, PAUSE_FACTOR * (performance.now() - startMs));
   }
 
-  async #collect(): Promise<boolean> {
+  async #collect(): Promise<number> {
     const { state, nowNs, confirm, deleteChunks, propose } = this.#options;
     const freed = await freedChunks(state, this.#place, CHUNKS_MAX);
     const before = nowNs() - this.#graceNs;
@@ -84,12 +93,12 @@ export class Housekeeping {
     // Past the last one, or past those that still have grace: begin again with the oldest.
     const wasBeginning = this.#place === 0;
     this.#place = due.length < CHUNKS_MAX ? 0 : due.at(-1)!.place;
-    if (due.length === 0) return !wasBeginning;
+    if (due.length === 0) return this.#pauseMs(!wasBeginning);
     const confirmed = await confirm(due);
     const agreed = due.filter(({ place }) => confirmed.has(place));
     const gone = new Set(await deleteChunks(agreed.map(({ chunk }) => chunk)));
     const places = agreed.filter(({ chunk }) => gone.has(chunk)).map(({ place }) => place);
     if (places.length > 0) await propose({ op: 'chunks-collected', places });
-    return places.length > 0 || this.#place !== 0;
+    return this.#pauseMs(places.length > 0 || this.#place !== 0);
   }
 }
