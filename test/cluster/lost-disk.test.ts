@@ -36,6 +36,7 @@ it('serves containers on a host whose data disk is gone, and after it has joined
   mkdirSync(peer.dataDirectory);
   killPart(host, 'node');
   killPart(host, 'volume-driver');
+  expect(await ask('List')).toMatchObject({ Volumes: [{ Name: 'v' }] });
   await untilCounted(1);
   expect(await ask('Mount', 'second')).toMatchObject({ Mountpoint });
   await writeFile(file, 'without a disk');

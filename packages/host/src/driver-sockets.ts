@@ -4,7 +4,6 @@ import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { claimSocket } from '@holdfast/volume-driver/claim-socket';
 import type { WatchedDriver } from '@holdfast/volume-driver/driver-watch';
-import { ENGINE_SOCKET } from '@holdfast/volume-driver/engine-api';
 import { DriverFront } from '@holdfast/volume-driver/front';
 import { CreateCheck } from '@holdfast/volume-driver/front/create-check';
 import { LastingSocket } from '@holdfast/volume-driver/lasting-socket';
@@ -25,10 +24,10 @@ const SOCKETS: SocketPaths = {
 const SERVED = '/run/docker/plugins/holdfast.d/served';
 
 /**
- * Where the driver of `holdfast run` counts which containers use which volume. Like the containers, the counts outlive the
- * data disk and Holdfast's own container, but not a boot.
+ * Where the driver of `holdfast run` counts which containers use which volume, and has a copy of the list of volumes. Like the
+ * containers, it outlives the data disk and Holdfast's own container, but not a boot.
  */
-export const COUNTS_DIRECTORY = '/run/docker/plugins/holdfast.d';
+export const DRIVER_RUNTIME = '/run/docker/plugins/holdfast.d';
 
 /** One that the engine may be talking to. */
 export interface OpenSocket {
@@ -48,14 +47,15 @@ export function driverStateDirectory(dataDirectory: string): string {
 /** Answers the engine from now on. PORT_IN_USE when another process does. */
 export async function openDriverFront(
   dataDirectory: string,
+  engineSocket: string,
   driver: WatchedDriver,
 ): Promise<OpenSocket> {
   await claimSocket(SOCKETS.front);
   const stateDirectory = driverStateDirectory(dataDirectory);
   const front = new DriverFront({
     driverPath: innerDriverSocket(),
-    engineSocket: ENGINE_SOCKET,
-    stateDirectory,
+    engineSocket,
+    stateDirectories: [DRIVER_RUNTIME, stateDirectory],
     driver,
   });
   writeFileSync(SERVED, '');
@@ -76,7 +76,7 @@ export async function openDriverFront(
 export async function openLastingSocket(dataDirectory: string): Promise<OpenSocket> {
   await claimSocket(SOCKETS.lasting);
   const stateDirectory = driverStateDirectory(dataDirectory);
-  const lasting = new LastingSocket(SOCKETS.front, stateDirectory);
+  const lasting = new LastingSocket(SOCKETS.front, [DRIVER_RUNTIME, stateDirectory]);
   await lasting.listen(SOCKETS.lasting);
   const name = new SocketName(SOCKETS, 'lasting');
   // On a host that is just joining, the engine is to wait for the driver's first start.

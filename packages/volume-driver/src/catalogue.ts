@@ -39,7 +39,8 @@ export interface Answer<T> {
  */
 export class Catalogue {
   readonly #backend: VolumeBackend;
-  readonly #file: StateFile;
+  /** Each file, with the identities that it has, and whether its last write has failed. */
+  readonly #copies: { readonly file: StateFile; saved?: string; isFailing?: boolean }[];
   readonly #known: Map<string, VolumeInfo>;
   readonly #log: DriverLog;
   readonly #quorum: QuorumWatch;
@@ -47,19 +48,26 @@ export class Catalogue {
     await this.#look();
     return REFRESH_MS;
   });
-  #saved: string;
   /** The cluster did not answer the last time: known volumes are answered at once. */
   #isAway = false;
   #lookAgainAt = 0;
 
-  constructor(backend: VolumeBackend, quorum: QuorumWatch, path: string, log: DriverLog) {
+  /** Keeps a copy at each of `paths`, and begins with the first that can be read. */
+  constructor(
+    backend: VolumeBackend,
+    quorum: QuorumWatch,
+    paths: readonly string[],
+    log: DriverLog,
+  ) {
     this.#quorum = quorum;
     this.#log = log;
     this.#backend = backend;
-    this.#file = new StateFile(path, 1);
-    const content = contentSchema.safeParse(this.#file.read(log)).data ?? [];
+    this.#copies = paths.map((path) => ({ file: new StateFile(path, 1) }));
+    const contents = this.#copies
+      .values()
+      .map(({ file }) => contentSchema.safeParse(file.read(log)).data);
+    const content = contents.find((volumes) => volumes !== undefined) ?? [];
     this.#known = new Map(content.map((volume) => [volume.name, volume]));
-    this.#saved = this.#identities();
   }
 
   /** Keeps what is known up to date. */
@@ -155,13 +163,17 @@ export class Catalogue {
 
   #save(): void {
     const identities = this.#identities();
-    if (identities === this.#saved) return;
-    try {
-      this.#file.write([...this.#known.values()]);
-      this.#saved = identities;
-    } catch (error) {
-      // Needed only after a restart in an outage: no reason to refuse an answer now.
-      this.#log.error({ event: 'volumes.not-saved', reason: String(error) });
+    for (const copy of this.#copies.filter(({ saved }) => saved !== identities)) {
+      try {
+        copy.file.write([...this.#known.values()]);
+        copy.saved = identities;
+        copy.isFailing = false;
+      } catch (error) {
+        // Needed only after a restart in an outage: no reason to refuse an answer now.
+        if (copy.isFailing !== true)
+          this.#log.error({ event: 'volumes.not-saved', reason: String(error) });
+        copy.isFailing = true;
+      }
     }
   }
 }

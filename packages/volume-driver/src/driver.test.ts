@@ -48,7 +48,7 @@ describe('calls of the engine', () => {
     driver = new VolumeDriver({
       quorum,
       backend,
-      catalogue: new Catalogue(backend, quorum, join(folder, 'volumes.json'), log),
+      catalogue: new Catalogue(backend, quorum, [join(folder, 'volumes.json')], log),
       mounts,
       mountRoot: new SilentMount('/nowhere'),
       host: 'h1',

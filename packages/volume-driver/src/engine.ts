@@ -122,7 +122,7 @@ export async function introduceToEngines(
   engine: EngineClient,
   log: DriverLog,
   signal: AbortSignal,
-  onIntroduced: () => void,
+  { onIntroduced, onGone }: { readonly onIntroduced: () => void; readonly onGone: () => void },
 ): Promise<void> {
   let waitMs = RETRY_MS;
   while (!signal.aborted) {
@@ -131,7 +131,9 @@ export async function introduceToEngines(
       log.info({ event: 'engine.introduced' });
       onIntroduced();
       waitMs = RETRY_MS;
-      await engine.untilGone(signal);
+      await engine.untilGone(signal).finally(() => {
+        if (!signal.aborted) onGone();
+      });
     } catch (error) {
       // An engine is started by others and may never come: retried for ever, at a bounded pace.
       log.debug({ event: 'engine.absent', reason: String(error) });

@@ -5,7 +5,7 @@ import { StateFile } from './state-file.ts';
 
 /**
  * Why a count may be stale: `engine`, a new Docker Engine has come since, which no longer knows the
- * callers of the old one; `driver`, this driver was away since and may have missed an Unmount.
+ * callers of the old one; `driver`, this driver or the engine was away since, and an Unmount may be missing.
  */
 export type Suspicion = 'engine' | 'driver';
 
@@ -107,6 +107,12 @@ export class Mounts {
   /** A new engine has introduced itself: nothing that is counted now is certain any more. */
   engineChanged(): void {
     this.#suspectAll('engine');
+    this.#saveIfPossible();
+  }
+
+  /** Containers that end from now on get no Unmount. The next engine does not introduce itself to a managed plugin. */
+  engineGone(): void {
+    this.#suspectAll('driver');
     this.#saveIfPossible();
   }
 

@@ -55,7 +55,7 @@ describe('the plugin protocol', () => {
     const driver = new VolumeDriver({
       quorum,
       backend,
-      catalogue: new Catalogue(backend, quorum, join(folder, 'volumes.json'), log),
+      catalogue: new Catalogue(backend, quorum, [join(folder, 'volumes.json')], log),
       mounts: new Mounts(join(folder, 'mounts.json'), 'boot', log),
       mountRoot: new OpenMount('/nowhere'),
       host: 'h1',

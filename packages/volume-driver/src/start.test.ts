@@ -3,6 +3,7 @@ import {
   existsSync,
   mkdtempSync,
   readdirSync,
+  readFileSync,
   renameSync,
   rmSync,
   statSync,
@@ -273,6 +274,20 @@ describe('the volume driver on its socket', () => {
     await expect(at(join(folder, 'h2', 'file.sock'))).rejects.toThrow('not a socket');
     await expect(at(join(folder, 'x'.repeat(100), 'y.sock'))).rejects.toThrow('107 bytes');
     expect(readdirSync(join(folder, 'h2'))).toContain('file.sock');
+  });
+
+  it('doubts its counts when the engine has gone, though the next one sends no Activate', async (context) => {
+    context.skip(obstacle !== undefined, obstacle);
+    const engine = new FakeEngine(join(folder, 'docker.sock'), 'holdfast');
+    await engine.start();
+    await start('h1', join(folder, 'docker.sock'));
+    await ask('h1', 'Create', { Name: 'v1' });
+    await ask('h1', 'Mount', { Name: 'v1', ID: 'a' });
+    await vi.waitFor(() => expect(engine.asked.join()).toContain('/events'), 10_000);
+    const counts = (): string => readFileSync(join(folder, 'h1', 'mounts.json'), 'utf8');
+    expect(counts()).not.toContain('suspicion');
+    await engine.stop();
+    await vi.waitFor(() => expect(counts()).toContain('suspicion'), 10_000);
   });
 
   it('introduces itself to every engine that comes up', async () => {

@@ -30,8 +30,8 @@ export interface VolumeDriverOptions {
   readonly host: string;
   /** Folder for the last known volumes, on a disk that survives a boot. The driver does not make it, and works without it. */
   readonly stateDirectory: string;
-  /** Folder for the counts of Mounts, which must exist; default `stateDirectory`. It may be in memory. */
-  readonly countsDirectory?: string;
+  /** Folder for the counts of Mounts and a copy of those volumes; default `stateDirectory`. It must exist, and may be in memory. */
+  readonly runtimeDirectory?: string;
   readonly log: DriverLog;
   /** Default /mnt/cluster. */
   readonly mountRoot?: string;
@@ -70,7 +70,7 @@ export async function startVolumeDriver(
   await claimSocket(socketPath);
   const name = basename(socketPath, '.sock');
   const local = engineSocket === '' ? undefined : localEngine(engineSocket, name, options.log);
-  const { server, reconciliation, watches } = assemble(options, local);
+  const { server, mounts, reconciliation, watches } = assemble(options, local);
   await listen(server, socketPath);
   if (options.notesDirectory !== undefined)
     leaveAbsenceNote(options.notesDirectory, name, options.log);
@@ -80,7 +80,13 @@ export async function startVolumeDriver(
   const introduction =
     local === undefined
       ? undefined
-      : introduceToEngines(local.engine, options.log, stop.signal, () => local.givenUp.request());
+      : introduceToEngines(local.engine, options.log, stop.signal, {
+          onIntroduced() {
+            local.givenUp.request();
+            reconciliation.request();
+          },
+          onGone: () => mounts.engineGone(),
+        });
   options.log.info({ event: 'driver.listening', socketPath, host: options.host });
   const { ino } = statSync(socketPath);
   const close = async (): Promise<void> => {
@@ -118,16 +124,20 @@ function localEngine(socketPath: string, driverName: string, log: DriverLog): Lo
 
 interface Assembly {
   readonly server: ReturnType<typeof pluginServer>;
+  readonly mounts: Mounts;
   readonly reconciliation: Reconciliation;
   readonly watches: readonly { start(): void; close(): Promise<void> }[];
 }
 
 function assemble(options: VolumeDriverOptions, local: LocalEngine | undefined): Assembly {
-  const { backend, host, stateDirectory, countsDirectory = stateDirectory, log } = options;
+  const { backend, host, stateDirectory, runtimeDirectory = stateDirectory, log } = options;
   const bootId = readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim();
-  const mounts = new Mounts(join(countsDirectory, 'mounts.json'), bootId, log);
+  const mounts = new Mounts(join(runtimeDirectory, 'mounts.json'), bootId, log);
   const quorum = new QuorumWatch(backend);
-  const catalogue = new Catalogue(backend, quorum, join(stateDirectory, CATALOGUE_FILE), log);
+  const copies = [...new Set([runtimeDirectory, stateDirectory])].map((directory) =>
+    join(directory, CATALOGUE_FILE),
+  );
+  const catalogue = new Catalogue(backend, quorum, copies, log);
   const mountRoot = new MountRoot(options.mountRoot ?? '/mnt/cluster');
   const queue = new KeyedQueue();
   const reconciliation = new Reconciliation({
@@ -161,7 +171,7 @@ function assemble(options: VolumeDriverOptions, local: LocalEngine | undefined):
   const server = pluginServer({ driver, metrics: new DriverMetrics(total), log, onActivate });
   const { fenced = async () => [] } = options;
   const containers = new FencedContainers({ fenced, engine: local?.engine, mounts, log });
-  return { server, reconciliation, watches: [quorum, catalogue, containers] };
+  return { server, mounts, reconciliation, watches: [quorum, catalogue, containers] };
 }
 
 async function listen(server: ReturnType<typeof pluginServer>, path: string): Promise<void> {

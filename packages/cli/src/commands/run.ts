@@ -1,4 +1,5 @@
 import { existsSync } from 'node:fs';
+import { lastingEngineSocket } from '@holdfast/host/container/engine-socket';
 import { processUsing } from '@holdfast/host/data-directory';
 import {
   driverStateDirectory,
@@ -6,7 +7,7 @@ import {
   openDriverFront,
 } from '@holdfast/host/driver-sockets';
 import { LAUNCHER } from '@holdfast/host/launcher';
-import { endOrphanedMount } from '@holdfast/host/mounts/keeper';
+import { endOrphanedMount, killMountDaemon } from '@holdfast/host/mounts/keeper';
 import { mountPoint, volumesPath } from '@holdfast/host/mounts/mount-point';
 import { canonicalPath, prepareMountTarget } from '@holdfast/host/mounts/mount-target';
 import { markMounted } from '@holdfast/host/mounts/mounted-mark';
@@ -92,10 +93,11 @@ async function runHost(
   options: RunOptions,
 ): Promise<void> {
   const supervisor = new Supervisor(report);
+  const engine = lastingEngineSocket();
   const openFront = async () => {
     refuseSecond(dataDirectory);
     if (!options.driver) return undefined;
-    return openDriverFront(dataDirectory, {
+    return openDriverFront(dataDirectory, engine, {
       isBusy: () => supervisor.isBusy('volume-driver'),
       replace: () => supervisor.replace('volume-driver'),
     });
@@ -113,9 +115,14 @@ async function runHost(
     await joinFromEnvironment(dataDirectory, command, options);
     const member = await loadIdentity(dataDirectory);
     front ??= await openFront();
-    startParts(supervisor, dataDirectory, options);
+    startParts(supervisor, dataDirectory, { ...options, engine });
     const read = () => loadMember(dataDirectory);
-    watchRejoin({ member, read, reload: () => supervisor.reload(), report });
+    // They are killed: an orderly end would wait for a cluster that refuses their certificate, until the mount's lease is over.
+    const reload = (): void => {
+      if (options.mount) killMountDaemon(mountPoint(options.mountPath));
+      supervisor.reload();
+    };
+    watchRejoin({ member, read, reload, report });
     await stopSignal();
     await supervisor.stop();
   } finally {
@@ -127,7 +134,11 @@ function report(event: string, fields: Record<string, unknown>): void {
   console.error(JSON.stringify({ event, ...fields }));
 }
 
-function startParts(supervisor: Supervisor, dataDirectory: string, options: RunOptions): void {
+function startParts(
+  supervisor: Supervisor,
+  dataDirectory: string,
+  options: RunOptions & { readonly engine: string },
+): void {
   const part = (name: string, args: readonly string[], ending?: Partial<Part>): void =>
     supervisor.start({
       name,
@@ -146,16 +157,22 @@ function startParts(supervisor: Supervisor, dataDirectory: string, options: RunO
     part('mount', ['mount', ...mountArguments(options, volumes)], {
       ...quick?.mount,
       hurry: 'SIGUSR2',
-      reload: 'SIGHUP',
       endOrphans: (hurry) => endOrphanedMount(mount, hurry).then(unmark),
     });
   }
-  // Killed: an orderly end would wait for a cluster that refuses their certificate.
   const others: Partial<Part> = { ...quick?.others, reload: 'SIGKILL' };
   if (options.driver)
     part(
       'volume-driver',
-      ['volume-driver', '--mount-path', volumes, '--socket', innerDriverSocket()],
+      [
+        'volume-driver',
+        '--mount-path',
+        volumes,
+        '--socket',
+        innerDriverSocket(),
+        '--engine',
+        options.engine,
+      ],
       others,
     );
   if (options.backups) part('backup-worker', ['backup', 'worker'], others);

@@ -3,7 +3,7 @@ import { dirname, resolve } from 'node:path';
 import { type ClientIdentity, ClusterClient, loadIdentity } from '@holdfast/client';
 import { voidFilesOf } from '@holdfast/fuse-mount/void-files';
 import {
-  COUNTS_DIRECTORY,
+  DRIVER_RUNTIME,
   DRIVER_SOCKET,
   driverStateDirectory,
   innerDriverSocket,
@@ -70,7 +70,7 @@ export function addVolumeDriver(program: Command): void {
         fenced: fencedVolumes(options.mountPath, client),
         socketPath: options.socket,
         engineSocket: options.engine,
-        ...(isOfRun && { countsDirectory: COUNTS_DIRECTORY }),
+        ...(isOfRun && { runtimeDirectory: DRIVER_RUNTIME }),
         ...(isForEngine && { notesDirectory: NOTES_DIRECTORY }),
       });
       const stopWatching = watchLeftImports(client, fills);

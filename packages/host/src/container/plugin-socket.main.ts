@@ -9,7 +9,7 @@ const FOLDER = '/run/docker/plugins';
 const front = new DriverFront({
   driverPath: `${FOLDER}/holdfast.sock`,
   engineSocket: '/host/run/docker.sock',
-  stateDirectory: '/var/lib/holdfast/volume-driver',
+  stateDirectories: [`${FOLDER}/holdfast.d`, '/var/lib/holdfast/volume-driver'],
 });
 rmSync(`${FOLDER}/first.sock`, { force: true });
 await front.listen(`${FOLDER}/first.sock`);

@@ -115,6 +115,16 @@ function unsent({ path }: MountPoint): HoldfastError {
   );
 }
 
+/** Its keeper starts another one, which goes on with all open files and unsent changes. */
+export function killMountDaemon(mount: MountPoint): void {
+  const pid = daemonPid(mount);
+  try {
+    if (pid !== undefined) process.kill(pid, 'SIGKILL');
+  } catch {
+    // It has just ended.
+  }
+}
+
 /** Resolves to whether all changes were sent; likewise below. */
 async function endByKeeper(mount: MountPoint, pid: number): Promise<boolean> {
   process.kill(pid, 'SIGTERM');

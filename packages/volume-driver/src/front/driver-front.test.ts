@@ -29,7 +29,7 @@ describe('the socket in front of the volume driver', () => {
     driver = await startVolumeDriver({ backend, host: 'h1', log, ...places });
   }
   async function startFront(options: Partial<DriverFrontOptions> = {}): Promise<void> {
-    front = new DriverFront({ driverPath, stateDirectory: folder, ...options });
+    front = new DriverFront({ driverPath, stateDirectories: [folder], ...options });
     await front.listen(join(folder, 'front.sock'));
   }
   const ask = async (call: string, document = {}): Promise<Record<string, unknown>> =>

@@ -32,8 +32,8 @@ const CHANCE_MS = 100;
 export interface DriverFrontOptions {
   /** Where the driver listens. */
   readonly driverPath: string;
-  /** The driver's; it is only read. */
-  readonly stateDirectory: string;
+  /** Where the driver notes the volumes that it knows. The first that can be read counts. */
+  readonly stateDirectories: readonly string[];
   /** The engine's API socket. Default: an engine that boots waits like any other. */
   readonly engineSocket?: string;
   /** Default: a driver that stands still is not replaced. */
@@ -91,7 +91,7 @@ export class DriverFront {
     const waitMs = this.#awaySinceMs === undefined ? QUESTION_MS : CHANCE_MS;
     const soon = await Promise.race([handed, delay(waitMs, undefined, { ref: false })]);
     if (soon !== undefined) return soon;
-    const local = localAnswer(this.#options.stateDirectory, call.path, call.body);
+    const local = localAnswer(this.#options.stateDirectories, call.path, call.body);
     if (local !== undefined) {
       this.#awaySinceMs ??= performance.now();
       return json(local);

@@ -35,7 +35,7 @@ beforeEach(async () => {
   paths = { name: at('holdfast.sock'), lasting: at('lasting'), front: at('front') };
   const content = [{ name: 'old', createdAt: '2026-01-01T00:00:00Z' }];
   writeFileSync(at(CATALOGUE_FILE), JSON.stringify({ content }));
-  lasting = new LastingSocket(paths.front, folder);
+  lasting = new LastingSocket(paths.front, [folder]);
   await lasting.listen(paths.lasting);
 });
 afterEach(() => {

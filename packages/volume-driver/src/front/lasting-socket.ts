@@ -24,7 +24,7 @@ const SILENT_TICKS = 13;
 /** Hands calls on to the front of `holdfast run` for as long as that lives, and answers in its place when it does not. */
 export class LastingSocket {
   readonly #frontPath: string;
-  readonly #stateDirectory: string;
+  readonly #stateDirectories: readonly string[];
   readonly #closed = new AbortController();
   readonly #server = callServer((call) => this.#answer(call));
   #probe: Promise<boolean> | undefined;
@@ -33,10 +33,10 @@ export class LastingSocket {
   /** What the engine will not say again and the driver has yet to hear, in order. It must, before the next Mount. */
   #owed: Promise<unknown> = Promise.resolve();
 
-  /** `stateDirectory` is the driver's, and only read. */
-  constructor(frontPath: string, stateDirectory: string) {
+  /** `stateDirectories`: see DriverFrontOptions. */
+  constructor(frontPath: string, stateDirectories: readonly string[]) {
     this.#frontPath = frontPath;
-    this.#stateDirectory = stateDirectory;
+    this.#stateDirectories = stateDirectories;
   }
 
   /** Throws the system's error when there is a file at the path already. */
@@ -56,7 +56,7 @@ export class LastingSocket {
     if (path === ACTIVATE) this.#owe(() => this.#handOn(call));
     const reply = path === ACTIVATE ? undefined : await this.#unlessAway(call);
     if (reply !== undefined) return reply;
-    const local = localAnswer(this.#stateDirectory, path, body);
+    const local = localAnswer(this.#stateDirectories, path, body);
     return json(local ?? refusalWhileStopped(path), method === 'POST' ? 200 : 503);
   }
 

@@ -18,7 +18,7 @@ export const ACTIVATE = '/Plugin.Activate';
 
 /** The answer to a call of the plugin protocol; undefined when only the driver can give it. */
 export function localAnswer(
-  stateDirectory: string,
+  stateDirectories: readonly string[],
   path: string,
   body: string,
 ): object | undefined {
@@ -30,11 +30,11 @@ export function localAnswer(
     case '/VolumeDriver.Path':
       return { Mountpoint: '' };
     case '/VolumeDriver.List':
-      return { Volumes: knownVolumes(stateDirectory) };
+      return { Volumes: knownVolumes(stateDirectories) };
     case '/VolumeDriver.Get': {
       // Never "no such volume": it may be new, and Docker would make an empty local one of that name.
       const name = nameIn(body);
-      const Volume = knownVolumes(stateDirectory).find(({ Name }) => Name === name);
+      const Volume = knownVolumes(stateDirectories).find(({ Name }) => Name === name);
       return Volume && { Volume };
     }
     default:
@@ -68,15 +68,18 @@ function failure(
   return { Err: `holdfast: ${cause}: ${wayOut}${later}` };
 }
 
-function knownVolumes(stateDirectory: string): { Name: string }[] {
+function knownVolumes(stateDirectories: readonly string[]): { Name: string }[] {
   const Status = { driver: 'does not answer at the moment: as last known' };
-  try {
-    const text = readFileSync(join(stateDirectory, CATALOGUE_FILE), 'utf8');
-    const { content } = JSON.parse(text) as { content: { name: string; createdAt: string }[] };
-    return content.map(({ name, createdAt }) => ({ Name: name, CreatedAt: createdAt, Status }));
-  } catch {
-    return []; // the driver has noted none yet, or will set the damaged file aside
+  for (const directory of stateDirectories) {
+    try {
+      const text = readFileSync(join(directory, CATALOGUE_FILE), 'utf8');
+      const { content } = JSON.parse(text) as { content: { name: string; createdAt: string }[] };
+      return content.map(({ name, createdAt }) => ({ Name: name, CreatedAt: createdAt, Status }));
+    } catch {
+      // The driver has noted none there, or will set the damaged file aside.
+    }
   }
+  return [];
 }
 
 function nameIn(body: string): unknown {
