@@ -31,6 +31,8 @@ export async function planClosedTrees(
 ): Promise<void> {
   const { from, to } = shardKindRange('closedTree');
   for await (const [key, bytes] of state.scan(from, to, count)) {
+    // Nothing is added to a full plan, which would look as if the tree had no orphans left.
+    if (keys.length >= count) return;
     const { subject: tree } = parseKey(key);
     const volumeBytes = state.get(volumeKey(tree));
     // A destroyed one goes as a whole.
@@ -46,7 +48,6 @@ export async function planClosedTrees(
     const { newestPin } = VOLUME.decode(volumeBytes);
     const reached = await collectYounger(state, range, newestPin, { keys, count });
     keys.push(closedTreeReachedKey(tree, newestPin, reached));
-    if (keys.length >= count) return;
   }
 }
 

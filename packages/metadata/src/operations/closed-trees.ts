@@ -5,6 +5,7 @@
 import { releasePieces } from '../content/chunks.ts';
 import { type Context, volumeOf } from '../context.ts';
 import { headType } from '../head-types.ts';
+import { removeHead } from '../history.ts';
 import { closedTreeKey, KIND, parseKey, reachedIn } from '../keys.ts';
 import { REGION } from '../records.ts';
 import { CLOSED_TREE } from '../shard-records.ts';
@@ -22,8 +23,9 @@ export function reclaimHead(context: Context, key: Uint8Array): boolean {
   if (kind === KIND.region) {
     const region = transaction.read(REGION, key);
     if (region !== undefined) releasePieces(context, region.pieces);
-  }
-  transaction.remove(type, key);
+    // With a whiteout. Else a cut would find the region of the tree below, and put that in place of a snapshot's version.
+    removeHead(transaction, REGION, { volume: context.volume, key });
+  } else transaction.remove(type, key);
   return true;
 }
 
