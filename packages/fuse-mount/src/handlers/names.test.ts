@@ -35,6 +35,7 @@ it('a recall follows a cached entry that an exchange moves from the second name 
   const state = {
     invalidator,
     movedNames: { renaming: () => {} },
+    unlockedStores: { beforeNamesChange: async () => {} },
     ownerRights: new OwnerRights(),
     movedDirectories: new MovedDirectories(async () => {}),
     fileSystem: { rename: async () => {} },
@@ -49,6 +50,7 @@ it('has the owners checked in both directories of a rename', async () => {
   const state = {
     invalidator: { namesMoving: () => {} },
     movedNames: { renaming: () => {} },
+    unlockedStores: { beforeNamesChange: async () => {} },
     ownerRights: { remove: (_: unknown, directories: unknown) => Promise.reject(directories) },
   } as unknown as MountState;
   const body = { op: 'rename', name: 'a', newParent, newName: 'b', flags: 0 } as const;
@@ -60,6 +62,7 @@ it('lets the mark of an incomplete volume be moved away, but not exchanged', asy
   const state = {
     invalidator: { namesMoving: () => {} },
     movedNames: { renaming: () => {} },
+    unlockedStores: { beforeNamesChange: async () => {} },
     ownerRights: { remove: async () => {} },
     movedDirectories: new MovedDirectories(async () => {}),
   } as unknown as MountState;
