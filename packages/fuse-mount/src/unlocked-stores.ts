@@ -3,7 +3,10 @@ import { type NodeReference, nodeKey, type VolumeNumber } from '@holdfast/protoc
 
 /** What {@link UnlockedStores} works with. */
 export interface UnlockedStoresOptions {
-  /** Whether the file is held exclusively, and {@link UnlockedStores.writeBack} will be called before that ends. Its names must stay as many. */
+  /**
+   * Whether the file is held exclusively and can leave the hold only when that ends, or by a link.
+   * {@link UnlockedStores.writeBack} is called before a hold ends.
+   */
   readonly isHeld: (node: NodeReference) => boolean;
   /** Resolves when the kernel has written back the stored pages of a file. */
   readonly writeBack: (node: NodeReference) => Promise<void>;

@@ -13,21 +13,21 @@ import { runtimeDirectory } from './mounts/mount-target.ts';
 /** Where the engine looks for the driver. */
 export const DRIVER_SOCKET = '/run/docker/plugins/holdfast.sock';
 
-/** The engine takes a folder for a plugin only when it has a socket of the folder's name. */
-const SOCKETS: SocketPaths = {
-  name: DRIVER_SOCKET,
-  lasting: '/run/docker/plugins/holdfast.d/lasting',
-  front: '/run/docker/plugins/holdfast.d/front',
-};
-
-/** There until the host boots: the engine may know the driver, also when the data directory has been lost since. */
-const SERVED = '/run/docker/plugins/holdfast.d/served';
-
 /**
  * Where the driver of `holdfast run` counts which containers use which volume, and has a copy of the list of volumes. Like the
  * containers, it outlives the data disk and Holdfast's own container, but not a boot.
  */
 export const DRIVER_RUNTIME = '/run/docker/plugins/holdfast.d';
+
+/** The engine takes a folder for a plugin only when it has a socket of the folder's name. */
+const SOCKETS: SocketPaths = {
+  name: DRIVER_SOCKET,
+  lasting: join(DRIVER_RUNTIME, 'lasting'),
+  front: join(DRIVER_RUNTIME, 'front'),
+};
+
+/** There until the host boots: the engine may know the driver, also when the data directory has been lost since. */
+const SERVED = join(DRIVER_RUNTIME, 'served');
 
 /** One that the engine may be talking to. */
 export interface OpenSocket {
@@ -86,7 +86,7 @@ export async function openLastingSocket(dataDirectory: string): Promise<OpenSock
 
 /** Answers an engine that was told to ask here before each call. No other finds it. PORT_IN_USE when another process does. */
 export async function openCreateCheck(): Promise<OpenSocket> {
-  const path = '/run/docker/plugins/holdfast.d/options';
+  const path = join(DRIVER_RUNTIME, 'options');
   await claimSocket(path);
   const check = new CreateCheck(SOCKETS.front);
   await check.listen(path);

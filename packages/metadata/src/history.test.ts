@@ -29,6 +29,21 @@ const sizeAt = (shard: TestShard, ino: InodeNumber, generation: number) =>
   recordAt(shard.state, INODE, inodeKey(V, ino), generation)?.size;
 
 describe('history', () => {
+  it('refuses to put a version in the place of one that a snapshot shows', () => {
+    const shard = new TestShard();
+    const { ino } = shard.create('a');
+    const key = inodeKey(V, ino);
+    const empty = shard.state.get(key) as Uint8Array;
+    shard.write(ino, inlineExtent(0, 'abc'));
+    const generation = pin(shard);
+    shard.write(ino, inlineExtent(3, 'def'));
+    const present = shard.state.get(key) as Uint8Array;
+    shard.state.put(key, empty);
+    expect(shard.code({ op: 'set-attributes', ino, size: 1 })).toBe('CONFLICT');
+    shard.state.put(key, present);
+    expect(sizeAt(shard, ino, generation)).toBe(3);
+  });
+
   it('keeps nothing while no generation is pinned', () => {
     const shard = new TestShard();
     const { ino } = shard.create('a');

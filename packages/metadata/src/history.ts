@@ -62,6 +62,9 @@ function keep(
 ): void {
   const { birth, death } = version;
   const lives = transaction.read(VERSIONS, versionsKey(head))?.lives ?? [];
+  // No known case. A refusal, since an error would stop every replica of the shard.
+  if (lives.some(([, other]) => other === death))
+    throw new HoldfastError('CONFLICT', 'this would change what a snapshot shows');
   transaction.write(HISTORY, historyKey(head, death), version);
   transaction.write(VERSIONS, versionsKey(head), { lives: [...lives, [birth, death]] });
   transaction.write(DEATH, deathKey(head, death), { birth });

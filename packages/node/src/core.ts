@@ -265,6 +265,7 @@ async function openVolumeShards(
     },
     needsShortFollower: (shard) => leadership.needsShortFollower(shard),
     deleteChunks: (chunks) => collector.delete(chunks),
+    onReclaimRefused: (shard, error) => log.error({ event: 'reclaim.refused', shard, error }),
     inline,
   });
   const calls = { ...caller, here: callsOf(shards) };

@@ -273,7 +273,7 @@ export class DirtyChunks implements ChunkSink, ChunkSource {
     );
   }
 
-  /** Who needs fewer copies goes on waiting, as long as such chunks are on their way: they will make room, or fail too. */
+  /** Fails the writers that wait for room. One that needs fewer copies waits on while chunks of its kind are being stored. */
   #fail({ minReplicas }: CopyPolicy, error: unknown): void {
     for (const [{ reject }, needed] of this.#waiting)
       if (needed >= minReplicas || this.#windows.get(needed)?.isEmpty !== false) reject(error);

@@ -6,7 +6,7 @@ import { memoryDirectoryOfKeeper, STATE_FILE } from '@holdfast/fuse-mount/restar
 import { keeperPid, type MountPoint, volumesDirectory } from './mount-point.ts';
 import { mountsDirectory } from './mount-target.ts';
 
-/** That of the mount of `holdfast run` which shows containers their volumes at this path. Undefined when there is none. */
+/** The certificate and key of the mount that shows containers their volumes at this path. Undefined without such a mount. */
 export async function identityOfMount(volumesPath: string): Promise<ClientIdentity | undefined> {
   if (dirname(volumesPath) !== volumesDirectory()) return undefined;
   const stateDirectory = join(mountsDirectory(), basename(volumesPath));

@@ -1,6 +1,7 @@
 import { ROOT_INODE } from '@holdfast/protocol';
 import { expect, it } from 'vitest';
 import { check } from '../check.ts';
+import { inodeKey } from '../keys.ts';
 import { chunkExtent, chunkId, inlineExtent, TestShard } from '../test-shard.ts';
 
 const MiB = 2 ** 20;
@@ -46,6 +47,18 @@ it('buries the orphans of a closed tree first, also when another tree has filled
   shard.do({ op: 'remove-snapshot', name: 'second' });
   await shard.reclaimAll(64);
   shard.do({ op: 'close-session' });
+  await shard.reclaimAll(64);
+  expect(await check(shard.state)).toEqual([]);
+});
+
+it('drops the mark of an orphan whose inode is gone from a closed tree', async () => {
+  const shard = new TestShard();
+  shard.do({ op: 'create-snapshot', name: 'a' });
+  const { ino } = shard.create('open');
+  shard.do({ op: 'unlink', parent: ROOT_INODE, name: 'open' });
+  rollBack(shard, 'a', 'first');
+  shard.do({ op: 'remove-snapshot', name: 'first' });
+  shard.internal({ op: 'reclaim', keys: [inodeKey(shard.volume, ino)] });
   await shard.reclaimAll(64);
   expect(await check(shard.state)).toEqual([]);
 });

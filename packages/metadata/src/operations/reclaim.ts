@@ -22,7 +22,7 @@ import {
 import { isOpen } from '../open-sessions.ts';
 import { dropHolders } from '../orphan-inodes.ts';
 import { CHUNK, FREED_CHUNK, INODE, REGION, VOLUME } from '../records.ts';
-import { DEAD_VOLUME, LOCKS, MARK } from '../shard-records.ts';
+import { DEAD_VOLUME, LOCKS, MARK, ORPHAN } from '../shard-records.ts';
 import { advanceClosed, reclaimHead } from './closed-trees.ts';
 import { dropVoidLocks } from './locks.ts';
 import { advanceUnpinned, reclaimVersion } from './versions.ts';
@@ -89,7 +89,10 @@ function reclaimOfInode(context: Context, key: Uint8Array, parsed: ParsedKey): v
       else dropVoidLocks(context, parsed.ino);
       return;
     case SHARD_KIND.orphan:
-      dropHolders(context, parsed.ino, (ordinal) => isClosed || !isOpen(context, ordinal));
+      // Earlier versions could delete an inode of a closed tree before its mark.
+      if (isClosed && transaction.read(INODE, inodeKey(context.volume, parsed.ino)) === undefined)
+        transaction.remove(ORPHAN, key);
+      else dropHolders(context, parsed.ino, (ordinal) => isClosed || !isOpen(context, ordinal));
       return;
     case SHARD_KIND.inlineFile:
       if (isClosed) transaction.remove(MARK, key);

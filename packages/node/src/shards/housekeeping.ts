@@ -6,14 +6,17 @@ import {
   ReclaimPlaces,
   type StateSource,
 } from '@holdfast/metadata';
-import type { ChunkId, Operation } from '@holdfast/protocol';
+import type { ChunkId, CommandResult, HoldfastError, Operation } from '@holdfast/protocol';
 import { Rounds } from '@holdfast/waiting';
+import { refusalOf } from './refusals.ts';
 
 /** Options of {@link Housekeeping}. */
 export interface HousekeepingOptions {
   readonly state: StateSource;
   /** Proposes an operation of the shard's own; rejects when this peer does not lead any more. */
-  readonly propose: (operation: Operation) => Promise<unknown>;
+  readonly propose: (operation: Operation) => Promise<CommandResult>;
+  /** The shard has refused to delete its garbage, so space does not come back. Called once until it works again. */
+  readonly onRefusal: (error: HoldfastError) => void;
   /** Places of those freed chunks that other replicas have given up too. Rejects when too few answer. */
   readonly confirm: (freed: readonly FreedPlace[]) => Promise<ReadonlySet<number>>;
   /** Deletes chunks on all their replicas; answers those that are gone from every one. */
@@ -45,6 +48,7 @@ export class Housekeeping {
   readonly #rounds = [this.#reclaiming, new Rounds(() => this.#paced(this.#collect()))];
   /** Freed chunks after this place are next; those before it could not be deleted just now. */
   #place = 0;
+  #wasRefused = false;
 
   constructor(options: HousekeepingOptions) {
     this.#options = options;
@@ -80,7 +84,10 @@ export class Housekeeping {
     const startMs = performance.now();
     const reclaim = await planReclaim(this.#options.state, KEYS_MAX, this.#places);
     if (reclaim === undefined) return this.#pauses.idleMs;
-    await this.#options.propose(reclaim);
+    const result = await this.#options.propose(reclaim);
+    if (!result.ok && !this.#wasRefused) this.#options.onRefusal(refusalOf(result));
+    this.#wasRefused = !result.ok;
+    if (!result.ok) return this.#pauses.idleMs;
     if (reclaim.keys.length < KEYS_MAX) return this.#pauses.busyMs;
     return Math.min(this.#pauses.busyMs, PAUSE_FACTOR * (performance.now() - startMs));
   }

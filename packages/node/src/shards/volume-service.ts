@@ -1,13 +1,11 @@
 /** Takes the calls of clients on the leader of a volume shard. */
-import type { LeaderChange, ShardCallOptions, ShardHost } from '@holdfast/consensus';
+import type { LeaderChange, ShardCallOptions } from '@holdfast/consensus';
 import {
   BaseMemory,
   changesUncached,
   exclusiveHolderOf,
-  type FreedPlace,
   holdsInTheWay,
   intentLogsOf,
-  type LookAtBase,
   lockHolders,
   type PartialClonesParts,
   planAdoption,
@@ -16,7 +14,6 @@ import {
   writerToAsk,
 } from '@holdfast/metadata';
 import {
-  type ChunkId,
   type Command,
   type CommandResult,
   encode,
@@ -43,43 +40,14 @@ import { LockWaits } from './lock-waits.ts';
 import { toldAsOutage } from './look-at-base.ts';
 import { RecentWriters } from './recent-writers.ts';
 import { isDelegated, type Refusal, refusalOf } from './refusals.ts';
-import {
-  expireSilent,
-  type ReplayOptions,
-  replayIntents,
-  type TakeIntents,
-} from './replay-intents.ts';
+import { expireSilent, type ReplayOptions, replayIntents } from './replay-intents.ts';
 import { SessionQuestions } from './session-questions.ts';
 import { type SessionChannel, SessionLeases, SWEEP_MS } from './sessions.ts';
 import type { VolumeShard } from './shard.ts';
 import { waitUntilLeft } from './single-host.ts';
 import { takesRoom } from './takes-room.ts';
 import { UncachedParts } from './uncached-parts.ts';
-
-/** Options of {@link VolumeService}. */
-export interface VolumeServiceOptions {
-  readonly host: Pick<ShardHost, 'propose' | 'readBarrier' | 'leaderOf' | 'isLeader'>;
-  readonly deleteChunks: (chunks: readonly ChunkId[]) => Promise<readonly ChunkId[]>;
-  /** See Housekeeping; when absent, this replica is asked alone. */
-  readonly confirmFreed?: (
-    shard: ShardId,
-    freed: readonly FreedPlace[],
-  ) => Promise<ReadonlySet<number>>;
-  /** Looks at snapshots in other shards, of which clones lie in this one. NO_QUORUM when absent. */
-  readonly lookAtBase?: LookAtBase;
-  /** Reads intent logs, wherever they are. NO_QUORUM when absent. */
-  readonly takeIntents?: TakeIntents;
-  /** Where small writes go in the end; they stay in the metadata when absent. */
-  readonly inline?: InlineDestination;
-  /** Milliseconds on a clock that never goes back. */
-  readonly now?: () => number;
-  /** Nanoseconds since the epoch. */
-  readonly nowNs?: () => bigint;
-  readonly leaseMs?: number;
-  readonly collectGraceMs?: number;
-  /** Milliseconds that a request waits for a delegation to come back. LIMITS.operationWaitMs. */
-  readonly recallWaitMs?: number;
-}
+import type { VolumeServiceOptions } from './volume-service-options.ts';
 
 /** A look as it comes over the wire. */
 export interface ViewCall {
@@ -143,6 +111,7 @@ export class VolumeService {
       confirm: async (freed) =>
         options.confirmFreed?.(this.#id, freed) ?? new Set(freed.map(({ place }) => place)),
       deleteChunks,
+      onRefusal: (error) => options.onReclaimRefused?.(this.#id, error),
       nowNs: this.#nowNs,
       ...(collectGraceMs !== undefined && { graceMs: collectGraceMs }),
     });

@@ -32,7 +32,8 @@ import type { ReplicaQuestion, ReplicaWord } from './replica-answers.ts';
 import { VolumeShard } from './shard.ts';
 import type { DigestsAnswer } from './state-comparison.ts';
 import type { Inspection } from './state-guard.ts';
-import { VolumeService, type VolumeServiceOptions } from './volume-service.ts';
+import { VolumeService } from './volume-service.ts';
+import type { VolumeServiceOptions } from './volume-service-options.ts';
 
 /** Options of {@link VolumeShards}. */
 export interface VolumeShardsOptions extends Omit<VolumeServiceOptions, 'host'>, LevelStoreOptions {

@@ -1,0 +1,33 @@
+/** What the leader of a volume shard works with. */
+import type { ShardHost } from '@holdfast/consensus';
+import type { FreedPlace, LookAtBase } from '@holdfast/metadata';
+import type { ChunkId, HoldfastError, ShardId } from '@holdfast/protocol';
+import type { InlineDestination } from '../inline/options.ts';
+import type { TakeIntents } from './replay-intents.ts';
+
+/** Options of VolumeService. */
+export interface VolumeServiceOptions {
+  readonly host: Pick<ShardHost, 'propose' | 'readBarrier' | 'leaderOf' | 'isLeader'>;
+  readonly deleteChunks: (chunks: readonly ChunkId[]) => Promise<readonly ChunkId[]>;
+  /** See Housekeeping; when absent, this replica is asked alone. */
+  readonly confirmFreed?: (
+    shard: ShardId,
+    freed: readonly FreedPlace[],
+  ) => Promise<ReadonlySet<number>>;
+  /** See HousekeepingOptions.onRefusal. */
+  readonly onReclaimRefused?: (shard: ShardId, error: HoldfastError) => void;
+  /** Looks at snapshots in other shards, of which clones lie in this one. NO_QUORUM when absent. */
+  readonly lookAtBase?: LookAtBase;
+  /** Reads intent logs, wherever they are. NO_QUORUM when absent. */
+  readonly takeIntents?: TakeIntents;
+  /** Where small writes go in the end; they stay in the metadata when absent. */
+  readonly inline?: InlineDestination;
+  /** Milliseconds on a clock that never goes back. */
+  readonly now?: () => number;
+  /** Nanoseconds since the epoch. */
+  readonly nowNs?: () => bigint;
+  readonly leaseMs?: number;
+  readonly collectGraceMs?: number;
+  /** Milliseconds that a request waits for a delegation to come back. LIMITS.operationWaitMs. */
+  readonly recallWaitMs?: number;
+}
