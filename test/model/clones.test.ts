@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { describe, it } from 'vitest';
-import { Comparison } from './comparison.ts';
+import { compareFamily, FAMILY_MAX, type FamilyStep } from './family.ts';
 import type { RunOptions } from './run-options.ts';
 import { type Step, stepsOnContent, stepsWithSnapshots } from './steps.ts';
 
@@ -12,15 +12,7 @@ const REMOTE_RUNS = Math.ceil(RUNS / 2);
 /** Far above what the runs take: machines that test may be busy with other things. */
 const TIMEOUT_MS = 600_000;
 
-const VOLUMES_MAX = 4;
 const OPTIONS = { quotaBytes: 0, quotaInodes: 0, isFar: false, reclaimKeys: 4 };
-
-/** A step of one of the volumes, or of the family of volumes itself. */
-interface FamilyStep {
-  readonly kind: 'step' | 'clone' | 'remote clone' | 'copy' | 'destroy';
-  readonly volume: number;
-  readonly step: Step;
-}
 
 const familySteps = (step: fc.Arbitrary<Step>, isRemote: boolean): fc.Arbitrary<FamilyStep> =>
   fc.record({
@@ -31,49 +23,16 @@ const familySteps = (step: fc.Arbitrary<Step>, isRemote: boolean): fc.Arbitrary<
       { arbitrary: fc.constant('copy' as const), weight: isRemote ? 6 : 0 },
       { arbitrary: fc.constant('destroy' as const), weight: 1 },
     ),
-    volume: fc.nat(VOLUMES_MAX - 1),
+    volume: fc.nat(FAMILY_MAX - 1),
     step,
   });
-
-async function take(
-  family: Comparison[],
-  options: RunOptions,
-  { kind, volume, step }: FamilyStep,
-): Promise<void> {
-  const one = family[volume % family.length] as Comparison;
-  // Sessions are of all volumes, and the model loses nothing when one ends.
-  if (step.action === 'session' || kind === 'remote clone' || kind === 'destroy')
-    for (const { real } of family) await real.recall();
-  if (kind === 'step') return one.step(step);
-  if (kind === 'copy') return one.real.copySome(step.a, 1 + (step.b % 5));
-  if (kind === 'clone' || kind === 'remote clone') {
-    const isRemote = kind === 'remote clone';
-    const snapshot = one.snapshots[step.a % Math.max(1, one.snapshots.length)];
-    if (snapshot === undefined || family.length >= VOLUMES_MAX) return;
-    family.push(new Comparison(options, { of: one, snapshot, isRemote }));
-    return;
-  }
-  if (one === family[0]) return;
-  if (!one.isHeld) family.splice(family.indexOf(one), 1);
-  await one.destroy();
-}
 
 async function compareFamilies(
   options: RunOptions,
   { step = stepsWithSnapshots(), isRemote = false, runs = RUNS } = {},
 ): Promise<void> {
   const steps = fc.array(familySteps(step, isRemote), { maxLength: 200, size: 'max' });
-  const property = fc.asyncProperty(steps, async (list) => {
-    const family = [new Comparison({ ...options, fileCount: 2 })];
-    await family[0]?.begin();
-    for (const step of list) await take(family, options, step);
-    while (family.length > 0) {
-      const last = family.pop() as Comparison;
-      await last.finish();
-      for (const { real } of family) await real.recall();
-      if (family.length > 0) await last.destroy();
-    }
-  });
+  const property = fc.asyncProperty(steps, (list) => compareFamily(options, () => list));
   await fc.assert(property, { numRuns: runs });
 }
 

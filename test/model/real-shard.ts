@@ -217,7 +217,10 @@ export class RealShard {
   /** A command of the leader itself. */
   async internal(operation: Operation): Promise<CommandResult> {
     await this.#holder?.internal(operation);
-    return this.#carryOut(this.#own(operation));
+    const result = await this.#carryOut(this.#own(operation));
+    if (operation.op === 'reclaim' && !result.ok)
+      throw new Error(`garbage cannot be deleted: ${result.code} ${result.message}`);
+    return result;
   }
 
   /** Applies a command as a leader does: what it lacks of other shards is asked for, and adopted. */

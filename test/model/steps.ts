@@ -144,7 +144,8 @@ const KINDS: readonly FileKind[] = [
   'char',
   'block',
 ];
-const SNAPSHOT_NAMES = ['s', 't', 'u-1', 'v.x', 'w', '.x'];
+/** What the numbers of steps call snapshots. The last one is no valid name. */
+export const SNAPSHOT_NAMES = ['s', 't', 'u-1', 'v.x', 'w', '.x'];
 const MODES = [0o644, 0o755, 0o4755, 0o2755, 0o2644, 0o6711, 0o1777];
 
 const MiB = 1024 * 1024;
