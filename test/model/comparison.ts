@@ -192,7 +192,7 @@ export class Comparison {
       case 'reclaim':
         return this.real.reclaimAll(this.#options.reclaimKeys);
       case 'moveBegin':
-        return this.#beginMove(session, step);
+        return this.#beginMove(step);
       case 'moveEnd':
         return this.#endMove(session, step.a);
       case 'planBegin':
@@ -333,12 +333,13 @@ export class Comparison {
     await this.real.reclaimAll(this.#options.reclaimKeys);
   }
 
-  async #beginMove(session: TestSession, { a, b, c }: Step): Promise<void> {
+  async #beginMove({ a, b, c }: Step): Promise<void> {
     const ino = this.#interpreter.file(a);
     const offset = this.#interpreter.offset(b);
     const length = 1 + (c % 9000);
     const range = { view: 'extents', ino, offset, length } as const;
-    const looks = this.#looks(session);
+    // As the leader looks: a holder counts content versions of its own.
+    const looks = new Looks((wanted) => this.real.internalView(wanted), this.#interpreter.chunks);
     const seen = await looks.tryView(range);
     if (seen === undefined || seen.extents.length === 0) return;
     const bytes = looks.bytesOf(seen.extents);

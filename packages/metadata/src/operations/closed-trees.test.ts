@@ -1,5 +1,6 @@
 import { ROOT_INODE } from '@holdfast/protocol';
 import { expect, it } from 'vitest';
+import { planReclaim } from '../background.ts';
 import { check } from '../check.ts';
 import { inodeKey } from '../keys.ts';
 import { chunkExtent, chunkId, inlineExtent, TestShard } from '../test-shard.ts';
@@ -60,5 +61,20 @@ it('drops the mark of an orphan whose inode is gone from a closed tree', async (
   shard.do({ op: 'remove-snapshot', name: 'first' });
   shard.internal({ op: 'reclaim', keys: [inodeKey(shard.volume, ino)] });
   await shard.reclaimAll(64);
+  expect(await check(shard.state)).toEqual([]);
+});
+
+it('takes no harm from the plan of a former leader that comes after later ones', async () => {
+  const shard = new TestShard();
+  const { ino } = shard.create('f');
+  shard.write(ino, chunkExtent(200 * MiB, 100, 1));
+  shard.do({ op: 'set-attributes', ino, size: 10 });
+  shard.do({ op: 'create-snapshot', name: 'a' });
+  rollBack(shard, 'a', 'first');
+  shard.write(ino, inlineExtent(10, 'more'));
+  rollBack(shard, 'a', 'second');
+  const late = await planReclaim(shard.state, 64);
+  await shard.reclaimAll(64);
+  shard.internal(late!);
   expect(await check(shard.state)).toEqual([]);
 });

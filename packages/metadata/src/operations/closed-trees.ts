@@ -23,9 +23,11 @@ export function reclaimHead(context: Context, key: Uint8Array): boolean {
   if (kind === KIND.region) {
     const region = transaction.read(REGION, key);
     if (region !== undefined) releasePieces(context, region.pieces);
-    // With a whiteout. Else a cut would find the region of the tree below, and put that in place of a snapshot's version.
-    removeHead(transaction, REGION, { volume: context.volume, key });
-  } else transaction.remove(type, key);
+  }
+  // With a whiteout. Else a cut would find the record of the tree below, and put that in place of a snapshot's version.
+  if (kind === KIND.region || kind === KIND.inode)
+    removeHead(transaction, type, { volume: context.volume, key });
+  else transaction.remove(type, key);
   return true;
 }
 
