@@ -7,6 +7,7 @@ import {
   placementOf,
 } from '@holdfast/protocol';
 import { Connections, type TlsMaterial } from '@holdfast/wire';
+import { SilentPeers } from './silent-peers.ts';
 
 /** Options of {@link ChunkCollector}. */
 export interface ChunkCollectorOptions {
@@ -26,6 +27,7 @@ const CALL_MS = 10_000;
 export class ChunkCollector {
   readonly #map: ChunkCollectorOptions['map'];
   readonly #connections: Connections;
+  readonly #silent = new SilentPeers();
 
   constructor({ map, ...options }: ChunkCollectorOptions) {
     this.#map = map;
@@ -65,7 +67,9 @@ export class ChunkCollector {
   async #tell(peer: PeerNumber, method: string, chunks: readonly ChunkId[]): Promise<boolean> {
     const client = this.#connections.to(peer, 'bulk');
     if (client === undefined) return false;
-    return client.call(method, { chunks }, { deadlineMs: CALL_MS }).then(
+    const send = (): Promise<unknown> => client.call(method, { chunks }, { deadlineMs: CALL_MS });
+    // A deletion is tried again later. What is to be brought back cannot wait.
+    return (method === 'chunk.delete' ? this.#silent.call(peer, send) : send()).then(
       () => true,
       () => false,
     );

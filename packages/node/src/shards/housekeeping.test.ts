@@ -1,6 +1,6 @@
-import { planReclaim } from '@holdfast/metadata';
+import { freedChunks, planReclaim } from '@holdfast/metadata';
 import { INTERNAL_SESSION, type VolumeNumber } from '@holdfast/protocol';
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { InlineWorld } from '../inline/testing/world.ts';
 import { Housekeeping } from './housekeeping.ts';
 
@@ -51,4 +51,37 @@ it('tells once that the shard refuses to reclaim, and keeps trying', async () =>
   await world.until(async () => (await planReclaim(world.state, 1)) === undefined);
   await housekeeping.stop();
   expect(told).toEqual(['ESTALE']);
+});
+
+it('deletes new chunks without going through those of an absent peer, and these when it is back', async () => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const world = new InlineWorld();
+  const ino = world.file('a');
+  const overwrite = (): unknown => world.writeChunk(ino, 0, Buffer.from('x'));
+  for (let count = 0; count <= 1000; count++) overwrite();
+  const told: string[] = [];
+  let isAway = true;
+  const housekeeping = new Housekeeping({
+    state: world.state,
+    propose: async (operation) =>
+      world.apply(world.command(operation, 0 as VolumeNumber, INTERNAL_SESSION)),
+    onRefusal: () => {},
+    confirm: async (freed) => new Set(freed.map(({ place }) => place)),
+    deleteChunks: async (chunks) => {
+      told.push(...chunks);
+      return isAway ? [] : chunks;
+    },
+    nowNs: () => 2n ** 62n,
+  });
+  housekeeping.start();
+  await vi.advanceTimersByTimeAsync(1_000);
+  overwrite();
+  await vi.advanceTimersByTimeAsync(2_500);
+  expect(new Set(told).size).toBe(1001);
+  expect(told.length).toBeLessThan(1300);
+  isAway = false;
+  await vi.advanceTimersByTimeAsync(5_000);
+  expect(await freedChunks(world.state, 0, 1)).toEqual([]);
+  await housekeeping.stop();
 });

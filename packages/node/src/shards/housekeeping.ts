@@ -1,5 +1,6 @@
 /** Deletes what is left of removed files and volumes, while this peer leads the shard. */
 import {
+  type FreedChunk,
   type FreedPlace,
   freedChunks,
   planReclaim,
@@ -45,9 +46,15 @@ export class Housekeeping {
   readonly #places = new ReclaimPlaces();
   readonly #reclaiming = new Rounds(() => this.#paced(this.#reclaim()));
   /** Apart, because collecting waits for peers that do not answer, and programs may be waiting for what is reclaimed. */
-  readonly #rounds = [this.#reclaiming, new Rounds(() => this.#paced(this.#collect()))];
-  /** Freed chunks after this place are next; those before it could not be deleted just now. */
-  #place = 0;
+  readonly #rounds = [
+    this.#reclaiming,
+    new Rounds(() => this.#paced(this.#collectNew())),
+    new Rounds(() => this.#paced(this.#collectAgain())),
+  ];
+  /** Freed chunks after this place have not been tried yet. */
+  #triedUpTo = 0;
+  /** How far those before it have been tried again. */
+  #retriedUpTo = 0;
   #wasRefused = false;
 
   constructor(options: HousekeepingOptions) {
@@ -76,10 +83,6 @@ export class Housekeeping {
     return round.catch(() => this.#pauses.idleMs);
   }
 
-  #pauseMs(didWork: boolean): number {
-    return didWork ? this.#pauses.busyMs : this.#pauses.idleMs;
-  }
-
   async #reclaim(): Promise<number> {
     const startMs = performance.now();
     const reclaim = await planReclaim(this.#options.state, KEYS_MAX, this.#places);
@@ -92,20 +95,41 @@ export class Housekeeping {
     return Math.min(this.#pauses.busyMs, PAUSE_FACTOR * (performance.now() - startMs));
   }
 
-  async #collect(): Promise<number> {
-    const { state, nowNs, confirm, deleteChunks, propose } = this.#options;
-    const freed = await freedChunks(state, this.#place, CHUNKS_MAX);
-    const before = nowNs() - this.#graceNs;
-    const due = freed.filter(({ timeNs }) => timeNs <= before);
-    // Past the last one, or past those that still have grace: begin again with the oldest.
-    const wasBeginning = this.#place === 0;
-    this.#place = due.length < CHUNKS_MAX ? 0 : due.at(-1)!.place;
-    if (due.length === 0) return this.#pauseMs(!wasBeginning);
+  /** Only goes forward: while a peer is away all its chunks stay on the list, and new ones must not wait behind them. */
+  async #collectNew(): Promise<number> {
+    const freed = await freedChunks(this.#options.state, this.#triedUpTo, CHUNKS_MAX);
+    // What a host with a wrong clock has freed is passed over.
+    const farAheadNs = this.#options.nowNs() + this.#graceNs;
+    const last = freed.findLast((one) => this.#isDue(one) || one.timeNs > farAheadNs);
+    if (last === undefined) return this.#pauses.idleMs;
+    await this.#collect(freed);
+    this.#triedUpTo = last.place;
+    return this.#pauses.busyMs;
+  }
+
+  /** Goes round through what was left, slowly as long as that is in vain. */
+  async #collectAgain(): Promise<number> {
+    const triedUpTo = this.#triedUpTo;
+    const freed = await freedChunks(this.#options.state, this.#retriedUpTo, CHUNKS_MAX);
+    const left = freed.filter(({ place }) => place <= triedUpTo);
+    this.#retriedUpTo = left.length < CHUNKS_MAX ? 0 : left.at(-1)!.place;
+    return (await this.#collect(left)) ? this.#pauses.busyMs : this.#pauses.idleMs;
+  }
+
+  #isDue({ timeNs }: FreedChunk): boolean {
+    return timeNs <= this.#options.nowNs() - this.#graceNs;
+  }
+
+  /** Deletes those whose grace is over. True when some are gone from all peers. */
+  async #collect(freed: readonly FreedChunk[]): Promise<boolean> {
+    const { confirm, deleteChunks, propose } = this.#options;
+    const due = freed.filter((one) => this.#isDue(one));
+    if (due.length === 0) return false;
     const confirmed = await confirm(due);
     const agreed = due.filter(({ place }) => confirmed.has(place));
     const gone = new Set(await deleteChunks(agreed.map(({ chunk }) => chunk)));
     const places = agreed.filter(({ chunk }) => gone.has(chunk)).map(({ place }) => place);
     if (places.length > 0) await propose({ op: 'chunks-collected', places });
-    return this.#pauseMs(places.length > 0 || this.#place !== 0);
+    return places.length > 0;
   }
 }
