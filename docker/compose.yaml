@@ -14,7 +14,8 @@ services:
     image: ${HOLDFAST_IMAGE:-holdfast:latest}
     # The holdfast command of the host looks for it by this name.
     container_name: holdfast
-    restart: unless-stopped
+    # After a crash, Docker stops the containers that are left, and counts them as stopped by hand.
+    restart: always
     # Peers reach each other by the host's own addresses, and the peer takes the host's name.
     network_mode: host
     # The mount looks at the programs that use it: whether they are being killed, have woken up from an answer,
@@ -67,7 +68,7 @@ services:
     image: ${HOLDFAST_IMAGE:-holdfast:latest}
     container_name: holdfast-socket
     command: ["docker-socket"]
-    restart: unless-stopped
+    restart: always
     network_mode: none
     healthcheck: { disable: true }
     volumes:

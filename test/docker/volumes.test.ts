@@ -8,6 +8,7 @@ import { Lab } from '../lab/lab.ts';
 import { waitFor } from '../lab/processes.ts';
 import { packRootfs } from '../lab/rootfs.ts';
 import { expectOtherOptionsRefused } from './other-options.ts';
+import { expectStartsAtBoot, expectStrandedFound } from './restarts.ts';
 import { expectTakeOver } from './take-over.ts';
 
 const PROJECT = fileURLToPath(new URL('../..', import.meta.url));
@@ -406,20 +407,17 @@ describe('Docker volumes on three hosts', () => {
     await waitFor('three members in every shard', isWhole, 120_000);
   });
 
-  it('boots without waiting for the driver, and then starts what uses volumes', async () => {
-    const booting = host(3);
-    const use = ['-v', 'data:/data', BASE, 'sleep', '600'];
-    await booting.docker(['run', '-d', '--restart', 'always', '--name', 'resident', ...use]);
-    await booting.exec(['sync']);
-    const before = booting.engine.log.length;
-    await booting.powercut();
-    await booting.start();
-    const isUp = async (): Promise<boolean> =>
-      (await booting.docker(['top', 'resident'], { check: false })).status === 0;
-    await waitFor('the container', isUp, 120_000);
-    // What the engine says when it waits: 15 s for each volume.
-    expect(booting.engine.log.slice(before)).not.toMatch(/Unable to locate plugin: holdfast/);
-    await booting.docker(['rm', '-f', 'resident']);
+  it('boots without waiting for the driver, and then starts what uses volumes', () =>
+    expectStartsAtBoot(host(3), BASE));
+
+  it('restarts or names the containers that a restart of Holdfast has left without their volume', () =>
+    expectStrandedFound(host(3), BASE));
+
+  it('comes back after a crash of Docker', async () => {
+    await host(3).engine.stop('SIGKILL');
+    await host(3).engine.start();
+    await waitFor('the driver again', () => hasDriver(host(3)), 90_000);
+    await expect(inContainer(host(3), 'grep fuse.holdfast /proc/mounts')).resolves.toBeDefined();
   });
 
   it('moves a Swarm service to another host, with its data, when its host loses power', async () => {

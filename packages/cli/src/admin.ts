@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { request as httpRequest, type RequestOptions } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import { dirname, join } from 'node:path';
-import { noClusterIn, processUsing } from '@holdfast/host/data-directory';
+import { processUsing, refuseStranger } from '@holdfast/host/data-directory';
 import { fromWireError, HoldfastError, LIMITS, type WireError } from '@holdfast/protocol';
 import { isMember } from '@holdfast/volume-jobs/this-host';
 
@@ -44,7 +44,9 @@ export async function callAdmin<T>(
     },
   };
   const payload = body === undefined ? undefined : JSON.stringify(body);
-  const { status, text } = await send(target, options, payload);
+  const { status, text } = await send(target, options, payload).catch((error: unknown) =>
+    explain(error, target),
+  );
   const parsed = text === '' ? undefined : parse(text, target);
   if (status < 400) return parsed as T;
   throw fromWireError(asWireError(parsed, status));
@@ -74,6 +76,14 @@ export async function callStartingAdmin<T>(
     }
     await new Promise((resolve) => setTimeout(resolve, LOOK_MS));
   }
+}
+
+/** A host that has lost its disk must not be told to begin a new cluster. */
+async function explain(error: unknown, { dataDirectory, host }: AdminTarget): Promise<never> {
+  if (!(error instanceof NoPeer) || host !== undefined || isMember(dataDirectory)) throw error;
+  return refuseStranger(dataDirectory).catch(({ message }: Error) => {
+    throw new NoPeer('UNREACHABLE', message, { cause: error });
+  });
 }
 
 async function send(
@@ -167,7 +177,6 @@ function unreachable(where: string, cause: NodeJS.ErrnoException): HoldfastError
 function silence(where: string, cause: NodeJS.ErrnoException): string {
   if (where.startsWith('/')) {
     const dataDirectory = dirname(where);
-    if (!isMember(dataDirectory)) return noClusterIn(dataDirectory);
     const isListening = cause.code !== 'ENOENT' && cause.code !== 'ECONNREFUSED';
     const peer = isListening ? undefined : processUsing(dataDirectory);
     if (peer !== undefined)

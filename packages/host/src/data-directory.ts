@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { HoldfastError } from '@holdfast/protocol';
 
 /** What a host is told that belongs to no cluster. */
-export function noClusterIn(dataDirectory: string): string {
+function noClusterIn(dataDirectory: string): string {
   return `no cluster in ${dataDirectory}; begin one with 'holdfast init', or join one with 'holdfast join TOKEN --peer HOST:PORT' ('holdfast token create' on a member prints the token); then start this host with 'holdfast run', unless a service or a container does`;
 }
 

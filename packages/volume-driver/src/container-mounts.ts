@@ -12,7 +12,7 @@ export async function volumesInMountNamespaces(root: MountRoot): Promise<Readonl
   const volumes = new Set<string>();
   if (own === undefined) return volumes;
   const seen = new Set<string>();
-  for (const pid of readdirSync('/proc').filter((name) => /^\d+$/.test(name))) {
+  for (const pid of processIds()) {
     for (const entry of mountsOf(pid, seen)) {
       // Bound from below the cluster's root: the first part of its folder is the volume.
       const volume = entry.device === own.device ? entry.root.split('/')[1] : '';
@@ -20,6 +20,40 @@ export async function volumesInMountNamespaces(root: MountRoot): Promise<Readonl
     }
   }
   return volumes;
+}
+
+/** A part of a Holdfast file system that a container of Docker has mounted. */
+export interface ContainerMount {
+  /** Of the container. */
+  readonly id: string;
+  /** '' for the root with all volumes. */
+  readonly volume: string;
+  /** Of the file system, major:minor. Each mount of Holdfast has its own. */
+  readonly device: string;
+  /** Where this process finds it. */
+  readonly path: string;
+}
+
+/** Those of all containers whose processes this one can see. */
+export function mountsOfContainers(): ContainerMount[] {
+  const seen = new Set<string>();
+  return processIds().flatMap((pid) => {
+    const entries = mountsOf(pid, seen);
+    // Docker mounts some files into each container from a folder that has its id as name.
+    const own = entries.filter(({ mountPoint }) => mountPoint.startsWith('/etc/'));
+    const [id] = own.flatMap(({ root }) => /\/([0-9a-f]{64})\/[^/]+$/.exec(root)?.[1] ?? []);
+    if (id === undefined) return [];
+    return entries
+      .filter(({ type }) => type === 'fuse.holdfast')
+      .map(({ root, device, mountPoint }) => {
+        const volume = root.split('/')[1] ?? '';
+        return { id, volume, device, path: `/proc/${pid}/root${mountPoint}` };
+      });
+  });
+}
+
+function processIds(): string[] {
+  return readdirSync('/proc').filter((name) => /^\d+$/.test(name));
 }
 
 /** The mounts of a process, if its namespace is not among those seen already. */

@@ -253,6 +253,7 @@ export class VolumeDriver {
         // After a failure the record of use stays for now: it only keeps others from removing the volume.
         if (mounts.count(name) === 0)
           await this.#detach(name, time).catch(leaveUnsettled('detach.postponed'));
+        else if (mounts.suspicions(name).size > 0) onUnsettled();
       }
     });
   }

@@ -21,6 +21,7 @@ const containersSchema = z.array(
 );
 const containerSchema = z.object({
   Name: z.string(),
+  Config: z.object({ Labels: z.record(z.string(), z.string()).nullish() }).optional(),
   HostConfig: z.object({ RestartPolicy: z.object({ Name: z.string() }) }),
 });
 const infoSchema = z.object({ LiveRestoreEnabled: z.boolean().optional() });
@@ -78,16 +79,21 @@ export class EngineClient {
       .map(({ Id }) => Id);
   }
 
-  /** Resolves when its processes have ended; the engine does not restart it. NOT_FOUND or CONFLICT: it had ended. */
-  async kill(id: string): Promise<{ name: string; hasRestartPolicy: boolean }> {
-    const { Name, HostConfig } = containerSchema.parse(
+  /** `isTask`: it belongs to a Swarm service. NOT_FOUND. */
+  async inspect(id: string): Promise<{ name: string; hasRestartPolicy: boolean; isTask: boolean }> {
+    const { Name, Config, HostConfig } = containerSchema.parse(
       await this.#api.call('GET', `/containers/${id}/json`),
     );
-    await this.#api.call('POST', `/containers/${id}/kill`);
     return {
       name: Name.slice(1),
       hasRestartPolicy: !['', 'no'].includes(HostConfig.RestartPolicy.Name),
+      isTask: Config?.Labels?.['com.docker.swarm.task.id'] !== undefined,
     };
+  }
+
+  /** Resolves when its processes have ended; the engine does not restart it. NOT_FOUND or CONFLICT: it had ended. */
+  async kill(id: string): Promise<void> {
+    await this.#api.call('POST', `/containers/${id}/kill`);
   }
 
   /** Starts a container; throws with the engine's words when it does not. */

@@ -72,7 +72,8 @@ export class FencedContainers {
 
   async #kill(engine: EngineClient, id: string, volume: string): Promise<void> {
     try {
-      const { name, hasRestartPolicy } = await engine.kill(id);
+      const { name, hasRestartPolicy } = await engine.inspect(id);
+      await engine.kill(id);
       if (hasRestartPolicy) this.#toStart.add(id);
       const reason = 'this host was cut off, and other hosts may have changed the volume since';
       this.#parts.log.warn({ event: 'container.killed', container: name, volume, reason });

@@ -95,6 +95,18 @@ describe('reconciliation', () => {
     expect([mounts.count('v'), users()]).toEqual([0, []]);
   });
 
+  it('takes the second look soon when the last container of a suspect volume has ended', async () => {
+    const soon = vi.spyOn(reconciliation, 'request');
+    mounts.engineGone();
+    await reconciliation.look();
+    engine.running.add('v');
+    await reconciliation.look();
+    expect(soon).not.toHaveBeenCalled();
+    engine.running.clear();
+    await reconciliation.look();
+    expect(soon).toHaveBeenCalledOnce();
+  });
+
   it('changes nothing while the engine does not answer', async () => {
     mounts.engineChanged();
     await engine.stop();

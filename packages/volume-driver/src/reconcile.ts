@@ -38,6 +38,8 @@ export class Reconciliation {
   readonly #parts: ReconcileParts;
   /** Suspect volumes that nobody used at the look before. */
   #idleBefore: ReadonlySet<string> = new Set();
+  /** And those that somebody used then. */
+  #usedBefore: ReadonlySet<string> = new Set();
   #timer: NodeJS.Timeout | undefined;
   /** When it fires, on the clock of `performance`. */
   #dueAtMs = Number.POSITIVE_INFINITY;
@@ -112,7 +114,10 @@ export class Reconciliation {
       // Twice, because a container that was just being started is in use by nobody for a moment.
       if (idle.has(volume) && this.#idleBefore.has(volume)) drop(volume, ['engine', 'driver']);
     }
+    // Its last container has just ended, and another host may be waiting for it.
+    if (!idle.isDisjointFrom(this.#usedBefore)) this.request();
     this.#idleBefore = idle;
+    this.#usedBefore = new Set(suspects).difference(idle);
   }
 
   /** True when the cluster's record of this host's use is as it should be. */

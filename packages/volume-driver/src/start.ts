@@ -22,6 +22,7 @@ import { Mounts } from './mounts.ts';
 import { pluginServer } from './protocol.ts';
 import { QuorumWatch } from './quorum-watch.ts';
 import { Reconciliation } from './reconcile.ts';
+import { StrandedContainers } from './stranded-containers.ts';
 
 /** Options of {@link startVolumeDriver}. */
 export interface VolumeDriverOptions {
@@ -171,7 +172,8 @@ function assemble(options: VolumeDriverOptions, local: LocalEngine | undefined):
   const server = pluginServer({ driver, metrics: new DriverMetrics(total), log, onActivate });
   const { fenced = async () => [] } = options;
   const containers = new FencedContainers({ fenced, engine: local?.engine, mounts, log });
-  return { server, mounts, reconciliation, watches: [quorum, catalogue, containers] };
+  const stranded = local ? [new StrandedContainers({ engine: local.engine, mountRoot, log })] : [];
+  return { server, mounts, reconciliation, watches: [quorum, catalogue, containers, ...stranded] };
 }
 
 async function listen(server: ReturnType<typeof pluginServer>, path: string): Promise<void> {

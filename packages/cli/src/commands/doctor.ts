@@ -1,4 +1,5 @@
 import { checkCertificate } from '@holdfast/host/doctor/certificate-check';
+import { checkContainers } from '@holdfast/host/doctor/containers-check';
 import { checkDriver } from '@holdfast/host/doctor/driver-check';
 import { type Finding, finding } from '@holdfast/host/doctor/finding';
 import { checkData, checkMachine } from '@holdfast/host/doctor/machine-check';
@@ -33,6 +34,7 @@ export function addDoctor(program: Command): void {
         ...(await checkData(context.dataDirectory)),
         ...(await checkCertificate(context.dataDirectory, Date.now())),
         ...(await checkMount(mountPoint(options.mountPath))),
+        ...(await checkContainers()),
         await checkDriver({ driver: options.socket, engine: options.engine }),
         await cluster(context),
         ...(await hiddenVolumes(context, options.engine)),

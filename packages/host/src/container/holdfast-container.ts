@@ -22,7 +22,7 @@ export const CONTAINER_HOST_CONFIG = {
   PidMode: 'host',
   Init: true,
   CpuShares: 25_600,
-  RestartPolicy: { Name: 'unless-stopped' },
+  RestartPolicy: { Name: 'always' },
   CapAdd: ['SYS_ADMIN', 'LINUX_IMMUTABLE', 'SYS_PTRACE'],
   SecurityOpt: ['apparmor:unconfined'],
   Devices: [{ PathOnHost: '/dev/fuse', PathInContainer: '/dev/fuse', CgroupPermissions: 'rwm' }],
@@ -43,7 +43,7 @@ export const CONTAINER_HOST_CONFIG = {
 /** The same for {@link SOCKET_CONTAINER}. */
 export const SOCKET_HOST_CONFIG = {
   NetworkMode: 'none',
-  RestartPolicy: { Name: 'unless-stopped' },
+  RestartPolicy: { Name: 'always' },
   Binds: ['/run/docker/plugins:/run/docker/plugins', '/var/lib/holdfast:/var/lib/holdfast:ro'],
 } as const;
 

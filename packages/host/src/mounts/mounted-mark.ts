@@ -19,5 +19,11 @@ export function markMounted(
     // A full disk must not keep the host from starting.
     report('mount.not-marked', { reason: String(error) });
   }
-  return () => rmSync(path, { force: true });
+  return () => {
+    try {
+      rmSync(path, { force: true });
+    } catch {
+      report('mount.still-marked', { message: `${path} cannot be removed; check its disk` });
+    }
+  };
 }
