@@ -22,8 +22,8 @@ export const INLINE_LIMITS = {
   filesPerLook: 256,
   /** Files written lately whose last look is remembered; others settle as a whole. */
   filesRemembered: 16_384,
-  /** Files that share a chunk: it stays until the last of them is gone. */
-  filesPerChunk: 16,
+  /** Files that share a chunk: it stays until the last of them is gone. With 16, one writer was faster than the mover. */
+  filesPerChunk: 128,
   /** Commands that refer to one chunk. */
   partsPerChunk: 1_024,
   /** Ranges of one move-inline. */
