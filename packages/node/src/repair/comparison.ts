@@ -21,12 +21,13 @@ export interface Difference {
 
 /**
  * Compares digests. A difference that was listed and held nothing for this peer (the other one is
- * behind, or keeps what was given up) is remembered until either digest changes.
+ * behind, or keeps what was given up) is remembered until either digest changes, or this peer's place:
+ * further in front, it is to have chunks of fewer copies too.
  */
 export class ReplicaComparison {
   readonly #own: (partition: PartitionId) => Digest;
   readonly #settlement: Settlement;
-  /** By partition and peer: the two digests of a listing that found nothing missing. */
+  /** By partition and peer: the place and the two digests of a listing that found nothing missing. */
   readonly #fruitless = new Map<PartitionId, Map<PeerNumber, string>>();
 
   constructor(own: (partition: PartitionId) => Digest, settlement: Settlement) {
@@ -45,7 +46,7 @@ export class ReplicaComparison {
         if (holding === undefined) continue;
         const own = this.#own(partition);
         const theirs = source.of(peer, partition);
-        if (this.#agree(partition, peer, own, theirs)) {
+        if (this.#agree(holding, peer, own, theirs)) {
           this.#complete(holding, peer, holdings, source);
           continue;
         }
@@ -64,7 +65,7 @@ export class ReplicaComparison {
   exhausted(holding: Holding, peer: PeerNumber, holdings: Holdings, source: DigestSource): void {
     const { partition } = holding;
     const marks = this.#fruitless.get(partition) ?? new Map<PeerNumber, string>();
-    marks.set(peer, mark(this.#own(partition), source.of(peer, partition)));
+    marks.set(peer, mark(holding.place, this.#own(partition), source.of(peer, partition)));
     this.#fruitless.set(partition, marks);
     this.#complete(holding, peer, holdings, source);
   }
@@ -74,12 +75,12 @@ export class ReplicaComparison {
     if (source.epochOf(peer) >= map.epoch) this.#settlement.complete(holding, peer, map.epoch);
   }
 
-  #agree(partition: PartitionId, peer: PeerNumber, own: Digest, theirs: Digest): boolean {
+  #agree({ partition, place }: Holding, peer: PeerNumber, own: Digest, theirs: Digest): boolean {
     if (theirs.count === 0 || isSame(own, theirs)) {
       this.#fruitless.get(partition)?.delete(peer);
       return true;
     }
-    return this.#fruitless.get(partition)?.get(peer) === mark(own, theirs);
+    return this.#fruitless.get(partition)?.get(peer) === mark(place, own, theirs);
   }
 
   #prune({ held }: Holdings): void {
@@ -114,6 +115,6 @@ function isSame(a: Digest, b: Digest): boolean {
   return a.count === b.count && a.high === b.high && a.low === b.low;
 }
 
-function mark(own: Digest, theirs: Digest): string {
-  return [own.count, own.high, own.low, theirs.count, theirs.high, theirs.low].join();
+function mark(place: number, own: Digest, theirs: Digest): string {
+  return [place, own.count, own.high, own.low, theirs.count, theirs.high, theirs.low].join();
 }

@@ -172,6 +172,24 @@ describe('repair', () => {
     expect(await holder.store.read(chunk, 0, 5)).toMatchObject({ copies: 2 });
   });
 
+  it('has a replica that moves up fetch chunks of few copies, which it has passed over before', async () => {
+    for (let count = 0; count < 3; count++) await cluster.add();
+    await allSettled();
+    const few = cluster.chunkIn(7);
+    const row = cluster.map.partitions[7]?.replicas.map((number) => cluster.peer(number));
+    const [first, second, third] = row as [ChunkPeer, ChunkPeer, ChunkPeer];
+    for (const { store } of [first, second]) await store.write(few, Buffer.from('few'), 2);
+    // What it fetches of other partitions shows that its rounds have gone by.
+    for (let round = 0; round < 3; round++) {
+      const others = await write([second], 1, () => 8 + round);
+      await until(() => expectWhole(third, others));
+    }
+    await first.repair.close();
+    cluster.change({ op: 'set-peer-state', peer: first.number, state: 'out' });
+    await allSettled();
+    expect(cluster.holders(few)).toContain(third.number);
+  });
+
   it('refuses writers with an old map, but not those with a newer one', async () => {
     for (let count = 0; count < 4; count++) await cluster.add({ repairs: count === 3 });
     const chunk = cluster.chunkIn(77);
