@@ -21,6 +21,7 @@ import { CertificateWatch } from './cluster/certificate-watch.ts';
 import { Cluster } from './cluster/cluster.ts';
 import type { ClientIdentity } from './cluster/identity.ts';
 import { missingPeers } from './cluster/missing-peers.ts';
+import { SavedMap } from './cluster/saved-map.ts';
 import { loadIdentityKeepingSpare, loadIdentityOrSpare } from './cluster/spare-identity.ts';
 import { ClusterFileSystem } from './file-system/cluster-file-system.ts';
 import { addressOf, FileData } from './file-system/file-data.ts';
@@ -144,9 +145,13 @@ export class ClusterClient {
       options.identity ??
       (await loadIdentityOrSpare(requireDirectory(options), options.journalDirectory));
     const addresses = [...new Set([...(options.addresses ?? []), ...loaded.addresses])];
+    const { dataDirectory } = options;
+    const hasNoPeer = dataDirectory !== undefined && loaded.number === undefined;
+    const saved = hasNoPeer ? new SavedMap(dataDirectory, loaded) : undefined;
     let client: ClusterClient | undefined;
     const cluster = new Cluster({
       identity: { ...loaded, addresses },
+      ...(saved && { saveMap: (map) => saved.offer(map) }),
       ...(options.operationWaitMs === undefined
         ? {}
         : { operationWaitMs: options.operationWaitMs }),

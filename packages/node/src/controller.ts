@@ -9,6 +9,7 @@ import { pause } from '@holdfast/waiting';
 import type { Leadership } from './leaders/leadership.ts';
 import type { ShardGroups } from './leaders/shard-groups.ts';
 import type { Liveness } from './membership/liveness.ts';
+import type { MapCache } from './membership/map-cache.ts';
 import type { Registry } from './membership/registry.ts';
 import type { Log } from './process/log.ts';
 import type { VolumeLifecycle } from './volumes/volumes.ts';
@@ -22,6 +23,7 @@ const VOLUME_ROUNDS = 10;
 /** What {@link Controller} works with. */
 export interface ControllerOptions {
   readonly registry: Registry;
+  readonly map: Pick<MapCache, 'current'>;
   readonly liveness: Liveness;
   readonly groups: ShardGroups;
   readonly leadership: Leadership;
@@ -77,6 +79,7 @@ export class Controller {
     }
     this.#wasLeader = isLeader;
     if (isLeader) await this.#decide(round);
+    else liveness.watch(this.#options.map.current?.peers ?? []);
   }
 
   async #decide(round: number): Promise<void> {

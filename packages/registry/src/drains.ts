@@ -62,7 +62,7 @@ export function drainPeer(
   if (record.isDrained === true) return unchanged({ peer: record });
   const danger = whyDangerous(records, record, force);
   if (danger !== undefined) return refuse('CONFLICT', danger);
-  // One that is down is not waited for any longer.
+  // One that is down has its data copied at once. Its drain ends only when it is back, or removed.
   const state = record.state === 'up' || record.state === 'draining' ? 'draining' : 'out';
   const drained: PeerRecord = { ...record, state, isDrained: true };
   records.putPeer({ ...peer, record: drained });

@@ -25,6 +25,8 @@ export interface ClusterOptions {
   /** Milliseconds that an operation waits for a quorum; 0: for ever. Default 30,000 (P4). */
   readonly operationWaitMs?: number;
   readonly onNotice?: (method: string, header: unknown) => void;
+  /** Gets each newer map, and is waited for by `close` only. Must not reject. */
+  readonly saveMap?: (map: ClusterMap) => Promise<void>;
 }
 
 /** How one call to a shard went before it was answered. */
@@ -45,11 +47,14 @@ export class Cluster {
   #versionRefusal: HoldfastError | undefined;
   readonly #leaders = new Map<ShardId, PeerNumber>();
   readonly #silent = new SilentPeers();
+  readonly #saveMap: ClusterOptions['saveMap'];
+  #saving: Promise<void> | undefined;
   #tls: TlsMaterial;
 
   constructor(options: ClusterOptions) {
     this.identity = options.identity;
     this.#tls = options.identity.tls;
+    this.#saveMap = options.saveMap;
     this.operationWaitMs = options.operationWaitMs ?? LIMITS.operationWaitMs;
     this.connections = new Connections({
       tls: () => this.#tls,
@@ -130,8 +135,10 @@ export class Cluster {
       { sinceEpoch: this.#map?.epoch ?? 0 },
       { deadlineMs: TRY_MS_MAX },
     );
-    if (header.map !== undefined && header.map.epoch > (this.#map?.epoch ?? 0))
+    if (header.map !== undefined && header.map.epoch > (this.#map?.epoch ?? 0)) {
       this.#map = header.map;
+      this.#saving = this.#saveMap?.(header.map);
+    }
     return true;
   }
 
@@ -197,6 +204,7 @@ export class Cluster {
 
   async close(): Promise<void> {
     await this.connections.close();
+    await this.#saving;
   }
 }
 

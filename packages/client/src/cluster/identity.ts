@@ -53,10 +53,8 @@ export async function loadIdentity(dataDirectory: string): Promise<ClientIdentit
   ]);
   const identity = parseIdentity(file, join(directory, 'identity.json'));
   checkTlsMaterial({ ca, cert, key }, directory);
-  const addresses = new Set(identity.addresses ?? []);
-  for (const peer of (await lastKnownMap(dataDirectory))?.peers ?? []) {
-    if (peer.state !== 'out') addresses.add(peer.wireAddress);
-  }
+  const known = addressesIn(await lastKnownMap(dataDirectory));
+  const addresses = new Set([...known, ...(identity.addresses ?? [])]);
   const { clusterId, number } = identity;
   return {
     clusterId,
@@ -69,6 +67,13 @@ export async function loadIdentity(dataDirectory: string): Promise<ClientIdentit
     tls: { ca, cert, key },
     addresses: [...addresses],
   };
+}
+
+/** Of all peers, those that are up first: a silent one costs a second. */
+export function addressesIn(map: ClusterMap | undefined): string[] {
+  return (map?.peers ?? [])
+    .toSorted((a, b) => Number(a.state !== 'up') - Number(b.state !== 'up'))
+    .map(({ wireAddress }) => wireAddress);
 }
 
 /** Only who the host is, which costs far less than {@link loadIdentity}. Throws NOT_FOUND, CORRUPT, EACCES. */

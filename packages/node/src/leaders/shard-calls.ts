@@ -19,8 +19,8 @@ import { BoundedWait, followLeader, type LeaderSearch } from '@holdfast/waiting'
 import { nothing, shapeOf } from '@holdfast/wire/shape';
 import { z } from 'zod';
 import type { MapCache } from '../membership/map-cache.ts';
+import { CircuitBreaker } from '../shards/circuit-breaker.ts';
 import type { AskReplica, ReplicaQuestion, ReplicaWord } from '../shards/replica-answers.ts';
-import { SilentPeers } from '../shards/silent-peers.ts';
 
 /** Milliseconds for all tries: of what no host can hold up, and of what may wait until a holder's time is over. */
 const WAIT_MS = 15_000;
@@ -161,7 +161,7 @@ export function shardLooker(options: ShardCallerOptions): LookInShard {
 /** Asks single replicas, wherever they are. */
 export function replicaAsker(options: ShardCallerOptions): AskReplica {
   const { self, here, peers, stopping } = options;
-  const silent = new SilentPeers();
+  const breaker = new CircuitBreaker();
   const atOnce = (question: ReplicaQuestion): Promise<ReplicaWord> =>
     here.replica(question, AbortSignal.any([stopping, AbortSignal.timeout(REPLICA_MS)]));
   return (peer, question) => {
@@ -171,7 +171,7 @@ export function replicaAsker(options: ShardCallerOptions): AskReplica {
     }
     if (peer === self) return atOnce(question);
     const how = { deadlineMs: REPLICA_MS, signal: stopping };
-    return silent.call(peer, () => peers.to(peer).call<ReplicaWord>(RPC.replica, question, how));
+    return breaker.call(peer, () => peers.to(peer).call<ReplicaWord>(RPC.replica, question, how));
   };
 }
 

@@ -93,6 +93,21 @@ describe('liveness', () => {
     expect(bench.verdicts()).toEqual(['2 out']);
   });
 
+  it('counts the time for which a peer was down under an earlier leader', () => {
+    const bench = new Bench();
+    for (const first of ['down', 'up', 'down'] as const) {
+      bench.set(1, first);
+      bench.set(2, 'down');
+      bench.liveness.watch([...bench.peers.values()]);
+      bench.now += 20_000;
+    }
+    bench.liveness.begin();
+    bench.now += 5_999;
+    expect(bench.verdicts()).toEqual([]);
+    bench.now += 1;
+    expect(bench.verdicts()).toEqual(['2 out']);
+  });
+
   it('brings a silent or new peer up at its first sign, and its new addresses into the map', async () => {
     const bench = new Bench();
     bench.set(2, 'out');

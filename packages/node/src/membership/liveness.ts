@@ -17,10 +17,8 @@ export interface LivenessLimits {
   readonly outAfterMs: number;
 }
 
-interface Sign {
-  at: number;
-  downSince: number | undefined;
-}
+/** The share of `outAfterMs` for which a new leader waits in any case: the outage that it ends may be over for others soon. */
+const NEW_LEADER_SHARE = 0.1;
 
 /** How long a peer has given no sign of life. */
 export interface PeerSilence {
@@ -44,7 +42,9 @@ export interface LivenessOptions extends LivenessLimits {
  */
 export class Liveness {
   readonly #options: LivenessOptions;
-  readonly #signs = new Map<PeerNumber, Sign>();
+  /** When each peer was last heard. */
+  readonly #signs = new Map<PeerNumber, number>();
+  #downSince = new Map<PeerNumber, number>();
   #since = 0;
 
   constructor(options: LivenessOptions) {
@@ -74,7 +74,8 @@ export class Liveness {
         `peer ${number} has another data directory now; empty this one and join again`,
       );
     }
-    this.#signs.set(number, { at: this.#options.now(), downSince: undefined });
+    this.#signs.set(number, this.#options.now());
+    this.#downSince.delete(number);
     const changes = changesOf(peer, sign);
     if (Object.keys(changes).length > 0) {
       await this.#options.execute({
@@ -93,8 +94,17 @@ export class Liveness {
   silences(): readonly PeerSilence[] {
     const now = this.#options.now();
     return [...this.#signs]
-      .filter(([, sign]) => sign.at > this.#since)
-      .map(([peer, sign]) => ({ peer, silentMs: Math.max(0, Math.round(now - sign.at)) }));
+      .filter(([, at]) => at > this.#since)
+      .map(([peer, at]) => ({ peer, silentMs: Math.max(0, Math.round(now - at)) }));
+  }
+
+  /** To be called while another peer leads, so that an election does not put off the repair after a dead host. */
+  watch(peers: readonly PeerRecord[]): void {
+    const now = this.#options.now();
+    const down = peers.filter(({ state }) => state === 'down');
+    this.#downSince = new Map(
+      down.map(({ number }) => [number, this.#downSince.get(number) ?? now]),
+    );
   }
 
   /** What silence has made of the peers. */
@@ -102,21 +112,22 @@ export class Liveness {
     if (this.#options.isClockInDoubt()) {
       // The silence is our own fault. Everyone gets a whole lease once the clock is right.
       this.begin();
+      this.#downSince.clear();
       return [];
     }
+    this.watch(peers);
+    const { downAfterMs, outAfterMs } = this.#options;
     const now = this.#options.now();
     return peers.flatMap((peer): RegistryChange[] => {
-      const sign = this.#signs.get(peer.number) ?? { at: this.#since, downSince: undefined };
-      if (now - sign.at < this.#options.downAfterMs) return [];
+      if (now - (this.#signs.get(peer.number) ?? this.#since) < downAfterMs) return [];
       if (peer.state === 'up')
         return [{ op: 'set-peer-state', peer: peer.number, state: 'down', from: ['up'] }];
       // It was being emptied: that nobody reads it any more changes no plan.
       if (peer.state === 'draining')
         return [{ op: 'set-peer-state', peer: peer.number, state: 'out', from: ['draining'] }];
       if (peer.state !== 'down') return [];
-      sign.downSince ??= now;
-      this.#signs.set(peer.number, sign);
-      if (now - sign.downSince < this.#options.outAfterMs) return [];
+      if (now - (this.#downSince.get(peer.number) ?? now) < outAfterMs) return [];
+      if (now - this.#since < NEW_LEADER_SHARE * outAfterMs) return [];
       return [{ op: 'set-peer-state', peer: peer.number, state: 'out', from: ['down'] }];
     });
   }

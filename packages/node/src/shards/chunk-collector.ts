@@ -7,7 +7,7 @@ import {
   placementOf,
 } from '@holdfast/protocol';
 import { Connections, type TlsMaterial } from '@holdfast/wire';
-import { SilentPeers } from './silent-peers.ts';
+import { CircuitBreaker } from './circuit-breaker.ts';
 
 /** Options of {@link ChunkCollector}. */
 export interface ChunkCollectorOptions {
@@ -27,7 +27,7 @@ const CALL_MS = 10_000;
 export class ChunkCollector {
   readonly #map: ChunkCollectorOptions['map'];
   readonly #connections: Connections;
-  readonly #silent = new SilentPeers();
+  readonly #breaker = new CircuitBreaker();
 
   constructor({ map, ...options }: ChunkCollectorOptions) {
     this.#map = map;
@@ -69,7 +69,7 @@ export class ChunkCollector {
     if (client === undefined) return false;
     const send = (): Promise<unknown> => client.call(method, { chunks }, { deadlineMs: CALL_MS });
     // A deletion is tried again later. What is to be brought back cannot wait.
-    return (method === 'chunk.delete' ? this.#silent.call(peer, send) : send()).then(
+    return (method === 'chunk.delete' ? this.#breaker.call(peer, send) : send()).then(
       () => true,
       () => false,
     );

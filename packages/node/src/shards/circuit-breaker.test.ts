@@ -1,13 +1,13 @@
 import type { PeerNumber } from '@holdfast/protocol';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { SilentPeers } from './silent-peers.ts';
+import { CircuitBreaker } from './circuit-breaker.ts';
 
 const [PEER, OTHER] = [1, 2] as [PeerNumber, PeerNumber];
 const silence = () => new Promise((_, reject) => setTimeout(reject, 10_000, { code: 'silence' }));
 const slowly = () => new Promise((resolve) => setTimeout(resolve, 5_000, 'answer'));
 const outcome = (call: Promise<unknown>) => call.catch(({ code }: { code: string }) => code);
 
-let peers: SilentPeers;
+let peers: CircuitBreaker;
 
 /** Calls at the same time, and how each has ended. */
 async function calls(peer: PeerNumber, ...sends: (() => Promise<unknown>)[]): Promise<unknown[]> {
@@ -18,7 +18,7 @@ async function calls(peer: PeerNumber, ...sends: (() => Promise<unknown>)[]): Pr
 
 beforeEach(() => {
   vi.useFakeTimers();
-  peers = new SilentPeers();
+  peers = new CircuitBreaker();
 });
 afterEach(() => void vi.useRealTimers());
 

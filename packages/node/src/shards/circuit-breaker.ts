@@ -9,7 +9,7 @@ const PATIENCE_MS = 250;
  * A host without power refuses nothing: each call to it takes its whole deadline. The map is not asked, because it does not
  * know of a cut link or a hanging disk.
  */
-export class SilentPeers {
+export class CircuitBreaker {
   readonly #silent = new Set<PeerNumber>();
   readonly #tried = new Set<PeerNumber>();
 

@@ -1,0 +1,37 @@
+/** Keeps map.json up to date on a host without a peer. Else its programs would find the cluster only while a peer of the first day lives. */
+
+import { join } from 'node:path';
+import { writeDurably } from '@holdfast/durable/files';
+import { sealedJson } from '@holdfast/durable/sealed-json';
+import type { ClusterMap } from '@holdfast/protocol';
+import { addressesIn, type ClientIdentity, loadMember } from './identity.ts';
+
+/** Several processes may do so at a time: the map of any of them is good enough to begin with. */
+export class SavedMap {
+  readonly #dataDirectory: string;
+  readonly #clusterId: string;
+  #addresses: readonly string[];
+  #saving = Promise.resolve();
+
+  constructor(dataDirectory: string, { clusterId, addresses }: ClientIdentity) {
+    this.#dataDirectory = dataDirectory;
+    this.#clusterId = clusterId;
+    this.#addresses = addresses;
+  }
+
+  /** Saves the map if other peers are to be tried first now. After a failure, the next map is tried. Never rejects. */
+  offer(map: ClusterMap): Promise<void> {
+    this.#saving = this.#saving.then(() => this.#save(map)).catch(() => {});
+    return this.#saving;
+  }
+
+  async #save(map: ClusterMap): Promise<void> {
+    const addresses = addressesIn(map);
+    if (addresses.every((address, at) => address === this.#addresses[at])) return;
+    // The host may have joined anew meanwhile.
+    const { clusterId, number } = await loadMember(this.#dataDirectory);
+    if (clusterId !== this.#clusterId || number !== undefined) return;
+    await writeDurably(join(this.#dataDirectory, 'map.json'), sealedJson(map));
+    this.#addresses = addresses;
+  }
+}
