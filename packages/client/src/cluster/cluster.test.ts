@@ -1,11 +1,17 @@
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, createServer as createPlainServer, type Server } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { createServer } from 'node:tls';
+import { sealedJson } from '@holdfast/durable/sealed-json';
 import { type ClusterMap, HoldfastError, type ShardId, SYSTEM_SHARD } from '@holdfast/protocol';
 import { WireServer } from '@holdfast/wire';
 import { TestAuthority } from '@holdfast/wire/testing';
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { ClusterClient } from '../cluster-client.ts';
 import { Volumes } from '../volumes.ts';
 import { Cluster } from './cluster.ts';
+import { loadIdentity } from './identity.ts';
 
 const any = (value: unknown): unknown => value;
 const CLUSTER = 'c0ffee';
@@ -68,6 +74,21 @@ describe('the cluster as a client sees it', () => {
     await server.close();
     silent.close();
     authority.close();
+  });
+
+  it('tells later programs of a host without a peer where the peers are now, living ones first', async () => {
+    const dataDirectory = mkdtempSync(join(tmpdir(), 'holdfast-saved-map-'));
+    onTestFinished(() => rmSync(dataDirectory, { recursive: true }));
+    const save = (name: string, text: string) => writeFileSync(join(dataDirectory, name), text);
+    const { tls, addresses, ...member } = cluster.identity;
+    mkdirSync(join(dataDirectory, 'identity'));
+    save('VERSION', '1\n');
+    save('identity/identity.json', sealedJson({ ...member, addresses: ['127.0.0.1:1'] }));
+    for (const [name, pem] of Object.entries(tls)) save(`identity/${name}.pem`, pem);
+    const client = await ClusterClient.connect({ dataDirectory, addresses });
+    const [dead, living] = client.cluster.map.peers.map(({ wireAddress }) => wireAddress);
+    await client.close();
+    expect((await loadIdentity(dataDirectory)).addresses).toEqual([living, dead, '127.0.0.1:1']);
   });
 
   it('counts each try to attach a volume, also those of one call', async () => {
