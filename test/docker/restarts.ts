@@ -23,7 +23,9 @@ export async function expectStartsAtBoot(booting: Host, image: string): Promise<
 export async function expectStrandedFound(host: Host, image: string): Promise<void> {
   const use = ['-v', 'data:/data', image, 'sleep', '600'];
   const { stdout: id } = await host.docker(['run', '-d', '--name', 'by-hand', ...use]);
-  await host.docker(['run', '-d', '--restart', 'always', '--name', 'server', ...use]);
+  // It has the other's files in /etc, and must not be taken for it.
+  const beside = ['--network', 'container:by-hand', ...use];
+  await host.docker(['run', '-d', '--restart', 'always', '--name', 'server', ...beside]);
   await host.docker(['restart', '-t', '0', 'holdfast']);
   const exec = (...command: string[]): ReturnType<Host['docker']> =>
     host.docker(['exec', ...command], { check: false });

@@ -38,18 +38,25 @@ export interface ContainerMount {
 export function mountsOfContainers(): ContainerMount[] {
   const seen = new Set<string>();
   return processIds().flatMap((pid) => {
-    const entries = mountsOf(pid, seen);
-    // Docker mounts some files into each container from a folder that has its id as name.
-    const own = entries.filter(({ mountPoint }) => mountPoint.startsWith('/etc/'));
-    const [id] = own.flatMap(({ root }) => /\/([0-9a-f]{64})\/[^/]+$/.exec(root)?.[1] ?? []);
+    const entries = mountsOf(pid, seen).filter(({ type }) => type === 'fuse.holdfast');
+    const id = entries.length === 0 ? undefined : containerOf(pid);
     if (id === undefined) return [];
-    return entries
-      .filter(({ type }) => type === 'fuse.holdfast')
-      .map(({ root, device, mountPoint }) => {
-        const volume = root.split('/')[1] ?? '';
-        return { id, volume, device, path: `/proc/${pid}/root${mountPoint}` };
-      });
+    return entries.map(({ root, device, mountPoint }) => {
+      const volume = root.split('/')[1] ?? '';
+      return { id, volume, device, path: `/proc/${pid}/root${mountPoint}` };
+    });
   });
+}
+
+/** Docker names the control group of a container after its id. */
+function containerOf(pid: string): string | undefined {
+  try {
+    return readFileSync(`/proc/${pid}/cgroup`, 'utf8')
+      .match(/[0-9a-f]{64}/g)
+      ?.at(-1);
+  } catch {
+    return undefined; // it ended while we looked
+  }
 }
 
 function processIds(): string[] {

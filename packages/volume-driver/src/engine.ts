@@ -21,6 +21,7 @@ const containersSchema = z.array(
 );
 const containerSchema = z.object({
   Name: z.string(),
+  State: z.object({ Paused: z.boolean().optional() }).optional(),
   Config: z.object({ Labels: z.record(z.string(), z.string()).nullish() }).optional(),
   HostConfig: z.object({ RestartPolicy: z.object({ Name: z.string() }) }),
 });
@@ -80,20 +81,28 @@ export class EngineClient {
   }
 
   /** `isTask`: it belongs to a Swarm service. NOT_FOUND. */
-  async inspect(id: string): Promise<{ name: string; hasRestartPolicy: boolean; isTask: boolean }> {
-    const { Name, Config, HostConfig } = containerSchema.parse(
+  async inspect(
+    id: string,
+  ): Promise<{ name: string; hasRestartPolicy: boolean; isTask: boolean; isPaused: boolean }> {
+    const { Name, State, Config, HostConfig } = containerSchema.parse(
       await this.#api.call('GET', `/containers/${id}/json`),
     );
     return {
       name: Name.slice(1),
       hasRestartPolicy: !['', 'no'].includes(HostConfig.RestartPolicy.Name),
       isTask: Config?.Labels?.['com.docker.swarm.task.id'] !== undefined,
+      isPaused: State?.Paused === true,
     };
   }
 
   /** Resolves when its processes have ended; the engine does not restart it. NOT_FOUND or CONFLICT: it had ended. */
   async kill(id: string): Promise<void> {
     await this.#api.call('POST', `/containers/${id}/kill`);
+  }
+
+  /** Kills a container and starts it. The engine goes on with that when the caller ends. Throws as {@link start}. */
+  async restart(id: string): Promise<void> {
+    await this.#api.call('POST', `/containers/${id}/restart?t=0`);
   }
 
   /** Starts a container; throws with the engine's words when it does not. */

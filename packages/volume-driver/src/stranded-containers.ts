@@ -21,6 +21,7 @@ export interface StrandedContainersParts {
 export class StrandedContainers {
   readonly #parts: StrandedContainersParts;
   readonly #rounds = new Rounds((signal) => this.#look(signal).catch(() => AGAIN_MS));
+  readonly #ending = new Set<string>();
 
   constructor(parts: StrandedContainersParts) {
     this.#parts = parts;
@@ -39,33 +40,43 @@ export class StrandedContainers {
     const own = await this.#parts.mountRoot.entry();
     if (own === undefined) return AGAIN_MS;
     let pauseMs = LOOK_MS;
+    const done = new Set<string>();
     for (const mount of mountsOfContainers()) {
-      if (mount.device === own.device || signal.aborted) continue;
-      await this.#rescue(mount, signal).catch((error: unknown) => {
+      if (mount.device === own.device || done.has(mount.id) || signal.aborted) continue;
+      try {
+        if (!(await this.#isStranded(mount, signal))) continue;
+        done.add(mount.id);
+        await this.#rescue(mount);
+      } catch (error) {
         this.#parts.log.debug({ event: 'container.not-rescued', reason: String(error) });
         pauseMs = AGAIN_MS;
-      });
+      }
     }
     return pauseMs;
   }
 
-  async #rescue({ id, volume, path }: ContainerMount, signal: AbortSignal): Promise<void> {
+  async #isStranded({ id, volume, path }: ContainerMount, signal: AbortSignal): Promise<boolean> {
+    if (this.#ending.has(id)) return false;
+    const users = await this.#parts.engine.usersOf(volume);
+    return users.includes(id) && interruptible(isDead(path), signal);
+  }
+
+  async #rescue({ id, volume }: ContainerMount): Promise<void> {
     const { engine, log } = this.#parts;
-    if (!(await engine.usersOf(volume)).includes(id)) return;
-    if (!(await interruptible(isDead(path), signal))) return;
-    const { name: container, hasRestartPolicy, isTask } = await engine.inspect(id);
+    const { name: container, hasRestartPolicy, isTask, isPaused } = await engine.inspect(id);
     const reason = 'Holdfast was stopped while it ran: it needs a restart to get its volume back';
-    if (!hasRestartPolicy && !isTask) {
+    if (isPaused || (!hasRestartPolicy && !isTask)) {
       log.error({ event: 'container.stranded', container, volume, reason });
       return;
     }
-    await engine.kill(id);
     log.warn({ event: 'container.killed', container, volume, reason });
-    if (isTask) return;
-    // Not awaited: a start may wait long for its volume.
-    engine.start(id).catch((error: unknown) => {
-      log.warn({ event: 'container.left-stopped', id, reason: String(error) });
-    });
+    this.#ending.add(id);
+    // Not awaited: a start may wait long for its volume. After an outage, GivenUpContainers tries again.
+    (isTask ? engine.kill(id) : engine.restart(id))
+      .finally(() => this.#ending.delete(id))
+      .catch((error: unknown) => {
+        log.warn({ event: 'container.not-restarted', container, reason: String(error) });
+      });
   }
 }
 
