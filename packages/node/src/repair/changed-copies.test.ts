@@ -74,6 +74,21 @@ describe('a volume that is to have another number of copies', () => {
     await cluster.close();
   });
 
+  it('is looked through again when the peers change, however long the rest would be', async () => {
+    let nowMs = 0;
+    setReplicas('v', 3);
+    const peer = cluster.peer(1);
+    const follower = follow(peer, () => nowMs);
+    await until(() => expect(follower.progress()).toMatchObject([{ missingBytes: 0 }]));
+    nowMs = 3_600_000;
+    await until(() => expect(follower.progress()).toMatchObject([{ isEarly: false }]));
+    // No other peer follows the change: each still says that two copies are enough.
+    cluster.change({ op: 'drain-peer', peer: cluster.peer(4).number, force: true });
+    await until(() => {
+      for (const chunk of chunks) expect(cluster.holders(chunk)).toContain(peer.number);
+    });
+  });
+
   it('gets more copies of what is there, and fewer; its clones count', async () => {
     for (const peer of cluster.peers) follow(peer);
     setReplicas('v', 3);

@@ -45,6 +45,9 @@ interface Look {
   readonly tookMs: number;
   /** When the first look for this goal began: the number was changed before that. */
   readonly firstMs: number;
+  /** The {@link layoutOf} the map when it began, and when the first look with that one and this goal began. */
+  readonly layout: string;
+  readonly layoutMs: number;
 }
 
 /** Looks through a volume never take more than this part of the time. */
@@ -52,6 +55,12 @@ const SHARE_MAX = 1 / 5;
 
 /** Milliseconds after a change until writers know of it, and the shard knows of the chunks that they began before. */
 const SETTLED_MS = LIMITS.policyKnownMs + 5_000;
+
+/** Changes when this peer may have other places, or another peer may be back with old numbers of copies. */
+function layoutOf(map: ClusterMap | undefined): string {
+  const peers = map?.peers.map(({ number, state, weight, zone }) => [number, state, weight, zone]);
+  return JSON.stringify([peers, map?.partitions.some(({ previous }) => previous !== undefined)]);
+}
 
 /**
  * Each peer goes through the chunks of such a volume by itself, as the volume's shard lists them. It notes the new
@@ -93,8 +102,9 @@ export class ChangedCopies {
         const volumes = new Set(wanted.map(({ volume }) => volume));
         for (const volume of this.#looks.keys())
           if (!volumes.has(volume)) this.#looks.delete(volume);
+        const layout = layoutOf(this.#parts.map());
         for (const goal of wanted)
-          if (!signal.aborted && this.#isDue(goal)) await this.#follow(goal);
+          if (!signal.aborted && this.#isDue(goal, layout)) await this.#follow(goal, layout);
       } catch (error) {
         // In an outage, or with a full disk, it goes on later.
         if (!signal.aborted) log.debug({ event: 'copies.unchanged', error });
@@ -103,7 +113,7 @@ export class ChangedCopies {
     }
   }
 
-  #isDue({ volume, copies, turn }: CopyGoal): boolean {
+  #isDue({ volume, copies, turn }: CopyGoal, layout: string): boolean {
     const look = this.#looks.get(volume);
     if (look === undefined) return true;
     const { progress, atMs, tookMs, firstMs } = look;
@@ -114,23 +124,31 @@ export class ChangedCopies {
     if (isDone && progress.isEarly) return atMs + restMs >= firstMs + SETTLED_MS;
     const { copiesAgainMs, copiesAgainMsMax } = REPAIR_LIMITS;
     // An outage can hold up a chunk with the old number for any time: so looks go on, and the rests double.
-    const againMs = Math.min(Math.max(atMs - firstMs, copiesAgainMs), copiesAgainMsMax);
-    return restMs >= Math.max(tookMs / SHARE_MAX, isDone ? againMs : 0);
+    const againMs = Math.min(Math.max(atMs - look.layoutMs, copiesAgainMs), copiesAgainMsMax);
+    return restMs >= Math.max(tookMs / SHARE_MAX, isDone && look.layout === layout ? againMs : 0);
   }
 
-  async #follow(goal: CopyGoal): Promise<void> {
+  async #follow(goal: CopyGoal, layout: string): Promise<void> {
     const { volume, copies, turn } = goal;
     const beganMs = this.#parts.nowMs();
     const before = this.#looks.get(volume);
     const isSame = before?.progress.turn === turn && before.progress.copies === copies;
     const firstMs = isSame ? before.firstMs : beganMs;
+    const layoutMs = isSame && before.layout === layout ? before.layoutMs : beganMs;
     const isEarly = beganMs - firstMs < SETTLED_MS;
     let missingBytes = 0;
     let surplusBytes = 0;
     const note = (): void => {
       const atMs = this.#parts.nowMs();
       const progress = { volume, copies, turn, missingBytes, surplusBytes, isEarly };
-      this.#looks.set(volume, { progress, atMs, tookMs: atMs - beganMs, firstMs });
+      this.#looks.set(volume, {
+        progress,
+        atMs,
+        tookMs: atMs - beganMs,
+        firstMs,
+        layout,
+        layoutMs,
+      });
     };
     const surplus = new Set<PartitionId>();
     await this.#through(goal, async (chunks) => {

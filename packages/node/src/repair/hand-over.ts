@@ -122,10 +122,36 @@ export class HandOver {
     );
     const drop = isNamed(present, partition, self)
       ? await this.#verified(strays, present, isOver)
-      : strays.map(({ chunk }) => chunk);
+      : await this.#spare(strays, present, isOver);
+    // Reading took its time: the partition may be ours again.
+    if (placementText(this.#parts.map() ?? map, partition) !== placementText(present, partition))
+      return 0;
     await store.release(drop);
     metrics.droppedChunks.inc(drop.length);
     return drop.length;
+  }
+
+  /** Of chunks whose partition leaves: those that may go. A copy that will be the only one is read first, and replaced if it is bad. */
+  async #spare(
+    chunks: readonly ListedChunk[],
+    map: ClusterMap,
+    isOver: () => boolean,
+  ): Promise<ChunkId[]> {
+    const { transfer } = this.#parts;
+    const spare = chunks.filter(({ copies }) => copies !== 1).map(({ chunk }) => chunk);
+    await forEachOf(
+      chunks.filter(({ copies }) => copies === 1),
+      REPAIR_LIMITS.partitionsInFlight,
+      async (listed) => {
+        const [holder] = placementOf(map, partitionOf(listed.chunk)).replicas;
+        if (holder === undefined) return;
+        const isSound = (await transfer.verified(listed, holder)) !== undefined;
+        if (isSound || (await transfer.push(listed, holder, map.epoch)) !== 'failed')
+          spare.push(listed.chunk);
+      },
+      isOver,
+    );
+    return spare;
   }
 
   /** Of chunks whose partition stays here: those of which every copy that is to stay was read, and nobody wants ours. */
@@ -177,4 +203,8 @@ export class HandOver {
       return undefined;
     }
   }
+}
+
+function placementText(map: ClusterMap, partition: PartitionId): string {
+  return JSON.stringify(map.partitions[partition]);
 }

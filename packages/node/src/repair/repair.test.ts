@@ -153,6 +153,19 @@ describe('repair', () => {
     expect(cluster.holders(lost)).toEqual([stranger.number]);
   });
 
+  it('replaces the only other copy of a stray, if that has rotted, before it deletes its own', async () => {
+    for (let count = 0; count < 4; count++) await cluster.add();
+    await allSettled();
+    const [chunk, bytes] = [cluster.chunkIn(77), randomBytes(100)];
+    const holder = cluster.peer(cluster.map.partitions[77]?.replicas[0] ?? 0);
+    const stranger = cluster.peers.find(({ number }) => !replicas(chunk).includes(number));
+    await holder.store.write(chunk, bytes, 1);
+    rot(holder, bytes);
+    await stranger?.store.write(chunk, bytes, 1);
+    await until(() => expect(cluster.holders(chunk)).toEqual([holder.number]));
+    await expectWhole(holder, new Map([[chunk, bytes]]));
+  });
+
   it('keeps chunks of few copies on the first replicas only, wherever those move', async () => {
     const [one] = [await cluster.add(), await cluster.add(), await cluster.add()];
     await allSettled();
