@@ -82,11 +82,14 @@ describe('a volume that is to have another number of copies', () => {
     await until(() => expect(follower.progress()).toMatchObject([{ missingBytes: 0 }]));
     nowMs = 3_600_000;
     await until(() => expect(follower.progress()).toMatchObject([{ isEarly: false }]));
-    // No other peer follows the change: each still says that two copies are enough.
-    cluster.change({ op: 'drain-peer', peer: cluster.peer(4).number, force: true });
-    await until(() => {
-      for (const chunk of chunks) expect(cluster.holders(chunk)).toContain(peer.number);
-    });
+    const late = cluster.chunkIn(
+      cluster.map.partitions.findIndex(({ replicas }) => replicas[2] === peer.number),
+    );
+    for (const number of wanted(late, 2))
+      await cluster.peer(number).store.write(late, Buffer.alloc(BYTES), 2);
+    chunks = [late];
+    cluster.change({ op: 'set-peer-state', peer: cluster.peer(4).number, state: 'down' });
+    await haveCopies(3);
   });
 
   it('gets more copies of what is there, and fewer; its clones count', async () => {

@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type ChunkId, type PartitionId, type PeerNumber, partitionOf } from '@holdfast/protocol';
 import { WireClient } from '@holdfast/wire';
@@ -103,6 +103,23 @@ describe('repair', () => {
     await until(() => expectWhole(one, chunks));
     await until(() => expect(one.repair.status().missingChunks).toBe(0));
     expect(await metric(one, 'holdfast_repair_chunks_total', 'damaged')).toBe(1);
+  });
+
+  it('knows after a restart of a damaged chunk that it could not replace', async () => {
+    const one = await cluster.add();
+    const [[chunk, bytes]] = [...(await write([one], 1))] as [[ChunkId, Buffer]];
+    rot(one, bytes);
+    await expect(one.store.read(chunk, 0, 10)).rejects.toMatchObject({ code: 'CORRUPT' });
+    const notes = (peer: ChunkPeer): string => join(peer.directory, 'damaged.json');
+    await until(() => expect(existsSync(notes(one))).toBe(true));
+    await one.repair.close();
+    // A store that is opened again checks its newest records anyway. So another one stands for it.
+    const again = await cluster.add({ repairs: false });
+    await again.store.write(chunk, bytes);
+    rot(again, bytes);
+    writeFileSync(notes(again), readFileSync(notes(one)));
+    again.repair.start();
+    await until(() => expect([...again.store.damaged]).toEqual([chunk]));
   });
 
   it('goes on with the others while a peer cannot be reached, and waits with its word', async () => {

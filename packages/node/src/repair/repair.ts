@@ -14,6 +14,7 @@ import type { Registry } from 'prom-client';
 import type { Log } from '../process/log.ts';
 import { CatchUp } from './catch-up.ts';
 import { type Difference, lasting, ReplicaComparison } from './comparison.ts';
+import { DamageNotes } from './damage-notes.ts';
 import type { Review } from './freed-chunk-review.ts';
 import { HandOver } from './hand-over.ts';
 import { type Holdings, holdingsOf, isNamed, mostEndangeredFirst } from './holdings.ts';
@@ -28,6 +29,8 @@ import { ChunkTransfer } from './transfer.ts';
 export interface RepairOptions {
   readonly self: PeerNumber;
   readonly store: ChunkStore;
+  /** Of the store. */
+  readonly directory: string;
   /** The newest map; undefined before there is one. */
   readonly map: () => ClusterMap | undefined;
   readonly call: PeerCall;
@@ -151,10 +154,13 @@ export class Repair {
 
   async #run(): Promise<void> {
     const { signal } = this.#stop;
+    const notes = new DamageNotes(this.#options.store, this.#options.directory);
+    await notes.check(signal);
     while (!signal.aborted) {
       // A map that comes from here on is of the next round.
       this.#wake = new AbortController();
       const restMs = await this.#roundOrRest();
+      await notes.update();
       const { gapMs } = REPAIR_LIMITS;
       await pause(Math.min(restMs, gapMs), signal);
       if (restMs > gapMs) await pause(restMs - gapMs, AbortSignal.any([signal, this.#wake.signal]));

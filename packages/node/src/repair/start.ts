@@ -76,7 +76,8 @@ export async function openChunks(parts: ChunkParts): Promise<OpenChunks> {
   const freedChunkReview = openFreedChunkReview(parts, async (chunks) =>
     holder.store?.undelete(chunks),
   );
-  const store = await ChunkStore.open(join(config.dataDirectory, DATA_NAMES.chunks), {
+  const directory = join(config.dataDirectory, DATA_NAMES.chunks);
+  const store = await ChunkStore.open(directory, {
     registry: metrics,
     ...(config.capacityBytes === 0 ? {} : { capacityBytes: config.capacityBytes }),
     beforeLoss: (chunks) => freedChunkReview.beforeLoss(chunks),
@@ -105,6 +106,7 @@ export async function openChunks(parts: ChunkParts): Promise<OpenChunks> {
   const repair = new Repair({
     self,
     store,
+    directory,
     map: () => map.current,
     call: peers.call,
     report: ({ epoch, partitions }) =>

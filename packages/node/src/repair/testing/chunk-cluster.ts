@@ -146,6 +146,7 @@ export class TestChunkPeers {
       review: async () => new Set(),
       self: number,
       store,
+      directory,
       map,
       call: peers.call,
       report: async ({ epoch, partitions }) =>
