@@ -150,12 +150,7 @@ export class TestChunkPeers {
       map,
       call: peers.call,
       report: async ({ epoch, partitions }) =>
-        this.change({
-          op: 'partitions-synced',
-          peer: number,
-          epoch: epoch as never,
-          partitions,
-        }),
+        this.change({ op: 'partitions-synced', peer: number, epoch: epoch as never, partitions }),
       registry: metrics,
       log: SILENT,
       limits: { intervalMs: 50, confirmMs: 0 },
