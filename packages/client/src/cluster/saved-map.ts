@@ -1,4 +1,4 @@
-/** Keeps map.json up to date on a host without a peer. Else its programs would find the cluster only while a peer of the first day lives. */
+/** Keeps map.json up to date on a host without a peer. The peers that it knew when it joined may all go away. */
 
 import { join } from 'node:path';
 import { writeDurably } from '@holdfast/durable/files';

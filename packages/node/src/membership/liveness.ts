@@ -17,7 +17,7 @@ export interface LivenessLimits {
   readonly outAfterMs: number;
 }
 
-/** The share of `outAfterMs` for which a new leader waits in any case: the outage that it ends may be over for others soon. */
+/** A new leader waits at least this share of `outAfterMs`. After an outage, other peers may still be starting. */
 const NEW_LEADER_SHARE = 0.1;
 
 /** How long a peer has given no sign of life. */

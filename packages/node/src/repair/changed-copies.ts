@@ -45,8 +45,9 @@ interface Look {
   readonly tookMs: number;
   /** When the first look for this goal began: the number was changed before that. */
   readonly firstMs: number;
-  /** The {@link layoutOf} the map when it began, and when the first look with that one and this goal began. */
+  /** The {@link layoutOf} the map when this look began. */
   readonly layout: string;
+  /** When the first look with this layout and goal began. */
   readonly layoutMs: number;
 }
 

@@ -21,8 +21,8 @@ export interface Difference {
 
 /**
  * Compares digests. A difference that was listed and held nothing for this peer (the other one is
- * behind, or keeps what was given up) is remembered until either digest changes, or this peer's place:
- * further in front, it is to have chunks of fewer copies too.
+ * behind, or keeps what was given up) is remembered until either digest or this peer's place changes.
+ * A peer that moves up must fetch chunks that it has passed over before.
  */
 export class ReplicaComparison {
   readonly #own: (partition: PartitionId) => Digest;

@@ -2,7 +2,7 @@
 import { HoldfastError, type PeerNumber } from '@holdfast/protocol';
 import { withDeadline } from '@holdfast/waiting';
 
-/** Milliseconds. A peer is silent when its last call failed after longer than this, and is not waited for any longer. */
+/** Milliseconds. A call that takes longer and then fails marks its peer as silent. Later calls wait only this long. */
 const PATIENCE_MS = 250;
 
 /**
