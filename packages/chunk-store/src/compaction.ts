@@ -2,6 +2,7 @@
 import type { ChunkId, HoldfastError } from '@holdfast/protocol';
 import { pause } from '@holdfast/waiting';
 import type { ChunkIndex } from './chunk-index.ts';
+import type { NoteDamage } from './damaged-chunks.ts';
 import type { Retention } from './freed-chunk-retention.ts';
 import { CHUNK_STORE_LIMITS } from './limits.ts';
 import { RECORD_ALIGNMENT, recordBytes } from './record.ts';
@@ -9,7 +10,7 @@ import type { Room } from './room.ts';
 import { type FoundRecord, scanSegment } from './scan.ts';
 import type { SegmentFiles } from './segment-files.ts';
 import { compactionCandidate, type SegmentSpace } from './segment-space.ts';
-import type { SegmentWriter } from './segment-writer.ts';
+import { departure, type SegmentWriter, tombstone } from './segment-writer.ts';
 
 /** What {@link Compaction} works with. */
 export interface CompactionParts {
@@ -25,6 +26,7 @@ export interface CompactionParts {
    * when it resolves. Rejects when that cannot be known now.
    */
   readonly beforeLoss: (chunks: readonly ChunkId[]) => Promise<unknown>;
+  readonly noteDamage: NoteDamage;
   readonly onError: (error: unknown) => void;
   /** Bytes per second that are moved. */
   readonly bytesPerSecond: number;
@@ -35,7 +37,7 @@ export class Compaction {
   readonly #parts: CompactionParts;
   /** Segments that damage keeps, and their live bytes then: tried again when those have changed. */
   readonly #kept = new Map<number, number>();
-  /** Segments with freed chunks of which nobody could say that they are not needed, and when to ask again. */
+  /** Segments that could not be opened, or whose freed chunks may be needed, and when to try again. */
   readonly #unsure = new Map<number, number>();
   /** Segments that were ended before they were full. Their tombstones are young: copies may still be on their way. */
   readonly #endedEarly = new Set<number>();
@@ -120,11 +122,15 @@ export class Compaction {
     const { files, index, space, room } = this.#parts;
     const segment = await this.#next();
     if (segment === undefined) return false;
-    const { records } = await files.use(segment, (file) => scanSegment(file, 0, () => {}));
-    if (!(await this.#isLossAllowed(segment, records))) return true;
+    const records = await this.#scan(segment);
+    if (records === undefined || !(await this.#isLossAllowed(segment, records))) {
+      this.#unsure.set(segment, performance.now() + CHUNK_STORE_LIMITS.compactionLookMs);
+      return true;
+    }
     await this.#moveAll(segment, records);
     if (this.#stop.signal.aborted) return false;
     await this.#forgetGraves(segment, records);
+    if (space.of(segment).live > 0) await this.#handleUnreadable(segment);
     // Damaged records cannot be moved: they stay until repair has written their chunks anew.
     const { live } = space.of(segment);
     const isEmpty =
@@ -144,6 +150,36 @@ export class Compaction {
     return true;
   }
 
+  /** None of a segment that has vanished; undefined when it cannot be read now. */
+  async #scan(segment: number): Promise<FoundRecord[] | undefined> {
+    const { files, onError } = this.#parts;
+    try {
+      return (await files.use(segment, (file) => scanSegment(file, 0, () => {}))).records;
+    } catch (error) {
+      onError(error);
+      return (error as NodeJS.ErrnoException).code === 'ENOENT' ? [] : undefined;
+    }
+  }
+
+  /** What the index still has in a segment could not be read. Repair replaces such chunks; graves are written anew from the index. */
+  async #handleUnreadable(segment: number): Promise<void> {
+    const { index, noteDamage } = this.#parts;
+    const { signal } = this.#stop;
+    for await (const [chunk, place] of index.all()) {
+      if (signal.aborted) return;
+      if (place.segment === segment) noteDamage(chunk, place);
+    }
+    const records: FoundRecord[] = [];
+    for await (const [chunk, grave] of index.graves()) {
+      if (grave.segment !== segment) continue;
+      const { head } =
+        grave.kind === 'departure' ? departure(chunk) : tombstone(chunk, grave.freedAt ?? 0);
+      records.push({ head: { ...head, isFirst: false }, offset: 0, isWhole: true });
+    }
+    await this.#moveAll(segment, records);
+    if (!signal.aborted) await this.#forgetGraves(segment, records);
+  }
+
   /** Whether the freed chunks of a segment may go for good. */
   async #isLossAllowed(segment: number, records: readonly FoundRecord[]): Promise<boolean> {
     const { index, beforeLoss } = this.#parts;
@@ -156,7 +192,6 @@ export class Compaction {
       await beforeLoss(freed);
       return true;
     } catch {
-      this.#unsure.set(segment, performance.now() + CHUNK_STORE_LIMITS.compactionLookMs);
       return false;
     }
   }
@@ -185,9 +220,10 @@ export class Compaction {
     await Promise.all(
       records.map(async ({ head, offset }) => {
         const bytes = Buffer.allocUnsafe(head.length);
-        await files.use(segment, (file) =>
-          file.read(bytes, 0, head.length, offset + RECORD_ALIGNMENT),
-        );
+        if (head.length > 0)
+          await files.use(segment, (file) =>
+            file.read(bytes, 0, head.length, offset + RECORD_ALIGNMENT),
+          );
         // The checksums travel in the head: bytes that rotted since the scan stay recognisable.
         const copies = index.get(head.chunk)?.copies ?? head.copies;
         await writer.append({ head: { ...head, copies }, bytes, movedFrom: segment });

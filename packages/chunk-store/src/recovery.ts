@@ -19,6 +19,14 @@ export interface RecoveryParts {
   readonly onDamage: (fields: Readonly<Record<string, unknown>>) => void;
 }
 
+/** Where writing goes on, and what was lost. */
+export interface RecoveredStore {
+  readonly segment: number;
+  readonly offset: number;
+  /** Chunks that the index knew in segments which are gone, or behind their end. */
+  readonly vanishedChunks: number;
+}
+
 /** Chunks of one batch of the index while it is rebuilt. */
 const BATCH_RECORDS = 10_000;
 
@@ -26,14 +34,16 @@ const BATCH_RECORDS = 10_000;
  * Brings the index up to what the segments hold (all of it when it was lost) and answers where
  * writing goes on. Segments are read in order, so that a later record of a chunk wins.
  */
-export async function recover(parts: RecoveryParts): Promise<{ segment: number; offset: number }> {
+export async function recover(parts: RecoveryParts): Promise<RecoveredStore> {
   const { files, index } = parts;
   let segments = await files.list();
   if (segments.length === 0) {
     await files.create(1, parts.segmentBytes);
     segments = [1];
   } else await files.forgetCached(segments.at(-1) ?? 1);
-  await forgetMissing(index, new Set(segments));
+  const sizes = new Map<number, number>();
+  for (const segment of segments) sizes.set(segment, await usedBytes(files, segment));
+  const forgotten = await forgetMissing(index, sizes);
   const last = segments.at(-1) ?? 1;
   let end = 0;
   const lost: Lost[] = [];
@@ -49,9 +59,14 @@ export async function recover(parts: RecoveryParts): Promise<{ segment: number; 
     }
     await replay(parts, segment, scan.records);
   }
-  await account(parts, segments, last, end);
+  await account(parts, sizes.set(last, end));
   await note(parts, lost);
-  return { segment: last, offset: end };
+  const vanishedChunks = forgotten.filter(
+    (chunk) => !index.get(chunk) && !index.grave(chunk),
+  ).length;
+  if (vanishedChunks > 0)
+    parts.onDamage({ vanishedChunks, during: 'the start: segments are missing or too short' });
+  return { segment: last, offset: end, vanishedChunks };
 }
 
 /** A place where records are missing that had been there. */
@@ -163,42 +178,49 @@ export function graveOf(
   return { kind, segment, victim, freedAt, ...(place !== undefined && { place }) };
 }
 
-/** An index from before a compaction may name segments that are gone. */
-async function forgetMissing(index: ChunkIndex, present: ReadonlySet<number>): Promise<void> {
-  const lost: IndexChange[] = [];
-  for await (const [chunk, place] of index.all()) {
-    if (!present.has(place.segment)) lost.push({ chunk });
+/**
+ * An index from before a compaction may name segments that are gone, and fsck may have removed or cut one. Repair fetches
+ * what a store does not list. Returns the chunks that were forgotten.
+ */
+async function forgetMissing(
+  index: ChunkIndex,
+  sizes: ReadonlyMap<number, number>,
+): Promise<ChunkId[]> {
+  const chunks: ChunkId[] = [];
+  for await (const [chunk, { segment, offset }] of index.all()) {
+    if (offset >= (sizes.get(segment) ?? 0)) chunks.push(chunk);
   }
+  const lost: IndexChange[] = chunks.map((chunk) => ({ chunk }));
   for await (const [chunk, grave] of index.graves()) {
-    if (!present.has(grave.segment)) lost.push({ chunk });
+    if (!sizes.has(grave.segment)) lost.push({ chunk });
   }
   await index.write(lost);
+  return chunks;
 }
 
 /** Counts live and dead bytes of each segment, and takes the digests. */
 async function account(
-  { files, index, space, digests }: RecoveryParts,
-  segments: readonly number[],
-  last: number,
-  end: number,
+  { index, space, digests, damaged }: RecoveryParts,
+  sizes: ReadonlyMap<number, number>,
 ): Promise<void> {
-  for (const segment of segments) space.dead(segment, 0);
+  for (const segment of sizes.keys()) space.dead(segment, 0);
   for await (const [chunk, place] of index.all()) {
     space.lived(place.segment, recordBytes(place.length));
     digests.added(chunk);
+    const isCut = place.offset + RECORD_ALIGNMENT + place.length > (sizes.get(place.segment) ?? 0);
+    if (isCut && damaged.size < CHUNK_STORE_LIMITS.damagedMax) damaged.add(chunk);
   }
   for await (const [, grave] of index.graves()) {
     // One whose chunk's record is gone is needed no more: dead, as the rest of the segment.
     space.addGrave(grave);
     space.retain(grave);
   }
-  for (const segment of segments) {
-    const used = segment === last ? end : await usedBytes(files, segment);
+  for (const [segment, used] of sizes) {
     space.dead(segment, Math.max(0, used - space.of(segment).live));
   }
 }
 
-/** Bytes of a closed segment that may hold records; what was set aside and never used counts as dead. */
+/** Bytes of a segment that may hold records; what was set aside and never used counts as dead. */
 async function usedBytes(files: SegmentFiles, segment: number): Promise<number> {
   return files.use(segment, async (file) => (await file.stat()).size);
 }

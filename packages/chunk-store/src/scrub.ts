@@ -15,7 +15,7 @@ export interface ScrubParts {
   readonly index: ChunkIndex;
   readonly space: SegmentSpace;
   readonly reader: RecordReader;
-  /** Told of a record that is damaged. */
+  /** Told of a record that cannot be read. It may just have been moved. */
   readonly onDamage: (chunk: ChunkId, place: ChunkPlace) => void;
   /** Told of bytes that were read. */
   readonly onRead: (bytes: number) => void;
@@ -67,8 +67,7 @@ export class Scrub {
     let sinceNote = 0;
     for await (const [chunk, place] of this.#places()) {
       if (signal.aborted) return;
-      if (!(await reader.isSound(chunk, place)) && isThere(index.get(chunk), place))
-        onDamage(chunk, place);
+      if (!(await reader.isSound(chunk, place))) onDamage(chunk, place);
       const bytes = recordBytes(place.length);
       onRead(bytes);
       sinceNote += bytes;
@@ -95,9 +94,4 @@ export class Scrub {
     const { space, periodMs } = this.#parts;
     return Math.max(CHUNK_STORE_LIMITS.scrubBytesPerSecond, (space.liveBytes * 1000) / periodMs);
   }
-}
-
-/** Compaction moves records, and repair replaces them. */
-function isThere(now: ChunkPlace | undefined, place: ChunkPlace): boolean {
-  return now?.segment === place.segment && now.offset === place.offset;
 }

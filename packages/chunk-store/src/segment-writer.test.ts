@@ -5,7 +5,13 @@ import { blockChecksums } from '@holdfast/durable/checksummed-blocks';
 import { type ChunkId, HoldfastError } from '@holdfast/protocol';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { SegmentFiles } from './segment-files.ts';
-import { type Appended, type NewRecord, SegmentWriter, tombstone } from './segment-writer.ts';
+import {
+  type Appended,
+  departure,
+  type NewRecord,
+  SegmentWriter,
+  tombstone,
+} from './segment-writer.ts';
 
 const bytes = Buffer.from('bytes');
 
@@ -99,6 +105,12 @@ describe('the segment writer', () => {
     await Promise.all([record('c', 1), record('c')].map((append) => writer.append(append)));
     expect(written()).toEqual([['tombstone a', 'chunk b'], ['chunk c']]);
     expect(batches[1]?.[0]?.append.movedFrom).toBeUndefined();
+  });
+
+  it('leaves out a moved departure behind its chunk, which has come back', async () => {
+    const moved = { ...departure(record('a').head.chunk), movedFrom: 1 };
+    await Promise.all([writer.append(record('a')), writer.append(moved)]);
+    expect(written()).toEqual([['chunk a']]);
   });
 
   it('refuses more than may wait, and takes it again later', async () => {

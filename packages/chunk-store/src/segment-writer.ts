@@ -156,17 +156,17 @@ export class SegmentWriter {
 
   /**
    * Without what compaction need not move any more. Asked only now: batches before are in the index,
-   * and behind a tombstone a moved record would bring its chunk back.
+   * and a moved record would undo a newer one of its chunk in front of it.
    */
   #current(appends: readonly NewRecord[]): NewRecord[] {
-    const gone = new Set<ChunkId>();
+    const changed = new Set<ChunkId>();
     return appends.filter((append) => {
-      const { chunk, kind } = append.head;
+      const { chunk } = append.head;
       if (append.movedFrom === undefined) {
-        if (kind !== 'chunk') gone.add(chunk);
+        changed.add(chunk);
         return true;
       }
-      return !gone.has(chunk) && this.#options.isCurrent(append);
+      return !changed.has(chunk) && this.#options.isCurrent(append);
     });
   }
 

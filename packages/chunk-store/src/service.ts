@@ -105,7 +105,11 @@ export function serveChunks(
     return { header: await store.list(partition, after, count) };
   });
   server.handle('chunk.kept', ['node'], CHUNKS, async ({ header: { chunks } }) => ({
-    header: { chunks: chunks.filter((chunk) => store.length(chunk) !== undefined) },
+    header: {
+      chunks: chunks.filter(
+        (chunk) => store.length(chunk) !== undefined && !store.damaged.has(chunk),
+      ),
+    },
   }));
   server.handle('chunk.delete', ['node'], CHUNKS, async ({ header: { chunks } }) => {
     rules.givenUp(chunks);

@@ -11,8 +11,9 @@ import {
   LIMITS,
   type PartitionId,
 } from '@holdfast/protocol';
-import { ChunkIndex, type ChunkPlace, isIndexFailure } from './chunk-index.ts';
+import { ChunkIndex, isIndexFailure } from './chunk-index.ts';
 import { Compaction } from './compaction.ts';
+import { damageNoter, type NoteDamage } from './damaged-chunks.ts';
 import { PartitionDigests } from './digests.ts';
 import { Retention } from './freed-chunk-retention.ts';
 import { FreedChunks } from './freed-chunks.ts';
@@ -23,7 +24,7 @@ import { ChunkMetrics } from './metrics.ts';
 import type { RoomClaim } from './promised-room.ts';
 import { RECORD_ALIGNMENT, type RecordHead, recordBytes } from './record.ts';
 import { RecordReader } from './record-reader.ts';
-import { recover } from './recovery.ts';
+import { type RecoveredStore, recover } from './recovery.ts';
 import { Room, type RoomUse, type StoreSpace } from './room.ts';
 import { Scrub } from './scrub.ts';
 import { SegmentFiles, suitableSegmentBytes } from './segment-files.ts';
@@ -50,7 +51,7 @@ const INDEX_NAME = 'index';
 
 type SizedOptions = ChunkStoreOptions & Record<'segmentBytes' | 'reserveBytes', number>;
 
-interface Parts {
+interface Parts extends RecoveredStore {
   readonly directory: string;
   readonly options: SizedOptions;
   readonly files: SegmentFiles;
@@ -59,8 +60,6 @@ interface Parts {
   readonly digests: PartitionDigests;
   readonly damaged: Set<ChunkId>;
   readonly holders: HolderFile;
-  readonly segment: number;
-  readonly offset: number;
 }
 
 /** The chunks of one data directory: durable when written, verified when read. */
@@ -77,6 +76,7 @@ export class ChunkStore {
   readonly #reader: RecordReader;
   readonly #freed: FreedChunks;
   readonly #scrub: Scrub;
+  readonly #noteDamage: NoteDamage;
   readonly #looking: NodeJS.Timeout;
   readonly #nowMs: () => number;
   /** Writes under way, so that a repeated one waits for the first. */
@@ -101,6 +101,7 @@ export class ChunkStore {
       pendingBytes: () => this.#writer.pendingBytes,
       isFailed: () => this.failure !== undefined,
     });
+    this.#noteDamage = damageNoter(parts, this.#metrics);
     this.#ledger = new Ledger(parts);
     this.#writer = new SegmentWriter({
       files,
@@ -120,25 +121,9 @@ export class ChunkStore {
       { files, space, writer: this.#writer, holders: parts.holders },
       { ...options, capacityBytes },
     );
-    this.#compaction = new Compaction({
-      files,
-      index,
-      space,
-      writer: this.#writer,
-      room: this.#room,
-      segmentBytes: options.segmentBytes,
-      retention: new Retention({
-        space,
-        room: this.#room,
-        retentionMs: options.retentionMs ?? CHUNK_STORE_LIMITS.retentionMs,
-        nowMs: this.#nowMs,
-      }),
-      beforeLoss: options.beforeLoss ?? (async () => {}),
-      bytesPerSecond: options.moveBytesPerSecond ?? CHUNK_STORE_LIMITS.moveBytesPerSecond,
-      onError: (error) => options.onDamage?.({ error, during: 'compaction' }),
-    });
+    this.#compaction = this.#compactor(parts);
     this.#reader = new RecordReader(files);
-    this.wantedCopies = new WantedCopies(index, this.#reader);
+    this.wantedCopies = new WantedCopies(index, this.#reader, this.#noteDamage);
     this.#freed = new FreedChunks({
       index,
       reader: this.#reader,
@@ -156,12 +141,29 @@ export class ChunkStore {
     this.#looking.unref();
   }
 
+  #compactor({ files, index, space, options }: Parts): Compaction {
+    const { retentionMs = CHUNK_STORE_LIMITS.retentionMs } = options;
+    return new Compaction({
+      files,
+      index,
+      space,
+      writer: this.#writer,
+      room: this.#room,
+      segmentBytes: options.segmentBytes,
+      retention: new Retention({ space, room: this.#room, retentionMs, nowMs: this.#nowMs }),
+      beforeLoss: options.beforeLoss ?? (async () => {}),
+      bytesPerSecond: options.moveBytesPerSecond ?? CHUNK_STORE_LIMITS.moveBytesPerSecond,
+      noteDamage: this.#noteDamage,
+      onError: (error) => options.onDamage?.({ error, during: 'compaction' }),
+    });
+  }
+
   #scrubber({ index, space, options }: Parts): Scrub {
     const scrub = new Scrub({
       index,
       space,
       reader: this.#reader,
-      onDamage: (chunk, place) => void this.#damage(chunk, place),
+      onDamage: this.#noteDamage,
       onRead: (bytes) => this.#metrics.scrubbedBytes.inc(bytes),
       onError: (error) => options.onDamage?.({ error, during: 'reading all that is stored' }),
       periodMs: CHUNK_STORE_LIMITS.scrubPeriodMs,
@@ -305,7 +307,8 @@ export class ChunkStore {
   ): Promise<{ bytes: Uint8Array; chunkLength: number; copies: number }> {
     if (!isChunkId(chunk) || !Number.isSafeInteger(offset) || !Number.isSafeInteger(length))
       throw new HoldfastError('BAD_REQUEST', 'a read names a chunk and whole numbers of bytes');
-    for (let place = this.#parts.index.get(chunk); ; ) {
+    for (;;) {
+      const place = this.#parts.index.get(chunk);
       if (place === undefined) return this.#freed.read(chunk, offset, length);
       if (!(offset >= 0 && length >= 0 && offset + length <= place.length)) {
         throw new HoldfastError(
@@ -319,10 +322,8 @@ export class ChunkStore {
         return { bytes, chunkLength: place.length, copies: place.copies };
       }
       // Compaction moves records under readers, and repair replaces them: then look there.
-      const now = this.#parts.index.get(chunk);
-      if (now?.segment === place.segment && now.offset === place.offset)
-        throw this.#damage(chunk, place);
-      place = now;
+      if (this.#noteDamage(chunk, place))
+        throw new HoldfastError('CORRUPT', `chunk ${chunk} does not match its checksum`);
     }
   }
 
@@ -395,6 +396,11 @@ export class ChunkStore {
     return this.#parts.damaged;
   }
 
+  /** Copies that are damaged now, and those that had vanished with a segment at the start. Each may have been the last one. */
+  get badCopies(): number {
+    return this.#parts.damaged.size + this.#parts.vanishedChunks;
+  }
+
   /** Why no chunk is written any more: the disk failed. Undefined while all is well. */
   get failure(): HoldfastError | undefined {
     return this.#writer.failure;
@@ -430,16 +436,6 @@ export class ChunkStore {
       await this.#parts.files.close();
       await this.#parts.index.close();
     }
-  }
-
-  #damage(chunk: ChunkId, place: ChunkPlace): HoldfastError {
-    const { damaged, options } = this.#parts;
-    if (!damaged.has(chunk) && damaged.size < CHUNK_STORE_LIMITS.damagedMax) {
-      damaged.add(chunk);
-      options.onDamage?.({ chunk, segment: place.segment, offset: place.offset });
-    }
-    this.#metrics.corruptBlocks.inc();
-    return new HoldfastError('CORRUPT', `chunk ${chunk} does not match its checksum`);
   }
 
   #isCurrent({ head, movedFrom }: NewRecord): boolean {

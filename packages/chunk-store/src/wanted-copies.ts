@@ -1,6 +1,7 @@
 /** How many copies each chunk should have. The number is written with the chunk, and changes with its volume's `replicas`. */
 import type { ChunkId } from '@holdfast/protocol';
 import type { ChunkIndex } from './chunk-index.ts';
+import type { NoteDamage } from './damaged-chunks.ts';
 import type { RecordReader } from './record-reader.ts';
 
 /**
@@ -10,10 +11,12 @@ import type { RecordReader } from './record-reader.ts';
 export class WantedCopies {
   readonly #index: ChunkIndex;
   readonly #reader: RecordReader;
+  readonly #noteDamage: NoteDamage;
 
-  constructor(index: ChunkIndex, reader: RecordReader) {
+  constructor(index: ChunkIndex, reader: RecordReader, noteDamage: NoteDamage) {
     this.#index = index;
     this.#reader = reader;
+    this.#noteDamage = noteDamage;
   }
 
   /** Ignores chunks that are not here. */
@@ -29,7 +32,9 @@ export class WantedCopies {
   /** Reads the whole chunk, and returns the number if it is sound; undefined if it is damaged or not here. */
   async verified(chunk: ChunkId): Promise<number | undefined> {
     const place = this.#index.get(chunk);
-    if (place === undefined || !(await this.#reader.isSound(chunk, place))) return undefined;
-    return this.#index.get(chunk)?.copies;
+    if (place === undefined) return undefined;
+    if (await this.#reader.isSound(chunk, place)) return this.#index.get(chunk)?.copies;
+    this.#noteDamage(chunk, place);
+    return undefined;
   }
 }

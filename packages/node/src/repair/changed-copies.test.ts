@@ -158,7 +158,7 @@ describe('a volume that is to have another number of copies', () => {
   it('keeps a copy that is too many while one that is to stay is bad', async () => {
     const chunk = chunks[0] as ChunkId;
     const [first = 0, second = 0] = cluster.map.partitions[partitionOf(chunk)]?.replicas ?? [];
-    const { directory, store } = cluster.peer(first);
+    const { directory, store, repair } = cluster.peer(first);
     for (const name of readdirSync(directory).filter((entry) => entry.startsWith('segment-'))) {
       const path = join(directory, name);
       const bytes = readFileSync(path);
@@ -166,6 +166,8 @@ describe('a volume that is to have another number of copies', () => {
       if (at >= 0) bytes.writeUInt8(bytes.readUInt8(at + 600) ^ 1, at + 600);
       writeFileSync(path, bytes);
     }
+    // Or it would replace the bad copy at once.
+    vi.spyOn(repair.transfer, 'fetch').mockResolvedValue('failed');
     expect(await store.wantedCopies.verified(chunk)).toBeUndefined();
     for (const peer of cluster.peers) follow(peer);
     setReplicas('v', 1);
