@@ -54,7 +54,7 @@ export class ExtentCache {
   /** Whether anything of a file is kept, or on its way. */
   has(node: NodeReference): boolean {
     const key = keyOf(node);
-    return this.#files.has(key) || this.#fetching.has(key);
+    return (this.#files.peek(key)?.windows.size ?? 0) > 0 || this.#fetching.has(key);
   }
 
   /**
@@ -148,7 +148,9 @@ export class ExtentCache {
 
   #outdate(key: string): void {
     for (const fetch of this.#fetching.get(key) ?? []) fetch.isStale = true;
-    this.#files.delete(key);
+    // When its last entry is deleted, lru-cache wipes arrays of FILES_MAX places. So that entry stays, empty.
+    if (this.#files.size > 1) this.#files.delete(key);
+    else if (this.#files.peek(key)?.bytes) this.#files.set(key, { windows: new Map(), bytes: 0 });
   }
 }
 
