@@ -250,6 +250,17 @@ describe('repair', () => {
     expect(one.repair.status()).toEqual({ behindPartitions: 0, missingChunks: 0 });
   });
 
+  it('makes a good copy from two that are damaged in different blocks', async () => {
+    const [one, two] = [await cluster.add(), await cluster.add()];
+    await allSettled();
+    const chunk = '9'.padStart(32, '0') as ChunkId;
+    const bytes = randomBytes(150_000);
+    await Promise.all([one, two].map(({ store }) => store.write(chunk, bytes)));
+    rot(one, bytes);
+    rot(two, bytes.subarray(140_000));
+    for (const peer of [one, two]) await until(() => expectWhole(peer, new Map([[chunk, bytes]])));
+  });
+
   it('takes the bytes from another holder when the first has them damaged', async () => {
     const [one, two] = [await cluster.add(), await cluster.add()];
     await allSettled();

@@ -1,6 +1,6 @@
 /** Copies single chunks between peers, slowly enough to leave room for clients. */
 import type { ChunkStore, ListedChunk, Verified } from '@holdfast/chunk-store';
-import { type ChunkId, codeOf, type PeerNumber } from '@holdfast/protocol';
+import { type ChunkId, codeOf, LIMITS, type PeerNumber } from '@holdfast/protocol';
 import { Budget, Pace, pause } from '@holdfast/waiting';
 import { REPAIR_LIMITS, type RepairLimits } from './limits.ts';
 import type { RepairMetrics, RepairReason } from './metrics.ts';
@@ -13,6 +13,14 @@ export type TransferOutcome = 'stored' | 'gone' | 'failed';
 interface Copy {
   readonly bytes: Uint8Array;
   readonly copies: number;
+}
+
+type NoCopy = 'absent' | 'damaged' | 'failed';
+
+interface Range {
+  readonly chunk: ChunkId;
+  readonly offset: number;
+  readonly length: number;
 }
 
 /** What {@link ChunkTransfer} works with. */
@@ -39,7 +47,7 @@ export class ChunkTransfer {
   }
 
   /**
-   * Copies a chunk from the first holder that gives good bytes. Throws ENOSPC and DISK_FAILED of the
+   * Copies a chunk from the first holder that gives good bytes, or from the good blocks of all. Throws ENOSPC and DISK_FAILED of the
    * own store: then no other chunk would fare better.
    */
   fetch(
@@ -48,26 +56,57 @@ export class ChunkTransfer {
     reason: RepairReason,
   ): Promise<TransferOutcome> {
     return this.#within(length, async () => {
-      const { metrics, store } = this.#parts;
-      let absent = 0;
-      for (const holder of holders) {
-        if (store.isFreed(chunk)) return 'gone';
-        // It may have come from its writer meanwhile.
-        if (reason === 'missing' && store.length(chunk) !== undefined) return 'stored';
-        const copy = await this.#read(holder, chunk, length);
-        if (copy === 'absent') absent += 1;
-        if (typeof copy === 'string') continue;
-        const outcome = await this.#keep(chunk, copy);
-        if (outcome === 'failed') metrics.failedCopies.inc();
-        if (outcome !== 'stored') return outcome;
-        metrics.copiedChunks.inc({ reason });
-        metrics.copiedBytes.inc({ reason }, length);
-        return 'stored';
-      }
-      if (absent === holders.length && absent > 0 && reason === 'missing') return 'gone';
-      metrics.failedCopies.inc();
-      return 'failed';
+      const { metrics } = this.#parts;
+      const copy = await this.#find({ chunk, offset: 0, length }, holders, reason);
+      if (copy === 'stored') return copy;
+      const outcome = typeof copy === 'string' ? copy : await this.#keep(chunk, copy);
+      if (outcome === 'failed') metrics.failedCopies.inc();
+      if (outcome !== 'stored') return outcome;
+      metrics.copiedChunks.inc({ reason });
+      metrics.copiedBytes.inc({ reason }, length);
+      return 'stored';
     });
+  }
+
+  async #find(
+    whole: Range,
+    holders: readonly PeerNumber[],
+    reason: RepairReason,
+  ): Promise<Copy | TransferOutcome> {
+    const { store } = this.#parts;
+    const damaged: PeerNumber[] = [];
+    let absent = 0;
+    for (const holder of holders) {
+      if (store.isFreed(whole.chunk)) return 'gone';
+      // It may have come from its writer meanwhile.
+      if (reason === 'missing' && store.length(whole.chunk) !== undefined) return 'stored';
+      const copy = await this.#read(holder, whole);
+      if (typeof copy !== 'string') return copy;
+      if (copy === 'absent') absent += 1;
+      if (copy === 'damaged') damaged.push(holder);
+    }
+    if (reason === 'damaged' || damaged.length > 1) return this.#pieceTogether(whole, damaged);
+    return absent === holders.length && absent > 0 && reason === 'missing' ? 'gone' : 'failed';
+  }
+
+  /** Copies rarely rot in the same block. The own one counts too: perhaps only the head of its record is bad. */
+  async #pieceTogether(whole: Range, holders: readonly PeerNumber[]): Promise<Copy | 'failed'> {
+    const { chunk } = whole;
+    const blocks: Copy[] = [];
+    for (let offset = 0; offset < whole.length; offset += LIMITS.checksumBlockBytes) {
+      const length = Math.min(LIMITS.checksumBlockBytes, whole.length - offset);
+      let block: Copy | NoCopy = await this.#parts.store
+        .read(chunk, offset, length)
+        .catch(() => 'failed' as const);
+      for (const holder of holders)
+        if (typeof block === 'string') block = await this.#read(holder, { chunk, offset, length });
+      if (typeof block === 'string') return 'failed';
+      blocks.push(block);
+    }
+    return {
+      bytes: Buffer.concat(blocks.map(({ bytes }) => bytes)),
+      copies: blocks[0]?.copies ?? 0,
+    };
   }
 
   /** Gives a chunk of this peer to another one. */
@@ -127,20 +166,16 @@ export class ChunkTransfer {
     });
   }
 
-  async #read(
-    holder: PeerNumber,
-    chunk: ChunkId,
-    length: number,
-  ): Promise<Copy | 'absent' | 'failed'> {
+  async #read(holder: PeerNumber, range: Range): Promise<Copy | NoCopy> {
     const { call, signal, peers } = this.#parts;
     if (!peers.isReachable(holder)) return 'failed';
     try {
       const options = { signal, deadlineMs: REPAIR_LIMITS.chunkMsMax };
-      const range = { chunk, offset: 0, length };
       const { header, body } = await call<{ copies: number }>(holder, 'chunk.read', range, options);
-      return body.length === length ? { bytes: body, copies: header.copies } : 'failed';
+      return body.length === range.length ? { bytes: body, copies: header.copies } : 'failed';
     } catch (error) {
       if (codeOf(error) === 'CHUNK_MISSING') return 'absent';
+      if (codeOf(error) === 'CORRUPT') return 'damaged';
       this.#noteFailure(holder, error);
       return 'failed';
     }
