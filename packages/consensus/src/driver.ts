@@ -341,11 +341,6 @@ export class ConsensusDriver implements ShardHost {
     await replica?.close();
   }
 
-  async dropShard(shard: ShardId): Promise<void> {
-    if (this.#replicas.has(shard)) throw new HoldfastError('INTERNAL', `shard ${shard} is open`);
-    await this.#options.wal.drop(shard);
-  }
-
   #find(shard: ShardId): ShardReplica {
     const replica = this.#replicas.get(shard);
     if (this.#isStopped) throw new HoldfastError('SHUTTING_DOWN');

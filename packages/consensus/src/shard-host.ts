@@ -121,8 +121,6 @@ export interface ShardHost {
   mayLead(shard: ShardId): boolean;
   /** Stops taking part, keeps the log. Calls in flight end with SHUTTING_DOWN. */
   closeShard(shard: ShardId): Promise<void>;
-  /** Forgets a closed shard's log, once this peer is no member of it any more. */
-  dropShard(shard: ShardId): Promise<void>;
   /**
    * On the leader: new voters are first taken in as learners and waited for. Resolves when the change
    * is committed. Throws NOT_LEADER, BAD_REQUEST, NO_QUORUM (it may still happen).

@@ -1,5 +1,5 @@
 /** Puts together the parts that every call needs: registry, cluster map, connections, consensus, metadata. */
-import { mkdir, rm } from 'node:fs/promises';
+import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import {
   ConsensusDriver,
@@ -11,7 +11,7 @@ import {
   shardLogs,
   type Wal,
 } from '@holdfast/consensus';
-import { diskReserve, removeSecondCopy } from '@holdfast/durable';
+import { diskReserve } from '@holdfast/durable';
 import { type ClusterMap, type PeerNumber, type ShardId, SYSTEM_SHARD } from '@holdfast/protocol';
 import { Peers, type Ports, portsFrom, RPC, RpcServer } from '@holdfast/rpc';
 import { WireServer } from '@holdfast/wire';
@@ -33,7 +33,7 @@ import {
 import { ShardGroups, type ShardParts } from './leaders/shard-groups.ts';
 import { AddressBook } from './membership/address-book.ts';
 import { DATA_NAMES } from './membership/data-directory.ts';
-import type { Identity, PeerSettings } from './membership/identity.ts';
+import type { PeerIdentityFiles, PeerSettings } from './membership/identity.ts';
 import { MapCache } from './membership/map-cache.ts';
 import { Registry } from './membership/registry.ts';
 import type { Log } from './process/log.ts';
@@ -49,10 +49,6 @@ import { VolumeShards } from './shards/volume-shards.ts';
 import { ask } from './status/peer-answer.ts';
 import { VolumeSnapshots } from './volumes/snapshots.ts';
 import { VolumeLifecycle } from './volumes/volumes.ts';
-
-/** An identity that is a peer's. */
-export type PeerIdentityFiles = Identity &
-  Required<Pick<Identity, 'number' | 'incarnation' | 'authority'>>;
 
 /** What {@link buildCore} starts from. */
 export interface CoreInput {
@@ -92,7 +88,7 @@ export interface Core extends CoreInput {
   readonly runInShard: RunInShard;
   readonly lookInShard: LookInShard;
   readonly askReplica: AskReplica;
-  /** The system shard on this peer, while it is a member. */
+  /** The system shard on this peer, if it is a member or has been one. */
   readonly systemShard: () => SystemShard | undefined;
   readonly stateGuard: StateGuard;
 }
@@ -412,11 +408,5 @@ class PeerShards implements ShardParts {
     if (shard !== SYSTEM_SHARD) return this.#volumes.closeShard(shard);
     await this.#system.shard?.close();
     delete this.#system.shard;
-  }
-
-  async remove(shard: ShardId): Promise<void> {
-    if (shard !== SYSTEM_SHARD) return this.#volumes.removeShard(shard);
-    await rm(this.#directory, { recursive: true, force: true });
-    await removeSecondCopy(this.#directory);
   }
 }

@@ -23,7 +23,7 @@ import type { AdminOperations } from './api/http/routes.ts';
 import { listenSocket, listenTls } from './api/http/server.ts';
 import type { PeerConfig } from './config.ts';
 import { Controller } from './controller.ts';
-import { buildCore, type Core, type PeerIdentityFiles } from './core.ts';
+import { buildCore, type Core } from './core.ts';
 import { BackupJobs } from './jobs/backup-jobs.ts';
 import { BackupWatch } from './jobs/overdue-backups.ts';
 import { SnapshotSchedules } from './jobs/snapshot-schedules.ts';
@@ -38,13 +38,14 @@ import {
   hasStarted,
   isFounding,
   markStarted,
+  type PeerIdentityFiles,
   type PeerSettings,
   readIdentity,
 } from './membership/identity.ts';
 import { copyIdentity } from './membership/identity-copy.ts';
 import { factsOf } from './membership/join.ts';
 import { Liveness } from './membership/liveness.ts';
-import { renewPeer } from './membership/renewal.ts';
+import { extendIfEnded, renewPeer } from './membership/renewal.ts';
 import { createToken } from './membership/tokens.ts';
 import { createLog, type Log } from './process/log.ts';
 import { Teardown } from './process/teardown.ts';
@@ -158,8 +159,9 @@ async function openDirectory(
       `the log of this peer (${join(dataDirectory, DATA_NAMES.log)}) is gone; empty ${dataDirectory} and join the cluster again`,
     );
   }
+  const files = { ...identity, number, incarnation, authority };
   return {
-    identity: { ...identity, number, incarnation, authority },
+    identity: { ...files, tls: await extendIfEnded(dataDirectory, files, Date.now()) },
     settings: { ...settings, ...config.overrides },
   };
 }
@@ -200,7 +202,7 @@ async function serve(core: Core): Promise<void> {
   const schedules = new SnapshotSchedules({ ...core, now: Date.now });
   const jobs = new BackupJobs({ ...core, now: Date.now, clock: () => performance.now() });
   const backups = new BackupWatch({ ...core, now: Date.now, jobs });
-  const absent = new AbsentDataWatch({ ...core, findAbsent });
+  const absent = new AbsentDataWatch({ ...core, findAbsent, badCopies: () => store.badCopies });
   let heartbeat: HeartbeatSender | undefined;
   const source = {
     repair: () => repair.status(),

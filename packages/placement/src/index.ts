@@ -1,2 +1,2 @@
 export { balance } from './balance.ts';
-export { BALANCED_WIDTH, layeredTable } from './layered-table.ts';
+export { BALANCED_WIDTH, layeredTable, TABLE_VERSION } from './layered-table.ts';

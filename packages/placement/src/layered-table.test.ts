@@ -55,6 +55,14 @@ describe('the layered table', () => {
     ).toBe(true);
   });
 
+  it('has the first two places in two zones, except in its first version', () => {
+    const peers = holders(1, 1, 1, 1).map((peer) => ({ ...peer, zone: `z${peer.number % 2}` }));
+    const isApart = ([first = 0, second = 0]: readonly number[]) => first % 2 !== second % 2;
+    expect(layeredTable(peers, [], 3).every(isApart)).toBe(true);
+    expectEven(load(layeredTable(peers, [], 3), 2), 2 * PARTITION_COUNT, 0.05);
+    expect(layeredTable(peers, [], 3, 1).every(isApart)).toBe(false);
+  });
+
   it('is the same for the same input', () => {
     expect(layeredTable(holders(1, 2, 3, 4), [], 4)).toEqual(
       layeredTable(holders(1, 2, 3, 4), [], 4),

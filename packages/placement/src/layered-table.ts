@@ -5,6 +5,12 @@ import { balance } from './balance.ts';
 /** Replicas of a partition that are balanced: as many as a volume has by default. */
 export const BALANCED_WIDTH = 3;
 
+/**
+ * Every replica of the registry computes the table, also from old commands. So a cluster keeps the version that it began with.
+ * From 2 on, the first two places are in different zones.
+ */
+export const TABLE_VERSION = 2;
+
 interface Holder {
   readonly number: PeerNumber;
   readonly weight: number;
@@ -21,12 +27,14 @@ export function layeredTable(
   holders: readonly Holder[],
   present: readonly (readonly PeerNumber[])[],
   width: number,
+  version = TABLE_VERSION,
 ): readonly (readonly PeerNumber[])[] {
   const front = present.map((row) => row.slice(0, BALANCED_WIDTH));
   const usable = holders.filter((holder) => holder.weight > 0);
-  const balanced = balance(holders, front, Math.min(width, BALANCED_WIDTH)).map((row, index) =>
-    inOrder(row, usable, index),
-  );
+  const balanced = balance(holders, front, Math.min(width, BALANCED_WIDTH)).map((row, index) => {
+    const ordered = inOrder(row, usable, index);
+    return (version < 2 ? ordered : zonesApart(ordered)).map(({ number }) => number);
+  });
   if (width <= BALANCED_WIDTH || usable.length <= BALANCED_WIDTH) return balanced;
   return Array.from({ length: PARTITION_COUNT }, (_, index) =>
     appended(balanced[index] ?? [], present[index]?.slice(BALANCED_WIDTH) ?? [], usable, {
@@ -45,11 +53,17 @@ function inOrder(
   row: readonly PeerNumber[],
   usable: readonly Holder[],
   index: number,
-): readonly PeerNumber[] {
+): readonly Holder[] {
   return usable
     .filter((holder) => row.includes(holder.number))
-    .sort((a, b) => rank(a, index) - rank(b, index) || a.number - b.number)
-    .map((holder) => holder.number);
+    .sort((a, b) => rank(a, index) - rank(b, index) || a.number - b.number);
+}
+
+/** With two zones, two of three replicas share one. They must not be those of a volume with two replicas. */
+function zonesApart(row: readonly Holder[]): readonly Holder[] {
+  const [first, second, third] = row;
+  if (first === undefined || second === undefined || third === undefined) return row;
+  return first.zone === second.zone && first.zone !== third.zone ? [first, third, second] : row;
 }
 
 /** The row with what it had beyond the balanced places, as far as that still holds, and more by hash. */

@@ -13,6 +13,8 @@ export const LIMITS = {
   xattrTotalBytesMax: 131_072,
   /** Bytes of an extended attribute's name (XATTR_NAME_MAX). */
   xattrNameBytesMax: 255,
+  /** Milliseconds from the making of a host's certificate to its end. It is renewed when a third is left. */
+  certificateValidMs: 365 * 86_400_000,
   /** Bytes of one chunk. */
   chunkBytesMax: 4 * 1024 * 1024,
   /** Bytes that one checksum covers, in a chunk and on the wire. */

@@ -69,6 +69,8 @@ export type RegistryChange =
       readonly clusterId: string;
       readonly name: string;
       readonly volumeShards: number;
+      /** See TABLE_VERSION; absent: 1. */
+      readonly tableVersion?: number;
       readonly peer: PeerFacts;
       readonly serial: string;
     }

@@ -1,3 +1,4 @@
+export { TABLE_VERSION } from '@holdfast/placement';
 export {
   type AttachAttempt,
   type PeerChanges,

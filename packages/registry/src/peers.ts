@@ -45,6 +45,7 @@ export function initCluster(
     nextPeer: 1 as PeerNumber,
     nextVolume: 1 as never,
     tableWidth: BALANCED_WIDTH,
+    ...(change.tableVersion !== undefined && { tableVersion: change.tableVersion }),
     answered: 0,
   };
   const record = addPeer(records, change.peer, change.serial, 'up');

@@ -28,6 +28,8 @@ export interface ClusterRecord {
   readonly nextVolume: VolumeNumber;
   /** Replicas of each partition: as many as the volume that wants most, at least those by default. */
   readonly tableWidth: number;
+  /** See TABLE_VERSION; absent: 1. */
+  readonly tableVersion?: number;
   /** Commands answered so far; the answer of command i lies in slot i mod answersMax. */
   readonly answered: number;
 }

@@ -237,8 +237,8 @@ export class RegistryState {
     // With no peer to hold anything, what there is stays where it was.
     if (peers.every((peer) => peer.weight === 0)) return;
     const present = records.partitions.map((partition) => partition.replicas);
-    const { epoch, tableWidth } = records.present;
-    const wanted = layeredTable(peers, present, tableWidth);
+    const { epoch, tableWidth, tableVersion = 1 } = records.present;
+    const wanted = layeredTable(peers, present, tableWidth, tableVersion);
     moveTo(records, wanted, epoch, (peer) => records.peers.has(peer));
     records.forgetMap();
   }

@@ -84,6 +84,27 @@ describe('members of a shard', () => {
     expect(choose([1], flat, (n) => (n === 2 ? 5 : 0))).toEqual([1, 3, 4]);
   });
 
+  it.each(['aabc', 'aaabc', 'aaabbc', 'aaaaabbcc', 'aaaabcd'])(
+    'outlive any zone when peers join in the order %s, and after a zone was out',
+    (zones) => {
+      const peers = zones.split('').map((zone, at) => peer(at + 1, 'up', zone));
+      const grown = peers.reduce((members, _, at) => choose(members, peers.slice(0, at + 1)), [1]);
+      const without = peers.map(({ number, zone }) =>
+        peer(number, zone === 'c' ? 'out' : 'up', zone),
+      );
+      for (const members of [grown, choose(choose(grown, without), peers)]) {
+        for (const { length } of Map.groupBy(members, (member) => zones[member - 1]).values())
+          expect(2 * length).toBeLessThan(members.length);
+        expect(choose(members, peers)).toEqual(members);
+      }
+    },
+  );
+
+  it('are not spread anew while one of them is down', () => {
+    const peers = [peer(1, 'up', 'a'), peer(2, 'up', 'a'), peer(3, 'down'), peer(4)];
+    expect(choose([1, 2, 3], peers)).toEqual([1, 2, 3]);
+  });
+
   it('shrink by the one that is down, then by the one that shares a zone', () => {
     const peers = [peer(1), peer(2, 'down'), peer(3, 'up', 'x'), peer(4, 'up', 'x')];
     expect(choose([1, 2, 3, 4], peers)).toEqual([1, 3, 4]);

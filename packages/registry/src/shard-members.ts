@@ -9,10 +9,20 @@ export interface MembersInput {
   readonly load: (peer: PeerNumber) => number;
 }
 
-/** How many members a shard should have when so many peers are usable. */
-export function votersFor(usablePeers: number): number {
-  if (usablePeers >= 5) return 5;
-  return usablePeers >= 3 ? 3 : 1;
+function isUsable({ state }: PeerRecord): boolean {
+  return state === 'up' || state === 'down';
+}
+
+/**
+ * How many members a shard should have in a cluster of these peers. Three instead of five where only three can outlive the
+ * loss of any zone: that is one failure, and likelier than two.
+ */
+export function votersFor(peers: readonly PeerRecord[]): number {
+  const usable = peers.filter(isUsable);
+  if (usable.length < 5) return usable.length < 3 ? 1 : 3;
+  const zones = Map.groupBy(usable, ({ zone }) => zone);
+  const withTwoEach = zones.values().reduce((sum, { length }) => sum + Math.min(length, 2), 0);
+  return zones.size >= 3 && withTwoEach < 5 ? 3 : 5;
 }
 
 /**
@@ -23,9 +33,9 @@ export function votersFor(usablePeers: number): number {
 export function chooseMembers(input: MembersInput): readonly PeerNumber[] {
   const byNumber = new Map(input.peers.map((peer) => [peer.number, peer]));
   const known = input.present.filter((member) => byNumber.has(member));
-  const usable = input.peers.filter((peer) => peer.state === 'up' || peer.state === 'down');
+  const usable = input.peers.filter(isUsable);
   if (usable.length < 3 && known.length > 1) return known;
-  const target = votersFor(usable.length);
+  const target = votersFor(usable);
   const kept = known.filter((member) => usable.some((peer) => peer.number === member));
   const members = trimmed(kept, target, byNumber);
   const candidates = usable.filter((peer) => peer.state === 'up' && !members.includes(peer.number));
@@ -39,10 +49,37 @@ export function chooseMembers(input: MembersInput): readonly PeerNumber[] {
     if (members.length < Math.min(target, known.length) && !members.includes(member))
       members.push(member);
   }
-  return members.length === 0 ? input.present : members;
+  if (members.length === 0) return input.present;
+  // A member that is away would miss the change, and may be needed for it.
+  const areUp = members.every((member) => byNumber.get(member)?.state === 'up');
+  return areUp ? spread(members, candidates, byNumber, input.load) : members;
 }
 
-/** Too many: those that are down go first, then those that share a zone, then the newest. */
+/** Gives places of the fullest zone to others, until no zone with a candidate has two members fewer. */
+function spread(
+  members: readonly PeerNumber[],
+  candidates: readonly PeerRecord[],
+  byNumber: ReadonlyMap<PeerNumber, PeerRecord>,
+  load: (peer: PeerNumber) => number,
+): readonly PeerNumber[] {
+  if (candidates.length === 0) return members;
+  const next = best(candidates, members, byNumber, load).number;
+  const fullest = Math.max(...members.map((member) => inZoneOf(member, members, byNumber)));
+  if (fullest - inZoneOf(next, members, byNumber) < 2) return members;
+  const rest = candidates.filter(({ number }) => number !== next);
+  return spread([...trimmed(members, members.length - 1, byNumber), next], rest, byNumber, load);
+}
+
+/** How many of the members are in the zone of a peer. */
+function inZoneOf(
+  peer: PeerNumber,
+  members: readonly PeerNumber[],
+  byNumber: ReadonlyMap<PeerNumber, PeerRecord>,
+): number {
+  return members.filter((member) => byNumber.get(member)?.zone === byNumber.get(peer)?.zone).length;
+}
+
+/** Too many: those that are down go first, then those of the fullest zone, then the newest. */
 function trimmed(
   kept: readonly PeerNumber[],
   target: number,
@@ -50,11 +87,9 @@ function trimmed(
 ): PeerNumber[] {
   const members = [...kept];
   while (members.length > target) {
-    const cost = (member: PeerNumber): number => {
-      const peer = byNumber.get(member);
-      const shared = members.filter((other) => byNumber.get(other)?.zone === peer?.zone).length > 1;
-      return (peer?.state === 'down' ? 2 : 0) + (shared ? 1 : 0);
-    };
+    const cost = (member: PeerNumber): number =>
+      (byNumber.get(member)?.state === 'down' ? members.length : 0) +
+      inZoneOf(member, members, byNumber);
     const [worst] = [...members].sort((a, b) => cost(b) - cost(a) || b - a);
     members.splice(members.indexOf(worst as PeerNumber), 1);
   }
@@ -67,11 +102,9 @@ function best(
   byNumber: ReadonlyMap<PeerNumber, PeerRecord>,
   load: (peer: PeerNumber) => number,
 ): PeerRecord {
-  const inZone = (zone: string): number =>
-    members.filter((member) => byNumber.get(member)?.zone === zone).length;
+  const inZone = ({ number }: PeerRecord): number => inZoneOf(number, members, byNumber);
   const [first] = [...candidates].sort(
-    (a, b) =>
-      inZone(a.zone) - inZone(b.zone) || load(a.number) - load(b.number) || a.number - b.number,
+    (a, b) => inZone(a) - inZone(b) || load(a.number) - load(b.number) || a.number - b.number,
   );
   return first as PeerRecord;
 }

@@ -1,11 +1,10 @@
 import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
 import { connect, createServer, type TLSSocket } from 'node:tls';
-import type { PeerNumber } from '@holdfast/protocol';
+import { LIMITS, type PeerNumber } from '@holdfast/protocol';
 import { describe, expect, it } from 'vitest';
 import {
   authoritySecret,
-  CERTIFICATE_VALID_MS,
   certificateDigest,
   createAuthority,
   createRequest,
@@ -69,7 +68,7 @@ describe('certificates', () => {
     );
     const own = await issue(ours, request, subject, { serial: newSerial(), now });
     verifyCertificate(ours.cert, own, now);
-    expect(() => verifyCertificate(ours.cert, own, now + CERTIFICATE_VALID_MS + 1000)).toThrow(
+    expect(() => verifyCertificate(ours.cert, own, now + LIMITS.certificateValidMs + 1000)).toThrow(
       /valid from/,
     );
     expect(() => verifyCertificate(ours.cert, own, now - 86_400_000)).toThrow(/valid from/);
@@ -80,8 +79,8 @@ describe('certificates', () => {
     const ca = await createAuthority(clusterId, now);
     const { request, key } = await createRequest();
     const cert = await issue(ca, request, subject, { serial: newSerial(), now });
-    expect(isDueForRenewal(cert, now + CERTIFICATE_VALID_MS * 0.6)).toBe(false);
-    expect(isDueForRenewal(cert, now + CERTIFICATE_VALID_MS * 0.7)).toBe(true);
+    expect(isDueForRenewal(cert, now + LIMITS.certificateValidMs * 0.6)).toBe(false);
+    expect(isDueForRenewal(cert, now + LIMITS.certificateValidMs * 0.7)).toBe(true);
     const renewed = await issue(ca, await renewalRequest(key), subject, {
       serial: newSerial(),
       now,

@@ -13,7 +13,7 @@ import {
   X509Certificate,
 } from 'node:crypto';
 import { isIP } from 'node:net';
-import { HoldfastError, type PeerNumber, type TokenRole } from '@holdfast/protocol';
+import { HoldfastError, LIMITS, type PeerNumber, type TokenRole } from '@holdfast/protocol';
 import type { PeerIdentity } from '@holdfast/wire';
 import * as x509 from '@peculiar/x509';
 
@@ -22,8 +22,6 @@ const DAY_MS = 86_400_000;
 /** Clocks of hosts that join may be behind ours by this much. */
 const CLOCK_SKEW_MS = DAY_MS / 24;
 const AUTHORITY_VALID_MS = 20 * 365 * DAY_MS;
-/** A certificate lives so long; its holder renews it when a third is left. */
-export const CERTIFICATE_VALID_MS = 365 * DAY_MS;
 
 x509.cryptoProvider.set(webcrypto);
 
@@ -100,7 +98,7 @@ export async function issue(
   authority: KeyPair,
   request: string,
   subject: CertificateSubject,
-  options: { readonly serial: string; readonly now: number; readonly validMs?: number },
+  options: { readonly serial: string; readonly now: number },
 ): Promise<string> {
   const publicKey = await verifiedKey(request);
   const issuer = new x509.X509Certificate(authority.cert);
@@ -112,8 +110,9 @@ export async function issue(
     serialNumber: options.serial,
     subject: [{ CN: [subject.name] }],
     issuer: issuer.subject,
-    notBefore: new Date(options.now - CLOCK_SKEW_MS),
-    notAfter: new Date(options.now + (options.validMs ?? CERTIFICATE_VALID_MS)),
+    // Not now: a clock that is ahead for a moment would replace a good certificate by one that nobody accepts yet.
+    notBefore: issuer.notBefore,
+    notAfter: new Date(options.now + LIMITS.certificateValidMs),
     signingKey,
     publicKey,
     signingAlgorithm: ALGORITHM,
@@ -261,9 +260,7 @@ function parsed(certificate: Buffer | string, code: 'BAD_REQUEST' | 'FORBIDDEN')
 
 /** Whether a certificate has used up two thirds of its life. */
 export function isDueForRenewal(pem: string, now: number): boolean {
-  const { notBefore, notAfter } = describeCertificate(pem);
-  const left = notAfter.getTime() - now;
-  return left * 3 < notAfter.getTime() - notBefore.getTime();
+  return (describeCertificate(pem).notAfter.getTime() - now) * 3 < LIMITS.certificateValidMs;
 }
 
 /**

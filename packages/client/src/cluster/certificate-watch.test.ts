@@ -61,6 +61,14 @@ describe('the watch on a certificate', () => {
     expect(inUse).not.toBe(first);
   });
 
+  it('counts only the last year of one that is valid since long ago', async () => {
+    first = authority.issue('client', 'h1', undefined, 3_650);
+    onDisk = first;
+    nowMs += 3_400 * DAY_MS;
+    await watch(renewal).look();
+    expect(onDisk).toBe(first);
+  });
+
   it('takes up what another process has renewed, without asking for one', async () => {
     const own = watch(() => Promise.reject(new Error('asked')));
     nowMs += 8 * DAY_MS;

@@ -1,6 +1,6 @@
 /** Keeps the certificate of a process that runs for years in date. */
 import { createPrivateKey, X509Certificate } from 'node:crypto';
-import { HoldfastError } from '@holdfast/protocol';
+import { HoldfastError, LIMITS } from '@holdfast/protocol';
 import type { TlsMaterial } from '@holdfast/wire';
 
 /** Milliseconds between two looks; the last third of a certificate's life has thousands of them. */
@@ -31,10 +31,13 @@ export interface CertificateWatchOptions {
 export function certificateLife(pem: string): {
   readonly fromMs: number;
   readonly untilMs: number;
+  /** From its making to its end. It is valid earlier: since the cluster began. */
+  readonly lifeMs: number;
 } {
   try {
     const { validFromDate, validToDate } = new X509Certificate(pem);
-    return { fromMs: validFromDate.getTime(), untilMs: validToDate.getTime() };
+    const [fromMs, untilMs] = [validFromDate.getTime(), validToDate.getTime()];
+    return { fromMs, untilMs, lifeMs: Math.min(untilMs - fromMs, LIMITS.certificateValidMs) };
   } catch (cause) {
     throw new HoldfastError('CORRUPT', 'the certificate of this host is malformed', { cause });
   }
@@ -85,8 +88,8 @@ export class CertificateWatch {
   }
 
   #isDue(): boolean {
-    const { fromMs, untilMs } = certificateLife(this.#tls.cert);
-    return this.#options.now() - fromMs > (untilMs - fromMs) * this.#dueShare;
+    const { untilMs, lifeMs } = certificateLife(this.#tls.cert);
+    return untilMs - this.#options.now() < lifeMs * (1 - this.#dueShare);
   }
 
   #daysLeft(): number {

@@ -13,8 +13,7 @@ export async function checkCertificate(dataDirectory: string, nowMs: number): Pr
   if (!isMember(dataDirectory)) return [];
   try {
     const { tls, role } = await loadIdentity(dataDirectory);
-    const { fromMs, untilMs } = certificateLife(tls.cert);
-    return [judge({ fromMs, untilMs, nowMs, isPeer: role === 'node' })];
+    return [judge({ ...certificateLife(tls.cert), nowMs, isPeer: role === 'node' })];
   } catch (error) {
     if (!(error instanceof HoldfastError)) throw error;
     return [finding('certificate', false, '', error.message)];
@@ -22,27 +21,27 @@ export async function checkCertificate(dataDirectory: string, nowMs: number): Pr
 }
 
 /** Times in milliseconds since the epoch. */
-interface Life {
-  readonly fromMs: number;
-  readonly untilMs: number;
+interface Life extends ReturnType<typeof certificateLife> {
   readonly nowMs: number;
   readonly isPeer: boolean;
 }
 
-function judge({ fromMs, untilMs, nowMs, isPeer }: Life): Finding {
+function judge({ fromMs, untilMs, lifeMs, nowMs, isPeer }: Life): Finding {
   const days = Math.floor((untilMs - nowMs) / DAY_MS);
   const until = new Date(untilMs).toISOString();
   const wrong = (message: string): Finding => finding('certificate', false, '', message);
   if (nowMs < fromMs)
     return wrong(`valid only from ${new Date(fromMs).toISOString()}; set the clock`);
-  if (nowMs >= untilMs)
-    return wrong(
-      `ended at ${until}; check the clock; if it is right, this host has to join again with 'holdfast join TOKEN'`,
-    );
+  if (nowMs >= untilMs) {
+    const next = isPeer
+      ? 'start Holdfast here anew, which extends it'
+      : "empty the data directory and join again with 'holdfast join TOKEN'";
+    return wrong(`ended at ${until}; check the clock; if it is right, ${next}`);
+  }
   const way = isPeer
     ? "'holdfast node' renews it while it runs: see its log for certificate.unrenewed"
     : "try 'holdfast certificate renew'";
-  const isOverdue = untilMs - nowMs < (untilMs - fromMs) * OVERDUE_SHARE;
+  const isOverdue = untilMs - nowMs < lifeMs * OVERDUE_SHARE;
   if (isOverdue) return wrong(`${days} days left, until ${until}, and not renewed; ${way}`);
   return finding('certificate', true, `${days} days left, until ${until}`, '');
 }

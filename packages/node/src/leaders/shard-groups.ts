@@ -1,4 +1,4 @@
-/** The Raft groups of this peer follow the map: opened, closed, and on their leader given the members wanted. */
+/** The Raft groups of this peer follow the map: opened, and on their leader given the members wanted. */
 
 import type { ShardHost, StateMachine } from '@holdfast/consensus';
 import { HoldfastError, type PeerNumber, type ShardId, type ShardRecord } from '@holdfast/protocol';
@@ -11,8 +11,6 @@ export interface ShardParts {
   open(shard: ShardId): Promise<StateMachine>;
   /** Closes it; the log is closed already. */
   close(shard: ShardId): Promise<void>;
-  /** Removes it from the disk. */
-  remove(shard: ShardId): Promise<void>;
 }
 
 /** What {@link ShardGroups} works with. */
@@ -24,7 +22,10 @@ export interface ShardGroupsOptions {
   readonly log: Log;
 }
 
-/** Reconciles again and again; each step is small and repeatable. */
+/**
+ * Reconciles again and again; each step is small and repeatable. A peer that has left a shard keeps its log and its vote. It
+ * may be wanted again, and with an empty log it would elect a former member that never heard of its own removal.
+ */
 export class ShardGroups {
   readonly #options: ShardGroupsOptions;
   readonly #changing = new Set<ShardId>();
@@ -70,29 +71,9 @@ export class ShardGroups {
 
   async #follow(record: ShardRecord): Promise<void> {
     const { self, host } = this.#options;
-    const isWanted = record.members.includes(self);
-    if (isWanted) await this.open(record.shard, 'join');
+    if (record.members.includes(self)) await this.open(record.shard, 'join');
     if (!this.#opened.has(record.shard)) return;
     if (host.isLeader(record.shard)) this.#lead(record);
-    else if (!isWanted && this.#isOutside(record.shard)) await this.#leave(record.shard);
-  }
-
-  /** Whether the group's own log says that this peer is no member. A joining peer knows no members at all. */
-  #isOutside(shard: ShardId): boolean {
-    const membership = this.#options.host.status(shard)?.membership;
-    if (membership === undefined || membership.voters.length === 0) return false;
-    const members = [...membership.voters, ...membership.votersOutgoing, ...membership.learners];
-    return !members.includes(this.#options.self);
-  }
-
-  async #leave(shard: ShardId): Promise<void> {
-    const { host, parts, log } = this.#options;
-    this.#opened.delete(shard);
-    await host.closeShard(shard);
-    await parts.close(shard);
-    await host.dropShard(shard);
-    await parts.remove(shard);
-    log.info({ event: 'shard.left', shard });
   }
 
   /** The members wanted become the members; takes as long as a new one needs to catch up, so others go on. */

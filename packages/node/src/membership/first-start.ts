@@ -1,7 +1,7 @@
 /** The first start of the first peer: it tells its new system shard what init decided. */
 
 import { HoldfastError } from '@holdfast/protocol';
-import type { PeerFacts } from '@holdfast/registry';
+import { type PeerFacts, TABLE_VERSION } from '@holdfast/registry';
 import { describeCertificate } from '@holdfast/rpc/certificates';
 import { forgetFounding, type Identity } from './identity.ts';
 import type { Registry } from './registry.ts';
@@ -22,6 +22,7 @@ export async function found(
     clusterId,
     name: clusterName,
     volumeShards,
+    tableVersion: TABLE_VERSION,
     peer: facts,
     serial,
   });

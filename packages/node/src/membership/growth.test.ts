@@ -1,4 +1,4 @@
-import type { ClusterMap, PeerNumber } from '@holdfast/protocol';
+import { type ClusterMap, type PeerNumber, SYSTEM_SHARD } from '@holdfast/protocol';
 import { RPC, RpcClient } from '@holdfast/rpc';
 import { WireClient } from '@holdfast/wire';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -103,5 +103,23 @@ describe('a cluster that grows', () => {
     }
     const status = await cluster.peer('n4').core.registry.view({ view: 'volumes' });
     expect(status.volumes).toHaveLength(2);
+  });
+
+  it('leaves a leader that has removed itself its log, so that it never votes for an older one', async () => {
+    await cluster.join('n5', { peer: mapOn('n2')!.peers[0]!.grpcAddress });
+    await cluster.start('n5', flags);
+    await eventually('n5 up', () => mapOn('n5')?.peers.at(-1)?.state === 'up');
+    const cores = ['n2', 'n3', 'n4'].map((name) => cluster.peer(name).core);
+    const { self, host, registry, groups } =
+      cores.find((core) => core.registry.isLeader) ?? cores[0]!;
+    const { commit } = host.status(SYSTEM_SHARD)!;
+    const members = ([2, 3, 4, 5] as PeerNumber[]).filter((peer) => peer !== self);
+    await registry.execute({ op: 'set-shard-members', shard: SYSTEM_SHARD, members });
+    await eventually(
+      'n5 in its place',
+      () => votersOn('n5')[0] === members.join() && !registry.isLeader,
+    );
+    await groups.reconcile();
+    expect(host.status(SYSTEM_SHARD)?.commit).toBeGreaterThanOrEqual(commit);
   });
 });

@@ -1,5 +1,5 @@
 import { HoldfastError, type PeerNumber, SYSTEM_SHARD } from '@holdfast/protocol';
-import type { HeartbeatRequest } from '@holdfast/rpc';
+import { type HeartbeatRequest, RPC } from '@holdfast/rpc';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { createLog } from '../process/log.ts';
 import { HeartbeatSender } from './heartbeat.ts';
@@ -70,4 +70,28 @@ it('asks no silent member twice while it looks for a new leader', async () => {
   await found.promise;
   await heartbeat.close();
   expect(asked).toEqual([1, 2, 4]);
+});
+
+it('gets a newer map from any peer when it cannot reach a leader', async () => {
+  const peers = [1, 2, SELF].map((number) => ({ number }));
+  const map = { epoch: 1, peers, shards: [{ shard: SYSTEM_SHARD, members: [1, SELF] }] };
+  const offered = Promise.withResolvers<unknown>();
+  const call = async (peer: PeerNumber, method: unknown): Promise<unknown> => {
+    if (peer === 2 && method === RPC.map) return { map: { epoch: 2 } };
+    throw new HoldfastError('UNREACHABLE');
+  };
+  const heartbeat = new HeartbeatSender({
+    self: SELF,
+    registry: { isLeader: false, leader: 0 },
+    peers: { to: (peer) => ({ call: (method) => call(peer, method) as never }) },
+    map: { current: map as never, offer: offered.resolve },
+    downAfterMs: 40,
+    facts: () => ({}) as HeartbeatRequest,
+    heardHere: async () => {},
+    search: async () => {},
+    log: createLog('silent'),
+  });
+  heartbeat.start();
+  expect(await offered.promise).toEqual({ epoch: 2 });
+  await heartbeat.close();
 });

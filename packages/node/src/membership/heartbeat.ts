@@ -104,6 +104,7 @@ export class HeartbeatSender {
       this.#answered = 0;
       if (this.#stop.signal.aborted) return;
       this.#failed(error, asked);
+      this.#askAnyoneForMap();
     }
     if (
       this.#failures >= FAILURES_BEFORE_SEARCH &&
@@ -137,14 +138,27 @@ export class HeartbeatSender {
     const { epoch } = await client.call<HeartbeatAnswer>(RPC.heartbeat, facts(), {
       deadlineMs: ANSWER_MS_MAX,
     });
-    const sinceEpoch = map.current?.epoch ?? 0;
-    if (epoch <= sinceEpoch) return;
-    const answer = await client.call<MapAnswer>(
-      RPC.map,
-      { sinceEpoch },
-      { deadlineMs: ANSWER_MS_MAX },
+    if (epoch > (map.current?.epoch ?? 0)) await this.#fetchMap(leader);
+  }
+
+  /** The leader may have joined while this peer was away. One peer for each failed sign, and not waited for: it may be silent. */
+  #askAnyoneForMap(): void {
+    const { map, self, log } = this.#options;
+    const others = map.current?.peers.filter(({ number }) => number !== self) ?? [];
+    const next = others[this.#failures % others.length];
+    if (next === undefined) return;
+    this.#fetchMap(next.number).catch((error: unknown) =>
+      log.debug({ event: 'map.unfetched', error }),
     );
-    if (answer.map !== undefined) map.offer(answer.map);
+  }
+
+  async #fetchMap(from: PeerNumber): Promise<void> {
+    const { peers, map } = this.#options;
+    const sinceEpoch = map.current?.epoch ?? 0;
+    const answer = await peers
+      .to(from)
+      .call<MapAnswer>(RPC.map, { sinceEpoch }, { deadlineMs: ANSWER_MS_MAX });
+    if (answer.map !== undefined && !this.#stop.signal.aborted) map.offer(answer.map);
   }
 
   #failed(error: unknown, leader: PeerNumber | undefined): void {

@@ -71,6 +71,10 @@ export interface Identity {
   readonly founding?: Founding;
 }
 
+/** An identity that is a peer's. */
+export type PeerIdentityFiles = Identity &
+  Required<Pick<Identity, 'number' | 'incarnation' | 'authority'>>;
+
 /** Names in the identity directory. */
 const FILES = {
   identity: 'identity.json',

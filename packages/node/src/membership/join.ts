@@ -113,6 +113,13 @@ async function presentMember(
       `${dataDirectory} is a ${identity.role} of this cluster already; name another directory with --data`,
     );
   }
+  const { notAfter } = describeCertificate(identity.tls.cert);
+  if (role !== 'node' && notAfter.getTime() < Date.now()) {
+    throw new HoldfastError(
+      'CONFLICT',
+      `the certificate in ${dataDirectory} ended at ${notAfter.toISOString()}; check the clock; if it is right, stop Holdfast here, empty that directory, and join again`,
+    );
+  }
   return { clusterId, name, role, ...(number === undefined ? {} : { number }), already: true };
 }
 

@@ -1,13 +1,13 @@
 import { createPublicKey, X509Certificate } from 'node:crypto';
 import { describeCertificate, verifyCertificate } from '@holdfast/rpc/certificates';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { TestCluster } from '../testing/peers.ts';
 import { readIdentity } from './identity.ts';
 import { renewClient } from './renewal.ts';
 
 const DAY_MS = 86_400_000;
 
-describe('the certificate of a host that is a client', () => {
+describe('the certificate of a host', () => {
   let cluster: TestCluster;
   let addresses: readonly string[];
   beforeAll(async () => {
@@ -17,7 +17,7 @@ describe('the certificate of a host that is a client', () => {
   });
   afterAll(() => cluster?.close());
 
-  it('is renewed by any peer that answers, when it is due', async () => {
+  it('that is a client is renewed by any peer that answers, when it is due', async () => {
     const before = (await readIdentity(cluster.data('web')))?.tls;
     expect(await renewClient(cluster.data('web'), addresses, Date.now() + 240 * DAY_MS)).toBe(
       false,
@@ -40,5 +40,20 @@ describe('the certificate of a host that is a client', () => {
     const asked = renewClient(cluster.data('web'), ['127.0.0.1:1'], Date.now() + 300 * DAY_MS);
     await expect(asked).rejects.toMatchObject({ kind: 'outage' });
     expect(await readIdentity(cluster.data('web'))).toEqual(before);
+  });
+
+  it('that has ended is extended when a peer starts, and stays good if the clock was wrong', async () => {
+    const { ca, cert } = cluster.peer('n1').core.identity.tls;
+    await cluster.stop('n1');
+    const times = [Date.now(), Date.now() + 400 * DAY_MS] as const;
+    vi.useFakeTimers({ toFake: ['Date'], now: times[1], shouldAdvanceTime: true });
+    onTestFinished(() => void vi.useRealTimers());
+    await cluster.start('n1');
+    const extended = (await readIdentity(cluster.data('n1')))?.tls.cert ?? '';
+    for (const time of times)
+      expect(verifyCertificate(ca, extended, time)).toEqual(describeCertificate(cert).identity);
+    await expect(
+      cluster.join('web', { role: 'client', token: cluster.made.tokens.client }),
+    ).rejects.toThrow('empty that directory');
   });
 });

@@ -1,23 +1,52 @@
 /** Certificates are renewed when a third of their life is left. */
 import { HoldfastError } from '@holdfast/protocol';
 import { type RenewAnswer, RPC, RpcClient, splitAddress } from '@holdfast/rpc';
-import { isDueForRenewal, issue, newSerial, renewalRequest } from '@holdfast/rpc/certificates';
+import {
+  describeCertificate,
+  isDueForRenewal,
+  issue,
+  newSerial,
+  renewalRequest,
+} from '@holdfast/rpc/certificates';
 import type { TlsMaterial } from '@holdfast/wire';
-import { type Identity, readIdentity, replaceCertificate } from './identity.ts';
+import { type PeerIdentityFiles, readIdentity, replaceCertificate } from './identity.ts';
 import type { Registry } from './registry.ts';
+
+/** With fewer milliseconds left, a certificate counts as ended: a quorum may not come in time. */
+const ENDING_MS = 86_400_000;
 
 /** A peer's own renewal: it holds the authority, and tells the registry the new serial first. */
 export async function renewPeer(
   dataDirectory: string,
-  identity: Identity,
+  identity: PeerIdentityFiles,
   registry: Registry,
   now: number,
 ): Promise<TlsMaterial | undefined> {
-  const { authority, tls, number, clusterId, name, settings } = identity;
-  if (!isDueForRenewal(tls.cert, now) || authority === undefined || number === undefined)
-    return undefined;
+  if (!isDueForRenewal(identity.tls.cert, now)) return undefined;
   const serial = newSerial();
-  await registry.execute({ op: 'note-certificate', peer: number, serial });
+  await registry.execute({ op: 'note-certificate', peer: identity.number, serial });
+  return reissue(dataDirectory, identity, { serial, now });
+}
+
+/**
+ * For the start of a peer that was off until its certificate had ended: nobody would listen to it, so it cannot tell the
+ * registry. The serial stays the same, and so a revoked certificate stays revoked. Other certificates are returned as they are.
+ */
+export async function extendIfEnded(
+  dataDirectory: string,
+  identity: PeerIdentityFiles,
+  now: number,
+): Promise<TlsMaterial> {
+  const { notAfter, identity: holder } = describeCertificate(identity.tls.cert);
+  if (notAfter.getTime() - now > ENDING_MS) return identity.tls;
+  return reissue(dataDirectory, identity, { serial: holder.serial, now });
+}
+
+async function reissue(
+  dataDirectory: string,
+  { authority, tls, number, clusterId, name, settings }: PeerIdentityFiles,
+  { serial, now }: { readonly serial: string; readonly now: number },
+): Promise<TlsMaterial> {
   const hosts = settings === undefined ? [name] : [name, settings.address];
   const subject = { clusterId, role: 'node', number, name, hosts } as const;
   const cert = await issue(authority, await renewalRequest(tls.key), subject, { serial, now });

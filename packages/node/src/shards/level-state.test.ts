@@ -219,18 +219,4 @@ describe('level state', () => {
     await crash(store);
     await expect(state.settled()).rejects.toMatchObject({ code: 'SHUTTING_DOWN' });
   });
-
-  it('removes a shard without touching the next', async () => {
-    const store = await openStore();
-    const [one, two] = [await LevelState.open(store, ONE), await LevelState.open(store, TWO)];
-    for (const state of [one, two]) {
-      state.put(bytes('a'), bytes('1'));
-      state.setApplied(1);
-    }
-    await store.closeShard(ONE);
-    await store.removeShard(ONE);
-    const again = await LevelState.open(store, ONE);
-    expect([again.applied, again.get(bytes('a'))]).toEqual([0, undefined]);
-    expect(two.get(bytes('a'))).toEqual(bytes('1'));
-  });
 });

@@ -249,13 +249,6 @@ export class LevelStore {
     this.#unseen.delete(shard);
   }
 
-  /** Deletes a closed shard's state. */
-  async removeShard(shard: ShardId): Promise<void> {
-    await this.flush();
-    await this.#database.batch([{ type: 'del', key: keyFromText(headKey(shard)) }], { sync: true });
-    await this.#clear(prefixOf(shard, 0), prefixOf((shard + 1) as ShardId, 0));
-  }
-
   async #clear(from: string, to: string): Promise<void> {
     if (from < to) await this.#database.clear({ gte: keyFromText(from), lt: keyFromText(to) });
   }

@@ -202,11 +202,6 @@ export class VolumeShards {
     await this.#store.closeShard(shard);
   }
 
-  /** Deletes the state of a closed shard. */
-  async removeShard(shard: ShardId): Promise<void> {
-    await this.#store.removeShard(shard);
-  }
-
   /**
    * What this replica says by itself, whoever leads. Throws NOT_LEADER when the leader was asked for,
    * and outages.

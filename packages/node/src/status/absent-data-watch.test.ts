@@ -1,15 +1,19 @@
 import type { PeerNumber, PeerState } from '@holdfast/protocol';
-import { expect, it, vi } from 'vitest';
+import { afterEach, expect, it, vi } from 'vitest';
 import type { FindAbsentData } from '../repair/absent-data.ts';
 import { AbsentDataWatch } from './absent-data-watch.ts';
 
-it('searches while a peer is out until all is there, and forgets that when the peer is back', async () => {
-  const absent = [{ name: 'v', state: 'ready', bytes: 1 }] as const;
+const absent = [{ name: 'v', state: 'ready', bytes: 1 }] as const;
+
+afterEach(() => void vi.useRealTimers());
+
+function watching(isLeader: boolean, badCopies = (): number => 0) {
   const peer = { number: 1 as PeerNumber, state: 'up' as PeerState };
   const findAbsent = vi.fn<FindAbsentData>(async () => absent);
   const watch = new AbsentDataWatch({
     map: { current: { peers: [peer] } },
-    registry: { isLeader: true },
+    registry: { isLeader },
+    badCopies,
     config: { repairIntervalMs: 1 },
     findAbsent,
     log: { debug() {} },
@@ -19,6 +23,33 @@ it('searches while a peer is out until all is there, and forgets that when the p
     await watch.look(new AbortController().signal);
     return watch.status();
   };
+  return { peer, findAbsent, watch, lookWhile };
+}
+
+it('searches on any peer whose copies went bad, until all is there', async () => {
+  let badCopies = 0;
+  const { findAbsent, lookWhile } = watching(false, () => badCopies);
+  expect(await lookWhile('out')).toEqual([]);
+  badCopies = 1;
+  expect(await lookWhile('up')).toEqual(absent);
+  findAbsent.mockResolvedValueOnce([]);
+  await lookWhile('up');
+  expect(await lookWhile('up')).toEqual([]);
+  badCopies = 2;
+  expect(await lookWhile('up')).toEqual(absent);
+});
+
+it('searches once a day while all peers run', async () => {
+  vi.useFakeTimers({ toFake: ['performance'] });
+  const { lookWhile } = watching(true);
+  expect(await lookWhile('up')).toEqual([]);
+  vi.advanceTimersByTime(25 * 3_600_000);
+  expect(await lookWhile('down')).toEqual([]);
+  expect(await lookWhile('up')).toEqual(absent);
+});
+
+it('searches while a peer is out until all is there, and forgets that when the peer is back', async () => {
+  const { peer, findAbsent, watch, lookWhile } = watching(true);
   expect(await lookWhile('down')).toEqual([]);
   expect(await lookWhile('out')).toEqual(absent);
   findAbsent.mockResolvedValueOnce([]);

@@ -123,7 +123,7 @@ export interface PeerAnswer {
   readonly trash?: TrashStatus;
   /** Likewise. */
   readonly copyGoals?: readonly CopyGoal[];
-  /** Likewise. */
+  /** What this peer's last search found. */
   readonly absentData?: readonly AbsentData[];
 }
 
@@ -163,6 +163,7 @@ export async function answerHere(parts: StatusParts, source: ConditionSource): P
     behind: shards.flatMap(({ shard }) =>
       parts.host.behind(shard).map((peer) => ({ shard, peer })),
     ),
+    absentData: source.absentData().slice(0, TOLD_MAX),
     ...(volumes === undefined ? {} : { volumes }),
     ...(space === undefined
       ? {}
@@ -184,7 +185,6 @@ export async function answerHere(parts: StatusParts, source: ConditionSource): P
           schedules: source.schedules().slice(0, TOLD_MAX),
           backups: source.backups().slice(0, TOLD_MAX),
           repositories: source.repositories().slice(0, TOLD_MAX),
-          absentData: source.absentData().slice(0, TOLD_MAX),
           copyGoals: copyGoals(parts.registry.applied().volumes).slice(0, TOLD_MAX),
           restores: restoreStatuses(parts.registry.applied().volumes).slice(0, TOLD_MAX),
         }

@@ -112,6 +112,14 @@ describe('the health of a cluster', () => {
     for (const { fix } of reasons) expect(fix).toMatch(/^start n3(?!.*node replace)/);
   });
 
+  it('is an error when data is absent although all peers run', () => {
+    const absentData = [{ name: 'v', state: 'ready', bytes: GIB }] as const;
+    expect(lookAt({ absentData })).toMatchObject({
+      health: 'error',
+      reasons: [{ code: 'data.lost' }],
+    });
+  });
+
   it('is ok while three peers are up with all their copies and room', () => {
     expect(look(peer(1), peer(2), peer(3))).toMatchObject({ health: 'ok', reasons: [] });
   });

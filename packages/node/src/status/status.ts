@@ -177,7 +177,13 @@ function leaderless(shards: readonly ShardStatus[]): StatusReason[] {
 
 function unreadable(data: readonly AbsentData[], peers: readonly PeerStatus[]): StatusReason[] {
   const away = peers.filter(({ state }) => state === 'down' || state === 'out');
-  if (data.length === 0 || away.length === 0) return [];
+  if (data.length === 0) return [];
+  if (away.length === 0) {
+    const message = `no peer has a good copy of ${absentText(data)}: reads of the bad places fail`;
+    const fix =
+      'restore a backup into a new volume, or copy there what can be read; then remove the old volume, also from the trash';
+    return [{ code: 'data.lost', message, fix }];
+  }
   return [
     {
       code: 'data.absent',
@@ -235,8 +241,7 @@ function wayOut({ name, state, isDrained, left }: PeerStatus, isDataAbsent: bool
 
 /** Shards that cannot lose as many peers as they should. */
 function growing(map: ClusterMap, shards: readonly ShardStatus[]): StatusReason[] {
-  const usable = map.peers.filter((peer) => peer.state === 'up' || peer.state === 'down').length;
-  const wanted = votersFor(usable);
+  const wanted = votersFor(map.peers);
   return shards
     .filter((shard) => shard.leader !== 0 && shard.members.length < wanted)
     .map(({ shard, members }) => ({
@@ -252,7 +257,7 @@ function movingReasons(moving: number): StatusReason[] {
     {
       code: 'partitions.moving',
       message: `${moving} partitions are being copied to their new replicas`,
-      fix: 'nothing: it ends by itself while peers have room',
+      fix: 'nothing: it ends by itself while their old and new peers are up and have room',
     },
   ];
 }
@@ -380,7 +385,7 @@ export async function clusterStatus(
     restores: told.find((answer) => answer.restores !== undefined)?.restores ?? [],
     copyChanges: copyChanges(goals, peers),
     trash: told.find((answer) => answer.trash !== undefined)?.trash,
-    absentData: told.find((answer) => answer.absentData !== undefined)?.absentData ?? [],
+    absentData: told.find((answer) => answer.absentData?.length)?.absentData ?? [],
     behind: told.flatMap((answer) => answer.behind ?? []),
     silent: map.peers.map(({ number }) => number).filter((number) => !answers.has(number)),
     refusal: source.refusal(),
