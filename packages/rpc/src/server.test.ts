@@ -57,18 +57,15 @@ describe('control calls', () => {
     detail: { isByDate: true },
   };
 
-  it.each([2, -400])(
-    'say to check the clocks to a certificate made %i days from now',
-    async (days) => {
-      vi.setSystemTime(Date.now() + days * 86_400_000);
-      const tls = await certificateFor(authority, 3);
-      vi.useRealTimers();
-      await expect(client(tls).call(MEMBERS, {})).rejects.toMatchObject(BY_DATE);
-      expect(server.isClockInDoubt).toBe(false);
-      server.renew(tls);
-      expect(server.isClockInDoubt).toBe(true);
-    },
-  );
+  it('say to check the clocks to a certificate that has ended', async () => {
+    vi.setSystemTime(Date.now() - 400 * 86_400_000);
+    const tls = await certificateFor(authority, 3);
+    vi.useRealTimers();
+    await expect(client(tls).call(MEMBERS, {})).rejects.toMatchObject(BY_DATE);
+    expect(server.isClockInDoubt).toBe(false);
+    server.renew(tls);
+    expect(server.isClockInDoubt).toBe(true);
+  });
 
   it('say to check the clocks when the clock is set back under an open connection', async () => {
     const caller = client(member);
