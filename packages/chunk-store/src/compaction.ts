@@ -239,7 +239,7 @@ export class Compaction {
       return isWhole && place?.segment === segment && place.offset === offset;
     }
     const grave = index.grave(head.chunk);
-    if (grave?.segment !== segment) return false;
+    if (grave?.segment !== segment || grave.kind !== head.kind) return false;
     return this.#endedEarly.has(segment) || (grave.victim !== segment && space.has(grave.victim));
   }
 

@@ -3,6 +3,7 @@ import {
   existsSync,
   mkdtempSync,
   readFileSync,
+  renameSync,
   rmSync,
   truncateSync,
   writeFileSync,
@@ -100,12 +101,35 @@ it('goes on compacting when a segment has vanished', async () => {
   expect(existsSync(second.file)).toBe(false);
 });
 
-it('knows at the start what a segment has lost that was cut, or removed', async () => {
-  const { file, offset } = placeOf(3);
+it.each([
+  [3, 9],
+  [12, 13],
+])('knows at the start what is lost of a segment that was cut in chunk %i', async (at, left) => {
+  const { file, offset } = placeOf(at);
   // After two restarts the segment is not read any more.
   await restart();
   await restart(() => truncateSync(file, offset + 1));
-  expect([[...store.damaged], store.digests.total, store.badCopies]).toEqual([[id(3)], 9, 7]);
-  await restart(() => rmSync(file));
-  expect([store.digests.total, store.badCopies]).toEqual([5, 4]);
+  expect([[...store.damaged], store.digests.total]).toEqual([[id(at)], left]);
+});
+
+it('has the chunks of a segment again that is put back, but none that were deleted later', async () => {
+  const { file } = placeOf(0);
+  await store.delete([id(1)]);
+  await restart();
+  await restart(() => renameSync(file, `${file}.away`));
+  expect(store.digests.total).toBe(5);
+  await restart(() => renameSync(`${file}.away`, file));
+  expect([store.digests.total, store.isFreed(id(1))]).toEqual([14, true]);
+});
+
+it('keeps a chunk deleted that had been released before, when both records are moved', async () => {
+  const others = ids(100, 100 + CHUNK_STORE_LIMITS.moveRecords);
+  await store.release([id(0)]);
+  await Promise.all(others.map((chunk) => store.write(chunk, BYTES.subarray(0, 1))));
+  await store.delete([id(0)]);
+  await write(15, 25);
+  const { file } = placeOf(10);
+  await store.delete(ids(10, 20));
+  await compact();
+  expect([existsSync(file), store.isFreed(id(0))]).toEqual([false, true]);
 });

@@ -19,14 +19,6 @@ export interface RecoveryParts {
   readonly onDamage: (fields: Readonly<Record<string, unknown>>) => void;
 }
 
-/** Where writing goes on, and what was lost. */
-export interface RecoveredStore {
-  readonly segment: number;
-  readonly offset: number;
-  /** Chunks that the index knew in segments which are gone, or behind their end. */
-  readonly vanishedChunks: number;
-}
-
 /** Chunks of one batch of the index while it is rebuilt. */
 const BATCH_RECORDS = 10_000;
 
@@ -34,7 +26,7 @@ const BATCH_RECORDS = 10_000;
  * Brings the index up to what the segments hold (all of it when it was lost) and answers where
  * writing goes on. Segments are read in order, so that a later record of a chunk wins.
  */
-export async function recover(parts: RecoveryParts): Promise<RecoveredStore> {
+export async function recover(parts: RecoveryParts): Promise<{ segment: number; offset: number }> {
   const { files, index } = parts;
   let segments = await files.list();
   if (segments.length === 0) {
@@ -47,9 +39,12 @@ export async function recover(parts: RecoveryParts): Promise<RecoveredStore> {
   const last = segments.at(-1) ?? 1;
   let end = 0;
   const lost: Lost[] = [];
+  let isReplaying = false;
   for (const segment of segments) {
-    const from = index.scannedUpTo(segment);
+    // An old segment that was put back may undo newer records, so all behind it are read again.
+    const from: number = isReplaying ? 0 : index.scannedUpTo(segment);
     if (segment !== last && from === Number.MAX_SAFE_INTEGER) continue;
+    isReplaying = true;
     const known = from === Number.MAX_SAFE_INTEGER ? 0 : from;
     const isGrowing = segment === last;
     const scan = await read(parts, { segment, from: known, isGrowing }, lost);
@@ -59,14 +54,14 @@ export async function recover(parts: RecoveryParts): Promise<RecoveredStore> {
     }
     await replay(parts, segment, scan.records);
   }
-  await account(parts, sizes.set(last, end));
+  await account(parts, sizes, last, end);
   await note(parts, lost);
   const vanishedChunks = forgotten.filter(
     (chunk) => !index.get(chunk) && !index.grave(chunk),
   ).length;
   if (vanishedChunks > 0)
     parts.onDamage({ vanishedChunks, during: 'the start: segments are missing or too short' });
-  return { segment: last, offset: end, vanishedChunks };
+  return { segment: last, offset: end };
 }
 
 /** A place where records are missing that had been there. */
@@ -187,14 +182,17 @@ async function forgetMissing(
   sizes: ReadonlyMap<number, number>,
 ): Promise<ChunkId[]> {
   const chunks: ChunkId[] = [];
+  // Or a segment that is put back would count as read, and as dead.
+  const scanned = new Map<number, number>();
   for await (const [chunk, { segment, offset }] of index.all()) {
     if (offset >= (sizes.get(segment) ?? 0)) chunks.push(chunk);
+    if (!sizes.has(segment)) scanned.set(segment, 0);
   }
   const lost: IndexChange[] = chunks.map((chunk) => ({ chunk }));
   for await (const [chunk, grave] of index.graves()) {
     if (!sizes.has(grave.segment)) lost.push({ chunk });
   }
-  await index.write(lost);
+  await index.write(lost, { scanned });
   return chunks;
 }
 
@@ -202,6 +200,8 @@ async function forgetMissing(
 async function account(
   { index, space, digests, damaged }: RecoveryParts,
   sizes: ReadonlyMap<number, number>,
+  last: number,
+  end: number,
 ): Promise<void> {
   for (const segment of sizes.keys()) space.dead(segment, 0);
   for await (const [chunk, place] of index.all()) {
@@ -215,7 +215,8 @@ async function account(
     space.addGrave(grave);
     space.retain(grave);
   }
-  for (const [segment, used] of sizes) {
+  for (const [segment, size] of sizes) {
+    const used = segment === last ? end : size;
     space.dead(segment, Math.max(0, used - space.of(segment).live));
   }
 }

@@ -24,7 +24,7 @@ import { ChunkMetrics } from './metrics.ts';
 import type { RoomClaim } from './promised-room.ts';
 import { RECORD_ALIGNMENT, type RecordHead, recordBytes } from './record.ts';
 import { RecordReader } from './record-reader.ts';
-import { type RecoveredStore, recover } from './recovery.ts';
+import { recover } from './recovery.ts';
 import { Room, type RoomUse, type StoreSpace } from './room.ts';
 import { Scrub } from './scrub.ts';
 import { SegmentFiles, suitableSegmentBytes } from './segment-files.ts';
@@ -51,7 +51,7 @@ const INDEX_NAME = 'index';
 
 type SizedOptions = ChunkStoreOptions & Record<'segmentBytes' | 'reserveBytes', number>;
 
-interface Parts extends RecoveredStore {
+interface Parts {
   readonly directory: string;
   readonly options: SizedOptions;
   readonly files: SegmentFiles;
@@ -60,6 +60,8 @@ interface Parts extends RecoveredStore {
   readonly digests: PartitionDigests;
   readonly damaged: Set<ChunkId>;
   readonly holders: HolderFile;
+  readonly segment: number;
+  readonly offset: number;
 }
 
 /** The chunks of one data directory: durable when written, verified when read. */
@@ -394,11 +396,6 @@ export class ChunkStore {
   /** Chunks of which this store's copy is known to be bad, up to a bound. */
   get damaged(): ReadonlySet<ChunkId> {
     return this.#parts.damaged;
-  }
-
-  /** Copies that are damaged now, and those that had vanished with a segment at the start. Each may have been the last one. */
-  get badCopies(): number {
-    return this.#parts.damaged.size + this.#parts.vanishedChunks;
   }
 
   /** Why no chunk is written any more: the disk failed. Undefined while all is well. */

@@ -202,7 +202,7 @@ async function serve(core: Core): Promise<void> {
   const schedules = new SnapshotSchedules({ ...core, now: Date.now });
   const jobs = new BackupJobs({ ...core, now: Date.now, clock: () => performance.now() });
   const backups = new BackupWatch({ ...core, now: Date.now, jobs });
-  const absent = new AbsentDataWatch({ ...core, findAbsent, badCopies: () => store.badCopies });
+  const absent = new AbsentDataWatch({ ...core, findAbsent, badCopies: () => store.damaged.size });
   let heartbeat: HeartbeatSender | undefined;
   const source = {
     repair: () => repair.status(),

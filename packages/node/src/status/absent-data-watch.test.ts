@@ -39,9 +39,17 @@ it('searches on any peer whose copies went bad, until all is there', async () =>
   expect(await lookWhile('up')).toEqual(absent);
 });
 
+it('searches on any peer after its start, as soon as all peers run', async () => {
+  const { lookWhile } = watching(false);
+  expect(await lookWhile('down')).toEqual([]);
+  expect(await lookWhile('up')).toEqual(absent);
+});
+
 it('searches once a day while all peers run', async () => {
   vi.useFakeTimers({ toFake: ['performance'] });
-  const { lookWhile } = watching(true);
+  const { findAbsent, lookWhile } = watching(true);
+  findAbsent.mockResolvedValueOnce([]);
+  await lookWhile('up');
   expect(await lookWhile('up')).toEqual([]);
   vi.advanceTimersByTime(25 * 3_600_000);
   expect(await lookWhile('down')).toEqual([]);

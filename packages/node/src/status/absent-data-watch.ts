@@ -13,7 +13,7 @@ export interface AbsentDataWatchParts {
   };
   readonly registry: { readonly isLeader: boolean };
   readonly config: { readonly repairIntervalMs: number };
-  /** See ChunkStore.badCopies. */
+  /** How many of this peer's copies are known to be damaged. */
   readonly badCopies: () => number;
   readonly findAbsent: FindAbsentData;
   readonly log: Pick<Log, 'debug'>;
@@ -27,14 +27,16 @@ const ROUTINE_MS = 24 * 3_600_000;
 
 /**
  * The leader of the system shard searches while a peer is out, and once a day. Any peer does when copies of its own went
- * bad. A peer that is merely down causes no search, or each restart would.
+ * bad, and after its start: its disk may have lost files meanwhile. A peer that is merely down causes no search.
  */
 export class AbsentDataWatch {
   readonly #parts: AbsentDataWatchParts;
   readonly #rounds = new Rounds((signal) => this.#round(signal));
-  #found: { readonly away: string; readonly absent: readonly AbsentData[] } | undefined;
-  /** The last search that found all data. */
-  #whole = { atMs: performance.now(), badCopies: 0 };
+  #found: { readonly running: string; readonly absent: readonly AbsentData[] } | undefined;
+  /** When the last search ended, if it found all data. */
+  #wholeAtMs: number | undefined;
+  /** So many bad copies were known then. */
+  #badCopies = 0;
 
   constructor(parts: AbsentDataWatchParts) {
     this.#parts = parts;
@@ -44,30 +46,33 @@ export class AbsentDataWatch {
     this.#rounds.start();
   }
 
-  /** What the last search found, while the same peers are away. */
+  /** What the last search found, while the same peers run. */
   status(): readonly AbsentData[] {
-    return this.#found?.away === this.#away() ? this.#found.absent : [];
+    return this.#found?.running === this.#running() ? this.#found.absent : [];
   }
 
   /** Searches, if there is a reason to. Throws as FindAbsentData. */
   async look(signal: AbortSignal): Promise<void> {
-    const away = this.#away();
+    const running = this.#running();
     const badCopies = this.#parts.badCopies();
-    if (this.#found?.away !== away) this.#found = undefined;
-    this.#whole.badCopies = Math.min(this.#whole.badCopies, badCopies);
-    if (badCopies === this.#whole.badCopies && !this.#isDue(away)) return;
+    if (this.#found?.running !== running) this.#found = undefined;
+    this.#badCopies = Math.min(this.#badCopies, badCopies);
+    if (badCopies === this.#badCopies && !this.#isDue()) return;
     const absent = await this.#parts.findAbsent(signal);
-    this.#found = { away, absent };
-    if (absent.length === 0) this.#whole = { atMs: performance.now(), badCopies };
+    this.#found = { running, absent };
+    this.#wholeAtMs = absent.length === 0 ? performance.now() : undefined;
+    if (absent.length === 0) this.#badCopies = badCopies;
   }
 
-  #isDue(away: string): boolean {
+  #isDue(): boolean {
     const { map, registry } = this.#parts;
+    const peers = map.current?.peers ?? [];
     if (this.status().length > 0) return true;
-    if (!registry.isLeader) return false;
-    if (away === '') return performance.now() - this.#whole.atMs > ROUTINE_MS;
     // Once is enough if all was there without these peers: they get nothing new.
-    return !this.#found && map.current?.peers.some(({ state }) => state === 'out') === true;
+    if (!peers.every(isRunning))
+      return registry.isLeader && !this.#found && peers.some(({ state }) => state === 'out');
+    if (this.#wholeAtMs === undefined) return true;
+    return registry.isLeader && performance.now() - this.#wholeAtMs > ROUTINE_MS;
   }
 
   /** Ends after the question that is under way. */
@@ -75,11 +80,10 @@ export class AbsentDataWatch {
     await this.#rounds.stop();
   }
 
-  /** The numbers of the peers that are away. */
-  #away(): string {
-    return (this.#parts.map.current?.peers ?? [])
-      .flatMap(({ number, state }) => (state === 'out' || state === 'down' ? number : []))
-      .join();
+  /** The numbers of the peers that run. */
+  #running(): string {
+    const peers = this.#parts.map.current?.peers ?? [];
+    return peers.flatMap((peer) => (isRunning(peer) ? peer.number : [])).join();
   }
 
   async #round(signal: AbortSignal): Promise<number> {
@@ -90,4 +94,8 @@ export class AbsentDataWatch {
     );
     return Math.max(config.repairIntervalMs, (performance.now() - beganMs) * REST_FACTOR);
   }
+}
+
+function isRunning({ state }: Pick<PeerRecord, 'state'>): boolean {
+  return state === 'up' || state === 'draining';
 }
