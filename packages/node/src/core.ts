@@ -88,6 +88,7 @@ export interface Core extends CoreInput {
   readonly runInShard: RunInShard;
   readonly lookInShard: LookInShard;
   readonly askReplica: AskReplica;
+  readonly intentPeers: VolumeShards['intentPeers'];
   /** The system shard on this peer, if it is a member or has been one. */
   readonly systemShard: () => SystemShard | undefined;
   readonly stateGuard: StateGuard;
@@ -159,6 +160,7 @@ export async function buildCore(input: CoreInput): Promise<Core> {
     registry,
     groups,
     ...ownWork(registry, volumeShards, caller),
+    intentPeers: (shard) => volumeShards.intentPeers(shard),
     systemShard,
     stateGuard,
   };

@@ -52,7 +52,7 @@ import { Teardown } from './process/teardown.ts';
 import { openChunks } from './repair/start.ts';
 import { AbsentDataWatch } from './status/absent-data-watch.ts';
 import { observePeer } from './status/metrics.ts';
-import { answerHere, shardStatuses } from './status/peer-answer.ts';
+import { answerHere, shardStatuses, volumeCountHere } from './status/peer-answer.ts';
 import { type ClusterStatus, clusterStatus, notReady } from './status/status.ts';
 
 /** Milliseconds between looks at our own certificate. */
@@ -244,7 +244,7 @@ async function serve(core: Core): Promise<void> {
   observePeer(core.metrics, {
     map: () => map.current,
     shards: () => shardStatuses(core),
-    volumes: () => core.systemShard()?.state.volumeCount ?? 0,
+    volumes: () => volumeCountHere(core) ?? 0,
     isHeard: () => heartbeat.isHeard,
   });
   const renew = await listenAdmin(core, operations);

@@ -2,7 +2,7 @@ import { type AddressInfo, createServer } from 'node:net';
 import type { PeerNumber } from '@holdfast/protocol';
 import { Connections, type TlsMaterial, WireServer } from '@holdfast/wire';
 import { TestAuthority } from '@holdfast/wire/testing';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { CertificateWatch, certificateLife } from './certificate-watch.ts';
 
 const DAY_MS = 86_400_000;
@@ -67,6 +67,16 @@ describe('the watch on a certificate', () => {
     nowMs += 3_400 * DAY_MS;
     await watch(renewal).look();
     expect(onDisk).toBe(first);
+  });
+
+  it('takes up within seconds what the peer has extended, when its own has ended', async () => {
+    vi.useFakeTimers({ toFake: ['setTimeout'] });
+    onTestFinished(() => void vi.useRealTimers());
+    nowMs += 10 * DAY_MS;
+    watch().start();
+    await renewal();
+    await vi.advanceTimersByTimeAsync(5_000);
+    expect(inUse).toBe(onDisk);
   });
 
   it('takes up what another process has renewed, without asking for one', async () => {

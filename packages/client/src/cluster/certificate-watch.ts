@@ -5,6 +5,8 @@ import type { TlsMaterial } from '@holdfast/wire';
 
 /** Milliseconds between two looks; the last third of a certificate's life has thousands of them. */
 const LOOK_MS = 3_600_000;
+/** The same in its last day and after it, on a peer's host: the peer extends it at its start, just after this process has read it. */
+const ENDING_LOOK_MS = 2_000;
 /** Share of its life after which a certificate is renewed, and the most that chance adds to it. */
 const DUE_SHARE = 2 / 3;
 const JITTER_SHARE = 1 / 20;
@@ -57,12 +59,12 @@ export class CertificateWatch {
     this.#dueShare = DUE_SHARE + options.random() * JITTER_SHARE;
   }
 
-  /** Looks every hour from now on; keeps no process alive. */
+  /** Looks at least every hour from now on; keeps no process alive. */
   start(): void {
     if (this.#isClosed) return;
-    this.#timer = setTimeout(() => {
-      void this.look().then(() => this.start());
-    }, LOOK_MS);
+    const isEnding = this.#options.renew === undefined && this.#daysLeft() < 1;
+    const look = (): void => void this.look().then(() => this.start());
+    this.#timer = setTimeout(look, isEnding ? ENDING_LOOK_MS : LOOK_MS);
     this.#timer.unref();
   }
 

@@ -3,7 +3,13 @@
  * too, and looks through all of it again and again.
  */
 import type { ShardHost } from '@holdfast/consensus';
-import { type ClusterMap, HoldfastError, type PeerNumber, type ShardId } from '@holdfast/protocol';
+import {
+  type ClusterMap,
+  HoldfastError,
+  membersOf,
+  type PeerNumber,
+  type ShardId,
+} from '@holdfast/protocol';
 import { pause } from '@holdfast/waiting';
 import { Counter, Gauge, type Registry } from 'prom-client';
 import type { Log } from '../process/log.ts';
@@ -44,7 +50,7 @@ export class StateGuard {
 
   constructor(options: StateGuardOptions) {
     this.#options = options;
-    const { host, metrics } = options;
+    const { metrics } = options;
     const registers = [metrics];
     this.#damages = new Counter({
       name: 'holdfast_metadata_damages_total',
@@ -60,7 +66,7 @@ export class StateGuard {
       name: 'holdfast_metadata_fetching_shards',
       help: 'Shards whose metadata this peer has lost and is fetching from others',
       registers,
-      collect: () => fetching.set(host.stateless().length),
+      collect: () => fetching.set(this.condition().fetching.length),
     });
   }
 
@@ -80,19 +86,22 @@ export class StateGuard {
   /** Whether other peers have all that is here. */
   isElsewhere(): boolean {
     const { self, host, map } = this.#options;
-    const here = (map()?.shards ?? []).filter(({ members }) => members.includes(self));
+    const here = (map()?.shards ?? []).filter(
+      ({ shard, members }) => members.includes(self) || host.status(shard) !== undefined,
+    );
     // A group that is about to grow has its members in the map before they have the state.
     return (
       here.length > 0 &&
-      here.every(
-        ({ shard, members }) => (host.status(shard)?.membership.voters ?? members).length > 1,
+      here.every(({ shard, members }) =>
+        (host.status(shard)?.membership.voters ?? members).some((voter) => voter !== self),
       )
     );
   }
 
-  /** For status and readiness. */
+  /** For status and readiness. A former member needs no state, and gets none until it is a member again. */
   condition(): MetadataCondition {
-    return { fetching: this.#options.host.stateless() };
+    const { self, host, map } = this.#options;
+    return { fetching: host.stateless().filter((shard) => membersOf(map(), shard).includes(self)) };
   }
 
   /** Looks through everything once a period, until closed. */

@@ -1,7 +1,15 @@
 /** The volume shards of this peer: their state, their services, and the calls that reach them. */
 
 import type { IntentLogs, ShardHost, StateMachine } from '@holdfast/consensus';
-import { checkCommand, checkView, hasEnded, isFreedHere, view } from '@holdfast/metadata';
+import {
+  checkCommand,
+  checkView,
+  hasEnded,
+  intentLogsOf,
+  isFreedHere,
+  openSessions,
+  view,
+} from '@holdfast/metadata';
 import {
   type ChunkId,
   type Command,
@@ -264,6 +272,14 @@ export class VolumeShards {
   /** Sessions with a lease, of each shard; 0 where this peer does not lead. */
   *sessions(): Generator<readonly [ShardId, number]> {
     for (const [shard, { service }] of this.#open) yield [shard, service.leases.count];
+  }
+
+  /** The peers that have intent logs of a shard's open sessions, as far as the replica here knows. Throws CORRUPT. */
+  async intentPeers(shard: ShardId): Promise<readonly PeerNumber[]> {
+    const state = this.#open.get(shard)?.machine.state;
+    if (state === undefined) return [];
+    const sessions = await openSessions(state);
+    return [...new Set(sessions.flatMap(({ session }) => intentLogsOf(state, session).peers))];
   }
 
   /** The service of a shard; throws NOT_LEADER with who leads. */

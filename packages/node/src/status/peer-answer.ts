@@ -37,6 +37,8 @@ export interface StatusParts {
   readonly systemShard: () => SystemShard | undefined;
   readonly leaderRoom: () => Promise<LeaderRoom>;
   readonly stateGuard: Pick<StateGuard, 'condition'>;
+  /** See VolumeShards.intentPeers. */
+  readonly intentPeers: (shard: ShardId) => Promise<readonly PeerNumber[]>;
   readonly peers: Peers;
 }
 
@@ -49,6 +51,8 @@ export interface ShardStatus {
   readonly applied: number;
   /** Its voters; while they are changed, the old and the new ones. */
   readonly members: readonly PeerNumber[];
+  /** Former voters that still have intent logs: a dead mount does not move its own. Told only while a peer is draining or out. */
+  readonly stillNeeded?: readonly PeerNumber[];
 }
 
 /** What a peer says of itself. */
@@ -91,6 +95,19 @@ export function shardStatuses(parts: ShardParts): readonly ShardStatus[] {
       },
     ];
   });
+}
+
+async function withStillNeeded(parts: StatusParts, status: ShardStatus): Promise<ShardStatus> {
+  if (!parts.map.current?.peers.some(({ state }) => state === 'draining' || state === 'out'))
+    return status;
+  // Other replicas tell when this one is damaged.
+  const peers = await parts.intentPeers(status.shard).catch(() => []);
+  return { ...status, stillNeeded: peers.filter((peer) => !status.members.includes(peer)) };
+}
+
+/** Volumes in the registry; undefined where the system shard is not, or not any more. */
+export function volumeCountHere(parts: StatusParts): number | undefined {
+  return isReplaced(parts, SYSTEM_SHARD) ? undefined : parts.systemShard()?.state.volumeCount;
 }
 
 /** A member of a shard that has much to catch up on. */
@@ -151,13 +168,11 @@ export async function answerHere(parts: StatusParts, source: ConditionSource): P
   // A disk that fails: the rest still tells.
   const space = await source.space().catch(() => undefined);
   const room = await parts.leaderRoom().catch(() => undefined);
-  const volumes = isReplaced(parts, SYSTEM_SHARD)
-    ? undefined
-    : parts.systemShard()?.state.volumeCount;
+  const volumes = volumeCountHere(parts);
   const epoch = parts.map.current?.epoch ?? 0;
   const trash = source.trash();
   const failure = source.diskFailure()?.message;
-  const shards = shardStatuses(parts);
+  const shards = await Promise.all(shardStatuses(parts).map((one) => withStillNeeded(parts, one)));
   return {
     shards,
     behind: shards.flatMap(({ shard }) =>

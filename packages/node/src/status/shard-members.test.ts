@@ -1,7 +1,7 @@
 import type { PeerNumber } from '@holdfast/protocol';
 import { expect, it } from 'vitest';
 import type { ShardStatus } from './peer-answer.ts';
-import { mayVoteIn, mergeShards } from './shard-members.ts';
+import { isNeededBy, mayVoteIn, mergeShards } from './shard-members.ts';
 
 function replica(applied: number, ...members: readonly number[]): ShardStatus {
   return { shard: 1, leader: 0, term: 2, commit: applied, applied, members } as ShardStatus;
@@ -16,4 +16,12 @@ it.each([
 ])('a drained peer counts as a voter when %s: %s', (_, votes, told) => {
   const merged = mergeShards([replica(0, 2, 3, 4)], told);
   expect(merged.map((shard) => mayVoteIn(shard, 1 as PeerNumber))).toEqual([votes]);
+});
+
+it('a former voter is needed while any replica knows of an intent log on it', () => {
+  const former = 1 as PeerNumber;
+  const told = [replica(9, 2, 3, 4), { ...replica(8, 2, 3, 4), stillNeeded: [former] }];
+  const isNeeded = (by: ShardStatus[]): boolean =>
+    mergeShards([replica(0, 2, 3, 4)], by).some((shard) => isNeededBy(shard, former));
+  expect([isNeeded(told), isNeeded(told.slice(0, 1))]).toEqual([true, false]);
 });

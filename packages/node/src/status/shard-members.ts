@@ -14,7 +14,9 @@ export function mergeShards(
     const all = told.filter((status) => status.shard === shard);
     const joined = all.filter((status) => status.members.length > 0);
     const [newest] = joined.toSorted((a, b) => b.applied - a.applied);
-    if (newest !== undefined) return { ...(joined[0] ?? newest), members: newest.members };
+    const stillNeeded = [...new Set(joined.flatMap((status) => status.stillNeeded ?? []))];
+    if (newest !== undefined)
+      return { ...(joined[0] ?? newest), members: newest.members, stillNeeded };
     return all[0] ?? { shard, leader: 0, term: 0, commit: 0, applied: 0, members };
   });
   return merged.sort((a, b) => a.shard - b.shard);
@@ -23,4 +25,9 @@ export function mergeShards(
 /** Whether a peer votes in a shard, or no replica could tell who does. */
 export function mayVoteIn({ leader, term, members }: ShardStatus, peer: PeerNumber): boolean {
   return term === 0 || members.length === 0 || leader === peer || members.includes(peer);
+}
+
+/** Whether a shard may still need a peer: its vote, or its intent logs. */
+export function isNeededBy(shard: ShardStatus, peer: PeerNumber): boolean {
+  return mayVoteIn(shard, peer) || shard.stillNeeded?.includes(peer) === true;
 }

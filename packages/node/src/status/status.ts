@@ -30,7 +30,7 @@ import {
   shardStatuses,
 } from './peer-answer.ts';
 import type { RestoreStatus } from './restore-status.ts';
-import { mayVoteIn, mergeShards } from './shard-members.ts';
+import { isNeededBy, mergeShards } from './shard-members.ts';
 import {
   crowdedOut,
   failing,
@@ -407,7 +407,7 @@ function peerStatuses(
       ...((peer.isDrained === true || peer.state === 'draining') && {
         left: {
           ...holdingsOf(peer.number, map.partitions, []),
-          shards: shards.filter((shard) => mayVoteIn(shard, peer.number)).length,
+          shards: shards.filter((shard) => isNeededBy(shard, peer.number)).length,
         },
       }),
       ...(silence === undefined ? {} : { silentMs: silence.silentMs }),

@@ -147,6 +147,11 @@ function refuseWhileVoting({ nodes, shards }: ClusterStatus, number: PeerNumber)
   if (peer === undefined || peer.state === 'up') return;
   if (peer.state === 'draining' && peer.left !== undefined && !isEmpty(peer.left))
     throw new HoldfastError('CONFLICT', notEmptyText(peer.name, peer.left));
+  if (shards.some(({ stillNeeded }) => stillNeeded?.includes(number)))
+    throw new HoldfastError(
+      'CONFLICT',
+      `'${peer.name}' may have synced writes of a mount that has stopped: start that peer and try again in a minute, or give them up (--force)`,
+    );
   const stuck = shards
     .filter((shard) => mayVoteIn(shard, number))
     .find(({ leader }) => leader === 0 || leader === number);

@@ -184,6 +184,11 @@ const SHARD_STATUS = z
     commit: COUNT,
     applied: COUNT,
     members: z.array(z.int()).readonly(),
+    stillNeeded: z
+      .array(z.int())
+      .readonly()
+      .optional()
+      .describe('former members that may still have synced writes of a mount'),
   })
   .meta({ id: 'ShardStatus' });
 
