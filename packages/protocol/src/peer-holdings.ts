@@ -42,7 +42,7 @@ export function holdingsText({ partitions, shards }: PeerHoldings): string {
 
 /** Why a peer that is being drained is not forgotten, and what to do. */
 export function notEmptyText(name: string, left: PeerHoldings): string {
-  return `peer '${name}' is not empty yet: ${holdingsText(left)} are left; 'holdfast status' says whether to wait or to add a peer, or force it (--force)`;
+  return `peer '${name}' is not empty yet: ${holdingsText(left)} left; 'holdfast status' says whether to wait or to add a peer, or force it (--force)`;
 }
 
 /** Whether a drained peer has given away all that it can: below three usable peers, shards keep their members (decision 0002). */

@@ -13,7 +13,7 @@ it.each([
   const guard = new StateGuard({
     self: 1 as PeerNumber,
     host: { status: () => ({ membership: { voters } }) as never, stateless: () => [1 as ShardId] },
-    map: () => ({ shards: [{ shard: 1, members }] }) as never,
+    map: () => ({ peers: [], shards: [{ shard: 1, members }] }) as never,
     metrics: new Registry(),
     log: createLog('silent'),
   });

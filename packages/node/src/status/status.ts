@@ -225,7 +225,7 @@ function unanswering(peers: readonly PeerStatus[]): StatusReason[] {
 
 function leftText({ left }: PeerStatus): string {
   if (left === undefined) return '';
-  return isEmpty(left) ? ', and empty' : `: ${holdingsText(left)} are left`;
+  return isEmpty(left) ? ', and empty' : `: ${holdingsText(left)} left`;
 }
 
 function wayOut({ name, state, isDrained, left }: PeerStatus, isDataAbsent: boolean): string {
