@@ -150,7 +150,7 @@ export class Compaction {
     return true;
   }
 
-  /** None of a segment that has vanished; undefined when it cannot be read now. */
+  /** The records of a segment: none if its file has vanished, undefined if it cannot be read now. */
   async #scan(segment: number): Promise<FoundRecord[] | undefined> {
     const { files, onError } = this.#parts;
     try {
