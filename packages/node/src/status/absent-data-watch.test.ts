@@ -45,6 +45,18 @@ it('searches on any peer after its start, as soon as all peers run', async () =>
   expect(await lookWhile('up')).toEqual(absent);
 });
 
+it('keeps telling of lost data while a peer stops and starts, until a search finds all', async () => {
+  const { peer, findAbsent, watch, lookWhile } = watching(false);
+  await lookWhile('up');
+  expect(await lookWhile('down')).toEqual(absent);
+  peer.state = 'up';
+  expect(watch.status()).toEqual(absent);
+  findAbsent.mockResolvedValue([]);
+  await lookWhile('down');
+  peer.state = 'up';
+  expect(watch.status()).toEqual([]);
+});
+
 it('searches once a day while all peers run', async () => {
   vi.useFakeTimers({ toFake: ['performance'] });
   const { findAbsent, lookWhile } = watching(true);

@@ -33,6 +33,8 @@ export class AbsentDataWatch {
   readonly #parts: AbsentDataWatchParts;
   readonly #rounds = new Rounds((signal) => this.#round(signal));
   #found: { readonly running: string; readonly absent: readonly AbsentData[] } | undefined;
+  /** What was absent though all peers ran: no peer that stops or starts changes that. */
+  #lost: readonly AbsentData[] = [];
   /** When the last search ended, if it found all data. */
   #wholeAtMs: number | undefined;
   /** So many bad copies were known then. */
@@ -46,9 +48,9 @@ export class AbsentDataWatch {
     this.#rounds.start();
   }
 
-  /** What the last search found, while the same peers run. */
+  /** What the last search found, while the same peers run. Otherwise what is known to be lost. */
   status(): readonly AbsentData[] {
-    return this.#found?.running === this.#running() ? this.#found.absent : [];
+    return this.#found?.running === this.#running() ? this.#found.absent : this.#lost;
   }
 
   /** Searches, if there is a reason to. Throws as FindAbsentData. */
@@ -58,8 +60,10 @@ export class AbsentDataWatch {
     if (this.#found?.running !== running) this.#found = undefined;
     this.#badCopies = Math.min(this.#badCopies, badCopies);
     if (badCopies === this.#badCopies && !this.#isDue()) return;
+    const doAllRun = this.#parts.map.current?.peers.every(isRunning) === true;
     const absent = await this.#parts.findAbsent(signal);
     this.#found = { running, absent };
+    if (absent.length === 0 || (doAllRun && running === this.#running())) this.#lost = absent;
     this.#wholeAtMs = absent.length === 0 ? performance.now() : undefined;
     if (absent.length === 0) this.#badCopies = badCopies;
   }
