@@ -6,7 +6,7 @@ import { release } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { spareIdentityPath } from '../../packages/client/src/index.ts';
+import { spareIdentityPath } from '../../packages/client/src/cluster/spare-identity.ts';
 import { readMetrics } from '../../packages/fuse-mount/src/metrics-socket.ts';
 import { daemonPid, keeperPid, mountPoint } from '../../packages/host/src/mounts/mount-point.ts';
 import { syncFileSystem } from '../../packages/tree/src/system-calls.ts';

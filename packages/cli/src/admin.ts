@@ -1,7 +1,6 @@
 /** Calls the admin API, over the local peer's socket or HTTPS. */
 import { readFile } from 'node:fs/promises';
-import { request as httpRequest, type RequestOptions } from 'node:http';
-import { request as httpsRequest } from 'node:https';
+import type { RequestOptions } from 'node:http';
 import { dirname, join } from 'node:path';
 import { processUsing, refuseStranger } from '@holdfast/host/data-directory';
 import { fromWireError, HoldfastError, LIMITS, type WireError } from '@holdfast/protocol';
@@ -96,7 +95,10 @@ async function send(
     target.host === undefined
       ? { ...options, socketPath: where }
       : { ...options, ...(await remote(target.dataDirectory, target.host)) };
-  const start = target.host === undefined ? httpRequest : httpsRequest;
+  // An import of node:http would load Node's WebSocket client too, which takes longer than most calls.
+  const { request: start } = process.getBuiltinModule(
+    target.host === undefined ? 'node:http' : 'node:https',
+  );
   return new Promise((resolve, reject) => {
     const request = start(complete, (response) => {
       let text = '';

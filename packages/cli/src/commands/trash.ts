@@ -5,8 +5,6 @@ import {
   type TrashRecord,
   type VolumeRecord,
 } from '@holdfast/protocol';
-import { ENGINE_SOCKET, EngineApi } from '@holdfast/volume-driver/engine-api';
-import { LocalVolumes } from '@holdfast/volume-driver/local-volumes';
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
 import { table } from '../output.ts';
@@ -65,11 +63,18 @@ function addRestore(trash: Command): void {
         `volume ${volume.name} is back${withSnapshots(chosen.snapshots)}, as it was at ${chosen.removedAt}`,
       ]);
       // `docker run -v NAME:…` has made one, if it came while the volume was in the trash.
-      if (await new LocalVolumes(new EngineApi(ENGINE_SOCKET)).hides(volume.name))
+      if (await isHiddenByLocalVolume(volume.name))
         output.progress(
           `containers of this host get a local Docker volume of the same name instead: save what is in that, then 'docker volume rm ${volume.name}'`,
         );
     });
+}
+
+/** Loads the engine's client late: `holdfast volume` uses this file too, and would take twice as long to start. */
+async function isHiddenByLocalVolume(name: string): Promise<boolean> {
+  const { ENGINE_SOCKET, EngineApi } = await import('@holdfast/volume-driver/engine-api');
+  const { LocalVolumes } = await import('@holdfast/volume-driver/local-volumes');
+  return new LocalVolumes(new EngineApi(ENGINE_SOCKET)).hides(name);
 }
 
 function addEmpty(trash: Command): void {

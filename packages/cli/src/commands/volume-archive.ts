@@ -1,9 +1,5 @@
-import {
-  ARCHIVE_FORMATS,
-  type ArchiveCounts,
-  type ArchiveFormat,
-  formatOfName,
-} from '@holdfast/archive';
+import type { ArchiveCounts } from '@holdfast/archive';
+import { ARCHIVE_FORMATS, type ArchiveFormat, formatOfName } from '@holdfast/archive/format';
 import type { ClusterClient } from '@holdfast/client';
 import { stopReason } from '@holdfast/host/stop-signal';
 import { bytesText, countText, HoldfastError } from '@holdfast/protocol';

@@ -1,7 +1,8 @@
 /** The copy of the host's identity that a mount keeps for when the data disk fails. */
 import { rmSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { type ClientIdentity, readSpareIdentity, spareIdentityPath } from '@holdfast/client';
+import type { ClientIdentity } from '@holdfast/client';
+import { readSpareIdentity, spareIdentityPath } from '@holdfast/client/spare-identity';
 import { memoryDirectoryOfKeeper, STATE_FILE } from '@holdfast/fuse-mount/restart';
 import { keeperPid, type MountPoint, volumesDirectory } from './mount-point.ts';
 import { mountsDirectory } from './mount-target.ts';

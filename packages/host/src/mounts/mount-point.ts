@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { accessSync, constants, existsSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { loadIdentity } from '@holdfast/client';
+import { loadIdentity } from '@holdfast/client/identity';
 import { HoldfastError } from '@holdfast/protocol';
 import { isMember } from '@holdfast/volume-jobs/this-host';
 import { refuseStranger } from '../data-directory.ts';
