@@ -4,6 +4,7 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vites
 import { command } from '../applications/processes.ts';
 import { type LocalCluster, startLocalCluster, until } from '../demo/local-cluster.ts';
 import { Probe } from '../posix/support/probe.ts';
+import { describeAsyncIo } from './async-io.ts';
 
 const PAGE = 4096;
 const LOCK_EX = 2;
@@ -152,4 +153,7 @@ describe('a file that hosts have mapped', () => {
     await cluster.peer(0).stopMount();
     expect(await fs.promises.readFile(pathOn(2), 'utf8')).toMatch(/^last words/);
   });
+
+  // Like mappings, it depends on what the kernel remembers of a file.
+  describeAsyncIo(pathOn);
 });

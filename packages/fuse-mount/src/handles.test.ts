@@ -112,25 +112,28 @@ describe('OpenHandles', () => {
     second.close();
   });
 
-  it('knows which files the kernel would read by itself although they are void', () => {
-    const paged = { ...file(7, true), isPaged: true };
-    const first = new OpenHandles(path);
-    first.opened(4, paged);
-    first.opened(6, paged);
-    first.opened(8, file(9));
-    const seen = (handles: OpenHandles): boolean[] =>
-      [7, 9].map((ino) => handles.hasVoidPages(file(ino).node));
-    expect(seen(first)).toEqual([false, false]);
-    first.voidAll(volume, 'rollback');
-    first.closed(4);
-    const second = new OpenHandles(path);
-    expect([...second.entries()][0]).toEqual([6, paged]);
-    expect([seen(first), seen(second)]).toEqual(Array(2).fill([true, false]));
-    first.closed(6);
-    expect(seen(first)).toEqual([false, false]);
-    first.close();
-    second.close();
-  });
+  it.each([{ isPaged: true }, { isBuffered: true }] as const)(
+    'knows which files the kernel would read by itself although they are void: %o',
+    (way) => {
+      const paged = { ...file(7, true), ...way };
+      const first = new OpenHandles(path);
+      first.opened(4, paged);
+      first.opened(6, paged);
+      first.opened(8, file(9));
+      const seen = (handles: OpenHandles): boolean[] =>
+        [7, 9].map((ino) => handles.hasVoidPages(file(ino).node));
+      expect(seen(first)).toEqual([false, false]);
+      first.voidAll(volume, 'rollback');
+      first.closed(4);
+      const second = new OpenHandles(path);
+      expect([...second.entries()][0]).toEqual([6, paged]);
+      expect([seen(first), seen(second)]).toEqual(Array(2).fill([true, false]));
+      first.closed(6);
+      expect(seen(first)).toEqual([false, false]);
+      first.close();
+      second.close();
+    },
+  );
 
   it('ignores a line that was cut off and goes on after it', () => {
     writeFileSync(path, '+4 3 7 r 0\n+6 3 8');

@@ -18,6 +18,8 @@ export interface OpenFile {
   readonly write: boolean;
   /** The kernel answers reads from its own pages: see Opened in `packages/protocol`. */
   readonly isPaged: boolean;
+  /** Reads and writes go through the kernel's pages though others may change the file: docs/decisions/0022-asynchronous-io.md. */
+  readonly isBuffered?: true;
   /** {@link OpenHandles.age} of the volume when it was opened; another one now: all that is left is to close it. */
   readonly age: number;
 }
@@ -193,8 +195,8 @@ export class OpenHandles {
   }
 
   #findVoidPages(): void {
-    const files = [...this.#files.values()].filter(({ node, isPaged, age }) => {
-      return isPaged && age !== this.age(node.volume);
+    const files = [...this.#files.values()].filter(({ node, isPaged, isBuffered, age }) => {
+      return (isPaged || isBuffered) && age !== this.age(node.volume);
     });
     this.#voidPages = new Set(files.map(({ node }) => keyOf(node)));
   }
@@ -215,7 +217,9 @@ export class OpenHandles {
 
   #apply(line: string): void {
     const match =
-      /^(?:\+(\d+) (\d+) (\d+) ([rw]p?|d) (\d+)|-(\d+)|!(\d+) (\d+)|~(\d+ \d+) (\d+))$/.exec(line);
+      /^(?:\+(\d+) (\d+) (\d+) ([rw][pb]?|d) (\d+)|-(\d+)|!(\d+) (\d+)|~(\d+ \d+) (\d+))$/.exec(
+        line,
+      );
     if (match === null) {
       const message = `'${line.slice(0, 40)}' is not a line of a journal of open files; unmount and mount again`;
       throw new HoldfastError('CORRUPT', message);
@@ -228,15 +232,20 @@ export class OpenHandles {
     else if (key !== undefined) this.#generations.set(key, Number(generation));
     else {
       const node = { volume: Number(volume) as VolumeNumber, ino: Number(ino) as InodeNumber };
-      const how = { write: mode.startsWith('w'), isPaged: mode.endsWith('p') };
+      const how = {
+        write: mode.startsWith('w'),
+        isPaged: mode.endsWith('p'),
+        ...(mode.endsWith('b') && { isBuffered: true as const }),
+      };
       if (mode === 'd') this.#directories.set(Number(opened), { node, age: Number(age) });
       else this.#files.set(Number(opened), { node, ...how, age: Number(age) });
     }
   }
 }
 
-function openLine(handle: number, { node, write, isPaged, age }: OpenFile): string {
-  return `+${handle} ${keyOf(node)} ${write ? 'w' : 'r'}${isPaged ? 'p' : ''} ${age}`;
+function openLine(handle: number, { node, write, isPaged, isBuffered, age }: OpenFile): string {
+  const way = isPaged ? 'p' : isBuffered ? 'b' : '';
+  return `+${handle} ${keyOf(node)} ${write ? 'w' : 'r'}${way} ${age}`;
 }
 
 function directoryLine(handle: number, { node, age }: OpenDirectory): string {

@@ -10,6 +10,8 @@ import {
   type VolumeNumber,
 } from '@holdfast/protocol';
 import { withDeadline } from '@holdfast/waiting';
+import { AppendOrder } from './append-order.ts';
+import { RingPollers } from './device/async-callers.ts';
 import { Channel, type Reply } from './device/channel.ts';
 import { flushPages } from './device/flush-pages.ts';
 import type { watch } from './device/readiness.ts';
@@ -284,6 +286,8 @@ export class MountServer {
       slowDrops: this.#slowDrops,
       released: (node, request) => this.#dispatcher.released(node, request),
       writeOrder: this.#writeOrder,
+      appendOrder: new AppendOrder(),
+      ringPollers: new RingPollers(),
       movedNames: new MovedNames(this.#options.fileSystem),
       movedDirectories: new MovedDirectories(({ parent, name }) =>
         this.#channel.notify(encodeDropEntry(parent, name)),

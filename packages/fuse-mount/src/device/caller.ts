@@ -32,7 +32,7 @@ export interface Caller {
 /** Undefined: the thread is not visible from here. */
 export function callerOf(pid: number): Caller | undefined {
   // Only at '\n': a thread chooses its own name, which may hold '\r' and whatever looks like a field.
-  const lines = read(pid, 'status').split('\n');
+  const lines = procText(pid, 'status').split('\n');
   const field = (name: string): string => lines.find((line) => line.startsWith(`${name}:`)) ?? '';
   // The last of the four is the one for file systems.
   const uid = numbersIn(field('Uid')).at(-1);
@@ -47,7 +47,7 @@ export function callerOf(pid: number): Caller | undefined {
       (effective & capabilities) !== 0 &&
       knows(pid, 'uid_map', owner) &&
       (group === undefined || knows(pid, 'gid_map', group)),
-    mayBeMapped: () => hasMappedMount(mountsAround(pid), read('self', 'mountinfo')),
+    mayBeMapped: () => hasMappedMount(mountsAround(pid), procText('self', 'mountinfo')),
   };
 }
 
@@ -81,11 +81,11 @@ function mountsAround(pid: number): string {
   const namespace = mountNamespaceOf(pid);
   let eldest = pid;
   for (let count = 0; namespace !== undefined && count < ANCESTORS_MAX; count++) {
-    const parent = Number(/\nPPid:\s(\d+)/.exec(read(eldest, 'status'))?.[1]);
+    const parent = Number(/\nPPid:\s(\d+)/.exec(procText(eldest, 'status'))?.[1]);
     if (mountNamespaceOf(parent) !== namespace) break;
     eldest = parent;
   }
-  return read(pid, 'mountinfo') + read(eldest, 'mountinfo');
+  return procText(pid, 'mountinfo') + procText(eldest, 'mountinfo');
 }
 
 function mountNamespaceOf(pid: number): string | undefined {
@@ -97,9 +97,9 @@ function mountNamespaceOf(pid: number): string | undefined {
 }
 
 function knows(pid: number, file: 'uid_map' | 'gid_map', id: number): boolean {
-  const map = read(pid, file);
+  const map = procText(pid, file);
   // In the daemon's own namespace the file tells the ids of the namespace above.
-  if (map === read('self', file)) return true;
+  if (map === procText('self', file)) return true;
   const ranges = map.split('\n').map(numbersIn);
   return ranges.some(([, first = 0, count = 0]) => id >= first && id < first + count);
 }
@@ -108,7 +108,8 @@ function numbersIn(line: string): number[] {
   return (line.match(/\d+/g) ?? []).map(Number);
 }
 
-function read(pid: number | 'self', name: string): string {
+/** A file of a thread in /proc; empty when it cannot be read. */
+export function procText(pid: number | 'self', name: string): string {
   try {
     // procfs, never the own mount.
     return readFileSync(`/proc/${pid}/${name}`, 'latin1');

@@ -1,5 +1,6 @@
 /** Operations on attributes. */
 import type { AttributeChange, RequestContext } from '@holdfast/protocol';
+import { isUndoingWrite } from '../device/async-callers.ts';
 import type { SetAttributesRequest } from '../kernel/requests.ts';
 import type { PendingRequest } from '../pending-request.ts';
 import { WHOLE_FILE } from '../write-order.ts';
@@ -18,8 +19,10 @@ export const ATTRIBUTE_HANDLERS: HandlerTable<'getattr' | 'setattr'> = {
   setattr: async (body, request, state) => {
     const change = changeOf(body);
     await storedBefore(body, request, state);
+    // After a failed asynchronous write the kernel goes back to the size that it knew, and would cut off what others have added.
+    const isUndo = body.size !== undefined && (await isUndoingWrite(request.pid));
     // The kernel may ask for nothing that the daemon does not do by itself, such as a new ctime.
-    if (Object.keys(change).length === 0)
+    if (isUndo || Object.keys(change).length === 0)
       return attributesReply(await state.fileSystem.getAttributes(request.node, request), state);
     const set = (context: RequestContext, ifGroup?: number) =>
       state.fileSystem.setAttributes(

@@ -8,6 +8,7 @@ import {
 } from '@holdfast/protocol';
 import { isBodyBuffer } from '@holdfast/wire';
 import type { Reply } from '../device/channel.ts';
+import type { OpenFile } from '../handles.ts';
 import { encodeCreated, encodeLength, encodeOffset, encodeOpen } from '../kernel/encode.ts';
 import { OPEN_FLAG, OPEN_REPLY, RELEASE_FLOCK_UNLOCK, SEEK, WRITE_FLAG } from '../kernel/flags.ts';
 import type { BodyOf } from '../kernel/requests.ts';
@@ -33,7 +34,12 @@ export const FILE_HANDLERS: HandlerTable<Files> = {
       const age = handles.age(request.node.volume);
       const options = { openFlags, write, truncate, killPrivileges };
       const isPaged = await open(request.node, options, request, state);
-      handles.opened(handle, { node: request.node, write, isPaged, age });
+      handles.opened(handle, {
+        node: request.node,
+        write,
+        age,
+        ...wayOf(isPaged, openFlags, request, state),
+      });
     }
     await mappedPages.refresh(request.node);
     return encodeOpen(handle, replyFlagsOf(handle, state));
@@ -53,7 +59,12 @@ export const FILE_HANDLERS: HandlerTable<Files> = {
       const truncate = !answer.created && (openFlags & OPEN_FLAG.truncate) !== 0;
       const options = { openFlags, write, truncate, killPrivileges };
       const isPaged = await open(answer.node, options, request.secondStep(), state);
-      handles.opened(handle, { node: answer.node, write, isPaged, age });
+      handles.opened(handle, {
+        node: answer.node,
+        write,
+        age,
+        ...wayOf(isPaged, openFlags, request, state),
+      });
     }
     if (answer.created) state.ownerRights.settled(answer, request);
     state.movedDirectories.told({ parent: request.node, name }, answer);
@@ -83,14 +94,18 @@ export const FILE_HANDLERS: HandlerTable<Files> = {
     if ((writeFlags & WRITE_FLAG.fromCache) !== 0) return writeBack(body, request, state);
     const append = (openFlags & OPEN_FLAG.append) !== 0;
     const killPrivileges = (writeFlags & WRITE_FLAG.killPrivileges) !== 0;
+    const write = (): Promise<number> => {
+      handles.refuseVoid(handle);
+      const how = { append, killPrivileges, mayKeep: !isBodyBuffer(bytes) };
+      return fileSystem.write(request.node, offset, bytes, how, request);
+    };
+    // The kernel has put such bytes into its pages itself, and may keep one locked until the answer.
+    const isBuffered = handles.get(handle)?.isBuffered;
     await writeOrder.write(
       request.node,
-      () => {
-        handles.refuseVoid(handle);
-        const how = { append, killPrivileges, mayKeep: !isBodyBuffer(bytes) };
-        return fileSystem.write(request.node, offset, bytes, how, request);
-      },
-      (start) => passingTheCache({ start, end: start + bytes.length }, state),
+      append ? () => state.appendOrder.run(handle, write) : write,
+      (start) =>
+        isBuffered ? NO_BYTES : passingTheCache({ start, end: start + bytes.length }, state),
     );
     if (killPrivileges) invalidator.privilegesDropped(request.node);
     // Bypassing the page cache the kernel sends no FSYNC for O_SYNC and O_DSYNC.
@@ -185,12 +200,30 @@ async function open(
  */
 const PAST_PAGES = OPEN_FLAG.direct | OPEN_FLAG.noAccessTime;
 
+/**
+ * Past the kernel's pages, io_uring does not move a file's position. So programs that are known to count on that go through them,
+ * unless they ask not to, or only append.
+ */
+function wayOf(
+  isPaged: boolean,
+  openFlags: number,
+  { pid }: RequestContext,
+  { ringPollers }: MountState,
+): Pick<OpenFile, 'isPaged' | 'isBuffered'> {
+  const onlyAppends =
+    (openFlags & (OPEN_FLAG.accessMode | OPEN_FLAG.append)) ===
+    (OPEN_FLAG.writeOnly | OPEN_FLAG.append);
+  if (isPaged || onlyAppends || (openFlags & OPEN_FLAG.direct) !== 0) return { isPaged };
+  return ringPollers.has(pid) ? { isPaged, isBuffered: true } : { isPaged };
+}
+
 /** How the kernel is told to read and write an open file. */
 function replyFlagsOf(
   handle: number,
   { handles, mappedPages, openReplyFlags }: MountState,
 ): number {
   const file = handles.get(handle);
+  if (file?.isBuffered) return 0;
   if (file?.isPaged !== true) return openReplyFlags;
   return mappedPages.openedForPages(file.node) ? OPEN_REPLY.keepCache : 0;
 }

@@ -1,5 +1,7 @@
 /** The type of a handler: it takes a request and gives a reply, or throws a HoldfastError. */
 import type { FileSystem, NodeAnswer, NodeReference } from '@holdfast/protocol';
+import type { AppendOrder } from '../append-order.ts';
+import type { RingPollers } from '../device/async-callers.ts';
 import type { Reply } from '../device/channel.ts';
 import type { EndedLocks } from '../ended-locks.ts';
 import type { OpenHandles } from '../handles.ts';
@@ -31,6 +33,8 @@ export interface MountState {
   /** Dispatcher.released. */
   readonly released: (node: NodeReference, request: PendingRequest) => Promise<void>;
   readonly writeOrder: WriteOrder;
+  readonly appendOrder: AppendOrder;
+  readonly ringPollers: RingPollers;
   readonly movedNames: MovedNames;
   readonly movedDirectories: MovedDirectories;
   readonly ownerRights: OwnerRights;

@@ -1,0 +1,56 @@
+/** Tests of io_uring and libaio, which take another way through the kernel: docs/decisions/0022-asynchronous-io.md. */
+import { join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import { command } from '../applications/processes.ts';
+
+/** `pathOn`: the path of a file in one volume, on the host with this index. */
+export function describeAsyncIo(pathOn: (host: number) => string): void {
+  let files = 0;
+  /** Runs Python, where `here` and `there` are the paths of one new file on two hosts. Resolves to what it prints. */
+  async function python(...lines: string[]): Promise<string> {
+    const head = ['import os, sys', 'from async_io import *', 'here, there = sys.argv[1:]'];
+    files += 1;
+    const paths = [0, 1].map((host) => `${pathOn(host)}-async-${files}`);
+    const cwd = join(import.meta.dirname, '../posix/support');
+    return command('python3', ['-Bc', [...head, ...lines].join('\n'), ...paths], { cwd });
+  }
+
+  describe.each(['Ring', 'Aio'])('an asynchronous write (%s)', (kind) => {
+    const open = 'fd = os.open(here, os.O_WRONLY | os.O_CREAT | os.O_APPEND | os.O_DIRECT)';
+
+    it('that fails leaves what another host has appended', async () => {
+      const printed = await python(
+        open,
+        "open(there, 'ab', 0).write(bytes(5000))",
+        `print(${kind}().write(fd, None), os.path.getsize(there))`,
+        'os.ftruncate(fd, 7)',
+        'print(os.path.getsize(there))',
+      );
+      expect(printed).toBe('-14 5000\n7\n');
+    });
+
+    it('that the kernel cuts into pieces is appended in order', async () => {
+      const printed = await python(
+        open,
+        'data = os.urandom(2**20 + 4096)',
+        `for _ in range(3): ${kind}().write(fd, data)`,
+        "print(open(there, 'rb').read() == data * 3)",
+      );
+      expect(printed).toBe('True\n');
+    });
+  });
+
+  it('a program that uses io_uring as libuv does moves on in its file, and sees what others append', async () => {
+    const printed = await python(
+      "open(here, 'wb').close()",
+      'ring = Ring(polled=True)',
+      'reader, writer = os.open(here, os.O_RDONLY), os.open(here, os.O_WRONLY)',
+      "for data in b'aa', b'bb': ring.write(writer, data); print(ring.read(reader, 9))",
+      "open(there, 'ab', 0).write(b'cc')",
+      'print(ring.read(reader, 9))',
+      // Into a part of a page that the kernel does not have: it keeps that one locked.
+      "print(ring.write(writer, b'dd', 9000), open(there, 'rb').read(6))",
+    );
+    expect(printed).toBe("b'aa'\nb'bb'\nb'cc'\n2 b'aabbcc'\n");
+  });
+}
