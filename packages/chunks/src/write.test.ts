@@ -44,6 +44,38 @@ function threePeers(): { cluster: ChunkCluster; answers: PromiseWithResolvers<An
   return { cluster, answers };
 }
 
+it.each([
+  [{ state: 'out' }, false],
+  [{ state: 'draining' }, false],
+  [{ state: 'draining', isDrained: true }, true],
+  [{ state: 'out', isDrained: true }, true],
+])(
+  'is content with two copies of three only if the third peer was sent away: %o',
+  async (third, isContent) => {
+    const { cluster, answers } = threePeers();
+    const peers = cluster.map.peers.map((peer) =>
+      peer.number === 3 ? { ...peer, ...third } : peer,
+    );
+    const partitions = cluster.map.partitions.map(({ replicas }) => ({
+      replicas: replicas.slice(0, 2),
+    }));
+    const map = { ...cluster.map, peers, partitions } as ClusterMap;
+    const writer = new ChunkWriter({ ...cluster, map, operationWaitMs: 1 });
+    const policy = { replicas: 3, minReplicas: 3 };
+    const stored = [{}, { chunk: writer.newChunk(policy) }].map((how) =>
+      writer.store(Buffer.from('bytes'), policy, how).then(
+        () => true,
+        () => false,
+      ),
+    );
+    await new Promise(setImmediate);
+    for (const { resolve } of answers) resolve({ header: {}, body: new Uint8Array() });
+    expect([...(await Promise.all(stored)), writer.hasPeersFor(policy)]).toEqual(
+      Array(3).fill(isContent),
+    );
+  },
+);
+
 it('gives the memory back when all peers have the bytes, and not when one of them failed', async () => {
   const policy = { replicas: 3, minReplicas: 2 };
   const answer: Answer = { header: {}, body: new Uint8Array() };

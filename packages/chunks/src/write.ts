@@ -7,6 +7,8 @@ import {
   type ClusterMap,
   codeOf,
   HoldfastError,
+  hasEnoughPeers,
+  hasPeerFailed,
   LIMITS,
   makeChunkId,
   PARTITION_COUNT,
@@ -169,16 +171,12 @@ export class ChunkWriter {
    */
   mayPromise({ minReplicas }: CopyPolicy): boolean {
     if (minReplicas <= 2) return true;
-    return this.#peersThatAre('up') > minReplicas;
+    return this.#cluster.map.peers.filter(({ state }) => state === 'up').length > minReplicas;
   }
 
-  /** False when a chunk would have to wait for a peer that is down. */
+  /** False when a chunk would have to wait for a peer that has failed. */
   hasPeersFor({ minReplicas }: CopyPolicy): boolean {
-    return this.#peersThatAre('down') === 0 || this.#peersThatAre('up') >= minReplicas;
-  }
-
-  #peersThatAre(wanted: 'up' | 'down'): number {
-    return this.#cluster.map.peers.filter(({ state }) => state === wanted).length;
+    return hasEnoughPeers(this.#cluster.map.peers, minReplicas);
   }
 
   /** Only those that said so count: one that is full stores nothing, and so says nothing. */
@@ -242,7 +240,7 @@ export class ChunkWriter {
     if (best === undefined || best.row.length === 0) {
       throw new HoldfastError('NO_REPLICA', 'the cluster map places no replica for new chunks');
     }
-    const needed = Math.min(minReplicas, best.row.length);
+    const needed = copiesNeeded(map, minReplicas, best.row);
     return {
       chunk: this.#newChunk(best.partition as PartitionId),
       // A peer that is down would only be waited for; repair gives it its copy when it is back.
@@ -279,6 +277,11 @@ export class ChunkWriter {
     onTaken: (() => void) | undefined,
   ): Promise<void> {
     const { chunk, needed } = place;
+    if (place.peers.length < needed)
+      throw new HoldfastError(
+        'NO_REPLICA',
+        `${needed} copies are needed, and too few peers take data; start or replace the others, or lower min-replicas`,
+      );
     const peers = this.#overdue.toSendTo(place.peers, needed);
     for (const peer of peers) this.#overdue.copyBegan(peer);
     this.#neededMax = Math.max(this.#neededMax, needed);
@@ -354,11 +357,22 @@ export class ChunkWriter {
   }
 }
 
+/** A small cluster makes fewer copies. It does not become small by failures, though failed peers leave the partitions (P1). */
+function copiesNeeded(
+  { peers }: ClusterMap,
+  minReplicas: number,
+  row: readonly PeerNumber[],
+): number {
+  if (row.length >= minReplicas) return minReplicas;
+  const missing = peers.filter((peer) => hasPeerFailed(peer) && !row.includes(peer.number));
+  return Math.min(minReplicas, row.length + missing.length);
+}
+
 /** Where a chunk of this id goes. */
 function placeOf(map: ClusterMap, { replicas, minReplicas }: CopyPolicy, chunk: ChunkId): Place {
   const row = placementOf(map, partitionOf(chunk)).replicas.slice(0, replicas);
   const up = row.filter((peer) => map.peers.some((n) => n.number === peer && n.state === 'up'));
-  const needed = Math.min(minReplicas, row.length);
+  const needed = copiesNeeded(map, minReplicas, row);
   return { chunk, peers: up.length >= needed ? up : row, needed, copies: replicas };
 }
 

@@ -232,3 +232,14 @@ export function placementOf(map: ClusterMap, partition: PartitionId): PartitionP
   if (placement === undefined) throw new RangeError(`no partition ${partition}`);
   return placement;
 }
+
+/** Whether a peer takes no data though nobody asked for that: it is away, or its disk has failed. */
+export function hasPeerFailed({ state, isDrained }: PeerRecord): boolean {
+  return state !== 'up' && isDrained !== true;
+}
+
+/** Whether chunks with this `minReplicas` can be written. A cluster with fewer peers than that needs all of them. */
+export function hasEnoughPeers(peers: readonly PeerRecord[], minReplicas: number): boolean {
+  const up = peers.filter(({ state }) => state === 'up');
+  return up.length >= minReplicas || !peers.some(hasPeerFailed);
+}

@@ -99,7 +99,7 @@ export const POLICY_FIELDS = {
     range: [1, 7],
     default: 3,
   },
-  /** Durable copies that an fsync waits for; fewer while there are fewer peers. */
+  /** Durable copies that an fsync waits for; fewer in a cluster of fewer peers. Peers that have failed still count. */
   minReplicas: {
     option: 'min-replicas',
     aliases: [],

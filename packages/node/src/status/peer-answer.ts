@@ -26,6 +26,8 @@ import type { RepairStatus } from '../repair/metrics.ts';
 import type { MetadataCondition, StateGuard } from '../shards/state-guard.ts';
 import type { SystemShard } from '../shards/system-shard.ts';
 import { type RestoreStatus, restoreStatuses } from './restore-status.ts';
+import { tooFewPeers } from './too-few-peers.ts';
+import type { StatusReason } from './volume-reasons.ts';
 
 /** What of a peer its status needs. */
 export interface StatusParts {
@@ -140,6 +142,8 @@ export interface PeerAnswer {
   readonly trash?: TrashStatus;
   /** Likewise. */
   readonly copyGoals?: readonly CopyGoal[];
+  /** Likewise. */
+  readonly tooFewPeers?: readonly StatusReason[];
   /** What this peer's last search found. */
   readonly absentData?: readonly AbsentData[];
 }
@@ -197,6 +201,10 @@ export async function answerHere(parts: StatusParts, source: ConditionSource): P
     ...(parts.registry.isLeader
       ? {
           silences: source.silences(),
+          tooFewPeers: tooFewPeers(
+            parts.registry.applied().volumes,
+            parts.map.current?.peers ?? [],
+          ),
           schedules: source.schedules().slice(0, TOLD_MAX),
           backups: source.backups().slice(0, TOLD_MAX),
           repositories: source.repositories().slice(0, TOLD_MAX),

@@ -96,6 +96,7 @@ interface StatusInput {
   readonly trash?: TrashStatus | undefined;
   readonly absentData?: readonly AbsentData[];
   readonly behind?: readonly LateMember[];
+  readonly tooFewPeers?: readonly StatusReason[];
   /** Peers that did not tell how they are. */
   readonly silent?: readonly PeerNumber[];
   /** What the others say who refuse this peer. */
@@ -112,6 +113,7 @@ export function describeCluster(input: StatusInput): ClusterStatus {
   const warnings = [
     ...absent(peers, shards, missed.length > 0),
     ...unanswering(peers.filter(({ number }) => input.silent?.includes(number))),
+    ...(input.tooFewPeers ?? []),
     ...growing(map, shards),
     ...movingReasons(moving),
     ...thin(map),
@@ -386,6 +388,7 @@ export async function clusterStatus(
     copyChanges: copyChanges(goals, peers),
     trash: told.find((answer) => answer.trash !== undefined)?.trash,
     absentData: told.find((answer) => answer.absentData?.length)?.absentData ?? [],
+    tooFewPeers: told.find((answer) => answer.tooFewPeers)?.tooFewPeers ?? [],
     behind: told.flatMap((answer) => answer.behind ?? []),
     silent: map.peers.map(({ number }) => number).filter((number) => !answers.has(number)),
     refusal: source.refusal(),
