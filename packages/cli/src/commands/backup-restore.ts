@@ -5,15 +5,16 @@ import {
   type Repository,
   type RestoreCounts,
 } from '@holdfast/backup';
+import { loadIdentity } from '@holdfast/client';
 import { bytesText, countText, HoldfastError } from '@holdfast/protocol';
 import {
-  chooseBackup,
   type RestoredVolume,
   restoreIntoVolume,
   restoreToDirectory,
   restoreToVolume,
   type WorkReport,
 } from '@holdfast/volume-jobs/backup/backup-volume';
+import { chooseBackup } from '@holdfast/volume-jobs/backup/choose-backup';
 import { openPlace, type PlaceOptions } from '@holdfast/volume-jobs/backup/repository-place';
 import { policyLines } from '@holdfast/volume-jobs/restore/policy';
 import { previewRestore } from '@holdfast/volume-jobs/restore/preview';
@@ -104,7 +105,12 @@ async function restoreHere(
     );
   checkFilter(options);
   const { repository } = await openPlace(options, dataDirectory);
-  const snapshot = await chooseBackup(repository, id, options.volume);
+  // A restore to a directory needs no cluster.
+  const identity = await loadIdentity(dataDirectory).catch(() => undefined);
+  const snapshot = await chooseBackup(repository, id, {
+    volume: options.volume,
+    clusterId: identity?.clusterId,
+  });
   const work = { repository, snapshot, target, options };
   const { counts, kept, policy } = await working(
     output,

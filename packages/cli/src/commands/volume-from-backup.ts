@@ -1,5 +1,6 @@
 import { type BackupSource, bytesText, countText, type VolumePolicy } from '@holdfast/protocol';
-import { chooseSource, restoreToVolume } from '@holdfast/volume-jobs/backup/backup-volume';
+import { restoreToVolume } from '@holdfast/volume-jobs/backup/backup-volume';
+import { chooseSource } from '@holdfast/volume-jobs/backup/choose-backup';
 import { openPlace, placeFromEnvironment } from '@holdfast/volume-jobs/backup/repository-place';
 import { policyLines } from '@holdfast/volume-jobs/restore/policy';
 import { connectToCluster } from '@holdfast/volume-jobs/this-host';
@@ -27,7 +28,7 @@ export async function createRestored(
   const client = await connectToCluster(dataDirectory);
   try {
     const { repository } = await openPlace(place, dataDirectory);
-    const snapshot = await chooseSource(repository, source);
+    const snapshot = await chooseSource(repository, source, client.cluster.identity.clusterId);
     const wanted = { name, policy, withPolicy, isForNew: true };
     const request = { snapshot, isExact: false, lockWaitMs: 0, ...wanted };
     const { counts, policy: came } = await working(output, `making ${name}`, place, (report) =>

@@ -8,8 +8,6 @@ import {
   type BackupResult,
   type BackupSnapshot,
   backup,
-  findSnapshot,
-  listSnapshots,
   noneRestored,
   type Overwrite,
   type PathFilter,
@@ -20,7 +18,6 @@ import {
 } from '@holdfast/backup';
 import type { ClusterClient } from '@holdfast/client';
 import {
-  type BackupSource,
   HoldfastError,
   type Snapshot,
   type VolumePolicy,
@@ -95,7 +92,7 @@ const STAGE_ID_DIGITS = 16;
 const BASE_TAG = /^holdfast-base=(\d+)\/(\d+)$/;
 
 /** Says which snapshot a backup was made of, when it had a name. */
-function snapshotTag(name: string): string {
+export function snapshotTag(name: string): string {
   return `snapshot=${name}`;
 }
 
@@ -176,47 +173,6 @@ export async function backupVolume(
   } catch (error) {
     throw whyStopped(error, signal);
   }
-}
-
-/** A backup by its id, or the latest of a volume; of a repository with several, one must be named. */
-export async function chooseBackup(
-  repository: Repository,
-  id: string,
-  volume: string | undefined,
-): Promise<BackupSnapshot> {
-  const filter = volume === undefined ? {} : { path: volumePath(volume) };
-  if (id === 'latest' && volume === undefined) {
-    const paths = new Set(
-      (await listSnapshots(repository, undefined, () => {})).map(({ paths }) => paths.join(', ')),
-    );
-    if (paths.size > 1)
-      throw new HoldfastError(
-        'BAD_REQUEST',
-        `the repository has backups of ${[...paths].sort().join(' and ')}; say which with --volume, or give an id`,
-      );
-  }
-  return findSnapshot(repository, id, filter).catch((error: unknown) => {
-    const isGone = error instanceof HoldfastError && error.code === 'NOT_FOUND';
-    if (!isGone) throw error;
-    const of = volume === undefined ? '' : ` of volume '${volume}'`;
-    throw new HoldfastError(
-      'NOT_FOUND',
-      `the repository has no backup ${id}${of}; see 'holdfast backup ls'`,
-      { cause: error },
-    );
-  });
-}
-
-/** The backup that a source names: an id, the latest, or the latest of a snapshot by its name. NOT_FOUND. */
-export async function chooseSource(
-  repository: Repository,
-  { volume, backup }: Pick<BackupSource, 'volume' | 'backup'>,
-): Promise<BackupSnapshot> {
-  const path = volumePath(volume);
-  const named = (await listSnapshots(repository)).findLast(
-    ({ paths, tags }) => paths.includes(path) && tags.includes(snapshotTag(backup)),
-  );
-  return named ?? chooseBackup(repository, backup, volume);
 }
 
 /** What is restored. */

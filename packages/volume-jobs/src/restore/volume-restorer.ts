@@ -12,13 +12,8 @@ import {
   type VolumeRestore,
 } from '@holdfast/protocol';
 import { isBeingFilled, type TreeSink, VolumeStage } from '@holdfast/tree';
-import {
-  type BackupContent,
-  chooseBackup,
-  chooseSource,
-  lookInto,
-  restoreInto,
-} from '../backup/backup-volume.ts';
+import { type BackupContent, lookInto, restoreInto } from '../backup/backup-volume.ts';
+import { chooseBackup, chooseSource } from '../backup/choose-backup.ts';
 import { knownPlace, openAt } from '../backup/repository-place.ts';
 import { presentOf } from '../snapshot-hold.ts';
 import { copyDirectory } from './directory-copy.ts';
@@ -235,8 +230,8 @@ class Restorer {
   async #request(repository: Repository, { source, backupId }: VolumeRestore, signal: AbortSignal) {
     const snapshot =
       backupId === undefined
-        ? await chooseSource(repository, source)
-        : await chooseBackup(repository, backupId, undefined);
+        ? await chooseSource(repository, source, this.#client.cluster.identity.clusterId)
+        : await chooseBackup(repository, backupId);
     // Before anything is written: a later attempt must not go on with a backup that is the latest by then.
     if (backupId === undefined)
       await this.#client.volumes.noteRestore(

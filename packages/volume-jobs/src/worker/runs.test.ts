@@ -4,8 +4,9 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { DirectoryStore, initRepository } from '@holdfast/backup';
+import { backup, DirectoryStore, initRepository } from '@holdfast/backup';
 import type { JobOrder } from '@holdfast/protocol';
+import { DirectorySource } from '@holdfast/tree';
 import { afterEach, expect, it, onTestFinished, vi } from 'vitest';
 import { doRun, type RunParts } from './runs.ts';
 
@@ -26,7 +27,7 @@ function pruneAt(
     secrets: { password: 'p', credentials },
     volumes,
   };
-  const client = { cluster: { map: { clusterId: 'c' } } };
+  const client = { cluster: { map: { clusterId: 'c' } }, volumes: { get: async () => volumes[0] } };
   const parts = { client, held: { confirm: async () => {} }, signal, report: () => {} };
   return doRun(order as unknown as JobOrder, parts as unknown as RunParts);
 }
@@ -51,6 +52,55 @@ it.each([
     return list(folder);
   });
   await expect(pruneAt(place, waited.signal, volumes)).rejects.toMatchObject({ code: 'EBUSY' });
+});
+
+const VOLUME = { name: 'v', number: 1, policy: { backupKeep: 'last=1', backupRepository: 'r' } };
+
+/** Takes up the run of cluster 'c' that is due on the second day, in a repository that has a backup of each day by `cluster`. */
+async function backupsLeft(cluster: string, volumeNow: object | undefined): Promise<number> {
+  const place = await mkdtemp(join(tmpdir(), 'holdfast-runs-'));
+  onTestFinished(() => rm(place, { recursive: true }));
+  const source = await mkdtemp(join(tmpdir(), 'holdfast-runs-'));
+  onTestFinished(() => rm(source, { recursive: true }));
+  const repository = await initRepository({ store: new DirectoryStore(place), password: 'p' });
+  for (const day of [1, 2])
+    await backup(repository, {
+      source: new DirectorySource(source),
+      path: '/volumes/v',
+      hostname: `holdfast-${cluster}`,
+      tags: ['holdfast-schedule', `holdfast-run=1/day${day}`],
+    });
+  const secrets = { password: 'p', credentials: {} };
+  const order = {
+    job: { kind: 'backup' },
+    repository: { place },
+    secrets,
+    volume: VOLUME,
+    due: 'day2',
+  };
+  const volumes = { get: async () => volumeNow, noteBackup: async () => {} };
+  const client = { cluster: { map: { clusterId: 'c' } }, volumes };
+  const parts = { client, signal: new AbortController().signal, report: () => {} };
+  await doRun(order as unknown as JobOrder, parts as unknown as RunParts);
+  return (await repository.ids('snapshots')).length;
+}
+
+it("does not take another cluster's backup for that of its run", async () => {
+  // It goes on to make one.
+  await expect(backupsLeft('other', undefined)).rejects.toThrow("there is no volume 'v'");
+});
+
+it.each([
+  ['is as it was', VOLUME, 1],
+  ['was withdrawn', { ...VOLUME, policy: { backupRepository: 'r' } }, 2],
+  [
+    'is for another repository now',
+    { ...VOLUME, policy: { ...VOLUME.policy, backupRepository: 's' } },
+    2,
+  ],
+  ["is another volume's now", { ...VOLUME, number: 2 }, 2],
+])('goes by the rule of what to keep at its end, which %s', async (_, volumeNow, left) => {
+  expect(await backupsLeft('c', volumeNow)).toBe(left);
 });
 
 /** A run whose store has taken its first request, and never answers. */

@@ -74,8 +74,10 @@ async function backUp(order: JobOrder, repository: Repository, parts: RunParts):
   const { client, signal, report } = parts;
   const tag = runTag(volume, due);
   const told = damagedIn(order, report);
-  const made = (await listSnapshots(repository, signal, told)).findLast(({ tags }) =>
-    tags.includes(tag),
+  // Other clusters that share the repository have the same numbers and times.
+  const own = backupHost(client.cluster.map.clusterId);
+  const made = (await listSnapshots(repository, signal, told)).findLast(
+    ({ hostname, tags }) => hostname === own && tags.includes(tag),
   );
   if (made === undefined) await makeBackup(order, { repository, volume, tag }, parts);
   else {
@@ -148,8 +150,11 @@ async function applyKeep(
   },
 ): Promise<number> {
   const { volume, signal, onDamaged } = of;
-  const { backupKeep } = volume.policy;
-  if (backupKeep === undefined) return 0;
+  // A run can take hours: its rule may have been corrected since it was handed out.
+  const now = await client.volumes.get(volume.name, signal);
+  if (now?.number !== volume.number) return 0;
+  const { backupKeep, backupRepository } = now.policy;
+  if (backupKeep === undefined || backupRepository !== volume.policy.backupRepository) return 0;
   const { policy } = parseBackupKeep(backupKeep);
   const { removed } = await forget(repository, {
     policy: { ...policy, keepLast: policy.keepLast ?? 1 },

@@ -1,0 +1,34 @@
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { DirectoryStore, initRepository } from '@holdfast/backup';
+import { expect, it, onTestFinished } from 'vitest';
+import { backupHost, snapshotTag } from './backup-volume.ts';
+import { chooseSource } from './choose-backup.ts';
+
+it.each(['latest', 'nightly'])(
+  "asks which cluster's backup is meant by '%s', unless that is clear",
+  async (backup) => {
+    const place = await mkdtemp(join(tmpdir(), 'holdfast-choose-'));
+    onTestFinished(() => rm(place, { recursive: true }));
+    const repository = await initRepository({ store: new DirectoryStore(place), password: 'p' });
+    const made = (cluster: string, day: number, volume = 'v') =>
+      repository.save('snapshots', {
+        time: `2026-11-0${day}T00:00:00Z`,
+        tree: '0'.repeat(64),
+        paths: [`/volumes/${volume}`],
+        hostname: backupHost(cluster),
+        tags: [snapshotTag('nightly')],
+      });
+    const chosenBy = async (cluster: string) =>
+      (await chooseSource(repository, { volume: 'v', backup }, cluster)).id;
+    await made('a', 1);
+    const ofA = await made('a', 2);
+    await made('b', 3, 'other');
+    expect(await chosenBy('b')).toBe(ofA);
+    const ofB = await made('b', 4);
+    expect(await chosenBy('b')).toBe(ofB);
+    await expect(chosenBy('a')).rejects.toThrow(`${ofA.slice(0, 8)} (this cluster`);
+    await expect(chosenBy('c')).rejects.toThrow(`${ofB.slice(0, 8)} (holdfast-b`);
+  },
+);

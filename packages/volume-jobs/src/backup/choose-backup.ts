@@ -1,0 +1,87 @@
+/** Finds the backup that a user means. */
+import {
+  type BackupSnapshot,
+  findSnapshot,
+  listSnapshots,
+  type Repository,
+} from '@holdfast/backup';
+import { type BackupSource, codeOf, HoldfastError } from '@holdfast/protocol';
+import { timeText } from '../time-text.ts';
+import { backupHost, snapshotTag, volumePath } from './backup-volume.ts';
+
+/** Whose backup is wanted, and the cluster that asks, if any. */
+interface BackupAsked {
+  readonly volume?: string | undefined;
+  readonly clusterId?: string | undefined;
+}
+
+/** A backup by its id, or the latest of a volume. NOT_FOUND. BAD_REQUEST when it is not clear of which volume or cluster. */
+export async function chooseBackup(
+  repository: Repository,
+  id: string,
+  { volume, clusterId }: BackupAsked = {},
+): Promise<BackupSnapshot> {
+  const filter = volume === undefined ? {} : { path: volumePath(volume) };
+  const found = await (id === 'latest'
+    ? latestOf(repository, filter.path, clusterId)
+    : findSnapshot(repository, id, filter).catch((error: unknown) => {
+        if (codeOf(error) !== 'NOT_FOUND') throw error;
+        return undefined;
+      }));
+  if (found !== undefined) return found;
+  const of = volume === undefined ? '' : ` of volume '${volume}'`;
+  throw new HoldfastError(
+    'NOT_FOUND',
+    `the repository has no backup ${id}${of}; see 'holdfast backup ls'`,
+  );
+}
+
+/** The backup that a source names: an id, the latest, or the latest of a snapshot by its name. Throws as {@link chooseBackup}. */
+export async function chooseSource(
+  repository: Repository,
+  { volume, backup }: Pick<BackupSource, 'volume' | 'backup'>,
+  clusterId: string,
+): Promise<BackupSnapshot> {
+  const named = (await listSnapshots(repository)).filter(
+    ({ paths, tags }) => paths.includes(volumePath(volume)) && tags.includes(snapshotTag(backup)),
+  );
+  return newestOf(named, clusterId) ?? chooseBackup(repository, backup, { volume, clusterId });
+}
+
+async function latestOf(
+  repository: Repository,
+  path: string | undefined,
+  clusterId: string | undefined,
+): Promise<BackupSnapshot | undefined> {
+  const all = await listSnapshots(repository, undefined, () => {});
+  const paths = new Set(all.map((backup) => backup.paths.join(', ')));
+  if (path === undefined && paths.size > 1)
+    throw new HoldfastError(
+      'BAD_REQUEST',
+      `the repository has backups of ${[...paths].sort().join(' and ')}; say which with --volume, or give an id`,
+    );
+  return newestOf(
+    all.filter((backup) => path === undefined || backup.paths.includes(path)),
+    clusterId,
+  );
+}
+
+/** Another cluster's volume of the same name may be the successor of this one, or have nothing to do with it. Only the user knows. */
+function newestOf(
+  backups: readonly BackupSnapshot[],
+  clusterId: string | undefined,
+): BackupSnapshot | undefined {
+  const newest = backups.at(-1);
+  const own = clusterId === undefined ? undefined : backupHost(clusterId);
+  const ofClusters = backups.filter(({ hostname }) => hostname.startsWith(backupHost('')));
+  const newestOfEach = new Map(ofClusters.map((backup) => [backup.hostname, backup]));
+  if (newestOfEach.size < 2 || newest?.hostname === own) return newest;
+  const choices = [...newestOfEach.values()].map(
+    ({ id, hostname, timeNs }) =>
+      `${id.slice(0, 8)} (${hostname === own ? 'this cluster' : hostname}, ${timeText(timeNs)})`,
+  );
+  throw new HoldfastError(
+    'BAD_REQUEST',
+    `several clusters have backed up a volume of this name; give an id: their newest are ${choices.join(' and ')}`,
+  );
+}
