@@ -4,6 +4,10 @@ import { Schedule } from './cron.ts';
 const ms = (time: string): number => Date.parse(time);
 
 describe('a schedule', () => {
+  it('is read once, however many volumes have it', () => {
+    expect(Schedule.parse('@daily')).toBe(Schedule.parse('@daily'));
+  });
+
   it.each([
     ['0 * * * *', '0 * * * *'],
     ['  */15   9-17 * *  MON-FRI ', '*/15 9-17 * * MON-FRI'],

@@ -18,6 +18,10 @@ const NICKNAMES: ReadonlyMap<string, string> = new Map([
   ['@annually', '0 0 1 1 *'],
 ]);
 
+/** Schedules by the text that they were read from. Volumes with the same one share it, and so its answers. */
+const PARSED = new Map<string, Schedule>();
+const PARSED_MAX = 4_096;
+
 /** A cron expression that is understood and comes true. Times are whole minutes, in milliseconds since the epoch. */
 export class Schedule {
   /** Five fields with one space between them; equal expressions that are written alike have equal texts. */
@@ -37,6 +41,10 @@ export class Schedule {
    * `@monthly`, `@yearly`. BAD_REQUEST when it is not understood or never comes true.
    */
   static parse(text: string): Schedule {
+    return remembered(PARSED, text, () => Schedule.#read(text), PARSED_MAX);
+  }
+
+  static #read(text: string): Schedule {
     const short = text.replaceAll(/[^\x20-\x7e]/g, '?').slice(0, TEXT_CHARACTERS_MAX);
     const refuse = (why: string, cause?: unknown): HoldfastError =>
       new HoldfastError(
@@ -57,7 +65,8 @@ export class Schedule {
 
   /** The first time after this one; undefined beyond the end of calendars. */
   next(afterMs: number): number | undefined {
-    return remembered(this.#next, afterMs, () => this.#cron.nextRun(new Date(afterMs))?.getTime());
+    const minute = Math.floor(afterMs / MINUTE_MS) * MINUTE_MS;
+    return remembered(this.#next, minute, () => this.#cron.nextRun(new Date(minute))?.getTime());
   }
 
   /** The newest time at or before this one; undefined when there was none since the epoch. */
@@ -74,22 +83,24 @@ export class Schedule {
 /** Answers kept of each kind. */
 const REMEMBERED_MAX = 64;
 
-function remembered(
-  answers: Map<number, number | undefined>,
-  question: number,
-  answer: () => number | undefined,
-): number | undefined {
+function remembered<Question, Answer>(
+  answers: Map<Question, Answer>,
+  question: Question,
+  answer: () => Answer,
+  max = REMEMBERED_MAX,
+): Answer {
   if (!answers.has(question)) {
-    if (answers.size >= REMEMBERED_MAX) answers.clear();
+    if (answers.size >= max) answers.clear();
     answers.set(question, answer());
   }
-  return answers.get(question);
+  return answers.get(question) as Answer;
 }
 
 /** A calculator: without a function to call it sets no timer. */
 function cronOf(text: string, refuse: (cause: unknown) => HoldfastError): Cron {
   try {
-    return new Cron(text, { timezone: 'UTC', mode: '5-part', paused: true });
+    // With the name of a time zone, each answer would take many times as long.
+    return new Cron(text, { utcOffset: 0, mode: '5-part', paused: true });
   } catch (error) {
     throw refuse(error);
   }

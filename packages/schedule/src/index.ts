@@ -24,4 +24,5 @@ export {
   type ScheduleProgress,
   scheduledName,
   scheduledTime,
+  unkeptAmong,
 } from './snapshot-plan.ts';

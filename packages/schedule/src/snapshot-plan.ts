@@ -84,16 +84,24 @@ export function planRun(
   const name = scheduledName(dueMs);
   const isThere = snapshots.some((snapshot) => snapshot.name === name);
   const all = isThere ? snapshots : [...snapshots, { name, isHeld: false }];
-  const own = all.flatMap((snapshot) => {
-    const timeMs = scheduledTime(snapshot.name);
-    return timeMs === undefined ? [] : [{ ...snapshot, timeNs: BigInt(timeMs) * 1_000_000n }];
-  });
   // What this run makes stays, whatever a clock that was ahead has made before.
-  const unkept = applyRetention(own, progress.keep).remove.filter((one) => one.name !== name);
+  const unkept = unkeptAmong(all, progress.keep).filter((one) => one.name !== name);
   return {
     dueMs,
     ...(isThere ? {} : { create: name }),
     remove: unkept.filter(({ isHeld }) => !isHeld).map((snapshot) => snapshot.name),
     held: unkept.filter(({ isHeld }) => isHeld).map((snapshot) => snapshot.name),
   };
+}
+
+/** The scheduled snapshots that a rule does not keep, held or not. */
+export function unkeptAmong(
+  snapshots: readonly PresentSnapshot[],
+  keep: RetentionPolicy,
+): readonly PresentSnapshot[] {
+  const own = snapshots.flatMap((snapshot) => {
+    const timeMs = scheduledTime(snapshot.name);
+    return timeMs === undefined ? [] : [{ ...snapshot, timeNs: BigInt(timeMs) * 1_000_000n }];
+  });
+  return applyRetention(own, keep).remove;
 }

@@ -38,8 +38,6 @@ const INCOMPLETE_LOOK_MS = 2_000;
 const WAIT_MS = 5_000;
 /** Milliseconds after which a job that no worker asked for any more is not said to wait. */
 const FORGET_WAITS_MS = 60_000;
-/** Schedules kept as they were read; there are few different ones. */
-const PARSED_MAX = 1_024;
 
 /** What {@link BackupJobs} works with. */
 export interface BackupJobsOptions {
@@ -79,7 +77,6 @@ export class BackupJobs {
   readonly #leases = new Map<string, Lease>();
   /** Jobs whose volumes were incomplete when they were last looked at, by key. */
   readonly #waits = new Map<string, { readonly why: string; readonly atMs: number }>();
-  readonly #parsed = new Map<string, Schedule>();
   readonly #metrics: BackupJobMetrics;
   /** Two workers that ask at once are served one after the other. */
   #turn: Promise<unknown> = Promise.resolve();
@@ -365,10 +362,7 @@ export class BackupJobs {
 
   #parse(text: string): Schedule | undefined {
     try {
-      const schedule = this.#parsed.get(text) ?? Schedule.parse(text);
-      if (this.#parsed.size >= PARSED_MAX) this.#parsed.clear();
-      this.#parsed.set(text, schedule);
-      return schedule;
+      return Schedule.parse(text);
     } catch (error) {
       // Written by a newer version: whoever understands it runs it.
       this.#options.log.warn({ event: 'schedule.unreadable', schedule: text, error });

@@ -146,6 +146,18 @@ const isDone = (world: World, due: string) => (): boolean =>
 const HOURLY = { snapshotSchedule: '0 * * * *', snapshotKeep: 'last=2' };
 
 describe('snapshot schedules', () => {
+  it('remove what their rule does not keep when there is no room for another, and no more', async () => {
+    const world = new World(HOURLY);
+    for (const day of [1, 2, 3]) world.take(`auto-2026-11-0${day}T00-00Z`);
+    world.before = (_who, step) => {
+      if (step === 'create') throw new HoldfastError('ENOSPC');
+    };
+    const peer = start(world, 'a');
+    world.nowMs += HOUR;
+    await eventually('a failure', () => peer.schedules.status()[0]?.failure !== undefined);
+    expect(world.names).toEqual(['auto-2026-11-02T00-00Z', 'auto-2026-11-03T00-00Z']);
+  });
+
   it('make what is due, keep what their rule keeps, and leave what users made or need', async () => {
     const world = new World(HOURLY);
     world.take('mine');

@@ -1,6 +1,7 @@
 /** Makes scheduled snapshots and removes old ones, on the leader of the system shard. */
 
 import {
+  codeOf,
   HoldfastError,
   isIncompleteError,
   type ShardId,
@@ -17,6 +18,7 @@ import {
   Schedule,
   type ScheduleProgress,
   scheduledName,
+  unkeptAmong,
 } from '@holdfast/schedule';
 import { forEachOf, Rounds } from '@holdfast/waiting';
 import type { Registry as MetricsRegistry } from 'prom-client';
@@ -29,8 +31,6 @@ import { ScheduleMetrics, type ScheduleStatus } from './schedule-metrics.ts';
 const LOOK_MS = 1_000;
 /** Milliseconds after which a run that failed is tried again. */
 const RETRY_MS = 30_000;
-/** Schedules kept as they were read; there are few different ones. */
-const PARSED_MAX = 1_024;
 /** Volumes worked on at once. */
 const RUNS_MAX = 8;
 
@@ -69,7 +69,6 @@ export class SnapshotSchedules {
   readonly #rounds = new Rounds((signal) => this.#round(signal));
   /** By volume number. */
   readonly #failures = new Map<VolumeNumber, Failure>();
-  readonly #parsed = new Map<string, Schedule>();
   readonly #metrics: ScheduleMetrics;
 
   constructor(options: SnapshotSchedulesOptions) {
@@ -158,9 +157,7 @@ export class SnapshotSchedules {
     const { snapshotSchedule: text } = policy;
     if (text === undefined || snapshotRuns === undefined) return undefined;
     try {
-      const schedule = this.#parsed.get(text) ?? Schedule.parse(text);
-      if (this.#parsed.size >= PARSED_MAX) this.#parsed.clear();
-      this.#parsed.set(text, schedule);
+      const schedule = Schedule.parse(text);
       const { since, due } = snapshotRuns;
       const doneMs = due === undefined ? {} : { doneMs: Date.parse(due) };
       return { schedule, sinceMs: Date.parse(since), ...doneMs };
@@ -205,16 +202,24 @@ export class SnapshotSchedules {
   /** Makes the snapshot that is due and notes it. */
   async #make({ record, progress }: Scheduled): Promise<RunPlan | undefined> {
     const { snapshots, registry, now, log } = this.#options;
-    const present = await snapshots.list(record);
+    const present = (await snapshots.list(record)).map(({ name, clones }) => ({
+      name,
+      isHeld: clones > 0,
+    }));
     const keep = parseKeep(record.policy.snapshotKeep ?? 'last=all').policy;
-    const plan = planRun(
-      { ...progress, keep },
-      now(),
-      present.map(({ name, clones }) => ({ name, isHeld: clones > 0 })),
-    );
+    const plan = planRun({ ...progress, keep }, now(), present);
     if (plan === undefined) return undefined;
     // Also one that a leader made who died before it had seen that it is whole.
-    await snapshots.createScheduled(record, plan.dueMs);
+    await snapshots.createScheduled(record, plan.dueMs).catch(async (error: unknown) => {
+      // Room for the next try. What only the new snapshot would replace stays.
+      if (codeOf(error) === 'ENOSPC') {
+        const remove = unkeptAmong(present, keep).flatMap(({ name, isHeld }) =>
+          isHeld ? [] : name,
+        );
+        await this.#removeAll(record, { ...plan, remove, held: [] });
+      }
+      throw error;
+    });
     if (plan.create !== undefined) this.#metrics.made.inc();
     const snapshot = scheduledName(plan.dueMs);
     await registry.execute({
