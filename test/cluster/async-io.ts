@@ -40,6 +40,21 @@ export function describeAsyncIo(pathOn: (host: number) => string): void {
     });
   });
 
+  it.each([2, 4096])(
+    'a mapping does not bring back %i bytes that were written through the page cache',
+    async (length) => {
+      const printed = await python(
+        "other = open(there, 'w+b', 0); other.write(bytes(4096))",
+        'ring = Ring(polled=True)',
+        'fd = os.open(here, os.O_RDWR); pages = mmap.mmap(fd, 4096)',
+        // Writing in turn keeps the file from being cached.
+        `for _ in range(5): pages[0]; os.pwrite(fd, b'A' * ${length}, 0); os.pwrite(other.fileno(), b'BB', 0)`,
+        'pages[3000] = 1; pages.flush(); print(os.pread(other.fileno(), 2, 0))',
+      );
+      expect(printed).toBe("b'BB'\n");
+    },
+  );
+
   it('a program that uses io_uring as libuv does moves on in its file, and sees what others append', async () => {
     const printed = await python(
       "open(here, 'wb').close()",

@@ -36,6 +36,19 @@ describe('a file that hosts have mapped', () => {
     return { probe, fd, map: await probe.call('mmap', fd, pages * PAGE) };
   }
 
+  it('keeps a store to what another host has appended, once it has asked for the size', async () => {
+    await fs.promises.writeFile(pathOn(0), 'old');
+    const probe = new Probe();
+    onTestFinished(() => probe.close());
+    const fd = await probe.call('open', pathOn(0), fs.constants.O_RDWR);
+    const map = await probe.call('mmap', fd, PAGE);
+    await fs.promises.appendFile(pathOn(1), ' more');
+    await probe.call('fstat', fd);
+    await probe.call('store', map, 4, Buffer.from('M'));
+    await probe.call('msync', map);
+    expect(await fs.promises.readFile(pathOn(2), 'utf8')).toBe('old More');
+  });
+
   // Each write-back waits for the other host's recall, and that for the other's write-back.
   it('keeps what both store to the same pages while both cache it', async () => {
     await fs.promises.writeFile(pathOn(2), '.'.repeat(3 * PAGE));
@@ -47,6 +60,9 @@ describe('a file that hosts have mapped', () => {
     const text = await fs.promises.readFile(pathOn(2), 'utf8');
     expect(text.replaceAll('.', '')).toBe('010101');
   });
+
+  // Like mappings, it depends on what the kernel remembers of a file.
+  describeAsyncIo(pathOn);
 
   const writes = () =>
     cluster.peer(0).mountMetric('holdfast_mount_request_seconds_count{op="write"}');
@@ -153,7 +169,4 @@ describe('a file that hosts have mapped', () => {
     await cluster.peer(0).stopMount();
     expect(await fs.promises.readFile(pathOn(2), 'utf8')).toMatch(/^last words/);
   });
-
-  // Like mappings, it depends on what the kernel remembers of a file.
-  describeAsyncIo(pathOn);
 });

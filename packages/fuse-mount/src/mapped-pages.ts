@@ -92,8 +92,7 @@ export class MappedPages {
     if (this.#alone.has(key)) return read();
     const wasCached = this.#options.isCached(node);
     const data = await read();
-    const isDelegated =
-      wasCached && this.#options.isCached(node) && !this.#delegated.isFrozen(node);
+    const isDelegated = wasCached && this.#isDelegated(node);
     if (!this.#options.isWritten(node)) {
       if (isDelegated) this.#delegated.add(node);
       else this.suspect(node);
@@ -103,6 +102,30 @@ export class MappedPages {
       this.#keepWithinShare(node);
     }
     return data;
+  }
+
+  /** Runs a write that the kernel has put into its own pages. They are then like those of {@link pageIn}. */
+  async writeThrough<T>(
+    node: NodeReference,
+    written: PlacedBytes,
+    write: () => Promise<T>,
+  ): Promise<T> {
+    this.#cached.add(nodeKey(node));
+    const wasCached = this.#options.isCached(node);
+    const result = await write();
+    const originals = this.#originals.get(nodeKey(node));
+    if (originals === undefined && wasCached && this.#isDelegated(node)) {
+      this.#note(node, { what: 'delegated', offset: written.offset, length: written.bytes.length });
+      return result;
+    }
+    for (const page of (originals ?? new PageOriginals()).after(written))
+      this.#note(node, { what: 'copy', ...page });
+    this.#keepWithinShare(node);
+    return result;
+  }
+
+  #isDelegated(node: NodeReference): boolean {
+    return this.#options.isCached(node) && !this.#delegated.isFrozen(node);
   }
 
   #keepWithinShare(node: NodeReference): void {

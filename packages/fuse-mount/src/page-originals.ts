@@ -82,6 +82,21 @@ export class PageOriginals {
     }
   }
 
+  /** What the pages hold that a write has gone through, as far as that is known: those that it fills, and those that are kept. */
+  after({ offset, bytes }: PlacedBytes): PlacedBytes[] {
+    const pages: PlacedBytes[] = [];
+    for (let at = offset - (offset % PAGE_BYTES); at < offset + bytes.length; at += PAGE_BYTES) {
+      const part = bytes.subarray(Math.max(0, at - offset), at + PAGE_BYTES - offset);
+      const before = this.#pages.get(at)?.bytes;
+      if (before === undefined && part.length < PAGE_BYTES) continue;
+      const page = new Uint8Array(PAGE_BYTES);
+      page.set(before ?? []);
+      page.set(part, Math.max(0, offset - at));
+      pages.push({ offset: at, bytes: page });
+    }
+    return pages;
+  }
+
   #changes({ offset, bytes }: PlacedBytes, others: Uint8Array | undefined): readonly Change[] {
     const changes: Change[] = [];
     for (let at = 0; at < bytes.length; at += PAGE_BYTES) {

@@ -99,14 +99,16 @@ export const FILE_HANDLERS: HandlerTable<Files> = {
       const how = { append, killPrivileges, mayKeep: !isBodyBuffer(bytes) };
       return fileSystem.write(request.node, offset, bytes, how, request);
     };
-    // The kernel has put such bytes into its pages itself, and may keep one locked until the answer.
-    const isBuffered = handles.get(handle)?.isBuffered;
-    await writeOrder.write(
-      request.node,
-      append ? () => state.appendOrder.run(handle, write) : write,
-      (start) =>
-        isBuffered ? NO_BYTES : passingTheCache({ start, end: start + bytes.length }, state),
-    );
+    if (handles.get(handle)?.isBuffered) {
+      // Nothing is dropped: the kernel has put the bytes into its pages, and may keep one locked until the answer.
+      const through = () => state.mappedPages.writeThrough(request.node, { offset, bytes }, write);
+      await writeOrder.write(request.node, through, () => NO_BYTES);
+    } else
+      await writeOrder.write(
+        request.node,
+        append ? () => state.appendOrder.run(handle, write) : write,
+        (start) => passingTheCache({ start, end: start + bytes.length }, state),
+      );
     if (killPrivileges) invalidator.privilegesDropped(request.node);
     // Bypassing the page cache the kernel sends no FSYNC for O_SYNC and O_DSYNC.
     if ((openFlags & OPEN_FLAG.dataSync) !== 0) {
@@ -202,7 +204,7 @@ const PAST_PAGES = OPEN_FLAG.direct | OPEN_FLAG.noAccessTime;
 
 /**
  * Past the kernel's pages, io_uring does not move a file's position. So programs that are known to count on that go through them,
- * unless they ask not to, or only append.
+ * unless they ask not to, or append: the kernel would cut an append at a page's end, and another host's could come in between.
  */
 function wayOf(
   isPaged: boolean,
@@ -210,10 +212,7 @@ function wayOf(
   { pid }: RequestContext,
   { ringPollers }: MountState,
 ): Pick<OpenFile, 'isPaged' | 'isBuffered'> {
-  const onlyAppends =
-    (openFlags & (OPEN_FLAG.accessMode | OPEN_FLAG.append)) ===
-    (OPEN_FLAG.writeOnly | OPEN_FLAG.append);
-  if (isPaged || onlyAppends || (openFlags & OPEN_FLAG.direct) !== 0) return { isPaged };
+  if (isPaged || (openFlags & (OPEN_FLAG.direct | OPEN_FLAG.append)) !== 0) return { isPaged };
   return ringPollers.has(pid) ? { isPaged, isBuffered: true } : { isPaged };
 }
 
