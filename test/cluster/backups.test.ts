@@ -233,6 +233,8 @@ describe('backups of volumes', () => {
 
   it('are kept by rules, and give their space back', async () => {
     const volume = ['--volume', 'original'];
+    const ofOthers = ['--keep-last', '1', '--hostname', 'holdfast-other'];
+    expect(await done('backup', 'forget', ...ofOthers)).toContain('0 forgotten, 0 kept');
     const forgotten = JSON.parse(
       await done('--json', 'backup', 'forget', '--keep-last', '1', ...volume, '--prune'),
     ) as { removed: unknown[]; kept: { id: string }[]; pruned: { bytesFreed: number } };
@@ -260,6 +262,8 @@ describe('backups of volumes', () => {
       [['restore', 'latest', '--volume', 'original', '--to', `${scratch}/`], 5, /--overwrite/],
       [['restore', 'latest', '--volume', 'original', '--path', 'no', '--to', 'x'], 4, /has no/],
       [['forget'], 2, /--keep-daily/],
+      [['forget', 'latest', '--volume', 'nothing'], 4, /no backup latest of volume 'nothing'/],
+      [['forget', 'latest', '--tag', 'x'], 2, /go with a rule/],
     ];
     const refused = refusals.map(async ([args, status, text]) => {
       const ended = await here('backup', ...args);

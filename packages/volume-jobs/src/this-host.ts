@@ -17,3 +17,9 @@ export async function connectToCluster(dataDirectory: string): Promise<ClusterCl
 export function isMember(dataDirectory: string): boolean {
   return existsSync(join(dataDirectory, 'identity', 'identity.json'));
 }
+
+/** The id of this host's cluster, for commands that also work without one. Undefined when it cannot be read. */
+export async function ownClusterId(dataDirectory: string): Promise<string | undefined> {
+  const { loadIdentity } = await import('@holdfast/client/identity');
+  return (await loadIdentity(dataDirectory).catch(() => undefined))?.clusterId;
+}

@@ -4,7 +4,7 @@ import type { StorageId } from '../format/ids.ts';
 import type { BackupSnapshot } from '../format/snapshot.ts';
 import { withLock } from './locks.ts';
 import type { Repository } from './repository.ts';
-import { findSnapshot, findSnapshotId, listSnapshots, type ReportDamaged } from './snapshots.ts';
+import { findSnapshotId, listSnapshots, type ReportDamaged } from './snapshots.ts';
 
 /** Which snapshots a policy is applied to. */
 export interface ForgetOptions {
@@ -77,7 +77,7 @@ async function forgetSnapshots(
 export type ForgottenBackup = BackupSnapshot | Pick<BackupSnapshot, 'id'>;
 
 /**
- * Removes the snapshots that are named, by the first digits of their ids or as 'latest'. Those that cannot be read can be
+ * Removes the snapshots that are named, by the first digits of their ids. Those that cannot be read can be
  * removed too. NOT_FOUND, EINVAL when several begin so; then nothing is removed.
  */
 export async function forgetNamed(
@@ -89,16 +89,11 @@ export async function forgetNamed(
   readonly kept: readonly BackupSnapshot[];
 }> {
   const gone = new Set<StorageId>();
-  for (const name of names) gone.add(await idOf(repository, name));
+  for (const name of names) gone.add(await findSnapshotId(repository, name));
   const known = await listSnapshots(repository, undefined, (id, problem) => {
     if (!gone.has(id)) options.onDamaged?.(id, problem);
   });
   const removed = [...gone].map((id) => known.find((snapshot) => snapshot.id === id) ?? { id });
   if (options.dryRun !== true) await forgetSnapshots(repository, [...gone], options);
   return { removed, kept: known.filter(({ id }) => !gone.has(id)) };
-}
-
-async function idOf(repository: Repository, name: string): Promise<StorageId> {
-  if (name === 'latest') return (await findSnapshot(repository, name)).id;
-  return findSnapshotId(repository, name);
 }

@@ -5,7 +5,6 @@ import {
   type Repository,
   type RestoreCounts,
 } from '@holdfast/backup';
-import { loadIdentity } from '@holdfast/client';
 import { bytesText, countText, HoldfastError } from '@holdfast/protocol';
 import {
   type RestoredVolume,
@@ -19,7 +18,7 @@ import { openPlace, type PlaceOptions } from '@holdfast/volume-jobs/backup/repos
 import { policyLines } from '@holdfast/volume-jobs/restore/policy';
 import { previewRestore } from '@holdfast/volume-jobs/restore/preview';
 import { parseRestoreTarget, type RestoreTarget } from '@holdfast/volume-jobs/restore/restore-over';
-import { connectToCluster } from '@holdfast/volume-jobs/this-host';
+import { connectToCluster, ownClusterId } from '@holdfast/volume-jobs/this-host';
 import { timeText } from '@holdfast/volume-jobs/time-text';
 import { type Command, Option } from 'commander';
 import { contextOf } from '../context.ts';
@@ -105,12 +104,8 @@ async function restoreHere(
     );
   checkFilter(options);
   const { repository } = await openPlace(options, dataDirectory);
-  // A restore to a directory needs no cluster.
-  const identity = await loadIdentity(dataDirectory).catch(() => undefined);
-  const snapshot = await chooseBackup(repository, id, {
-    volume: options.volume,
-    clusterId: identity?.clusterId,
-  });
+  const clusterId = await ownClusterId(dataDirectory);
+  const snapshot = await chooseBackup(repository, id, { volume: options.volume, clusterId });
   const work = { repository, snapshot, target, options };
   const { counts, kept, policy } = await working(
     output,

@@ -4,6 +4,7 @@ import {
   forget,
   forgetNamed,
   listSnapshots,
+  type Repository,
 } from '@holdfast/backup';
 import { bytesText, countText, HoldfastError, parseSnapshotName } from '@holdfast/protocol';
 import { noteBackup, totalsOf } from '@holdfast/volume-jobs/backup/backup-reports';
@@ -12,9 +13,10 @@ import {
   type VolumeBackup,
   volumePath,
 } from '@holdfast/volume-jobs/backup/backup-volume';
+import { chooseBackup } from '@holdfast/volume-jobs/backup/choose-backup';
 import { openPlace, type PlaceOptions } from '@holdfast/volume-jobs/backup/repository-place';
 import type { TakeSnapshot } from '@holdfast/volume-jobs/snapshot-hold';
-import { connectToCluster } from '@holdfast/volume-jobs/this-host';
+import { connectToCluster, ownClusterId } from '@holdfast/volume-jobs/this-host';
 import { timeText } from '@holdfast/volume-jobs/time-text';
 import type { Command } from 'commander';
 import { between, type CommandOptions, withCommands } from '../command-options.ts';
@@ -199,6 +201,7 @@ function addList(backup: Command): void {
 
 interface ForgetCommandOptions extends PlaceOptions, KeepOptions {
   readonly volume?: string;
+  readonly hostname?: string;
   readonly tag?: string;
   readonly dryRun?: boolean;
   readonly prune?: boolean;
@@ -210,6 +213,10 @@ function addForget(backup: Command): void {
   );
   addKeepOptions(forgetting)
     .option('--volume <name>', 'only backups of this volume')
+    .option(
+      '--hostname <name>',
+      "only backups of this cluster, by its name under HOST in 'holdfast backup ls'",
+    )
     .option('--tag <tags>', 'only backups that have this tag, or all of these: a,b')
     .option('-n, --dry-run', 'only say what would be forgotten')
     .option('--prune', 'give the space back at once')
@@ -226,7 +233,7 @@ function addForget(backup: Command): void {
       const onDamaged = damaged(warnings);
       const { removed, kept } =
         ids.length > 0
-          ? await forgetNamed(repository, ids, {
+          ? await forgetNamed(repository, await idsMeant(repository, ids, options, dataDirectory), {
               onDamaged,
               dryRun: options.dryRun === true,
               lockWaitMs: lockWait(options),
@@ -234,6 +241,7 @@ function addForget(backup: Command): void {
           : await forget(repository, {
               onDamaged,
               policy,
+              ...(options.hostname === undefined ? {} : { hostname: options.hostname }),
               ...(options.volume === undefined ? {} : { path: volumePath(options.volume) }),
               ...(options.tag === undefined ? {} : { tags: tagsOf(options.tag) }),
               dryRun: options.dryRun === true,
@@ -249,6 +257,21 @@ function addForget(backup: Command): void {
         ...(pruned === undefined ? [] : [`${bytesText(pruned.bytesFreed)} given back`]),
       ]);
     });
+}
+
+/** Turns 'latest' into an id, and checks ids against `--volume`. Other ids are not looked into: their backups may be damaged. */
+async function idsMeant(
+  repository: Repository,
+  ids: readonly string[],
+  { volume, hostname, tag }: ForgetCommandOptions,
+  dataDirectory: string,
+): Promise<readonly string[]> {
+  if (hostname !== undefined || tag !== undefined)
+    throw new HoldfastError('BAD_REQUEST', '--hostname and --tag go with a rule, not with ids');
+  const asked = { volume, clusterId: await ownClusterId(dataDirectory) };
+  const meant = async (id: string): Promise<string> =>
+    id === 'latest' || volume !== undefined ? (await chooseBackup(repository, id, asked)).id : id;
+  return Promise.all(ids.map(meant));
 }
 
 function removedValue(removed: ForgottenBackup): unknown {
