@@ -75,3 +75,15 @@ describe('the policy for writing, after it was changed from one copy to three', 
     expect(volumes.recentPolicy(FIRST)).toEqual({ replicas: 1 });
   });
 });
+
+it('lists all pages, and a name once that went to another volume in between', async () => {
+  const pages = new Map([
+    [0, { volumes: [record(1, 'a', 3), record(2, 'b', 3)], next: 2 }],
+    [2, { volumes: [record(3, 'b', 3)] }],
+  ]);
+  const callLeader = async (_shard: unknown, _method: string, { after }: { after: number }) => ({
+    header: pages.get(after),
+  });
+  const listed = await new Volumes({ callLeader } as unknown as Cluster).list();
+  expect(listed.map(({ number }) => number)).toEqual([1, 3]);
+});

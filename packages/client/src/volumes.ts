@@ -7,6 +7,7 @@ import {
   type LastBackup,
   type LastVerification,
   LIMITS,
+  lastRemovedFirst,
   type MeantVolume,
   nameAndNumber,
   type RemovedVolume,
@@ -39,17 +40,15 @@ export class Volumes {
     this.#cluster = cluster;
   }
 
-  /** All volumes, linearizable. Volumes being removed are left out. */
+  /** All volumes, linearizable for each page of 1,024. Volumes being removed are left out. */
   async list(signal?: AbortSignal): Promise<readonly VolumeRecord[]> {
-    const { volumes } = await this.#call<{ volumes: VolumeRecord[] }>(
-      'registry.volumes',
-      {},
-      signal,
-    );
+    const volumes = await this.#allPages('registry.volumes', signal);
     this.#byName.clear();
     this.#byNumber.clear();
     for (const volume of volumes) this.#remember(volume);
-    return volumes.filter((volume) => volume.state === 'ready');
+    const ready = volumes.filter((volume) => volume.state === 'ready');
+    // A name may have gone to another volume between two pages.
+    return [...new Map(ready.map((volume) => [volume.name, volume])).values()];
   }
 
   /** The volumes last heard of, without asking: for answers that must not wait. */
@@ -189,7 +188,8 @@ export class Volumes {
 
   /** Removed volumes that can be brought back, those removed last first. */
   async trash(signal?: AbortSignal): Promise<readonly VolumeRecord[]> {
-    return (await this.#call<{ volumes: VolumeRecord[] }>('registry.trash', {}, signal)).volumes;
+    const volumes = await this.#allPages('registry.trash', signal);
+    return volumes.sort(lastRemovedFirst);
   }
 
   /**
@@ -326,6 +326,20 @@ export class Volumes {
     if (volume === undefined || this.#byNumber.get(volume.number)?.name !== name) return;
     this.#byNumber.delete(volume.number);
     this.#policyAskedMs.delete(volume.number);
+  }
+
+  async #allPages(method: string, signal: AbortSignal | undefined): Promise<VolumeRecord[]> {
+    const all: VolumeRecord[] = [];
+    for (let after: number | undefined = 0; after !== undefined; ) {
+      const page: { volumes: VolumeRecord[]; next?: number } = await this.#call(
+        method,
+        { after },
+        signal,
+      );
+      all.push(...page.volumes);
+      after = page.next;
+    }
+    return all;
   }
 
   async #call<T>(method: string, header: unknown, signal?: AbortSignal): Promise<T> {

@@ -357,7 +357,7 @@ function leadershipOf(
     isUp: (peer) => map.peer(peer)?.state === 'up',
     isDraining: () => map.peer(identity.number)?.state === 'draining',
     roomHere,
-    roomAt: async (peer) => (await ask({ peers }, peer))?.leaderRoom,
+    roomAt: async (peer) => (await ask({ peers }, peer, { isBrief: true }))?.leaderRoom,
     log,
   });
   return { leadership, leaderRoom: roomHere };

@@ -53,7 +53,7 @@ import { openChunks } from './repair/start.ts';
 import { AbsentDataWatch } from './status/absent-data-watch.ts';
 import { observePeer } from './status/metrics.ts';
 import { answerHere, shardStatuses, volumeCountHere } from './status/peer-answer.ts';
-import { type ClusterStatus, clusterStatus, notReady } from './status/status.ts';
+import { type ClusterStatus, clusterStatus, notReady, peerSpaces } from './status/status.ts';
 
 /** Milliseconds between looks at our own certificate. */
 const RENEWAL_LOOK_MS = 3_600_000;
@@ -218,12 +218,9 @@ async function serve(core: Core): Promise<void> {
     trash: () => trash.status(),
   };
   const status = (): Promise<ClusterStatus> => clusterStatus(core, source);
-  const trash = new TrashKeeper({
-    ...core,
-    now: Date.now,
-    rooms: async () => roomsOf((await status()).nodes),
-  });
-  serveShards(rpc, core.shardCalls, () => answerHere(core, source));
+  const rooms: AdminOperations['rooms'] = async () => roomsOf(await peerSpaces(core, source));
+  const trash = new TrashKeeper({ ...core, now: Date.now, rooms });
+  serveShards(rpc, core.shardCalls, (how) => answerHere(core, source, how));
   serveRegistry(wire, { registry, map, volumes, snapshots: core.snapshots, jobs, status });
   await rpc.listen();
   teardown.add('grpc', () => rpc.close());
@@ -240,7 +237,7 @@ async function serve(core: Core): Promise<void> {
     work.start();
     teardown.add(name, () => work.close());
   }
-  const operations = adminOperations(core, { heartbeat, status, store, findAbsent });
+  const operations = adminOperations(core, { heartbeat, status, rooms, store, findAbsent });
   observePeer(core.metrics, {
     map: () => map.current,
     shards: () => shardStatuses(core),
@@ -380,6 +377,7 @@ function adminOperations(
   o: {
     readonly heartbeat: HeartbeatSender;
     readonly status: () => Promise<ClusterStatus>;
+    readonly rooms: AdminOperations['rooms'];
     readonly store: ChunkStore;
     readonly findAbsent: AdminOperations['findAbsent'];
   },
@@ -391,6 +389,7 @@ function adminOperations(
     volumes,
     snapshots,
     status: o.status,
+    rooms: o.rooms,
     findAbsent: o.findAbsent,
     map: () => {
       if (map.current === undefined)

@@ -243,3 +243,10 @@ export function hasEnoughPeers(peers: readonly PeerRecord[], minReplicas: number
   const up = peers.filter(({ state }) => state === 'up');
   return up.length >= minReplicas || !peers.some(hasPeerFailed);
 }
+
+/** The order of the trash: the volume that was removed last comes first. */
+export function lastRemovedFirst(a: VolumeRecord, b: VolumeRecord): number {
+  const [first, second] = [a.trash?.removedAt ?? '', b.trash?.removedAt ?? ''];
+  if (first === second) return b.number - a.number;
+  return first < second ? 1 : -1;
+}

@@ -1,6 +1,7 @@
 /** The trash: volumes that were removed, and can be brought back until their time is over. */
 import {
   checkVolumeName,
+  lastRemovedFirst,
   type TrashRecord,
   type VolumeNumber,
   type VolumeRecord,
@@ -18,10 +19,7 @@ export function trashedVolumes(volumes: Iterable<StoredVolume>): VolumeRecord[] 
   return [...volumes]
     .filter(({ record, removal }) => record.state === 'trashed' && removal === undefined)
     .map(({ record }) => record)
-    .sort((a, b) => {
-      const [first, second] = [a, b].map(({ trash }) => trash?.removedAt ?? '');
-      return first === second ? b.number - a.number : (first ?? '') < (second ?? '') ? 1 : -1;
-    });
+    .sort(lastRemovedFirst);
 }
 
 /** See {@link TrashChange}. */

@@ -65,8 +65,20 @@ export function dueSince(
  * its next runs, so that one may fail. At most 366 days.
  */
 export function periodOf(schedule: Schedule, nowMs: number): number {
+  const firstMs = schedule.next(nowMs);
+  const known = PERIODS.get(schedule);
+  if (known !== undefined && known.firstMs === firstMs) return known.periodMs;
+  const periodMs = periodFrom(schedule, firstMs);
+  PERIODS.set(schedule, { firstMs, periodMs });
+  return periodMs;
+}
+
+/** The last answer for each schedule, good until its next run: the status asks for that of every volume. */
+const PERIODS = new WeakMap<Schedule, { firstMs: number | undefined; periodMs: number }>();
+
+function periodFrom(schedule: Schedule, firstMs: number | undefined): number {
   let longest = 0;
-  let at = schedule.next(nowMs);
+  let at = firstMs;
   for (let run = 0; run < RUNS_LOOKED_AT && at !== undefined; run++) {
     const next = schedule.next(at);
     if (next === undefined) break;

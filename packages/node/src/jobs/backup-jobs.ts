@@ -30,6 +30,7 @@ import type { Log } from '../process/log.ts';
 import type { VolumeSnapshots } from '../volumes/snapshots.ts';
 import { BackupJobMetrics } from './backup-job-metrics.ts';
 import type { JobStatus, RepositoryStatus } from './job-status.ts';
+import { oncePerScrape } from './once-per-scrape.ts';
 
 /** Milliseconds between looks for workers that fell silent. */
 const LOOK_MS = 1_000;
@@ -84,7 +85,7 @@ export class BackupJobs {
   constructor(options: BackupJobsOptions) {
     this.#options = options;
     this.#metrics = new BackupJobMetrics(options.metrics, {
-      volumes: () => this.#shownVolumes(),
+      volumes: oncePerScrape(() => this.#shownVolumes()),
       repositories: () => this.repositories(),
     });
   }

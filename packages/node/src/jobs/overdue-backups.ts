@@ -5,6 +5,7 @@ import { Gauge, type Registry as MetricsRegistry } from 'prom-client';
 import type { Registry } from '../membership/registry.ts';
 import type { BackupJobs } from './backup-jobs.ts';
 import type { JobStatus } from './job-status.ts';
+import { oncePerScrape } from './once-per-scrape.ts';
 
 /** Volumes told of one by one: a scrape must not grow without bound. */
 const VOLUMES_MAX = 1_000;
@@ -40,12 +41,12 @@ export class BackupWatch {
 
   constructor(options: BackupWatchOptions) {
     this.#options = options;
+    const statuses = oncePerScrape(() => this.status().slice(0, VOLUMES_MAX));
     const gauge = (
       name: string,
       help: string,
       value: (one: BackupStatus) => number | undefined,
     ): void => {
-      const statuses = (): readonly BackupStatus[] => this.status().slice(0, VOLUMES_MAX);
       new Gauge({
         name: `holdfast_backup_${name}`,
         help: `${help}; from the leader of the system shard`,
@@ -96,7 +97,7 @@ export class BackupWatch {
     );
   }
 
-  /** All volumes that have a backup or should, overdue ones first; none where the system shard is not led. */
+  /** All volumes that have a backup or should, overdue ones first, then failing ones; none where the system shard is not led. */
   status(): readonly BackupStatus[] {
     const { registry, now, jobs } = this.#options;
     if (!registry.isLeader) return [];
@@ -106,7 +107,11 @@ export class BackupWatch {
         ? statusOf(record, jobs.ofVolume(record), nowMs)
         : [],
     );
-    return all.sort((a, b) => Number(b.isOverdue) - Number(a.isOverdue));
+    return all.sort(
+      (a, b) =>
+        Number(b.isOverdue) - Number(a.isOverdue) ||
+        (b.job?.failures ?? 0) - (a.job?.failures ?? 0),
+    );
   }
 }
 

@@ -1,5 +1,6 @@
 /** Metrics of snapshot schedules. */
 import { Counter, Gauge, type Registry } from 'prom-client';
+import { oncePerScrape } from './once-per-scrape.ts';
 
 /** Volumes told of one by one: a scrape must not grow without bound. */
 const VOLUMES_MAX = 1_000;
@@ -28,6 +29,7 @@ export class ScheduleMetrics {
       'held_total',
       'Scheduled snapshots that were not removed yet because clones or backups need them',
     );
+    const shown = oncePerScrape(() => schedules().slice(0, VOLUMES_MAX));
     const gauge = (name: string, help: string, value: (one: ScheduleStatus) => number): void => {
       new Gauge({
         name: `holdfast_snapshot_schedule_${name}`,
@@ -36,8 +38,7 @@ export class ScheduleMetrics {
         registers: [registry],
         collect() {
           this.reset();
-          for (const one of schedules().slice(0, VOLUMES_MAX))
-            this.set({ volume: one.volume }, value(one));
+          for (const one of shown()) this.set({ volume: one.volume }, value(one));
         },
       });
     };

@@ -16,7 +16,7 @@ import {
 } from '@holdfast/protocol';
 import { type Peers, RPC, type RpcServer } from '@holdfast/rpc';
 import { BoundedWait, followLeader, type LeaderSearch } from '@holdfast/waiting';
-import { nothing, shapeOf } from '@holdfast/wire/shape';
+import { shapeOf } from '@holdfast/wire/shape';
 import { z } from 'zod';
 import type { MapCache } from '../membership/map-cache.ts';
 import { CircuitBreaker } from '../shards/circuit-breaker.ts';
@@ -32,6 +32,7 @@ const LOOK_TRY_MS = 15_000;
 /** For a replica to apply what the leader has, and to look. */
 const REPLICA_MS = 10_000;
 
+const BRIEFLY = z.strictObject({ isBrief: z.boolean().default(false) });
 const PLACE = z.strictObject({
   shard: z.int().min(1).max(65_534) as unknown as z.ZodType<ShardId>,
   volume: z.int().min(0).max(LIMITS.volumesMax) as unknown as z.ZodType<VolumeNumber>,
@@ -108,9 +109,9 @@ export interface ShardCallerOptions {
 export function serveShards(
   server: RpcServer,
   calls: ShardCalls,
-  status: () => Promise<unknown>,
+  status: (how: { readonly isBrief: boolean }) => Promise<unknown>,
 ): void {
-  server.handle(RPC.shards, ['node'], nothing, status);
+  server.handle(RPC.shards, ['node'], shapeOf(BRIEFLY), ({ request }) => status(request));
   server.handle(RPC.run, ['node'], shapeOf(RUN), ({ request }) => {
     checkOperation(request.operation);
     return calls.run(request);

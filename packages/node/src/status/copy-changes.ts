@@ -22,13 +22,15 @@ export function copyChanges(
   goals: readonly CopyGoal[],
   peers: readonly Told[],
 ): readonly CopyChange[] {
-  const keepers = peers.filter(({ state }) => state !== 'out');
+  const keepers = peers
+    .filter(({ state }) => state !== 'out')
+    .map((peer) => ({ peer, byVolume: Map.groupBy(peer.copies ?? [], ({ volume }) => volume) }));
   return goals.flatMap(({ volume, name, copies, turn }) => {
-    const told = keepers.map((peer) => ({
+    const told = keepers.map(({ peer, byVolume }) => ({
       peer,
-      progress: peer.copies?.find(
-        (known) => known.volume === volume && known.copies === copies && known.turn === turn,
-      ),
+      progress: byVolume
+        .get(volume)
+        ?.find((known) => known.copies === copies && known.turn === turn),
     }));
     const sum = (what: 'missingBytes' | 'surplusBytes'): number =>
       told.reduce((all, { progress }) => all + (progress?.[what] ?? 0), 0);

@@ -167,8 +167,12 @@ export interface ConditionSource {
 /** Schedules, backups, and restores, told in one answer. */
 const TOLD_MAX = 256;
 
-/** {@link PeerAnswer} of this peer. */
-export async function answerHere(parts: StatusParts, source: ConditionSource): Promise<PeerAnswer> {
+/** {@link PeerAnswer} of this peer. `isBrief`: without what the leader knows of each volume, which takes long with thousands. */
+export async function answerHere(
+  parts: StatusParts,
+  source: ConditionSource,
+  { isBrief = false } = {},
+): Promise<PeerAnswer> {
   // A disk that fails: the rest still tells.
   const space = await source.space().catch(() => undefined);
   const room = await parts.leaderRoom().catch(() => undefined);
@@ -192,13 +196,13 @@ export async function answerHere(parts: StatusParts, source: ConditionSource): P
             repair: source.repair(),
             space,
             metadata: parts.stateGuard.condition(),
-            copies: source.copies().slice(0, TOLD_MAX),
+            copies: source.copies(),
             ...(failure && { diskFailure: failure }),
           },
         }),
     ...(room === undefined ? {} : { leaderRoom: room }),
     ...(trash === undefined ? {} : { trash }),
-    ...(parts.registry.isLeader
+    ...(parts.registry.isLeader && !isBrief
       ? {
           silences: source.silences(),
           tooFewPeers: tooFewPeers(
@@ -208,7 +212,8 @@ export async function answerHere(parts: StatusParts, source: ConditionSource): P
           schedules: source.schedules().slice(0, TOLD_MAX),
           backups: source.backups().slice(0, TOLD_MAX),
           repositories: source.repositories().slice(0, TOLD_MAX),
-          copyGoals: copyGoals(parts.registry.applied().volumes).slice(0, TOLD_MAX),
+          // All of them: only with each peer's progress can anybody tell which are open.
+          copyGoals: copyGoals(parts.registry.applied().volumes),
           restores: restoreStatuses(parts.registry.applied().volumes).slice(0, TOLD_MAX),
         }
       : {}),
@@ -222,10 +227,34 @@ const ASK_MS_MAX = 1_000;
 export async function ask(
   { peers }: Pick<StatusParts, 'peers'>,
   peer: PeerNumber,
+  how: { readonly isBrief?: boolean } = {},
 ): Promise<PeerAnswer | undefined> {
   try {
-    return await peers.to(peer).call<PeerAnswer>(RPC.shards, {}, { deadlineMs: ASK_MS_MAX });
+    return await peers.to(peer).call<PeerAnswer>(RPC.shards, how, { deadlineMs: ASK_MS_MAX });
   } catch {
     return undefined; // what it holds alone shows no leader, what it has no figures
   }
+}
+
+/** Peers asked at a time. */
+const ASKED_MAX = 32;
+
+/** The answers of this peer, and of all running ones that give one in time. */
+export async function askAll(
+  parts: StatusParts,
+  source: ConditionSource,
+  how: { readonly isBrief?: boolean } = {},
+): Promise<ReadonlyMap<PeerNumber, PeerAnswer>> {
+  const answers = new Map([[parts.self, await answerHere(parts, source, how)]]);
+  const others = (parts.map.current?.peers ?? []).filter(
+    ({ number, state }) => number !== parts.self && (state === 'up' || state === 'draining'),
+  );
+  for (let first = 0; first < others.length; first += ASKED_MAX) {
+    const asked = others.slice(first, first + ASKED_MAX).map(async ({ number }) => {
+      const answer = await ask(parts, number, how);
+      if (answer !== undefined) answers.set(number, answer);
+    });
+    await Promise.all(asked);
+  }
+  return answers;
 }

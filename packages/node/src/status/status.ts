@@ -19,8 +19,7 @@ import type { TrashStatus } from '../jobs/trash-metrics.ts';
 import { type AbsentData, absentText } from '../repair/absent-data.ts';
 import { type CopyChange, copyChanges, thinner } from './copy-changes.ts';
 import {
-  answerHere,
-  ask,
+  askAll,
   type ConditionSource,
   type LateMember,
   type PeerAnswer,
@@ -351,9 +350,6 @@ function crowded({ number, name, space }: PeerStatus): StatusReason[] {
   ];
 }
 
-/** Peers asked at a time. */
-const ASKED_MAX = 32;
-
 /**
  * The cluster as this peer sees it, quorum or not; of what it does not hold itself, as the peers that
  * are up tell. Throws NO_QUORUM before it has seen any map.
@@ -395,6 +391,18 @@ export async function clusterStatus(
   });
 }
 
+/** Of {@link clusterStatus} only what the peers say of their room, which is cheap however many volumes there are. */
+export async function peerSpaces(
+  parts: StatusParts,
+  source: ConditionSource,
+): Promise<readonly Pick<PeerStatus, 'space' | 'isDrained'>[]> {
+  const answers = await askAll(parts, source, { isBrief: true });
+  return (parts.map.current?.peers ?? []).map((peer) => ({
+    ...peer,
+    ...answers.get(peer.number)?.condition,
+  }));
+}
+
 /** Adds what was told to what the map says. */
 function peerStatuses(
   map: ClusterMap,
@@ -416,24 +424,6 @@ function peerStatuses(
       ...(silence === undefined ? {} : { silentMs: silence.silentMs }),
     };
   });
-}
-
-async function askAll(
-  parts: StatusParts,
-  source: ConditionSource,
-): Promise<ReadonlyMap<PeerNumber, PeerAnswer>> {
-  const answers = new Map([[parts.self, await answerHere(parts, source)]]);
-  const others = (parts.map.current?.peers ?? []).filter(
-    ({ number, state }) => number !== parts.self && (state === 'up' || state === 'draining'),
-  );
-  for (let first = 0; first < others.length; first += ASKED_MAX) {
-    const asked = others.slice(first, first + ASKED_MAX).map(async ({ number }) => {
-      const answer = await ask(parts, number);
-      if (answer !== undefined) answers.set(number, answer);
-    });
-    await Promise.all(asked);
-  }
-  return answers;
 }
 
 /** Why this peer cannot do its work now; empty when it can. */

@@ -23,6 +23,7 @@ import type { VolumeSnapshots } from '../../volumes/snapshots.ts';
 import type { VolumeBeginning, VolumeLifecycle } from '../../volumes/volumes.ts';
 import { ASKED_POLICY } from '../policy-schema.ts';
 import { type RegisterMethod, serveRestores } from './restore-service.ts';
+import { volumePage } from './volume-pages.ts';
 
 /** What the methods work on. */
 export interface RegistryServiceOptions {
@@ -122,6 +123,7 @@ const END = z.object({
   failure: z.string().optional(),
   waits: z.boolean().optional(),
 });
+const PAGE = z.object({ after: z.number().optional() });
 const SINCE = z.object({ sinceEpoch: z.number() });
 
 /** Adds the methods `registry.*`; also tells every connection of newer maps by the notice `map.epoch`. */
@@ -133,7 +135,10 @@ export function serveRegistry(server: WireServer, options: RegistryServiceOption
     header: await registry.executeHere(header.command),
   }));
   on('registry.map', SINCE, async ({ sinceEpoch }) => newerMap(map, sinceEpoch));
-  on('registry.volumes', z.unknown(), () => registry.viewHere({ view: 'volumes' }));
+  for (const view of ['volumes', 'trash'] as const)
+    on(`registry.${view}`, PAGE, async ({ after }) =>
+      volumePage((await registry.viewHere({ view })).volumes, after),
+    );
   on('registry.volume', NAMED, ({ name }) => registry.viewHere({ view: 'volume', name }));
   on('registry.volume-create', CREATE, ({ name, policy, ...beginning }) => {
     registry.assertLeader();
@@ -143,7 +148,6 @@ export function serveRegistry(server: WireServer, options: RegistryServiceOption
     registry.assertLeader();
     return volumes.remove({ name, number }, force, wishes);
   });
-  on('registry.trash', z.unknown(), () => registry.viewHere({ view: 'trash' }));
   on('registry.volume-attach', ATTACH, async ({ name, host, attempt }, peer) => {
     checkActsFor(peer, host);
     registry.assertLeader();

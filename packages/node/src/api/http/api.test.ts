@@ -118,6 +118,12 @@ describe('the admin API', () => {
     expect((await call('POST', '/v1/volumes', { name: 'v' })).body.volume.number).toBe(2);
   });
 
+  it('finds a volume with the longest name', async () => {
+    const name = 'n'.repeat(255);
+    await call('POST', '/v1/volumes', { name });
+    expect(await call('DELETE', `/v1/volumes/${name}`)).toMatchObject({ status: 200 });
+  });
+
   it('takes, shows, measures and removes snapshots', async () => {
     await call('POST', '/v1/volumes', { name: 's' });
     const path = '/v1/volumes/s/snapshots';

@@ -13,6 +13,8 @@ const REQUEST_MS_MAX = 30_000;
 /** What servers have in common. A path that is no URL is answered before there is a route. */
 export const LIMITED = {
   bodyLimit: BODY_BYTES_MAX,
+  // Fastify's own limit, 100, is below that of a volume's name. Schemas refuse with better words.
+  routerOptions: { maxParamLength: 1_024 },
   requestTimeout: REQUEST_MS_MAX,
   clientErrorHandler: answerUnparsed,
   frameworkErrors: (error: Error, _request: FastifyRequest, reply: FastifyReply): void => {

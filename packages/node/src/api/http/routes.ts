@@ -2,7 +2,7 @@
 
 import { type ClusterMap, HoldfastError, type PeerNumber, parseDuration } from '@holdfast/protocol';
 import { isSerial } from '@holdfast/rpc/certificates';
-import { roomsOf, withRisk } from '../../jobs/trash-space.ts';
+import { type PeerRoom, withRisk } from '../../jobs/trash-space.ts';
 import type { Registry } from '../../membership/registry.ts';
 import type { CreateToken } from '../../membership/tokens.ts';
 import type { FindAbsentData } from '../../repair/absent-data.ts';
@@ -25,6 +25,8 @@ export interface AdminOperations extends ProbeOperations {
   readonly volumes: VolumeLifecycle;
   readonly snapshots: VolumeSnapshots;
   readonly status: () => Promise<ClusterStatus>;
+  /** Of the peers that answer, and are not drained. */
+  readonly rooms: () => Promise<readonly PeerRoom[]>;
   /** Throws NO_QUORUM while there is none. */
   readonly map: () => ClusterMap;
   readonly createToken: CreateToken;
@@ -133,7 +135,7 @@ function addNodes(api: Api, { map, registry, status, findAbsent }: AdminOperatio
   );
 }
 
-function addVolumes(api: Api, { registry, volumes, status }: AdminOperations): void {
+function addVolumes(api: Api, { registry, volumes, rooms }: AdminOperations): void {
   const tags = ['volumes'];
   const querystring = schemas.NO_QUERY;
   const params = schemas.NAME;
@@ -189,8 +191,7 @@ function addVolumes(api: Api, { registry, volumes, status }: AdminOperations): v
     const nowMs = Date.now();
     const removed = await volumes.remove(request.params.name, request.query.force);
     // It is removed, whether or not the peers tell their room.
-    const { nodes } = await status().catch(() => ({ nodes: [] }));
-    return withRisk(removed, roomsOf(nodes), nowMs);
+    return withRisk(removed, await rooms().catch(() => []), nowMs);
   });
 }
 

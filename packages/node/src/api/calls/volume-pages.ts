@@ -1,0 +1,18 @@
+/** Cuts a list of volumes into pages: thousands of them do not fit into one message. */
+import type { VolumeRecord } from '@holdfast/protocol';
+
+/** A message has room for 4 KiB of each. */
+const PAGE_VOLUMES = 1_024;
+
+/** The next volumes whose number is above `after`. `next`: what to ask with for more, if there are more. */
+export function volumePage(
+  all: readonly VolumeRecord[],
+  after: number | undefined,
+): { readonly volumes: readonly VolumeRecord[]; readonly next?: number } {
+  // A client of an older version would take the first page for all.
+  if (after === undefined) return { volumes: all };
+  const rest = all.filter(({ number }) => number > after).sort((a, b) => a.number - b.number);
+  const last = rest[PAGE_VOLUMES - 1];
+  if (last === undefined || rest.length === PAGE_VOLUMES) return { volumes: rest };
+  return { volumes: rest.slice(0, PAGE_VOLUMES), next: last.number };
+}
