@@ -12,3 +12,10 @@ it('tells where a listing ends of which it has only the first page', () => {
   });
   expect(cache.page(directory, { after: 0, count: 1 }, () => attributes)?.nextCookie).toBe(99);
 });
+
+it('offers a listing for mending only within its era: after a rollback, cookies are given again', () => {
+  const cache = new ListingCache();
+  const inEra = (era: number) => ({ volume: 1, attributes: { ino: 1 }, era }) as never;
+  cache.setWhole(inEra(1), []);
+  expect([cache.outdated(inEra(1)), cache.outdated(inEra(2))]).toEqual([[], undefined]);
+});

@@ -20,6 +20,8 @@ export type Page = ViewAnswers['read-directory'];
 export interface CachedDirectory {
   readonly volume: VolumeNumber;
   readonly attributes: Attributes;
+  /** MetadataCache.era, of a directory that may change. */
+  readonly era?: number;
 }
 
 /** Without attributes: those change while the directory stays the same. */
@@ -31,7 +33,7 @@ interface Entry {
 
 /** Entries that follow the cookie `after`, without a gap. */
 interface Run {
-  readonly of: Attributes;
+  readonly of: CachedDirectory;
   readonly after: number;
   readonly entries: Entry[];
   readonly end: boolean;
@@ -69,7 +71,7 @@ export class ListingCache {
 
   /** Keeps the page after a cookie. `directory` is what was cached before it was asked for. */
   add(directory: CachedDirectory, after: number, page: Page): void {
-    const empty: Run = { of: directory.attributes, after, entries: [], end: false, nextCookie: 0 };
+    const empty: Run = { of: directory, after, entries: [], end: false, nextCookie: 0 };
     const run = this.#runWith(directory, after) ?? empty;
     const last = lastCookie(run);
     for (const { name, cookie, attributes } of page.entries)
@@ -85,9 +87,24 @@ export class ListingCache {
     return run?.end === true ? run.entries.map(({ name }) => name) : undefined;
   }
 
+  /** The whole listing that a directory had earlier in the same era, if it has changed since. */
+  outdated(directory: CachedDirectory): readonly Entry[] | undefined {
+    const run = this.#runs.get(keyOf(directory));
+    if (run === undefined || run.after !== 0 || !run.end) return undefined;
+    return run.of.era === directory.era && run.of.attributes !== directory.attributes
+      ? run.entries
+      : undefined;
+  }
+
+  /** Keeps all entries of a directory. */
+  setWhole(directory: CachedDirectory, entries: Entry[]): void {
+    const nextCookie = (entries.at(-1)?.cookie ?? 0) + 1;
+    this.#runs.set(keyOf(directory), { of: directory, after: 0, entries, end: true, nextCookie });
+  }
+
   #runWith(directory: CachedDirectory, cookie: number): Run | undefined {
     const run = this.#runs.get(keyOf(directory));
-    if (run?.of !== directory.attributes || cookie < run.after) return undefined;
+    if (run?.of.attributes !== directory.attributes || cookie < run.after) return undefined;
     return run.end || cookie <= lastCookie(run) ? run : undefined;
   }
 }

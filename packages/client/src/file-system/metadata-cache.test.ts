@@ -17,7 +17,7 @@ import {
 } from '@holdfast/protocol';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { ListingCache } from './listing-cache.ts';
+import { type ListingSource, LiveListings } from './live-listings.ts';
 import { MetadataCache } from './metadata-cache.ts';
 import type { Name } from './write-set.ts';
 
@@ -154,7 +154,21 @@ type Step = typeof STEP extends fc.Arbitrary<infer T> ? T : never;
 class Run {
   readonly shard = new Shard();
   readonly metadataCache = new MetadataCache();
-  readonly #listings = new ListingCache();
+  readonly #listings = new LiveListings();
+  readonly #source: ListingSource = {
+    volume: VOLUME,
+    cache: () => this.metadataCache,
+    ask: ({ ino, after }) => {
+      if (after > 0) this.tails += 1;
+      const ask = async () => {
+        const page = await this.shard.list(ino);
+        return { ...page, entries: page.entries.filter(({ cookie }) => cookie > after) };
+      };
+      return this.metadataCache.list(ino, ask, () => true);
+    },
+  };
+  /** How often only the end of a listing was asked for. */
+  tails = 0;
   readonly #calls = new Set<Promise<unknown>>();
   readonly #inos = new Set<InodeNumber>([ROOT_INODE]);
   cached = 0;
@@ -215,18 +229,7 @@ class Run {
         () => shard.attributes(ino),
         () => true,
       );
-    const attributes = cache.attributes(ino);
-    const page = await cache.list(
-      ino,
-      () => shard.list(ino),
-      () => true,
-    );
-    if (attributes === undefined) return;
-    this.#listings.add({ volume: VOLUME, attributes }, 0, page);
-    cache.listedWhole(
-      attributes,
-      page.entries.map(({ name }) => name),
-    );
+    await this.#listings.page(this.#source, listOf(ino));
   }
 
   #follow(call: () => Promise<unknown>): void {
@@ -251,10 +254,7 @@ class Run {
       expect(cached).toEqual(await this.shard.attributes(ino));
     }
     for (const parent of await this.directories()) {
-      const cachedOf = (ino: InodeNumber) => this.metadataCache.attributes(ino);
-      const attributes = cachedOf(parent);
-      const listed =
-        attributes && this.#listings.page({ volume: VOLUME, attributes }, listOf(parent), cachedOf);
+      const listed = this.#listings.known(this.#source, listOf(parent));
       if (listed !== undefined) {
         expect(listed).toEqual(await this.shard.listing(parent));
         this.listed += 1;
@@ -314,6 +314,25 @@ describe('MetadataCache', () => {
     );
     expect(cached).toBeGreaterThan(5 * RUNS); // or there would be nothing to compare
     expect(listed).toBeGreaterThan(RUNS / 4);
+  });
+
+  it('let a listing be mended after any changes, by asking for its end', async () => {
+    let tails = 0;
+    const list = { step: 'list', at: { directory: 0, name: 'a' } } as const;
+    const rounds = fc.array(fc.array(STEP, { minLength: 16 }), { minLength: 6 });
+    const property = fc.asyncProperty(rounds, async (all) => {
+      const run = new Run();
+      for (const step of all.flatMap((steps) => [...steps, list])) {
+        if (step.step !== 'forget') await run.step(step);
+        await run.end();
+      }
+      tails += run.tails;
+      const { listed } = run;
+      await run.step(list);
+      expect(run.listed).toBeGreaterThan(listed);
+    });
+    await fc.assert(property, { numRuns: 30, endOnFailure: true });
+    expect(tails).toBeGreaterThan(30);
   });
 
   it('know every name of a directory that was made here', async () => {

@@ -65,6 +65,7 @@ export class MetadataCache {
   #sweeping = 0;
   /** Counts changes as they begin. */
   #changes = 0;
+  #era = 0;
   /** Creations under way, and what was touched since the first of them began. */
   #creating = 0;
   readonly #changedMeanwhile = new Set<InodeNumber>();
@@ -91,6 +92,11 @@ export class MetadataCache {
   /** Names, and attributes, that are kept: the larger of the two counts. */
   get size(): number {
     return Math.max(this.#names.size, this.#attributes.size);
+  }
+
+  /** Grows with each {@link forget}. Within one era the volume has not gone back, as by a rollback. */
+  get era(): number {
+    return this.#era;
   }
 
   /**
@@ -390,6 +396,7 @@ export class MetadataCache {
     for (const looks of this.#looks.values()) for (const look of looks) look.isStale = true;
     for (const busy of this.#busy.values()) busy.isAlone = false;
     this.#changes += 1;
+    this.#era += 1;
   }
 }
 

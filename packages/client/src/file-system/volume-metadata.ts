@@ -14,7 +14,6 @@ import {
   type OperationAnswer,
   type RequestContext,
   ROOT_INODE,
-  type View,
   type ViewAnswers,
   type VolumeNumber,
   type VolumeRecord,
@@ -31,7 +30,7 @@ import { addressOf } from './file-data.ts';
 import { withFreedSpace } from './freed-space.ts';
 import type { Invalidations } from './invalidations.ts';
 import { ListAhead } from './list-ahead.ts';
-import { ListingCache, type Page } from './listing-cache.ts';
+import { type ListingSource, LiveListings } from './live-listings.ts';
 import type { MetadataCache } from './metadata-cache.ts';
 import { MetadataCaches } from './metadata-caches.ts';
 import { isRoot } from './volume-list.ts';
@@ -54,7 +53,7 @@ export class VolumeMetadata {
   readonly #delegations: Delegations;
   readonly #metadataCache = new MetadataCaches();
   readonly #details = new DetailCache();
-  readonly #listings = new ListingCache();
+  readonly #listings = new LiveListings();
   readonly #listAhead = new ListAhead();
   readonly #accessTimes: AccessTimes;
   readonly #removing = new Set<VolumeNumber>();
@@ -184,7 +183,7 @@ export class VolumeMetadata {
     const directory = this.known(volume.number, ino);
     if (directory === undefined) return;
     await this.#listAhead.missed(directory, (page) =>
-      this.#askPage(volume, { view: 'read-directory', ino, ...page, isAhead: true }, context),
+      this.#listings.fetch(this.#pagesOf(volume, context, { isAhead: true }), { ino, ...page }),
     );
   }
 
@@ -269,15 +268,10 @@ export class VolumeMetadata {
     const { number } = volume;
     const ticket = this.ticket(number);
     const count = Math.min(page.count, LIMITS.directoryEntriesMax);
-    const view = { view: 'read-directory', ...page, count } as const;
-    const cache = this.#held(number);
-    const own = cache?.attributes(page.ino);
-    const known =
-      own &&
-      this.#listings.page({ volume: number, attributes: own }, view, (ino) =>
-        cache?.attributes(ino),
-      );
-    const { entries, ...rest } = known ?? (await this.#askPage(volume, view, context));
+    const { entries, ...rest } = await this.#listings.page(this.#pagesOf(volume, context), {
+      ...page,
+      count,
+    });
     const cachedMs = this.#delegations.validMs(number, ticket);
     const listed = entries.map((entry) => {
       const { node, attributes, validMs } = this.#answerFor(number, entry.attributes, cachedMs);
@@ -286,26 +280,23 @@ export class VolumeMetadata {
     return { entries: listed, ...rest };
   }
 
-  /** Asks for a page, and caches what may be cached of it. */
-  async #askPage(
+  #pagesOf(
     volume: VolumeRecord,
-    view: Extract<View, { view: 'read-directory' }>,
-    { signal }: RequestContext,
-  ): Promise<Page> {
+    context: RequestContext,
+    how: { isAhead?: true } = {},
+  ): ListingSource {
     const { number } = volume;
-    const attributes = this.known(number, view.ino);
-    const cache = this.#metadataCache.of(number);
-    const page = await cache.list(
-      view.ino,
-      () => this.#session.view(addressOf(volume), view, signal),
-      this.#mayKeep(number, this.#ticketIn(number, view.ino)),
-    );
-    if (attributes === undefined) return page;
-    const directory = { volume: number, attributes };
-    this.#listings.add(directory, view.after, page);
-    const names = page.end ? this.#listings.allNames(directory) : undefined;
-    if (names !== undefined) cache.listedWhole(attributes, names);
-    return page;
+    const ask: ListingSource['ask'] = (wanted) => {
+      const view = { view: 'read-directory', ...wanted, ...how } as const;
+      return this.#metadataCache
+        .of(number)
+        .list(
+          view.ino,
+          () => this.#session.view(addressOf(volume), view, context.signal),
+          this.#mayKeep(number, this.#ticketIn(number, view.ino)),
+        );
+    };
+    return { volume: number, cache: () => this.#held(number), ask };
   }
 
   /** Something of an inode that its attributes do not tell. Throws the view's refusals. */

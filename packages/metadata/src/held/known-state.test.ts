@@ -1,5 +1,5 @@
 import { type BatchStep, type InodeNumber, ROOT_INODE } from '@holdfast/protocol';
-import { beforeEach, describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it, vi } from 'vitest';
 import { freedChunks } from '../background.ts';
 import { inodeKey, KIND, parseKey } from '../keys.ts';
 import { chunkExtent, chunkId, inlineExtent, TestShard } from '../test-shard.ts';
@@ -48,6 +48,19 @@ describe('what a holder asks for', () => {
       expect(await held.view(look)).toEqual(await shard.view(look));
     for (const kind of [KIND.dentry, KIND.inode, KIND.region])
       expect(timesAsked(kind)).toBeLessThanOrEqual(10);
+  });
+
+  it('is few pages, too, for the inline bytes and the locks of such files', async () => {
+    const inos = Array.from({ length: 300 }, (_, file) => shard.create(String(file)).ino);
+    for (const ino of inos) shard.write(ino, inlineExtent(0, 'x'.repeat(2_000)));
+    shard.do({ op: 'acquire-delegation', exclusive: true });
+    const counted = vi.fn<typeof ask>(ask);
+    const held = new HeldVolume({ session: shard.session, volume: shard.volume, ask: counted });
+    const lock = { family: 'flock', owner: '1', type: 'write', start: 0, end: 1, pid: 1 } as const;
+    for (const ino of inos.reverse())
+      for (const look of [byteAt(ino, 0), { view: 'test-lock', ino, lock } as const])
+        expect(await held.view(look)).toEqual(await shard.view(look));
+    expect(counted.mock.calls.length).toBeLessThan(40);
   });
 
   it('is each page of a large file once, however many readers jump about in it', async () => {

@@ -5,7 +5,18 @@
  */
 import type { InodeNumber } from '@holdfast/protocol';
 import { keyFromText, keyText } from '../key-text.ts';
-import { dentryKey, inodeKey, isHeadKey, KIND, parseKey, regionKey, xattrsKey } from '../keys.ts';
+import {
+  blobKey,
+  dentryKey,
+  inodeKey,
+  isHeadKey,
+  KIND,
+  locksKey,
+  parseKey,
+  regionKey,
+  SHARD_KIND,
+  xattrsKey,
+} from '../keys.ts';
 import type { KeyRanges } from './key-ranges.ts';
 
 /** Records of a page, at least. */
@@ -33,8 +44,10 @@ export class PageChoice {
 
   /** The pages to ask for in turn, until a missing key is known. The last one begins with it. */
   pagesFor(key: Uint8Array): WantedPage[] {
-    const { kind } = parseKey(key);
+    const { kind, subject, ino } = parseKey(key);
     if (kind === KIND.chunk) return [{ from: key, count: LONG_PAGE_RECORDS }];
+    if (subject !== 0 && kind === SHARD_KIND.locks)
+      return [locksKey(subject, roundedDown(ino) as InodeNumber), key].map(pageAt);
     if (!isHeadKey(key)) return [pageAt(key)];
     const before = kind === KIND.dentry ? this.#namesBefore(key) : roundStartsOf(key).map(pageAt);
     return [...before, pageAt(key)];
@@ -60,6 +73,7 @@ function roundStartsOf(key: Uint8Array): Uint8Array[] {
   const firstIno = roundedDown(ino) as InodeNumber;
   if (kind === KIND.inode) return [inodeKey(volume, firstIno)];
   if (kind === KIND.xattrs) return [xattrsKey(volume, firstIno)];
+  if (kind === KIND.blob) return [blobKey(volume, firstIno, 0, 0)];
   if (kind !== KIND.region) return [];
   // Most files have one region.
   return [
