@@ -14,7 +14,7 @@ import {
 } from '@holdfast/protocol';
 import { multiaddrHost, PORT_OFFSETS, splitAddress } from '@holdfast/rpc';
 import { authoritySecret, certificateDigest } from '@holdfast/rpc/certificates';
-import { withDeadline } from '@holdfast/waiting';
+import { sharingRuns, withDeadline } from '@holdfast/waiting';
 import { localSocketOf, type TlsMaterial } from '@holdfast/wire';
 import { serveMembership } from './api/calls/membership-service.ts';
 import { serveRegistry } from './api/calls/registry-service.ts';
@@ -217,7 +217,7 @@ async function serve(core: Core): Promise<void> {
     repositories: () => jobs.repositories(),
     trash: () => trash.status(),
   };
-  const status = (): Promise<ClusterStatus> => clusterStatus(core, source);
+  const status = sharingRuns(() => clusterStatus(core, source));
   const rooms: AdminOperations['rooms'] = async () => roomsOf(await peerSpaces(core, source));
   const trash = new TrashKeeper({ ...core, now: Date.now, rooms });
   serveShards(rpc, core.shardCalls, (how) => answerHere(core, source, how));

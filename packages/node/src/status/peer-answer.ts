@@ -167,7 +167,7 @@ export interface ConditionSource {
 /** Schedules, backups, and restores, told in one answer. */
 const TOLD_MAX = 256;
 
-/** {@link PeerAnswer} of this peer. `isBrief`: without what the leader knows of each volume, which takes long with thousands. */
+/** {@link PeerAnswer} of this peer. `isBrief`: without what it knows of each volume, which takes long with thousands. */
 export async function answerHere(
   parts: StatusParts,
   source: ConditionSource,
@@ -196,7 +196,7 @@ export async function answerHere(
             repair: source.repair(),
             space,
             metadata: parts.stateGuard.condition(),
-            copies: source.copies(),
+            copies: isBrief ? [] : source.copies(),
             ...(failure && { diskFailure: failure }),
           },
         }),

@@ -36,6 +36,7 @@ import {
   incomplete,
   late,
   type StatusReason,
+  shortened,
   unbacked,
 } from './volume-reasons.ts';
 
@@ -127,7 +128,7 @@ export function describeCluster(input: StatusInput): ClusterStatus {
     ...unbacked(input.backups),
     ...failing(input.backups, input.repositories),
     ...incomplete(input.restores),
-    ...thinner(input.copyChanges),
+    ...shortened('copies.changing', thinner(input.copyChanges)),
     ...crowdedOut(trash),
   ];
   return {

@@ -111,7 +111,8 @@ export function crowdedOut(trash: TrashStatus | undefined): readonly StatusReaso
   ];
 }
 
-function shortened(code: string, reasons: readonly StatusReason[]): readonly StatusReason[] {
+/** The first few reasons of one code, and one that counts the other volumes. */
+export function shortened(code: string, reasons: readonly StatusReason[]): readonly StatusReason[] {
   if (reasons.length <= VOLUMES_SHOWN) return reasons;
   const message = `and ${reasons.length - VOLUMES_SHOWN} more volumes`;
   const fix = "see 'holdfast --json status'";
