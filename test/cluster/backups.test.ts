@@ -233,6 +233,9 @@ describe('backups of volumes', () => {
 
   it('are kept by rules, and give their space back', async () => {
     const volume = ['--volume', 'original'];
+    expect((await here('backup', 'forget', '--keep-tag', 'typo')).stderr).toContain(
+      'keeps no backup of',
+    );
     const ofOthers = ['--keep-last', '1', '--hostname', 'holdfast-other'];
     expect(await done('backup', 'forget', ...ofOthers)).toContain('0 forgotten, 0 kept');
     const forgotten = JSON.parse(

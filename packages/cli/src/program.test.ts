@@ -35,3 +35,18 @@ it.each([[], ['--help'], ['help', 'status'], ['stat'], ['--jsn', 'status'], ['to
     expect(commands).toHaveLength((await makeProgram()).commands.length);
   },
 );
+
+it.each([
+  ['backup forget --keep-tag --dry-run', '--keep-tag has no value before --dry-run'],
+  ['backup restore latest --to v --exclude -n', '--exclude has no value before -n'],
+  ['token create --expires=', '--expires is empty'],
+  ['backup forget -r r --keep-last 1 --host holdfast-1', 'use --hostname'],
+  ['backup schedule set v @daily --keep-all --keep-last 1', 'either --keep-all'],
+  ['backup restore latest -r r --to :/d', 'names no volume'],
+  ['trash empty --number 2', "needs the volume's name"],
+  ['volume create v --shard 1 --import-volume old', 'cannot be used with'],
+])("refuses '%s', of which a part would be ignored", async (line, text) => {
+  const words = ['--data', '/nonexistent', ...line.split(' ')];
+  const program = await makeProgram(words);
+  await expect(program.parseAsync(words, { from: 'user' })).rejects.toThrow(text);
+});

@@ -1,5 +1,6 @@
 /** The tree of commands. Only the command that is asked for is loaded. */
 import { Command, Option } from 'commander';
+import { refuseMissingValues } from './missing-values.ts';
 
 /** The command of that name below another one; throws commander's error with the nearest name if there is none. */
 function commandBelow(command: Command, name: string): Command {
@@ -99,5 +100,6 @@ export async function makeProgram(words: readonly string[] = []): Promise<Comman
   const adds = await Promise.all(loadersOf(words).map((load) => load()));
   for (const add of new Set(adds)) add(program);
   addHelp(program);
+  refuseMissingValues(program);
   return program;
 }

@@ -1,4 +1,5 @@
 /** Removes snapshots by a rule. Their data goes with the next prune. */
+import { HoldfastError } from '@holdfast/protocol';
 import { applyRetention, type RetentionPolicy } from '@holdfast/schedule';
 import type { StorageId } from '../format/ids.ts';
 import type { BackupSnapshot } from '../format/snapshot.ts';
@@ -22,7 +23,10 @@ export interface ForgetOptions {
   readonly signal?: AbortSignal;
 }
 
-/** Applies a policy to each group of host and paths on its own. The snapshots removed, and kept. */
+/**
+ * Applies a policy to each group of host and paths on its own. The snapshots removed, and kept. BAD_REQUEST, and nothing is
+ * removed, when a group would be left without any: that is mostly a mistyped tag. A dry run shows it instead.
+ */
 export async function forget(
   repository: Repository,
   options: ForgetOptions,
@@ -48,6 +52,12 @@ export async function forget(
       JSON.stringify([hostname, paths.toSorted()]),
     );
     const decisions = [...groups.values()].map((group) => applyRetention(group, options.policy));
+    const [last] = decisions.find(({ keep }) => keep.length === 0)?.remove ?? [];
+    if (last !== undefined && options.dryRun !== true)
+      throw new HoldfastError(
+        'BAD_REQUEST',
+        `the rule keeps no backup of ${last.paths.join(', ')} by ${last.hostname}; add --keep-last 1, or name the backups by id`,
+      );
     const removed = decisions.flatMap(({ remove }) => remove);
     for (const { id } of options.dryRun === true ? [] : removed) {
       held.assertHeld();

@@ -207,6 +207,11 @@ async function restoreTo(
   try {
     const isThere = (await client.volumes.get(volume)) !== undefined;
     if (names.length > 0 || (overwrite !== undefined && isThere)) {
+      if (Object.keys(policy).length > 0)
+        throw new HoldfastError(
+          'BAD_REQUEST',
+          "--size and --replicas are for a restore into a new or empty volume; change this one with 'holdfast volume set'",
+        );
       const over = { ...request, volume, names, force };
       const { counts, kept } = await restoreIntoVolume(client, repository, over, report);
       return { counts, kept: `${volume}@${kept}` };

@@ -1,4 +1,4 @@
-import type { JobRuns, VolumeRecord } from '@holdfast/protocol';
+import { HoldfastError, type JobRuns, type VolumeRecord } from '@holdfast/protocol';
 import { Schedule } from '@holdfast/schedule';
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
@@ -50,6 +50,8 @@ function addSet(schedule: Command): void {
     .action(async (name: string, cron: string, options: SetOptions, command: Command) => {
       const { admin, output } = contextOf(command);
       const { repo } = options;
+      if (options.keepAll === true && keepText(options) !== undefined)
+        throw new HoldfastError('BAD_REQUEST', 'give either --keep-all or a rule');
       const keep = options.keepAll === true ? '' : keepText(options);
       Schedule.parse(cron); // '' would mean none, as an unset variable of a script is
       const volume = await changePolicy(admin, name, {

@@ -9,6 +9,7 @@ import {
 import { bytesText, countText, HoldfastError, parseSnapshotName } from '@holdfast/protocol';
 import { noteBackup, totalsOf } from '@holdfast/volume-jobs/backup/backup-reports';
 import {
+  backupHost,
   backupVolume,
   type VolumeBackup,
   volumePath,
@@ -72,7 +73,11 @@ function addCreate(backup: Command): void {
       'back up a volume as it is now, or as it was at a snapshot; only what changed since the last one is read and sent',
     )
     .option('--force', 'read all files, also those that have not changed since the last backup')
-    .option('--tag <tag>', 'a tag of the backup; may be given several times', collected)
+    .option(
+      '--tag <tag>',
+      'a tag of the backup, or some as a,b; may be given several times',
+      collected,
+    )
     .action(
       async (
         text: string,
@@ -84,7 +89,7 @@ function addCreate(backup: Command): void {
         refuseCommands(of, options);
         const request = {
           ...of,
-          tags: options.tag ?? [],
+          tags: (options.tag ?? []).flatMap(tagsOf),
           isForced: options.force ?? false,
           lockWaitMs: lockWait(options),
         };
@@ -222,6 +227,9 @@ function addForget(backup: Command): void {
     .option('--prune', 'give the space back at once')
     .action(async (ids: string[], options: ForgetCommandOptions, command: Command) => {
       const { dataDirectory, output } = contextOf(command);
+      // It is restic's word for --hostname.
+      if (command.getOptionValueSourceWithGlobals('host') === 'cli')
+        throw new HoldfastError('BAD_REQUEST', '--host chooses no backups; use --hostname');
       const policy = retentionOf(options);
       if (ids.length > 0 === Object.keys(policy).length > 0)
         throw new HoldfastError(
@@ -268,9 +276,17 @@ async function idsMeant(
 ): Promise<readonly string[]> {
   if (hostname !== undefined || tag !== undefined)
     throw new HoldfastError('BAD_REQUEST', '--hostname and --tag go with a rule, not with ids');
-  const asked = { volume, clusterId: await ownClusterId(dataDirectory) };
-  const meant = async (id: string): Promise<string> =>
-    id === 'latest' || volume !== undefined ? (await chooseBackup(repository, id, asked)).id : id;
+  const clusterId = await ownClusterId(dataDirectory);
+  const meant = async (id: string): Promise<string> => {
+    if (id !== 'latest' && volume === undefined) return id;
+    const found = await chooseBackup(repository, id, { volume, clusterId });
+    if (id === 'latest' && clusterId !== undefined && found.hostname !== backupHost(clusterId))
+      throw new HoldfastError(
+        'BAD_REQUEST',
+        `the latest backup was made by ${found.hostname}, not by this cluster; to forget it, give its id ${found.id.slice(0, ID_SHOWN)}`,
+      );
+    return found.id;
+  };
   return Promise.all(ids.map(meant));
 }
 

@@ -47,7 +47,7 @@ export function addDrain(node: Command): void {
     });
 }
 
-/** A peer by its number or name. NOT_FOUND, with those that there are. */
+/** A peer by its number or name. NOT_FOUND, with those that there are. BAD_REQUEST when it could mean two. */
 export async function findPeer({ admin }: Context, peer: string): Promise<PeerStatus> {
   const { nodes } = await admin<ClusterStatus>('GET', '/v1/status');
   return peerIn(nodes, peer);
@@ -55,7 +55,16 @@ export async function findPeer({ admin }: Context, peer: string): Promise<PeerSt
 
 /** As {@link findPeer}, in a status that is known. */
 export function peerIn(nodes: readonly PeerStatus[], peer: string): PeerStatus {
-  const found = nodes.find(({ number, name }) => String(number) === peer || name === peer);
+  const meant = nodes.filter(({ number, name }) =>
+    [name, `${number}`, `#${number}`].includes(peer),
+  );
+  const choices = meant.map(({ number, name }) => `'#${number}' (named '${name}')`);
+  if (meant.length > 1)
+    throw new HoldfastError(
+      'BAD_REQUEST',
+      `'${peer}' is a name and a number; say ${choices.join(' or ')}`,
+    );
+  const [found] = meant;
   if (found !== undefined) return found;
   const names = nodes.map(({ name }) => name).join(', ');
   throw new HoldfastError('NOT_FOUND', `there is no peer '${peer}'; these are: ${names}`);
@@ -78,7 +87,7 @@ async function untilEmpty(
   let told = '';
   for (;;) {
     const { nodes, shards } = await context.admin<ClusterStatus>('GET', '/v1/status');
-    const { left, name, state, isDrained } = peerIn(nodes, String(number));
+    const { left, name, state, isDrained } = peerIn(nodes, `#${number}`);
     if (isDrained === true && left !== undefined) {
       if (isEmpty(left)) return 'empty';
       if (isLeftVoting(left, nodes, shards)) return 'voting';

@@ -82,6 +82,11 @@ function addEmpty(trash: Command): void {
     .description('delete all removed volumes for good, or only those of one name')
     .action(async (name: string | undefined, options: Choice, command: Command) => {
       const { admin, output } = contextOf(command);
+      if (name === undefined && options.number !== undefined)
+        throw new HoldfastError(
+          'BAD_REQUEST',
+          `--number needs the volume's name: 'holdfast trash empty NAME --number ${options.number}'`,
+        );
       const all = await listTrash(admin);
       const chosen = name === undefined ? all : chooseFrom(all, name, options);
       const { deleted, kept } = await deleteAll(admin, chosen);

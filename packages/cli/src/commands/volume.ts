@@ -159,6 +159,11 @@ function addCreate(volume: Command): void {
     );
   addPolicyOptions(create);
   create.action(async (name: string, options: CreateOptions, command: Command) => {
+    if (options.shard !== undefined && (options.importVolume ?? options.fromBackup) !== undefined)
+      throw new HoldfastError(
+        'BAD_REQUEST',
+        '--shard cannot be used with --from-backup or --import-volume',
+      );
     if (options.importVolume !== undefined) return createFromVolume(name, options, command);
     if (options.fromBackup !== undefined) return createFromBackup(name, options, command);
     const { startingAdmin, output } = contextOf(command);

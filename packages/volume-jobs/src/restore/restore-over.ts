@@ -26,6 +26,8 @@ export type RestoreTarget =
 
 /** VOLUME, VOLUME:/PATH, or a directory of this host, told by a / in it. BAD_REQUEST. */
 export function parseRestoreTarget(text: string): RestoreTarget {
+  if (text.startsWith(':/'))
+    throw new HoldfastError('BAD_REQUEST', `'${text}' names no volume; give VOLUME:/PATH`);
   const [, volume, path] = /^([^/:]+):(\/.*)$/s.exec(text) ?? [];
   if (volume !== undefined && path !== undefined) {
     const names = path.split('/').filter((name) => name !== '' && name !== '.');
