@@ -10,7 +10,7 @@ export function refuseMissingValues(command: Command): void {
   const flags = new Set(command.options.flatMap(({ long, short }) => [long, short]));
   for (const name of command.options.flatMap((option) => (option.required ? option.name() : [])))
     command.on(`option:${name}`, (value: string) => {
-      if (flags.has(value))
+      if (flags.has(value.split('=')[0]))
         throw new HoldfastError(
           'BAD_REQUEST',
           `--${name} has no value before ${value}; give one, or leave it out`,

@@ -39,6 +39,8 @@ it.each([[], ['--help'], ['help', 'status'], ['stat'], ['--jsn', 'status'], ['to
 it.each([
   ['backup forget --keep-tag --dry-run', '--keep-tag has no value before --dry-run'],
   ['backup restore latest --to v --exclude -n', '--exclude has no value before -n'],
+  ['backup forget --keep-tag --volume=v', '--keep-tag has no value'],
+  ['backup restore latest -r r --to v --overwrite --host a:1', 'leave out --host'],
   ['token create --expires=', '--expires is empty'],
   ['backup forget -r r --keep-last 1 --host holdfast-1', 'use --hostname'],
   ['backup schedule set v @daily --keep-all --keep-last 1', 'either --keep-all'],

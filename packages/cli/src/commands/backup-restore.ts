@@ -102,6 +102,11 @@ async function restoreHere(
       'BAD_REQUEST',
       '--delete needs --overwrite, which says what happens to files that exist already',
     );
+  if (options.overwrite !== undefined && command.getOptionValueSourceWithGlobals('host') === 'cli')
+    throw new HoldfastError(
+      'BAD_REQUEST',
+      'a restore works on this host and its cluster; leave out --host, or run it there',
+    );
   checkFilter(options);
   const { repository } = await openPlace(options, dataDirectory);
   const clusterId = await ownClusterId(dataDirectory);
@@ -210,7 +215,7 @@ async function restoreTo(
       if (Object.keys(policy).length > 0)
         throw new HoldfastError(
           'BAD_REQUEST',
-          "--size and --replicas are for a restore into a new or empty volume; change this one with 'holdfast volume set'",
+          "--size and --replicas do not go with --overwrite or a path in a volume; change the volume with 'holdfast volume set'",
         );
       const over = { ...request, volume, names, force };
       const { counts, kept } = await restoreIntoVolume(client, repository, over, report);
