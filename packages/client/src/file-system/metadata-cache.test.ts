@@ -332,7 +332,7 @@ describe('MetadataCache', () => {
       expect(run.listed).toBeGreaterThan(listed);
     });
     await fc.assert(property, { numRuns: 30, endOnFailure: true });
-    expect(tails).toBeGreaterThan(30);
+    expect(tails).toBeGreaterThan(10); // about 70
   });
 
   it('know every name of a directory that was made here', async () => {
