@@ -176,8 +176,8 @@ describe('chunks of a client', () => {
     const cluster = connect();
     await cluster.ready();
     const { epoch } = cluster.map;
-    peers.change({ op: 'set-peer-state', peer: 2 as PeerNumber, state: 'draining' });
-    peers.change({ op: 'set-peer-state', peer: 3 as PeerNumber, state: 'draining' });
+    peers.change({ op: 'drain-peer', peer: 2 as PeerNumber, force: true });
+    peers.change({ op: 'drain-peer', peer: 3 as PeerNumber, force: true });
     const { chunk } = await new ChunkWriter(cluster).write(randomBytes(10), THREE);
     expect(peers.holders(chunk)).toContain(1);
     expect(cluster.map.epoch).toBeGreaterThan(epoch);
