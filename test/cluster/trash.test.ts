@@ -7,7 +7,7 @@ import { DirectoryStore, initRepository, listSnapshots } from '@holdfast/backup'
 import { ClusterClient } from '@holdfast/client';
 import { HoldfastError, type VolumeRecord } from '@holdfast/protocol';
 import { DirectorySource } from '@holdfast/tree';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { callPlugin } from '../../packages/volume-driver/src/testing/plugin-client.ts';
 import { fillVolume } from '../../packages/volume-jobs/src/fill-volume.ts';
 import { receiveVolume } from '../../packages/volume-jobs/src/receive/receive-volume.ts';
@@ -259,7 +259,10 @@ describe('a removed volume', () => {
         const order = { job, due, volume, volumes: [], repository, secrets };
         const jobs = { renew: async () => [] };
         const held = new HeldRun({ jobs, worker: 'w', order, clock: () => 0 });
+        // A run asks for the rule again at its end, and this cluster knows neither it nor the repository.
+        const asked = vi.spyOn(client.volumes, 'get').mockResolvedValue(volume);
         await doRun(order, { client, held, ...UNHEARD }).finally(() => held.close());
+        asked.mockRestore();
       };
       await backUp(await client.volumes.create('kept'), 'monday');
       await client.volumes.remove('kept', { force: true });
