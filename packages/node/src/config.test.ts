@@ -29,7 +29,7 @@ describe('configuration', () => {
   });
 
   it('takes flags before environment before file', () => {
-    const path = file('zone: from-file\nweight: 2\nout-after: 1h\nmount: /mnt/cluster\n');
+    const path = file('zone: from-file\nweight: 2\nout-after: 1h\ndata: /d\n');
     const environment = {
       HOLDFAST_ZONE: 'from-env',
       HOLDFAST_PORT: '9000',
@@ -47,6 +47,8 @@ describe('configuration', () => {
 
   it.each([
     ['zonne: x', /unknown key 'zonne' in .*holdfast.yaml; did you mean 'zone'/],
+    ['data: /big/disk', /'data' has no effect in .* use --data/],
+    ['mount-path: /mnt/x', /has no effect in .* 'holdfast run --mount-path'/],
     ['port: 70000', /wrong value '70000' for 'port' in .*: a whole number from 1 to 65531/],
     ['bind: 1.2.3.999', /an IP address of this host/],
     ["bind: ''", /an IP address of this host/],

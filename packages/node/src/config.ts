@@ -66,8 +66,13 @@ const KEYS = {
 
 const SCHEMA = z.strictObject(KEYS).partial();
 
-/** Keys of the file that other processes of the host read. */
-const FOREIGN_KEYS = ['mount', 'mount-path', 'driver', 'operation-wait'];
+/** What one might look for in the file, and how it is set: only the peer reads the file. */
+const SET_ELSEWHERE: Readonly<Record<string, string>> = {
+  data: '--data or HOLDFAST_DATA',
+  mount: "'holdfast run --no-mount' or '--mount-path'",
+  'mount-path': "'holdfast run --mount-path'",
+  driver: "'holdfast run --no-driver'",
+};
 
 /** Everything a peer runs with, complete. Times are milliseconds. */
 export interface PeerConfig {
@@ -106,7 +111,7 @@ export function loadConfig(sources: ConfigSources = {}): PeerConfig {
   const environment = sources.environment ?? {};
   const path = sources.file ?? environment['HOLDFAST_CONFIG'];
   const merged = {
-    ...checked(fromFile(path), `in ${path ?? CONFIG_PATH}`, (key) => key),
+    ...checked(fromFile(path, sources.flags?.['data']), `in ${path ?? CONFIG_PATH}`, (key) => key),
     ...checked(fromEnvironment(environment), 'in the environment', variableOf),
     ...checked(withoutUndefined(sources.flags ?? {}), 'on the command line', (key) => `--${key}`),
   };
@@ -135,7 +140,8 @@ function complete(given: z.infer<typeof SCHEMA>): PeerConfig {
   };
 }
 
-function fromFile(path: string | undefined): Record<string, unknown> {
+/** `data`: the data directory that is used. The file may repeat it, but not name another. */
+function fromFile(path: string | undefined, data: unknown): Record<string, unknown> {
   let text: string;
   try {
     text = readFileSync(path ?? CONFIG_PATH, 'utf8');
@@ -149,7 +155,14 @@ function fromFile(path: string | undefined): Record<string, unknown> {
     );
   }
   const parsed = parseFile(text, path ?? CONFIG_PATH);
-  return Object.fromEntries(Object.entries(parsed).filter(([key]) => !FOREIGN_KEYS.includes(key)));
+  const misplaced = Object.keys(parsed).find(
+    (key) => Object.hasOwn(SET_ELSEWHERE, key) && (key !== 'data' || parsed[key] !== data),
+  );
+  if (misplaced === undefined) return parsed;
+  throw new HoldfastError(
+    'BAD_CONFIG',
+    `'${misplaced}' has no effect in ${path ?? CONFIG_PATH}; remove it, and use ${SET_ELSEWHERE[misplaced]}`,
+  );
 }
 
 function parseFile(text: string, path: string): Record<string, unknown> {

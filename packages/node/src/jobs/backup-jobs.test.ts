@@ -184,6 +184,19 @@ describe('the jobs of backup schedules', () => {
     expect(await jobs.take('w1', 'h1', ['backup/1'])).toBeUndefined();
   });
 
+  it('each show their own progress when one worker runs two', async () => {
+    bench = new Bench('v', 'w');
+    const jobs = bench.lead();
+    bench.nowMs = HOUR;
+    const orders = [await jobs.take('w1', 'h1', []), await jobs.take('w1', 'h1', ['backup/1'])];
+    await jobs.renew(
+      'w1',
+      orders.map((order, files) => ({ ...(order as JobOrder), progress: { files, bytes: 0 } })),
+    );
+    const shown = orders.map((order) => jobs.ofVolume(order?.volume as never)?.running?.progress);
+    expect(shown).toMatchObject([{ files: 0 }, { files: 1 }]);
+  });
+
   it('are taken from a worker that falls silent, and only then', async () => {
     bench = new Bench('v');
     const jobs = bench.lead();

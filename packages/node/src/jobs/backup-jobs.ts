@@ -205,8 +205,9 @@ export class BackupJobs {
 
   /** The schedule of a volume's backups, where it is run. */
   ofVolume({ policy, backupRuns, number }: VolumeRecord): JobStatus | undefined {
-    const status = this.#statusOf(policy.backupSchedule, backupRuns);
-    const waits = this.#waits.get(jobKey({ kind: 'backup', volume: number }))?.why;
+    const job = { kind: 'backup', volume: number } as const;
+    const status = this.#statusOf(job, policy.backupSchedule, backupRuns);
+    const waits = this.#waits.get(jobKey(job))?.why;
     return status === undefined || waits === undefined ? status : { ...status, waits };
   }
 
@@ -216,8 +217,16 @@ export class BackupJobs {
     if (!registry.isLeader) return [];
     return registry.applied().repositories.map((known) => {
       const { name, place, lastVerification: verification } = known;
-      const prune = this.#statusOf(known.pruneSchedule, known.pruneRuns);
-      const verify = this.#statusOf(known.verifySchedule, known.verifyRuns);
+      const prune = this.#statusOf(
+        { kind: 'prune', repository: name },
+        known.pruneSchedule,
+        known.pruneRuns,
+      );
+      const verify = this.#statusOf(
+        { kind: 'verify', repository: name },
+        known.verifySchedule,
+        known.verifyRuns,
+      );
       return {
         name,
         place,
@@ -237,14 +246,18 @@ export class BackupJobs {
     });
   }
 
-  #statusOf(text: string | undefined, runs: JobRuns | undefined): JobStatus | undefined {
+  #statusOf(
+    job: JobName,
+    text: string | undefined,
+    runs: JobRuns | undefined,
+  ): JobStatus | undefined {
     const schedule = text === undefined ? undefined : this.#parse(text);
     if (schedule === undefined || runs === undefined) return undefined;
     const { claim, doneAt, failures, failedAt, failure } = runs;
     const nowMs = this.#options.now();
     const waiting = dueJob(schedule, { ...progressOf(runs), failures: 0 }, nowMs);
     const nextMs = claim === undefined && waiting !== undefined ? waiting : schedule.next(nowMs);
-    const progress = claim === undefined ? undefined : this.#progress(claim);
+    const progress = claim === undefined ? undefined : this.#progress(job, claim);
     const retryMs = failedAt === undefined ? 0 : Date.parse(failedAt) + retryPauseMs(failures);
     const isRetried = failedAt !== undefined && claim === undefined && failures > 0;
     return {
@@ -261,11 +274,9 @@ export class BackupJobs {
     };
   }
 
-  #progress({ worker, due }: JobClaim): RunProgress | undefined {
-    const lease = this.#leases
-      .values()
-      .find(({ claim }) => claim.worker === worker && claim.due === due);
-    return lease?.progress;
+  #progress(job: JobName, { worker, due }: JobClaim): RunProgress | undefined {
+    const lease = this.#leases.get(jobKey(job));
+    return lease?.claim.worker === worker && lease.claim.due === due ? lease.progress : undefined;
   }
 
   async #round(signal: AbortSignal): Promise<number> {
