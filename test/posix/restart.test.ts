@@ -4,12 +4,14 @@ import { constants } from 'node:fs';
 import * as fs from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { memoryDirectoryOfKeeper } from '@holdfast/fuse-mount/restart';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { Kept, type KeptOptions } from './support/kept.ts';
 import { Probe } from './support/probe.ts';
 import { ProbeWorkload } from './support/workload.ts';
 
 const run = promisify(execFile);
+const KERNELS = ['plain', 'without-resend'] as const;
 
 describe('the keeper', () => {
   let kept: Kept;
@@ -35,20 +37,23 @@ describe('the keeper', () => {
     await expect.poll(() => kept.fileSystem.opens).toBe(0);
   });
 
-  it('hides a kill while requests are under way, each executed once', async () => {
-    await start();
-    await kept.ready();
-    kept.fileSystem.delayMs = 30;
-    const workload = new ProbeWorkload(join(kept.mountpoint, 'v'));
-    for (let kills = 0; kills < 3; kills += 1) {
+  it.each(KERNELS)(
+    'hides a kill while requests are under way, each executed once: %s',
+    async (mode) => {
+      await start({ mode });
+      await kept.ready();
+      kept.fileSystem.delayMs = 30;
+      const workload = new ProbeWorkload(join(kept.mountpoint, 'v'));
+      for (let kills = 0; kills < 3; kills += 1) {
+        await workload.more(1);
+        await kept.replaceDaemon('SIGKILL');
+      }
       await workload.more(1);
-      await kept.replaceDaemon('SIGKILL');
-    }
-    await workload.more(1);
-    kept.fileSystem.delayMs = 0;
-    expect(await workload.stop()).toBe(0);
-    expect(workload.errors).toBe('');
-  });
+      kept.fileSystem.delayMs = 0;
+      expect(await workload.stop()).toBe(0);
+      expect(workload.errors).toBe('');
+    },
+  );
 
   /** Stores 'a' to a mapped page, at whose end another host then writes 'B'. */
   async function storeBesideWrite() {
@@ -139,21 +144,55 @@ describe('the keeper', () => {
     await expect.poll(() => kept.fileSystem.opens).toBe(0);
   });
 
-  it('frees callers with EINTR where the kernel cannot send requests again', async () => {
+  /** The first `times` reads of the file are never answered. */
+  async function hangingFile(times: number) {
     await start({ mode: 'without-resend' });
     await kept.ready();
-    const probe = new Probe();
     const path = join(kept.mountpoint, 'v', 'f');
-    const fd = await probe.call('open', path, constants.O_RDWR | constants.O_CREAT);
-    await probe.call('write', fd, Buffer.from('content'), 0);
+    await fs.writeFile(path, 'content');
+    const probe = new Probe();
     await probe.call('setxattr', path, 'user.hang', Buffer.from('1'));
-    let hanging = 0;
-    kept.fileSystem.beforeRead = () => {
-      hanging += 1;
-      return hanging === 1 ? new Promise(() => {}) : Promise.resolve();
+    await probe.close();
+    let reads = 0;
+    kept.fileSystem.beforeRead = () =>
+      ++reads <= times ? new Promise(() => {}) : Promise.resolve();
+    return { path, asked: (count: number) => expect.poll(() => reads).toBe(count) };
+  }
+
+  it('answers a request that outlives two daemons, where the kernel cannot send it again', async () => {
+    const { path, asked } = await hangingFile(2);
+    const probe = new Probe();
+    const reading = probe.call('read', await probe.call('open', path, constants.O_RDONLY), 0, 100);
+    for (const count of [1, 2]) {
+      await asked(count);
+      await fs.statfs(path);
+      await kept.replaceDaemon('SIGKILL');
+    }
+    expect(Buffer.from(await reading).toString()).toBe('content');
+    await probe.close();
+  });
+
+  it('tells the next daemon of a caller that was killed, where the kernel cannot send requests again', async () => {
+    const { path, asked } = await hangingFile(1);
+    const reader = spawn('cat', [path]);
+    await asked(1);
+    const exit = once(reader, 'exit');
+    reader.kill('SIGKILL');
+    await fs.statfs(path);
+    kept.fileSystem.beforeRead = async ({ signal }) => {
+      if (signal?.aborted === false) await once(signal, 'abort');
     };
+    await kept.replaceDaemon('SIGKILL');
+    expect(await exit).toEqual([null, 'SIGKILL']);
+  });
+
+  it('frees a caller with EINTR when nothing has its request any more', async () => {
+    const { path, asked } = await hangingFile(1);
+    const probe = new Probe();
+    const fd = await probe.call('open', path, constants.O_RDONLY);
     const lost = probe.call('read', fd, 0, 100).catch((error: { code?: string }) => error.code);
-    await expect.poll(() => hanging).toBe(1);
+    await asked(1);
+    await fs.rm(join(memoryDirectoryOfKeeper(kept.state, kept.keeper.pid ?? 0), 'requests'));
     await kept.replaceDaemon('SIGKILL');
     await fs.stat(path);
     expect(await lost).toBe('EINTR');

@@ -8,7 +8,7 @@ import { hasFatalSignal } from './device/fatal-signal.ts';
 import type { VolumeFences } from './fences.ts';
 import type { Handler, MountState } from './handlers/handler.ts';
 import { HANDLERS } from './handlers/table.ts';
-import { OPCODE } from './kernel/abi.ts';
+import { SILENT_OPCODES } from './kernel/abi.ts';
 import { type Dialect, decodeRequest } from './kernel/decode.ts';
 import { WRITE_FLAG } from './kernel/flags.ts';
 import { MAX_BACKGROUND } from './kernel/negotiate.ts';
@@ -35,13 +35,6 @@ export interface MountObserver {
   /** Something that an operator or programmer must know; `event` is a noun and a verb. */
   onProblem?(event: string, fields: Readonly<Record<string, unknown>>): void;
 }
-
-/** Operations that the kernel wants no answer to. */
-const SILENT_OPCODES: ReadonlySet<number> = new Set([
-  OPCODE.forget,
-  OPCODE.batchForget,
-  OPCODE.interrupt,
-]);
 
 /**
  * From bytes to handlers and back: each request read gets exactly one reply, whatever happens. A

@@ -1,4 +1,4 @@
-/** Answers requests that a killed daemon had read and not answered, on kernels that do not send them again. */
+/** Answers requests that a killed daemon had read, where neither the kernel nor the journal of requests has them any more. */
 import { ERRNO } from '@holdfast/protocol';
 import type { Channel } from './device/channel.ts';
 import { MOUNT_LIMITS } from './limits.ts';

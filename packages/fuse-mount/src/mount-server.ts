@@ -16,6 +16,7 @@ import { Channel, type Reply } from './device/channel.ts';
 import { flushPages } from './device/flush-pages.ts';
 import type { watch } from './device/readiness.ts';
 import { refuseAll } from './device/refuse-all.ts';
+import { RequestJournal } from './device/request-journal.ts';
 import { runnableTicksOf } from './device/thread-state.ts';
 import { Dispatcher, type MountObserver } from './dispatcher.ts';
 import { EndedLocks } from './ended-locks.ts';
@@ -161,7 +162,8 @@ export class MountServer {
       dialect: () => this.#dialect,
       onInit: (body, header) => this.#init(body, header),
       onRead: ({ requestId, isResent }, oldest) => {
-        if (!isResent) this.#resumed();
+        if (isResent) return;
+        this.#resumed();
         this.#lost?.read(requestId, oldest);
       },
       onAnswered: (id) => options.fileSystem.answered(id),
@@ -209,7 +211,8 @@ export class MountServer {
 
   /** After {@link stop}, when no daemon will follow: programs get ENOTCONN. Resolves when this process is able to end. */
   async cutOff(): Promise<void> {
-    refuseAll(this.#options.descriptor, this.#dispatcher.inFlight, this.#ending.resolve);
+    const unanswered = Array.from(this.#dispatcher.inFlight, (one) => this.#channel.idOf(one));
+    refuseAll(this.#options.descriptor, unanswered, this.#ending.resolve);
     while (this.isNotifying) await sleep(NOTIFYING_POLL_MS);
   }
 
@@ -263,16 +266,7 @@ export class MountServer {
 
   #agree(agreement: Agreement, { isRestart }: { isRestart: boolean }): void {
     const directory = this.#options.stateDirectory;
-    if (directory !== undefined && !hasResend(agreement)) {
-      this.#watermark = new Watermark(directory, MOUNT_LIMITS.watermarkStep);
-      this.#lost = new LostRequests({
-        channel: this.#channel,
-        watermark: this.#watermark,
-        isRestart,
-        isInFlight: (id) => this.#dispatcher.isInFlight(id),
-        onLost: (id) => this.#forgetLost(id),
-      });
-    }
+    if (directory !== undefined && !hasResend(agreement)) this.#keepRequests(directory, isRestart);
     this.#dialect = { extendedXattrs: hasExtendedXattrs(agreement) };
     this.#state = {
       fileSystem: this.#options.fileSystem,
@@ -298,6 +292,23 @@ export class MountServer {
       openReplyFlags: hasDirectIo(agreement) ? OPEN_REPLY.directIo : 0,
       hasAcls: hasAcls(agreement),
     };
+  }
+
+  /** Does for an older kernel what RESEND does. */
+  #keepRequests(directory: string, isRestart: boolean): void {
+    try {
+      this.#channel.keepRequestsIn(new RequestJournal(memoryDirectory(directory, 'requests')));
+    } catch (error) {
+      this.#options.observer.onProblem?.('requests.not-noted', { error });
+    }
+    this.#watermark = new Watermark(directory, MOUNT_LIMITS.watermarkStep);
+    this.#lost = new LostRequests({
+      channel: this.#channel,
+      watermark: this.#watermark,
+      isRestart,
+      isInFlight: (id) => this.#dispatcher.isInFlight(id),
+      onLost: (id) => this.#forgetLost(id),
+    });
   }
 
   /** Takes over from an earlier daemon. */

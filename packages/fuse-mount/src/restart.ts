@@ -35,6 +35,8 @@ export const STATE_FILE = {
   voidFiles: 'void.json',
   /** Directory of the journals of mapped pages. */
   pages: 'pages',
+  /** Those without an answer, where the kernel cannot send them again. */
+  requests: 'requests',
   watermark: 'watermark',
   /** Where the daemon that runs tells its metrics. */
   metrics: 'metrics.sock',
@@ -43,7 +45,7 @@ export const STATE_FILE = {
 } as const;
 
 /** Where state lies that is written much: in the keeper's tmpfs, if the state directory is on a disk. */
-export function memoryDirectory(directory: string, what: 'session' | 'pages'): string {
+export function memoryDirectory(directory: string, what: 'session' | 'pages' | 'requests'): string {
   const memory = join(directory, 'memory');
   return join(existsSync(memory) ? memory : directory, STATE_FILE[what]);
 }

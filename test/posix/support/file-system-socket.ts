@@ -82,6 +82,7 @@ export function connectFileSystem(path: string): FileSystem {
     }
     const reply = new Promise<Answer>((resolve) => waiting.set(id, resolve));
     send(socket, { id, method, args, contextAt });
+    if (context?.signal?.aborted === true) send(socket, { cancel: id });
     const { value, error } = await reply;
     waiting.delete(id);
     if (error !== undefined) throw fromWireError(error);

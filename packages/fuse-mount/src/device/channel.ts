@@ -4,12 +4,14 @@ import { write, writeSync, writevSync } from 'node:fs';
 import { Worker } from 'node:worker_threads';
 import { HoldfastError } from '@holdfast/protocol';
 import { REPLY_HEADER_BYTES, REQUEST_BYTES_MAX } from '../kernel/abi.ts';
+import { markResent } from '../kernel/decode.ts';
 import { emptyReply, finishReply } from '../kernel/encode.ts';
 import type { RequestHeader } from '../kernel/requests.ts';
 import { ManyNotifications } from './many-notifications.ts';
 import { DEVICE_ERRNO, readInto, setCloseOnExec, setNonBlocking } from './native.ts';
 import { NotificationPool } from './notification-pool.ts';
 import { type Readiness, watch } from './readiness.ts';
+import type { RequestJournal } from './request-journal.ts';
 
 /** Requests read before the event loop turns, so that timers and sockets have their share. */
 const DRAIN_MAX = 32;
@@ -40,7 +42,7 @@ export interface ChannelListener {
  */
 export class Channel {
   readonly #descriptor: number;
-  readonly #buffer = Buffer.allocUnsafeSlow(REQUEST_BYTES_MAX);
+  #buffer: Buffer = Buffer.allocUnsafeSlow(REQUEST_BYTES_MAX);
   readonly #readiness: Readiness;
   readonly #pool = new NotificationPool(
     (message) => new Promise((resolve) => write(this.#descriptor, message, () => resolve())),
@@ -51,6 +53,7 @@ export class Channel {
     nowMs: () => performance.now(),
   });
   #listener: ChannelListener | undefined;
+  #journal: RequestJournal | undefined;
   #isPaused = false;
   #isEnded = false;
   #notifying = 0;
@@ -68,10 +71,40 @@ export class Channel {
     this.#readiness = readiness(descriptor, this.#buffer);
   }
 
-  /** Begins to read. */
+  /** For a kernel without RESEND: keeps requests for the next daemon from now on. The channel closes the journal. */
+  keepRequestsIn(journal: RequestJournal): void {
+    this.#journal = journal;
+    this.#buffer = journal.buffer;
+    this.#readiness.useBuffer?.(journal.buffer);
+  }
+
+  /** Begins to read. What the journal has of earlier daemons comes first, as if the kernel had sent it again. */
   start(listener: ChannelListener): void {
     this.#listener = listener;
     this.#readiness.start((length) => this.#drain(length));
+    for (const bytes of this.#journal?.inherit((id) => this.#isWaiting(id)) ?? []) {
+      markResent(bytes);
+      listener.onRequest(bytes);
+    }
+  }
+
+  /**
+   * Answers EAGAIN to the request's INTERRUPT, whose id is the next one. The kernel sends that again if the caller has had a
+   * signal, and says EINVAL if not. ENOENT means that nobody waits (`fuse_dev_do_write`).
+   */
+  #isWaiting(requestId: number): boolean {
+    try {
+      this.#writeError({ requestId: requestId + 1, isResent: false }, DEVICE_ERRNO.EAGAIN);
+      return true;
+    } catch (error) {
+      return (error as NodeJS.ErrnoException).code === 'EINVAL';
+    }
+  }
+
+  /** The id by which the kernel knows a request: it has not marked those that came from the journal. */
+  idOf(request: RequestId): RequestId {
+    if (this.#journal === undefined || !request.isResent) return request;
+    return { requestId: request.requestId, isResent: false };
   }
 
   /** Stops reading: requests wait in the kernel, interrupts too. */
@@ -112,6 +145,7 @@ export class Channel {
     if (this.#isEnded) return;
     this.#isEnded = true;
     this.#readiness.close();
+    this.#journal?.close();
   }
 
   /**
@@ -120,26 +154,32 @@ export class Channel {
    */
   reply(request: RequestId, reply: Reply): boolean {
     if (!('data' in reply)) {
-      finishReply(reply, request, { errno: 0, length: reply.length });
+      finishReply(reply, this.idOf(request), { errno: 0, length: reply.length });
       return this.#send(request, () => writeSync(this.#descriptor, reply));
     }
     const header = emptyReply(0);
     const length = reply.data.reduce((sum, { length }) => sum + length, REPLY_HEADER_BYTES);
-    finishReply(header, request, { errno: 0, length });
+    finishReply(header, this.idOf(request), { errno: 0, length });
     const data = reply.data.length < IOV_MAX ? reply.data : [Buffer.concat(reply.data)];
     return this.#send(request, () => writevSync(this.#descriptor, [header, ...data]));
   }
 
   /** Answers a request with a positive errno; returns as {@link reply}. */
   replyError(request: RequestId, errno: number): boolean {
-    const header = emptyReply(0);
-    finishReply(header, request, { errno, length: header.length });
     try {
-      writeSync(this.#descriptor, header);
+      this.#writeError(request, errno);
       return true;
     } catch (error) {
       return this.#isNotWaiting(error);
+    } finally {
+      this.#journal?.answered(request.requestId);
     }
+  }
+
+  #writeError(request: RequestId, errno: number): void {
+    const header = emptyReply(0);
+    finishReply(header, this.idOf(request), { errno, length: header.length });
+    writeSync(this.#descriptor, header);
   }
 
   /**
@@ -196,6 +236,8 @@ export class Channel {
       if ((error as NodeJS.ErrnoException).code !== 'EINVAL') return this.#isNotWaiting(error);
       // The kernel found the reply malformed and may still wait: never leave it without an answer.
       return this.replyError(request, 5);
+    } finally {
+      this.#journal?.answered(request.requestId);
     }
   }
 
@@ -219,11 +261,16 @@ export class Channel {
         this.#end(-length);
         return;
       }
-      if (length > 0) this.#listener?.onRequest(this.#buffer.subarray(0, length));
+      if (length > 0) this.#received(this.#buffer.subarray(0, length));
       if (this.#isPaused) return;
       length = 0;
     }
     if (this.#waitingForEnd.length > 0) this.#drainSoon();
+  }
+
+  #received(bytes: Buffer): void {
+    this.#journal?.keep(bytes);
+    this.#listener?.onRequest(bytes);
   }
 
   #end(errno: number): void {

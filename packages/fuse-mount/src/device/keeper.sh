@@ -166,7 +166,7 @@ mount_device() {
 forget_state() {
   rm -rf "$state/restarts" "$state/init.json" "$state/handles" "$state/locks" "$state/ended-locks" \
     "$state/void.json" "$state/watermark" "$state/metrics.sock" "$state/session" "$state/unsent" \
-    "$state/sent" "$state/pages" "$state/memory"
+    "$state/sent" "$state/pages" "$state/requests" "$state/memory"
 }
 
 start_daemon() {

@@ -1,6 +1,6 @@
 /**
- * The system calls that Node has no function for, through koffi (prebuilt, no compiler). Each
- * returns what the kernel returned, or the negative errno.
+ * The system calls that Node has no function for, through koffi (prebuilt, no compiler). Most
+ * return what the kernel returned, or the negative errno.
  */
 import koffi from 'koffi';
 
@@ -15,6 +15,10 @@ const cMount = libc.func(
 );
 const cUmount = libc.func('int umount2(const char *target, int flags)');
 const cIoctl = libc.func('int ioctl(int fd, unsigned long request, void *argument)');
+const cMmap = libc.func(
+  'void *mmap(void *address, size_t length, int protection, int flags, int fd, int64_t offset)',
+);
+const cFallocate = libc.func('int fallocate(int fd, int mode, int64_t offset, int64_t length)');
 const cPrctl = libc.func(
   'int prctl(int option, unsigned long a, unsigned long b, unsigned long c, unsigned long d)',
 );
@@ -26,6 +30,11 @@ const F_DUPFD_CLOEXEC = 1030;
 const FD_CLOEXEC = 1;
 const O_NONBLOCK = 0o4000;
 const POLLIN = 1;
+const PROT_READ_WRITE = 3;
+const MAP_SHARED = 1;
+const MAP_FAILED = 2n ** 64n - 1n;
+/** FALLOC_FL_PUNCH_HOLE and FALLOC_FL_KEEP_SIZE. */
+const PUNCH_HOLE = 3;
 const PR_SET_IO_FLUSHER = 57;
 /** linux/fs.h, of 64-bit machines; the argument is an int all the same. */
 const FS_IOC_GETFLAGS = 0x8008_6601;
@@ -74,6 +83,20 @@ export function pollReadable(descriptor: number, timeoutMs: number): Promise<num
       else resolve(result);
     });
   });
+}
+
+/** The first `length` bytes of a file as memory, for the life of this process. Their room is reserved. Throws when that fails. */
+export function mapShared(descriptor: number, length: number): Buffer {
+  if (cFallocate(descriptor, 0, 0, length) === 0) {
+    const address: unknown = cMmap(null, length, PROT_READ_WRITE, MAP_SHARED, descriptor, 0);
+    if (koffi.address(address) !== MAP_FAILED) return Buffer.from(koffi.view(address, length));
+  }
+  throw new Error(`${length} bytes of a file cannot be mapped (errno ${koffi.errno()})`);
+}
+
+/** Frees bytes of a file, which then read as zeros: 0 or the negative errno. */
+export function punchHole(descriptor: number, offset: number, length: number): number {
+  return orErrno(cFallocate(descriptor, PUNCH_HOLE, offset, length));
 }
 
 /** Flags of mount(2). */

@@ -9,6 +9,8 @@ export interface Readiness {
    * 0: reading failed with that negative errno.
    */
   start(onReady: (length: number) => void): void;
+  /** Requests go into this buffer from now on, if any are read here. */
+  useBuffer?(buffer: Uint8Array): void;
   /** No calls until {@link resume}; requests wait in the kernel. */
   pause(): void;
   resume(): void;
@@ -49,6 +51,10 @@ export class PipeReadiness implements Readiness {
     const own = duplicate(descriptor);
     const result = own < 0 ? own : this.#handle.open(own);
     if (result < 0) throw new Error(`the device cannot be watched as a pipe (errno ${-result})`);
+    this.useBuffer(buffer);
+  }
+
+  useBuffer(buffer: Uint8Array): void {
     this.#handle.useUserBuffer(buffer);
   }
 

@@ -90,3 +90,10 @@ export const REQUEST_BYTES_MAX = 1024 * 1024 + 64 * 1024;
 /** Bytes of one READ or WRITE, and the pages they need. */
 export const WRITE_BYTES_MAX = 1024 * 1024;
 export const PAGES_MAX = 256;
+
+/** Operations that the kernel wants no answer to. */
+export const SILENT_OPCODES: ReadonlySet<number> = new Set([
+  OPCODE.forget,
+  OPCODE.batchForget,
+  OPCODE.interrupt,
+]);

@@ -68,7 +68,13 @@ export function decodeRequest(
   }
 }
 
-function decodeHeader(bytes: Buffer): RequestHeader {
+/** Marks the bytes of a request as the kernel does when it sends one again. */
+export function markResent(bytes: Buffer): void {
+  bytes.writeUInt32LE((bytes.readUInt32LE(12) | RESEND_BIT_HIGH) >>> 0, 12);
+}
+
+/** `fuse_in_header`, from at least REQUEST_HEADER_BYTES. */
+export function decodeHeader(bytes: Buffer): RequestHeader {
   const uniqueHigh = bytes.readUInt32LE(12);
   return {
     length: bytes.readUInt32LE(0),
