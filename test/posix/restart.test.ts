@@ -186,7 +186,7 @@ describe('the keeper', () => {
     expect(await exit).toEqual([null, 'SIGKILL']);
   });
 
-  it('frees a caller with EINTR when nothing has its request any more', async () => {
+  it('frees a caller with EIO when nothing has its request any more', async () => {
     const { path, asked } = await hangingFile(1);
     const probe = new Probe();
     const fd = await probe.call('open', path, constants.O_RDONLY);
@@ -195,7 +195,7 @@ describe('the keeper', () => {
     await fs.rm(join(memoryDirectoryOfKeeper(kept.state, kept.keeper.pid ?? 0), 'requests'));
     await kept.replaceDaemon('SIGKILL');
     await fs.stat(path);
-    expect(await lost).toBe('EINTR');
+    expect(await lost).toBe('EIO');
     expect(Buffer.from(await probe.call('read', fd, 0, 100)).toString()).toBe('content');
     await probe.call('close', fd);
     await probe.close();

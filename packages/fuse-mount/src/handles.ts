@@ -18,7 +18,7 @@ export interface OpenFile {
   readonly write: boolean;
   /** The kernel answers reads from its own pages: see Opened in `packages/protocol`. */
   readonly isPaged: boolean;
-  /** Reads and writes go through the kernel's pages though others may change the file: docs/decisions/0022-asynchronous-io.md. */
+  /** Reads and writes go through the kernel's pages though others may change the file: docs/decisions/0023-older-kernels.md. */
   readonly isBuffered?: true;
   /** {@link OpenHandles.age} of the volume when it was opened; another one now: all that is left is to close it. */
   readonly age: number;
@@ -35,6 +35,8 @@ export class OpenHandles {
   readonly #files = new Map<number, OpenFile>();
   /** How many of them each inode has, and how many of those may write; by volume and inode. */
   readonly #counts = new Map<string, { opens: number; writers: number }>();
+  /** How many of them are buffered, for the inodes that have any. */
+  readonly #buffered = new Map<string, number>();
   readonly #directories = new Map<number, OpenDirectory>();
   readonly #journal: LineJournal | undefined;
   readonly #ages = new Map<VolumeNumber, number>();
@@ -83,8 +85,22 @@ export class OpenHandles {
     return (this.#counts.get(keyOf(node))?.writers ?? 0) > 0;
   }
 
-  #count({ node, write }: OpenFile, by: 1 | -1): void {
+  /** Whether an open file of an inode is buffered: see {@link OpenFile}. */
+  isBuffered(node: NodeReference): boolean {
+    return this.#buffered.size > 0 && this.#buffered.has(keyOf(node));
+  }
+
+  /** Whether an open file of an inode is not buffered. */
+  isUnbuffered(node: NodeReference): boolean {
     const key = keyOf(node);
+    return (this.#counts.get(key)?.opens ?? 0) > (this.#buffered.get(key) ?? 0);
+  }
+
+  #count({ node, write, isBuffered }: OpenFile, by: 1 | -1): void {
+    const key = keyOf(node);
+    const buffered = (this.#buffered.get(key) ?? 0) + (isBuffered ? by : 0);
+    if (buffered === 0) this.#buffered.delete(key);
+    else this.#buffered.set(key, buffered);
     const { opens = 0, writers = 0 } = this.#counts.get(key) ?? {};
     if (opens + by === 0) this.#counts.delete(key);
     else this.#counts.set(key, { opens: opens + by, writers: write ? writers + by : writers });

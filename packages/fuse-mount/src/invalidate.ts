@@ -126,6 +126,11 @@ export class Invalidator {
       generation.get(node.volume)?.nodes.get(node.ino),
     );
     if (known.every((answered) => ((answered?.mode ?? 0) & SET_ID) === 0)) return;
+    this.dropAttributes(node);
+  }
+
+  /** Has the kernel forget a node's attributes at once. It also keeps none from answers that it is waiting for. */
+  dropAttributes(node: NodeReference): void {
     this.#channel.notifyNow(encodeInvalidateInode(node, NO_PAGES));
   }
 
@@ -199,7 +204,7 @@ export class Invalidator {
     } finally {
       if (!wasCached || !this.#isCached(node)) {
         this.#acls.delete(key);
-        this.#channel.notifyNow(encodeInvalidateInode(node, NO_PAGES));
+        this.dropAttributes(node);
       }
     }
   }

@@ -19,7 +19,7 @@ export const MOUNT_LIMITS = {
   fatalCheckMs: 250,
   /** Milliseconds that a stopping daemon gives to requests under way; the next daemon gets the rest again. */
   stopWaitMs: 5_000,
-  /** Request ids answered EINTR in one turn of the event loop, on kernels without RESEND. */
+  /** Request ids answered EIO in one turn of the event loop, on kernels without RESEND. */
   lostAnswersPerTurn: 1000,
   /** Growth of the lowest unanswered id after which it is written down, on kernels without RESEND. */
   watermarkStep: 4096,

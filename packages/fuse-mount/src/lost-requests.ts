@@ -10,7 +10,8 @@ const ID_STEP = 2;
 /**
  * On kernels without RESEND (before Linux 6.9): frees the callers of requests that an earlier daemon
  * read and never answered. The first id that is read bounds them from above; every lower one that
- * we did not read ourselves is answered EINTR, which means nothing to those that do not wait.
+ * we did not read ourselves is answered EIO, which means nothing to those that do not wait. Not EINTR: it may have been done, and
+ * programs would do it again.
  */
 export class LostRequests {
   readonly #channel: Pick<Channel, 'replyError'>;
@@ -50,7 +51,7 @@ export class LostRequests {
     for (let id = from; id < end; id += ID_STEP) {
       if (this.#isInFlight(id)) continue;
       const request = { requestId: id, isResent: false };
-      if (this.#channel.replyError(request, ERRNO['EINTR'] ?? 4)) this.#onLost(id);
+      if (this.#channel.replyError(request, ERRNO['EIO'] ?? 5)) this.#onLost(id);
     }
     if (end < before) setImmediate(() => this.#search(end, { before }));
   }

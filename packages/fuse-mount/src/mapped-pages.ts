@@ -42,6 +42,8 @@ export interface MappedPagesOptions {
 interface Unprotected {
   readonly node: NodeReference;
   readonly timer: NodeJS.Timeout;
+  /** The kernel's own checks cannot be counted on. */
+  isUnchecked?: boolean;
 }
 
 /**
@@ -240,6 +242,22 @@ export class MappedPages {
     const timer = setTimeout(() => this.#refreshSoon(node), UNPROTECTED_MS_MAX);
     timer.unref();
     this.#unprotected.set(key, { node, timer });
+  }
+
+  /** Whether the kernel may still have such pages. */
+  isSuspect(node: NodeReference): boolean {
+    return this.#unprotected.has(nodeKey(node)) || this.#dropping.has(nodeKey(node));
+  }
+
+  /**
+   * The kernel is asking whether its pages are still right, so their time begins anew: a drop now would make it ignore the answer.
+   * Beside a write it does that anyway. Then they go when their time is over.
+   */
+  checking(node: NodeReference, { isWriting }: { readonly isWriting: boolean }): void {
+    const known = this.#unprotected.get(nodeKey(node));
+    if (known === undefined) return;
+    known.isUnchecked ||= isWriting;
+    if (!known.isUnchecked && !this.#options.isCached(node)) known.timer.refresh();
   }
 
   /** Resolves when the kernel has no unprotected pages of this file any more; it reads them anew. */

@@ -25,7 +25,6 @@ import type { MountState } from './handlers/handler.ts';
 import { OpenHandles } from './handles.ts';
 import { Invalidator } from './invalidate.ts';
 import type { Dialect } from './kernel/decode.ts';
-import { OPEN_REPLY } from './kernel/flags.ts';
 import {
   type Agreement,
   encodeAgreement,
@@ -289,7 +288,7 @@ export class MountServer {
       ownerRights: new OwnerRights(),
       listingEnds: new Map(),
       linksTriedAgain: new Set(),
-      openReplyFlags: hasDirectIo(agreement) ? OPEN_REPLY.directIo : 0,
+      hasDirectIo: hasDirectIo(agreement),
       hasAcls: hasAcls(agreement),
     };
   }

@@ -86,6 +86,11 @@ export class WriteOrder {
     }
   }
 
+  /** Whether a change of the file's bytes is under way, or the drop of pages after it. */
+  isWriting(node: NodeReference): boolean {
+    return (this.#busy.get(nodeKey(node))?.writes.size ?? 0) > 0;
+  }
+
   #fileOf(key: string): BusyFile {
     let file = this.#busy.get(key);
     if (file === undefined) {

@@ -64,7 +64,7 @@ export class RequestJournal {
     return [...found].sort(([a], [b]) => a - b).map(([, bytes]) => bytes);
   }
 
-  /** Notes a request that was read. Without room it is left out: then a kill ends it with EINTR. */
+  /** Notes a request that was read. Without room it is left out: then a kill ends it with EIO. */
   keep(request: Buffer): void {
     if (request.length < REQUEST_HEADER_BYTES) return;
     const { opcode, requestId } = decodeHeader(request);

@@ -1,18 +1,19 @@
 /** Operations on attributes. */
-import type { AttributeChange, RequestContext } from '@holdfast/protocol';
+import type { AttributeChange, NodeAnswer, RequestContext } from '@holdfast/protocol';
 import { isUndoingWrite } from '../device/async-callers.ts';
 import type { SetAttributesRequest } from '../kernel/requests.ts';
 import type { PendingRequest } from '../pending-request.ts';
 import { WHOLE_FILE } from '../write-order.ts';
-import { attributesReply, type HandlerTable, type MountState } from './handler.ts';
+import { attributesReply, type HandlerTable, kept, type MountState } from './handler.ts';
 
 /** Handlers of GETATTR and SETATTR. */
 export const ATTRIBUTE_HANDLERS: HandlerTable<'getattr' | 'setattr'> = {
   getattr: async ({ handle }, request, state) => {
     const { fileSystem, handles } = state;
+    const file = handle === undefined ? undefined : handles.get(handle);
+    if (file?.isBuffered) return attributesReply(await forCheckOfPages(request, state), state);
     // It is about to answer a read by itself, the first one since the file has changed.
-    if (handle !== undefined && handles.get(handle)?.isPaged === true)
-      fileSystem.accessed(request.node);
+    if (file?.isPaged === true) fileSystem.accessed(request.node);
     return attributesReply(await fileSystem.getAttributes(request.node, request), state);
   },
 
@@ -37,6 +38,23 @@ export const ATTRIBUTE_HANDLERS: HandlerTable<'getattr' | 'setattr'> = {
     return attributesReply(answer, state);
   },
 };
+
+/**
+ * Before a buffered read the kernel drops its pages if the modification time is another than it knows. But programs can set that
+ * time back, and the kernel also takes it from other answers without looking. So this answer, which stat(2) never shows, has a
+ * time that differs from those and follows each change.
+ */
+async function forCheckOfPages(request: PendingRequest, state: MountState): Promise<NodeAnswer> {
+  const { node } = request;
+  const checking = (): void =>
+    state.mappedPages.checking(node, { isWriting: state.writeOrder.isWriting(node) });
+  checking();
+  const answer = kept(await state.fileSystem.getAttributes(node, request), state);
+  checking();
+  if (answer.validMs > 0) return answer;
+  const { attributes } = answer;
+  return { ...answer, attributes: { ...attributes, mtimeNs: attributes.ctimeNs + 1n } };
+}
 
 /**
  * A time that is set stays: what was stored through a mapping before counts as written before. Not beside

@@ -99,7 +99,7 @@ export const FILE_HANDLERS: HandlerTable<Files> = {
       const how = { append, killPrivileges, mayKeep: !isBodyBuffer(bytes) };
       return fileSystem.write(request.node, offset, bytes, how, request);
     };
-    if (handles.get(handle)?.isBuffered) {
+    if (isThroughPages(body, state)) {
       // Nothing is dropped: the kernel has put the bytes into its pages, and may keep one locked until the answer.
       const through = () => state.mappedPages.writeThrough(request.node, { offset, bytes }, write);
       await writeOrder.write(request.node, through, () => NO_BYTES);
@@ -107,7 +107,7 @@ export const FILE_HANDLERS: HandlerTable<Files> = {
       await writeOrder.write(
         request.node,
         append ? () => state.appendOrder.run(handle, write) : write,
-        (start) => passingTheCache({ start, end: start + bytes.length }, state),
+        (start) => ({ start, end: start + bytes.length }),
       );
     if (killPrivileges) invalidator.privilegesDropped(request.node);
     // Bypassing the page cache the kernel sends no FSYNC for O_SYNC and O_DSYNC.
@@ -193,7 +193,7 @@ async function open(
   const { isAlone } = await act();
   if (!isAlone || options.write || (openFlags & PAST_PAGES) !== 0) return false;
   // With each change of the file the kernel drops all of its pages: reads would cost more requests, not fewer.
-  return hasDirectIo(state) && !handles.isWritten(node);
+  return state.hasDirectIo && !handles.isWritten(node);
 }
 
 /**
@@ -210,20 +210,19 @@ function wayOf(
   isPaged: boolean,
   openFlags: number,
   { pid }: RequestContext,
-  { ringPollers }: MountState,
+  { hasDirectIo, ringPollers }: MountState,
 ): Pick<OpenFile, 'isPaged' | 'isBuffered'> {
+  const mayBeMapped = (openFlags & OPEN_FLAG.accessMode) !== OPEN_FLAG.writeOnly;
+  if (mayBeMapped && !hasDirectIo) return { isPaged, isBuffered: true };
   if (isPaged || (openFlags & (OPEN_FLAG.direct | OPEN_FLAG.append)) !== 0) return { isPaged };
   return ringPollers.has(pid) ? { isPaged, isBuffered: true } : { isPaged };
 }
 
 /** How the kernel is told to read and write an open file. */
-function replyFlagsOf(
-  handle: number,
-  { handles, mappedPages, openReplyFlags }: MountState,
-): number {
+function replyFlagsOf(handle: number, { handles, mappedPages }: MountState): number {
   const file = handles.get(handle);
   if (file?.isBuffered) return 0;
-  if (file?.isPaged !== true) return openReplyFlags;
+  if (file?.isPaged !== true) return OPEN_REPLY.directIo;
   return mappedPages.openedForPages(file.node) ? OPEN_REPLY.keepCache : 0;
 }
 
@@ -249,13 +248,15 @@ async function writeBack(
   return encodeLength(bytes.length);
 }
 
-/** What a write changed behind the back of the page cache: nothing where it goes through it. */
+/** What O_TRUNC or a hole changed behind the back of the page cache. Before Linux 6.6 the kernel's own care has to do. */
 export function passingTheCache(range: ByteSpan, state: MountState): ByteSpan {
-  return hasDirectIo(state) ? range : NO_BYTES;
+  return state.hasDirectIo ? range : NO_BYTES;
 }
 
-function hasDirectIo({ openReplyFlags }: MountState): boolean {
-  return (openReplyFlags & OPEN_REPLY.directIo) !== 0;
+/** Whether the kernel has put the bytes of a write into its pages. With O_DIRECT it has not, and names the owner of locks. */
+function isThroughPages({ handle, writeFlags }: BodyOf<'write'>, state: MountState): boolean {
+  if ((writeFlags & WRITE_FLAG.lockOwner) !== 0) return false;
+  return !state.hasDirectIo || state.handles.get(handle)?.isBuffered === true;
 }
 
 function isForWriting(openFlags: number): boolean {

@@ -42,8 +42,8 @@ export interface MountState {
   readonly listingEnds: Map<number, number>;
   /** Callers (pid) whose link(2) the kernel is trying for the second time. */
   readonly linksTriedAgain: Set<number>;
-  /** Flags of the reply to OPEN (OPEN_REPLY) for files that others may change. */
-  readonly openReplyFlags: number;
+  /** Files that bypass the page cache can still be mapped (Linux 6.6). */
+  readonly hasDirectIo: boolean;
   /** The kernel judges by ACLs; else they are not served. */
   readonly hasAcls: boolean;
 }
@@ -69,13 +69,19 @@ export function done(): Reply {
   return emptyReply(0);
 }
 
-/** An answer as the kernel gets it. Its owner is noted. It may not be cached while the kernel has void pages of the file. */
+/** An answer as the kernel gets it. Its owner is noted. It may not be cached while the kernel would read from pages that may be wrong. */
 export function kept<Answer extends NodeAnswer>(
   answer: Answer,
-  { handles, ownerRights }: MountState,
+  { handles, invalidator, mappedPages, ownerRights, writeOrder }: MountState,
 ): Answer {
   ownerRights.told(answer);
-  return handles.hasVoidPages(answer.node) ? { ...answer, validMs: 0 } : answer;
+  const { node } = answer;
+  const isBuffered = handles.isBuffered(node);
+  // If the kernel took the new size before an unbuffered write has dropped the last page, readers would get the zeros in it.
+  if (isBuffered && handles.isUnbuffered(node) && writeOrder.isWriting(node))
+    invalidator.dropAttributes(node);
+  const mayBeStale = isBuffered && mappedPages.isSuspect(node);
+  return mayBeStale || handles.hasVoidPages(node) ? { ...answer, validMs: 0 } : answer;
 }
 
 /** Replies with a name's node and lets the invalidator know. */

@@ -86,6 +86,7 @@ export const LOCK_IS_FLOCK = 1 << 0;
 export const OPEN_FLAG = {
   accessMode: 0o3,
   readOnly: 0o0,
+  writeOnly: 0o1,
   exclusive: 0o200,
   truncate: 0o1000,
   append: 0o2000,
