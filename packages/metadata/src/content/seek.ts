@@ -26,15 +26,18 @@ export async function seek(
   context: Context,
   { ino, offset, whence }: Seek,
 ): Promise<{ offset: number }> {
-  const { size } = fileOf(context, ino).record;
+  const { size, content } = fileOf(context, ino).record;
   if (offset >= size) throw new HoldfastError('ENXIO');
   let at = offset;
   // Regions that were cut off have records without pieces, which no scan skips.
   let mayBeGap = true;
   while (at < size) {
+    const index = Math.floor(at / REGION_BYTES);
+    // Else each record that is not known would have the whole search begin again.
+    const fetching = state.fetch?.(regionKey(context.volume, content, index));
+    if (fetching !== undefined) await fetching;
     const now = { ...context, transaction: context.transaction.fresh() };
     const { record } = fileOf(now, ino);
-    const index = Math.floor(at / REGION_BYTES);
     const pieces = alivePieces(now.transaction, now.volume, record, index);
     const base = index * REGION_BYTES;
     const found = whence === 'data' ? dataFrom(pieces, at - base) : holeFrom(pieces, at - base);
