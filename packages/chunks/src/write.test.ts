@@ -1,5 +1,6 @@
 import {
   type ClusterMap,
+  codeOf,
   HoldfastError,
   PARTITION_COUNT,
   type PeerNumber,
@@ -75,6 +76,27 @@ it.each([
     );
   },
 );
+
+it.each([
+  ['aaabc', false],
+  ['aabac', true],
+  ['aaabb', true],
+])('is content with the first three copies in zones %s: %s', async (zones, isContent) => {
+  const { cluster, answers } = threePeers();
+  const peers = zones.split('').map((zone, at) => ({ number: at + 1, state: 'up', zone }));
+  const partitions = cluster.map.partitions.map(() => ({ replicas: [1, 2, 3, 4, 5] }));
+  const map = { ...cluster.map, peers, partitions } as unknown as ClusterMap;
+  const writer = new ChunkWriter({ ...cluster, map });
+  const policy = { replicas: 5, minReplicas: 3 };
+  const stored = writer.store(Buffer.from('bytes'), policy).then(() => 'stored', codeOf);
+  await new Promise(setImmediate);
+  for (const { resolve } of answers.slice(0, 3))
+    resolve({ header: { hasAmpleRoom: true }, body: new Uint8Array() });
+  await new Promise(setImmediate);
+  expect(writer.hasAmpleRoom(policy)).toBe(isContent);
+  for (const { reject } of answers.slice(3)) reject(new HoldfastError('ENOSPC'));
+  expect(await stored).toBe(isContent ? 'stored' : 'ENOSPC');
+});
 
 it('gives the memory back when all peers have the bytes, and not when one of them failed', async () => {
   const policy = { replicas: 3, minReplicas: 2 };

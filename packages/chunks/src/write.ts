@@ -8,7 +8,6 @@ import {
   codeOf,
   HoldfastError,
   hasEnoughPeers,
-  hasPeerFailed,
   LIMITS,
   makeChunkId,
   PARTITION_COUNT,
@@ -20,6 +19,7 @@ import {
 import { BoundedWait } from '@holdfast/waiting';
 import type { ChunkCluster } from './cluster.ts';
 import { OverduePeers } from './overdue-peers.ts';
+import { areZonesEnough, type WriteQuorum, writeQuorum } from './write-quorum.ts';
 
 /** Milliseconds for one replica to take and flush a chunk. */
 const WRITE_MS_MAX = 10_000;
@@ -57,10 +57,9 @@ export interface StoringOptions {
 }
 
 /** Where a new chunk goes. */
-interface Place {
+interface Place extends WriteQuorum {
   readonly chunk: ChunkId;
   readonly peers: readonly PeerNumber[];
-  readonly needed: number;
   /** Copies that the chunk is to have once all is well. */
   readonly copies: number;
 }
@@ -184,10 +183,12 @@ export class ChunkWriter {
     // Before the first copy there may be no map to look at.
     if (this.#ampleAtMs.size === 0) return 0;
     const nowMs = this.#nowMs();
-    return this.#cluster.map.peers.filter(({ state, number }) => {
+    const { peers } = this.#cluster.map;
+    const ample = peers.filter(({ state, number }) => {
       const agoMs = nowMs - (this.#ampleAtMs.get(number) ?? Number.NEGATIVE_INFINITY);
       return state === 'up' && agoMs >= 0 && agoMs <= LIMITS.roomKnownMs;
-    }).length;
+    });
+    return areZonesEnough(ample, peers) ? ample.length : Math.min(1, ample.length);
   }
 
   /** The id may have been chosen before a peer was found overdue. */
@@ -229,23 +230,23 @@ export class ChunkWriter {
       const alive = row.filter((peer) => up.has(peer));
       // Enough that are up come first, then many that are in time.
       const worth =
-        alive.length < Math.min(minReplicas, row.length)
+        alive.length < row.length && !writeQuorum(map, minReplicas, row).isEnough(alive)
           ? alive.length - replicas
           : this.#promptAmong(alive);
       if (best === undefined || worth > best.worth)
         best = { partition: this.#partition, row, up: alive, worth };
       if (best.worth === best.row.length) break;
-      if (i >= PARTITION_TRIES && best.up.length >= minReplicas) break;
+      if (i >= PARTITION_TRIES && best.up.length >= minReplicas && best.worth >= 0) break;
     }
     if (best === undefined || best.row.length === 0) {
       throw new HoldfastError('NO_REPLICA', 'the cluster map places no replica for new chunks');
     }
-    const needed = copiesNeeded(map, minReplicas, best.row);
+    const quorum = writeQuorum(map, minReplicas, best.row);
     return {
       chunk: this.#newChunk(best.partition as PartitionId),
       // A peer that is down would only be waited for; repair gives it its copy when it is back.
-      peers: best.up.length >= needed && !isAfterOutage ? best.up : best.row,
-      needed,
+      peers: quorum.isEnough(best.up) && !isAfterOutage ? best.up : best.row,
+      ...quorum,
       copies: replicas,
     };
   }
@@ -276,34 +277,40 @@ export class ChunkWriter {
     full: Set<PeerNumber>,
     onTaken: (() => void) | undefined,
   ): Promise<void> {
-    const { chunk, needed } = place;
+    const { chunk, needed, isEnough } = place;
     if (place.peers.length < needed)
       throw new HoldfastError(
         'NO_REPLICA',
         `${needed} copies are needed, and too few peers take data; start or replace the others, or lower min-replicas`,
       );
-    const peers = this.#overdue.toSendTo(place.peers, needed);
+    const prompt = this.#overdue.toSendTo(place.peers, needed);
+    const peers = isEnough(prompt) ? prompt : place.peers;
     for (const peer of peers) this.#overdue.copyBegan(peer);
     this.#neededMax = Math.max(this.#neededMax, needed);
     this.#unfinishedBytes += bytes.length;
     const checked = { body: bytes, checksums: blockChecksums(bytes) };
     const asked = { chunk, copies: place.copies, ...this.#claim(isPromised) };
-    let durable = 0;
+    const durable: PeerNumber[] = [];
+    let left = peers;
     const failures: unknown[] = [];
     await new Promise<void>((resolve, reject) => {
       const copies = peers.map((peer) =>
         this.#copy(asked, checked, peer).then(
           () => {
             this.#overdue.copyEnded(peer, { isOverdue: false });
-            if (++durable === needed) resolve();
+            const wasEnough = isEnough(durable);
+            durable.push(peer);
+            if (!wasEnough && isEnough(durable)) resolve();
           },
           (error: unknown) => {
             this.#ampleAtMs.delete(peer);
             this.#overdue.copyEnded(peer, { isOverdue: codeOf(error) === 'DEADLINE' });
             if (codeOf(error) === 'ENOSPC') full.add(peer);
             if (codeOf(error) === 'STALE_MAP') void this.#cluster.refresh();
-            if (failures.push(error) > peers.length - needed)
-              reject(tooFew(chunk, { durable, needed }, failures));
+            failures.push(error);
+            left = left.filter((other) => other !== peer);
+            if (!isEnough(left))
+              reject(tooFew(chunk, { durable: durable.length, needed }, failures));
           },
         ),
       );
@@ -357,23 +364,12 @@ export class ChunkWriter {
   }
 }
 
-/** A small cluster makes fewer copies. It does not become small by failures, though failed peers leave the partitions (P1). */
-function copiesNeeded(
-  { peers }: ClusterMap,
-  minReplicas: number,
-  row: readonly PeerNumber[],
-): number {
-  if (row.length >= minReplicas) return minReplicas;
-  const missing = peers.filter((peer) => hasPeerFailed(peer) && !row.includes(peer.number));
-  return Math.min(minReplicas, row.length + missing.length);
-}
-
 /** Where a chunk of this id goes. */
 function placeOf(map: ClusterMap, { replicas, minReplicas }: CopyPolicy, chunk: ChunkId): Place {
   const row = placementOf(map, partitionOf(chunk)).replicas.slice(0, replicas);
   const up = row.filter((peer) => map.peers.some((n) => n.number === peer && n.state === 'up'));
-  const needed = copiesNeeded(map, minReplicas, row);
-  return { chunk, peers: up.length >= needed ? up : row, needed, copies: replicas };
+  const quorum = writeQuorum(map, minReplicas, row);
+  return { chunk, peers: quorum.isEnough(up) ? up : row, ...quorum, copies: replicas };
 }
 
 /** The failure of a write: a refusal that none of the peers will take back, else an outage. */
@@ -392,7 +388,7 @@ function tooFew(
   const text = cause instanceof Error ? cause.message : String(cause);
   return new HoldfastError(
     final?.code ?? 'NO_REPLICA',
-    `chunk ${chunk}: ${durable} of ${needed} needed copies are durable (${text})`,
+    `chunk ${chunk}: ${durable} of ${needed} needed copies are durable${durable < needed ? '' : ', all in one zone'} (${text})`,
     { cause },
   );
 }
