@@ -122,8 +122,12 @@ export interface ViewAnswers {
     readonly ranges: readonly { readonly offset: number; readonly length: number }[];
     readonly next?: number;
   };
-  /** `isOwn`: all locks in the way are those of the session that asks. */
-  'test-lock': { readonly conflict?: LockRequest; readonly isOwn?: boolean };
+  /** `isOwn`: all locks in the way are those of the session that asks. `isSilent`: all their sessions may be dead. */
+  'test-lock': {
+    readonly conflict?: LockRequest;
+    readonly isOwn?: boolean;
+    readonly isSilent?: boolean;
+  };
   'wait-for-lock': { readonly isFree: boolean };
   space: VolumeSpace;
   'stored-bytes': { readonly bytes: number };

@@ -44,6 +44,16 @@ describe('a lock that is refused', () => {
     await expect(confirmedConflict(look, { ...CONTEXT, signal })).rejects.toEqual(isInterrupted);
   });
 
+  it('is not reported while its holder may be dead', async () => {
+    let rounds = 0;
+    const look = async (confirmed: boolean) => {
+      if (!confirmed) return { conflict: HELD, isSilent: true };
+      if (++rounds < 4) throw new HoldfastError('DEADLINE');
+      return {};
+    };
+    expect(await confirmedConflict(look, CONTEXT)).toBeUndefined();
+  });
+
   it('is waited for, and tried only when it may be free', async () => {
     const { tries, tryLock } = refused(2);
     const looks = [false, false, true, true];

@@ -9,6 +9,7 @@ import {
   nodeKey,
   type Operation,
   type RequestContext,
+  type ViewAnswers,
   type VolumeNumber,
   type VolumeRecord,
 } from '@holdfast/protocol';
@@ -17,7 +18,7 @@ import type { Session } from '../session/session.ts';
 import { isOutage } from '../write-behind/outcomes.ts';
 import { addressOf } from './file-data.ts';
 
-/** Milliseconds for the holder of a lock to say that it has it: the session of a host that died ends before. */
+/** Milliseconds for a living holder of a lock to say that it has it. */
 const CONFIRM_MS_MAX = 15_000;
 
 /** Milliseconds that a lock is waited for on this host alone. Then the shard hears of it, and looks for a deadlock. */
@@ -192,22 +193,23 @@ export class Locks {
 
 /**
  * The lock in the way, once its holder has confirmed it: the shard may still have a lock whose file has been
- * closed. Of a holder who lives and does not answer in time, what the shard has is trusted.
+ * closed. Of a holder who lives and does not answer in time, what the shard has is trusted. One who may be dead is waited
+ * for until its session ends: programs such as LMDB skip their recovery when they find a lock.
  */
 export async function confirmedConflict(
-  look: (
-    confirmed: boolean,
-    signal: AbortSignal | undefined,
-  ) => Promise<{ readonly conflict?: LockRequest }>,
+  look: (confirmed: boolean, signal: AbortSignal | undefined) => Promise<ViewAnswers['test-lock']>,
   { signal }: RequestContext,
 ): Promise<LockRequest | undefined> {
-  const late = AbortSignal.timeout(CONFIRM_MS_MAX);
-  try {
-    const either = signal === undefined ? late : AbortSignal.any([signal, late]);
-    return (await look(true, either)).conflict;
-  } catch (error) {
-    if (!(error instanceof HoldfastError) || signal?.aborted === true) throw error;
-    return (await look(false, signal)).conflict;
+  for (;;) {
+    const late = AbortSignal.timeout(CONFIRM_MS_MAX);
+    try {
+      const either = signal === undefined ? late : AbortSignal.any([signal, late]);
+      return (await look(true, either)).conflict;
+    } catch (error) {
+      if (!(error instanceof HoldfastError) || signal?.aborted === true) throw error;
+      const { conflict, isSilent } = await look(false, signal);
+      if (isSilent !== true) return conflict;
+    }
   }
 }
 

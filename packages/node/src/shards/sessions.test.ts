@@ -103,9 +103,11 @@ describe('session leases', () => {
     expect(world.expired).toEqual([B, C]);
     pass(LIMITS.sessionReturnMs - LEASE_MS - 2 * SWEEP_MS);
     expect(world.expired).toEqual([B, C]);
+    expect(leases.isSilent(A)).toBe(true);
     await leases.heard(A, channel(), succeeded);
-    expect(leases.isVacant(A)).toBe(false);
+    expect([leases.isVacant(A), leases.isSilent(A)]).toEqual([false, false]);
     pass(LEASE_MS + SWEEP_MS);
+    expect(leases.isSilent(A)).toBe(true);
     expect(world.expired).toEqual([B, C, A]);
   });
 

@@ -171,6 +171,12 @@ export class SessionLeases {
     return lease?.isAway === true && this.#options.now() - lease.heardAt > silentMs;
   }
 
+  /** Whether a session is not connected, or late. Soon it is either heard again, or ended. */
+  isSilent(session: SessionId): boolean {
+    const lease = this.#leases.get(session);
+    return lease?.channel === undefined || this.#options.now() - lease.heardAt > this.#leaseMs / 2;
+  }
+
   async #announceOrphans(session: SessionId): Promise<void> {
     const byVolume = new Map<VolumeNumber, InodeNumber[]>();
     for (const { volume, ino } of await orphansToAnnounce(this.#options.state, session)) {

@@ -359,11 +359,14 @@ export class VolumeService {
     if (view.view === 'wait-for-lock' && 'isFree' in answer && !answer.isFree) {
       return this.#lockWaits.wait({ volume, session, view }, signal);
     }
-    if (view.view !== 'test-lock' || view.confirmed !== true || !('conflict' in answer))
-      return answer;
+    if (view.view !== 'test-lock' || !('conflict' in answer)) return answer;
     const holders = new Set(
       lockHolders(this.#shard.state, { volume, session, view }).map((holder) => holder.session),
     );
+    if (view.confirmed !== true) {
+      const isSilent = holders.values().every((holder) => this.leases.isSilent(holder));
+      return isSilent ? { ...answer, isSilent } : answer;
+    }
     const about = { notice: 'confirm-locks', volume, ino: view.ino } as const;
     await Promise.all([...holders].map((holder) => this.#questions.ask(holder, about, signal)));
     return viewWithBase(this.#base, call);
