@@ -53,8 +53,8 @@ describe('a file that goes through the page cache, as before Linux 6.6', () => {
     await read(100);
     await writeElsewhere();
     await file.chmod(0o600);
-    expect(await read(100)).toBe('B');
     await file.close();
+    expect(await read(100)).toBe('B');
   });
 
   it('shows what another host wrote, also when that has set the time back', async () => {
