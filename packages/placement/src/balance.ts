@@ -4,6 +4,7 @@
  * a replica moves only from a peer that has too many to one that has too few.
  */
 import { PARTITION_COUNT, type PeerNumber } from '@holdfast/protocol';
+import { Detours } from './detours.ts';
 import { Table } from './table.ts';
 import { perZoneMax, type Share, targets } from './targets.ts';
 
@@ -97,8 +98,11 @@ function level(table: Table, shares: readonly Share[], wanted: ReadonlyMap<numbe
       if (taker !== undefined) table.replace(index, giver, taker);
     }
   }
-  for (const { number } of shares) {
-    while (surplus(number) < 0 && pullThrough(table, shares, surplus, number));
+  const detours = new Detours(table);
+  for (const { number: taker } of shares) {
+    const gives = ({ number }: Share): boolean =>
+      surplus(number) > 0 && detours.move(number, taker);
+    while (surplus(taker) < 0 && shares.some(gives));
   }
 }
 
@@ -117,38 +121,6 @@ function neediest(
       best = number;
   }
   return best;
-}
-
-/**
- * When no replica can move straight from a giver to `taker` (zones, or the giver's partitions all
- * have it already), one goes by way of a third peer. False when even that is impossible.
- */
-function pullThrough(
-  table: Table,
-  shares: readonly Share[],
-  surplus: (peer: number) => number,
-  taker: number,
-): boolean {
-  const givers = shares.filter((share) => surplus(share.number) > 0).map((share) => share.number);
-  for (const giver of givers) {
-    const middles = new Map<number, number>();
-    for (let index = 0; index < PARTITION_COUNT; index++) {
-      for (const middle of table.rows[index] ?? []) {
-        if (middle !== giver && !middles.has(middle) && table.fits(index, taker, middle))
-          middles.set(middle, index);
-      }
-    }
-    for (let index = 0; index < PARTITION_COUNT; index++) {
-      if (!table.rows[index]?.includes(giver)) continue;
-      for (const [middle, from] of middles) {
-        if (from === index || !table.fits(index, middle, giver)) continue;
-        table.replace(index, giver, middle);
-        table.replace(from, middle, taker);
-        return true;
-      }
-    }
-  }
-  return false;
 }
 
 function shuffled(row: readonly number[], index: number): number[] {
