@@ -34,6 +34,32 @@ describe('EndedLocks', () => {
     rmSync(directory, { recursive: true });
   });
 
+  it('confirms no lock of a file while its end is still to be told', async () => {
+    const locks = new EndedLocks(fileSystem);
+    await locks.giveUp({ node, family: 'flock', owner: '20' });
+    await expect(locks.allSettled(node)).rejects.toMatchObject({ code: 'NO_QUORUM' });
+    isReachable = true;
+    await locks.allSettled(node);
+    expect(told).toEqual(['5 flock 20']);
+  });
+
+  it('tells of one volume while another has no quorum', async () => {
+    const releaseLocks: typeof fileSystem.releaseLocks = (file, ...rest) =>
+      file.volume === 2
+        ? Promise.reject(new HoldfastError('NO_QUORUM'))
+        : fileSystem.releaseLocks(file, ...rest);
+    const locks = new EndedLocks({ releaseLocks });
+    for (const volume of [2, 1])
+      await locks.giveUp({
+        node: { ...node, volume } as NodeReference,
+        family: 'flock',
+        owner: '20',
+      });
+    isReachable = true;
+    await vi.advanceTimersByTimeAsync(5_000);
+    expect(told).toEqual(['5 flock 20']);
+  });
+
   it('tells the cluster when it is back, whichever daemon is there then', async () => {
     const first = new EndedLocks(fileSystem, path);
     await first.giveUp({ node, family: 'flock', owner: '20' });

@@ -73,6 +73,12 @@ export class EndedLocks {
     }
   }
 
+  /** Resolves when the cluster knows of all that has ended on a file. Throws the outage that keeps it from that. */
+  async allSettled({ volume, ino }: NodeReference): Promise<void> {
+    for (const ended of this.#left.values())
+      if (ended.node.volume === volume && ended.node.ino === ino) await this.#finish(ended);
+  }
+
   /** Ends the tries; what is left is the next daemon's. */
   close(): void {
     this.#isClosed = true;
@@ -113,10 +119,16 @@ export class EndedLocks {
     this.#timer.unref();
   }
 
-  /** One after the other: in an outage the first tells of all. */
   async #tryAll(): Promise<void> {
+    const volumes = new Set(this.#left.values().map(({ node }) => node.volume));
+    await Promise.all([...volumes].map((volume) => this.#tryVolume(volume)));
+  }
+
+  /** One after the other: in an outage the first tells of all. */
+  async #tryVolume(volume: NodeReference['volume']): Promise<void> {
     try {
-      for (const ended of this.#left.values()) await this.#finish(ended);
+      for (const ended of this.#left.values())
+        if (ended.node.volume === volume) await this.#finish(ended);
     } catch (error) {
       if (!(error instanceof HoldfastError)) throw error;
     }

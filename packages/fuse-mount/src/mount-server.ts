@@ -16,8 +16,8 @@ import { Channel, type Reply } from './device/channel.ts';
 import { flushPages } from './device/flush-pages.ts';
 import type { watch } from './device/readiness.ts';
 import { refuseAll } from './device/refuse-all.ts';
-import { RequestJournal } from './device/request-journal.ts';
 import { runnableTicksOf } from './device/thread-state.ts';
+import { UnansweredRequests } from './device/unanswered-requests.ts';
 import { Dispatcher, type MountObserver } from './dispatcher.ts';
 import { EndedLocks } from './ended-locks.ts';
 import type { VolumeFences } from './fences.ts';
@@ -173,7 +173,10 @@ export class MountServer {
       },
     });
     options.fileSystem.onInvalidate((what) => this.#invalidate(what));
-    options.fileSystem.onLockWanted((node) => this.#dispatcher.allReleased(node));
+    options.fileSystem.onLockWanted(async (node) => {
+      await this.#dispatcher.allReleased(node);
+      await this.#endedLocks.allSettled(node);
+    });
     this.#mappedPages.inherit(this.#openForWriting, ({ volume, ino }, error) => {
       options.observer.onProblem?.('originals.lost', { volume, ino, error });
       this.#handles.voidAll(volume, 'session-ended');
@@ -296,7 +299,7 @@ export class MountServer {
   /** Does for an older kernel what RESEND does. */
   #keepRequests(directory: string, isRestart: boolean): void {
     try {
-      this.#channel.keepRequestsIn(new RequestJournal(memoryDirectory(directory, 'requests')));
+      this.#channel.keepRequestsIn(new UnansweredRequests(memoryDirectory(directory, 'requests')));
     } catch (error) {
       this.#options.observer.onProblem?.('requests.not-noted', { error });
     }

@@ -7,6 +7,7 @@ import {
   membersOf,
   type PeerNumber,
   type ShardId,
+  type View,
 } from '@holdfast/protocol';
 import { BoundedWait, followLeader, type LeaderSearch, SilentPeers } from '@holdfast/waiting';
 import { Connections, type TlsMaterial, type WireClient } from '@holdfast/wire';
@@ -159,7 +160,7 @@ export class Cluster {
     signal?: AbortSignal,
   ): Promise<CallOutcome<T>> {
     await this.ready(signal);
-    const wait = new BoundedWait(this.operationWaitMs, signal);
+    const wait = new BoundedWait(this.#waitMsFor(header), signal);
     let retried = false;
     const silentLast = this.#silent.order();
     const search: LeaderSearch = {
@@ -200,6 +201,13 @@ export class Cluster {
         throw error;
       }
     });
+  }
+
+  /** A leader keeps a wait for a lock for some seconds, and that is no outage. */
+  #waitMsFor(header: unknown): number {
+    const waitMs = this.operationWaitMs;
+    const isKept = (header as { view?: View } | undefined)?.view?.view === 'wait-for-lock';
+    return isKept && waitMs > 0 ? Math.max(waitMs, TRY_MS_MAX) : waitMs;
   }
 
   async close(): Promise<void> {

@@ -11,7 +11,7 @@ import { ManyNotifications } from './many-notifications.ts';
 import { DEVICE_ERRNO, readInto, setCloseOnExec, setNonBlocking } from './native.ts';
 import { NotificationPool } from './notification-pool.ts';
 import { type Readiness, watch } from './readiness.ts';
-import type { RequestJournal } from './request-journal.ts';
+import type { UnansweredRequests } from './unanswered-requests.ts';
 
 /** Requests read before the event loop turns, so that timers and sockets have their share. */
 const DRAIN_MAX = 32;
@@ -53,7 +53,7 @@ export class Channel {
     nowMs: () => performance.now(),
   });
   #listener: ChannelListener | undefined;
-  #journal: RequestJournal | undefined;
+  #journal: UnansweredRequests | undefined;
   #isPaused = false;
   #isEnded = false;
   #notifying = 0;
@@ -72,7 +72,7 @@ export class Channel {
   }
 
   /** For a kernel without RESEND: keeps requests for the next daemon from now on. The channel closes the journal. */
-  keepRequestsIn(journal: RequestJournal): void {
+  keepRequestsIn(journal: UnansweredRequests): void {
     this.#journal = journal;
     this.#buffer = journal.buffer;
     this.#readiness.useBuffer?.(journal.buffer);

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { OPCODE } from '../kernel/abi.ts';
-import { RequestJournal } from './request-journal.ts';
+import { UnansweredRequests } from './unanswered-requests.ts';
 
 function request(id: number, length = 100, opcode: number = OPCODE.write): Buffer {
   const bytes = Buffer.alloc(length, id);
@@ -15,10 +15,10 @@ function request(id: number, length = 100, opcode: number = OPCODE.write): Buffe
 
 describe('the journal of requests', () => {
   let directory: string;
-  let journal: RequestJournal;
+  let journal: UnansweredRequests;
   beforeEach(() => {
     directory = mkdtempSync(join(tmpdir(), 'holdfast-requests-'));
-    journal = new RequestJournal(join(directory, 'requests'));
+    journal = new UnansweredRequests(join(directory, 'requests'));
   });
   afterEach(() => {
     journal.close();
@@ -32,7 +32,7 @@ describe('the journal of requests', () => {
 
   function afterRestart(...waiting: number[]): Buffer[] {
     journal.close();
-    journal = new RequestJournal(join(directory, 'requests'));
+    journal = new UnansweredRequests(join(directory, 'requests'));
     return journal.inherit((id) => waiting.includes(id));
   }
 

@@ -19,7 +19,7 @@ interface Slot {
  * only this process knows one. Before the next read, the request is copied to a slot behind. Answers are not written down:
  * the kernel can be asked which requests still wait.
  */
-export class RequestJournal {
+export class UnansweredRequests {
   /** What /dev/fuse is to be read into. */
   readonly buffer: Buffer;
   readonly #descriptor: number;
