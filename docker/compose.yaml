@@ -39,9 +39,11 @@ services:
       - HOLDFAST_NAME
       - HOLDFAST_ADDRESS
       - HOLDFAST_PORT
+      - HOLDFAST_SEEDS
       - HOLDFAST_ZONE
       - HOLDFAST_LOG_LEVEL
       - HOLDFAST_USERS
+      - HOLDFAST_OPERATION_WAIT_MS
       - HOLDFAST_MOUNT_METRICS
     volumes:
       # The parent of the mount, not the mount: a mount whose container was killed stays behind dead,

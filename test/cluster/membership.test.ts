@@ -115,4 +115,26 @@ describe('membership on real processes', () => {
     }
     await cluster.peer(3).holdfast('volume', 'create', 'after');
   });
+
+  it('finds all peers at new addresses by seeds, and shrinks to one without losing its majority', async () => {
+    const [first] = cluster.peers as [LocalPeer];
+    await untilStatus(first, 'three members in every shard', membersAre(1, 2, 3));
+    await cluster.stop();
+    const ports = [await freePorts(), await freePorts(), await freePorts()];
+    const seeds = ports.map((port) => `127.0.0.1:${port}`).join();
+    for (const [at, peer] of cluster.peers.entries())
+      peer.startNode({ HOLDFAST_PORT: String(ports[at]), HOLDFAST_SEEDS: seeds });
+    const isMoved = (status: Status): boolean =>
+      status.nodes.map(({ grpcAddress }) => grpcAddress).join() === seeds && isKnown(status);
+    await untilStatus(first, 'the new addresses', isMoved);
+
+    await cluster.peer(2).stop();
+    await untilStatus(first, 'the third peer out', statesAre('up', 'up', 'out'));
+    await first.holdfast('node', 'rm', 'h3', '--force');
+    await expect(first.holdfast('node', 'rm', 'h2', '--force')).rejects.toThrow(/no majority/);
+    await first.holdfast('node', 'drain', 'h2', '--force');
+    await first.holdfast('node', 'rm', 'h2');
+    await cluster.peer(1).stop();
+    await first.holdfast('volume', 'create', 'alone');
+  });
 });

@@ -55,6 +55,7 @@ describe('configuration', () => {
     ['probe-bind: here', /'probe-bind'.* an IP address/],
     ['address: 0.0.0.0', /not the address of one host/],
     ["zone: ''", /'zone'.*must not be empty/],
+    ['seeds: a,b:x', /'seeds'.*b:x/],
     ['port: 12x', /a whole number/],
     ['out-after: 10', /a duration .* such as 30s/],
     ['out-after: 10 minutes', /a duration/],

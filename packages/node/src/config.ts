@@ -6,11 +6,12 @@ import { readFileSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { join } from 'node:path';
 import { HoldfastError, parseDuration, parseSize } from '@holdfast/protocol';
-import { checkOwnAddress } from '@holdfast/rpc';
+import { checkOwnAddress, DEFAULT_PORT, splitAddress } from '@holdfast/rpc';
 import { parse as parseYaml } from 'yaml';
 import { z } from 'zod';
 import { DATA_NAMES } from './membership/data-directory.ts';
 import type { PeerSettings } from './membership/identity.ts';
+import type { Seed } from './membership/seeds.ts';
 import { REPAIR_DEFAULTS } from './repair/limits.ts';
 
 /** Where the file is looked for when nothing else is said. */
@@ -33,6 +34,16 @@ const ADDRESS = TEXT.superRefine((text, context) => {
     context.addIssue({ code: 'custom', message: (error as Error).message });
   }
 });
+const SEEDS = z
+  .union([TEXT.transform((text) => text.split(',')), z.array(TEXT)], 'a list of hosts is needed')
+  .transform((texts, context): readonly Seed[] => {
+    try {
+      return texts.map((text) => splitAddress(text.trim(), DEFAULT_PORT));
+    } catch (error) {
+      context.addIssue((error as Error).message);
+      return z.NEVER;
+    }
+  });
 
 /** Each key is a flag (--out-after), a variable (HOLDFAST_OUT_AFTER) and a key of the file (out-after). */
 const KEYS = {
@@ -54,6 +65,7 @@ const KEYS = {
   discovery: z
     .union([z.boolean(), z.stringbool()])
     .describe('find peers by kad-dht when their addresses change'),
+  seeds: SEEDS.describe('where to look for peers when the known addresses do not answer'),
   capacity: size().describe('bytes that chunks may take; 0: all of the disk'),
   'repair-interval': duration(1_000, 3_600_000).describe(
     'time between comparisons of chunks with other peers',
@@ -72,6 +84,7 @@ const SET_ELSEWHERE: Readonly<Record<string, string>> = {
   mount: "'holdfast run --no-mount' or '--mount-path'",
   'mount-path': "'holdfast run --mount-path'",
   driver: "'holdfast run --no-driver'",
+  'operation-wait': 'HOLDFAST_OPERATION_WAIT_MS',
 };
 
 /** Everything a peer runs with, complete. Times are milliseconds. */
@@ -88,6 +101,7 @@ export interface PeerConfig {
   readonly downAfterMs: number;
   readonly outAfterMs: number;
   readonly discovery: boolean;
+  readonly seeds: readonly Seed[];
   /** Bytes; 0: all of the disk. */
   readonly capacityBytes: number;
   readonly repairIntervalMs: number;
@@ -131,6 +145,7 @@ function complete(given: z.infer<typeof SCHEMA>): PeerConfig {
     downAfterMs: given['down-after'] ?? 5_000,
     outAfterMs: given['out-after'] ?? 600_000,
     discovery: given.discovery ?? true,
+    seeds: given.seeds ?? [],
     capacityBytes: given.capacity ?? 0,
     repairIntervalMs: given['repair-interval'] ?? REPAIR_DEFAULTS.intervalMs,
     repairBytesPerSecond:

@@ -46,6 +46,7 @@ import { copyIdentity } from './membership/identity-copy.ts';
 import { factsOf } from './membership/join.ts';
 import { Liveness } from './membership/liveness.ts';
 import { extendIfEnded, renewPeer } from './membership/renewal.ts';
+import { askSeed } from './membership/seeds.ts';
 import { createToken } from './membership/tokens.ts';
 import { createLog, type Log } from './process/log.ts';
 import { Teardown } from './process/teardown.ts';
@@ -190,6 +191,7 @@ async function serve(core: Core): Promise<void> {
   const liveness = newLiveness(core);
   const { store, repair, orphans, copies, findAbsent } = await openChunks(core);
   serveMembership(rpc, {
+    self: core.self,
     clusterId,
     clusterName,
     authority,
@@ -359,7 +361,9 @@ function likelyDiscovery({ grpcAddress }: PeerRecord): string {
 }
 
 /** Asks where the members of the system shard are: one of them that answers is enough. */
-async function searchPeers({ map, book, self, log }: Core, discovery: Discovery): Promise<void> {
+async function searchPeers(core: Core, discovery: Discovery): Promise<void> {
+  const { map, book, self, log, config } = core;
+  await Promise.all(config.seeds.map((seed) => askSeed(seed, core)));
   const members = map.current?.shards.find(({ shard }) => shard === SYSTEM_SHARD)?.members ?? [];
   const others = members.filter((other) => other !== self);
   // At once: nobody's turn waits for one that nobody can find.

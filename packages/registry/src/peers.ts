@@ -2,6 +2,7 @@
 
 import { BALANCED_WIDTH } from '@holdfast/placement';
 import {
+  isDead,
   type PeerNumber,
   type PeerRecord,
   type PeerState,
@@ -162,6 +163,20 @@ export function noteCertificate(
   if (peer.serials.includes(change.serial)) return unchanged();
   records.putPeer({ ...peer, serials: withSerial(peer.serials, change.serial) });
   return changed();
+}
+
+/** Why a certificate must stay: a shard would have no majority without its peer, and nothing takes a revocation back. */
+export function whyNotRevoked(records: RegistryRecords, serial: string): string | undefined {
+  const holder = records.peers.values().find(({ serials }) => serials.at(-1) === serial)?.record;
+  if (holder === undefined) return undefined;
+  const canVote = (member: PeerNumber): boolean => {
+    const newest = records.peers.get(member)?.serials.at(-1) ?? serial;
+    return newest !== serial && !records.revoked.includes(newest) && !isDead(records.map, member);
+  };
+  for (const { shard, members } of records.shards.values())
+    if (members.includes(holder.number) && 2 * members.filter(canVote).length <= members.length)
+      return `this is the certificate of peer '${holder.name}', without which shard ${shard} has no majority: add or start other peers first`;
+  return undefined;
 }
 
 export function setPeerState(

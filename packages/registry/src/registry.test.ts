@@ -380,6 +380,16 @@ describe('tokens, certificates and shards', () => {
     });
   });
 
+  it('of certificates leave each shard a majority', () => {
+    const bench = withPeers(3);
+    const members = [1, 2, 3] as PeerNumber[];
+    for (const { shard } of bench.map.shards) bench.do({ op: 'set-shard-members', shard, members });
+    bench.do({ op: 'revoke-certificate', serial: 'c1' });
+    expect(bench.try({ op: 'revoke-certificate', serial: 'b1' })).toMatchObject({
+      code: 'CONFLICT',
+    });
+  });
+
   it('of shards name existing peers', () => {
     const bench = withPeers(3);
     const change = { op: 'set-shard-members', shard: 1 as ShardId } as const;

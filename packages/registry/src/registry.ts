@@ -277,6 +277,8 @@ export class RegistryState {
       return refuse('BAD_REQUEST', 'a serial number has 1 to 40 lower-case hexadecimal digits');
     }
     if (this.#records.revoked.includes(serial)) return unchanged();
+    const danger = peers.whyNotRevoked(this.#records, serial);
+    if (danger !== undefined) return refuse('CONFLICT', danger);
     this.#records.revoke([serial]);
     return changed();
   }

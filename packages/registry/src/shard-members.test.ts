@@ -71,6 +71,13 @@ describe('members of a shard', () => {
     ]);
   });
 
+  it('shrink to one that is up when all others were drained', () => {
+    const drained = { ...peer(2, 'draining'), isDrained: true } as const;
+    expect(choose([1, 2], [peer(1), drained])).toEqual([1]);
+    expect(choose([1, 2], [peer(1, 'down'), drained])).toEqual([1, 2]);
+    expect(choose([1, 2, 3], [peer(1), drained, peer(3, 'out')])).toEqual([1, 2, 3]);
+  });
+
   it('are spread over zones, then over the peers with the fewest shards', () => {
     const peers = [
       peer(1, 'up', 'a'),

@@ -28,13 +28,18 @@ export function votersFor(peers: readonly PeerRecord[]): number {
 /**
  * The members a shard should have. A member that is merely down stays; one that is out, draining or
  * gone is replaced as soon as an up peer can take its place. Below three usable peers a group that
- * has grown keeps its members: giving up a voter that may come back gains nothing.
+ * has grown keeps its members: giving up a voter that may come back gains nothing. It shrinks to one when
+ * all others were drained.
  */
 export function chooseMembers(input: MembersInput): readonly PeerNumber[] {
   const byNumber = new Map(input.peers.map((peer) => [peer.number, peer]));
   const known = input.present.filter((member) => byNumber.has(member));
   const usable = input.peers.filter(isUsable);
-  if (usable.length < 3 && known.length > 1) return known;
+  if (usable.length < 3 && known.length > 1) {
+    const staying = known.filter((member) => byNumber.get(member)?.isDrained !== true);
+    const areUp = staying.every((member) => byNumber.get(member)?.state === 'up');
+    return staying.length === 1 && areUp ? staying : known;
+  }
   const target = votersFor(usable);
   const kept = known.filter((member) => usable.some((peer) => peer.number === member));
   const members = trimmed(kept, target, byNumber);

@@ -94,6 +94,8 @@ export type MapRequest = z.infer<typeof MAP>;
 
 /** `map` is absent when the peer has none that is newer. */
 export interface MapAnswer {
+  /** Who answers. */
+  readonly peer?: PeerNumber;
   readonly map?: ClusterMap;
 }
 

@@ -1,7 +1,7 @@
 import { becomeKeeper, endKeeper, guardMount, startKeeper } from '@holdfast/host/mounts/keeper';
 import { checkCanMount, keeperArguments, mountPoint } from '@holdfast/host/mounts/mount-point';
 import { canonicalPath } from '@holdfast/host/mounts/mount-target';
-import type { Command } from 'commander';
+import { type Command, Option } from 'commander';
 import { contextOf } from '../context.ts';
 import { checkListen, parseListen } from '../listen-address.ts';
 import { parseUsers } from '../mount-users.ts';
@@ -22,10 +22,10 @@ export function addMount(program: Command): void {
     .command('mount [path]')
     .description('mount all volumes at a path (default /mnt/cluster)')
     .option('--foreground', 'stay in the foreground, and unmount at SIGTERM')
-    .option(
-      '--wait <ms>',
-      'how long operations wait for a quorum, 0 for ever (default 30000)',
-      parseCount('--wait', 0, 86_400_000),
+    .addOption(
+      new Option('--wait <ms>', 'how long operations wait for a quorum, 0 for ever (default 30000)')
+        .env('HOLDFAST_OPERATION_WAIT_MS')
+        .argParser(parseCount('--wait', 0, 86_400_000)),
     )
     .option(
       '--guard',

@@ -24,6 +24,7 @@ const FLAGS = {
     'bytes per second that repair copies at most (default: 100M; 0: no limit)',
   '--orphan-age <duration>':
     'time after which chunks of writes that were given up are freed (default: 1d)',
+  '--seeds <host[:port],...>': 'where to look for peers when the known addresses do not answer',
   '--no-discovery': 'do not use kad-dht; find peers only by the addresses on disk',
 } as const;
 

@@ -35,6 +35,7 @@ import { refuseJoiningOver } from '../../repair/rejoining.ts';
 
 /** What the calls work on. */
 export interface MembershipServiceOptions {
+  readonly self: PeerNumber;
   readonly clusterId: string;
   readonly clusterName: string;
   readonly authority: KeyPair;
@@ -204,7 +205,8 @@ class MembershipService {
 
   async map(request: MapRequest): Promise<MapAnswer> {
     const map = this.#options.map.current;
-    return map !== undefined && map.epoch > request.sinceEpoch ? { map } : {};
+    const peer = this.#options.self;
+    return map !== undefined && map.epoch > request.sinceEpoch ? { peer, map } : { peer };
   }
 
   #presentMap(): NonNullable<MapCache['current']> {

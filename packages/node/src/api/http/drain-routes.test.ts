@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import type { FindAbsentData } from '../../repair/absent-data.ts';
 import type { ClusterStatus } from '../../status/status.ts';
 import {
+  refuseEndingMajority,
   refuseForgetting,
   refuseOverfilling,
   refuseWhileCopying,
@@ -99,4 +100,22 @@ describe('a peer that a shard may need', () => {
     await expect(forget('down', 1)).rejects.toThrow(/shard 1 has no leader without 'a'/);
     await forget('down', 2, 1);
   });
+});
+
+it('removes no running peer, not even by force, without which a shard has no majority', () => {
+  const remove = (members: number[], running: number[]) => (): void => {
+    const nodes = [1, 2, 3].map((number) => ({
+      number,
+      ...(running.includes(number) && { epoch: 1 }),
+    }));
+    refuseEndingMajority(
+      { nodes, shards: [{ members }] } as unknown as ClusterStatus,
+      1 as PeerNumber,
+    );
+  };
+  for (const members of [[1], [1, 2], [1, 2, 3]])
+    expect(remove(members, [1, 2])).toThrow(/no majority/);
+  expect(remove([1, 2, 3], [1, 2, 3])).not.toThrow();
+  expect(remove([2], [1, 2])).not.toThrow();
+  expect(remove([1, 2, 3], [2])).not.toThrow();
 });

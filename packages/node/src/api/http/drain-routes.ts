@@ -119,6 +119,23 @@ export async function refuseForgetting(
     await refuseLastCopies(findAbsent, record, signal);
 }
 
+/** Throws CONFLICT when a shard works only with this peer's vote. No force helps: the shard could never agree on other members. */
+export function refuseEndingMajority({ nodes, shards }: ClusterStatus, number: PeerNumber): void {
+  const running = nodes.filter(({ epoch }) => epoch !== undefined);
+  const peer = running.find((node) => node.number === number);
+  // The registry refuses the last peer, and says so.
+  if (peer === undefined || nodes.length === 1) return;
+  const stuck = shards.find(({ members }) => {
+    const others = running.filter((node) => node !== peer && members.includes(node.number));
+    return members.includes(number) && 2 * others.length <= members.length;
+  });
+  if (stuck === undefined) return;
+  throw new HoldfastError(
+    'CONFLICT',
+    `shard ${stuck.shard} has no majority without '${peer.name}', and could stop for good: start or remove the peers that are down, and wait until 'holdfast node drain ${peer.name}' has ended`,
+  );
+}
+
 /** Throws CONFLICT unless other peers say that they have all that this one may have. */
 async function refuseLastCopies(
   findAbsent: FindAbsentData,

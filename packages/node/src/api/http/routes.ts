@@ -11,7 +11,7 @@ import type { VolumeSnapshots } from '../../volumes/snapshots.ts';
 import type { VolumeLifecycle } from '../../volumes/volumes.ts';
 import type { Api } from './api.ts';
 import { addAttachments } from './attachment-routes.ts';
-import { addDrains, refuseForgetting } from './drain-routes.ts';
+import { addDrains, refuseEndingMajority, refuseForgetting } from './drain-routes.ts';
 import { longCall } from './long-call.ts';
 import { addProbes, type ProbeOperations } from './probes.ts';
 import { addRepositories } from './repository-routes.ts';
@@ -106,7 +106,8 @@ function addNodes(api: Api, { map, registry, status, findAbsent }: AdminOperatio
     async (request, reply) => {
       const peer = request.params.number as PeerNumber;
       const { force } = request.query;
-      if (!force)
+      if (force) refuseEndingMajority(await status(), peer);
+      else
         await longCall(reply.raw, (gone) => refuseForgetting({ status, findAbsent }, peer, gone));
       await registry.execute({ op: 'remove-peer', peer, force });
       return {};
