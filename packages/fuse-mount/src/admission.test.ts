@@ -47,6 +47,13 @@ describe('Admission', () => {
     expect(admission.running).toBe(runningPerVolumeMax + 1);
   });
 
+  it('lets all else go on while tries of locks wait', () => {
+    for (let index = 0; index < 200; index += 1)
+      admit('setlk', index % 2, 0, { lock: { type: 'write' } });
+    const others = [admit('write', 1), admit('setlk', 1, 0, { lock: { type: 'unlock' } })];
+    expect(started.slice(-2)).toEqual(others);
+  });
+
   it('bounds the changes of all volumes, not what only looks', () => {
     admitMany(runningPerVolumeMax, 'write', 1);
     admitMany(runningPerVolumeMax, 'write', 2);

@@ -2,6 +2,7 @@
  * Which requests are worked on now and which wait. Each volume has a lane with a limit of its own,
  * so that a volume that cannot be reached does not hold up the others. What the kernel reads and writes
  * back for its page cache has another one: requests of the first may wait until pages have been dropped.
+ * Tries of locks have a third, since they may wait a minute for a holder that has died.
  */
 import { WRITE_FLAG } from './kernel/flags.ts';
 import type { RequestBody } from './kernel/requests.ts';
@@ -153,7 +154,13 @@ export class Admission {
 }
 
 function laneNumber(admitted: Admitted): number {
-  return 2 * admitted.request.node.volume + (isForPageCache(admitted) ? 1 : 0);
+  const first = 3 * admitted.request.node.volume;
+  if (isLockTry(admitted)) return first + 2;
+  return isForPageCache(admitted) ? first + 1 : first;
+}
+
+function isLockTry({ body }: Admitted): boolean {
+  return body.op === 'getlk' || (body.op === 'setlk' && body.lock.type !== 'unlock');
 }
 
 /** Whether the kernel may have locked pages for a request: it fills them, writes them back, or writes through them. */
@@ -164,8 +171,9 @@ function isForPageCache({ body }: Pick<Admitted, 'body'>): boolean {
   return body.op === 'write' && (body.writeFlags & WRITE_FLAG.lockOwner) === 0;
 }
 
-function isLook({ request }: Admitted): boolean {
-  return LOOKS.has(request.op);
+/** A try of a lock counts as one: it has no command under way while it waits. */
+function isLook(admitted: Admitted): boolean {
+  return LOOKS.has(admitted.request.op) || isLockTry(admitted);
 }
 
 function payloadBytes({ body }: Admitted): number {

@@ -14,9 +14,9 @@ const copy = (length: number): PageRecord => ({
 });
 
 /** A journal with one record, on a small tmpfs. */
-function begin() {
+function begin(size = '64k') {
   const directory = fs.mkdtempSync(join(tmpdir(), 'pages-'));
-  execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=64k', 'tmpfs', directory]);
+  execFileSync('mount', ['-t', 'tmpfs', '-o', `size=${size}`, 'tmpfs', directory]);
   vi.useFakeTimers();
   onTestFinished(() => {
     vi.useRealTimers();
@@ -42,6 +42,12 @@ it('goes on behind a record that was cut off anywhere', () => {
     next.append(NODE, copy(3));
     expect(open().load(NODE)).toEqual([copy(1), copy(3)]);
   }
+});
+
+it('stays small while the same pages are read again and again', () => {
+  const { journal, onFailure } = begin('6m');
+  for (let reads = 0; reads < 100; reads++) journal.append(NODE, copy(128 * 1024));
+  expect(onFailure).not.toHaveBeenCalled();
 });
 
 it('notices a flipped bit anywhere', () => {

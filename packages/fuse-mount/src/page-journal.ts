@@ -23,6 +23,8 @@ export type PageRecord =
 const HEADER_BYTES = 12;
 /** Milliseconds after which a journal that could not be written is tried again. */
 export const AGAIN_MS = 1_000;
+/** Bytes by which a journal may grow before it is written anew; a larger one may double. */
+const GROWTH_BYTES = 4 * 2 ** 20;
 
 /** What {@link PageJournal} works with. */
 export interface PageJournalOptions {
@@ -43,6 +45,8 @@ export class PageJournal {
   #directory: string | undefined;
   /** Names of the journals that exist. */
   readonly #names = new Set<string>();
+  /** Bytes that each may still grow by. */
+  readonly #room = new Map<string, number>();
   readonly #behind = new Map<string, NodeJS.Timeout>();
 
   constructor(options: PageJournalOptions) {
@@ -69,9 +73,15 @@ export class PageJournal {
   }
 
   append(node: NodeReference, record: PageRecord): void {
-    if (this.#behind.has(nameOf(node))) return;
-    if (!this.#names.has(nameOf(node))) this.rewrite(node);
-    else this.#write(node, (path) => fs.appendFileSync(path, encode([record])));
+    const name = nameOf(node);
+    if (this.#behind.has(name)) return;
+    const room = this.#room.get(name) ?? GROWTH_BYTES;
+    if (!this.#names.has(name) || room <= 0) this.rewrite(node);
+    else {
+      const bytes = encode([record]);
+      this.#room.set(name, room - bytes.length);
+      this.#write(node, (path) => fs.appendFileSync(path, bytes));
+    }
   }
 
   /** Leaves only what still counts. Written aside and renamed, so that a kill leaves the old journal or the new one. */
@@ -80,7 +90,9 @@ export class PageJournal {
       const records = this.#options.living(node);
       if (records.length === 0) return this.#remove(nameOf(node));
       this.#names.add(nameOf(node));
-      fs.writeFileSync(`${path}.new`, encode(records), { mode: 0o600 });
+      const bytes = encode(records);
+      this.#room.set(nameOf(node), Math.max(GROWTH_BYTES, bytes.length));
+      fs.writeFileSync(`${path}.new`, bytes, { mode: 0o600 });
       fs.renameSync(`${path}.new`, path);
     });
   }
@@ -107,6 +119,7 @@ export class PageJournal {
   }
 
   #remove(name: string): void {
+    this.#room.delete(name);
     if (this.#directory !== undefined && this.#names.delete(name))
       fs.rmSync(join(this.#directory, name), { force: true });
   }

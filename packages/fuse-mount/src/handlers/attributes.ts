@@ -41,7 +41,7 @@ export const ATTRIBUTE_HANDLERS: HandlerTable<'getattr' | 'setattr'> = {
 
 /**
  * Before a buffered read the kernel drops its pages if the modification time is another than it knows. But programs can set that
- * time back, and the kernel also takes it from other answers without looking. So this answer, which stat(2) never shows, has a
+ * time back, and the kernel also takes it from other answers without looking. So this answer, which stat(2) does not show, has a
  * time that differs from those and follows each change.
  */
 async function forCheckOfPages(request: PendingRequest, state: MountState): Promise<NodeAnswer> {
