@@ -1,3 +1,5 @@
+import { mkdir } from 'node:fs/promises';
+import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { freePorts } from '../../packages/rpc/src/testing/free-ports.ts';
 import {
@@ -119,7 +121,8 @@ describe('membership on real processes', () => {
   it('finds all peers at new addresses by seeds, and shrinks to one without losing its majority', async () => {
     const [first] = cluster.peers as [LocalPeer];
     await untilStatus(first, 'three members in every shard', membersAre(1, 2, 3));
-    await cluster.stop();
+    await first.startMount();
+    await Promise.all(cluster.peers.map((peer) => peer.stopNode()));
     const ports = [await freePorts(), await freePorts(), await freePorts()];
     const seeds = ports.map((port) => `127.0.0.1:${port}`).join();
     for (const [at, peer] of cluster.peers.entries())
@@ -127,6 +130,8 @@ describe('membership on real processes', () => {
     const isMoved = (status: Status): boolean =>
       status.nodes.map(({ grpcAddress }) => grpcAddress).join() === seeds && isKnown(status);
     await untilStatus(first, 'the new addresses', isMoved);
+    await mkdir(join(first.mountPath, 'moved'));
+    await first.stopMount();
 
     await cluster.peer(2).stop();
     await untilStatus(first, 'the third peer out', statesAre('up', 'up', 'out'));

@@ -188,7 +188,8 @@ export class ChunkWriter {
       const agoMs = nowMs - (this.#ampleAtMs.get(number) ?? Number.NEGATIVE_INFINITY);
       return state === 'up' && agoMs >= 0 && agoMs <= LIMITS.roomKnownMs;
     });
-    return areZonesEnough(ample, peers) ? ample.length : Math.min(1, ample.length);
+    const keepers = peers.filter(({ state }) => state === 'up' || state === 'down');
+    return areZonesEnough(ample, keepers) ? ample.length : Math.min(1, ample.length);
   }
 
   /** The id may have been chosen before a peer was found overdue. */

@@ -109,15 +109,24 @@ export class Cluster {
     return this.#refreshing;
   }
 
-  async #refreshFromAny(): Promise<void> {
+  /** Whom to ask for the map, the best first. */
+  *#sourcesOfMap(): Generator<WireClient | undefined> {
+    const { connections, identity } = this;
     const known = this.#map?.peers.filter((peer) => peer.state === 'up') ?? [];
     const peers = known.map(({ number }) => number).sort(this.#silent.order());
-    const clients = [
-      ...peers.map((peer) => this.connections.to(peer, 'meta')),
-      ...this.identity.addresses.map((address) => this.connections.at(address, 'meta')),
+    yield* [
+      ...peers.map((peer) => connections.to(peer, 'meta')),
+      ...identity.addresses.map((address) => connections.at(address, 'meta')),
     ];
+    // All may have moved. This lane reaches the host's own peer whatever its address is.
+    const [own, address] = [identity.local?.peer.number, identity.addresses[0]];
+    if (own !== undefined && address !== undefined)
+      yield connections.to(own, 'intents') ?? connections.at(address, 'intents', own);
+  }
+
+  async #refreshFromAny(): Promise<void> {
     const asked: Promise<true>[] = [];
-    for (const client of clients) {
+    for (const client of this.#sourcesOfMap()) {
       if (client === undefined) continue;
       const answer = this.#refreshFrom(client);
       asked.push(answer);
