@@ -66,6 +66,17 @@ describe('a file that goes through the page cache, as before Linux 6.6', () => {
     expect((await fs.stat(path, { bigint: true })).mtimeNs).toBe(mtime);
   });
 
+  it('keeps the pages of a file that does not change, also when it is asked for its times', async () => {
+    await fs.writeFile(`${path}-old`, 'old');
+    fd = await probe.call('open', `${path}-old`, O_RDWR);
+    const before = mounted.count('read');
+    for (let round = 0; round < 20; round++) {
+      await read(0);
+      await probe.call('fstat', fd);
+    }
+    expect(mounted.count('read') - before).toBeLessThan(10);
+  });
+
   it('gets an append in one piece, also across the end of a page', async () => {
     const log = await probe.call('open', path, O_WRONLY | O_APPEND);
     const before = mounted.count('write');

@@ -64,6 +64,8 @@ export class MappedPages {
   readonly #originals = new Map<string, PageOriginals>();
   readonly #delegated: DelegatedPages;
   readonly #journal: PageJournal;
+  /** The change time that the kernel's last check of an open file found, and until when that counts as new. */
+  readonly #checked = new Map<string, { readonly ctimeNs: bigint; readonly newUntilMs: number }>();
   /** Files whose pages are being dropped. */
   readonly #dropping = new Map<string, Promise<void>>();
   /** Who waits for a drop: the function that ends the wait with an error. */
@@ -260,6 +262,18 @@ export class MappedPages {
     if (!known.isUnchecked && !this.#options.isCached(node)) known.timer.refresh();
   }
 
+  /** Whether the kernel may have pages from before this change time. True for a while, since it may ignore an answer. */
+  mayBeOlder(node: NodeReference, ctimeNs: bigint): boolean {
+    const nowMs = performance.now();
+    const last = this.#checked.get(nodeKey(node));
+    if (last?.ctimeNs === ctimeNs) return nowMs < last.newUntilMs;
+    const newUntilMs = this.mayHave(node) ? nowMs + UNPROTECTED_MS_MAX : 0;
+    this.#checked.set(nodeKey(node), { ctimeNs, newUntilMs });
+    // A read follows; and so the file is forgotten when it is closed.
+    this.#cached.add(nodeKey(node));
+    return newUntilMs > 0;
+  }
+
   /** Resolves when the kernel has no unprotected pages of this file any more; it reads them anew. */
   async refresh(node: NodeReference): Promise<void> {
     const key = nodeKey(node);
@@ -328,6 +342,7 @@ export class MappedPages {
   /** Nobody has the file open or mapped any more: the kernel drops its pages before the next open ends. */
   closed(node: NodeReference): void {
     this.#cached.delete(nodeKey(node));
+    this.#checked.delete(nodeKey(node));
     this.#alone.delete(nodeKey(node));
     this.#delegated.forget(node);
     this.#originals.delete(nodeKey(node));

@@ -41,8 +41,8 @@ export const ATTRIBUTE_HANDLERS: HandlerTable<'getattr' | 'setattr'> = {
 
 /**
  * Before a buffered read the kernel drops its pages if the modification time is another than it knows. But programs can set that
- * time back, and the kernel also takes it from other answers without looking. So this answer, which stat(2) does not show, has a
- * time that differs from those and follows each change.
+ * time back, and the kernel also takes it from other answers without looking. So after a change this answer, which stat(2) does not show, has a
+ * time that differs from those.
  */
 async function forCheckOfPages(request: PendingRequest, state: MountState): Promise<NodeAnswer> {
   const { node } = request;
@@ -51,8 +51,8 @@ async function forCheckOfPages(request: PendingRequest, state: MountState): Prom
   checking();
   const answer = kept(await state.fileSystem.getAttributes(node, request), state);
   checking();
-  if (answer.validMs > 0) return answer;
-  const { attributes } = answer;
+  const { attributes, validMs } = answer;
+  if (validMs > 0 || !state.mappedPages.mayBeOlder(node, attributes.ctimeNs)) return answer;
   return { ...answer, attributes: { ...attributes, mtimeNs: attributes.ctimeNs + 1n } };
 }
 
