@@ -33,7 +33,7 @@ export function writeQuorum(
   return { needed, isEnough };
 }
 
-/** False when `some` peers are in one zone, though `all` are in so many that any zone may be lost. */
+/** Whether `some` peers span two zones. That is needed only when `all` span three or more. */
 export function areZonesEnough(some: readonly PeerRecord[], all: readonly PeerRecord[]): boolean {
   if (some.some(({ zone }) => zone !== some[0]?.zone)) return true;
   return new Set(all.map(({ zone }) => zone)).size < ZONES_MIN;

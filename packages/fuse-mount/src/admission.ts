@@ -171,7 +171,7 @@ function isForPageCache({ body }: Pick<Admitted, 'body'>): boolean {
   return body.op === 'write' && (body.writeFlags & WRITE_FLAG.lockOwner) === 0;
 }
 
-/** A try of a lock counts as one: it has no command under way while it waits. */
+/** Trying a lock counts as a look: it has no command under way while it waits. */
 function isLook(admitted: Admitted): boolean {
   return LOOKS.has(admitted.request.op) || isLockTry(admitted);
 }

@@ -73,7 +73,7 @@ export class EndedLocks {
     }
   }
 
-  /** Resolves when the cluster knows of all that has ended on a file. Throws the outage that keeps it from that. */
+  /** Resolves when the cluster has all releases of this file's locks that were put off. Throws in an outage. */
   async allSettled({ volume, ino }: NodeReference): Promise<void> {
     for (const ended of this.#left.values())
       if (ended.node.volume === volume && ended.node.ino === ino) await this.#finish(ended);

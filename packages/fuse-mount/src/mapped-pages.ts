@@ -42,7 +42,7 @@ export interface MappedPagesOptions {
 interface Unprotected {
   readonly node: NodeReference;
   readonly timer: NodeJS.Timeout;
-  /** The kernel's own checks cannot be counted on. */
+  /** A write may have made the kernel ignore a check, so the timer is no longer restarted. */
   isUnchecked?: boolean;
 }
 
@@ -246,14 +246,14 @@ export class MappedPages {
     this.#unprotected.set(key, { node, timer });
   }
 
-  /** Whether the kernel may still have such pages. */
+  /** Whether the kernel may still have unprotected pages of this file. */
   isSuspect(node: NodeReference): boolean {
     return this.#unprotected.has(nodeKey(node)) || this.#dropping.has(nodeKey(node));
   }
 
   /**
-   * The kernel is asking whether its pages are still right, so their time begins anew: a drop now would make it ignore the answer.
-   * Beside a write it does that anyway. Then they go when their time is over.
+   * The kernel is checking its pages before a read. A drop now would make it ignore the answer, so the timer is restarted.
+   * During a write it may ignore the answer anyway: then the timer runs on.
    */
   checking(node: NodeReference, { isWriting }: { readonly isWriting: boolean }): void {
     const known = this.#unprotected.get(nodeKey(node));
@@ -269,7 +269,7 @@ export class MappedPages {
     if (last?.ctimeNs === ctimeNs) return nowMs < last.newUntilMs;
     const newUntilMs = this.mayHave(node) ? nowMs + UNPROTECTED_MS_MAX : 0;
     this.#checked.set(nodeKey(node), { ctimeNs, newUntilMs });
-    // A read follows; and so the file is forgotten when it is closed.
+    // A read follows. Also, `closed` is called only for files in this set.
     this.#cached.add(nodeKey(node));
     return newUntilMs > 0;
   }

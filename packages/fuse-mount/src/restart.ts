@@ -35,7 +35,7 @@ export const STATE_FILE = {
   voidFiles: 'void.json',
   /** Directory of the journals of mapped pages. */
   pages: 'pages',
-  /** Those without an answer, where the kernel cannot send them again. */
+  /** Unanswered requests, where the kernel cannot send them again. */
   requests: 'requests',
   watermark: 'watermark',
   /** Where the daemon that runs tells its metrics. */

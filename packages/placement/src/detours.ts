@@ -2,14 +2,17 @@
 import { PARTITION_COUNT } from '@holdfast/protocol';
 import type { Table } from './table.ts';
 
-/** A search for rows in which one peer can take the place of another. No row before `next` is such. */
+/** A search for rows in which one peer can take the place of another. There is none before `next`. */
 interface Search {
   readonly giver: number;
   readonly taker: number;
   next: number;
 }
 
-/** Always takes the first rows that will do, and goes on where it was: thousands of moves may be needed. Nobody else may change the table meanwhile. */
+/**
+ * Thousands of moves may be needed, so each search goes on where it stopped. It always finds the first row that will do, so
+ * all peers come to the same table. Nobody else may change the table meanwhile.
+ */
 export class Detours {
   readonly #table: Table;
   readonly #searches = new Map<string, Search>();

@@ -212,7 +212,7 @@ export class Cluster {
     });
   }
 
-  /** A leader keeps a wait for a lock for some seconds, and that is no outage. */
+  /** The leader may take LIMITS.lockWaitMs to answer a wait for a lock. A shorter operation wait must not count that as an outage. */
   #waitMsFor(header: unknown): number {
     const waitMs = this.operationWaitMs;
     const isKept = (header as { view?: View } | undefined)?.view?.view === 'wait-for-lock';

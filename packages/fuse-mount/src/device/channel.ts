@@ -89,8 +89,8 @@ export class Channel {
   }
 
   /**
-   * Answers EAGAIN to the request's INTERRUPT, whose id is the next one. The kernel sends that again if the caller has had a
-   * signal, and says EINVAL if not. ENOENT means that nobody waits (`fuse_dev_do_write`).
+   * Asks the kernel whether a request still waits, by answering EAGAIN to its INTERRUPT, which has the next id (`fuse_dev_do_write`).
+   * ENOENT: it does not. EINVAL: it does. Success: it does, its caller has had a signal, and the INTERRUPT comes again.
    */
   #isWaiting(requestId: number): boolean {
     try {

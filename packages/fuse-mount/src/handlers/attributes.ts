@@ -40,9 +40,9 @@ export const ATTRIBUTE_HANDLERS: HandlerTable<'getattr' | 'setattr'> = {
 };
 
 /**
- * Before a buffered read the kernel drops its pages if the modification time is another than it knows. But programs can set that
- * time back, and the kernel also takes it from other answers without looking. So after a change this answer, which stat(2) does not show, has a
- * time that differs from those.
+ * Before a buffered read, the kernel asks for the modification time, and drops its pages if that has changed. It can miss a
+ * change: a program may have set the time back, or the answer to a chmod may have brought the new time already. So after a
+ * change it gets a made-up time. stat(2) asks by itself, and shows the real one.
  */
 async function forCheckOfPages(request: PendingRequest, state: MountState): Promise<NodeAnswer> {
   const { node } = request;

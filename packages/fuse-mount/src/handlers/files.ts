@@ -205,6 +205,7 @@ const PAST_PAGES = OPEN_FLAG.direct | OPEN_FLAG.noAccessTime;
 /**
  * Past the kernel's pages, io_uring does not move a file's position. So programs that are known to count on that go through them,
  * unless they ask not to, or append: the kernel would cut an append at a page's end, and another host's could come in between.
+ * Before Linux 6.6, every file that could be mapped goes through them: mmap(2) would fail otherwise.
  */
 function wayOf(
   isPaged: boolean,
@@ -248,12 +249,12 @@ async function writeBack(
   return encodeLength(bytes.length);
 }
 
-/** What O_TRUNC or a hole changed behind the back of the page cache. Before Linux 6.6 the kernel's own care has to do. */
+/** What O_TRUNC or a hole changed behind the back of the page cache. Before Linux 6.6, dropping those pages is left to the kernel. */
 export function passingTheCache(range: ByteSpan, state: MountState): ByteSpan {
   return state.hasDirectIo ? range : NO_BYTES;
 }
 
-/** Whether the kernel has put the bytes of a write into its pages. With O_DIRECT it has not, and names the owner of locks. */
+/** Whether the kernel has put the bytes of a write into its pages. Only direct writes name an owner of locks. */
 function isThroughPages({ handle, writeFlags }: BodyOf<'write'>, state: MountState): boolean {
   if ((writeFlags & WRITE_FLAG.lockOwner) !== 0) return false;
   return !state.hasDirectIo || state.handles.get(handle)?.isBuffered === true;

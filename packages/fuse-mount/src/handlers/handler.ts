@@ -69,7 +69,7 @@ export function done(): Reply {
   return emptyReply(0);
 }
 
-/** An answer as the kernel gets it. Its owner is noted. It may not be cached while the kernel would read from pages that may be wrong. */
+/** An answer as the kernel gets it. Its owner is noted. It must not be cached while the file's pages may be stale or void. */
 export function kept<Answer extends NodeAnswer>(
   answer: Answer,
   { handles, invalidator, mappedPages, ownerRights, writeOrder }: MountState,
@@ -77,7 +77,7 @@ export function kept<Answer extends NodeAnswer>(
   ownerRights.told(answer);
   const { node } = answer;
   const isBuffered = handles.isBuffered(node);
-  // If the kernel took the new size before an unbuffered write has dropped the last page, readers would get the zeros in it.
+  // The cached last page has zeros behind the old end. Until a direct write has dropped it, the kernel must not learn the new size.
   if (isBuffered && handles.isUnbuffered(node) && writeOrder.isWriting(node))
     invalidator.dropAttributes(node);
   const mayBeStale = isBuffered && mappedPages.isSuspect(node);
