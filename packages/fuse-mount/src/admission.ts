@@ -33,7 +33,6 @@ const LOOKS: ReadonlySet<string> = new Set([
   'readdir',
   'readdirplus',
   'releasedir',
-  'getlk',
   'lseek',
 ]);
 

@@ -32,6 +32,16 @@ export function joinAddress(host: string, port: number): string {
   return isIPv6(host) ? `[${host}]:${port}` : `${host}:${port}`;
 }
 
+/** What others dial to reach a peer whose first port is `base`. */
+export function peerAddressesAt(host: string, base: number) {
+  const { grpc, wire, admin } = portsFrom(base);
+  return {
+    grpcAddress: joinAddress(host, grpc),
+    wireAddress: joinAddress(host, wire),
+    adminAddress: joinAddress(host, admin),
+  };
+}
+
 /** Takes host:port apart; `defaultPort` when there is none. Throws BAD_REQUEST. */
 export function splitAddress(
   address: string,

@@ -8,6 +8,7 @@ export {
   multiaddrHost,
   PORT_OFFSETS,
   type Ports,
+  peerAddressesAt,
   portsFrom,
   splitAddress,
 } from './addresses.ts';

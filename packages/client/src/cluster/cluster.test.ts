@@ -119,6 +119,27 @@ describe('the cluster as a client sees it', () => {
     expect([calls, silentCalls]).toEqual([1, 0]);
   });
 
+  it('finds a shard that was to move to a peer which is dead', async () => {
+    await cluster.ready();
+    Object.assign(cluster.map, { shards: [{ shard: SHARD, members: [2] }] });
+    answers.resolve();
+    await cluster.callLeader(SHARD, 'meta.keepalive', {});
+    expect(calls).toBe(1);
+  });
+
+  it('gives a long poll its time, however short the wait for a quorum is', async () => {
+    await cluster.ready();
+    Object.assign(cluster, { operationWaitMs: 1 });
+    vi.useFakeTimers({ toFake: ['performance', 'Date'] });
+    onTestFinished(() => void vi.useRealTimers());
+    const call = async (_method: string, _header: unknown, header: unknown) => ({ header });
+    vi.spyOn(cluster.connections, 'to').mockReturnValue({ call } as never);
+    const { header } = await cluster.callLeader(SHARD, 'meta.view', {}, undefined, {
+      isLongPoll: true,
+    });
+    expect(header).toMatchObject({ deadlineMs: 8_000 });
+  });
+
   it('gets past silent members, the old leader among them, when each takes all the time of a call', async () => {
     await cluster.ready();
     Object.assign(cluster.map, { peers: [], shards: [{ shard: SHARD, members: [1, 2, 3, 4, 5] }] });

@@ -7,7 +7,6 @@ import {
   membersOf,
   type PeerNumber,
   type ShardId,
-  type View,
 } from '@holdfast/protocol';
 import { BoundedWait, followLeader, type LeaderSearch, SilentPeers } from '@holdfast/waiting';
 import { Connections, type TlsMaterial, type WireClient } from '@holdfast/wire';
@@ -161,15 +160,18 @@ export class Cluster {
    * bounded wait. Refusals are thrown at once; outages when the wait is over. Safe for reads and
    * for commands, which are exactly-once by (session, sequence). After {@link close}, also when it is
    * called meanwhile: UNREACHABLE or SHUTTING_DOWN. A `header` that is a function makes that of each try.
+   * `isLongPoll`: the leader takes seconds on purpose, which a short bounded wait must not count as an outage.
    */
   async callLeader<T>(
     shard: ShardId,
     method: string,
     header: unknown,
     signal?: AbortSignal,
+    { isLongPoll = false } = {},
   ): Promise<CallOutcome<T>> {
     await this.ready(signal);
-    const wait = new BoundedWait(this.#waitMsFor(header), signal);
+    const leastMs = isLongPoll && this.operationWaitMs > 0 ? TRY_MS_MAX : 0;
+    const wait = new BoundedWait(Math.max(this.operationWaitMs, leastMs), signal);
     let retried = false;
     const silentLast = this.#silent.order();
     const search: LeaderSearch = {
@@ -177,7 +179,7 @@ export class Cluster {
         const known = this.#leaders.get(shard) ?? 0;
         return known !== 0 && isDead(this.#map, known) ? 0 : known;
       },
-      members: () => membersOf(this.#map, shard, silentLast),
+      members: () => whoMayLead(this.#map, shard, silentLast),
       wait,
       isPassing: ({ kind }) => kind === 'outage',
       onFailure: async (failure, { isRoundOver }) => {
@@ -212,17 +214,18 @@ export class Cluster {
     });
   }
 
-  /** The leader may take LIMITS.lockWaitMs to answer a wait for a lock. A shorter operation wait must not count that as an outage. */
-  #waitMsFor(header: unknown): number {
-    const waitMs = this.operationWaitMs;
-    const isKept = (header as { view?: View } | undefined)?.view?.view === 'wait-for-lock';
-    return isKept && waitMs > 0 ? Math.max(waitMs, TRY_MS_MAX) : waitMs;
-  }
-
   async close(): Promise<void> {
     await this.connections.close();
     await this.#saving;
   }
+}
+
+/** The map has the members that are wanted. While all of those are dead, the shard may still be with the earlier ones. */
+function whoMayLead(...[map, shard, order]: Parameters<typeof membersOf>): readonly PeerNumber[] {
+  const members = membersOf(map, shard, order);
+  if (members.length === 0 || members.some((member) => !isDead(map, member))) return members;
+  const living = map?.peers.map(({ number }) => number).filter((peer) => !isDead(map, peer));
+  return [...(living ?? []), ...members];
 }
 
 /** Whether any has answered before the last one failed, or within NEXT_MS. */

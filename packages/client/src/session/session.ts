@@ -269,6 +269,7 @@ export class Session {
           'meta.view',
           { shard, session: session.id, volume, view },
           signal,
+          { isLongPoll: view.view === 'wait-for-lock' },
         );
         return header;
       } catch (error) {

@@ -18,6 +18,7 @@ import {
   type JoinAnswer,
   type JoinRequest,
   joinAddress,
+  peerAddressesAt,
   portsFrom,
   RPC,
   RpcClient,
@@ -307,16 +308,13 @@ function checkAnswer(answer: JoinAnswer, found: Found): void {
 
 /** What a peer says of itself, from its settings. */
 export function factsOf(name: string, settings: PeerSettings, incarnation: string): PeerFacts {
-  const ports = portsFrom(settings.port);
-  const { address, zone, weight } = settings;
+  const { address, port, zone, weight } = settings;
   return {
     name,
     zone,
     weight,
     incarnation,
-    grpcAddress: joinAddress(address, ports.grpc),
-    wireAddress: joinAddress(address, ports.wire),
-    adminAddress: joinAddress(address, ports.admin),
+    ...peerAddressesAt(address, port),
     discoveryAddress: '',
   };
 }

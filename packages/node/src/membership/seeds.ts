@@ -1,5 +1,5 @@
 /** Finds the cluster at addresses that the operator names, when none of the map answers any more. */
-import { joinAddress, type MapAnswer, type Peers, portsFrom, RPC } from '@holdfast/rpc';
+import { type MapAnswer, type Peers, peerAddressesAt, RPC } from '@holdfast/rpc';
 import type { Log } from '../process/log.ts';
 import type { AddressBook } from './address-book.ts';
 import type { MapCache } from './map-cache.ts';
@@ -25,12 +25,7 @@ export async function askSeed(
   { host, port }: Seed,
   { peers, map, book, log }: Finder,
 ): Promise<void> {
-  const ports = portsFrom(port);
-  const addresses = {
-    grpcAddress: joinAddress(host, ports.grpc),
-    wireAddress: joinAddress(host, ports.wire),
-    adminAddress: joinAddress(host, ports.admin),
-  };
+  const addresses = peerAddressesAt(host, port);
   const client = peers.at(addresses.grpcAddress);
   try {
     const sinceEpoch = map.current?.epoch ?? 0;
