@@ -109,4 +109,22 @@ describe('holdfast stats', () => {
     stats.kill('SIGINT');
     expect(await ended).toEqual([null, 'SIGINT']);
   });
+
+  it.each([
+    ['| head -1', 0, /^$/],
+    ['>/dev/full', 1, /^holdfast: .* could not be written \(ENOSPC\)\n$/],
+  ])('ends by itself with %s', async (where, status, words) => {
+    const args = [
+      '-o',
+      'pipefail',
+      '-c',
+      `"$0" stats "$1" ${where}`,
+      LAUNCHER,
+      cluster.peer(0).mountPath,
+    ];
+    const stats = spawn('bash', args, { stdio: ['ignore', 'ignore', 'pipe'] });
+    const [ended, said] = await Promise.all([once(stats, 'exit'), stats.stderr.toArray()]);
+    expect(ended).toEqual([status, null]);
+    expect(said.join('')).toMatch(words);
+  });
 });

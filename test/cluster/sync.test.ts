@@ -12,7 +12,7 @@ import { daemonPid, keeperPid, mountPoint } from '../../packages/host/src/mounts
 import { syncFileSystem } from '../../packages/tree/src/system-calls.ts';
 import { Acknowledger, command } from '../applications/processes.ts';
 import { type LocalCluster, startLocalCluster, until } from '../demo/local-cluster.ts';
-import { startWholeHost, type WholeHost } from './whole-host.ts';
+import { hangUp, startWholeHost, type WholeHost } from './whole-host.ts';
 
 const DAEMON = fileURLToPath(new URL('../../packages/fuse-mount/src/main.ts', import.meta.url));
 const MOUNT_OPTIONS = 'fd=3,rootmode=40000,user_id=0,group_id=0,default_permissions,allow_other';
@@ -193,6 +193,16 @@ describe('the end of a mount', () => {
     await stopped;
     expect(daemonPid(mount)).toBeUndefined();
     expect(await fs.promises.readFile(inVolume('typed', 'left'), 'utf8')).toBe('last words');
+  });
+
+  it("does so when 'holdfast run' loses its terminal", async () => {
+    const host = await startRun();
+    const volume = `/proc/${host.run.pid}/root${host.mountPath}/typed`;
+    await fs.promises.writeFile(join(volume, 'hung-up'), 'last words');
+    hangUp(host);
+    expect(await host.stopped).toEqual([0, null]);
+    expect(fs.existsSync(mountPoint(host.mountPath).stateDirectory)).toBe(false);
+    expect(await fs.promises.readFile(inVolume('typed', 'hung-up'), 'utf8')).toBe('last words');
   });
 
   it('leaves nothing where containers get their volumes when it comes before the daemon is ready', async () => {

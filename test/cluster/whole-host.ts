@@ -30,7 +30,8 @@ export async function startWholeHost(
     // This machine is not to remember the peer, nor to keep an immutable mountpoint.
     `for path in ${IN_MEMORY}; do mkdir -p "$path"; mount -t tmpfs -o mode=700 none "$path"; done`,
     'if [ -S /var/run/docker.sock ]; then mount --bind /dev/null /var/run/docker.sock; fi',
-    'exec "$@"',
+    // No part may depend on its log.
+    'exec "$@" 2>/dev/full',
   ].join('; ');
   const host = ['-m', 'sh', '-ec', script, peer.mountPath, LAUNCHER, '--data', peer.dataDirectory];
   const mountPath = join(peer.mountPath, 'cluster');
@@ -51,11 +52,21 @@ export async function startWholeHost(
 
 /** Kills the part that `holdfast run` has started with this command. Throws when there is none. */
 export function killPart({ run }: WholeHost, command: 'node' | 'volume-driver'): void {
-  const children = readFileSync(`/proc/${run.pid}/task/${run.pid}/children`, 'utf8');
-  const pid = children
-    .trim()
-    .split(' ')
-    .find((child) => readFileSync(`/proc/${child}/cmdline`, 'utf8').includes(`\0${command}\0`));
+  const pid = childrenOf(Number(run.pid)).find((child) =>
+    readFileSync(`/proc/${child}/cmdline`, 'utf8').includes(`\0${command}\0`),
+  );
   if (pid === undefined) throw new Error(`no part '${command}' runs`);
-  process.kill(Number(pid), 'SIGKILL');
+  process.kill(pid, 'SIGKILL');
+}
+
+/** Sends SIGHUP to `holdfast run`, its parts and their children, as the end of its terminal does. */
+export function hangUp({ run }: WholeHost): void {
+  const parts = childrenOf(Number(run.pid));
+  for (const pid of [...parts.flatMap(childrenOf), ...parts]) process.kill(pid, 'SIGHUP');
+  run.kill('SIGHUP');
+}
+
+function childrenOf(pid: number): number[] {
+  const children = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8');
+  return children.match(/\d+/g)?.map(Number) ?? [];
 }

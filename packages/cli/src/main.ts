@@ -11,6 +11,9 @@ const LOADED_MS = 10_000;
 const json = process.argv.includes('--json');
 let program: Command | undefined;
 
+// A full disk under the log, or a terminal that is gone, must not end a service, or keep a command from cleaning up.
+process.stderr.on('error', () => {});
+
 try {
   program = await makeProgram(process.argv.slice(2));
   // Node.js saves compiled modules only at an orderly exit, and it is after a kill or a power cut that a quick start matters.

@@ -1,9 +1,12 @@
 /** Prints results for people or for programs. */
 import { styleText } from 'node:util';
+import { EXIT } from './failures.ts';
 
 /** Prints for people or for programs, by the global option --json. */
 export class Output {
   readonly json: boolean;
+  #isWatching = false;
+  #isClosed = false;
 
   constructor(json: boolean) {
     this.json = json;
@@ -11,8 +14,28 @@ export class Output {
 
   /** One result: the value as JSON, or the lines made of it. */
   result(value: unknown, lines: () => readonly string[]): void {
-    if (this.json) console.log(JSON.stringify(value, null, 2));
-    else for (const line of lines()) console.log(line);
+    for (const line of this.json ? [JSON.stringify(value, null, 2)] : lines())
+      this.write(`${line}\n`);
+  }
+
+  /** Whether standard output takes nothing any more. */
+  get isClosed(): boolean {
+    return this.#isClosed;
+  }
+
+  /** Writes to standard output. If that fails, so does the command, unless only the reader has left, as `head` does. */
+  write(text: string): void {
+    if (!this.#isWatching) process.stdout.on('error', (error) => this.#failed(error));
+    this.#isWatching = true;
+    process.stdout.write(text);
+  }
+
+  #failed({ code }: NodeJS.ErrnoException): void {
+    if (!this.#isClosed && code !== 'EPIPE') {
+      console.error(`holdfast: the command has run, but its output could not be written (${code})`);
+      process.exitCode = EXIT.failure;
+    }
+    this.#isClosed = true;
   }
 
   /** A step of long work, on standard error so that it never mixes with results. */

@@ -11,7 +11,7 @@ import { flushCompileCache } from 'node:module';
 import { join } from 'node:path';
 import { ClusterClient } from '@holdfast/client';
 import { HoldfastError, LIMITS, type VolumeNumber } from '@holdfast/protocol';
-import { withDeadline } from '@holdfast/waiting';
+import { logOutput, withDeadline } from '@holdfast/waiting';
 import pino, { type Logger } from 'pino';
 import { type DaemonOptions, parseDaemonOptions } from './daemon-options.ts';
 import { setIoFlusher } from './device/native.ts';
@@ -44,7 +44,7 @@ const VOID_PAUSE_MS = 100;
 /** Milliseconds after which the port for metrics is tried again. */
 const PORT_AGAIN_MS = 2_000;
 
-const log = pino({ name: 'holdfast-mount' }, pino.destination({ dest: 2, sync: true }));
+const log = pino({ name: 'holdfast-mount' }, logOutput(process.stderr));
 
 /** Failures of single requests are for metrics; the log tells of the first of a while and of how many. */
 class LoggingObserver implements MountObserver {
@@ -310,8 +310,8 @@ function isUseless(error: unknown): boolean {
   return error instanceof HoldfastError && error.kind === 'refusal';
 }
 
-// Ctrl-C reaches the keeper too, which unmounts: there is still something to send then.
-process.on('SIGINT', () => {});
+// A terminal's signals reach the keeper too, which says what to do: there may still be something to send.
+process.on('SIGINT', () => {}).on('SIGHUP', () => {});
 
 try {
   // Lock waits of a daemon that hands over, or timers of a lost cluster, must not hold the process.

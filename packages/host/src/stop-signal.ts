@@ -1,25 +1,27 @@
-/** Ends commands and services at SIGTERM and SIGINT. */
+/** Ends commands and services at SIGTERM, SIGINT and SIGHUP. */
 import { HoldfastError } from '@holdfast/protocol';
 
 /** Milliseconds that a service whose work is done may be kept by what others left open. */
 const LINGER_MS_MAX = 2_000;
 
 /**
- * The variable in which the parts of `holdfast run` find its process id; the mount's keeper reads it too. Ctrl-C reaches
- * all of them at once. They pass it over, and wait for their SIGTERM, which comes in order.
+ * The variable in which the parts of `holdfast run` find its process id; the mount's keeper reads it too. Ctrl-C and a hangup
+ * reach all of them at once. They pass those over, and wait for their SIGTERM, which comes in order.
  */
 export const SUPERVISOR_VARIABLE = 'HOLDFAST_SUPERVISOR';
 
-/** Resolves at the first SIGTERM or SIGINT; in a part of `holdfast run` at SIGTERM only. */
+/** Resolves at the first SIGTERM, SIGINT or SIGHUP; in a part of `holdfast run` at SIGTERM only. */
 export function stopSignal(): Promise<NodeJS.Signals> {
   return new Promise((resolve) => {
     process.once('SIGTERM', resolve);
-    if (process.env[SUPERVISOR_VARIABLE] === String(process.ppid)) process.on('SIGINT', () => {});
-    else process.once('SIGINT', resolve);
+    if (process.env[SUPERVISOR_VARIABLE] === String(process.ppid))
+      process.on('SIGINT', () => {}).on('SIGHUP', () => {});
+    // A hangup can come twice: from the shell, and from the kernel.
+    else process.once('SIGINT', resolve).on('SIGHUP', resolve);
   });
 }
 
-/** Aborts at the first SIGTERM or SIGINT, with EINTR and these words. */
+/** Aborts at the {@link stopSignal}, with EINTR and these words. */
 export function stopReason(words: (signal: NodeJS.Signals) => string): AbortSignal {
   const stop = new AbortController();
   void stopSignal().then((signal) => stop.abort(new HoldfastError('EINTR', words(signal))));

@@ -27,26 +27,29 @@ const RUN = `${IMPORTS}
   await ended;
   console.log('ended');`;
 
-it('stops its parts, and what they left, in order at Ctrl-C, which all of them get', async () => {
-  const run = spawn(process.execPath, ['-e', RUN, PART], {
-    detached: true,
-    stdio: ['ignore', 'pipe', 'ignore'],
-  });
-  const group = -Number(run.pid);
-  onTestFinished(() => {
-    if (!run.stdout.readableEnded) process.kill(group, 'SIGKILL');
-  });
-  const lines: string[] = [];
-  for await (const line of createInterface({ input: run.stdout }))
-    if (lines.push(line) === 2) process.kill(group, 'SIGINT');
-  expect(lines.slice(2)).toEqual([
-    'mount SIGTERM',
-    'mount orphans',
-    'peer SIGTERM',
-    'peer orphans',
-    'ended',
-  ]);
-});
+it.each(['SIGINT', 'SIGHUP'])(
+  'stops its parts, and what they left, in order at %s to all',
+  async (signal) => {
+    const run = spawn(process.execPath, ['-e', RUN, PART], {
+      detached: true,
+      stdio: ['ignore', 'pipe', 'ignore'],
+    });
+    const group = -Number(run.pid);
+    onTestFinished(() => {
+      if (!run.stdout.readableEnded) process.kill(group, 'SIGKILL');
+    });
+    const lines: string[] = [];
+    for await (const line of createInterface({ input: run.stdout }))
+      if (lines.push(line) === 2) process.kill(group, signal);
+    expect(lines.slice(2)).toEqual([
+      'mount SIGTERM',
+      'mount orphans',
+      'peer SIGTERM',
+      'peer orphans',
+      'ended',
+    ]);
+  },
+);
 
 it.each([{ stopMs: 100 }, { hurryMs: 100, hurry: 'SIGKILL' as const }])(
   'waits no longer than %o says',

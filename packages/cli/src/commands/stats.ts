@@ -39,10 +39,6 @@ export function addStats(program: Command): void {
         );
       if (process.getuid?.() !== 0)
         throw new HoldfastError('EPERM', 'only root may read what mounts do; run it with sudo');
-      // Whoever reads it may end first: 'holdfast stats | head'.
-      process.stdout.on('error', (error: NodeJS.ErrnoException) => {
-        if (error.code !== 'EPIPE') throw error;
-      });
       const watch = new MountWatch(path);
       await watch.next();
       for (;;) {
@@ -52,9 +48,8 @@ export function addStats(program: Command): void {
           output.result(stats, () => linesOf(stats));
           return;
         }
-        if (process.stdout.destroyed) return;
-        if (output.json) console.log(JSON.stringify(stats));
-        else show(linesOf(stats));
+        if (output.isClosed) return;
+        output.write(output.json ? `${JSON.stringify(stats)}\n` : screenOf(linesOf(stats)));
       }
     });
 }
@@ -67,11 +62,8 @@ function linesOf(stats: readonly MountStats[]): string[] {
 }
 
 /** On a terminal in place of what was there before, else one after the other. */
-function show(lines: readonly string[]): void {
-  if (!process.stdout.isTTY) {
-    console.log(`${lines.join('\n')}\n`);
-    return;
-  }
+function screenOf(lines: readonly string[]): string {
+  if (!process.stdout.isTTY) return `${lines.join('\n')}\n\n`;
   const text = lines.map((line) => `${line}${ERASE_LINE}\n`).join('');
-  process.stdout.write(`${HOME}${text}${ERASE_BELOW}`);
+  return `${HOME}${text}${ERASE_BELOW}`;
 }

@@ -16,7 +16,7 @@
 #   *   start it again, at once at first, then at growing distances; after the unmount: as 74
 # It gets TERM when it is to be replaced, and USR2 when it is to end though files are still open.
 # Signals: TERM, INT: unmount and end, once no container has a volume any more. USR2 after these: cut
-# containers off too. HUP: replace the daemon (upgrade).
+# containers off too. HUP: replace the daemon (upgrade); not under 'holdfast run'.
 # Files in STATE_DIRECTORY: keeper.pid, daemon.pid, restarts, and what the daemon leaves to its successor.
 # Where that lies on a disk, the link 'memory' leads the daemon to a tmpfs: its descriptor 4.
 set -u
@@ -269,13 +269,14 @@ refuse_beside_daemon
 hide_volumes
 forget_state
 trap on_term TERM INT
-# A part of 'holdfast run' leaves Ctrl-C to it, and gets TERM when it is its turn.
+trap on_hup HUP
+# A part of 'holdfast run' leaves the terminal's signals to it, and gets TERM when it is its turn.
 if [ "${HOLDFAST_SUPERVISOR-}" = "$PPID" ]; then
-  trap : INT
+  trap : INT HUP
 fi
 trap on_usr2 USR2
-trap on_hup HUP
-trap : URG
+# PIPE: the mount outlasts the reader of its log.
+trap : URG PIPE
 mount_device
 echo $$ >"$state/keeper.pid"
 

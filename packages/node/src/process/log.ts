@@ -1,4 +1,5 @@
 /** Structured lines on standard error: an event's name (noun.verb) and fields with units, no sentences. */
+import { logOutput } from '@holdfast/waiting';
 import { type Logger, pino } from 'pino';
 
 /** Fields of one event; `event` is its name. */
@@ -22,8 +23,7 @@ export function createLog(level: string): Logger {
       formatters: { level: (label) => ({ level: label }) },
       serializers: { error: describe },
     },
-    // Synchronous: the last lines before a crash are the ones that matter.
-    pino.destination({ dest: 2, sync: true }),
+    logOutput(process.stderr),
   );
 }
 
