@@ -28,8 +28,9 @@ describe('the certificate of a host', () => {
     expect([after?.key, after?.ca]).toEqual([before?.key, before?.ca]);
     const old = describeCertificate(before?.cert ?? '').identity;
     const renewed = verifyCertificate(after?.ca ?? '', cert, Date.now() + 364 * DAY_MS);
-    expect(renewed).toEqual({ ...old, serial: renewed.serial });
-    expect(renewed.serial).not.toBe(old.serial);
+    expect(cert).not.toBe(before?.cert);
+    // With the same serial: else a thief could renew it, and be safe from its revocation.
+    expect(renewed).toEqual(old);
     expect(new X509Certificate(cert).publicKey.equals(createPublicKey(after?.key ?? ''))).toBe(
       true,
     );

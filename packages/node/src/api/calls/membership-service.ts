@@ -182,7 +182,8 @@ class MembershipService {
 
   async renew(request: string, peer: PeerIdentity): Promise<RenewAnswer> {
     const { clusterId, authority, registry, map } = this.#options;
-    const serial = newSerial();
+    // Only the serials of peers are on record. Others keep theirs, so that a revocation holds for each renewal too.
+    const serial = peer.role === 'node' ? newSerial() : peer.serial;
     const record = peer.number === undefined ? undefined : map.peer(peer.number);
     if (peer.role === 'node') {
       if (peer.number === undefined || record === undefined)
