@@ -400,7 +400,7 @@ export class ModelShard {
     if (size !== undefined) {
       const file = this.#file(operation.ino);
       if (size > LIMITS.fileBytesMax) refuse('EFBIG');
-      if (size < file.size) file.content.clear(size, Number.POSITIVE_INFINITY);
+      if (size <= file.size) file.content.clear(size, Number.POSITIVE_INFINITY);
       file.mtimeNs = this.#nowNs;
       file.size = size;
     }

@@ -248,3 +248,19 @@ describe('cost', () => {
     for (const { reads, writes } of costs[0] ?? []) expect(reads + writes).toBeLessThan(20);
   });
 });
+
+it('allocates a file again without reading all of it, unless it has a hole', () => {
+  const shard = new TestShard();
+  const { ino } = shard.create('f');
+  const upTo = (length: number) =>
+    ({ op: 'fallocate', ino, mode: 'allocate', keepSize: false, offset: 0, length }) as const;
+  shard.do(upTo(500 * MiB + 7));
+  expect(costOf(shard, upTo(501 * MiB + 7)).reads).toBeLessThan(20);
+  for (const length of [2, 100 * MiB]) {
+    shard.do({ ...upTo(length), mode: 'punch', keepSize: true });
+    shard.do(upTo(502 * MiB));
+    // What is cut off counts until its region is touched.
+    const { attributes } = shard.write(ino, inlineExtent(0, 'x'));
+    expect(attributes?.allocatedBytes).toBe(502 * MiB);
+  }
+});

@@ -39,6 +39,8 @@ export interface StateScanner {
   ): AsyncIterable<[Uint8Array, Uint8Array]>;
   /** Of a state that is known in part: asks for a record that is about to be read. Undefined: it is known. */
   fetch?(key: Uint8Array): Promise<unknown> | undefined;
+  /** Of a state in memory, whose scans wait for nothing: lets the process do other work. */
+  pause?(): Promise<void>;
 }
 
 /** What views and background planners need. */

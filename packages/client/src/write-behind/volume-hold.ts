@@ -224,6 +224,7 @@ export class VolumeHold {
       session: session.idWith(address.shard),
       volume: address.volume,
       ask: (from, count) => session.view(address, { view: 'records', from, count }),
+      pause: () => new Promise((resolve) => setImmediate(resolve)),
     });
   }
 

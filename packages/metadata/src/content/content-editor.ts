@@ -35,6 +35,8 @@ import type { SeenExtents } from './seen-extents.ts';
 export const REGION_BYTES = 1024 * 1024;
 /** Regions that one command clears by itself; more are cut off and deleted in slices. */
 const CLEARED_REGIONS_MAX = 64;
+/** Up to this length, an allocation looks at each of its regions. */
+const SHORT_ALLOCATION_BYTES = 2 * REGION_BYTES;
 /** Cuts of one file that wait to be cleaned up. */
 const CUTS_MAX = 64;
 /** Pieces of one region; more must wait until inline bytes and fragments have moved into a chunk. */
@@ -144,13 +146,24 @@ export class ContentEditor {
 
   /** Gives the holes of a range allocated zeros. */
   allocate(offset: number, length: number): void {
-    for (const { index, at, length: bytes } of regionParts(offset, length)) {
+    // Some programs grow a file by allocating all of it again.
+    const start = length > SHORT_ALLOCATION_BYTES ? Math.max(offset, this.#fullUpTo()) : offset;
+    for (const { index, at, length: bytes } of regionParts(start, offset + length - start)) {
       const region = this.#open(index);
       for (const [from, to] of holes(region.pieces, at, at + bytes)) {
         const piece: Piece = { at: from, length: to - from, source: { kind: 'zero' } };
         this.#change(region, placed(region.pieces, piece));
       }
     }
+  }
+
+  /** Where the last region begins, if the count of allocated bytes shows that there is no hole before it. Else 0. */
+  #fullUpTo(): number {
+    const { allocatedBytes, cuts, regionEnd } = this.#inode;
+    const start = (regionEnd - 1) * REGION_BYTES;
+    // What is cut off still counts.
+    if (cuts.length > 0 || start <= 0 || allocatedBytes < start) return 0;
+    return allocatedBytes - tallyOf(this.#open(regionEnd - 1).stored).bytes === start ? start : 0;
   }
 
   /** Makes [from, to) a hole, whatever its length. */

@@ -15,7 +15,9 @@ it.each([
   }
   shard.write(ino, inlineExtent(9_000 * REGION_BYTES, 'far'));
   const scan = vi.spyOn(shard.state, 'scan');
+  const { pause } = Object.assign(shard.state, { pause: vi.fn<() => void>() });
   const { offset } = await shard.view({ view: 'seek', ino, offset: 0, whence });
+  expect(pause).toHaveBeenCalledTimes(2);
   expect(offset).toBe(region * REGION_BYTES);
   expect(scan).toHaveBeenCalledTimes(scans);
 });

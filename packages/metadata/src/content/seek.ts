@@ -31,6 +31,7 @@ export async function seek(
   let at = offset;
   // Regions that were cut off have records without pieces, which no scan skips.
   let mayBeGap = true;
+  let looked = 0;
   while (at < size) {
     const index = Math.floor(at / REGION_BYTES);
     // Else each record that is not known would have the whole search begin again.
@@ -44,8 +45,9 @@ export async function seek(
     if (found < REGION_BYTES) return endedAt(base + found, size, whence);
     at = base + REGION_BYTES;
     const isGap = mayBeGap && pieces.length === 0;
-    if (!isGap && (index + 1) % REGIONS_AT_ONCE !== 0) continue;
-    // A scan skips a gap in one step. It also lets the process do other work meanwhile.
+    if (++looked % REGIONS_AT_ONCE === 0) await state.pause?.();
+    else if (!isGap) continue;
+    // A scan skips a gap in one step. On a disk, it also lets the process do other work meanwhile.
     const next = await nextRegionAt(state, context, record.content, index + 1);
     mayBeGap = pieces.length > 0 || next > at;
     if (whence === 'data') at = next;

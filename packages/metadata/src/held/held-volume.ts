@@ -74,6 +74,8 @@ export interface HeldVolumeOptions {
   readonly session: SessionId;
   readonly volume: VolumeNumber;
   readonly ask: AskRecords;
+  /** Lets the process do other work in the middle of a long look. */
+  readonly pause?: () => Promise<void>;
   /** BYTES_MAX, but for tests. */
   readonly bytesMax?: number;
 }
@@ -98,7 +100,7 @@ export class HeldVolume {
 
   constructor(options: HeldVolumeOptions) {
     this.#options = options;
-    this.#state = new KnownState(options.ask);
+    this.#state = new KnownState(options.ask, undefined, options.pause);
   }
 
   /** So much is known that it is time to {@link forget}. */

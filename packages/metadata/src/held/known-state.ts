@@ -32,6 +32,7 @@ export class KnownState implements StateWriter, StateScanner {
   readonly decoded = new DecodedRecords();
   readonly isOfHolder = true;
   readonly chunkLengths: Map<ChunkId, number>;
+  readonly pause: () => Promise<void>;
   readonly #records = new MemoryState();
   readonly #known = new KeyRanges();
   readonly #pages = new PageChoice(this.#known);
@@ -45,15 +46,16 @@ export class KnownState implements StateWriter, StateScanner {
   #askedCount = PAGE_RECORDS;
   #finishedCuts: number | undefined;
 
-  constructor(ask: AskRecords, chunkLengths = new Map<ChunkId, number>()) {
+  constructor(ask: AskRecords, chunkLengths = new Map<ChunkId, number>(), pause = async () => {}) {
     this.#ask = ask;
+    this.pause = pause;
     this.chunkLengths = chunkLengths;
   }
 
   /** A state that knows only the lengths of chunks: these never change. */
   emptied(): KnownState {
     const isTooMany = this.chunkLengths.size > CHUNK_LENGTHS_MAX;
-    return new KnownState(this.#ask, isTooMany ? undefined : this.chunkLengths);
+    return new KnownState(this.#ask, isTooMany ? undefined : this.chunkLengths, this.pause);
   }
 
   /** Bytes of memory that it takes, about; without the lengths of chunks that it has taken over. */

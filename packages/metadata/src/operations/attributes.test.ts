@@ -22,6 +22,24 @@ describe('set-attributes', () => {
     });
   });
 
+  it.each([0, 5_000])(
+    'gives up the room behind the end at a truncation to the same %i bytes',
+    (size) => {
+      const shard = new TestShard();
+      const { ino } = shard.create('log');
+      shard.do({
+        op: 'fallocate',
+        ino,
+        mode: 'allocate',
+        keepSize: true,
+        offset: 0,
+        length: 2 ** 25,
+      });
+      if (size > 0) expect(change(shard, ino, { size })?.allocatedBytes).toBe(2 ** 25);
+      expect(change(shard, ino, { size })?.allocatedBytes).toBe(size);
+    },
+  );
+
   it('takes the time of the command for now', () => {
     const shard = new TestShard();
     const { ino } = shard.create('a');

@@ -75,10 +75,9 @@ export function noteAccesses(
 function resized(context: Context, ino: Inode['ino'], size: number): Change {
   const { record } = fileOf(context, ino);
   if (size > LIMITS.fileBytesMax) throw new HoldfastError('EFBIG');
-  if (size === record.size) return { mtimeNs: context.nowNs };
   const editor = new ContentEditor(context, ino, record);
-  // Goes beyond the old end: space allocated there (fallocate with keepSize) is given up too.
-  if (size < record.size) editor.clear(size, Number.MAX_SAFE_INTEGER);
+  // Goes beyond the old end: space allocated there (fallocate with keepSize) is given up too, as on ext4.
+  if (size <= record.size) editor.clear(size, Number.MAX_SAFE_INTEGER);
   return {
     ...editor.finish(),
     size,
