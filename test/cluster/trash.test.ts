@@ -155,6 +155,27 @@ describe('a removed volume', () => {
     expect(await fs.readFile(at(1, 'clone', 'row'), 'utf8')).toBe('first and more');
   });
 
+  it('comes back without the locks of a program that has ended meanwhile', async () => {
+    await fs.mkdir(at(0, 'locked'));
+    const lock =
+      "import fcntl, sys; f = open(sys.argv[1], 'w'); fcntl.lockf(f, fcntl.LOCK_EX | fcntl.LOCK_NB)";
+    const holder = spawn('python3', [
+      '-uc',
+      `${lock}; print(); sys.stdin.read()`,
+      at(1, 'locked', 'f'),
+    ]);
+    await once(holder.stdout, 'data');
+    await cluster.peer(0).holdfast('volume', 'rm', 'locked', '--force');
+    await fs.readdir(at(1)); // its host forgets the volume
+    holder.stdin.end();
+    await once(holder, 'exit');
+    await cluster.peer(0).holdfast('trash', 'restore', 'locked');
+    expect(await once(spawn('python3', ['-c', lock, at(0, 'locked', 'f')]), 'exit')).toEqual([
+      0,
+      null,
+    ]);
+  });
+
   it('is not found by its old name on a host that looked away until it came back under another', async () => {
     await fs.mkdir(at(0, 'site'));
     await fs.writeFile(at(1, 'site', 'page'), 'old');

@@ -22,6 +22,17 @@ async function behindTheTimes(): Promise<{ volumes: Volumes; stale: VolumeRecord
   return { volumes, stale };
 }
 
+it('lists once for many unknown numbers, and again for a volume that is newer than that listing', async () => {
+  const all = Array.from({ length: 100 }, (_, i) => record(i + 1, `v${i}`, 3));
+  const callLeader = vi.fn<() => Promise<unknown>>(async () => ({ header: { volumes: [...all] } }));
+  const volumes = new Volumes({ callLeader } as unknown as Cluster);
+  const killed = volumes.byNumber(FIRST, AbortSignal.abort()).catch((error: unknown) => error);
+  all.push(record(101, 'new', 3));
+  expect(await Promise.all(all.map(({ number }) => volumes.byNumber(number)))).toEqual(all);
+  expect(await killed).toMatchObject({ code: 'EINTR' });
+  expect(callLeader).toHaveBeenCalledTimes(2);
+});
+
 describe('a volume that came out of the trash under another name', () => {
   it('is written with the copies that it has now', async () => {
     const { volumes } = await behindTheTimes();

@@ -17,6 +17,7 @@ import {
   type VolumePolicy,
   type VolumeRecord,
 } from '@holdfast/protocol';
+import { interruptible } from '@holdfast/waiting';
 import type { Cluster } from './cluster/cluster.ts';
 
 /** Milliseconds after which a policy in use is asked for again: early enough that a busy writer never waits for it. */
@@ -35,6 +36,8 @@ export class Volumes {
   /** Names this process in its tries to attach, which it counts. */
   readonly #by = randomUUID();
   #attempts = 0;
+  /** Shared by all who miss a number: after a restart, each volume with an open file is missed at once. */
+  #listing: Promise<unknown> | undefined;
 
   constructor(cluster: Pick<Cluster, 'callLeader'>) {
     this.#cluster = cluster;
@@ -258,11 +261,30 @@ export class Volumes {
   async byNumber(number: VolumeNumber, signal?: AbortSignal): Promise<VolumeRecord> {
     const known = this.#byNumber.get(number);
     if (known !== undefined) return known;
-    await this.list(signal);
+    // One that is under way may be older than the volume.
+    if (this.#listing !== undefined) await interruptible(this.#listing, signal);
+    if (!this.#byNumber.has(number)) {
+      this.#listing ??= this.list().finally(() => {
+        this.#listing = undefined;
+      });
+      await interruptible(this.#listing, signal);
+    }
     const volume = this.#byNumber.get(number);
     if (volume === undefined)
       throw new HoldfastError('ESTALE', `volume number ${number} no longer exists`);
     return volume;
+  }
+
+  /** As {@link byNumber}, but also finds a volume in the trash. That keeps its locks, so their end has to reach it. */
+  async evenInTrash(number: VolumeNumber): Promise<VolumeRecord> {
+    try {
+      return await this.byNumber(number);
+    } catch (error) {
+      if (!(error instanceof HoldfastError) || error.code !== 'ESTALE') throw error;
+      const removed = (await this.trash()).find((volume) => volume.number === number);
+      // It may have come back between the two questions.
+      return removed ?? this.byNumber(number);
+    }
   }
 
   /**

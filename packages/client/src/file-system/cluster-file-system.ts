@@ -1,7 +1,6 @@
 /** The file system of a cluster: implements each call of `FileSystem` with the parts in this folder. */
 import {
   type AttributeChange,
-  BESIDE_DELEGATION,
   type CreateOptions,
   type FileSystem,
   HoldfastError,
@@ -468,9 +467,7 @@ export class ClusterFileSystem implements FileSystem {
     moment: number = this.#session.moment,
   ): Promise<OperationAnswer> {
     if (isRoot(node)) throw new HoldfastError('EPERM', 'the list of volumes holds only volumes');
-    const volume = BESIDE_DELEGATION.has(operation.op)
-      ? await this.#metadata.volumeBeside(node, context)
-      : await this.#metadata.volume(node, context);
+    const volume = await this.#metadata.volumeFor(operation, node, context);
     const ino = contentsChangedBy(operation);
     const act = (): Promise<OperationAnswer> =>
       this.#metadata.withRoom(volume, (index) =>

@@ -2,6 +2,7 @@
 import {
   type Attributes,
   aclBitOf,
+  BESIDE_DELEGATION,
   type FileAccess,
   HoldfastError,
   type InodeNumber,
@@ -149,6 +150,13 @@ export class VolumeMetadata {
     const known = this.#volumes.knownByNumber(volume);
     // A signal is made when it is first asked for, and that is dear.
     return known ? Promise.resolve(known) : this.#volumes.byNumber(volume, context.signal);
+  }
+
+  /** The volume in which an operation is to be done. */
+  volumeFor({ op }: Operation, node: NodeReference, by: RequestContext): Promise<VolumeRecord> {
+    if (op === 'release-locks' && this.#volumes.knownByNumber(node.volume) === undefined)
+      return this.#volumes.evenInTrash(node.volume);
+    return BESIDE_DELEGATION.has(op) ? this.volumeBeside(node, by) : this.volume(node, by);
   }
 
   /** What a name stands for. ENOENT as FileSystem.lookup says. */
