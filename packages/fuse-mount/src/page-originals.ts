@@ -2,7 +2,7 @@
 import type { PlacedBytes } from '@holdfast/protocol';
 
 /** The smallest page of any processor; others are multiples of it. */
-const PAGE_BYTES = 4096;
+export const PAGE_BYTES = 4096;
 /** Unchanged bytes between two changed ones that count as stored with them: a program stores whole values. */
 const GAP_BYTES = 16;
 

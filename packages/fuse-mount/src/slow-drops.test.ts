@@ -6,10 +6,10 @@ function begin() {
   const flush = vi.fn<() => Promise<void>>(async () => {});
   const drops = new SlowDrops({ flush, nowMs: () => clock.ms });
   const writeBack = (count: number): void => {
-    for (let done = 0; done < count; done++) drops.writingBack();
+    for (let done = 0; done < count; done++) drops.writingBack(done * 8_192, 4_096);
   };
   const drop = (pages: number) => drops.watch(Promise.resolve().then(() => writeBack(pages)));
-  return { clock, flush, writeBack, drop };
+  return { clock, flush, writeBack, drop, drops };
 }
 
 it('starts no flush for msync, or for any number of short drops', async () => {
@@ -17,6 +17,19 @@ it('starts no flush for msync, or for any number of short drops', async () => {
   writeBack(10 * WRITE_BACKS_MIN);
   for (let count = 0; count < 10; count++) await drop(WRITE_BACKS_MIN - 1);
   expect(flush).not.toHaveBeenCalled();
+});
+
+it.each([
+  { length: 4_096, isSynced: false, flushes: 1 },
+  { length: 4_096, isSynced: true, flushes: 0 },
+  { length: 2 ** 20, isSynced: false, flushes: 0 },
+])("knows the kernel's own drop by single pages in a row: %o", ({ length, isSynced, flushes }) => {
+  const { flush, drops } = begin();
+  for (let done = 0; done < 2 * WRITE_BACKS_MIN; done++) {
+    drops.writingBack(done * length, length);
+    if (isSynced) drops.synced();
+  }
+  expect(flush).toHaveBeenCalledTimes(flushes);
 });
 
 it('starts one flush for a long drop, and the next one after a pause', async () => {

@@ -1,4 +1,5 @@
 /** Speeds up a drop that has many stored pages to write back. */
+import { PAGE_BYTES } from './page-originals.ts';
 
 /** Write-backs during drops after which it is worth starting a program. */
 export const WRITE_BACKS_MIN = 32;
@@ -22,6 +23,9 @@ export class SlowDrops {
   #drops = 0;
   #writeBacks = 0;
   #flushAtMs = 0;
+  /** Single pages that came one behind the other, and the offset that would go on with them. */
+  #inRow = 0;
+  #rowEnd = 0;
 
   constructor(options: SlowDropsOptions) {
     this.#options = options;
@@ -38,12 +42,20 @@ export class SlowDrops {
     }
   }
 
+  /** A program has synced: page after page may be its own way of writing. */
+  synced(): void {
+    this.#inRow = 0;
+  }
+
   /** The kernel has sent pages to write back. */
-  writingBack(): void {
+  writingBack(offset: number, length: number): void {
     const { flush, nowMs } = this.#options;
     this.#writeBacks += 1;
-    if (this.#drops === 0 || this.#writeBacks < WRITE_BACKS_MIN || nowMs() < this.#flushAtMs)
-      return;
+    // The kernel also drops by itself, at an open or a new size. Only a drop sends neighbours one by one.
+    this.#inRow = offset === this.#rowEnd && length <= PAGE_BYTES ? this.#inRow + 1 : 0;
+    this.#rowEnd = offset + length;
+    const count = this.#drops === 0 ? this.#inRow : this.#writeBacks;
+    if (count < WRITE_BACKS_MIN || nowMs() < this.#flushAtMs) return;
     this.#flushAtMs = Number.POSITIVE_INFINITY;
     void flush().then(() => {
       this.#writeBacks = 0;

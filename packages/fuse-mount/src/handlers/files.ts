@@ -130,7 +130,8 @@ export const FILE_HANDLERS: HandlerTable<Files> = {
     return done();
   },
 
-  fsync: async ({ dataOnly }, request, { fileSystem, mappedPages }) => {
+  fsync: async ({ dataOnly }, request, { fileSystem, mappedPages, slowDrops }) => {
+    slowDrops.synced();
     await fileSystem.sync(request.node, { dataOnly }, request);
     // For msync(2): its own pages have been written back before.
     await mappedPages.refresh(request.node);
@@ -233,7 +234,7 @@ async function writeBack(
   request: PendingRequest,
   { fileSystem, handles, mappedPages, slowDrops, writeOrder }: MountState,
 ): Promise<Reply> {
-  slowDrops.writingBack();
+  slowDrops.writingBack(offset, bytes.length);
   handles.refuseUnknown(handle);
   const { node } = request;
   const refuseVoid = (): void => handles.refuseVoid(handle);
