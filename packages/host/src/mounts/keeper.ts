@@ -181,8 +181,11 @@ function sentFile({ stateDirectory }: MountPoint): string {
   return join(stateDirectory, 'sent');
 }
 
-function untilUnmounted({ path }: MountPoint, hasEnded: () => boolean): Promise<void> {
-  const otherwise = `${path} is not yet unmounted, since something uses it or its cluster does not answer; it goes on by itself`;
+function untilUnmounted(
+  { path, stateDirectory }: MountPoint,
+  hasEnded: () => boolean,
+): Promise<void> {
+  const otherwise = `${path} is not yet unmounted, since something uses it or its cluster does not answer; it goes on by itself. To end it now, and lose what was not synced: kill -9 $(cat ${stateDirectory}/daemon.pid)`;
   return until(hasEnded, otherwise, END_MS_MAX);
 }
 
