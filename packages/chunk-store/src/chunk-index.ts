@@ -12,7 +12,14 @@ import {
   sealOf,
   unseal,
 } from '@holdfast/durable';
-import { type ChunkId, decode, encode, HoldfastError, type PartitionId } from '@holdfast/protocol';
+import {
+  type ChunkId,
+  decode,
+  encode,
+  HoldfastError,
+  isShortage,
+  type PartitionId,
+} from '@holdfast/protocol';
 import type { Level } from 'level';
 import { CHUNK_STORE_LIMITS } from './limits.ts';
 
@@ -181,7 +188,7 @@ export class ChunkIndex {
 
   /**
    * Writes what durable records have changed already: what `changesNow` answers, called when the index
-   * can be read and nothing else changes it. What there is no room for is kept in memory, and found
+   * can be read and nothing else changes it. What cannot be written now is kept in memory, and found
    * there: nothing more may be entered until `settle` has succeeded.
    */
   async enter(changesNow: () => IndexedBatch): Promise<void> {
@@ -192,7 +199,7 @@ export class ChunkIndex {
       try {
         await this.#batch(batch);
       } catch (error) {
-        if (!isNoRoom(error)) throw error;
+        if (!isNoRoom(error) && !isShortage(error)) throw error;
         for (const change of batch) this.#owed.set(change.key, change);
       }
     });
@@ -451,6 +458,8 @@ export function isIndexFailure(error: unknown): boolean {
 }
 
 function indexFailure(cause: unknown): HoldfastError {
+  if (isShortage(cause))
+    return new HoldfastError('OVERLOADED', `the chunk index: ${failureText(cause)}`, { cause });
   return new HoldfastError(
     'DISK_FAILED',
     `the chunk index failed: ${failureText(cause)}; start the peer again, and it is made anew`,

@@ -11,8 +11,9 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type ChunkId, makeChunkId, type PartitionId } from '@holdfast/protocol';
+import { Level } from 'level';
 import { Registry } from 'prom-client';
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { ChunkIndex } from './chunk-index.ts';
 import { CHUNK_STORE_LIMITS } from './limits.ts';
 import { RecordReader } from './record-reader.ts';
@@ -76,6 +77,25 @@ describe('a chunk store on a disk that lies', () => {
     await store.close();
   };
   const isKept = (chunk: ChunkId): boolean => kept.some((one) => one.chunk === chunk);
+
+  it('does not take a lack of memory for damage, and goes on afterwards', async () => {
+    const store = await open(whole);
+    onTestFinished(() => void vi.restoreAllMocks());
+    const lack = new Error('IO error: Cannot allocate memory');
+    vi.spyOn(SegmentFiles.prototype, 'use').mockRejectedValueOnce(lack);
+    await expect(store.read(kept[0]!.chunk, 0, 1)).rejects.toMatchObject({ code: 'OVERLOADED' });
+    const writing = vi.spyOn(Level.prototype, 'batch').mockRejectedValue(lack);
+    const idOf = (index: number) => makeChunkId(PARTITION, 'abcdefabcdef', index);
+    await store.write(idOf(100), someBytes(1));
+    await expect(store.write(idOf(101), someBytes(1))).rejects.toMatchObject({
+      code: 'OVERLOADED',
+    });
+    writing.mockRestore();
+    await store.write(idOf(101), someBytes(1));
+    expect((await store.list(PARTITION, '', 100)).chunks).toHaveLength(kept.length + 2);
+    await store.close();
+    expect(damage).toEqual([]);
+  });
 
   it('has all that was written, whichever bit of its index flips, and wherever a file of it ends', async () => {
     const files = readdirSync(join(whole, 'index')).filter((name) => /^\d|^MANIFEST/.test(name));

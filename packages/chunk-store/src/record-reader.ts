@@ -1,10 +1,10 @@
 import { readChecked } from '@holdfast/durable/checksummed-blocks';
-import type { ChunkId } from '@holdfast/protocol';
+import { type ChunkId, HoldfastError, isShortage } from '@holdfast/protocol';
 import type { ChunkPlace } from './chunk-index.ts';
 import { decodeHead, RECORD_ALIGNMENT } from './record.ts';
 import type { SegmentFiles } from './segment-files.ts';
 
-/** Reads records where the index says that they are, and checks them. */
+/** Reads records where the index says that they are, and checks them. Throws OVERLOADED when the host is short of something. */
 export class RecordReader {
   readonly #files: SegmentFiles;
 
@@ -19,7 +19,8 @@ export class RecordReader {
       return await this.#files.use(place.segment, (file) =>
         readChecked(file, chunk, { offset, length }),
       );
-    } catch {
+    } catch (error) {
+      refuseShortage(error);
       return undefined; // a bad sector, or a segment that compaction has removed
     }
   }
@@ -31,10 +32,16 @@ export class RecordReader {
       await this.#files.use(place.segment, (file) =>
         file.read(head, 0, RECORD_ALIGNMENT, place.offset),
       );
-    } catch {
+    } catch (error) {
+      refuseShortage(error);
       return false;
     }
     if (decodeHead(head)?.chunk !== chunk) return false;
     return (await this.bytes(place, 0, place.length)) !== undefined;
   }
+}
+
+function refuseShortage(cause: unknown): void {
+  if (isShortage(cause))
+    throw new HoldfastError('OVERLOADED', `reading a chunk failed: ${String(cause)}`, { cause });
 }

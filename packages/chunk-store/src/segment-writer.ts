@@ -1,6 +1,6 @@
 /** Appends records to the newest segment; one flush serves all writers that wait. */
 import type { FileHandle } from 'node:fs/promises';
-import { type ChunkId, HoldfastError } from '@holdfast/protocol';
+import { type ChunkId, HoldfastError, isShortage } from '@holdfast/protocol';
 import { CHUNK_STORE_LIMITS } from './limits.ts';
 import { encodeHead, RECORD_ALIGNMENT, type RecordHead, recordBytes } from './record.ts';
 import type { SegmentFiles } from './segment-files.ts';
@@ -259,8 +259,8 @@ export class SegmentWriter {
     if (error instanceof HoldfastError) {
       return error.code === 'DISK_FAILED' ? this.#stop(error) : error;
     }
-    const { code, message } = error as NodeJS.ErrnoException;
-    if (code !== undefined && PASSING.has(code))
+    const { message } = error as Error;
+    if (isShortage(error))
       return new HoldfastError('OVERLOADED', `writing chunks failed: ${message}`, { cause: error });
     if (isNoRoom(error)) {
       return new HoldfastError('ENOSPC', 'the disk of the chunk store is full', { cause: error });
@@ -274,9 +274,6 @@ export class SegmentWriter {
     );
   }
 }
-
-/** What the operating system lacks for a while. */
-const PASSING: ReadonlySet<string> = new Set(['EAGAIN', 'EINTR', 'EMFILE', 'ENFILE', 'ENOMEM']);
 
 /** Whether an error of the operating system says that a disk, or a share of it, is full. */
 export function isNoRoom(error: unknown): boolean {

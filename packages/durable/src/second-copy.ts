@@ -69,7 +69,7 @@ async function copyTables(path: string, manifest: Buffer, isWanted: () => boolea
       string,
     ];
     if (!isWanted() || existsSync(to)) continue;
-    const state = await stat(from).catch(() => undefined);
+    const state = await stat(from).catch(ignoreMissing);
     const copied = await stat(last).catch(() => undefined);
     // Tables never change, but a database that is begun anew uses their names again.
     if (copied?.size === size && isAsOld(copied, state)) {

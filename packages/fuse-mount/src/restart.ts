@@ -4,13 +4,13 @@
  */
 import {
   closeSync,
-  existsSync,
   lstatSync,
   openSync,
   readFileSync,
   readSync,
   renameSync,
   rmSync,
+  statSync,
   writeFileSync,
   writeSync,
 } from 'node:fs';
@@ -47,7 +47,8 @@ export const STATE_FILE = {
 /** Where state lies that is written much: in the keeper's tmpfs, if the state directory is on a disk. */
 export function memoryDirectory(directory: string, what: 'session' | 'pages' | 'requests'): string {
   const memory = join(directory, 'memory');
-  return join(existsSync(memory) ? memory : directory, STATE_FILE[what]);
+  // Not existsSync, which takes any failure for absence: the unsent changes would be passed over.
+  return join(statSync(memory, { throwIfNoEntry: false }) ? memory : directory, STATE_FILE[what]);
 }
 
 /** Where other processes find the parent of these directories: that tmpfs has no path, and is the keeper's descriptor 4. */

@@ -25,6 +25,7 @@ export * from './remote-clones.ts';
 export * from './repositories.ts';
 export * from './restores.ts';
 export * from './session-notice.ts';
+export * from './shortage.ts';
 export * from './single-host.ts';
 export * from './snapshot-names.ts';
 export { bytesText, countText, durationText } from './texts.ts';

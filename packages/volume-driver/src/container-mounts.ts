@@ -1,5 +1,6 @@
 /** Finds out from /proc which volumes containers have mounted. */
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
+import { isShortage } from '@holdfast/protocol';
 import { type MountEntry, type MountRoot, parseMountinfo } from './mount-root.ts';
 
 /**
@@ -54,7 +55,8 @@ function containerOf(pid: string): string | undefined {
     return readFileSync(`/proc/${pid}/cgroup`, 'utf8')
       .match(/[0-9a-f]{64}/g)
       ?.at(-1);
-  } catch {
+  } catch (error) {
+    if (isShortage(error)) throw error;
     return undefined; // it ended while we looked
   }
 }
@@ -70,7 +72,8 @@ function mountsOf(pid: string, seen: Set<string>): MountEntry[] {
     if (seen.has(namespace)) return [];
     seen.add(namespace);
     return parseMountinfo(readFileSync(`/proc/${pid}/mountinfo`, 'utf8'));
-  } catch {
+  } catch (error) {
+    if (isShortage(error)) throw error;
     return []; // it ended while we looked
   }
 }

@@ -1,4 +1,4 @@
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { mkdtempSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { ChunkId } from '@holdfast/protocol';
@@ -26,4 +26,13 @@ it('gives a successor the chunk in a file that was used before, and nothing of s
     [shorter.chunk, 0],
   ]);
   expect(readdirSync(directory)).toHaveLength(1);
+});
+
+it('fails, and keeps the file, when a successor cannot open a chunk', () => {
+  const directory = mkdtempSync(join(tmpdir(), 'holdfast-chunk-files-'));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const name = `${'1'.repeat(32)}.3.2.100`;
+  symlinkSync(name, join(directory, name));
+  expect(() => [...new ChunkFiles(directory).found(new Map())]).toThrow('ELOOP');
+  expect(readdirSync(directory)).toEqual([name]);
 });

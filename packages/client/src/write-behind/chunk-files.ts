@@ -164,7 +164,9 @@ function isReused({ bytes: { length } }: NotedChunk): boolean {
 function bytesAt(path: string): Uint8Array | undefined {
   try {
     return readFileSync(path);
-  } catch {
+  } catch (error) {
+    // It may be the only copy: the next process tries again.
+    if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
     return undefined;
   }
 }

@@ -108,7 +108,9 @@ export class StateSpool {
 
   /** The meta of a state that a crash may have left half installed. */
   async find(group: number): Promise<SnapshotMeta | undefined> {
-    const handle = await open(this.#path(group), 'r').catch(() => undefined);
+    const handle = await open(this.#path(group), 'r').catch((error: NodeJS.ErrnoException) => {
+      if (error.code !== 'ENOENT') throw error;
+    });
     if (handle === undefined) return undefined;
     try {
       const length = Buffer.alloc(4);

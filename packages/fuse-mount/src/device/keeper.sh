@@ -169,11 +169,22 @@ forget_state() {
     "$state/sent" "$state/pages" "$state/requests" "$state/memory"
 }
 
+# Sleeps so many seconds, once a process can be started again. Outside of 'command eval', a failed fork ends this shell.
+rest() {
+  until command eval "sleep $1; :" 2>/dev/null; do :; done
+}
+
+# Sets $now, in seconds. Needs no process, and does not jump.
+read_clock() {
+  IFS=. read -r now _ </proc/uptime || now=0
+}
+
 start_daemon() {
-  started=$(date +%s)
-  "$@" &
+  read_clock
+  started=$now
+  until command eval '"$@" &'; do rest 1; done
   daemon=$!
-  /bin/sh "$0" --watch "$daemon" >/dev/null 2>&1 3>&- 4>&- &
+  until command eval '/bin/sh "$0" --watch "$daemon" >/dev/null 2>&1 3>&- 4>&- &'; do rest 1; done
   watcher=$!
   echo "$daemon" >"$state/daemon.pid"
 }
@@ -324,7 +335,8 @@ while :; do
     forget_state
     mount_device
   fi
-  if [ $(($(date +%s) - started)) -ge "$healthy_seconds" ]; then
+  read_clock
+  if [ $((now - started)) -ge "$healthy_seconds" ]; then
     failures=0
   fi
   failures=$((failures + 1))
@@ -336,8 +348,8 @@ while :; do
   say "the mount daemon ended with status $status: starting it again"
   case $failures in
     1 | 2) ;;
-    3 | 4) sleep 0.2 ;;
-    5 | 6) sleep 1 ;;
-    *) sleep 5 ;;
+    3 | 4) rest 0.2 ;;
+    5 | 6) rest 1 ;;
+    *) rest 5 ;;
   esac
 done

@@ -84,6 +84,7 @@ export function keeperArguments(
     mount.path,
     mount.stateDirectory,
     process.execPath,
+    '--disable-sigusr1', // see bin/holdfast
     '--disable-warning=ExperimentalWarning',
     DAEMON,
     '--mountpoint',

@@ -4,7 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { ShardId } from '@holdfast/protocol';
 import * as fc from 'fast-check';
-import { expect, test } from 'vitest';
+import { Level } from 'level';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { LevelState } from './level-state.ts';
 import { LevelStore } from './level-store.ts';
 
@@ -190,4 +191,25 @@ test('records that damage hides from a look by name are known to be damaged', as
   } finally {
     await rm(parent, { recursive: true });
   }
+});
+
+test('a host without descriptors stops its store, and sets nothing aside', async () => {
+  const directory = await mkdtemp(join(tmpdir(), 'holdfast-shortage-'));
+  onTestFinished(() => rm(directory, { recursive: true }));
+  const [onDamage, onFatal] = [vi.fn<() => void>(), vi.fn<() => void>()];
+  const store = await LevelStore.open(join(directory, 'state'), { onDamage, onFatal });
+  const state = await LevelState.open(store, SHARDS[0]!);
+  const reading = vi.spyOn(Level.prototype, 'getSync').mockImplementation(() => {
+    throw new Error('IO error: 000005.ldb: Too many open files');
+  });
+  onTestFinished(() => reading.mockRestore());
+  await expect(state.inspect(async () => {})).rejects.toThrow('Too many');
+  // Not CORRUPT: that would become the result of an entry, on this replica alone.
+  const stopped = { code: 'DISK_FAILED' };
+  expect(() => state.get(keyOf(1))).toThrow(expect.objectContaining(stopped));
+  await expect(store.openShard(SHARDS[1]!)).rejects.toMatchObject(stopped);
+  await expect(store.flush()).rejects.toMatchObject(stopped);
+  expect(onDamage).not.toHaveBeenCalled();
+  expect(onFatal).toHaveBeenCalledOnce();
+  await store.close();
 });

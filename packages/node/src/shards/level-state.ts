@@ -97,7 +97,7 @@ export class LevelState implements StateWriter, StateScanner {
 
   #damaged(error: unknown): HoldfastError {
     if (this.#store.isClosed) return new HoldfastError('SHUTTING_DOWN');
-    this.#store.damaged(`shard ${this.shard}: ${(error as Error).message}`);
+    this.#store.unreadable(this.shard, error);
     if (this.#isVoid) return voidState();
     return new HoldfastError('CORRUPT', 'a metadata record is damaged', { cause: error });
   }

@@ -20,24 +20,21 @@
 import {
   failureText,
   findDamagedTable,
-  hasSecondCopy,
   isLevelDamage,
-  openDurableLevel,
   openSoundLevel,
   seal,
   sealOf,
   setAside,
-  unseal,
 } from '@holdfast/durable';
 import { keyFromText } from '@holdfast/metadata';
-import { decode, encode, HoldfastError, type ShardId } from '@holdfast/protocol';
-import type { Level } from 'level';
+import { encode, HoldfastError, isShortage, type ShardId } from '@holdfast/protocol';
 import { DiskRoom, hadNoRoom } from './disk-room.ts';
 import { inspectShard } from './inspection.ts';
 import { EMPTY_HEAD, HEAD_VERSION, type Head, headKey, prefixOf } from './level-keys.ts';
 import { merge } from './merged-pairs.ts';
 import { SecondCopy } from './second-copy.ts';
 import { StagedChanges } from './staged-changes.ts';
+import { headIn, openDatabase, openReaching, type StateDatabase } from './state-database.ts';
 import { StateDigest } from './state-digest.ts';
 import { type Pair, unpackPairs } from './state-stream.ts';
 
@@ -70,7 +67,6 @@ const DEFAULTS = {
 };
 /** LevelDB writes what it was given once more as tables, up to two write buffers later. */
 const BUFFERED_BYTES_MAX = 32 * 1024 * 1024;
-type Database = Level<Uint8Array, Uint8Array>;
 type BatchChange =
   | { readonly type: 'put'; readonly key: Uint8Array; readonly value: Uint8Array }
   | { readonly type: 'del'; readonly key: Uint8Array };
@@ -78,7 +74,7 @@ type BatchChange =
 /** The database, and what is staged for it. */
 export class LevelStore {
   readonly #path: string;
-  #database: Database;
+  #database: StateDatabase;
   readonly #options: Required<LevelStoreOptions>;
   readonly #room: DiskRoom;
   readonly #copy: SecondCopy;
@@ -99,7 +95,7 @@ export class LevelStore {
   #renewed: Promise<void> = Promise.resolve();
   #failure: HoldfastError | undefined;
 
-  private constructor(path: string, database: Database, options: LevelStoreOptions) {
+  private constructor(path: string, database: StateDatabase, options: LevelStoreOptions) {
     this.#path = path;
     this.#room = new DiskRoom(path);
     this.#database = database;
@@ -116,7 +112,7 @@ export class LevelStore {
   static async open(path: string, options: LevelStoreOptions = {}): Promise<LevelStore> {
     try {
       const { onDamage, logBegins } = { ...DEFAULTS, ...options };
-      const open = (): Promise<Database> => openReaching(path, logBegins);
+      const open = (): Promise<StateDatabase> => openReaching(path, logBegins);
       return new LevelStore(path, await openSoundLevel(path, { open, onDamage }), options);
     } catch (cause) {
       const message = `the metadata in ${path} cannot be opened: ${failureText(cause)}`;
@@ -134,6 +130,18 @@ export class LevelStore {
     if (this.#isDamaged) return;
     this.#isDamaged = true;
     this.#options.onDamage(problem);
+  }
+
+  /**
+   * Reading a shard has failed. That counts as damage, unless the host is short of descriptors or memory. Then this throws
+   * DISK_FAILED, and nothing is written until the next start: an entry may be half applied.
+   */
+  unreadable(shard: ShardId, error: unknown): void {
+    if (isShortage(error)) {
+      if (this.#failure === undefined) this.#fail(error);
+      throw this.#failure;
+    }
+    this.damaged(`shard ${shard}: ${(error as Error).message}`);
   }
 
   /** Sets a damaged database aside and begins an empty one. Every state in it must be void. */
@@ -230,7 +238,7 @@ export class LevelStore {
     try {
       return this.#readHead(shard);
     } catch (error) {
-      this.damaged(`shard ${shard}: ${(error as Error).message}`);
+      this.unreadable(shard, error);
       if (this.#isClosed) throw error;
       await this.#renewed;
       return EMPTY_HEAD;
@@ -329,7 +337,9 @@ export class LevelStore {
       this.damaged(failureText(cause));
       return;
     }
-    const message = 'the metadata cannot be written: is the disk full or broken?';
+    const message = isShortage(cause)
+      ? `the host is short of open files or memory: ${failureText(cause)}`
+      : 'the metadata cannot be written: is the disk full or broken?';
     this.#failure = new HoldfastError('DISK_FAILED', message, { cause });
     if (!this.#isClosed) this.#options.onFatal(this.#failure);
   }
@@ -455,39 +465,3 @@ export class LevelStore {
 
 /** By default an iterator fetches only 16 KiB at a time. */
 const WHOLE_SCAN = { highWaterMarkBytes: 256 * 1024 };
-
-function headIn(key: string, sealed: Uint8Array | undefined): Head {
-  return sealed === undefined ? EMPTY_HEAD : decode<Head>(unseal(keyFromText(key), sealed));
-}
-
-function openDatabase(path: string): Promise<Database> {
-  return openDurableLevel(path, {
-    keyEncoding: 'view',
-    valueEncoding: 'view',
-    writeBufferSize: 16 * 1024 * 1024,
-    cacheSize: 32 * 1024 * 1024,
-  });
-}
-
-/** Throws CORRUPT when LevelDB has lost what is in the second copy: it passes over damaged logs. */
-async function openReaching(
-  path: string,
-  logBegins: Iterable<readonly [ShardId, number]>,
-): Promise<Database> {
-  const hasCopy = await hasSecondCopy(path);
-  const database = await openDatabase(path);
-  try {
-    for (const [shard, index] of hasCopy ? logBegins : []) {
-      const key = headKey(shard);
-      if (headIn(key, database.getSync(keyFromText(key))).applied < index)
-        throw new HoldfastError(
-          'CORRUPT',
-          `the state of shard ${shard} ends before its log begins`,
-        );
-    }
-    return database;
-  } catch (error) {
-    await database.close();
-    throw error;
-  }
-}

@@ -9,7 +9,7 @@ import {
   sealOf,
   unseal,
 } from '@holdfast/durable';
-import { decode, encode, HoldfastError } from '@holdfast/protocol';
+import { decode, encode, HoldfastError, isShortage } from '@holdfast/protocol';
 import {
   type RecordChange,
   type RegistryCommand,
@@ -154,6 +154,7 @@ export class SystemShard {
     try {
       await storedIn(this.#store);
     } catch (error) {
+      if (isShortage(error)) throw error;
       this.#onDamage(`the system shard: ${failureText(error)}`);
       await this.#replaceAll(this.#state, this.#applied);
     }
@@ -244,13 +245,13 @@ export class SystemShard {
     await this.settled();
   }
 
-  /** Sees to a second copy, if there has to be one. False: the disk is damaged, and the last copy stays. */
+  /** Sees to a second copy, if there has to be one. False: it cannot be made, and the last copy stays. */
   async #secure(): Promise<boolean> {
     try {
       await this.#copy.renew();
       return true;
     } catch (error) {
-      this.#onDamage(`the system shard: ${failureText(error)}`);
+      if (!isShortage(error)) this.#onDamage(`the system shard: ${failureText(error)}`);
       return false;
     }
   }

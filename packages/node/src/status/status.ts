@@ -313,7 +313,7 @@ function fetching({ number, name, metadata }: PeerStatus): StatusReason[] {
     {
       code: 'metadata.fetching',
       message: `peer ${number} '${name}' found its metadata damaged and fetches that of ${metadata.fetching.length} shards from others`,
-      fix: `nothing: it ends by itself; when it happens again, replace the disk of ${name}`,
+      fix: `nothing: it ends by itself while another member has it; when it happens again, replace the disk of ${name}`,
     },
   ];
 }

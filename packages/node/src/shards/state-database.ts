@@ -1,0 +1,47 @@
+/** Opens the LevelDB that has the states of the volume shards. */
+import { hasSecondCopy, openDurableLevel, unseal } from '@holdfast/durable';
+import { keyFromText } from '@holdfast/metadata';
+import { decode, HoldfastError, type ShardId } from '@holdfast/protocol';
+import type { Level } from 'level';
+import { EMPTY_HEAD, type Head, headKey } from './level-keys.ts';
+
+/** Its keys are described in level-store.ts. */
+export type StateDatabase = Level<Uint8Array, Uint8Array>;
+
+/** The head in what is stored under its key. Throws CORRUPT. */
+export function headIn(key: string, sealed: Uint8Array | undefined): Head {
+  return sealed === undefined ? EMPTY_HEAD : decode<Head>(unseal(keyFromText(key), sealed));
+}
+
+/** Opens or makes it. */
+export function openDatabase(path: string): Promise<StateDatabase> {
+  return openDurableLevel(path, {
+    keyEncoding: 'view',
+    valueEncoding: 'view',
+    writeBufferSize: 16 * 1024 * 1024,
+    cacheSize: 32 * 1024 * 1024,
+  });
+}
+
+/** Throws CORRUPT when LevelDB has lost what is in the second copy: it passes over damaged logs. */
+export async function openReaching(
+  path: string,
+  logBegins: Iterable<readonly [ShardId, number]>,
+): Promise<StateDatabase> {
+  const hasCopy = await hasSecondCopy(path);
+  const database = await openDatabase(path);
+  try {
+    for (const [shard, index] of hasCopy ? logBegins : []) {
+      const key = headKey(shard);
+      if (headIn(key, database.getSync(keyFromText(key))).applied < index)
+        throw new HoldfastError(
+          'CORRUPT',
+          `the state of shard ${shard} ends before its log begins`,
+        );
+    }
+    return database;
+  } catch (error) {
+    await database.close();
+    throw error;
+  }
+}
