@@ -44,7 +44,7 @@ export class OpenHandles {
   readonly #generations = new Map<string, number>();
   readonly #onVoid: () => void;
   /** See {@link hasVoidPages}; by volume and inode. */
-  #voidPages: ReadonlySet<string> = new Set();
+  readonly #voidPages = new Map<string, Set<number>>();
 
   /**
    * Reads the journal at `path`, if there is one, and goes on in it; without a path the table is
@@ -198,7 +198,8 @@ export class OpenHandles {
     this.#count(file, -1);
     this.#journal?.retract(`-${handle}`);
     if (file.age === this.age(file.node.volume)) return;
-    this.#findVoidPages();
+    this.#voidPages.get(keyOf(file.node))?.delete(handle);
+    if (this.#voidPages.get(keyOf(file.node))?.size === 0) this.#voidPages.delete(keyOf(file.node));
     this.#onVoid();
   }
 
@@ -211,10 +212,11 @@ export class OpenHandles {
   }
 
   #findVoidPages(): void {
-    const files = [...this.#files.values()].filter(({ node, isPaged, isBuffered, age }) => {
-      return (isPaged || isBuffered) && age !== this.age(node.volume);
-    });
-    this.#voidPages = new Set(files.map(({ node }) => keyOf(node)));
+    for (const [handle, { node, isPaged, isBuffered, age }] of this.#files) {
+      if (!(isPaged || isBuffered) || age === this.age(node.volume)) continue;
+      const handles = this.#voidPages.get(keyOf(node)) ?? new Set();
+      this.#voidPages.set(keyOf(node), handles.add(handle));
+    }
   }
 
   /** Closes the journal; the table on disk stays. */

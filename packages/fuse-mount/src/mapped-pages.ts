@@ -1,6 +1,7 @@
 /** Drops the kernel's pages of mapped files when another host may have changed them. */
 import {
   type Invalidation,
+  isShortage,
   type NodeReference,
   nodeKey,
   type PlacedBytes,
@@ -359,6 +360,7 @@ export class MappedPages {
       try {
         for (const record of this.#journal.load(node)) this.#apply(node, record);
       } catch (error) {
+        if (isShortage(error)) throw error;
         onUnknown(node, error);
         known.delete(key);
       }

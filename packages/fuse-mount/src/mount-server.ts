@@ -40,7 +40,7 @@ import type { InitRequest, RequestHeader } from './kernel/requests.ts';
 import { MOUNT_LIMITS } from './limits.ts';
 import { LockOwners } from './lock-owners.ts';
 import { LostRequests } from './lost-requests.ts';
-import { MappedPages } from './mapped-pages.ts';
+import { MappedPages, UNPROTECTED_MS_MAX } from './mapped-pages.ts';
 import { MovedDirectories } from './moved-directories.ts';
 import { MovedNames } from './moved-names.ts';
 import { OwnerRights } from './owner-rights.ts';
@@ -317,7 +317,13 @@ export class MountServer {
   #continue({ requestId, agreement }: SavedInit): void {
     this.#agree(agreement, { isRestart: true });
     this.#isResuming = true;
-    const { fileSystem } = this.#options;
+    const { fileSystem, observer } = this.#options;
+    // All pages are dropped then anyway. Afterwards, renames and recalls need not go through every open file.
+    setTimeout(() => {
+      this.#unlockedStores
+        .writeBack()
+        .catch((error: unknown) => observer.onProblem?.('pages.kept', { error }));
+    }, UNPROTECTED_MS_MAX).unref();
     for (const [handle, { node, write, isPaged }] of this.#handles.entries()) {
       const isAlone = isPaged && !this.#handles.isVoid(handle);
       fileSystem.reopen(node, { write, isAlone });

@@ -23,7 +23,12 @@ const NO_LOCKS: LocksRecord = { posix: [], flock: [] };
 function locksOf(context: Context, ino: Of<'set-lock'>['ino']): LocksRecord {
   const key = locksKey(context.volume, ino);
   const record = context.transaction.read(LOCKS, key) ?? NO_LOCKS;
-  const inForce = ({ holder }: HeldLock): boolean => isOpen(context, holder);
+  // Thousands of locks belong to a few sessions.
+  const open = new Map<number, boolean>();
+  const inForce = ({ holder }: HeldLock): boolean => {
+    if (!open.has(holder)) open.set(holder, isOpen(context, holder));
+    return open.get(holder) === true;
+  };
   return { posix: record.posix.filter(inForce), flock: record.flock.filter(inForce) };
 }
 

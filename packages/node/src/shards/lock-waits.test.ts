@@ -65,12 +65,23 @@ function leader() {
       return (error as { code: string }).code;
     }
   };
-  return { waits, run, lock, wait, one, two };
+  return { state, waits, run, lock, wait, one, two };
 }
 
 describe('waits for locks', () => {
   beforeEach(() => void vi.useFakeTimers());
   afterEach(() => void vi.useRealTimers());
+
+  it('cost no more beside hundreds of waits for other ranges', async () => {
+    const { state, lock, wait, one } = leader();
+    lock(A, one, posix('write', 0, 1_000));
+    for (let at = 1; at < 300; at++) void wait(B, one, posix('write', at, at + 1));
+    const get = vi.spyOn(state, 'get');
+    const waiting = wait(C, one, posix('write', 0, 1));
+    lock(A, one, posix('unlock', 0, 1));
+    expect(await waiting).toBe(true);
+    expect(get.mock.calls.length).toBeLessThan(100);
+  });
 
   it('end when the lock is free, or to be asked again', async () => {
     const { lock, wait, one } = leader();

@@ -71,8 +71,9 @@ export class LockWaits {
    * NOT_LEADER, EINTR by the signal.
    */
   async wait(call: LockWaitCall, signal: AbortSignal | undefined): Promise<{ isFree: boolean }> {
+    const holders = lockHolders(this.#state, call);
     // Who closes the circle is told, as in Linux, and not who waits already.
-    if (this.#isDeadlock(call, lockHolders(this.#state, call))) throw new HoldfastError('EDEADLK');
+    if (this.#isDeadlock(call, holders)) throw new HoldfastError('EDEADLK');
     const { promise, resolve, reject } = Promise.withResolvers<boolean>();
     const wait: Wait = { call, sinceMs: this.#now() - call.view.waitedMs, resolve, reject };
     const timer = setTimeout(resolve, LIMITS.lockWaitMs, false);
@@ -80,7 +81,7 @@ export class LockWaits {
     signal?.addEventListener('abort', giveUp, { once: true });
     const key = keyOf(call.volume, call.view.ino);
     this.#add(key, wait);
-    this.#look(key);
+    if (holders.length === 0) this.#look(key, [call.view.lock]);
     try {
       return { isFree: await promise };
     } finally {
@@ -132,18 +133,23 @@ export class LockWaits {
     if (operation.op === 'set-lock' || operation.op === 'release-locks') {
       const key = keyOf(volume, operation.ino);
       const { owner } = operation.op === 'set-lock' ? operation.lock : operation;
-      for (const call of this.#turns.get(key)?.keys() ?? [])
-        if (call.session === session && call.view.lock.owner === owner) this.#endTurn(key, call);
-      this.#look(key);
+      const changed = operation.op === 'set-lock' ? [operation.lock] : undefined;
+      for (const call of this.#turns.get(key)?.keys() ?? []) {
+        if (call.session !== session || call.view.lock.owner !== owner) continue;
+        this.#endTurn(key, call);
+        changed?.push(call.view.lock);
+      }
+      this.#look(key, changed);
     } else if (ENDS_LOCKS.has(operation.op)) {
       for (const key of this.#files.keys()) this.#look(key);
     }
   }
 
-  /** Locks of a file have changed: lets those go who may have theirs now, and finds who never will. */
-  #look(key: string): void {
+  /** Locks of a file have changed, in these ranges or anywhere: lets those go who may have theirs now, and finds who never will. */
+  #look(key: string, changed?: readonly LockRequest[]): void {
     for (const wait of this.#files.get(key)?.slice() ?? []) {
       const { call } = wait;
+      if (changed?.some((lock) => overlap(lock, call.view.lock)) === false) continue;
       const served = this.#turns.get(key)?.keys();
       if (served?.some((other) => isInTheWay(other, call))) continue;
       try {
@@ -165,7 +171,7 @@ export class LockWaits {
     // Whose turn it is may have been killed in this moment: then nothing changes by which others would hear.
     const timer = setTimeout(() => {
       this.#endTurn(key, call);
-      this.#look(key);
+      this.#look(key, [call.view.lock]);
     }, TURN_MS).unref();
     const turns = this.#turns.get(key) ?? new Map<LockWaitCall, NodeJS.Timeout>();
     this.#turns.set(key, turns.set(call, timer));
@@ -230,10 +236,10 @@ function ownerOf({ session, view }: LockWaitCall): string {
 function isInTheWay(a: LockWaitCall, b: LockWaitCall): boolean {
   const [one, two]: [LockRequest, LockRequest] = [a.view.lock, b.view.lock];
   if (a.session === b.session && one.owner === two.owner) return false;
-  return (
-    one.family === two.family &&
-    one.start < two.end &&
-    two.start < one.end &&
-    (one.type === 'write' || two.type === 'write')
-  );
+  return overlap(one, two) && (one.type === 'write' || two.type === 'write');
+}
+
+function overlap(one: LockRequest, two: LockRequest): boolean {
+  if (one.family !== two.family) return false;
+  return one.family === 'flock' || (one.start < two.end && two.start < one.end);
 }
