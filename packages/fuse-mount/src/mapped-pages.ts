@@ -167,6 +167,11 @@ export class MappedPages {
     }
   }
 
+  /** Whether the kernel is known to have got pages of a file that is open for writing. */
+  hasRecords(node: NodeReference): boolean {
+    return this.#recordsOf(node).length > 0;
+  }
+
   #recordsOf(node: NodeReference): PageRecord[] {
     const pages = this.#originals.get(nodeKey(node))?.pages ?? [];
     const copies = pages.map((page): PageRecord => ({ what: 'copy', ...page }));

@@ -318,6 +318,9 @@ export class MountServer {
     this.#agree(agreement, { isRestart: true });
     this.#isResuming = true;
     const { fileSystem, observer } = this.#options;
+    // These first: a recall may not have time for all.
+    for (const node of this.#openForWriting)
+      if (this.#mappedPages.hasRecords(node)) this.#unlockedStores.putOff(node);
     // All pages are dropped then anyway. Afterwards, renames and recalls need not go through every open file.
     setTimeout(() => {
       this.#unlockedStores

@@ -7,11 +7,20 @@ export const NOTIFICATIONS_MAX = 2;
 /** Threads of libuv's pool; `bin/holdfast` asks for 16. */
 const THREADS = Number(process.env['UV_THREADPOOL_SIZE']) || 4;
 
-interface Lane {
+class Lane {
   /** Threads that it may still take. */
   free: number;
   /** By the bytes of the message, the oldest first. */
-  readonly waiting: Map<string, { readonly begin: () => void; readonly done: Promise<void> }>;
+  readonly waiting = new Map<
+    string,
+    { readonly begin: () => void; readonly done: Promise<void> }
+  >();
+  /** Never read to its end. A new iterator would pass over all deleted entries each time. */
+  readonly order = this.waiting.entries();
+
+  constructor(threads: number) {
+    this.free = threads;
+  }
 }
 
 /**
@@ -20,9 +29,9 @@ interface Lane {
  */
 export class NotificationPool {
   readonly #write: (message: Buffer) => Promise<void>;
-  readonly #names: Lane = { free: NOTIFICATIONS_MAX, waiting: new Map() };
+  readonly #names = new Lane(NOTIFICATIONS_MAX);
   /** A drop of pages waits for all reads of its file that are under way, so many files need many threads. */
-  readonly #others: Lane = { free: Math.ceil(THREADS / 2), waiting: new Map() };
+  readonly #others = new Lane(Math.ceil(THREADS / 2));
 
   /** `write` resolves when the kernel has done it, and never rejects. */
   constructor(write: (message: Buffer) => Promise<void>) {
@@ -47,7 +56,7 @@ export class NotificationPool {
 
   async #writeIn(lane: Lane, message: Buffer): Promise<void> {
     await this.#write(message);
-    const [next] = lane.waiting;
+    const next = lane.waiting.size > 0 ? lane.order.next().value : undefined;
     if (next === undefined) {
       lane.free += 1;
       return;
