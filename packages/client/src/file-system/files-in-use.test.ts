@@ -66,7 +66,7 @@ describe('a file that lost its last name', () => {
     const { files, released } = bench();
     files.opened(F, { isDirectory: true });
     files.orphaned(V, [F.ino]);
-    expect([released, files.openIn(V)]).toEqual([[], []]);
+    expect([released, [...files.openIn(V)]]).toEqual([[], []]);
     await files.closed(F);
     expect(released).toEqual([F.ino]);
   });

@@ -55,8 +55,8 @@ interface Lane {
 export class FilesInUse {
   readonly #options: FilesInUseOptions;
   readonly #open = new Map<string, number>();
-  /** Those of them that are directories. */
-  readonly #directories = new Set<string>();
+  /** Those of them that are not directories. */
+  readonly #files = new Map<VolumeNumber, Set<InodeNumber>>();
   /** How often inodes were found and not yet forgotten: since the last turn, and in the time before. */
   #found = new Map<string, number>();
   #foundBefore = new Map<string, number>();
@@ -78,15 +78,14 @@ export class FilesInUse {
   /** Counts one more open. */
   opened(node: NodeReference, { isDirectory = false } = {}): void {
     const key = nodeKey(node);
-    if (isDirectory) this.#directories.add(key);
+    if (!isDirectory)
+      this.#files.set(node.volume, (this.#files.get(node.volume) ?? new Set()).add(node.ino));
     this.#open.set(key, (this.#open.get(key) ?? 0) + 1);
   }
 
   /** Files of a volume that programs have open; not directories, which keep nobody from leaving it. */
-  openIn(volume: VolumeNumber): readonly NodeReference[] {
-    return [...this.#open.keys()]
-      .filter((key) => key.startsWith(`${volume}/`) && !this.#directories.has(key))
-      .map((key) => ({ volume, ino: Number(key.split('/')[1]) as InodeNumber }));
+  openIn(volume: VolumeNumber): ReadonlySet<InodeNumber> {
+    return this.#files.get(volume) ?? new Set();
   }
 
   /** Counts one open less; resolves when the shard knows of an orphan that is not in use any more, unless it has to wait its turn. */
@@ -96,7 +95,8 @@ export class FilesInUse {
     if (count > 0) this.#open.set(key, count);
     else {
       this.#open.delete(key);
-      this.#directories.delete(key);
+      const files = this.#files.get(node.volume);
+      if (files?.delete(node.ino) && files.size === 0) this.#files.delete(node.volume);
     }
     if (this.#orphans.has(key)) await this.#releaseUnused([key]);
   }
@@ -119,8 +119,11 @@ export class FilesInUse {
       this.#found.set(key, this.#timesFound(key) + 1);
       return answer;
     } finally {
+      const [oldest] = this.#lookups;
       this.#lookups.delete(lookup);
-      if (this.#undecided.size > 0) void this.#releaseUnused([...this.#undecided]);
+      // Only the end of the oldest lookup decides anything.
+      if (lookup === oldest && this.#undecided.size > 0)
+        void this.#releaseUnused([...this.#undecided]);
     }
   }
 

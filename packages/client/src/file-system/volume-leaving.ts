@@ -25,7 +25,7 @@ export class VolumeLeaving {
 
   /** Whether programs have files open there. */
   isOpen(volume: VolumeNumber): boolean {
-    return this.#inUse.openIn(volume).length > 0;
+    return this.#inUse.openIn(volume).size > 0;
   }
 
   /** Resolves to whether this host goes on using the volume. Throws outages. */
@@ -44,12 +44,11 @@ export class VolumeLeaving {
   }
 
   async #leave(volume: VolumeNumber): Promise<boolean> {
-    const isOpen = ({ ino }: NodeReference): boolean =>
-      this.#inUse.openIn(volume).some((other) => other.ino === ino);
-    for (const node of this.#inUse.openIn(volume)) {
+    const openAtFirst = [...this.#inUse.openIn(volume)];
+    for (const ino of openAtFirst) {
       // Files may be opened meanwhile: a close may have to wait until they are.
-      await this.#settled(node);
-      if (isOpen(node)) return true;
+      await this.#settled({ volume, ino });
+      if (this.#inUse.openIn(volume).has(ino)) return true;
     }
     const lastStep = this.#metadata.leave(volume, () => this.isOpen(volume));
     this.#lastSteps.set(volume, lastStep);

@@ -20,6 +20,15 @@ it('wishes for a file only when it is changed again and again', () => {
   expect(changes.takeWish()).toEqual({ around: FILE });
 });
 
+it('wishes for a hold when very many locked files are closed in a row', () => {
+  const changes = new LastChanges();
+  const release = { op: 'release-locks', ino: FILE, family: 'posix', owner: '1' } as const;
+  for (let i = 0; i < 128; i++) changes.add(release);
+  expect(changes.takeWish()).toBeUndefined();
+  changes.add(release);
+  expect(changes.takeWish()).toEqual({ around: FILE });
+});
+
 it('wishes for a directory that was just made, and not for the one in which it lies', () => {
   const changes = new LastChanges();
   const made = 4 as InodeNumber;

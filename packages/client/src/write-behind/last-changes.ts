@@ -12,6 +12,8 @@ import { OF_LOCKS } from './steps.ts';
 const CHANGES_KEPT = 32;
 /** A place is busy when so many of them were in it. Making a small file takes fewer. */
 const BUSY_CHANGES = 8;
+/** After so many closes of locked files with nothing in between, many more are expected. */
+const RELEASES_IN_A_ROW = 128;
 
 /** What to ask for. */
 export interface Wish {
@@ -26,6 +28,7 @@ export class LastChanges {
   readonly #places: InodeNumber[] = [];
   readonly #steady = new SteadyPlaces();
   #wish: Wish | undefined;
+  #releases = 0;
   /** What room was made for. It comes first, or any passing change would take the room. */
   #favoured: Wish | undefined;
   /** The two directories of the last move, and how many changes came after it. */
@@ -44,6 +47,9 @@ export class LastChanges {
     const around = isMkdir ? attributes?.ino : placeOf(operation);
     // Who only reads takes locks too: a hold for that would cost all other readers their caches.
     const isLock = OF_LOCKS.has(operation.op);
+    this.#releases = operation.op === 'release-locks' ? this.#releases + 1 : 0;
+    // A program with many locked files is ending, and the kernel closes them one by one.
+    if (around !== undefined && this.#releases > RELEASES_IN_A_ROW) this.#wish = { around };
     if (around === undefined || (isLock && !(withLocks && isWriteLock(operation)))) return;
     if (this.#places.push(around) > CHANGES_KEPT) this.#places.shift();
     // Others keep changing an uncached part too, so most holds there would be recalled unused.

@@ -83,6 +83,22 @@ describe('waits for locks', () => {
     expect(get.mock.calls.length).toBeLessThan(100);
   });
 
+  it('of a crowd are looked at once for a whole batch, and a reader among them may upgrade', async () => {
+    const { state, lock, wait, one } = leader();
+    const by = (owner: number, type: LockRequest['type']) => ({
+      ...posix(type),
+      owner: `${owner}`,
+    });
+    for (const owner of [1, 2, 3, 4]) lock(A, one, by(owner, 'read'));
+    for (let owner = 5; owner < 300; owner++) void wait(A, one, by(owner, 'write'));
+    const upgrade = wait(A, one, by(4, 'write'));
+    expect(await wait(A, one, by(3, 'write'))).toBe('EDEADLK');
+    const get = vi.spyOn(state, 'get');
+    for (const owner of [1, 2, 3]) lock(A, one, by(owner, 'unlock'));
+    expect(await upgrade).toBe(true);
+    expect(get.mock.calls.length).toBeLessThan(100);
+  });
+
   it('end when the lock is free, or to be asked again', async () => {
     const { lock, wait, one } = leader();
     lock(A, one, posix('write'));

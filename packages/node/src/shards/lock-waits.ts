@@ -37,6 +37,9 @@ const ENDS_LOCKS: ReadonlySet<OperationName> = new Set<OperationName>([
 /** A wait as it comes over the wire. */
 export type LockWaitCall = ViewRequest<Extract<View, { view: 'wait-for-lock' }>>;
 
+/** Who is in the way of each wanted lock, during one look. It leaves out holders, so it serves only calls that wait already. */
+type KnownHolders = Map<string, readonly LockHolder[]>;
+
 interface Wait {
   readonly call: LockWaitCall;
   /** When the caller began to wait, on the leader's clock. */
@@ -59,6 +62,8 @@ export class LockWaits {
   readonly #owners = new Map<string, Set<LockWaitCall>>();
   /** Of each file, who was told that the lock is free and has not tried yet; each with the timer that ends the turn. */
   readonly #turns = new Map<string, Map<LockWaitCall, NodeJS.Timeout>>();
+  /** Files that are about to be looked at, with the ranges that have changed; undefined: any. */
+  readonly #due = new Map<string, LockRequest[] | undefined>();
 
   /** `now`: milliseconds on a clock that never goes back. */
   constructor(state: StateSource, now: () => number) {
@@ -81,7 +86,7 @@ export class LockWaits {
     signal?.addEventListener('abort', giveUp, { once: true });
     const key = keyOf(call.volume, call.view.ino);
     this.#add(key, wait);
-    if (holders.length === 0) this.#look(key, [call.view.lock]);
+    if (holders.length === 0) this.#lookSoon(key, [call.view.lock]);
     try {
       return { isFree: await promise };
     } finally {
@@ -139,26 +144,58 @@ export class LockWaits {
         this.#endTurn(key, call);
         changed?.push(call.view.lock);
       }
-      this.#look(key, changed);
+      this.#lookSoon(key, changed);
     } else if (ENDS_LOCKS.has(operation.op)) {
       for (const key of this.#files.keys()) this.#look(key);
     }
   }
 
+  /** One look for all steps of a batch. */
+  #lookSoon(key: string, changed: LockRequest[] | undefined): void {
+    if (!this.#due.has(key)) {
+      this.#due.set(key, []);
+      queueMicrotask(() => {
+        const all = this.#due.get(key);
+        this.#due.delete(key);
+        this.#look(key, all);
+      });
+    }
+    if (changed === undefined) this.#due.set(key, undefined);
+    else this.#due.get(key)?.push(...changed);
+  }
+
+  /** As lockHolders, read once for all of a session who want the same. */
+  #holders(call: LockWaitCall, known: KnownHolders): readonly LockHolder[] {
+    const { session, volume, view } = call;
+    const { family, type, start, end, owner } = view.lock;
+    const key = `${session} ${volume} ${view.ino} ${family} ${type} ${start} ${end}`;
+    let some = known.get(key);
+    if (some === undefined) {
+      const lock = { ...view.lock, owner: '' }; // nobody's
+      // Two tell whether it is free for an owner. Only those who wait can be part of a deadlock.
+      some = lockHolders(this.#state, { ...call, view: { ...view, lock } }).filter(
+        (holder, at) => at < 2 || this.#owners.has(nameOf(family, holder)),
+      );
+      known.set(key, some);
+    }
+    return some.filter((holder) => holder.session !== session || holder.owner !== owner);
+  }
+
   /** Locks of a file have changed, in these ranges or anywhere: lets those go who may have theirs now, and finds who never will. */
   #look(key: string, changed?: readonly LockRequest[]): void {
+    const known: KnownHolders = new Map();
     for (const wait of this.#files.get(key)?.slice() ?? []) {
       const { call } = wait;
       if (changed?.some((lock) => overlap(lock, call.view.lock)) === false) continue;
       const served = this.#turns.get(key)?.keys();
       if (served?.some((other) => isInTheWay(other, call))) continue;
       try {
-        const holders = lockHolders(this.#state, call);
+        const holders = this.#holders(call, known);
         if (holders.length === 0) {
           this.#beginTurn(key, call);
           this.#remove(key, wait);
           wait.resolve(true);
-        } else if (this.#isDeadlock(call, holders)) throw new HoldfastError('EDEADLK');
+        } else if (this.#isDeadlock(call, holders, known)) throw new HoldfastError('EDEADLK');
       } catch (error) {
         // At once: else the next in the circle would be told as well.
         this.#remove(key, wait);
@@ -187,7 +224,7 @@ export class LockWaits {
    * Whether an owner would wait for itself: fcntl(2) tells of that for locks of processes. flock(2) never
    * does. Locks of open files cannot be told from those of processes here.
    */
-  #isDeadlock(call: LockWaitCall, holders: readonly LockHolder[]): boolean {
+  #isDeadlock(call: LockWaitCall, holders: readonly LockHolder[], known?: KnownHolders): boolean {
     if (call.view.lock.family === 'flock') return false;
     const self = ownerOf(call);
     const seen = new Set<string>();
@@ -197,15 +234,16 @@ export class LockWaits {
       if (name === self) return true;
       if (seen.has(name)) continue;
       seen.add(name);
-      for (const other of this.#owners.get(name) ?? []) next.push(...this.#holdersFor(other));
+      for (const other of this.#owners.get(name) ?? [])
+        next.push(...this.#holdersFor(other, known));
     }
     return false;
   }
 
   /** Nobody when the wait is about to end with an error. */
-  #holdersFor(call: LockWaitCall): readonly LockHolder[] {
+  #holdersFor(call: LockWaitCall, known?: KnownHolders): readonly LockHolder[] {
     try {
-      return lockHolders(this.#state, call);
+      return known ? this.#holders(call, known) : lockHolders(this.#state, call);
     } catch (error) {
       if (error instanceof HoldfastError) return [];
       throw error;
