@@ -5,9 +5,12 @@ import {
   readFileSync,
   renameSync,
   rmSync,
+  statfsSync,
   writeFileSync,
   writeSync,
 } from 'node:fs';
+import { dirname } from 'node:path';
+import { isShortage } from '@holdfast/protocol';
 
 /** Dead lines that a journal may have before it is written anew. */
 const DEAD_LINES_MAX = 4096;
@@ -74,18 +77,24 @@ export class LineJournal {
   /** Written aside and renamed, so that a kill at any moment leaves the old or the new file. */
   #rewrite(): void {
     const aside = `${this.#path}.new`;
-    const text = this.#living().map((line) => `${line}\n`);
+    let text: readonly string[] = [];
+    let descriptor: number | undefined;
     this.#isBehind = !hadRoom(() => {
-      writeFileSync(aside, text.join(''), { mode: 0o600 });
+      // Else each open and close would go through all open files, for as long as it is full.
+      if (this.#isBehind && isFull(dirname(aside))) return false;
+      text = this.#living().map((line) => `${line}\n`);
+      descriptor = openSync(aside, 'w', 0o600);
+      writeFileSync(descriptor, text.join(''));
+      renameSync(aside, this.#path);
       return true;
     });
     if (this.#isBehind) {
+      if (descriptor !== undefined) closeSync(descriptor);
       rmSync(aside, { force: true });
       return;
     }
-    renameSync(aside, this.#path);
     this.close();
-    this.#descriptor = openSync(this.#path, 'a', 0o600);
+    this.#descriptor = descriptor;
     this.#deadLines = 0;
     this.#lines = text.length;
   }
@@ -97,11 +106,17 @@ export class LineJournal {
   }
 }
 
-/** What a write answers; false when the disk is full. */
+function isFull(directory: string): boolean {
+  const { blocks, bfree } = statfsSync(directory);
+  return blocks > 0 && bfree === 0;
+}
+
+/** What a write answers; false when the disk is full, or the host is short of something else. */
 function hadRoom(write: () => boolean): boolean {
   try {
     return write();
   } catch (error) {
+    if (isShortage(error)) return false;
     if ((error as NodeJS.ErrnoException).code === 'ENOSPC') return false;
     throw error;
   }

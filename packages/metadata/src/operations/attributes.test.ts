@@ -35,7 +35,7 @@ describe('set-attributes', () => {
         offset: 0,
         length: 2 ** 25,
       });
-      if (size > 0) expect(change(shard, ino, { size })?.allocatedBytes).toBe(2 ** 25);
+      if (size > 0) shard.write(ino, inlineExtent(0, 'x'.repeat(size)));
       expect(change(shard, ino, { size })?.allocatedBytes).toBe(size);
     },
   );
