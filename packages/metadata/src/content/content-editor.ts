@@ -224,6 +224,12 @@ export class ContentEditor {
     this.#open(index);
   }
 
+  /** Whether anything was placed, cleared or cut off. */
+  get hasChanges(): boolean {
+    if (this.#epoch !== this.#inode.epoch || this.#content !== this.#inode.content) return true;
+    return this.#regions.values().some(({ modified }) => modified === this.version);
+  }
+
   /** Stages all changes. EDQUOT; OVERLOADED when a region is in too many pieces. */
   finish({ isBeyondQuota = false }: { readonly isBeyondQuota?: boolean } = {}): ContentFields {
     const counts = new Map<ChunkId, number>();

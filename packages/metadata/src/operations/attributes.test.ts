@@ -24,7 +24,7 @@ describe('set-attributes', () => {
 
   it.each([0, 5_000])(
     'gives up the room behind the end at a truncation to the same %i bytes',
-    (size) => {
+    async (size) => {
       const shard = new TestShard();
       const { ino } = shard.create('log');
       shard.do({
@@ -37,6 +37,10 @@ describe('set-attributes', () => {
       });
       if (size > 0) shard.write(ino, inlineExtent(0, 'x'.repeat(size)));
       expect(change(shard, ino, { size })?.allocatedBytes).toBe(size);
+      const look = { view: 'extents', ino, offset: 0, length: 1 } as const;
+      const { contentVersion } = await shard.view(look);
+      change(shard, ino, { size });
+      expect(await shard.view(look)).toMatchObject({ contentVersion });
     },
   );
 

@@ -78,6 +78,7 @@ function resized(context: Context, ino: Inode['ino'], size: number): Change {
   const editor = new ContentEditor(context, ino, record);
   // Goes beyond the old end: space allocated there (fallocate with keepSize) is given up too, as on ext4.
   if (size <= record.size) editor.clear(size, Number.MAX_SAFE_INTEGER);
+  if (size === record.size && !editor.hasChanges) return { mtimeNs: context.nowNs };
   return {
     ...editor.finish(),
     size,
