@@ -1,8 +1,9 @@
 /** The commands that measure: on real mounts. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { readdirSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
+import { constants } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -18,6 +19,14 @@ beforeAll(async () => {
 });
 afterAll(async () => {
   await cluster?.close();
+});
+
+it('leaves no way to open the debugger of a peer or a mount by SIGUSR1', async () => {
+  const peer = cluster.peer(0);
+  for (const pid of [peer.nodePid, await peer.mountDaemonPid()]) {
+    const caught = /^SigCgt:\s+(\w+)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1];
+    expect((BigInt(`0x${caught}`) >> BigInt(constants.signals.SIGUSR1 - 1)) & 1n).toBe(0n);
+  }
 });
 
 describe('holdfast bench', () => {

@@ -43,7 +43,7 @@ export class OpenHandles {
   /** See {@link generation}; by volume and inode. */
   readonly #generations = new Map<string, number>();
   readonly #onVoid: () => void;
-  /** See {@link hasVoidPages}; by volume and inode. */
+  /** The handles of {@link hasVoidPages}, by volume and inode. */
   readonly #voidPages = new Map<string, Set<number>>();
 
   /**
@@ -198,8 +198,9 @@ export class OpenHandles {
     this.#count(file, -1);
     this.#journal?.retract(`-${handle}`);
     if (file.age === this.age(file.node.volume)) return;
-    this.#voidPages.get(keyOf(file.node))?.delete(handle);
-    if (this.#voidPages.get(keyOf(file.node))?.size === 0) this.#voidPages.delete(keyOf(file.node));
+    const paged = this.#voidPages.get(keyOf(file.node));
+    if (paged?.delete(handle) === true && paged.size === 0)
+      this.#voidPages.delete(keyOf(file.node));
     this.#onVoid();
   }
 

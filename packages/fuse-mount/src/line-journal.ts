@@ -111,7 +111,7 @@ function isFull(directory: string): boolean {
   return blocks > 0 && bfree === 0;
 }
 
-/** What a write answers; false when the disk is full, or the host is short of something else. */
+/** What a write answers; false when the disk is full, or the host is short of open files or memory. */
 function hadRoom(write: () => boolean): boolean {
   try {
     return write();

@@ -1,12 +1,15 @@
+import type { NodeReference } from '@holdfast/protocol';
 import { expect, it, vi } from 'vitest';
 import { FLUSH_PAUSE_MS, SlowDrops, WRITE_BACKS_MIN } from './slow-drops.ts';
+
+const NODE = { volume: 1, ino: 2 } as NodeReference;
 
 function begin() {
   const clock = { ms: 0 };
   const flush = vi.fn<() => Promise<void>>(async () => {});
   const drops = new SlowDrops({ flush, nowMs: () => clock.ms });
   const writeBack = (count: number): void => {
-    for (let done = 0; done < count; done++) drops.writingBack(done * 8_192, 4_096);
+    for (let done = 0; done < count; done++) drops.writingBack(NODE, done * 8_192, 4_096);
   };
   const drop = (pages: number) => drops.watch(Promise.resolve().then(() => writeBack(pages)));
   return { clock, flush, writeBack, drop, drops };
@@ -26,8 +29,8 @@ it.each([
 ])("knows the kernel's own drop by single pages in a row: %o", ({ length, isSynced, flushes }) => {
   const { flush, drops } = begin();
   for (let done = 0; done < 2 * WRITE_BACKS_MIN; done++) {
-    drops.writingBack(done * length, length);
-    if (isSynced) drops.synced();
+    drops.writingBack(NODE, done * length, length);
+    if (isSynced) drops.called(NODE);
   }
   expect(flush).toHaveBeenCalledTimes(flushes);
 });

@@ -1,4 +1,6 @@
 /** Speeds up a drop that has many stored pages to write back. */
+
+import { type NodeReference, nodeKey } from '@holdfast/protocol';
 import { PAGE_BYTES } from './page-originals.ts';
 
 /** Write-backs during drops after which it is worth starting a program. */
@@ -24,8 +26,7 @@ export class SlowDrops {
   #writeBacks = 0;
   #flushAtMs = 0;
   /** Single pages that came one behind the other, and the offset that would go on with them. */
-  #inRow = 0;
-  #rowEnd = 0;
+  #row: { readonly file: string; readonly pages: number; readonly end: number } | undefined;
 
   constructor(options: SlowDropsOptions) {
     this.#options = options;
@@ -42,19 +43,20 @@ export class SlowDrops {
     }
   }
 
-  /** A program has synced: page after page may be its own way of writing. */
-  synced(): void {
-    this.#inRow = 0;
+  /** A program reads, writes or syncs a file. Each such call has pages written back, which is no sign of a drop. */
+  called(node: NodeReference): void {
+    if (this.#row !== undefined && this.#row.file === nodeKey(node)) this.#row = undefined;
   }
 
   /** The kernel has sent pages to write back. */
-  writingBack(offset: number, length: number): void {
+  writingBack(node: NodeReference, offset: number, length: number): void {
     const { flush, nowMs } = this.#options;
     this.#writeBacks += 1;
-    // The kernel also drops by itself, at an open or a new size. Only a drop sends neighbours one by one.
-    this.#inRow = offset === this.#rowEnd && length <= PAGE_BYTES ? this.#inRow + 1 : 0;
-    this.#rowEnd = offset + length;
-    const count = this.#drops === 0 ? this.#inRow : this.#writeBacks;
+    // The kernel also drops by itself, at an open or a new size. That shows in neighbours that come one by one.
+    const [file, last] = [nodeKey(node), this.#row];
+    const goesOn = last?.file === file && last.end === offset && length <= PAGE_BYTES;
+    this.#row = { file, pages: goesOn ? last.pages + 1 : 0, end: offset + length };
+    const count = this.#drops === 0 ? this.#row.pages : this.#writeBacks;
     if (count < WRITE_BACKS_MIN || nowMs() < this.#flushAtMs) return;
     this.#flushAtMs = Number.POSITIVE_INFINITY;
     void flush().then(() => {

@@ -1,4 +1,4 @@
-/** Tells a host that is short of something for a while from a disk that is damaged. */
+/** Recognizes errors that come from a passing lack of open files or memory. */
 
 const CODES: ReadonlySet<unknown> = new Set(['EAGAIN', 'EINTR', 'EMFILE', 'ENFILE', 'ENOMEM']);
 /** LevelDB passes on only the text of strerror(3), and V8 has no code either. */

@@ -68,7 +68,8 @@ export class Reconciliation {
     const view = await this.#engineView();
     // An engine that does not answer may be ending or starting containers right now.
     if (engine !== undefined && view === undefined) return false;
-    const used = await volumesInMountNamespaces(mountRoot);
+    const used = await volumesInMountNamespaces(mountRoot).catch(() => undefined);
+    if (used === undefined) return false;
     if (view !== undefined) this.#judgeSuspects(view, used.union(view.volumesInUse));
     const isSettled = await this.#settleAttachments(used.union(view?.volumesInUse ?? new Set()));
     return isSettled && mounts.volumes.every((volume) => mounts.suspicions(volume).size === 0);

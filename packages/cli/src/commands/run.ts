@@ -12,7 +12,7 @@ import { mountPoint, volumesPath } from '@holdfast/host/mounts/mount-point';
 import { canonicalPath, prepareMountTarget } from '@holdfast/host/mounts/mount-target';
 import { markMounted } from '@holdfast/host/mounts/mounted-mark';
 import { watchRejoin } from '@holdfast/host/rejoin-watch';
-import { stopSignal } from '@holdfast/host/stop-signal';
+import { endSoon, stopSignal } from '@holdfast/host/stop-signal';
 import { type Part, Supervisor } from '@holdfast/host/supervisor';
 import { HoldfastError } from '@holdfast/protocol';
 import { type Command, Option } from 'commander';
@@ -125,6 +125,7 @@ async function runHost(
     watchRejoin({ member, read, reload, report });
     await stopSignal();
     await supervisor.stop();
+    endSoon();
   } finally {
     front?.close();
   }

@@ -24,7 +24,7 @@ const CONFIRM_MS_MAX = 15_000;
 /** Milliseconds that a lock is waited for on this host alone. Then the shard hears of it, and looks for a deadlock. */
 const WAIT_HERE_MS = 50;
 /** Waiters that may all look again whenever a file's locks change. */
-const CROWD = 4;
+const CROWD = 32;
 
 /** What {@link Locks} works with. */
 export interface LocksOptions {
@@ -157,7 +157,7 @@ export class Locks {
         const conflict = await conflictNow(signal);
         if (conflict === undefined) return true;
         // Not behind readers: this may be one of them, and the first in line may be waiting for it.
-        // A crowd lines up all the same. Such a reader then hears from the shard that the lock is free.
+        // A crowd lines up all the same. An upgrade then takes WAIT_HERE_MS, until the shard is asked.
         const isCrowd = this.#changes.listenerCount(nodeKey(node)) > CROWD;
         if (lock.type === 'write' && (conflict.type === 'write' || isCrowd) && !signal.aborted)
           turn ??= this.#turn(node, lock, over.signal);

@@ -170,6 +170,7 @@ forget_state() {
 }
 
 # Sleeps so many seconds, once a process can be started again. Outside of 'command eval', a failed fork ends this shell.
+# Bash ends all the same, after 15 s of its own tries.
 rest() {
   until command eval "sleep $1; :" 2>/dev/null; do :; done
 }

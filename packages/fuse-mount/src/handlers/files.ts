@@ -79,6 +79,7 @@ export const FILE_HANDLERS: HandlerTable<Files> = {
     const room = Math.min(length, LIMITS.ioBytesMax, LIMITS.fileBytesMax - offset);
     if (!(room > 0)) return EMPTY;
     if (isForCache && isForWriting(openFlags)) state.handles.refuseUnknown(handle);
+    if (!isForCache) state.slowDrops.called(request.node);
     // Of pages that may be mapped, the bytes are kept to compare with.
     if (!isForCache) request.doneReading = request.answered();
     const read = () => fileSystem.read(request.node, offset, room, request);
@@ -92,6 +93,7 @@ export const FILE_HANDLERS: HandlerTable<Files> = {
     const { handle, offset, bytes, openFlags, writeFlags } = body;
     const { fileSystem, handles, invalidator, writeOrder } = state;
     if ((writeFlags & WRITE_FLAG.fromCache) !== 0) return writeBack(body, request, state);
+    state.slowDrops.called(request.node);
     const append = (openFlags & OPEN_FLAG.append) !== 0;
     const killPrivileges = (writeFlags & WRITE_FLAG.killPrivileges) !== 0;
     const write = (): Promise<number> => {
@@ -131,7 +133,7 @@ export const FILE_HANDLERS: HandlerTable<Files> = {
   },
 
   fsync: async ({ dataOnly }, request, { fileSystem, mappedPages, slowDrops }) => {
-    slowDrops.synced();
+    slowDrops.called(request.node);
     await fileSystem.sync(request.node, { dataOnly }, request);
     // For msync(2): its own pages have been written back before.
     await mappedPages.refresh(request.node);
@@ -234,7 +236,7 @@ async function writeBack(
   request: PendingRequest,
   { fileSystem, handles, mappedPages, slowDrops, writeOrder }: MountState,
 ): Promise<Reply> {
-  slowDrops.writingBack(offset, bytes.length);
+  slowDrops.writingBack(request.node, offset, bytes.length);
   handles.refuseUnknown(handle);
   const { node } = request;
   const refuseVoid = (): void => handles.refuseVoid(handle);

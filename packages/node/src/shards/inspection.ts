@@ -12,7 +12,7 @@ const PAGE_RECORDS = 512;
 
 /**
  * Reads every record of `shard` and compares all of them with the digest in its head. Answers what is
- * wrong, or undefined. `rest` is awaited after each page, with the bytes that were read. Throws a shortage of the host.
+ * wrong, or undefined. `rest` is awaited after each page, with the bytes that were read. Throws when the host lacks open files or memory.
  */
 export async function inspectShard(
   database: Level<Uint8Array, Uint8Array>,

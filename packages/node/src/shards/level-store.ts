@@ -333,7 +333,7 @@ export class LevelStore {
       this.#failure = cause; // closing: it comes again from the Raft log
       return;
     }
-    if (isLevelDamage(cause)) {
+    if (isLevelDamage(cause) && !isShortage(cause)) {
       this.damaged(failureText(cause));
       return;
     }

@@ -37,7 +37,7 @@ const ENDS_LOCKS: ReadonlySet<OperationName> = new Set<OperationName>([
 /** A wait as it comes over the wire. */
 export type LockWaitCall = ViewRequest<Extract<View, { view: 'wait-for-lock' }>>;
 
-/** Who is in the way of each wanted lock, during one look. It leaves out holders, so it serves only calls that wait already. */
+/** Who is in the way of each wanted lock, during one look. Keeps the first two holders, and those who wait themselves. */
 type KnownHolders = Map<string, readonly LockHolder[]>;
 
 interface Wait {
@@ -172,7 +172,7 @@ export class LockWaits {
     let some = known.get(key);
     if (some === undefined) {
       const lock = { ...view.lock, owner: '' }; // nobody's
-      // Two tell whether it is free for an owner. Only those who wait can be part of a deadlock.
+      // Two, since one may be the caller itself. Only those who wait can be part of a deadlock.
       some = lockHolders(this.#state, { ...call, view: { ...view, lock } }).filter(
         (holder, at) => at < 2 || this.#owners.has(nameOf(family, holder)),
       );
