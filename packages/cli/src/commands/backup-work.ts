@@ -28,7 +28,7 @@ export interface SharedReport extends Omit<WorkReport<never>, 'onProgress'> {
   readonly onNotice: (text: string) => void;
 }
 
-/** Long work with progress and warnings; SIGINT and SIGTERM stop it in order. */
+/** Long work with progress and warnings; SIGINT, SIGTERM and SIGHUP stop it in order. */
 export async function working<T>(
   output: Output,
   what: string,

@@ -122,7 +122,7 @@ function summary(
   return `volume ${name} ${what}: ${countText(entries, 'entry', 'entries')}, ${bytesText(bytes)} of files, ${bytesText(archiveBytes)} of archive`;
 }
 
-/** Runs a transfer with a client of its own; SIGINT and SIGTERM stop it in order. */
+/** Runs a transfer with a client of its own; SIGINT, SIGTERM and SIGHUP stop it in order. */
 async function transfer(
   dataDirectory: string,
   output: Output,

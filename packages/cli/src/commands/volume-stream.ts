@@ -153,7 +153,7 @@ function receivedLines({
   return kept === undefined ? lines : [...lines, `what it was before is kept as ${volume}@${kept}`];
 }
 
-/** Runs with a client of its own; SIGINT and SIGTERM stop it in order. */
+/** Runs with a client of its own; SIGINT, SIGTERM and SIGHUP stop it in order. */
 async function streaming<T>(
   dataDirectory: string,
   output: Output,

@@ -221,7 +221,11 @@ export class Cluster {
 }
 
 /** The map has the members that are wanted. While all of those are dead, the shard may still be with the earlier ones. */
-function whoMayLead(...[map, shard, order]: Parameters<typeof membersOf>): readonly PeerNumber[] {
+function whoMayLead(
+  map: ClusterMap | undefined,
+  shard: ShardId,
+  order: (a: PeerNumber, b: PeerNumber) => number,
+): readonly PeerNumber[] {
   const members = membersOf(map, shard, order);
   if (members.length === 0 || members.some((member) => !isDead(map, member))) return members;
   const living = map?.peers.map(({ number }) => number).filter((peer) => !isDead(map, peer));

@@ -15,7 +15,7 @@ class Lane {
     string,
     { readonly begin: () => void; readonly done: Promise<void> }
   >();
-  /** Never read to its end. A new iterator would pass over all deleted entries each time. */
+  /** Must not be advanced while nothing waits: it would stay ended. A new iterator would pass over all deleted entries each time. */
   readonly order = this.waiting.entries();
 
   constructor(threads: number) {

@@ -164,7 +164,7 @@ export class LockWaits {
     else this.#due.get(key)?.push(...changed);
   }
 
-  /** As lockHolders, read once for all of a session who want the same. */
+  /** The {@link KnownHolders} in the way of a call that waits already. Equal calls of one session share one read. */
   #holders(call: LockWaitCall, known: KnownHolders): readonly LockHolder[] {
     const { session, volume, view } = call;
     const { family, type, start, end, owner } = view.lock;

@@ -13,7 +13,7 @@ export function headIn(key: string, sealed: Uint8Array | undefined): Head {
   return sealed === undefined ? EMPTY_HEAD : decode<Head>(unseal(keyFromText(key), sealed));
 }
 
-/** Opens or makes it. */
+/** Opens the database at `path`, or makes an empty one. */
 export function openDatabase(path: string): Promise<StateDatabase> {
   return openDurableLevel(path, {
     keyEncoding: 'view',
