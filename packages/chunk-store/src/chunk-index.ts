@@ -5,6 +5,7 @@
 import { statfs } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import {
+  CheckedScan,
   failureText,
   findDamagedTable,
   openDurableLevel,
@@ -385,10 +386,10 @@ export class ChunkIndex {
     const owed = [...this.#owed.values()]
       .filter(({ key }) => key > range.gt && key < range.lt)
       .sort((a, b) => (a.key < b.key ? -1 : 1));
-    const { gt, lt, limit } = range;
-    const bounds = { gt, lt, limit: limit === undefined ? -1 : limit + owed.length };
+    const { gt, lt, limit = Number.POSITIVE_INFINITY } = range;
     try {
-      for await (const [key, value] of merged(this.#level.iterator(bounds), owed))
+      const stored = new CheckedScan(this.#level, { gt, lt }, limit + owed.length);
+      for await (const [key, value] of merged(stored, owed))
         yield [key.slice(prefix.length) as ChunkId, opened<T>(key, value)];
     } catch (cause) {
       throw this.#unreadable(cause);

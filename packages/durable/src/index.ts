@@ -1,3 +1,4 @@
+export { CheckedScan } from './checked-scan.ts';
 export {
   makeDirectory,
   readIfPresent,

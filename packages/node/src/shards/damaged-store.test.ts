@@ -213,3 +213,29 @@ test('a host without descriptors stops its store, and sets nothing aside', async
   expect(onFatal).toHaveBeenCalledOnce();
   await store.close();
 });
+
+test('a short scan does not pass over a table that cannot be read', async () => {
+  const directory = await mkdtemp(join(tmpdir(), 'damaged-store-'));
+  onTestFinished(() => rm(directory, { recursive: true }));
+  const path = join(directory, 'state');
+  const tables: string[] = [];
+  // Each start moves what the last one wrote into a table.
+  for (const index of [1, 2]) {
+    const store = await LevelStore.open(path);
+    tables.push(...(await readdir(path)).filter((name) => name.endsWith('.ldb')));
+    const state = await LevelState.open(store, SHARDS[0]!);
+    state.put(keyOf(index), Buffer.alloc(100_000, 'compressed'));
+    state.setApplied(index);
+    await store.close();
+  }
+  const onDamage = vi.fn<(problem: string) => void>();
+  const store = await LevelStore.open(path, { onDamage });
+  onTestFinished(() => store.abandon());
+  const state = await LevelState.open(store, SHARDS[0]!);
+  await writeFile(join(path, tables[0]!), Buffer.alloc(512), { flag: 'r+' });
+
+  const keys = Array.fromAsync(state.scan(FIRST, LAST, 1), ([key]) => Buffer.from(key).toString());
+
+  await expect(keys).rejects.toMatchObject({ code: 'CORRUPT' });
+  expect(onDamage).toHaveBeenCalledOnce();
+});

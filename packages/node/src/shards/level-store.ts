@@ -18,6 +18,7 @@
  */
 
 import {
+  CheckedScan,
   failureText,
   findDamagedTable,
   isLevelDamage,
@@ -386,13 +387,8 @@ export class LevelStore {
       }
     }
     const sorted = [...staged].sort(([a], [b]) => (a < b ? -1 : 1));
-    // The iterator sees the database as it is now, whatever is written while it is read.
-    const iterator = this.#database.iterator({
-      gte: keyFromText(from),
-      lt: keyFromText(to),
-      ...(limit < Number.MAX_SAFE_INTEGER ? { limit: limit + deletions } : WHOLE_SCAN),
-    });
-    return merge(sorted, iterator, limit);
+    const range = { gte: keyFromText(from), lt: keyFromText(to) };
+    return merge(sorted, new CheckedScan(this.#database, range, limit + deletions), limit);
   }
 
   /** Fills a new incarnation from a snapshot's stream and makes it the present one; durable when it resolves. Waits for room. */
@@ -462,6 +458,3 @@ export class LevelStore {
     await this.#database.close();
   }
 }
-
-/** By default an iterator fetches only 16 KiB at a time. */
-const WHOLE_SCAN = { highWaterMarkBytes: 256 * 1024 };

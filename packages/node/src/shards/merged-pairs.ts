@@ -1,30 +1,22 @@
 /** Merges changes that are not written yet into a scan of the database. */
+import type { CheckedScan } from '@holdfast/durable';
 import { keyFromText, keyText } from '@holdfast/metadata';
 import type { Pair } from './state-stream.ts';
-
-/** Entries that an iterator fetches at first, and then. Each fetch waits for a turn of the event loop, which may be busy. */
-const FIRST_ENTRIES = 256;
-const FETCH_ENTRIES = 2_048;
-
-interface PairIterator {
-  nextv(size: number): Promise<[Uint8Array, Uint8Array][]>;
-  close(): Promise<void>;
-}
 
 /** Two ordered sources as one; of the same key the staged change counts. */
 export async function* merge(
   staged: readonly (readonly [string, Uint8Array | undefined])[],
-  iterator: PairIterator,
+  scan: CheckedScan<Uint8Array>,
   limit: number,
 ): AsyncGenerator<Pair> {
   let left = limit;
   let at = 0;
   try {
-    let page = await iterator.nextv(FIRST_ENTRIES);
+    let page = await scan.nextPage();
     let inPage = 0;
     while (left > 0) {
       if (inPage === page.length && page.length > 0) {
-        page = await iterator.nextv(FETCH_ENTRIES);
+        page = await scan.nextPage();
         inPage = 0;
       }
       const written = page[inPage];
@@ -44,6 +36,6 @@ export async function* merge(
       yield [keyFromText(change[0]), change[1]];
     }
   } finally {
-    await iterator.close();
+    await scan.close();
   }
 }
