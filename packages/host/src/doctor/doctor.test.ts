@@ -8,6 +8,7 @@ import { crc32 } from 'node:zlib';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { checkCertificate } from './certificate-check.ts';
 import { checkDriver } from './driver-check.ts';
+import { checkKernel } from './machine-check.ts';
 import { checkMount, probeBy } from './mount-check.ts';
 
 const DAY_MS = 86_400_000;
@@ -16,6 +17,19 @@ beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'holdfast-doctor-'));
 });
 afterEach(() => rmSync(folder, { recursive: true }));
+
+describe('the doctor on the kernel', () => {
+  it.for(['5.15.0-91-generic', '6.1.0-18-amd64', '6.5.13'])('says what %s lacks', (version) => {
+    expect(checkKernel(version)).toMatchObject({
+      ok: true,
+      message: expect.stringContaining('before 6.6'),
+    });
+  });
+
+  it.for(['6.6.0', '6.12.9+bpo-amd64', '7.0.1'])('only names %s', (version) => {
+    expect(checkKernel(version).message).toBe(version);
+  });
+});
 
 describe('the doctor on the mount', () => {
   const well = async (): Promise<'well'> => 'well';

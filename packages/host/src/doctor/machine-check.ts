@@ -1,5 +1,6 @@
 /** Checks that this machine can mount, and that the data directory has space. */
 import { accessSync, constants, existsSync, statfsSync } from 'node:fs';
+import { release } from 'node:os';
 import { bytesText, describeFailure } from '@holdfast/protocol';
 import { isMember } from '@holdfast/volume-jobs/this-host';
 import { refuseStranger } from '../data-directory.ts';
@@ -8,6 +9,8 @@ import { type Finding, finding } from './finding.ts';
 /** Bytes that a data directory should have free. */
 const FREE_BYTES_MIN = 5 * 2 ** 30;
 const NODE_MAJOR_MIN = 24;
+/** The first in which files can be mapped though they bypass the page cache. */
+const LINUX_ADVISED = '6.6';
 
 /** Whether this machine can mount. */
 export function checkMachine(): Finding[] {
@@ -19,6 +22,7 @@ export function checkMachine(): Finding[] {
       process.version,
       `${process.version}; run 'npm run setup' for ${NODE_MAJOR_MIN}`,
     ),
+    checkKernel(release()),
     finding(
       'root',
       process.getuid?.() === 0,
@@ -32,6 +36,13 @@ export function checkMachine(): Finding[] {
       "missing or closed; run 'modprobe fuse', or give the container --device /dev/fuse",
     ),
   ];
+}
+
+/** Never fails: older kernels work. `version`: as `uname -r` prints it. */
+export function checkKernel(version: string): Finding {
+  const isOld = version.localeCompare(LINUX_ADVISED, 'en', { numeric: true }) < 0;
+  const advice = `before ${LINUX_ADVISED}, programs can read wrong bytes of a file while another host changes it; see "Kernels and machines" in docs/limits.md`;
+  return { check: 'Linux', ok: true, message: isOld ? `${version}; ${advice}` : version };
 }
 
 /** Whether the data directory belongs to a cluster and has room. */
