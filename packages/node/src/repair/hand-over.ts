@@ -120,7 +120,9 @@ export class HandOver {
     const strays = own.chunks.filter(
       ({ chunk, copies }) => !kept.has(chunk) && !isKept(present, partition, self, copies),
     );
-    const drop = isNamed(present, partition, self)
+    const staysHere = isNamed(present, partition, self);
+    if (!staysHere && mayReturn(present, partition, self)) return 0;
+    const drop = staysHere
       ? await this.#verified(strays, present, isOver)
       : await this.#spare(strays, present, isOver);
     // Reading took its time: the partition may be ours again.
@@ -138,9 +140,11 @@ export class HandOver {
     isOver: () => boolean,
   ): Promise<ChunkId[]> {
     const { transfer } = this.#parts;
-    const spare = chunks.filter(({ copies }) => copies !== 1).map(({ chunk }) => chunk);
+    const leavesOne = ({ chunk, copies }: ListedChunk): boolean =>
+      copies === 1 || placementOf(map, partitionOf(chunk)).replicas.length === 1;
+    const spare = chunks.filter((listed) => !leavesOne(listed)).map(({ chunk }) => chunk);
     await forEachOf(
-      chunks.filter(({ copies }) => copies === 1),
+      chunks.filter(leavesOne),
       REPAIR_LIMITS.partitionsInFlight,
       async (listed) => {
         const [holder] = placementOf(map, partitionOf(listed.chunk)).replicas;
@@ -203,6 +207,19 @@ export class HandOver {
       return undefined;
     }
   }
+}
+
+/**
+ * Whether a partition is elsewhere only because of a failure: this peer is not up again yet, or a replica is being emptied
+ * itself. When all disks fail, the map leaves everything on one of them, which may be the one that is really broken.
+ */
+function mayReturn(map: ClusterMap, partition: PartitionId, self: PeerNumber): boolean {
+  const { replicas } = placementOf(map, partition);
+  return map.peers.some(({ number, state, isDrained }) =>
+    number === self
+      ? state !== 'up' && isDrained !== true
+      : state === 'draining' && replicas.includes(number),
+  );
 }
 
 function placementText(map: ClusterMap, partition: PartitionId): string {

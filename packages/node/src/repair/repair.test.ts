@@ -93,6 +93,30 @@ describe('repair', () => {
     expect(await metric(one, 'holdfast_repair_dropped_chunks_total')).toBeGreaterThan(0);
   });
 
+  it.for([
+    { why: 'it is not up again yet', first: 'up', isDrained: false },
+    { why: 'the disk of their last replica has failed', first: 'draining', isDrained: true },
+  ] as const)('keeps the chunks of a peer that was emptied, while $why', async (how) => {
+    const [one, two] = [await cluster.add(), await cluster.add()];
+    await allSettled();
+    cluster.change({ op: 'set-peer-state', peer: two.number, state: 'draining' });
+    await allSettled();
+    two.isListening = false;
+    const peers = cluster.map.peers.map((peer) =>
+      peer.number === one.number
+        ? { ...peer, state: how.first }
+        : { ...peer, ...(how.isDrained && { isDrained: true as const }) },
+    );
+    two.map = { ...cluster.map, peers };
+    const chunks = await write([one, two], 1);
+    // Each is handed over in a round of its own, so the first round has ended.
+    for (let round = 0; round < 2; round++) {
+      const onlyThere = await write([two], 1);
+      await until(() => expectWhole(one, onlyThere));
+    }
+    await expectWhole(two, chunks);
+  });
+
   it('heals a chunk that rotted, from a good copy', async () => {
     const [one] = [await cluster.add(), await cluster.add()];
     await allSettled();
