@@ -38,8 +38,9 @@ export async function acknowledgedBefore(disk: LogDisk): Promise<number> {
   if (!(await disk.list()).includes(NAME)) return 0;
   const file = await disk.open(NAME);
   try {
-    const bytes = bufferOf(await file.read(0, BYTES));
     // A note that was cut off says as much as none.
+    if ((await file.size()) < BYTES) return 0;
+    const bytes = bufferOf(await file.read(0, BYTES));
     return bytes.readUInt32LE(8) === crc32(bytes.subarray(0, 8)) ? getU53(bytes, 0) : 0;
   } finally {
     await file.close();
