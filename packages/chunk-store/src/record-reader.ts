@@ -1,5 +1,5 @@
 import { readChecked } from '@holdfast/durable/checksummed-blocks';
-import { type ChunkId, HoldfastError, isShortage } from '@holdfast/protocol';
+import { type ChunkId, HoldfastError, isWithheld } from '@holdfast/protocol';
 import type { ChunkPlace } from './chunk-index.ts';
 import { decodeHead, RECORD_ALIGNMENT } from './record.ts';
 import type { SegmentFiles } from './segment-files.ts';
@@ -20,7 +20,7 @@ export class RecordReader {
         readChecked(file, chunk, { offset, length }),
       );
     } catch (error) {
-      refuseShortage(error);
+      refuseWithheld(error);
       return undefined; // a bad sector, or a segment that compaction has removed
     }
   }
@@ -33,7 +33,7 @@ export class RecordReader {
         file.read(head, 0, RECORD_ALIGNMENT, place.offset),
       );
     } catch (error) {
-      refuseShortage(error);
+      refuseWithheld(error);
       return false;
     }
     if (decodeHead(head)?.chunk !== chunk) return false;
@@ -41,7 +41,7 @@ export class RecordReader {
   }
 }
 
-function refuseShortage(cause: unknown): void {
-  if (isShortage(cause))
+function refuseWithheld(cause: unknown): void {
+  if (isWithheld(cause))
     throw new HoldfastError('OVERLOADED', `reading a chunk failed: ${String(cause)}`, { cause });
 }

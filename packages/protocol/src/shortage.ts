@@ -1,4 +1,4 @@
-/** Recognizes errors that come from a passing lack of open files or memory. */
+/** Recognizes errors that come from the host, and say nothing about a file's content. */
 
 const CODES: ReadonlySet<unknown> = new Set(['EAGAIN', 'EINTR', 'EMFILE', 'ENFILE', 'ENOMEM']);
 /** LevelDB passes on only the text of strerror(3), and V8 has no code either. */
@@ -13,4 +13,13 @@ export function isShortage(error: unknown): boolean {
   for (let at = error; at instanceof Error; at = at.cause)
     if (('code' in at && CODES.has(at.code)) || WORDS.test(at.message)) return true;
   return false;
+}
+
+/** Node.js has these words in its messages, too. */
+const DENIED = /permission denied|operation not permitted|read-only file system/i;
+
+/** Whether the host kept a file from being read: by a shortage, or by denying access. The file may well be sound. */
+export function isWithheld(error: unknown): boolean {
+  for (let at = error; at instanceof Error; at = at.cause) if (DENIED.test(at.message)) return true;
+  return isShortage(error);
 }

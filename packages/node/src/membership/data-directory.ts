@@ -165,6 +165,10 @@ async function lockFailure(path: string, code: string, cause: unknown): Promise<
     const text = `no room on the disk of ${path}; make some, or name another with --data`;
     return new HoldfastError('ENOSPC', text, { cause });
   }
+  if (refused === undefined && room !== undefined && room.files > 0 && room.ffree === 0) {
+    const text = `no free inodes on the disk of ${path}; remove other files there, or name another with --data`;
+    return new HoldfastError('ENOSPC', text, { cause });
+  }
   const text = `cannot lock ${path} (${refused ?? code}); run as root or name another with --data`;
   return new HoldfastError('EACCES', text, { cause });
 }

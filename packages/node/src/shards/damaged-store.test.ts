@@ -193,26 +193,29 @@ test('records that damage hides from a look by name are known to be damaged', as
   }
 });
 
-test('a host without descriptors stops its store, and sets nothing aside', async () => {
-  const directory = await mkdtemp(join(tmpdir(), 'holdfast-shortage-'));
-  onTestFinished(() => rm(directory, { recursive: true }));
-  const [onDamage, onFatal] = [vi.fn<() => void>(), vi.fn<() => void>()];
-  const store = await LevelStore.open(join(directory, 'state'), { onDamage, onFatal });
-  const state = await LevelState.open(store, SHARDS[0]!);
-  const reading = vi.spyOn(Level.prototype, 'getSync').mockImplementation(() => {
-    throw new Error('IO error: 000005.ldb: Too many open files');
-  });
-  onTestFinished(() => reading.mockRestore());
-  await expect(state.inspect(async () => {})).rejects.toThrow('Too many');
-  // Not CORRUPT: that would become the result of an entry, on this replica alone.
-  const stopped = { code: 'DISK_FAILED' };
-  expect(() => state.get(keyOf(1))).toThrow(expect.objectContaining(stopped));
-  await expect(store.openShard(SHARDS[1]!)).rejects.toMatchObject(stopped);
-  await expect(store.flush()).rejects.toMatchObject(stopped);
-  expect(onDamage).not.toHaveBeenCalled();
-  expect(onFatal).toHaveBeenCalledOnce();
-  await store.close();
-});
+test.for(['Too many open files', 'Permission denied'])(
+  '%s stops a store, and sets nothing aside',
+  async (text) => {
+    const directory = await mkdtemp(join(tmpdir(), 'holdfast-shortage-'));
+    onTestFinished(() => rm(directory, { recursive: true }));
+    const [onDamage, onFatal] = [vi.fn<() => void>(), vi.fn<() => void>()];
+    const store = await LevelStore.open(join(directory, 'state'), { onDamage, onFatal });
+    const state = await LevelState.open(store, SHARDS[0]!);
+    const reading = vi.spyOn(Level.prototype, 'getSync').mockImplementation(() => {
+      throw new Error(`IO error: 000005.ldb: ${text}`);
+    });
+    onTestFinished(() => reading.mockRestore());
+    await expect(state.inspect(async () => {})).rejects.toThrow(text);
+    // Not CORRUPT: that would become the result of an entry, on this replica alone.
+    const stopped = { code: 'DISK_FAILED' };
+    expect(() => state.get(keyOf(1))).toThrow(expect.objectContaining(stopped));
+    await expect(store.openShard(SHARDS[1]!)).rejects.toMatchObject(stopped);
+    await expect(store.flush()).rejects.toMatchObject(stopped);
+    expect(onDamage).not.toHaveBeenCalled();
+    expect(onFatal).toHaveBeenCalledOnce();
+    await store.close();
+  },
+);
 
 test('a short scan does not pass over a table that cannot be read', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'damaged-store-'));

@@ -28,7 +28,7 @@ import {
   setAside,
 } from '@holdfast/durable';
 import { keyFromText } from '@holdfast/metadata';
-import { encode, HoldfastError, isShortage, type ShardId } from '@holdfast/protocol';
+import { encode, HoldfastError, isWithheld, type ShardId } from '@holdfast/protocol';
 import { DiskRoom, hadNoRoom } from './disk-room.ts';
 import { inspectShard } from './inspection.ts';
 import { EMPTY_HEAD, HEAD_VERSION, type Head, headKey, prefixOf } from './level-keys.ts';
@@ -134,11 +134,11 @@ export class LevelStore {
   }
 
   /**
-   * Reading a shard has failed. That counts as damage, unless the host is short of descriptors or memory. Then this throws
+   * Reading a shard has failed. That counts as damage, unless the host has withheld the file. Then this throws
    * DISK_FAILED, and nothing is written until the next start: an entry may be half applied.
    */
   unreadable(shard: ShardId, error: unknown): void {
-    if (isShortage(error)) {
+    if (isWithheld(error)) {
       if (this.#failure === undefined) this.#fail(error);
       throw this.#failure;
     }
@@ -334,12 +334,12 @@ export class LevelStore {
       this.#failure = cause; // closing: it comes again from the Raft log
       return;
     }
-    if (isLevelDamage(cause) && !isShortage(cause)) {
+    if (isLevelDamage(cause) && !isWithheld(cause)) {
       this.damaged(failureText(cause));
       return;
     }
-    const message = isShortage(cause)
-      ? `the host is short of open files or memory: ${failureText(cause)}`
+    const message = isWithheld(cause)
+      ? `the host denies access, or is short of open files or memory: ${failureText(cause)}`
       : 'the metadata cannot be written: is the disk full or broken?';
     this.#failure = new HoldfastError('DISK_FAILED', message, { cause });
     if (!this.#isClosed) this.#options.onFatal(this.#failure);

@@ -9,7 +9,7 @@ import {
   sealOf,
   unseal,
 } from '@holdfast/durable';
-import { decode, encode, HoldfastError, isShortage } from '@holdfast/protocol';
+import { decode, encode, HoldfastError, isWithheld } from '@holdfast/protocol';
 import {
   type RecordChange,
   type RegistryCommand,
@@ -154,7 +154,7 @@ export class SystemShard {
     try {
       await storedIn(this.#store);
     } catch (error) {
-      if (isShortage(error)) throw error;
+      if (isWithheld(error)) throw error;
       this.#onDamage(`the system shard: ${failureText(error)}`);
       await this.#replaceAll(this.#state, this.#applied);
     }
@@ -251,7 +251,7 @@ export class SystemShard {
       await this.#copy.renew();
       return true;
     } catch (error) {
-      if (!isShortage(error)) this.#onDamage(`the system shard: ${failureText(error)}`);
+      if (!isWithheld(error)) this.#onDamage(`the system shard: ${failureText(error)}`);
       return false;
     }
   }

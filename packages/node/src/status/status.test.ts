@@ -4,6 +4,7 @@ import {
   HoldfastError,
   type PeerNumber,
   type PeerState,
+  type ShardId,
 } from '@holdfast/protocol';
 import { describe, expect, it } from 'vitest';
 import type { RepositoryStatus } from '../jobs/job-status.ts';
@@ -55,7 +56,9 @@ function lookAt({
   behind = [],
   silent = [],
   absentData = [],
+  shards = [],
 }: {
+  readonly shards?: ClusterStatus['shards'];
   readonly absentData?: readonly AbsentData[];
   readonly silent?: readonly PeerNumber[];
   readonly behind?: readonly LateMember[];
@@ -83,7 +86,7 @@ function lookAt({
     self: 1 as PeerNumber,
     map,
     peers,
-    shards: [],
+    shards,
     volumes: 0,
     schedules,
     backups,
@@ -122,6 +125,25 @@ describe('the health of a cluster', () => {
 
   it('is ok while three peers are up with all their copies and room', () => {
     expect(look(peer(1), peer(2), peer(3))).toMatchObject({ health: 'ok', reasons: [] });
+  });
+
+  it('is an error only when no member of a shard is left to fetch its metadata from', () => {
+    const [shard, members] = [1 as ShardId, [1, 2, 3] as PeerNumber[]];
+    const shards = [{ shard, members, leader: 3 }] as unknown as ClusterStatus['shards'];
+    const lost = members.map((number) => peer(number, { metadata: { fetching: [shard] } }));
+    expect(lookAt({ shards, peers: lost.with(2, peer(3)) }).health).toBe('warning');
+    expect(lookAt({ shards, peers: lost })).toMatchObject({
+      health: 'error',
+      reasons: [{ code: 'metadata.lost' }],
+    });
+  });
+
+  it('does not advise to empty a failed disk when others have failed too', () => {
+    const failed = { state: 'draining', diskFailure: 'EIO' } as const;
+    const { reasons } = look(peer(1, failed), peer(2, failed), peer(3));
+    const advice = reasons.map(({ fix }) => fix).join();
+    expect(advice).toContain('keep this disk');
+    expect(advice).not.toMatch(/replace|nothing/);
   });
 
   it.each([

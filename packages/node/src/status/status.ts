@@ -18,6 +18,7 @@ import type { ScheduleStatus } from '../jobs/schedule-metrics.ts';
 import type { TrashStatus } from '../jobs/trash-metrics.ts';
 import { type AbsentData, absentText } from '../repair/absent-data.ts';
 import { type CopyChange, copyChanges, thinner } from './copy-changes.ts';
+import { failedDisks, fetchedMetadata, lostMetadata } from './disk-reasons.ts';
 import {
   askAll,
   type ConditionSource,
@@ -108,8 +109,11 @@ export function describeCluster(input: StatusInput): ClusterStatus {
   const { map, peers, shards, trash } = input;
   const moving = map.partitions.filter((partition) => partition.previous !== undefined).length;
   const missed = unreadable(input.absentData ?? [], peers);
+  const lost = lostMetadata(peers, shards);
   const errors =
-    input.refusal === undefined ? [...leaderless(shards), ...missed] : [refused(input.refusal)];
+    input.refusal === undefined
+      ? [...lost, ...leaderless(shards), ...missed]
+      : [refused(input.refusal)];
   const warnings = [
     ...absent(peers, shards, missed.length > 0),
     ...unanswering(peers.filter(({ number }) => input.silent?.includes(number))),
@@ -117,11 +121,11 @@ export function describeCluster(input: StatusInput): ClusterStatus {
     ...growing(map, shards),
     ...movingReasons(moving),
     ...thin(map),
+    ...failedDisks(peers),
+    ...(lost.length === 0 ? fetchedMetadata(peers) : []),
     ...peers.flatMap((peer) => [
-      ...failed(peer),
       ...unrepaired(peer),
       ...crowded(peer),
-      ...fetching(peer),
       ...catchingUp(peer, input.behind ?? []),
     ]),
     ...late(input.schedules),
@@ -230,7 +234,9 @@ function leftText({ left }: PeerStatus): string {
   return isEmpty(left) ? ', and empty' : `: ${holdingsText(left)} left`;
 }
 
-function wayOut({ name, state, isDrained, left }: PeerStatus, isDataAbsent: boolean): string {
+function wayOut(peer: PeerStatus, isDataAbsent: boolean): string {
+  const { name, state, isDrained, left } = peer;
+  if (peer.diskFailure !== undefined) return 'as for disk.failed';
   const start = `start ${name}, or Holdfast there (its container, its service, or 'holdfast run')`;
   if (isDataAbsent && state !== 'draining') return start;
   if (isDrained === true && left !== undefined && isEmpty(left))
@@ -280,18 +286,6 @@ function thin(map: ClusterMap): StatusReason[] {
   ];
 }
 
-/** A peer that takes no chunks any more. */
-function failed({ number, name, diskFailure }: PeerStatus): StatusReason[] {
-  if (diskFailure === undefined) return [];
-  return [
-    {
-      code: 'disk.failed',
-      message: `the disk of peer ${number} '${name}' failed: ${diskFailure}`,
-      fix: `nothing is lost, and its data is copied to other peers; then stop it, replace the disk, and run 'holdfast join' with an empty data directory on ${name}`,
-    },
-  ];
-}
-
 /** A peer whose copies are not all there. */
 function unrepaired({ number, name, repair }: PeerStatus): StatusReason[] {
   if (repair === undefined || (repair.behindPartitions === 0 && repair.missingChunks === 0))
@@ -302,18 +296,6 @@ function unrepaired({ number, name, repair }: PeerStatus): StatusReason[] {
       code: 'repair.behind',
       message: `peer ${number} '${name}' lacks copies: ${behindPartitions} partitions behind, ${missingChunks} chunks missing`,
       fix: 'nothing: repair fetches them while the peers that hold them are up',
-    },
-  ];
-}
-
-/** A peer that has lost metadata which others have. */
-function fetching({ number, name, metadata }: PeerStatus): StatusReason[] {
-  if (metadata === undefined || metadata.fetching.length === 0) return [];
-  return [
-    {
-      code: 'metadata.fetching',
-      message: `peer ${number} '${name}' found its metadata damaged and fetches that of ${metadata.fetching.length} shards from others`,
-      fix: `nothing: it ends by itself while another member has it; when it happens again, replace the disk of ${name}`,
     },
   ];
 }
@@ -440,7 +422,7 @@ export function notReady(
     reasons.push({
       code: 'disk.failed',
       message: `the disk failed: ${diskFailure}`,
-      fix: "wait until 'holdfast status' shows that the data was copied elsewhere, then replace the disk and join again",
+      fix: "ask 'holdfast status' whether other peers can take its data, before you replace the disk",
     });
   const { fetching: lost } = parts.stateGuard.condition();
   if (lost.length > 0)
