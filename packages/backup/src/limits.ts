@@ -32,8 +32,10 @@ export const BACKUP_LIMITS = {
   turnBlobs: 1024,
   /** Bytes of a file with its holes. A tree names each blob, and must fit a string of V8 (512 MiB). */
   fileBytesMax: 30 * MIB * MIB,
-  /** Bytes that a reader fetches of a pack at once: neighbours in a pack are neighbours in the tree. */
-  windowBytes: 4 * MIB,
+  /** Bytes that a reader fetches of a pack at once, the first and the second time: neighbours in a pack are neighbours in the tree. */
+  windowBytes: [4 * MIB, MIB / 4],
+  /** Windows of which a reader remembers that it had them. */
+  windowsRemembered: 262_144,
   /** Bytes of such windows that a reader keeps. */
   windowCacheBytes: 64 * MIB,
   /** Objects outside packs that are read at once (indexes, snapshots, locks). */

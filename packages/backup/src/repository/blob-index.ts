@@ -21,6 +21,8 @@ export class BlobIndex {
   #fields = new Uint32Array(ENTRIES_AT_START * FIELDS);
   /** Entry number + 1, or 0. Twice as many slots as entries fit. */
   #table = new Uint32Array(ENTRIES_AT_START * 2);
+  /** The further entries of a blob that has several, by the number of its first one. */
+  readonly #duplicates = new Map<number, number[]>();
   #count = 0;
   readonly #packs: StorageId[] = [];
   readonly #packNumbers = new Map<StorageId, number>();
@@ -57,9 +59,11 @@ export class BlobIndex {
     return entry === 0 ? undefined : this.#entry(entry - 1);
   }
 
-  /** All places of a blob; looks through all entries, so for when the first is of no use. */
+  /** All places of a blob. */
   places(id: StorageId, type: BlobType): BlobPlace[] {
-    return [...this.entries()].filter((place) => place.id === id && place.type === type);
+    const first = (this.#table[this.#slotOf(id, type)] ?? 0) - 1;
+    if (first < 0) return [];
+    return [first, ...(this.#duplicates.get(first) ?? [])].map((number) => this.#entry(number));
   }
 
   /** Whether the blob is in the repository. */
@@ -153,7 +157,9 @@ export class BlobIndex {
       [pack, blob.offset, blob.length, blob.uncompressedLength, blob.type === 'tree' ? 1 : 0],
       number * FIELDS,
     );
-    if (this.#table[slot] === 0) this.#table[slot] = number + 1;
+    const first = (this.#table[slot] ?? 0) - 1;
+    if (first < 0) this.#table[slot] = number + 1;
+    else this.#duplicates.set(first, [...(this.#duplicates.get(first) ?? []), number]);
   }
 
   #grow(): void {

@@ -23,6 +23,8 @@ export class BlobReader {
   readonly #signal: AbortSignal | undefined;
   /** By pack and offset, the least recently used first. */
   readonly #windows = new Map<string, Window>();
+  /** Windows that had to make room. Files of many backups lie in more packs than fit, so these would only push out others. */
+  readonly #pushedOut = new Set<string>();
   #cachedBytes = 0;
   /** Bytes fetched from the store. */
   fetchedBytes = 0;
@@ -39,7 +41,7 @@ export class BlobReader {
     if (place === undefined)
       throw new HoldfastError('CORRUPT', `no index lists the ${type} blob ${id}`);
     try {
-      return await this.#open(place);
+      return await this.readAt(place);
     } catch (error) {
       if (!isCorrupt(error)) throw error;
       return this.#elsewhere(place, error);
@@ -51,7 +53,7 @@ export class BlobReader {
     for (const other of this.#index.places(place.id, place.type)) {
       if (other.pack === place.pack) continue;
       try {
-        return await this.#open(other);
+        return await this.readAt(other);
       } catch (error) {
         if (!isCorrupt(error)) throw error;
       }
@@ -64,7 +66,8 @@ export class BlobReader {
     );
   }
 
-  async #open(place: BlobPlace): Promise<Uint8Array> {
+  /** The plaintext of one copy of a blob. CORRUPT when its pack is gone or its bytes are wrong. */
+  async readAt(place: BlobPlace): Promise<Uint8Array> {
     return openBlob(this.#repository, place, await this.#sealed(place));
   }
 
@@ -88,25 +91,32 @@ export class BlobReader {
       if (!isCorrupt(error) || window.length === place.length) throw error;
       // A pack that is cut off behind this blob.
       const { offset, length } = place;
-      return await this.#repository.store.get(
-        packKey(place.pack),
-        { offset, length },
-        this.#signal,
-      );
+      return await this.#repository.store
+        .get(packKey(place.pack), { offset, length }, this.#signal)
+        .catch((cause: unknown) => {
+          throw lost(cause, place.pack);
+        });
     }
     const start = place.offset - window.offset;
     return bytes.subarray(start, start + place.length);
   }
 
-  #windowOf({ pack, offset, length }: BlobPlace): Window {
-    // Windows begin at multiples of their length, so that one is found without searching; a blob
-    // that crosses the border gets a range of its own.
-    const size = BACKUP_LIMITS.windowBytes;
-    const base = Math.floor(offset / size) * size;
-    const isInside = offset + length <= base + size;
-    const start = isInside ? base : offset;
-    const end = isInside ? Math.min(base + size, this.#index.packEnd(pack)) : offset + length;
-    const name = `${pack}:${start}:${end}`;
+  /** The largest window around a blob that was not pushed out before, or else the blob alone. */
+  #rangeOf({ pack, offset, length }: BlobPlace): readonly [start: number, end: number] {
+    for (const size of BACKUP_LIMITS.windowBytes) {
+      // Windows begin at multiples of their length, so that one is found without searching.
+      const start = Math.floor(offset / size) * size;
+      const end = Math.min(start + size, this.#index.packEnd(pack));
+      if (offset + length <= end && !this.#pushedOut.has(nameOf(pack, start, end)))
+        return [start, end];
+    }
+    return [offset, offset + length];
+  }
+
+  #windowOf(place: BlobPlace): Window {
+    const { pack } = place;
+    const [start, end] = this.#rangeOf(place);
+    const name = nameOf(pack, start, end);
     const known = this.#windows.get(name);
     if (known !== undefined) {
       this.#windows.delete(name);
@@ -126,6 +136,8 @@ export class BlobReader {
     for (const oldest of this.#windows.keys()) {
       if (this.#cachedBytes <= BACKUP_LIMITS.windowCacheBytes || oldest === name) break;
       this.#drop(oldest);
+      if (this.#pushedOut.size >= BACKUP_LIMITS.windowsRemembered) this.#pushedOut.clear();
+      this.#pushedOut.add(oldest);
     }
     return window;
   }
@@ -134,6 +146,10 @@ export class BlobReader {
     this.#cachedBytes -= this.#windows.get(name)?.length ?? 0;
     this.#windows.delete(name);
   }
+}
+
+function nameOf(pack: StorageId, start: number, end: number): string {
+  return `${pack}:${start}:${end}`;
 }
 
 function isCorrupt(error: unknown): error is HoldfastError {

@@ -4,12 +4,14 @@ import { join } from 'node:path';
 import { DirectorySink, DirectorySource } from '@holdfast/tree';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { backup } from '../backup.ts';
+import { type IndexedPack, indexDocument } from '../format/index-file.ts';
 import type { BackupSnapshot } from '../format/snapshot.ts';
 import { restore } from '../restore.ts';
 import { DirectoryStore } from '../store/directory.ts';
 import { quickSurroundings } from '../testing/quick-surroundings.ts';
 import { WatchedStore } from '../testing/watched-store.ts';
 import { forget, forgetNamed } from './forget.ts';
+import { loadIndex, packKey } from './load-index.ts';
 import { listLocks, RepositoryLock, removeLocks } from './locks.ts';
 import { prune } from './prune.ts';
 import { repair } from './repair.ts';
@@ -110,6 +112,44 @@ describe('a damaged snapshot file', () => {
     await forgetNamed(repository, [first.id.slice(0, 8)], {});
     await prune(repository);
     expect(await verify(repository, { readData: 'all' })).toMatchObject({ problems: [] });
+  });
+});
+
+describe('blobs that a backup has sent again', () => {
+  /** A pack is away during a backup. The index is then made to list it first, which is otherwise left to chance. */
+  async function sendAgain(comeBack?: (bytes: Buffer) => Uint8Array): Promise<BackupSnapshot> {
+    await writeFile(join(root, 'source', 'below', 'a'), 'in the same pack');
+    const pack = await dataPackOf('b');
+    const bytes = Buffer.from(await store.get(pack));
+    await store.delete(pack);
+    const snapshot = await backUp('c');
+    if (comeBack !== undefined) await store.put(pack, comeBack(bytes));
+    const packs = [...(await loadIndex(repository)).byPack()];
+    const isHarmed = ({ id }: IndexedPack): boolean => packKey(id) === pack;
+    for (const key of await keysOf('index/')) await store.delete(key);
+    const harmedFirst = [...packs.filter(isHarmed), ...packs.filter((one) => !isHarmed(one))];
+    await repository.save('index', indexDocument(harmedFirst));
+    return snapshot;
+  }
+
+  const ALL = { a: 16, b: 20_000, c: 20_000 };
+
+  it('are restored though their first pack is gone', async () => {
+    expect(await restored(await sendAgain())).toEqual(ALL);
+  });
+
+  it.for([
+    { how: 'cut off', change: (bytes: Buffer) => bytes.subarray(0, 100) },
+    { how: 'wrong', change: flipped(1_000) },
+  ])('are not pruned in favour of a copy that is $how', async ({ change }) => {
+    const snapshot = await sendAgain(change);
+    const refusal = await prune(repository).catch((error: unknown) => error);
+    expect(await restored(snapshot)).toEqual(ALL);
+    expect(refusal).toMatchObject({ code: 'CORRUPT' });
+
+    await repair(repository, { readData: true });
+    await prune(repository);
+    expect(await restored(snapshot)).toEqual(ALL);
   });
 });
 

@@ -6,7 +6,7 @@
  * 2. new indexes of all that stays are written, 3. the old indexes are removed
  * 4. packs that no index lists any more are removed
  */
-import { HoldfastError } from '@holdfast/protocol';
+import { codeOf, HoldfastError } from '@holdfast/protocol';
 import type { StorageId } from '../format/ids.ts';
 import { type IndexedPack, indexDocument } from '../format/index-file.ts';
 import { type PackedBlob, packBytes } from '../format/pack.ts';
@@ -14,7 +14,7 @@ import { BACKUP_LIMITS } from '../limits.ts';
 import { BlobIndex, type BlobPlace } from './blob-index.ts';
 import { BlobReader } from './blob-reader.ts';
 import { mapInParallel } from './gate.ts';
-import { listPacks, loadIndex, packKey } from './load-index.ts';
+import { listPacks, loadIndex, lostPacks, packKey } from './load-index.ts';
 import { type RepositoryLock, withLock } from './locks.ts';
 import { PackWriter } from './pack-writer.ts';
 import { type Reachable, reachableBlobs } from './reachable.ts';
@@ -40,6 +40,8 @@ export interface PruneResult {
 }
 
 const MAX_UNUSED = 0.05;
+/** Needless index files from which on they are merged though no pack goes. Each backup adds one, and reads all. */
+const SPARE_INDEXES_MAX = 16;
 
 interface Plan {
   /** Packs that stay as they are. */
@@ -61,8 +63,7 @@ function makePlan(
   const plan: Plan = { keep: [], copy: [], rewrite: [], remove: [], bytesUnused: 0 };
   // A blob that lies in two packs is of use in the first only.
   const isOfUse = (blob: BlobPlace): boolean =>
-    (blob.type === 'tree' ? used.trees : used.data).has(blob.id) &&
-    index.find(blob.id, blob.type)?.pack === blob.pack;
+    isUsed(blob, used) && index.find(blob.id, blob.type)?.pack === blob.pack;
   for (const { id: pack, blobs } of index.byPack()) {
     const useful = blobs.filter(isOfUse);
     const total = sealedBytes(blobs);
@@ -78,6 +79,34 @@ function makePlan(
   }
   for (const pack of stored) if (!index.hasPack(pack)) plan.remove.push(pack);
   return plan;
+}
+
+function isUsed({ id, type }: PackedBlob, used: Reachable): boolean {
+  return (type === 'tree' ? used.trees : used.data).has(id);
+}
+
+/** Reads the blobs that stay while another copy of them goes, which may be the only good one. Throws CORRUPT. */
+async function checkKeptCopies(
+  repository: Repository,
+  index: BlobIndex,
+  { plan, used, signal }: { plan: Plan; used: Reachable; signal: AbortSignal },
+): Promise<void> {
+  const gone = new Set([...plan.remove, ...plan.rewrite]);
+  const losesCopy = (blob: PackedBlob): boolean =>
+    isUsed(blob, used) && index.places(blob.id, blob.type).some(({ pack }) => gone.has(pack));
+  const places = plan.keep.flatMap(({ id: pack, blobs }) =>
+    blobs.filter(losesCopy).map((blob) => ({ ...blob, pack })),
+  );
+  const reader = new BlobReader(repository, index, signal);
+  await mapInParallel(places, BACKUP_LIMITS.blobsInFlightMax, async (place) => {
+    try {
+      await reader.readAt(place);
+    } catch (cause) {
+      if (codeOf(cause) !== 'CORRUPT') throw cause;
+      const message = `nothing was pruned: the pack ${place.pack} is damaged; run repair with --read-data`;
+      throw new HoldfastError('CORRUPT', message, { cause });
+    }
+  });
 }
 
 function sealedBytes(blobs: readonly PackedBlob[]): number {
@@ -144,7 +173,7 @@ async function pruneLocked(
   const problems: string[] = [];
   const report = (problem: string): number => problems.push(problem);
   const used = await reachableBlobs(repository, index, { snapshots, report, signal });
-  for (const id of index.packs()) if (!stored.has(id)) report(`the pack ${id} is gone`);
+  for (const [id, why] of lostPacks(index, stored)) report(`pack ${id}: ${why}`);
   if (problems.length > 0)
     throw new HoldfastError('CORRUPT', `nothing was pruned: ${problems[0]}; run verify`, {
       detail: { problems: problems.slice(0, 20) },
@@ -156,7 +185,10 @@ async function pruneLocked(
   const { bytesUnused } = plan;
   if (options.dryRun === true)
     return { ...counts, bytesFreed: before - packBytes(plan.copy), bytesUnused };
-  if (gone.length === 0) return { ...counts, bytesFreed: 0, bytesUnused };
+  const spareIndexes = oldIndexes.length - index.size / BACKUP_LIMITS.indexBlobs;
+  if (gone.length === 0 && spareIndexes < SPARE_INDEXES_MAX)
+    return { ...counts, bytesFreed: 0, bytesUnused };
+  await checkKeptCopies(repository, index, { plan, used, signal });
   const fresh = await copyOut(repository, index, { copy: plan.copy, signal });
   const copied = [...fresh.byPack()];
   const indexesNow = new Set([...oldIndexes, ...(await repository.ids('index', signal))]);
