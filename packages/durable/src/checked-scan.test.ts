@@ -33,8 +33,11 @@ async function loseTable(): Promise<void> {
   await level.open();
 }
 
-const keysOf = (scan: CheckedScan<string>): Promise<string[]> =>
-  Array.fromAsync(scan, ([key]) => key);
+async function keysOf(scan: CheckedScan<string>): Promise<string[]> {
+  const keys: string[] = [];
+  for await (const [key] of scan) keys.push(key);
+  return keys;
+}
 
 describe('a checked scan', () => {
   it('has each entry once, whatever their sizes and the limit', async () => {

@@ -19,6 +19,8 @@ export type KnownChunksView = Extract<View, { view: 'known-chunks' }>;
 
 /** Records that one scan takes from the state. */
 const SCAN_ENTRIES = 128;
+/** Chunks that are looked up one by one between two scans. Nothing else runs meanwhile. */
+const LOOKUPS_MAX = 64;
 
 /** Above all keys. */
 const END = Uint8Array.of(0xff, 0xff, 0xff, 0xff);
@@ -64,7 +66,10 @@ async function* treesOf(state: StateSource): AsyncGenerator<VolumeNumber> {
   }
 }
 
-/** Those of the wanted ones (ascending) that a tree has; where many lie between two of them it leaps. */
+/**
+ * Those of the wanted ones (ascending) that a tree has. Scans are cheaper where they are neighbours or the tree is small, and
+ * lookups where they lie far apart, like the chunks of a segment. So the two take turns.
+ */
 async function* knownIn(
   state: StateSource,
   tree: VolumeNumber,
@@ -75,8 +80,15 @@ async function* knownIn(
   const to = keyAfter(chunkKey(tree, end));
   const asked = new Set(wanted);
   let last: ChunkId | undefined;
+  let lookupsLeft = 0;
   for (const next of wanted) {
     if (last !== undefined && next <= last) continue;
+    if (lookupsLeft-- > 0) {
+      const bytes = state.get(chunkKey(tree, next));
+      if (bytes !== undefined) yield [next, CHUNK.decode(bytes)];
+      continue;
+    }
+    lookupsLeft = LOOKUPS_MAX;
     let found = 0;
     for await (const [key, bytes] of state.scan(chunkKey(tree, next), to, SCAN_ENTRIES)) {
       found++;

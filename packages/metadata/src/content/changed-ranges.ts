@@ -16,6 +16,9 @@ type Wanted = Extract<View, { view: 'changed-ranges' }>;
 type Answer = ViewAnswers['changed-ranges'];
 type Range = Answer['ranges'][number];
 
+/** Regions that are read at first: a few that have changed much fill an answer. */
+const FIRST_REGIONS = 16;
+
 /** A file as one generation saw it. */
 interface Side {
   readonly inode: InodeRecord | undefined;
@@ -111,7 +114,7 @@ async function* regionsOf(
     ...contentRange(tree, inode.content),
     from: regionKey(tree, inode.content, first),
   };
-  for await (const [key, record] of recordsAt(state, REGION, range, generation)) {
+  for await (const [key, record] of recordsAt(state, REGION, range, generation, FIRST_REGIONS)) {
     yield { index: parseKey(key).number, record };
   }
 }

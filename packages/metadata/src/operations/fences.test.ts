@@ -176,6 +176,28 @@ describe('the look for known chunks', () => {
     expect(await look(0, 1)).toEqual({ known: [chunkId(1)], inUse: [chunkId(1)], fencedBefore: 7 });
   });
 
+  it('finds scattered chunks without reading the records between them', async () => {
+    const { shard, writing, look } = shardWithFile();
+    for (let chunk = 0; chunk < 8_000; chunk += 2) shard.do(writing(chunk));
+    const scan = shard.state.scan.bind(shard.state);
+    let scanned = 0;
+    shard.state.scan = async function* (...range) {
+      for await (const entry of scan(...range)) {
+        scanned += 1;
+        yield entry;
+      }
+    };
+    const wanted = Array.from({ length: 200 }, (_, at) => at * 39);
+    const { known } = await look(...wanted);
+    expect(known.toSorted()).toEqual(
+      wanted
+        .filter((chunk) => chunk % 2 === 0)
+        .map(chunkId)
+        .toSorted(),
+    );
+    expect(scanned).toBeLessThan(1_000);
+  });
+
   it('is for the cluster itself, and of bounded size', async () => {
     const { shard, look } = shardWithFile();
     expect(await shard.viewCode({ view: 'known-chunks', chunks: [] })).toBe('FORBIDDEN');

@@ -103,7 +103,7 @@ class Peer {
       },
       snapshots: {
         list: async () => [...world.snapshots],
-        isHeld: async (_volume, snapshot) => world.held.has(snapshot),
+        isHeld: async (_volume, snapshot) => world.held.has((snapshot as Snapshot).name),
         createScheduled: async ({ number }, dueMs) => {
           await world.stalls.get(number);
           step('create');
@@ -113,7 +113,7 @@ class Peer {
         },
         remove: async (_volume, snapshot) => {
           step('remove');
-          const at = world.snapshots.findIndex((one) => one.name === snapshot);
+          const at = world.snapshots.indexOf(snapshot as Snapshot);
           if (at < 0) throw new HoldfastError('NOT_FOUND');
           return world.snapshots.splice(at, 1)[0] as Snapshot;
         },

@@ -5,6 +5,7 @@ import {
   HoldfastError,
   isIncompleteError,
   type ShardId,
+  type Snapshot,
   type VolumeNumber,
   type VolumeRecord,
 } from '@holdfast/protocol';
@@ -178,9 +179,10 @@ export class SnapshotSchedules {
       return;
     }
     try {
-      const plan = await this.#make({ record, progress });
+      const listed = await this.#options.snapshots.list(record);
+      const plan = await this.#make({ record, progress }, listed);
       this.#failures.delete(number);
-      if (plan !== undefined) await this.#removeAll(record, plan);
+      if (plan !== undefined) await this.#removeAll(record, plan, listed);
     } catch (error) {
       // Another leads: it does the run, and tells of it.
       if (!registry.isLeader) return;
@@ -200,9 +202,12 @@ export class SnapshotSchedules {
   }
 
   /** Makes the snapshot that is due and notes it. */
-  async #make({ record, progress }: Scheduled): Promise<RunPlan | undefined> {
+  async #make(
+    { record, progress }: Scheduled,
+    listed: readonly Snapshot[],
+  ): Promise<RunPlan | undefined> {
     const { snapshots, registry, now, log } = this.#options;
-    const present = (await snapshots.list(record)).map(({ name, clones }) => ({
+    const present = listed.map(({ name, clones }) => ({
       name,
       isHeld: clones > 0,
     }));
@@ -216,7 +221,7 @@ export class SnapshotSchedules {
         const remove = unkeptAmong(present, keep).flatMap(({ name, isHeld }) =>
           isHeld ? [] : name,
         );
-        await this.#removeAll(record, { ...plan, remove, held: [] });
+        await this.#removeAll(record, { ...plan, remove, held: [] }, listed);
       }
       throw error;
     });
@@ -234,16 +239,23 @@ export class SnapshotSchedules {
   }
 
   /** What cannot be removed now goes with a later run: the snapshot of this one is made. */
-  async #removeAll(volume: VolumeRecord, { remove, held }: RunPlan): Promise<void> {
+  async #removeAll(
+    volume: VolumeRecord,
+    { remove, held }: RunPlan,
+    listed: readonly Snapshot[],
+  ): Promise<void> {
     const { snapshots, log } = this.#options;
     this.#metrics.held.inc(held.length);
-    for (const name of remove) {
+    const names = new Set(remove);
+    for (const snapshot of listed) {
+      const { name } = snapshot;
+      if (!names.has(name)) continue;
       try {
-        if (await snapshots.isHeld(volume, name)) {
+        if (await snapshots.isHeld(volume, snapshot)) {
           this.#metrics.held.inc();
           continue;
         }
-        await snapshots.remove(volume, name);
+        await snapshots.remove(volume, snapshot);
         this.#metrics.removed.inc();
       } catch (error) {
         const isGone = error instanceof HoldfastError && error.code === 'NOT_FOUND';

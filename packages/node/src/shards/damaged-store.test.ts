@@ -237,8 +237,6 @@ test('a short scan does not pass over a table that cannot be read', async () => 
   const state = await LevelState.open(store, SHARDS[0]!);
   await writeFile(join(path, tables[0]!), Buffer.alloc(512), { flag: 'r+' });
 
-  const keys = Array.fromAsync(state.scan(FIRST, LAST, 1), ([key]) => Buffer.from(key).toString());
-
-  await expect(keys).rejects.toMatchObject({ code: 'CORRUPT' });
+  await expect(state.scan(FIRST, LAST, 1).next()).rejects.toMatchObject({ code: 'CORRUPT' });
   expect(onDamage).toHaveBeenCalledOnce();
 });

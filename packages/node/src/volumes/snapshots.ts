@@ -201,10 +201,10 @@ export class VolumeSnapshots {
    * Gives a snapshot up; its space comes back behind that, or, while it has clones, with the last of
    * them. Answers what it was. NOT_FOUND.
    */
-  async remove(volume: MeantVolume, name: string): Promise<Snapshot> {
+  async remove(volume: MeantVolume, meant: MeantSnapshot): Promise<Snapshot> {
     const record = await this.#volume(volume);
-    const snapshot = await this.#get(record, name);
-    const { generation } = snapshot;
+    const snapshot = await this.#get(record, meant);
+    const { name, generation } = snapshot;
     try {
       const operation = { op: 'remove-snapshot', name, generation } as const;
       await this.#options.run(record.shard, record.number, operation);
@@ -264,9 +264,9 @@ export class VolumeSnapshots {
    * Whether someone reads the snapshot and wants it to stay: told by a lock on the volume's root, at
    * the byte {@link SNAPSHOT_HOLDS_AT} and its generation. NOT_FOUND.
    */
-  async isHeld(volume: MeantVolume, name: string): Promise<boolean> {
+  async isHeld(volume: MeantVolume, meant: MeantSnapshot): Promise<boolean> {
     const record = await this.#volume(volume);
-    const { generation } = await this.#get(record, name);
+    const { generation } = await this.#get(record, meant);
     const start = SNAPSHOT_HOLDS_AT + generation;
     const wanted = { family: 'posix', type: 'write', start, end: start + 1, owner: '0', pid: 0 };
     const lock = wanted as LockRequest;
@@ -292,13 +292,14 @@ export class VolumeSnapshots {
     throw new HoldfastError('NOT_FOUND', `there is no volume '${name}'`);
   }
 
-  async #get(volume: VolumeRecord, name: string): Promise<Snapshot> {
-    const found = await this.#find(volume, name);
+  async #get(volume: VolumeRecord, meant: MeantSnapshot): Promise<Snapshot> {
+    if (typeof meant !== 'string') return meant;
+    const found = await this.#find(volume, meant);
     if (found !== undefined) return found;
     throw new HoldfastError(
       'NOT_FOUND',
-      `volume '${volume.name}' has no snapshot '${name}'; see 'holdfast snapshot ls ${volume.name}'`,
-      { detail: { volume: volume.name, snapshot: name } },
+      `volume '${volume.name}' has no snapshot '${meant}'; see 'holdfast snapshot ls ${volume.name}'`,
+      { detail: { volume: volume.name, snapshot: meant } },
     );
   }
 
@@ -326,6 +327,9 @@ export class VolumeSnapshots {
     }
   }
 }
+
+/** By its name, for which all are listed; or as it was listed before. */
+type MeantSnapshot = string | Snapshot;
 
 /**
  * An outage after the shard was asked must not read as if nothing had happened. `shown`: the snapshot that is there if it
