@@ -56,6 +56,7 @@ export {
   uncachedPartsOf,
 } from './positions.ts';
 export { ReclaimPlaces } from './reclaim-places.ts';
+export { reclaimSteps } from './reclaim-steps.ts';
 export { SortedKeys } from './sorted-keys.ts';
 export type { StateReader, StateScanner, StateSource, StateWriter } from './state.ts';
 export { homeOf, treeShownBy } from './trees.ts';

@@ -28,6 +28,35 @@ it('reclaims while the collection of chunks waits for a peer', async () => {
   await housekeeping.stop();
 });
 
+it('deletes a file of many pieces in short steps, and loses none to a refused one', async () => {
+  const world = new InlineWorld();
+  const ino = world.file('a');
+  for (let piece = 0; piece < 3_000; piece++)
+    world.writeChunk(ino, 2 ** 30 + piece * 2 ** 14, Buffer.from('x'));
+  world.do({ op: 'set-attributes', ino, size: 1 });
+  const freed: number[] = [];
+  let tries = 0;
+  const housekeeping = new Housekeeping({
+    state: world.state,
+    propose: async (operation) => {
+      if (++tries === 2) return { ok: false, code: 'ESTALE' };
+      const result = world.apply(world.command(operation, 0 as VolumeNumber, INTERNAL_SESSION));
+      freed.push((await freedChunks(world.state, 0, 5_000)).length);
+      return result;
+    },
+    onRefusal: () => {},
+    confirm: async () => new Set(),
+    deleteChunks: async () => [],
+    nowNs: () => 0n,
+    idleMs: 1,
+  });
+  housekeeping.start();
+  await world.until(async () => (await planReclaim(world.state, 1)) === undefined);
+  await housekeeping.stop();
+  expect(freed[0]).toBeLessThan(1_500);
+  expect(freed.at(-1)).toBe(3_000);
+});
+
 it('tells once that the shard refuses to reclaim, and keeps trying', async () => {
   const world = new InlineWorld();
   const ino = world.file('a');

@@ -5,6 +5,7 @@ import {
   freedChunks,
   planReclaim,
   ReclaimPlaces,
+  reclaimSteps,
   type StateSource,
 } from '@holdfast/metadata';
 import type { ChunkId, CommandResult, HoldfastError, Operation } from '@holdfast/protocol';
@@ -87,10 +88,12 @@ export class Housekeeping {
     const startMs = performance.now();
     const reclaim = await planReclaim(this.#options.state, KEYS_MAX, this.#places);
     if (reclaim === undefined) return this.#pauses.idleMs;
-    const result = await this.#options.propose(reclaim);
-    if (!result.ok && !this.#wasRefused) this.#options.onRefusal(refusalOf(result));
-    this.#wasRefused = !result.ok;
-    if (!result.ok) return this.#pauses.idleMs;
+    for (const keys of reclaimSteps(this.#options.state, reclaim.keys)) {
+      const result = await this.#options.propose({ ...reclaim, keys });
+      if (!result.ok && !this.#wasRefused) this.#options.onRefusal(refusalOf(result));
+      this.#wasRefused = !result.ok;
+      if (!result.ok) return this.#pauses.idleMs;
+    }
     if (reclaim.keys.length < KEYS_MAX) return this.#pauses.busyMs;
     return Math.min(this.#pauses.busyMs, PAUSE_FACTOR * (performance.now() - startMs));
   }
