@@ -3,7 +3,7 @@
  * made anew from the segments when it is lost.
  */
 import { statfs } from 'node:fs/promises';
-import { dirname } from 'node:path';
+import { dirname, join } from 'node:path';
 import {
   CheckedScan,
   failureText,
@@ -128,8 +128,13 @@ export class ChunkIndex {
       });
       return new ChunkIndex(directory, level);
     } catch (cause) {
-      throw await failure(directory, cause);
+      throw cause instanceof HoldfastError ? cause : await failure(directory, cause);
     }
+  }
+
+  /** See unlessBadSector. */
+  get witness(): string {
+    return join(this.#directory, 'CURRENT');
   }
 
   /** Throws OVERLOADED while it is opened again. */

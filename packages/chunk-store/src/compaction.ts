@@ -152,9 +152,10 @@ export class Compaction {
 
   /** The records of a segment: none if its file has vanished, undefined if it cannot be read now. */
   async #scan(segment: number): Promise<FoundRecord[] | undefined> {
-    const { files, onError } = this.#parts;
+    const { files, index, onError } = this.#parts;
     try {
-      return (await files.use(segment, (file) => scanSegment(file, 0, () => {}))).records;
+      const options = { witness: index.witness };
+      return (await files.use(segment, (file) => scanSegment(file, 0, () => {}, options))).records;
     } catch (error) {
       onError(error);
       return (error as NodeJS.ErrnoException).code === 'ENOENT' ? [] : undefined;

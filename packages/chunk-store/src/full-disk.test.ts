@@ -201,7 +201,9 @@ describe('a chunk store whose disk others fill', () => {
     const scanned = async (): ReturnType<typeof scanSegment> => {
       const file = await openFile(files.path(50), 'r');
       try {
-        return await scanSegment(file, 0, (offset) => damage.push(offset));
+        return await scanSegment(file, 0, (offset) => damage.push(offset), {
+          witness: import.meta.filename,
+        });
       } finally {
         await file.close();
       }

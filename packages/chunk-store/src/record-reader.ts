@@ -4,7 +4,7 @@ import type { ChunkPlace } from './chunk-index.ts';
 import { decodeHead, RECORD_ALIGNMENT } from './record.ts';
 import type { SegmentFiles } from './segment-files.ts';
 
-/** Reads records where the index says that they are, and checks them. Throws OVERLOADED when the host is short of open files or memory. */
+/** Reads records where the index says that they are, and checks them. Throws OVERLOADED when the host withholds the file (isWithheld). */
 export class RecordReader {
   readonly #files: SegmentFiles;
 

@@ -81,7 +81,8 @@ async function read(
     onDamage({ segment, offset, bytes });
     lost.push({ segment, offset, bytes });
   };
-  return files.use(segment, (file) => scanSegment(file, from, tell, { isGrowing, flushedUpTo }));
+  const options = { isGrowing, flushedUpTo, witness: index.witness };
+  return files.use(segment, (file) => scanSegment(file, from, tell, options));
 }
 
 /**
@@ -90,13 +91,13 @@ async function read(
  * later scan might see records.
  */
 async function tidy(
-  { files, segmentBytes }: RecoveryParts,
+  { files, index, segmentBytes }: RecoveryParts,
   segment: number,
   { torn, end }: Scan,
 ): Promise<void> {
   for (const { offset, bytes } of torn)
     await files.use(segment, (file) => file.write(encodeGap(bytes), 0, RECORD_ALIGNMENT, offset));
-  if (await files.use(segment, (file) => hasRemains(file, end)))
+  if (await files.use(segment, (file) => hasRemains(file, end, index.witness)))
     await files.cut(segment, end, segmentBytes);
   await files.use(segment, (file) => file.datasync());
 }

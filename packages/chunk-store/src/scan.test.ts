@@ -25,31 +25,35 @@ function record(chunk: ChunkId, length: number): Buffer {
 describe('a scan of a segment on a disk with unreadable sectors', () => {
   let directory: string;
   let file: FileHandle;
+  let witness: string;
 
   beforeEach(async () => {
     directory = mkdtempSync(join(tmpdir(), 'holdfast-scan-'));
     const path = join(directory, 'segment');
     writeFileSync(path, Buffer.concat(LENGTHS.map((length, i) => record(IDS[i]!, length))));
     file = await open(path, 'r+');
+    witness = join(directory, 'witness');
+    writeFileSync(witness, 'x');
   });
   afterEach(async () => {
     await file.close();
     rmSync(directory, { recursive: true });
   });
 
-  /** The file as a disk gives it that cannot read some bytes. */
+  /** The file as a disk gives it that cannot read some bytes. A read ends in front of their sector, as in Linux. */
   function failing(from: number, to: number, code = 'EIO'): FileHandle {
     const read = async (into: Buffer, at: number, length: number, position: number) => {
-      if (position < to && position + length > from)
-        throw Object.assign(new Error('i/o error'), { code });
-      return file.read(into, at, length, position);
+      if (position >= to || position + length <= from) return file.read(into, at, length, position);
+      const readable = from - (from % 4_096) - position;
+      if (readable <= 0) throw Object.assign(new Error('i/o error'), { code });
+      return file.read(into, at, readable, position);
     };
     return { fd: file.fd, stat: () => file.stat(), read } as unknown as FileHandle;
   }
 
   async function scan(disk: FileHandle): Promise<{ whole: number[]; bad: number[]; gaps: number }> {
     let gaps = 0;
-    const { records } = await scanSegment(disk, 0, () => gaps++);
+    const { records } = await scanSegment(disk, 0, () => gaps++, { witness });
     const indexes = (isWhole: boolean): number[] =>
       records
         .filter((found) => found.isWhole === isWhole)
@@ -80,7 +84,20 @@ describe('a scan of a segment on a disk with unreadable sectors', () => {
     await file.write(record(IDS[0]!, 100), { position: 8 * MIB });
     const disk = failing(128 * MIB, 256 * MIB, 'read too far');
     expect(await scan(disk)).toEqual({ whole: [0, 1, 2, 3, 0], bad: [], gaps: 1 });
-    expect([await hasRemains(disk, MIB), await hasRemains(disk, 9 * MIB)]).toEqual([true, false]);
+    expect([
+      await hasRemains(disk, MIB, witness),
+      await hasRemains(disk, 9 * MIB, witness),
+    ]).toEqual([true, false]);
+  });
+
+  it('searches on behind a bad sector', async () => {
+    await file.write(Buffer.alloc(8), { position: 0 });
+    expect(await scan(failing(8_192, 12_288))).toMatchObject({ whole: [1, 2, 3] });
+  });
+
+  it('gives nothing up while other files cannot be read either', async () => {
+    rmSync(witness);
+    await expect(scan(failing(0, 1))).rejects.toMatchObject({ code: 'DISK_FAILED' });
   });
 
   it('fails when something else than the disk is wrong', async () => {

@@ -1,5 +1,6 @@
 /** Reads a whole segment file from front to back, and finds the records behind damaged places. */
 import type { FileHandle } from 'node:fs/promises';
+import { readAroundBadSectors } from '@holdfast/durable';
 import { matches } from '@holdfast/durable/checksummed-blocks';
 import { writtenEnd } from '@holdfast/durable/written-end';
 import { decodeGap, decodeHead, RECORD_ALIGNMENT, recordBytes, type StoredHead } from './record.ts';
@@ -14,8 +15,6 @@ export interface FoundRecord {
 
 /** Bytes read at once while looking for the next record after a damaged one. */
 const SEARCH_BYTES = 1 << 20;
-/** Bytes of a disk's sector: what one bad place makes unreadable. */
-const SECTOR_BYTES = 4096;
 
 /** Space that holds no whole record, in front of one that does. */
 export interface Gap {
@@ -40,6 +39,8 @@ export interface ScanOptions {
   readonly isGrowing?: boolean;
   /** Up to where it had been flushed for certain: what is missing there has rotted. */
   readonly flushedUpTo?: number;
+  /** See unlessBadSector. A bad sector is damage like any other, and must not keep the rest from being found. */
+  readonly witness: string;
 }
 
 /**
@@ -52,14 +53,14 @@ export async function scanSegment(
   file: FileHandle,
   from: number,
   onDamage: (offset: number, bytes: number) => void,
-  { isGrowing = false, flushedUpTo = 0 }: ScanOptions = {},
+  { isGrowing = false, flushedUpTo = 0, witness }: ScanOptions,
 ): Promise<Scan> {
   const { size } = await file.stat();
   const records: FoundRecord[] = [];
   const gaps: Gap[] = [];
   let offset = from;
   while (offset < size) {
-    const found = await recordAt(file, offset, size);
+    const found = await recordAt(file, offset, size, witness);
     if (typeof found === 'number') {
       offset += found;
       continue;
@@ -71,7 +72,7 @@ export async function scanSegment(
     }
     // Behind a head that is sound its bytes are passed over: they may look like records themselves.
     const skipped = found === undefined ? RECORD_ALIGNMENT : recordBytes(found.head.length);
-    const next = await nextRecord(file, offset + skipped);
+    const next = await nextRecord(file, offset + skipped, witness);
     if (next === undefined) break;
     if (found !== undefined) records.push(found); // its chunk is known to be bad here
     gaps.push({ offset, bytes: next - offset, next: records.length });
@@ -100,24 +101,29 @@ async function recordAt(
   file: FileHandle,
   offset: number,
   size: number,
+  witness: string,
 ): Promise<FoundRecord | number | undefined> {
   const bytes = Buffer.alloc(RECORD_ALIGNMENT);
-  await readSome(file, bytes, offset);
+  await readAroundBadSectors(file, bytes, offset, witness);
   const head = decodeHead(bytes);
   if (head === undefined) return decodeGap(bytes);
   if (head.kind === 'tombstone') return { head, offset, isWhole: true };
   if (offset + RECORD_ALIGNMENT + head.length > size) return { head, offset, isWhole: false };
   const payload = Buffer.alloc(head.length);
-  const bytesRead = await readSome(file, payload, offset + RECORD_ALIGNMENT);
+  const bytesRead = await readAroundBadSectors(file, payload, offset + RECORD_ALIGNMENT, witness);
   return { head, offset, isWhole: bytesRead === head.length && matches(payload, head.blocks) };
 }
 
 /** Offset of the next head that is sound, if any. */
-async function nextRecord(file: FileHandle, from: number): Promise<number | undefined> {
+async function nextRecord(
+  file: FileHandle,
+  from: number,
+  witness: string,
+): Promise<number | undefined> {
   const end = await writtenEnd(file, from);
   const buffer = Buffer.alloc(SEARCH_BYTES);
   for (let base = from; base < end; base += SEARCH_BYTES) {
-    const bytesRead = await readSome(file, buffer, base);
+    const bytesRead = await readAroundBadSectors(file, buffer, base, witness);
     for (let at = 0; at + RECORD_ALIGNMENT <= bytesRead; at += RECORD_ALIGNMENT) {
       if (decodeHead(buffer.subarray(at, at + RECORD_ALIGNMENT)) !== undefined) return base + at;
     }
@@ -127,41 +133,17 @@ async function nextRecord(file: FileHandle, from: number): Promise<number | unde
 }
 
 /** Whether anything but zeros lies behind an offset. */
-export async function hasRemains(file: FileHandle, from: number): Promise<boolean> {
+export async function hasRemains(
+  file: FileHandle,
+  from: number,
+  witness: string,
+): Promise<boolean> {
   const end = await writtenEnd(file, from);
   const buffer = Buffer.alloc(SEARCH_BYTES);
   const zeros = Buffer.alloc(SEARCH_BYTES);
   for (let at = from; at < end; at += SEARCH_BYTES) {
-    const bytesRead = await readSome(file, buffer, at);
+    const bytesRead = await readAroundBadSectors(file, buffer, at, witness);
     if (!buffer.subarray(0, bytesRead).equals(zeros.subarray(0, bytesRead))) return true;
   }
   return false;
-}
-
-/**
- * Fills a buffer from a file; answers the bytes before its end. Sectors that the disk cannot read are
- * zeros: damage like any other, which must not keep the rest from being found.
- */
-async function readSome(file: FileHandle, into: Buffer, at: number): Promise<number> {
-  try {
-    return (await file.read(into, 0, into.length, at)).bytesRead;
-  } catch (error) {
-    if (!isUnreadable(error)) throw error;
-  }
-  const { size } = await file.stat();
-  for (let from = 0; from < into.length; ) {
-    const to = Math.min(into.length, from + SECTOR_BYTES - ((at + from) % SECTOR_BYTES));
-    try {
-      await file.read(into, from, to - from, at + from);
-    } catch (error) {
-      if (!isUnreadable(error)) throw error;
-      into.fill(0, from, to);
-    }
-    from = to;
-  }
-  return Math.max(0, Math.min(into.length, size - at));
-}
-
-function isUnreadable(error: unknown): boolean {
-  return (error as NodeJS.ErrnoException).code === 'EIO';
 }

@@ -11,7 +11,13 @@
 import { existsSync } from 'node:fs';
 import { mkdir, open, readdir, readFile, rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { syncDirectory, writeBytesDurably } from '@holdfast/durable';
+import {
+  readAroundBadSectors,
+  syncDirectory,
+  unlessBadSector,
+  writeBytesDurably,
+} from '@holdfast/durable';
+import { HoldfastError } from '@holdfast/protocol';
 import { directoryDisk, type LogDisk, type LogFile } from './log-disk.ts';
 import { Wal, type WalOptions } from './wal.ts';
 import { decodeSegmentHeader, SEGMENT_HEADER_BYTES } from './wal-format.ts';
@@ -34,6 +40,16 @@ export interface LogOptions extends Omit<WalOptions, 'disk'> {
 
 /** Opens a log as Wal.open does, and keeps a second copy of it while there has to be one. */
 export async function openLog(options: LogOptions): Promise<Wal> {
+  try {
+    return await openCopies(options);
+  } catch (cause) {
+    if ((cause as NodeJS.ErrnoException).code !== 'EIO') throw cause;
+    const message = `the disk of the write-ahead log in ${options.directory} fails (EIO); if that lasts, and a majority of the peers is healthy, replace the disk and run 'holdfast join'`;
+    throw new HoldfastError('DISK_FAILED', message, { cause });
+  }
+}
+
+async function openCopies(options: LogOptions): Promise<Wal> {
   const { directory, onMended } = options;
   const first = directoryDisk(directory);
   let hasRoom = (await first.freeBytes()) >= AMPLE_BYTES;
@@ -59,16 +75,28 @@ export async function openLog(options: LogOptions): Promise<Wal> {
 async function mend(directory: string, copy: string): Promise<readonly string[]> {
   const mended: string[] = [];
   for (const name of await readdir(copy)) {
-    const second = await readFile(join(copy, name));
-    const path = join(directory, name);
+    const [path, secondPath] = [join(directory, name), join(copy, name)];
+    const second = await readSegment(secondPath, path);
     // Files are made here first, and removed there first.
-    const first = existsSync(path) ? await readFile(path) : Buffer.alloc(0);
+    const first = existsSync(path) ? await readSegment(path, secondPath) : Buffer.alloc(0);
     const whole = mendedSegment(first, second);
     if (whole === undefined) continue;
     await writeBytesDurably(path, whole, 0o600);
     mended.push(name);
   }
   return mended;
+}
+
+/** A file with bad sectors is written anew, with zeros in their place: from then on it is damaged like any other. */
+async function readSegment(path: string, otherCopy: string): Promise<Buffer> {
+  const whole = await unlessBadSector(() => readFile(path), otherCopy);
+  if (whole !== 'bad-sector') return whole;
+  await readFile(otherCopy); // when both fail, neither is touched
+  await using file = await open(path);
+  const bytes = Buffer.alloc((await file.stat()).size);
+  await readAroundBadSectors(file, bytes, 0, otherCopy);
+  await writeBytesDurably(path, bytes, 0o600);
+  return bytes;
 }
 
 /** The first segment with what only the second one has; undefined when that is nothing. */

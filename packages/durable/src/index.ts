@@ -1,3 +1,4 @@
+export { isUndecided, readAroundBadSectors, unlessBadSector } from './bad-sector.ts';
 export { CheckedScan } from './checked-scan.ts';
 export {
   makeDirectory,

@@ -7,7 +7,8 @@ import { randomBytes } from 'node:crypto';
 import { mkdir, open, readdir, readFile, rename, rm } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { type DatabaseOptions, Level } from 'level';
-import { makeDirectory, syncDirectory } from './files.ts';
+import { unlessBadSector } from './bad-sector.ts';
+import { makeDirectory, readIfPresent, syncDirectory } from './files.ts';
 
 /** Between the name of a database and the random end of that of one being made for it. */
 const UNFINISHED = '.new-';
@@ -28,6 +29,7 @@ export async function openDurableLevel<K = string, V = string>(
   options: DatabaseOptions<K, V> = {},
 ): Promise<Level<K, V>> {
   await ensureDurable(path);
+  await checkLogs(path);
   // Not before: it begins to open by itself as soon as it is made.
   const level = new Level<K, V>(path, options);
   await level.open();
@@ -61,6 +63,17 @@ async function ensureDurable(path: string): Promise<void> {
 async function checkCurrent(path: string): Promise<void> {
   if (!/^MANIFEST-\d+\n$/.test(await readFile(path, 'latin1')))
     throw new Error(`corruption: ${path} names no manifest`);
+}
+
+/** LevelDB passes over a log that it cannot read, and deletes it. After this it finds the logs in the kernel's cache. */
+async function checkLogs(path: string): Promise<void> {
+  for (const name of await readdir(path)) {
+    if (!/^(\d+\.log|MANIFEST-\d+)$/.test(name)) continue;
+    // Another process may have the database open, and remove files.
+    const read = (): Promise<unknown> => readIfPresent(join(path, name));
+    if ((await unlessBadSector(read, join(path, 'CURRENT'))) === 'bad-sector')
+      throw new Error(`corruption: ${join(path, name)} has a bad sector`);
+  }
 }
 
 async function makeEmptyLevel(path: string): Promise<void> {

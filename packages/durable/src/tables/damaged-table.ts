@@ -4,7 +4,8 @@
  * assertion), or hides records (in the filter of a table, which says what is not there).
  */
 import { readFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
+import { unlessBadSector } from '../bad-sector.ts';
 import { storedChecksum } from './crc32c.ts';
 import { tablesOf } from './manifest.ts';
 import { unpackSnappy } from './snappy.ts';
@@ -53,14 +54,14 @@ export function tableName(number: number): string {
   return `${String(number).padStart(6, '0')}.ldb`;
 }
 
-/** A table's bytes: undefined when it is not there, none when the disk cannot read it. */
+/** A table's bytes: undefined when it is not there, none when it has a bad sector. Throws DISK_FAILED. */
 export async function readTable(path: string): Promise<Buffer | undefined> {
   try {
-    return await readFile(path);
+    const table = await unlessBadSector(() => readFile(path), join(dirname(path), 'CURRENT'));
+    return table === 'bad-sector' ? Buffer.alloc(0) : table;
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     if (code === 'ENOENT') return undefined;
-    if (code === 'EIO') return Buffer.alloc(0); // nothing of it can be relied on
     throw error;
   }
 }

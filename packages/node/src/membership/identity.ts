@@ -7,6 +7,7 @@ import {
   readIfPresent,
   sealedJson,
   syncDirectory,
+  unlessBadSector,
   writeDurably,
 } from '@holdfast/durable';
 import { HoldfastError, type PeerNumber, type TokenRole } from '@holdfast/protocol';
@@ -93,7 +94,10 @@ const FILES = {
  */
 export async function readIdentity(dataDirectory: string): Promise<Identity | undefined> {
   try {
-    return await readFiles(dataDirectory);
+    const witness = join(dataDirectory, DATA_NAMES.version);
+    const identity = await unlessBadSector(() => readFiles(dataDirectory), witness);
+    if (identity !== 'bad-sector') return identity;
+    throw new HoldfastError('CORRUPT', `the identity in ${dataDirectory} has a bad sector`);
   } catch (error) {
     const isDamaged = error instanceof HoldfastError && error.code === 'CORRUPT';
     if (!isDamaged || !(await restoreIdentity(dataDirectory))) throw error;

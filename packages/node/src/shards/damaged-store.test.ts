@@ -193,7 +193,7 @@ test('records that damage hides from a look by name are known to be damaged', as
   }
 });
 
-test.for(['Too many open files', 'Permission denied'])(
+test.for(['Too many open files', 'Permission denied', 'Input/output error'])(
   '%s stops a store, and sets nothing aside',
   async (text) => {
     const directory = await mkdtemp(join(tmpdir(), 'holdfast-shortage-'));

@@ -1,8 +1,8 @@
 /** Looks through a shard's records as the disk has them. */
 
-import { failureText, sealOf, unseal } from '@holdfast/durable';
+import { failureText, isUndecided, sealOf, unseal } from '@holdfast/durable';
 import { keyFromText } from '@holdfast/metadata';
-import { decode, isWithheld, type ShardId } from '@holdfast/protocol';
+import { decode, type ShardId } from '@holdfast/protocol';
 import type { Level } from 'level';
 import { type Head, headKey, PREFIX_BYTES, prefixOf } from './level-keys.ts';
 import { StateDigest, sameDigest } from './state-digest.ts';
@@ -12,7 +12,7 @@ const PAGE_RECORDS = 512;
 
 /**
  * Reads every record of `shard` and compares all of them with the digest in its head. Answers what is
- * wrong, or undefined. `rest` is awaited after each page, with the bytes that were read. Throws when the host withholds a file.
+ * wrong, or undefined. `rest` is awaited after each page, with the bytes that were read. Throws what isUndecided accepts.
  */
 export async function inspectShard(
   database: Level<Uint8Array, Uint8Array>,
@@ -48,7 +48,7 @@ export async function inspectShard(
     if (sameDigest(found.value, digest)) return undefined;
     return `${found.value[0]} records were found, ${digest[0]} with another digest were written`;
   } catch (error) {
-    if (isWithheld(error)) throw error;
+    if (isUndecided(error)) throw error;
     return failureText(error);
   } finally {
     await snapshot.close();

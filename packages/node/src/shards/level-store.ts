@@ -22,13 +22,14 @@ import {
   failureText,
   findDamagedTable,
   isLevelDamage,
+  isUndecided,
   openSoundLevel,
   seal,
   sealOf,
   setAside,
 } from '@holdfast/durable';
 import { keyFromText } from '@holdfast/metadata';
-import { encode, HoldfastError, isWithheld, type ShardId } from '@holdfast/protocol';
+import { encode, HoldfastError, type ShardId } from '@holdfast/protocol';
 import { DiskRoom, hadNoRoom } from './disk-room.ts';
 import { inspectShard } from './inspection.ts';
 import { EMPTY_HEAD, HEAD_VERSION, type Head, headKey, prefixOf } from './level-keys.ts';
@@ -134,11 +135,11 @@ export class LevelStore {
   }
 
   /**
-   * Reading a shard has failed. That counts as damage, unless the host has withheld the file. Then this throws
+   * Reading a shard has failed. That counts as damage, unless the cause may pass (isUndecided). Then this throws
    * DISK_FAILED, and nothing is written until the next start: an entry may be half applied.
    */
   unreadable(shard: ShardId, error: unknown): void {
-    if (isWithheld(error)) {
+    if (isUndecided(error)) {
       if (this.#failure === undefined) this.#fail(error);
       throw this.#failure;
     }
@@ -180,7 +181,7 @@ export class LevelStore {
     try {
       await this.#copy.renew();
     } catch (error) {
-      if (!(error instanceof HoldfastError)) throw error;
+      if (!(error instanceof HoldfastError) || error.code !== 'CORRUPT') throw error;
       this.damaged(error.message);
     }
     return !this.#isDamaged;
@@ -334,12 +335,12 @@ export class LevelStore {
       this.#failure = cause; // closing: it comes again from the Raft log
       return;
     }
-    if (isLevelDamage(cause) && !isWithheld(cause)) {
+    if (isLevelDamage(cause) && !isUndecided(cause)) {
       this.damaged(failureText(cause));
       return;
     }
-    const message = isWithheld(cause)
-      ? `the host denies access, or is short of open files or memory: ${failureText(cause)}`
+    const message = isUndecided(cause)
+      ? `the metadata cannot be read or written now: ${failureText(cause)}`
       : 'the metadata cannot be written: is the disk full or broken?';
     this.#failure = new HoldfastError('DISK_FAILED', message, { cause });
     if (!this.#isClosed) this.#options.onFatal(this.#failure);

@@ -3,13 +3,14 @@
 import {
   failureText,
   hasSecondCopy,
+  isUndecided,
   openDurableLevel,
   openSoundLevel,
   seal,
   sealOf,
   unseal,
 } from '@holdfast/durable';
-import { decode, encode, HoldfastError, isWithheld } from '@holdfast/protocol';
+import { decode, encode, HoldfastError } from '@holdfast/protocol';
 import {
   type RecordChange,
   type RegistryCommand,
@@ -154,7 +155,7 @@ export class SystemShard {
     try {
       await storedIn(this.#store);
     } catch (error) {
-      if (isWithheld(error)) throw error;
+      if (isUndecided(error)) throw error;
       this.#onDamage(`the system shard: ${failureText(error)}`);
       await this.#replaceAll(this.#state, this.#applied);
     }
@@ -251,7 +252,7 @@ export class SystemShard {
       await this.#copy.renew();
       return true;
     } catch (error) {
-      if (!isWithheld(error)) this.#onDamage(`the system shard: ${failureText(error)}`);
+      if (!isUndecided(error)) this.#onDamage(`the system shard: ${failureText(error)}`);
       return false;
     }
   }

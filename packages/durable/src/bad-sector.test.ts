@@ -1,0 +1,53 @@
+import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { openDurableLevel } from './level.ts';
+import { openSoundLevel } from './second-copy.ts';
+
+const disk = vi.hoisted(() => ({ unreadable: /^$/, isAway: false }));
+const failure = (): Promise<never> =>
+  Promise.reject(Object.assign(new Error('i/o error'), { code: 'EIO' }));
+
+vi.mock('node:fs/promises', async (original) => {
+  const real = await original<typeof import('node:fs/promises')>();
+  const readFile = (path: string, encoding: BufferEncoding) =>
+    disk.unreadable.test(path) ? failure() : real.readFile(path, encoding);
+  return { ...real, readFile };
+});
+vi.mock('./page-cache.ts', () => ({
+  dropCachedPages: () => (disk.isAway ? failure() : Promise.resolve()),
+}));
+
+describe.each([/\.ldb$/, /\.log$/, /MANIFEST/])('a database whose %s gives EIO', (files) => {
+  let directory: string;
+  const heal = (): void => void Object.assign(disk, { unreadable: /^$/, isAway: false });
+  const open = () => {
+    const path = join(directory, 'state');
+    return openSoundLevel(path, { open: () => openDurableLevel(path), onDamage: heal });
+  };
+
+  beforeEach(async () => {
+    heal();
+    directory = mkdtempSync(join(tmpdir(), 'holdfast-sector-'));
+    for (const key of ['in a table', 'in the log']) {
+      await using level = await open();
+      await level.put(key, '');
+    }
+    disk.unreadable = files;
+  });
+  afterEach(() => rmSync(directory, { recursive: true }));
+
+  it('is left alone while the disk reads nothing', async () => {
+    disk.isAway = true;
+    await expect(open()).rejects.toMatchObject({ code: 'DISK_FAILED' });
+    heal();
+    await using level = await open();
+    expect(await level.keys().all()).toHaveLength(2);
+  });
+
+  it('is set aside when the disk reads other files', async () => {
+    await (await open()).close();
+    expect(readdirSync(directory)).toContain('state.damaged');
+  });
+});
