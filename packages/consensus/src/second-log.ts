@@ -9,10 +9,11 @@
  * the second is removed.
  */
 import { existsSync } from 'node:fs';
-import { mkdir, open, readdir, readFile, rename, rm } from 'node:fs/promises';
+import { mkdir, open, readdir, rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import {
   readAroundBadSectors,
+  readWholeFile,
   syncDirectory,
   unlessBadSector,
   writeBytesDurably,
@@ -89,9 +90,9 @@ async function mend(directory: string, copy: string): Promise<readonly string[]>
 
 /** A file with bad sectors is written anew, with zeros in their place: from then on it is damaged like any other. */
 async function readSegment(path: string, otherCopy: string): Promise<Buffer> {
-  const whole = await unlessBadSector(() => readFile(path), otherCopy);
+  const whole = await unlessBadSector(() => readWholeFile(path), otherCopy);
   if (whole !== 'bad-sector') return whole;
-  await readFile(otherCopy); // when both fail, neither is touched
+  await readWholeFile(otherCopy); // when both fail, neither is touched
   await using file = await open(path);
   const bytes = Buffer.alloc((await file.stat()).size);
   await readAroundBadSectors(file, bytes, 0, otherCopy);

@@ -11,9 +11,15 @@ const failure = (): Promise<never> =>
 
 vi.mock('node:fs/promises', async (original) => {
   const real = await original<typeof import('node:fs/promises')>();
-  const readFile = (path: string, encoding: BufferEncoding) =>
-    disk.unreadable.test(path) ? failure() : real.readFile(path, encoding);
-  return { ...real, readFile };
+  const open: typeof real.open = async (path, ...rest) => {
+    const file = await real.open(path, ...rest);
+    if (!disk.unreadable.test(String(path))) return file;
+    // The first read only ends early.
+    const readSound = file.read.bind(file);
+    const read = (into: Buffer, at: number) => (at === 0 ? readSound(into, 0, 1, 0) : failure());
+    return Object.assign(file, { read });
+  };
+  return { ...real, open };
 });
 vi.mock('./page-cache.ts', () => ({
   dropCachedPages: () => (disk.isAway ? failure() : Promise.resolve()),

@@ -8,7 +8,8 @@ import { mkdir, open, readdir, readFile, rename, rm } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { type DatabaseOptions, Level } from 'level';
 import { unlessBadSector } from './bad-sector.ts';
-import { makeDirectory, readIfPresent, syncDirectory } from './files.ts';
+import { makeDirectory, syncDirectory } from './files.ts';
+import { ignoreMissing, readWholeFile } from './whole-file.ts';
 
 /** Between the name of a database and the random end of that of one being made for it. */
 const UNFINISHED = '.new-';
@@ -70,7 +71,7 @@ async function checkLogs(path: string): Promise<void> {
   for (const name of await readdir(path)) {
     if (!/^(\d+\.log|MANIFEST-\d+)$/.test(name)) continue;
     // Another process may have the database open, and remove files.
-    const read = (): Promise<unknown> => readIfPresent(join(path, name));
+    const read = (): Promise<unknown> => readWholeFile(join(path, name)).catch(ignoreMissing);
     if ((await unlessBadSector(read, join(path, 'CURRENT'))) === 'bad-sector')
       throw new Error(`corruption: ${join(path, name)} has a bad sector`);
   }

@@ -6,13 +6,14 @@
  * CURRENT file, and then takes the place of the last one, at the next look if a crash comes in between.
  */
 import { existsSync } from 'node:fs';
-import { link, readdir, readFile, rename, rm, stat, utimes, writeFile } from 'node:fs/promises';
+import { link, readdir, rename, rm, stat, utimes, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { HoldfastError } from '@holdfast/protocol';
 import { makeDirectory, syncDirectory } from './files.ts';
 import { failureText, isLevelDamage, setAside } from './level.ts';
 import { damageIn, findDamagedTable, readTable, tableName } from './tables/damaged-table.ts';
 import { readManifest, tablesIn } from './tables/manifest.ts';
+import { ignoreMissing, readWholeFile } from './whole-file.ts';
 
 const CURRENT = 'CURRENT';
 const DURABLE = { flush: true, mode: 0o600 } as const;
@@ -102,13 +103,9 @@ function tablesOrDamage(path: string, manifest: Buffer): ReadonlyMap<number, num
 async function copyLogs(path: string): Promise<void> {
   for (const name of await readdir(path)) {
     if (!name.endsWith('.log')) continue;
-    const bytes = await readFile(join(path, name)).catch(ignoreMissing);
+    const bytes = await readWholeFile(join(path, name)).catch(ignoreMissing);
     if (bytes !== undefined) await writeFile(join(nextOf(path), name), bytes, DURABLE);
   }
-}
-
-function ignoreMissing(error: NodeJS.ErrnoException): undefined {
-  if (error.code !== 'ENOENT') throw error;
 }
 
 async function finishReplacing(path: string): Promise<void> {

@@ -3,9 +3,10 @@
  * block of a table, and does not look at it when it reads: a flipped bit then ends the whole process (by an
  * assertion), or hides records (in the filter of a table, which says what is not there).
  */
-import { readFile } from 'node:fs/promises';
+
 import { dirname, join } from 'node:path';
 import { unlessBadSector } from '../bad-sector.ts';
+import { readWholeFile } from '../whole-file.ts';
 import { storedChecksum } from './crc32c.ts';
 import { tablesOf } from './manifest.ts';
 import { unpackSnappy } from './snappy.ts';
@@ -57,7 +58,7 @@ export function tableName(number: number): string {
 /** A table's bytes: undefined when it is not there, none when it has a bad sector. Throws DISK_FAILED. */
 export async function readTable(path: string): Promise<Buffer | undefined> {
   try {
-    const table = await unlessBadSector(() => readFile(path), join(dirname(path), 'CURRENT'));
+    const table = await unlessBadSector(() => readWholeFile(path), join(dirname(path), 'CURRENT'));
     return table === 'bad-sector' ? Buffer.alloc(0) : table;
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;

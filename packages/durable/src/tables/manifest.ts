@@ -1,6 +1,7 @@
 /** Reads the manifest of a LevelDB database: which tables belong to it. */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { readWholeFile } from '../whole-file.ts';
 import { storedChecksum } from './crc32c.ts';
 import { VarintReader } from './varints.ts';
 
@@ -20,7 +21,7 @@ const TAG = {
 /** The manifest that the database at `path` goes by. */
 export async function readManifest(path: string): Promise<{ name: string; bytes: Buffer }> {
   const name = (await readFile(join(path, 'CURRENT'), 'utf8')).trim();
-  return { name, bytes: await readFile(join(path, name)) };
+  return { name, bytes: await readWholeFile(join(path, name)) };
 }
 
 /**

@@ -41,8 +41,8 @@ export function lostMetadata(
       peers.find(({ number }) => number === member)?.metadata?.fetching.includes(shard),
     );
   return shards.filter(isLost).map(({ shard }) => ({
-    code: 'metadata.lost',
+    code: 'shard.lost',
     message: `all members of shard ${shard} found their metadata damaged: its volumes cannot be used`,
-    fix: "keep 'state/*.damaged' in their data directories, which are the last copies; see metadata.lost in docs/operating.md",
+    fix: "keep 'state/*.damaged' in their data directories, which are the last copies; see shard.lost in docs/operating.md",
   }));
 }

@@ -134,7 +134,7 @@ describe('the health of a cluster', () => {
     expect(lookAt({ shards, peers: lost.with(2, peer(3)) }).health).toBe('warning');
     expect(lookAt({ shards, peers: lost })).toMatchObject({
       health: 'error',
-      reasons: [{ code: 'metadata.lost' }],
+      reasons: [{ code: 'shard.lost' }],
     });
   });
 
