@@ -48,6 +48,8 @@ export class HandOver {
   readonly #parts: HandOverParts;
   /** Partitions of ours that have moved, or have too many copies here, and were not looked through since. */
   readonly #moved = new Set<PartitionId>();
+  /** Partitions that are kept because they may return, with their {@link #stamp} when the replicas had all of them. */
+  readonly #handed = new Map<PartitionId, string>();
 
   constructor(parts: HandOverParts) {
     this.#parts = parts;
@@ -60,7 +62,8 @@ export class HandOver {
       if (move !== undefined) this.#moved.add(partition);
     return [...store.digests.nonEmpty()].filter(
       (partition) =>
-        !isNamed(map, partition, self) ||
+        (!isNamed(map, partition, self) &&
+          this.#handed.get(partition) !== this.#stamp(partition, map)) ||
         (this.#moved.has(partition) && held.get(partition)?.move === undefined),
     );
   }
@@ -79,31 +82,42 @@ export class HandOver {
         replica === self || (peers.hasAnswered(replica) && peers.epochOf(replica) >= map.epoch),
     );
     if (replicas.length === 0 || !canCompare) return;
+    const stamp = this.#stamp(partition, map);
+    let isHanded = !isNamed(map, partition, self) && mayReturn(map, partition, self);
     let dropped = 0;
     let after: ChunkId | '' = '';
     for (let end = false; !end && !isOver(); ) {
       const page: ChunkPage = await store.list(partition, after, REPAIR_LIMITS.pageCount);
       const chunks = page.chunks.filter(({ copies }) => !isKept(map, partition, self, copies));
-      if (chunks.length > 0)
-        dropped += await this.#handOver(partition, map, { after, chunks }, isOver);
+      if (chunks.length > 0) {
+        const given = await this.#give(partition, map, { after, chunks }, isOver);
+        isHanded &&= given.length === chunks.length;
+        if (given.length > 0) dropped += await this.#drop(partition, map, given, isOver);
+      }
       after = page.chunks.at(-1)?.chunk ?? '';
       end = page.end || after === '';
     }
     if (!isOver()) this.#moved.delete(partition);
+    if (!isOver() && isHanded) this.#handed.set(partition, stamp);
     if (dropped > 0) log.debug({ event: 'repair.dropped', partition, chunks: dropped });
   }
 
-  async #handOver(
+  /** Changes with the map, and with the chunks here. */
+  #stamp(partition: PartitionId, { epoch }: ClusterMap): string {
+    return JSON.stringify([epoch, this.#parts.store.digests.of(partition)]);
+  }
+
+  /** Sends the replicas what they lack. Answers the chunks that all of them have now. */
+  async #give(
     partition: PartitionId,
     map: ClusterMap,
     own: Own,
     isOver: () => boolean,
-  ): Promise<number> {
-    const { store, self, metrics } = this.#parts;
+  ): Promise<ListedChunk[]> {
     const kept = new Set<ChunkId>();
     for (const [place, replica] of (map.partitions[partition]?.replicas ?? []).entries()) {
       const lacking = await this.#lackedBy(replica, partition, { ...own, place });
-      if (lacking === undefined) return 0;
+      if (lacking === undefined) return [];
       await forEachOf(
         lacking,
         lacking.length,
@@ -114,12 +128,20 @@ export class HandOver {
         },
         isOver,
       );
-      if (isOver()) return 0;
+      if (isOver()) return [];
     }
+    return own.chunks.filter(({ chunk }) => !kept.has(chunk));
+  }
+
+  async #drop(
+    partition: PartitionId,
+    map: ClusterMap,
+    given: readonly ListedChunk[],
+    isOver: () => boolean,
+  ): Promise<number> {
+    const { store, self, metrics } = this.#parts;
     const present = this.#parts.map() ?? map;
-    const strays = own.chunks.filter(
-      ({ chunk, copies }) => !kept.has(chunk) && !isKept(present, partition, self, copies),
-    );
+    const strays = given.filter(({ copies }) => !isKept(present, partition, self, copies));
     const staysHere = isNamed(present, partition, self);
     if (!staysHere && mayReturn(present, partition, self)) return 0;
     const drop = staysHere

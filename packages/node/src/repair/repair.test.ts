@@ -115,6 +115,16 @@ describe('repair', () => {
       await until(() => expectWhole(one, onlyThere));
     }
     await expectWhole(two, chunks);
+
+    // Listing them in each round would starve the partitions behind them.
+    const handOver = async (partition: number): Promise<void> => {
+      const onlyThere = await write([two], 1, () => partition);
+      await until(() => expectWhole(one, onlyThere));
+    };
+    for (const partition of [1, 2]) await handOver(partition);
+    const list = vi.spyOn(two.store, 'list');
+    await handOver(3);
+    expect(list.mock.calls.map(([partition]) => partition)).not.toContain(0);
   });
 
   it('heals a chunk that rotted, from a good copy', async () => {
