@@ -14,7 +14,8 @@ import { knownBlobs, type ReportDamage } from './repository/known-blobs.ts';
 import { withLock } from './repository/locks.ts';
 import { PackWriter, type WrittenCounts } from './repository/pack-writer.ts';
 import type { Repository } from './repository/repository.ts';
-import { distrustedSnapshots, listSnapshots } from './repository/snapshots.ts';
+import { listSnapshots } from './repository/snapshots.ts';
+import { indexesReliedOn, isWholeParent } from './repository/whole-parent.ts';
 import { filePieces, type KnownBlob } from './tree/file-pieces.ts';
 
 /** A small file that is added to the root of the snapshot (the policy of a volume, for example). */
@@ -425,12 +426,8 @@ async function parentOf(
 ): Promise<BackupSnapshot | undefined> {
   if (options.parent !== undefined) return options.parent ?? undefined;
   const all = await listSnapshots(repository, options.signal, () => {}); // verify tells of them
-  const distrusted = await distrustedSnapshots(repository, options.signal);
   return all.findLast(
-    (snapshot) =>
-      !distrusted.has(snapshot.id) &&
-      snapshot.hostname === hostname &&
-      snapshot.paths.includes(options.path),
+    (snapshot) => snapshot.hostname === hostname && snapshot.paths.includes(options.path),
   );
 }
 
@@ -452,7 +449,9 @@ export async function backup(
   return withLock(repository, lockOptions, async (lock, signal) => {
     const { index, isDamaged, adoptedPacks } = await knownBlobs(repository, options, signal);
     // Where blobs were lost the parent may refer to them: all is read, and sent if it is not there.
-    const parent = isDamaged ? undefined : await parentOf(repository, options, hostname);
+    const last = isDamaged ? undefined : await parentOf(repository, options, hostname);
+    const parent =
+      last && (await isWholeParent(repository, index, last, signal)) ? last : undefined;
     const writer = new PackWriter(repository, index, { signal });
     let run: BackupRun;
     let tree: StorageId;
@@ -479,6 +478,7 @@ export async function backup(
       uid: own.uid,
       gid: own.gid,
       tags: options.tags ?? [],
+      ...indexesReliedOn(index),
       ...(parent === undefined ? {} : { parent: parent.id }),
       ...(options.programVersion === undefined ? {} : { programVersion: options.programVersion }),
     };

@@ -19,6 +19,8 @@ export interface SnapshotFacts {
   /** The snapshot that this one was before its tags were changed. */
   readonly original?: StorageId;
   readonly programVersion?: string;
+  /** Holdfast's own, which restic ignores: see whole-parent.ts. */
+  readonly indexes?: string;
 }
 
 /** A snapshot and the name of its file. */
@@ -40,6 +42,7 @@ export function snapshotDocument(facts: SnapshotFacts): unknown {
     ...(facts.tags.length === 0 ? {} : { tags: facts.tags }),
     ...(facts.original === undefined ? {} : { original: facts.original }),
     ...(facts.programVersion === undefined ? {} : { program_version: facts.programVersion }),
+    ...(facts.indexes === undefined ? {} : { holdfast_indexes: facts.indexes }),
   };
 }
 
@@ -60,6 +63,7 @@ export function snapshotOf(document: unknown, id: StorageId): BackupSnapshot {
   const parent = idIn(fields['parent']);
   const original = idIn(fields['original']);
   const program = fields['program_version'];
+  const indexes = fields['holdfast_indexes'];
   return {
     id,
     tree,
@@ -73,5 +77,6 @@ export function snapshotOf(document: unknown, id: StorageId): BackupSnapshot {
     ...(parent === undefined ? {} : { parent }),
     ...(original === undefined ? {} : { original }),
     ...(typeof program === 'string' ? { programVersion: program } : {}),
+    ...(typeof indexes === 'string' ? { indexes } : {}),
   };
 }

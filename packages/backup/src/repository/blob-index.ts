@@ -17,6 +17,8 @@ const ENTRIES_AT_START = 1024;
 
 /** All indexes of a repository as one. A blob that lies in several packs has several entries. */
 export class BlobIndex {
+  /** The index files that list its packs. Whoever reads or writes one adds it. */
+  readonly files = new Set<StorageId>();
   #ids = Buffer.allocUnsafe(ENTRIES_AT_START * ID_BYTES);
   #fields = new Uint32Array(ENTRIES_AT_START * FIELDS);
   /** Entry number + 1, or 0. Twice as many slots as entries fit. */
@@ -95,6 +97,7 @@ export class BlobIndex {
   without(packs: { has(id: StorageId): boolean }): BlobIndex {
     const rest = new BlobIndex();
     for (const pack of this.byPack()) if (!packs.has(pack.id)) rest.add(pack);
+    for (const id of this.files) rest.files.add(id);
     return rest;
   }
 

@@ -218,6 +218,7 @@ describe('an index', () => {
   it('that is missing is made anew', async () => {
     await store.delete(index);
     expect(await restored(first)).toEqual({ a: 20_000 });
+    expect(await restored(latest)).toEqual({ a: 20_000, b: 20_000 });
     await expectRepaired(0);
   });
 });

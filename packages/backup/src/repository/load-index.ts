@@ -26,6 +26,7 @@ export async function loadIndex(
   await mapInParallel(await repository.ids('index', signal), BACKUP_LIMITS.loadsMax, async (id) => {
     try {
       for (const pack of packsOfIndex(await repository.load('index', id, signal))) index.add(pack);
+      index.files.add(id);
     } catch (error) {
       const code = error instanceof HoldfastError ? error.code : undefined;
       if (code === 'NOT_FOUND') return;
@@ -44,18 +45,14 @@ export async function loadIndex(
 }
 
 /**
- * All that can be read of a repository: where an index is damaged, the packs that only it listed say
+ * All that can be read of a repository: where an index is damaged or gone, the packs that only it listed say
  * themselves what is in them.
  */
 export async function loadIndexToRead(
   repository: Repository,
   signal?: AbortSignal,
 ): Promise<BlobIndex> {
-  let isWhole = true;
-  const index = await loadIndex(repository, signal, () => {
-    isWhole = false;
-  });
-  if (isWhole) return index;
+  const index = await loadIndex(repository, signal, () => {});
   for (const pack of await unlistedPacks(
     repository,
     index,
@@ -120,12 +117,10 @@ export async function adoptPacks(
   signal?: AbortSignal,
 ): Promise<number> {
   const adopted = await unlistedPacks(repository, index, stored, signal);
-  for (let at = 0; at < adopted.length; at += BACKUP_LIMITS.indexPacks)
-    await repository.save(
-      'index',
-      indexDocument(adopted.slice(at, at + BACKUP_LIMITS.indexPacks)),
-      signal,
-    );
+  for (let at = 0; at < adopted.length; at += BACKUP_LIMITS.indexPacks) {
+    const document = indexDocument(adopted.slice(at, at + BACKUP_LIMITS.indexPacks));
+    index.files.add(await repository.save('index', document, signal));
+  }
   for (const pack of adopted) index.add(pack);
   return adopted.length;
 }

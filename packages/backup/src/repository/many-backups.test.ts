@@ -4,7 +4,7 @@ import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DirectorySource } from '@holdfast/tree';
-import { afterEach, beforeEach, expect, it, onTestFinished } from 'vitest';
+import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { backup } from '../backup.ts';
 import { BACKUP_LIMITS } from '../limits.ts';
 import { DirectoryStore } from '../store/directory.ts';
@@ -13,7 +13,9 @@ import { BlobReader } from './blob-reader.ts';
 import { loadIndex } from './load-index.ts';
 import { prune } from './prune.ts';
 import { initRepository, type Repository } from './repository.ts';
+import { findSnapshot } from './snapshots.ts';
 import { verify } from './verify.ts';
+import { isWholeParent } from './whole-parent.ts';
 
 const [DAYS, FILES, FILE_BYTES] = [20, 10, 1_000];
 
@@ -45,6 +47,18 @@ it('does not fetch a window for each file when they lie in more packs than it ke
   const data = [...index.entries()].filter(({ type }) => type === 'data');
   for (const { id } of data.sort((a, b) => a.offset - b.offset)) await reader.read(id, 'data');
   expect(reader.fetchedBytes).toBeLessThan(3 * DAYS * FILES * FILE_BYTES);
+});
+
+it('reads the trees of a parent only when its index files are gone, and then builds on it', async () => {
+  const parent = await findSnapshot(repository, 'latest');
+  const read = vi.spyOn(BlobReader.prototype, 'readTree');
+  onTestFinished(() => read.mockRestore());
+  const isWhole = async (): Promise<boolean> =>
+    isWholeParent(repository, await loadIndex(repository), parent, new AbortController().signal);
+  expect([await isWhole(), read.mock.calls.length]).toEqual([true, 0]);
+  await prune(repository);
+  read.mockClear();
+  expect([await isWhole(), read.mock.calls.length]).toEqual([true, 2]);
 });
 
 it('has its indexes merged by a prune that frees nothing', async () => {

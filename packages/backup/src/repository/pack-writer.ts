@@ -166,7 +166,8 @@ export class PackWriter {
     this.#unlisted = [];
     this.#indexing = this.#indexing
       .then(async () => {
-        await this.#repository.save('index', indexDocument(packs), this.#signal);
+        const id = await this.#repository.save('index', indexDocument(packs), this.#signal);
+        this.#index.files.add(id);
       })
       .catch((error: unknown) => {
         this.#failure ??= { error };

@@ -14,7 +14,7 @@ import { BACKUP_LIMITS } from '../limits.ts';
 import { BlobIndex, type BlobPlace } from './blob-index.ts';
 import { BlobReader } from './blob-reader.ts';
 import { mapInParallel } from './gate.ts';
-import { listPacks, loadIndex, lostPacks, packKey } from './load-index.ts';
+import { listPacks, loadIndex, lostPacks, packKey, unlistedPacks } from './load-index.ts';
 import { type RepositoryLock, withLock } from './locks.ts';
 import { PackWriter } from './pack-writer.ts';
 import { type Reachable, reachableBlobs } from './reachable.ts';
@@ -174,10 +174,16 @@ async function pruneLocked(
   const report = (problem: string): number => problems.push(problem);
   const used = await reachableBlobs(repository, index, { snapshots, report, signal });
   for (const [id, why] of lostPacks(index, stored)) report(`pack ${id}: ${why}`);
+  // All data of a backup that was overlooked would go.
+  const seen = new Set(snapshots.map(({ id }) => id));
+  for (const id of await repository.ids('snapshots', signal))
+    if (!seen.has(id)) report(`the store did not show backup ${id.slice(0, 8)} at first`);
   if (problems.length > 0)
     throw new HoldfastError('CORRUPT', `nothing was pruned: ${problems[0]}; run verify`, {
       detail: { problems: problems.slice(0, 20) },
     });
+  // They go, but may have the only good copy of a blob.
+  for (const pack of await unlistedPacks(repository, index, stored, signal)) index.add(pack);
   const plan = makePlan(index, used, stored.keys(), options.maxUnused ?? MAX_UNUSED);
   const gone = [...plan.remove, ...plan.rewrite];
   const before = gone.reduce((sum, id) => sum + (stored.get(id) ?? 0), 0);

@@ -7,12 +7,12 @@
  * 3. the old indexes are removed
  * 4. the damaged packs are removed
  *
- * After that no index lists what is lost, and the next backup of a volume does not build on an earlier one: it
+ * After that no index lists what is lost, and the next backup of a volume does not build on one that lacks it: it
  * reads everything, and sends what was lost if the volume still has it.
  */
 import { HoldfastError } from '@holdfast/protocol';
 import { type StorageId, storageIdOf } from '../format/ids.ts';
-import type { BlobIndex, BlobPlace } from './blob-index.ts';
+import { BlobIndex, type BlobPlace } from './blob-index.ts';
 import { openBlob } from './blob-reader.ts';
 import { mapInParallel } from './gate.ts';
 import { listPacks, loadIndex, lostPacks, packKey, unlistedPacks } from './load-index.ts';
@@ -20,7 +20,6 @@ import { type RepositoryLock, withLock } from './locks.ts';
 import { PackWriter } from './pack-writer.ts';
 import { replaceIndexes } from './prune.ts';
 import type { Repository } from './repository.ts';
-import { distrustSnapshots } from './snapshots.ts';
 
 /** How far a repair looks. */
 export interface RepositoryRepairOptions {
@@ -99,10 +98,13 @@ async function save(
     signal,
   }: { readonly damaged: readonly { id: StorageId; blobs: Blobs }[]; readonly signal: AbortSignal },
 ): Promise<number> {
-  const writer = new PackWriter(repository, rest, { signal });
+  // Also what other packs have: nobody may have read those copies.
+  const fresh = new BlobIndex();
+  const writer = new PackWriter(repository, fresh, { signal });
   let saved = 0;
   try {
-    for (const pack of damaged) {
+    // Each is read twice before it goes: the bytes may have gone wrong on their way here.
+    for (const pack of [...damaged, ...damaged]) {
       for await (const sound of soundBlobs(repository, pack, signal)) {
         if (sound === false) continue;
         const { id, type } = sound.blob;
@@ -114,6 +116,7 @@ async function save(
     await writer.abandon();
     throw error;
   }
+  for (const pack of fresh.byPack()) rest.add(pack);
   return saved;
 }
 
@@ -124,7 +127,14 @@ async function repairLocked(
 ): Promise<RepairResult> {
   let indexesDamaged = 0;
   const index = await loadIndex(repository, signal, () => indexesDamaged++);
+  // The indexes are replaced, and only they can tell what a cut-off pack holds: one reading is too little.
+  for (const pack of (await loadIndex(repository, signal, () => {})).byPack()) index.add(pack);
   const stored = await listPacks(repository, signal);
+  for (const id of lostPacks(index, stored).keys()) {
+    // A listing alone is too little to give a pack up.
+    const bytes = await repository.store.size(packKey(id), signal);
+    if (bytes !== undefined) stored.set(id, bytes);
+  }
   const found = await unlistedPacks(repository, index, stored, signal);
   for (const pack of found) index.add(pack);
   const lost = lostPacks(index, stored);
@@ -137,9 +147,6 @@ async function repairLocked(
   const missing = new Set<string>();
   for (const { pack, id, type } of lost.size === 0 ? [] : index.entries())
     if (lost.has(pack) && !rest.has(id, type)) missing.add(`${type}:${id}`);
-  // Before it is forgotten what was lost: backups that took it for granted hand it on to no other.
-  if (missing.size > 0)
-    await distrustSnapshots(repository, await repository.ids('snapshots', signal), signal);
   if (indexesDamaged + found.length + lost.size > 0) {
     const old = await repository.ids('index', signal);
     await replaceIndexes(repository, old, { packs: [...rest.byPack()], lock });

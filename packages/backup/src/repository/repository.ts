@@ -29,10 +29,7 @@ import { ownSurroundings, type Surroundings } from './surroundings.ts';
 const KEY_SLOTS_MAX = 20;
 
 /** The folders of objects outside packs. */
-export type ObjectFolder = 'index' | 'snapshots' | 'locks' | typeof OWN_FOLDER;
-
-/** What only Holdfast reads; restic does not look there. */
-export const OWN_FOLDER = 'holdfast';
+export type ObjectFolder = 'index' | 'snapshots' | 'locks';
 
 /** Where and as whom to open. */
 export interface RepositoryOptions {

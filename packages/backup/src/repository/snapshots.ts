@@ -1,39 +1,13 @@
 /** Reads the snapshots of a repository. */
 import { HoldfastError } from '@holdfast/protocol';
 import type { StorageId } from '../format/ids.ts';
-import { fieldsOf, listOf, textOf } from '../format/json.ts';
 import { type BackupSnapshot, snapshotOf } from '../format/snapshot.ts';
 import { BACKUP_LIMITS } from '../limits.ts';
 import { mapInParallel } from './gate.ts';
-import { OWN_FOLDER, type Repository } from './repository.ts';
+import type { Repository } from './repository.ts';
 
 /** Told of a snapshot file that cannot be read, in words; the others are as good as before. */
 export type ReportDamaged = (id: StorageId, problem: string) => void;
-
-/** Says that these snapshots may lack something: they are no parents of others any more. */
-export async function distrustSnapshots(
-  repository: Repository,
-  ids: readonly StorageId[],
-  signal?: AbortSignal,
-): Promise<void> {
-  await repository.save(OWN_FOLDER, { incompleteParents: ids }, signal);
-}
-
-/** Snapshots that were there when something was found to be lost. */
-export async function distrustedSnapshots(
-  repository: Repository,
-  signal?: AbortSignal,
-): Promise<ReadonlySet<StorageId>> {
-  const documents = await mapInParallel(
-    await repository.ids(OWN_FOLDER, signal),
-    BACKUP_LIMITS.loadsMax,
-    (id) => repository.load(OWN_FOLDER, id, signal),
-  );
-  const lists = documents.map(
-    (document) => fieldsOf(document, OWN_FOLDER)['incompleteParents'] ?? [],
-  );
-  return new Set(lists.flatMap((ids) => listOf(ids, OWN_FOLDER).map((id) => textOf(id, 'an id'))));
-}
 
 /** One snapshot. NOT_FOUND when it was forgotten, CORRUPT when its file is damaged. */
 export async function readSnapshot(repository: Repository, id: StorageId): Promise<BackupSnapshot> {

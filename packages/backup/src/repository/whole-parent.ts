@@ -1,0 +1,50 @@
+/**
+ * Makes sure that the parent of a backup still has everything: its unchanged directories are taken over unread. Packs that
+ * vanished together with their index leave no trace, nor do those that a repair took out. So each backup names the index files
+ * that it relied on. While these are there, and none of their packs is lost, its trees need not be read.
+ */
+import { codeOf } from '@holdfast/protocol';
+import type { StorageId } from '../format/ids.ts';
+import type { BackupSnapshot, SnapshotFacts } from '../format/snapshot.ts';
+import { BACKUP_LIMITS } from '../limits.ts';
+import type { BlobIndex } from './blob-index.ts';
+import { BlobReader } from './blob-reader.ts';
+import { mapInParallel } from './gate.ts';
+import type { Repository } from './repository.ts';
+
+/** Index files that a snapshot names at most: every backup reads all snapshots. A prune merges index files. */
+const NAMED_MAX = 1_024;
+/** Digits of an id that name one. */
+const DIGITS = 10;
+
+const namesOf = ({ files }: BlobIndex): string[] => Array.from(files, (id) => id.slice(0, DIGITS));
+
+/** What a new snapshot notes for {@link isWholeParent}. */
+export function indexesReliedOn(index: BlobIndex): Pick<SnapshotFacts, 'indexes'> {
+  return index.files.size > NAMED_MAX ? {} : { indexes: namesOf(index).join(' ') };
+}
+
+/** Whether an index without lost packs has all that a snapshot refers to. Throws outages. */
+export async function isWholeParent(
+  repository: Repository,
+  index: BlobIndex,
+  { tree, indexes }: BackupSnapshot,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const present = new Set(namesOf(index));
+  if (indexes?.split(' ').every((name) => present.has(name)) === true) return true;
+  const reader = new BlobReader(repository, index, signal);
+  let isWhole = true;
+  const treesBelow = async (id: StorageId): Promise<StorageId[]> => {
+    const nodes = await reader.readTree(id).catch((error: unknown) => {
+      if (codeOf(error) !== 'CORRUPT') throw error;
+      isWhole = false;
+      return [];
+    });
+    isWhole &&= nodes.every(({ content }) => content.every((blob) => index.has(blob, 'data')));
+    return nodes.flatMap(({ subtree }) => subtree ?? []);
+  };
+  for (let level = [tree]; isWhole && level.length > 0; )
+    level = [...new Set((await mapInParallel(level, BACKUP_LIMITS.loadsMax, treesBelow)).flat())];
+  return isWhole;
+}
