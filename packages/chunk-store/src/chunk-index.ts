@@ -19,6 +19,7 @@ import {
   encode,
   HoldfastError,
   isShortage,
+  isWithheld,
   type PartitionId,
 } from '@holdfast/protocol';
 import type { Level } from 'level';
@@ -464,7 +465,7 @@ export function isIndexFailure(error: unknown): boolean {
 }
 
 function indexFailure(cause: unknown): HoldfastError {
-  if (isShortage(cause))
+  if (isWithheld(cause))
     return new HoldfastError('OVERLOADED', `the chunk index: ${failureText(cause)}`, { cause });
   return new HoldfastError(
     'DISK_FAILED',
