@@ -1,8 +1,11 @@
 import { mkdtempSync, readdirSync, rmSync, truncateSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setImmediate } from 'node:timers/promises';
+import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
 import { Level } from 'level';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { CheckedScan } from './checked-scan.ts';
 
 const ALL = { gte: '', lt: '~' };
@@ -59,6 +62,17 @@ describe('a checked scan', () => {
     await level.clear();
     await fill('b', 1, 1);
     expect(await keysOf(scan)).toEqual(keys);
+  });
+
+  it('lets go of its snapshot when it is forgotten', async () => {
+    const closed = new Promise((resolve) => {
+      vi.spyOn(level, 'detachResource').mockImplementationOnce(resolve);
+    });
+    void new CheckedScan(level, ALL);
+    await setImmediate();
+    setFlagsFromString('--expose-gc');
+    runInNewContext('gc()');
+    await expect(closed).resolves.toHaveProperty('ref');
   });
 
   it('reads only a few large entries for a caller that may stop early', async () => {

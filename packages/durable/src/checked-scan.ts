@@ -13,14 +13,18 @@ const ANY_BYTES = 2 ** 32 - 1;
 
 type Start<K> = { readonly gt: K } | { readonly gte: K };
 type Page<K> = [K, Uint8Array][];
+type Snapshot = ReturnType<Level['snapshot']>;
+
+/** A generator that is never started closes nothing. While a snapshot is open, LevelDB keeps every value that is written. */
+const forgotten = new FinalizationRegistry<Snapshot>((snapshot) => void snapshot.close());
 
 /**
  * The entries of a range as they are when this is made, page by page. Each page has an iterator of its own, which is read to
- * its end. It has to be closed; a loop over it does that.
+ * its end. Close it when done; a loop over it does that.
  */
 export class CheckedScan<K extends string | Uint8Array> {
   readonly #level: Level<K, Uint8Array>;
-  readonly #snapshot: ReturnType<Level['snapshot']>;
+  readonly #snapshot: Snapshot;
   readonly #end: K;
   #start: Start<K>;
   #left: number;
@@ -34,6 +38,7 @@ export class CheckedScan<K extends string | Uint8Array> {
   ) {
     this.#level = level;
     this.#snapshot = level.snapshot();
+    forgotten.register(this, this.#snapshot, this);
     this.#start = range;
     this.#end = range.lt;
     this.#left = limit;
@@ -74,6 +79,7 @@ export class CheckedScan<K extends string | Uint8Array> {
   }
 
   close(): Promise<void> {
+    forgotten.unregister(this);
     return this.#snapshot.close();
   }
 
