@@ -42,7 +42,7 @@ export function snapshotDocument(facts: SnapshotFacts): unknown {
     ...(facts.tags.length === 0 ? {} : { tags: facts.tags }),
     ...(facts.original === undefined ? {} : { original: facts.original }),
     ...(facts.programVersion === undefined ? {} : { program_version: facts.programVersion }),
-    ...(facts.indexes === undefined ? {} : { holdfast_indexes: facts.indexes }),
+    ...(facts.indexes === undefined ? {} : { index_files: facts.indexes }),
   };
 }
 
@@ -63,7 +63,7 @@ export function snapshotOf(document: unknown, id: StorageId): BackupSnapshot {
   const parent = idIn(fields['parent']);
   const original = idIn(fields['original']);
   const program = fields['program_version'];
-  const indexes = fields['holdfast_indexes'];
+  const indexes = fields['index_files'];
   return {
     id,
     tree,
