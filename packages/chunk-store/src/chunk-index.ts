@@ -1,12 +1,6 @@
-/**
- * The index of a store: where each chunk's record is, and which chunks were deleted. A LevelDB database, which is
- * made anew from the segments when it is lost.
- */
-import { statfs } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import {
   CheckedScan,
-  failureText,
   findDamagedTable,
   openDurableLevel,
   seal,
@@ -19,11 +13,17 @@ import {
   encode,
   HoldfastError,
   isShortage,
-  isWithheld,
   type PartitionId,
 } from '@holdfast/protocol';
 import type { Level } from 'level';
-import { CHUNK_STORE_LIMITS } from './limits.ts';
+import {
+  hasIndexRoom,
+  indexFailure,
+  isIndexDamage,
+  isNoIndexRoom,
+  meaningOfFailure,
+  noIndexRoom,
+} from './index-failure.ts';
 
 /** Where a chunk's record is. */
 export interface ChunkPlace {
@@ -129,7 +129,7 @@ export class ChunkIndex {
       });
       return new ChunkIndex(directory, level);
     } catch (cause) {
-      throw cause instanceof HoldfastError ? cause : await failure(directory, cause);
+      throw cause instanceof HoldfastError ? cause : await meaningOfFailure(directory, cause);
     }
   }
 
@@ -160,7 +160,7 @@ export class ChunkIndex {
   #unreadable(cause: unknown): HoldfastError {
     if (!this.#isBroken) {
       const failure = indexFailure(cause);
-      if (!this.#isClosed && isDamage(cause)) this.onDamage(failure);
+      if (!this.#isClosed && isIndexDamage(cause)) this.onDamage(failure);
       return failure;
     }
     // It may be closed, and nobody may come to write.
@@ -206,7 +206,7 @@ export class ChunkIndex {
       try {
         await this.#batch(batch);
       } catch (error) {
-        if (!isNoRoom(error) && !isShortage(error)) throw error;
+        if (!isNoIndexRoom(error) && !isShortage(error)) throw error;
         for (const change of batch) this.#owed.set(change.key, change);
       }
     });
@@ -242,7 +242,7 @@ export class ChunkIndex {
         await this.#level.batch(this.#tallied(all), { sync });
       } catch (again) {
         this.#isBroken = true;
-        throw await failure(this.#directory, again);
+        throw await meaningOfFailure(this.#directory, again);
       }
     }
     this.#owed.clear();
@@ -306,12 +306,12 @@ export class ChunkIndex {
 
   /** Nothing is lost by it: what level took before is in its log, and what it did not take is written again. */
   async #reopen(cause?: unknown): Promise<void> {
-    if (!(await hasRoom(this.#directory))) throw noRoom(cause);
+    if (!(await hasIndexRoom(this.#directory))) throw noIndexRoom(cause);
     try {
       await this.#level.close();
       await this.#level.open();
     } catch (error) {
-      throw await failure(this.#directory, error);
+      throw await meaningOfFailure(this.#directory, error);
     }
     this.#isBroken = false;
   }
@@ -451,51 +451,4 @@ function opened<T>(key: string, sealed: Uint8Array): T {
 
 function counted({ count, seals }: Tally, sealed: Uint8Array, by: 1 | -1): Tally {
   return { count: count + by, seals: (seals ^ sealOf(sealed)) >>> 0 };
-}
-
-/** Whether what was read is not what was written, says the seal or level. */
-function isDamage(cause: unknown): boolean {
-  const isOurs = cause instanceof HoldfastError && cause.code === 'CORRUPT';
-  return isOurs || /corrupt/i.test(failureText(cause));
-}
-
-/** Whether an error says that the index is damaged, which it need not stay: the segments have it all. */
-export function isIndexFailure(error: unknown): boolean {
-  return error instanceof HoldfastError && error.detail['part'] === 'index';
-}
-
-function indexFailure(cause: unknown): HoldfastError {
-  if (isWithheld(cause))
-    return new HoldfastError('OVERLOADED', `the chunk index: ${failureText(cause)}`, { cause });
-  return new HoldfastError(
-    'DISK_FAILED',
-    `the chunk index failed: ${failureText(cause)}; start the peer again, and it is made anew`,
-    { cause, detail: { part: 'index' } },
-  );
-}
-
-function noRoom(cause: unknown): HoldfastError {
-  return new HoldfastError('ENOSPC', 'the disk has no room for the chunk index; free some', {
-    cause,
-  });
-}
-
-function isNoRoom(error: unknown): boolean {
-  return error instanceof HoldfastError && error.code === 'ENOSPC';
-}
-
-/** What a failure of level means: it has no codes for what the disk said, only texts. */
-async function failure(directory: string, cause: unknown): Promise<HoldfastError> {
-  const { code } = ((cause as Error).cause ?? cause) as { code?: string };
-  if (code === 'LEVEL_LOCKED')
-    return new HoldfastError('DIRECTORY_IN_USE', `${directory} is in use by another process`);
-  const text = failureText(cause);
-  if (/input\/output error/i.test(text)) return indexFailure(cause);
-  const isFull = /no space left|quota exceeded/i.test(text) || !(await hasRoom(directory));
-  return isFull ? noRoom(cause) : indexFailure(cause);
-}
-
-async function hasRoom(directory: string): Promise<boolean> {
-  const { bavail, bsize } = await statfs(dirname(directory));
-  return bavail * bsize >= CHUNK_STORE_LIMITS.indexRoomBytes;
 }

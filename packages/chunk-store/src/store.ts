@@ -11,13 +11,14 @@ import {
   LIMITS,
   type PartitionId,
 } from '@holdfast/protocol';
-import { ChunkIndex, isIndexFailure } from './chunk-index.ts';
+import { ChunkIndex } from './chunk-index.ts';
 import { Compaction } from './compaction.ts';
 import { damageNoter, type NoteDamage } from './damaged-chunks.ts';
 import { PartitionDigests } from './digests.ts';
 import { Retention } from './freed-chunk-retention.ts';
 import { FreedChunks } from './freed-chunks.ts';
 import { HolderFile } from './holder-file.ts';
+import { isIndexFailure } from './index-failure.ts';
 import { Ledger } from './ledger.ts';
 import { CHUNK_STORE_LIMITS } from './limits.ts';
 import { ChunkMetrics } from './metrics.ts';
