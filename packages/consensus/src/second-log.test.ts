@@ -3,9 +3,26 @@ import { mkdir, mkdtemp, readdir, readFile, rm, truncate, writeFile } from 'node
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type Entry, membershipOf } from '@holdfast/raft';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { openLog } from './second-log.ts';
 import type { Wal } from './wal.ts';
+
+/** The file whose second sector cannot be read. */
+const bad = vi.hoisted(() => ({ path: '' }));
+vi.mock('node:fs/promises', async (original) => {
+  const real = await original<typeof import('node:fs/promises')>();
+  const open: typeof real.open = async (path, ...rest) => {
+    const file = await real.open(path, ...rest);
+    if (path !== bad.path) return file;
+    const readSound = file.read.bind(file);
+    const read = (into: Buffer, offset: number, length: number, at: number) =>
+      at < 8192 && at + length > 4096
+        ? Promise.reject(Object.assign(new Error('i/o error'), { code: 'EIO' }))
+        : readSound(into, offset, length, at);
+    return Object.assign(file, { read });
+  };
+  return { ...real, open };
+});
 
 const ENTRIES = 100;
 let parent = '';
@@ -132,6 +149,30 @@ describe('the log of a peer that alone has it', () => {
     await wal.close();
     expect(failures).toEqual([]);
   });
+
+  it('leaves a sector alone that cannot be read now, and that its copy lacks', async () => {
+    await write();
+    const [name] = (await readdir(directory)).sort() as [string];
+    const copy = join(`${directory}.copy`, name);
+    await writeFile(copy, (await readFile(copy)).fill(0, 4096));
+    bad.path = join(directory, name);
+    await expect(count()).rejects.toMatchObject({ code: 'DISK_FAILED' });
+    bad.path = '';
+    expect(await count()).toBe(ENTRIES);
+  });
+
+  it.for(['wal', 'wal.copy'])(
+    'names an unreadable file of %s, and does without it',
+    async (copy) => {
+      await write();
+      const [name] = (await readdir(directory)).sort() as [string];
+      bad.path = join(parent, copy, name);
+      await expect(count()).rejects.toThrow(`${bad.path} cannot be read`);
+      await rm(bad.path);
+      bad.path = '';
+      expect(await count()).toBe(ENTRIES);
+    },
+  );
 
   it('notices damage to its copy, and mends it, before it needs it', async () => {
     await write();

@@ -11,13 +11,7 @@
 import { existsSync } from 'node:fs';
 import { mkdir, open, readdir, rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import {
-  readAroundBadSectors,
-  readWholeFile,
-  syncDirectory,
-  unlessBadSector,
-  writeBytesDurably,
-} from '@holdfast/durable';
+import { readWholeFile, syncDirectory, writeBytesDurably } from '@holdfast/durable';
 import { HoldfastError } from '@holdfast/protocol';
 import { directoryDisk, type LogDisk, type LogFile } from './log-disk.ts';
 import { Wal, type WalOptions } from './wal.ts';
@@ -76,10 +70,10 @@ async function openCopies(options: LogOptions): Promise<Wal> {
 async function mend(directory: string, copy: string): Promise<readonly string[]> {
   const mended: string[] = [];
   for (const name of await readdir(copy)) {
-    const [path, secondPath] = [join(directory, name), join(copy, name)];
-    const second = await readSegment(secondPath, path);
+    const second = await readSegment(join(copy, name));
+    const path = join(directory, name);
     // Files are made here first, and removed there first.
-    const first = existsSync(path) ? await readSegment(path, secondPath) : Buffer.alloc(0);
+    const first = existsSync(path) ? await readSegment(path) : Buffer.alloc(0);
     const whole = mendedSegment(first, second);
     if (whole === undefined) continue;
     await writeBytesDurably(path, whole, 0o600);
@@ -88,16 +82,15 @@ async function mend(directory: string, copy: string): Promise<readonly string[]>
   return mended;
 }
 
-/** A file with bad sectors is written anew, with zeros in their place: from then on it is damaged like any other. */
-async function readSegment(path: string, otherCopy: string): Promise<Buffer> {
-  const whole = await unlessBadSector(() => readWholeFile(path), otherCopy);
-  if (whole !== 'bad-sector') return whole;
-  await readWholeFile(otherCopy); // when both fail, neither is touched
-  await using file = await open(path);
-  const bytes = Buffer.alloc((await file.stat()).size);
-  await readAroundBadSectors(file, bytes, 0, otherCopy);
-  await writeBytesDurably(path, bytes, 0o600);
-  return bytes;
+/** Only the operator may give up a file that cannot be read: the failure may pass, and the second copy may be behind. */
+async function readSegment(path: string): Promise<Buffer> {
+  try {
+    return await readWholeFile(path);
+  } catch (cause) {
+    if ((cause as NodeJS.ErrnoException).code !== 'EIO') throw cause;
+    const message = `${path} cannot be read (EIO); if that lasts, move this file out of its directory and start again: its other copy is then used, which after a power cut may lack the last seconds`;
+    throw new HoldfastError('DISK_FAILED', message, { cause });
+  }
 }
 
 /** The first segment with what only the second one has; undefined when that is nothing. */
