@@ -1,4 +1,5 @@
 /** Gives space back: copies the live records of a segment to the end of the log, then deletes the segment. */
+import { readChecked } from '@holdfast/durable/checksummed-blocks';
 import type { ChunkId, HoldfastError } from '@holdfast/protocol';
 import { pause } from '@holdfast/waiting';
 import type { ChunkIndex } from './chunk-index.ts';
@@ -220,12 +221,13 @@ export class Compaction {
     await room.checkMove(records.reduce((sum, { head }) => sum + recordBytes(head.length), 0));
     await Promise.all(
       records.map(async ({ head, offset }) => {
-        const bytes = Buffer.allocUnsafe(head.length);
-        if (head.length > 0)
-          await files.use(segment, (file) =>
-            file.read(bytes, 0, head.length, offset + RECORD_ALIGNMENT),
-          );
-        // The checksums travel in the head: bytes that rotted since the scan stay recognisable.
+        const { length, blocks } = head;
+        const stored = { offset: offset + RECORD_ALIGNMENT, length, blocks };
+        const bytes =
+          length === 0
+            ? new Uint8Array()
+            : await files.use(segment, (file) => readChecked(file, stored, { offset: 0, length }));
+        if (bytes === undefined) return; // rotted since the scan: it stays, and keeps its segment
         const copies = index.get(head.chunk)?.copies ?? head.copies;
         await writer.append({ head: { ...head, copies }, bytes, movedFrom: segment });
       }),

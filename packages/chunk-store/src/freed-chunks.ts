@@ -43,7 +43,7 @@ export class FreedChunks {
   async undelete(chunk: ChunkId): Promise<void> {
     const { index, reader, writer, checkRoom, onUndeleted } = this.#parts;
     const place = index.grave(chunk)?.place;
-    const bytes = place && (await reader.bytes(place, 0, place.length));
+    const bytes = place && (await reader.unlessLost(place, index.witness));
     if (bytes !== undefined) await checkRoom(bytes.length);
     // Brought back by another call meanwhile.
     if (index.grave(chunk)?.kind !== 'tombstone') return;

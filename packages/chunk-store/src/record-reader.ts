@@ -1,3 +1,4 @@
+import { ignoreMissing, unlessBadSector } from '@holdfast/durable';
 import { readChecked } from '@holdfast/durable/checksummed-blocks';
 import { type ChunkId, HoldfastError, isWithheld } from '@holdfast/protocol';
 import type { ChunkPlace } from './chunk-index.ts';
@@ -23,6 +24,18 @@ export class RecordReader {
       refuseWithheld(error);
       return undefined; // a bad sector, or a segment that compaction has removed
     }
+  }
+
+  /** A whole chunk; undefined only when it is lost for good. Throws as unlessBadSector does. */
+  async unlessLost(place: ChunkPlace, witness: string): Promise<Uint8Array | undefined> {
+    const chunk = { ...place, offset: place.offset + RECORD_ALIGNMENT };
+    const all = { offset: 0, length: place.length };
+    const read = () => this.#files.use(place.segment, (file) => readChecked(file, chunk, all));
+    const bytes = await unlessBadSector(read, witness).catch((error) => {
+      refuseWithheld(error);
+      return ignoreMissing(error);
+    });
+    return bytes === 'bad-sector' ? undefined : bytes;
   }
 
   /** Whether the whole record is sound: its bytes, and the head from which a lost index is made anew. */

@@ -43,7 +43,12 @@ export async function readChecked(
   const from = first * BLOCK_BYTES;
   const to = Math.min(chunk.length, Math.ceil((offset + length) / BLOCK_BYTES) * BLOCK_BYTES);
   const bytes = memoryFor(Math.max(0, to - from));
-  const { bytesRead } = await file.read(bytes, 0, bytes.length, chunk.offset + from);
-  if (bytesRead !== bytes.length || !matches(bytes, chunk.blocks, first)) return undefined;
+  // A read also ends early in front of what the disk cannot read. The next one throws.
+  for (let at = 0; at < bytes.length; ) {
+    const { bytesRead } = await file.read(bytes, at, bytes.length - at, chunk.offset + from + at);
+    if (bytesRead === 0) return undefined;
+    at += bytesRead;
+  }
+  if (!matches(bytes, chunk.blocks, first)) return undefined;
   return bytes.subarray(offset - from, offset - from + length);
 }

@@ -25,4 +25,4 @@ export {
   removeSecondCopy,
 } from './second-copy.ts';
 export { findDamagedTable } from './tables/damaged-table.ts';
-export { readWholeFile } from './whole-file.ts';
+export { ignoreMissing, readWholeFile } from './whole-file.ts';
