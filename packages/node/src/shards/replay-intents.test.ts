@@ -25,7 +25,11 @@ function write(index: number): BatchStep {
   return { timeNs: 1n, operation: { op: 'write-extents', ino: FILE, extents, ...how } };
 }
 
-it('replays two full batches of a dead host, though no command of a session may be so large', async () => {
+it.each([
+  ['though no command of a session may be so large', undefined],
+  ['though the first peer has lost the end of its log', 0],
+  ['though the second peer has lost the end of its log', 1],
+])('replays two full batches of a dead host, %s', async (_though, damaged) => {
   // The clock runs only while the session is to be silent.
   let now = (): number => 0;
   const on = await start(3, { now: () => now(), leaseMs: 100 });
@@ -45,7 +49,8 @@ it('replays two full batches of a dead host, though no command of a session may 
   });
   expect(Buffer.concat(intents).length).toBeGreaterThan(LIMITS.entryBytesMax);
   for (const [n, intent] of intents.entries())
-    await Promise.all(logs.map((log) => log.append(id, { index: n + 1, settled: 1, intent })));
+    for (const [at, log] of logs.entries())
+      if (n === 0 || at !== damaged) await log.append(id, { index: n + 1, settled: 1, intent });
 
   const silentFromMs = performance.now();
   now = () => performance.now() - silentFromMs;

@@ -18,6 +18,7 @@ import {
   type ShardId,
   type VolumeNumber,
 } from '@holdfast/protocol';
+import { pause } from '@holdfast/waiting';
 import { z } from 'zod';
 
 /** An entry of an intent log, with its position. */
@@ -89,15 +90,25 @@ const nobody: TakeIntents = async () => {
   throw new HoldfastError('NO_QUORUM', 'this peer reaches no intent logs');
 };
 
-/** Each of the peers has all that was synced: the first that answers will do. */
+/** Milliseconds for which the other peers are waited for when one has answered. */
+const OTHERS_MS = 500;
+
+/**
+ * Each of the peers was given all that was synced, so one answer will do. But a peer takes damage at the end of its write-ahead
+ * log for a write that was cut off: the answer that reaches furthest counts.
+ */
 async function taken(
   peers: readonly PeerNumber[],
   id: IntentLogId,
   take: TakeIntents,
 ): Promise<readonly TakenIntent[]> {
-  const answers = peers.map((peer) => takenFrom(peer, id, take));
+  let furthest: readonly TakenIntent[] = [];
+  const answers = peers.map(async (peer) => {
+    const entries = await takenFrom(peer, id, take);
+    if (lastIndex(entries) > lastIndex(furthest)) furthest = entries;
+  });
   try {
-    return await Promise.any(answers);
+    await Promise.any(answers);
   } catch (error) {
     const { errors } = error as AggregateError;
     const outage = errors.find((one) => !isNotFound(one));
@@ -105,6 +116,14 @@ async function taken(
     // The session was about to begin others, for which it has sent all.
     return [];
   }
+  const answered = new AbortController();
+  void Promise.allSettled(answers).then(() => answered.abort());
+  await pause(OTHERS_MS, answered.signal);
+  return furthest;
+}
+
+function lastIndex(entries: readonly TakenIntent[]): number {
+  return entries.at(-1)?.index ?? 0;
 }
 
 async function takenFrom(
@@ -114,7 +133,7 @@ async function takenFrom(
 ): Promise<readonly TakenIntent[]> {
   const all: TakenIntent[] = [];
   for (;;) {
-    const some = await take(peer, id, (all.at(-1)?.index ?? 0) + 1);
+    const some = await take(peer, id, lastIndex(all) + 1);
     if (some.length === 0) return all;
     all.push(...some);
   }
