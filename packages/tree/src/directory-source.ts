@@ -42,8 +42,12 @@ class DirectoryFile implements SourceFile {
   }
 
   async read(into: Uint8Array, offset: number): Promise<number> {
-    const { bytesRead } = await this.#handle.read(into, 0, into.length, offset);
-    return bytesRead;
+    // A read also ends early in front of a bad sector. The next one throws.
+    for (let done = 0; ; ) {
+      const { bytesRead } = await this.#handle.read(into, done, into.length - done, offset + done);
+      done += bytesRead;
+      if (bytesRead === 0 || done === into.length || offset + done >= this.size) return done;
+    }
   }
 
   async dataRanges(): Promise<readonly ByteRange[] | undefined> {
