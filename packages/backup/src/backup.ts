@@ -15,7 +15,7 @@ import { withLock } from './repository/locks.ts';
 import { PackWriter, type WrittenCounts } from './repository/pack-writer.ts';
 import type { Repository } from './repository/repository.ts';
 import { listSnapshots } from './repository/snapshots.ts';
-import { indexesReliedOn, isWholeParent } from './repository/whole-parent.ts';
+import { type Base, indexesReliedOn, onWholeParent } from './repository/whole-parent.ts';
 import { filePieces, type KnownBlob } from './tree/file-pieces.ts';
 
 /** A small file that is added to the root of the snapshot (the policy of a volume, for example). */
@@ -431,6 +431,27 @@ async function parentOf(
   );
 }
 
+/** Writes all that a new snapshot will refer to. */
+async function writeBlobs(
+  repository: Repository,
+  options: BackupOptions,
+  { index, parent }: Base,
+  signal: AbortSignal,
+): Promise<Base & { tree: StorageId; counts: BackupCounts; written: WrittenCounts }> {
+  const writer = new PackWriter(repository, index, { signal });
+  try {
+    const { source: given } = options;
+    const source = typeof given === 'function' ? await given(parent) : given;
+    const run = new BackupRun(repository, options, { source, index, writer, signal });
+    const tree = await run.root(parent);
+    return { index, parent, tree, counts: run.counts, written: await writer.finish() };
+  } catch (error) {
+    // The lock is given up behind this: nothing may still be on its way then.
+    await writer.abandon();
+    throw error;
+  }
+}
+
 /**
  * Backs a tree up. The snapshot is written last, when all that it refers to is durable: a kill at
  * any point leaves a repository that check finds whole, and packs that the next backup uses.
@@ -447,26 +468,14 @@ export async function backup(
     ...(options.signal ? { signal: options.signal } : {}),
   };
   return withLock(repository, lockOptions, async (lock, signal) => {
-    const { index, isDamaged, adoptedPacks } = await knownBlobs(repository, options, signal);
+    const { index: known, isDamaged, adoptedPacks } = await knownBlobs(repository, options, signal);
     // Where blobs were lost the parent may refer to them: all is read, and sent if it is not there.
     const last = isDamaged ? undefined : await parentOf(repository, options, hostname);
-    const parent =
-      last && (await isWholeParent(repository, index, last, signal)) ? last : undefined;
-    const writer = new PackWriter(repository, index, { signal });
-    let run: BackupRun;
-    let tree: StorageId;
-    let written: WrittenCounts;
-    try {
-      const { source: given } = options;
-      const source = typeof given === 'function' ? await given(parent) : given;
-      run = new BackupRun(repository, options, { source, index, writer, signal });
-      tree = await run.root(parent);
-      written = await writer.finish();
-    } catch (error) {
-      // The lock is given up behind this: nothing may still be on its way then.
-      await writer.abandon();
-      throw error;
-    }
+    const { index, parent, counts, tree, written } = await onWholeParent(
+      repository,
+      { index: known, parent: last, signal, onDamage: options.onDamage },
+      (base) => writeBlobs(repository, options, base, signal),
+    );
     await options.beforeSnapshot?.();
     lock.assertHeld();
     const facts: SnapshotFacts = {
@@ -483,6 +492,6 @@ export async function backup(
       ...(options.programVersion === undefined ? {} : { programVersion: options.programVersion }),
     };
     const id = await repository.save('snapshots', snapshotDocument(facts), signal);
-    return { snapshot: { ...facts, id }, counts: run.counts, written, adoptedPacks };
+    return { snapshot: { ...facts, id }, counts, written, adoptedPacks };
   });
 }

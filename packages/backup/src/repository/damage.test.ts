@@ -310,3 +310,34 @@ describe('a repair cut off at any step', () => {
     expect(await verify(repository, { readData: 'all' })).toMatchObject({ problems: [] });
   });
 });
+
+describe('a parent with wrong bytes in its trees', () => {
+  it.each([false, true])('is told of, and not relied on (indexes anew: %s)', async (isAnew) => {
+    const first = await backUp('a');
+    for (const { type, pack, offset } of (await loadIndex(repository)).entries())
+      if (type === 'tree') await damage(packKey(pack), flipped(offset + 20));
+    if (isAnew) for (const key of await keysOf('index/')) await store.delete(key);
+    const told: string[] = [];
+    const source = new DirectorySource(join(root, 'source'));
+    const onDamage = (problem: string): void => void told.push(problem);
+    const { snapshot } = await backup(repository, { source, path: '/v', onDamage });
+    expect(await restored(snapshot)).toEqual({ a: 20_000 });
+    expect(told).toEqual([expect.stringContaining(first.id.slice(0, 8))]);
+    expect((await backUp('b')).parent).toBe(snapshot.id);
+  });
+});
+
+describe('backups that share a damaged directory', () => {
+  it('are all named by one verification', async () => {
+    const source = new DirectorySource(join(root, 'source'));
+    const whole = (await backup(repository, { source, path: '/v' })).snapshot;
+    const pack = await dataPackOf('a');
+    for (const path of ['/v', '/v', '/w']) await backup(repository, { source, path });
+    await store.delete(pack);
+    const text = (await verify(repository)).problems.join();
+    const all = await listSnapshots(repository);
+    expect(all.filter(({ id }) => !text.includes(id.slice(0, 8)))).toMatchObject([
+      { id: whole.id },
+    ]);
+  });
+});

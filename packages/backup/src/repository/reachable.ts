@@ -16,6 +16,8 @@ export type ReportProblem = (problem: string) => void;
 export interface Reachable {
   readonly data: ReadonlySet<StorageId>;
   readonly trees: ReadonlySet<StorageId>;
+  /** The trees of which a problem was reported. */
+  readonly damaged: ReadonlySet<StorageId>;
 }
 
 /** A tree, and where it is first met: for people. */
@@ -49,7 +51,7 @@ export async function reachableBlobs(
     readonly signal?: AbortSignal;
   },
 ): Promise<Reachable> {
-  const { report } = options;
+  const damaged = new Set<StorageId>();
   const reader = new BlobReader(repository, index, options.signal);
   const data = new Set<StorageId>();
   const trees = new Set<StorageId>();
@@ -62,6 +64,10 @@ export async function reachableBlobs(
   while (level.length > 0) {
     const next: Met[] = [];
     await mapInParallel(level, BACKUP_LIMITS.loadsMax, async ({ tree, where }) => {
+      const report = (problem: string): void => {
+        damaged.add(tree);
+        options.report(problem);
+      };
       let nodes: readonly TreeNode[];
       try {
         nodes = await reader.readTree(tree);
@@ -85,5 +91,23 @@ export async function reachableBlobs(
     });
     level = next;
   }
-  return { data, trees };
+  return { data, trees, damaged };
+}
+
+/** The snapshots that lead to a damaged tree. The walk above names only one of those that share it. */
+export async function damagedSnapshots(
+  reader: BlobReader,
+  snapshots: readonly BackupSnapshot[],
+  { trees, damaged }: Reachable,
+): Promise<BackupSnapshot[]> {
+  if (damaged.size === 0) return [];
+  const above = new Map<StorageId, StorageId[]>(Array.from(trees, (tree) => [tree, []]));
+  const affected = new Set(damaged);
+  const others = [...trees].filter((tree) => !damaged.has(tree));
+  await mapInParallel(others, BACKUP_LIMITS.loadsMax, async (tree) => {
+    for (const { subtree } of await reader.readTree(tree))
+      if (subtree !== undefined) above.get(subtree)?.push(tree);
+  });
+  for (const tree of affected) for (const parent of above.get(tree) ?? []) affected.add(parent);
+  return snapshots.filter(({ tree }) => affected.has(tree));
 }

@@ -2,11 +2,11 @@
 import { type StorageId, storageIdOf } from '../format/ids.ts';
 import { BACKUP_LIMITS } from '../limits.ts';
 import type { BlobIndex, BlobPlace } from './blob-index.ts';
-import { openBlob } from './blob-reader.ts';
+import { BlobReader, openBlob } from './blob-reader.ts';
 import { mapInParallel } from './gate.ts';
 import { listPacks, loadIndex, lostPacks, packKey, readPackHeader } from './load-index.ts';
 import { withLock } from './locks.ts';
-import { type ReportProblem, reachableBlobs } from './reachable.ts';
+import { damagedSnapshots, type ReportProblem, reachableBlobs } from './reachable.ts';
 import type { Repository } from './repository.ts';
 import { listSnapshots } from './snapshots.ts';
 
@@ -37,7 +37,7 @@ export interface VerifyResult {
   readonly packs: number;
   readonly packsRead: number;
   readonly bytesRead: number;
-  /** At most {@link PROBLEMS_MAX}, in words. */
+  /** At most {@link PROBLEMS_MAX}, in words, and one that names the other damaged backups. */
   readonly problems: readonly string[];
 }
 
@@ -122,7 +122,13 @@ export async function verify(
       done = { files: done.files + 1, bytes: done.bytes + bytes };
       options.onProgress?.(done);
     };
-    await reachableBlobs(repository, sound, { snapshots, report, signal, onTree: () => count(0) });
+    const walk = { snapshots, report, signal, onTree: () => count(0) };
+    const used = await reachableBlobs(repository, sound, walk);
+    const reader = new BlobReader(repository, sound, signal);
+    const unnamed = (await damagedSnapshots(reader, snapshots, used))
+      .map(({ id }) => id.slice(0, 8))
+      .filter((id) => !problems.some((problem) => problem.startsWith(`backup ${id},`)));
+    if (unnamed.length > 0) problems.push(`these backups are damaged too: ${unnamed.join(' ')}`);
     const turn = sound.packs().filter((id) => isTurn(id, options.readData));
     const bytes = turn.reduce((sum, id) => sum + (stored.get(id) ?? 0), 0);
     options.onExpected?.({ files: done.files + turn.length, bytes });

@@ -36,7 +36,7 @@ function repairLines(result: RepairResult): string[] {
     `${indexesDamaged} damaged indexes made anew, ${packsFound} packs listed again`,
     `${packsGone} packs are gone; ${packsDamaged} were damaged and removed, ${blobsSaved} blobs copied out of them`,
     blobsLost === 0
-      ? 'nothing is lost'
-      : `${blobsLost} blobs are lost: the next 'holdfast backup create' of each volume reads everything and sends again what it still holds; 'holdfast backup verify' then names what earlier backups lack`,
+      ? "all that the indexes listed is there; 'holdfast backup verify' says whether a backup lacks something"
+      : `${blobsLost} blobs are lost: the next 'holdfast backup create' of each volume that lost something reads everything and sends again what it still holds; 'holdfast backup verify' then names what earlier backups lack`,
   ];
 }
