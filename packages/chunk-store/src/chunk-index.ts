@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import {
+  atOneMoment,
   CheckedScan,
   findDamagedTable,
   openDurableLevel,
@@ -15,7 +16,7 @@ import {
   isShortage,
   type PartitionId,
 } from '@holdfast/protocol';
-import type { Level } from 'level';
+import type { Level, Iterator as LevelIterator } from 'level';
 import {
   hasIndexRoom,
   indexFailure,
@@ -264,13 +265,16 @@ export class ChunkIndex {
 
   /** Reads all that is stored. Throws an index failure when it is not what was written. */
   async verify(): Promise<void> {
-    const snapshot = this.#level.snapshot();
+    const iterators: LevelIterator<unknown, string, Uint8Array>[] = [];
     try {
-      const stored = await this.#level.get(TALLY, { snapshot });
+      const stored = atOneMoment(this.#level, (snapshot) => {
+        for (const prefix of [CHUNK, GRAVE])
+          iterators.push(this.#level.iterator({ gt: prefix, lt: `${prefix}g`, snapshot }));
+        return this.#level.getSync(TALLY, { snapshot });
+      });
       const tally = stored === undefined ? NOTHING : opened<Tally>(TALLY, stored);
       let found = NOTHING;
-      for (const prefix of [CHUNK, GRAVE]) {
-        const entries = this.#level.iterator({ gt: prefix, lt: `${prefix}g`, snapshot });
+      for (const entries of iterators) {
         for await (const [key, value] of entries) {
           unseal(key, value);
           found = counted(found, value, 1);
@@ -284,7 +288,7 @@ export class ChunkIndex {
       if (this.#isClosed || this.#isBroken) return;
       throw this.#unreadable(cause);
     } finally {
-      await snapshot.close();
+      for (const iterator of iterators) await iterator.close();
     }
   }
 

@@ -1,19 +1,18 @@
 import { mkdtempSync, readdirSync, rmSync, truncateSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setImmediate } from 'node:timers/promises';
-import { setFlagsFromString } from 'node:v8';
-import { runInNewContext } from 'node:vm';
-import { Level } from 'level';
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import type { Level } from 'level';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { CheckedScan } from './checked-scan.ts';
+import { openDurableLevel } from './level.ts';
 
 const ALL = { gte: '', lt: '~' };
 
 let level: Level<string, Uint8Array>;
 beforeEach(async () => {
-  level = new Level(mkdtempSync(join(tmpdir(), 'checked-scan-')), { valueEncoding: 'view' });
-  await level.open();
+  level = await openDurableLevel(mkdtempSync(join(tmpdir(), 'checked-scan-')), {
+    valueEncoding: 'view',
+  });
 });
 afterEach(async () => {
   await level.close();
@@ -42,6 +41,11 @@ async function keysOf(scan: CheckedScan<string>): Promise<string[]> {
   return keys;
 }
 
+async function firstKeyOf(scan: CheckedScan<string>): Promise<string | undefined> {
+  for await (const [key] of scan) return key;
+  return undefined;
+}
+
 describe('a checked scan', () => {
   it('has each entry once, whatever their sizes and the limit', async () => {
     const keys = [
@@ -64,30 +68,21 @@ describe('a checked scan', () => {
     expect(await keysOf(scan)).toEqual(keys);
   });
 
-  it('lets go of its snapshot when it is forgotten', async () => {
-    const closed = new Promise((resolve) => {
-      vi.spyOn(level, 'detachResource').mockImplementationOnce(resolve);
-    });
-    void new CheckedScan(level, ALL);
-    await setImmediate();
-    setFlagsFromString('--expose-gc');
-    runInNewContext('gc()');
-    await expect(closed).resolves.toHaveProperty('ref');
-  });
-
   it('reads only a few large entries for a caller that may stop early', async () => {
     await fill('a', 256, 32_768);
-    expect(await new CheckedScan(level, ALL).nextPage()).toHaveLength(2);
+    expect(await new CheckedScan(level, ALL).nextPage()).toHaveLength(4);
+    expect(await firstKeyOf(new CheckedScan(level, ALL))).toBe('a00000');
   });
 
   it.for([
     { end: 'its limit', limit: 1, bytes: 1 },
+    { end: 'its limit, with a full page', limit: 1, bytes: 200_000 },
     { end: 'a page of small entries', limit: undefined, bytes: 1 },
     { end: 'a page of large entries', limit: undefined, bytes: 30_000 },
   ])('fails on a lost table, though it could go on to $end', async ({ limit, bytes }) => {
     await fill('a', 10, 1);
     await loseTable();
     await fill('b', bytes === 1 ? 300 : 10, bytes);
-    await expect(new CheckedScan(level, ALL, limit).nextPage()).rejects.toThrow(/\.ldb|corrupt/i);
+    await expect(firstKeyOf(new CheckedScan(level, ALL, limit))).rejects.toThrow(/\.ldb|corrupt/i);
   });
 });

@@ -1,72 +1,65 @@
 /**
- * Scans a LevelDB without passing over what cannot be read. Its own iterators skip an unreadable block or table, and go on with
- * the entries behind it and the older values below it. `level` reports that only at the end of the range, and never at a limit.
+ * Scans a LevelDB, and fails where that has passed over something. Its iterators skip an unreadable block or table, and go on with
+ * the entries behind it and the older values below it. `level` reports that only at the end of the range: not at a limit, and
+ * not to a caller that stops early.
  */
 import type { Level } from 'level';
 
-/** The first page is small: most callers want little. */
-const FIRST_PAGE = { entries: 256, bytes: 64 * 1024 };
-const PAGE_MAX = { entries: 2_048, bytes: 1024 * 1024 };
-/** Bytes that a later page has if its entries are like the last ones. Each page waits for a turn of the event loop. */
-const PAGE_BYTES = 256 * 1024;
-const ANY_BYTES = 2 ** 32 - 1;
+/** Entries that are fetched at first, and then. Each fetch waits for a turn of the event loop, which may be busy. */
+const FIRST_ENTRIES = 256;
+const LATER_ENTRIES = 2_048;
+/** Bytes after which a fetch ends. */
+const PAGE_BYTES = 128 * 1024;
 
-type Start<K> = { readonly gt: K } | { readonly gte: K };
 type Page<K> = [K, Uint8Array][];
-type Snapshot = ReturnType<Level['snapshot']>;
 
-/** A generator that is never started closes nothing. While a snapshot is open, LevelDB keeps every value that is written. */
-const forgotten = new FinalizationRegistry<Snapshot>((snapshot) => void snapshot.close());
+/** For `_nextv`, see "Private API For Implementors" in the README of abstract-level. */
+interface LevelIterator<K> {
+  readonly count: number;
+  nextv(size: number): Promise<Page<K>>;
+  _nextv(size: number): Promise<unknown[]>;
+  close(): Promise<void>;
+}
 
 /**
- * The entries of a range as they are when this is made, page by page. Each page has an iterator of its own, which is read to
- * its end. Close it when done; a loop over it does that.
+ * The entries of a range as they are when this is made. They are known to be right only when {@link close} has resolved.
+ * A loop over it sees to that however it ends, so do nothing that lasts within the loop.
  */
-export class CheckedScan<K extends string | Uint8Array> {
-  readonly #level: Level<K, Uint8Array>;
-  readonly #snapshot: Snapshot;
-  readonly #end: K;
-  #start: Start<K>;
-  #left: number;
-  #size = FIRST_PAGE;
+export class CheckedScan<K> {
+  readonly #iterator: LevelIterator<K>;
+  readonly #stop = new AbortController();
+  #isStopping = false;
+  #isChecked = false;
 
   /** `limit`: entries at most. Throws when the database is not open. */
   constructor(
     level: Level<K, Uint8Array>,
-    range: Start<K> & { readonly lt: K },
+    range: { readonly gt?: K; readonly gte?: K; readonly lt: K },
     limit = Number.POSITIVE_INFINITY,
   ) {
-    this.#level = level;
-    this.#snapshot = level.snapshot();
-    forgotten.register(this, this.#snapshot, this);
-    this.#start = range;
-    this.#end = range.lt;
-    this.#left = limit;
+    const options = {
+      ...range,
+      limit: limit < 2 ** 31 ? limit : -1,
+      highWaterMarkBytes: PAGE_BYTES,
+      signal: this.#stop.signal,
+    };
+    const iterator = level.iterator(options) as unknown as LevelIterator<K>;
+    this.#iterator = iterator;
+    // The native part looks for errors when it is aborted, or has fewer entries than were asked for. `nextv` allows neither.
+    const fetch = iterator._nextv.bind(iterator);
+    iterator._nextv = async (size) => {
+      if (this.#isStopping) this.#stop.abort('closed');
+      const page = await fetch(size + 1);
+      const isAtLimit = iterator.count + page.length >= limit;
+      if (isAtLimit) await fetch(1); // the page may have ended by its bytes
+      this.#isChecked = isAtLimit || page.length === 0;
+      return page;
+    };
   }
 
-  /** The next entries, with none missing; empty at the end. Throws what level does. */
-  async nextPage(): Promise<Page<K>> {
-    if (this.#left <= 0) return [];
-    let entries = Math.min(this.#left, this.#size.entries);
-    let page = await this.#read(entries, this.#size.bytes);
-    const bytes = page.reduce(
-      (sum, [key, value]) => sum + Buffer.byteLength(key) + value.length,
-      0,
-    );
-    if (bytes > this.#size.bytes) {
-      // It has stopped before its end, so it only tells how many entries fit.
-      entries = page.length;
-      page = await this.#read(entries, ANY_BYTES);
-    }
-    const last = page[entries - 1];
-    if (last === undefined) this.#left = 0;
-    else {
-      this.#left -= entries;
-      this.#start = { gt: last[0] };
-      const fitting = Math.ceil((entries * PAGE_BYTES) / bytes);
-      this.#size = { ...PAGE_MAX, entries: Math.min(PAGE_MAX.entries, fitting) };
-    }
-    return page;
+  /** The next entries; none at the end. Throws what level does. */
+  nextPage(): Promise<Page<K>> {
+    return this.#iterator.nextv(this.#iterator.count === 0 ? FIRST_ENTRIES : LATER_ENTRIES);
   }
 
   async *[Symbol.asyncIterator](): AsyncGenerator<[K, Uint8Array]> {
@@ -78,30 +71,15 @@ export class CheckedScan<K extends string | Uint8Array> {
     }
   }
 
-  close(): Promise<void> {
-    forgotten.unregister(this);
-    return this.#snapshot.close();
-  }
-
-  async #read(limit: number, highWaterMarkBytes: number): Promise<Page<K>> {
-    const range = { ...this.#start, lt: this.#end, snapshot: this.#snapshot };
-    const options = { ...range, limit, highWaterMarkBytes };
-    const iterator = this.#level.iterator(options);
-    askBeyondLimit(iterator);
+  /** Throws what level does when something was passed over. */
+  async close(): Promise<void> {
+    this.#isStopping = true;
     try {
-      return await iterator.nextv(limit);
+      if (!this.#isChecked) await this.nextPage();
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== 'LEVEL_ABORTED') throw error;
     } finally {
-      await iterator.close();
+      await this.#iterator.close();
     }
   }
-}
-
-/**
- * The native part of `level` looks for errors only when it has fewer entries than were asked for, and `nextv` never asks for
- * more than the limit. `_nextv` lies between the two: see "Private API for implementors" in the README of abstract-level.
- */
-function askBeyondLimit(iterator: object): void {
-  const inner = iterator as { _nextv(size: number): Promise<unknown> };
-  const fetch = inner._nextv.bind(inner);
-  inner._nextv = (size) => fetch(size + 1);
 }

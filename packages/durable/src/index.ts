@@ -14,6 +14,7 @@ export {
   openDurableLevel,
   setAside,
 } from './level.ts';
+export { atOneMoment } from './no-snapshots.ts';
 export { diskReserve } from './reserve.ts';
 export { parseSealedJson, sealedJson } from './sealed-json.ts';
 export { seal, sealOf, unseal } from './sealed-value.ts';

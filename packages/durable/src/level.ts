@@ -9,6 +9,7 @@ import { basename, dirname, join } from 'node:path';
 import { type DatabaseOptions, Level } from 'level';
 import { unlessBadSector } from './bad-sector.ts';
 import { makeDirectory, syncDirectory } from './files.ts';
+import { avoidSnapshots } from './no-snapshots.ts';
 import { ignoreMissing, readWholeFile } from './whole-file.ts';
 
 /** Between the name of a database and the random end of that of one being made for it. */
@@ -33,6 +34,7 @@ export async function openDurableLevel<K = string, V = string>(
   await checkLogs(path);
   // Not before: it begins to open by itself as soon as it is made.
   const level = new Level<K, V>(path, options);
+  avoidSnapshots(level);
   await level.open();
   return level;
 }

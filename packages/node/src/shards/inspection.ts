@@ -1,9 +1,9 @@
 /** Looks through a shard's records as the disk has them. */
 
-import { failureText, isUndecided, sealOf, unseal } from '@holdfast/durable';
+import { atOneMoment, failureText, isUndecided, sealOf, unseal } from '@holdfast/durable';
 import { keyFromText } from '@holdfast/metadata';
 import { decode, type ShardId } from '@holdfast/protocol';
-import type { Level } from 'level';
+import type { Level, Iterator as LevelIterator } from 'level';
 import { type Head, headKey, PREFIX_BYTES, prefixOf } from './level-keys.ts';
 import { StateDigest, sameDigest } from './state-digest.ts';
 
@@ -19,17 +19,11 @@ export async function inspectShard(
   shard: ShardId,
   rest: (bytes: number) => Promise<void>,
 ): Promise<string | undefined> {
-  // Head and records as of one moment, whatever is written meanwhile.
-  const snapshot = database.snapshot();
   try {
-    const key = headKey(shard);
-    const sealed = database.getSync(keyFromText(key), { snapshot });
-    if (sealed === undefined) return undefined; // nothing was written yet
-    const { incarnation, digest } = decode<Head>(unseal(keyFromText(key), sealed));
+    const begun = beginInspection(database, shard);
+    if (begun === undefined) return undefined; // nothing was written yet
+    const { iterator, digest } = begun;
     const found = new StateDigest();
-    const [gte, lt] = [prefixOf(shard, incarnation), prefixOf(shard, incarnation + 1)];
-    const range = { gte: keyFromText(gte), lt: keyFromText(lt), fillCache: false, snapshot };
-    const iterator = database.iterator(range);
     try {
       for (;;) {
         const page = await iterator.nextv(PAGE_RECORDS);
@@ -50,7 +44,23 @@ export async function inspectShard(
   } catch (error) {
     if (isUndecided(error)) throw error;
     return failureText(error);
-  } finally {
-    await snapshot.close();
   }
+}
+
+/** Head and records as of one moment, whatever is written later. */
+function beginInspection(
+  database: Level<Uint8Array, Uint8Array>,
+  shard: ShardId,
+):
+  | { digest: Head['digest']; iterator: LevelIterator<unknown, Uint8Array, Uint8Array> }
+  | undefined {
+  return atOneMoment(database, (snapshot) => {
+    const key = keyFromText(headKey(shard));
+    const sealed = database.getSync(key, { snapshot });
+    if (sealed === undefined) return undefined;
+    const { incarnation, digest } = decode<Head>(unseal(key, sealed));
+    const [gte, lt] = [prefixOf(shard, incarnation), prefixOf(shard, incarnation + 1)];
+    const range = { gte: keyFromText(gte), lt: keyFromText(lt), fillCache: false, snapshot };
+    return { digest, iterator: database.iterator(range) };
+  });
 }

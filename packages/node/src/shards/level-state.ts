@@ -97,6 +97,8 @@ export class LevelState implements StateWriter, StateScanner {
 
   #damaged(error: unknown): HoldfastError {
     if (this.#store.isClosed) return new HoldfastError('SHUTTING_DOWN');
+    // A scan of the database that was set aside says nothing about the new one.
+    if ((error as NodeJS.ErrnoException).code === 'LEVEL_ITERATOR_NOT_OPEN') return voidState();
     this.#store.unreadable(this.shard, error);
     if (this.#isVoid) return voidState();
     return new HoldfastError('CORRUPT', 'a metadata record is damaged', { cause: error });
