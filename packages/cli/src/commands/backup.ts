@@ -111,7 +111,7 @@ function addCreate(backup: Command): void {
                 ...report,
                 onDamage: (problem) =>
                   report.onNotice(
-                    `${problem}; everything is read, and what is lost is sent again; then run 'holdfast backup repo repair'`,
+                    `${problem}; everything is read, and what is lost is sent again; then run 'holdfast backup verify --read-data'`,
                   ),
                 onProgress: ({ files, bytesDone }) => onProgress({ files, bytes: bytesDone }),
               },
