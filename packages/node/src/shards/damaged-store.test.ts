@@ -240,3 +240,19 @@ test('a short scan does not pass over a table that cannot be read', async () => 
   await expect(state.scan(FIRST, LAST, 1).next()).rejects.toMatchObject({ code: 'CORRUPT' });
   expect(onDamage).toHaveBeenCalledOnce();
 });
+
+test('nothing is written behind a deletion that failed, where LevelDB would not find it again', async () => {
+  const directory = await mkdtemp(join(tmpdir(), 'damaged-store-'));
+  onTestFinished(() => rm(directory, { recursive: true }));
+  const onFatal = vi.fn<() => void>();
+  const store = await LevelStore.open(join(directory, 'state'), { onFatal });
+  onTestFinished(() => store.abandon());
+  const failure = Object.assign(new Error('File too large'), { code: 'LEVEL_IO_ERROR' });
+  const clear = vi.spyOn(Level.prototype, 'clear').mockRejectedValue(failure);
+  onTestFinished(() => clear.mockRestore());
+
+  await store.clearBefore(SHARDS[0]!, 1).catch(() => {});
+
+  await expect(store.flush()).rejects.toMatchObject({ code: 'DISK_FAILED' });
+  expect(onFatal).toHaveBeenCalledOnce();
+});

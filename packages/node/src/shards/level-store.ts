@@ -260,7 +260,19 @@ export class LevelStore {
   }
 
   async #clear(from: string, to: string): Promise<void> {
-    if (from < to) await this.#database.clear({ gte: keyFromText(from), lt: keyFromText(to) });
+    if (from >= to) return;
+    await this.#orFail(this.#database.clear({ gte: keyFromText(from), lt: keyFromText(to) }));
+  }
+
+  /** LevelDB goes on writing behind half a record of its log, and drops all that at the next start. */
+  async #orFail(write: Promise<void>): Promise<void> {
+    try {
+      await write;
+    } catch (cause) {
+      const isOfDisk = (cause as NodeJS.ErrnoException).code === 'LEVEL_IO_ERROR';
+      if (isOfDisk && this.#failure === undefined) this.#fail(cause);
+      throw cause;
+    }
   }
 
   /** The newest value, staged or written, with its seal. Throws CORRUPT when LevelDB cannot read it. */
@@ -410,7 +422,7 @@ export class LevelStore {
     const write = async (): Promise<void> => {
       allBytes += bytes;
       await this.#room.wait(Math.min(allBytes, BUFFERED_BYTES_MAX));
-      await this.#database.batch(batch, { sync: true });
+      await this.#orFail(this.#database.batch(batch, { sync: true }));
       batch = [];
       bytes = 0;
     };
@@ -426,9 +438,7 @@ export class LevelStore {
     await write();
     const head: Head = { v: HEAD_VERSION, incarnation, applied: o.applied, digest: digest.value };
     const key = keyFromText(headKey(shard));
-    await this.#database.batch([{ type: 'put', key, value: seal(key, encode(head)) }], {
-      sync: true,
-    });
+    await this.#orFail(this.#database.put(key, seal(key, encode(head)), { sync: true }));
     this.#unseen.delete(shard);
     return head;
   }
