@@ -1,9 +1,14 @@
+/**
+ * The index of a store: where each chunk's record is, and which chunks were deleted. A LevelDB database, which is
+ * made anew from the segments when it is lost.
+ */
 import { join } from 'node:path';
 import {
   atOneMoment,
   CheckedScan,
   findDamagedTable,
   openDurableLevel,
+  reopenLevel,
   seal,
   sealOf,
   unseal,
@@ -312,8 +317,7 @@ export class ChunkIndex {
   async #reopen(cause?: unknown): Promise<void> {
     if (!(await hasIndexRoom(this.#directory))) throw noIndexRoom(cause);
     try {
-      await this.#level.close();
-      await this.#level.open();
+      await reopenLevel(this.#level);
     } catch (error) {
       throw await meaningOfFailure(this.#directory, error);
     }

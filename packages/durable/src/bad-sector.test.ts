@@ -1,8 +1,8 @@
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { openDurableLevel } from './level.ts';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { openDurableLevel, reopenLevel } from './level.ts';
 import { openSoundLevel } from './second-copy.ts';
 
 const disk = vi.hoisted(() => ({ unreadable: /^$/, isAway: false }));
@@ -56,4 +56,13 @@ describe.each([/\.ldb$/, /\.log$/, /MANIFEST/])('a database whose %s gives EIO',
     await (await open()).close();
     expect(readdirSync(directory)).toContain('state.damaged');
   });
+});
+
+it('does not open a database again whose log cannot be read now', async () => {
+  const directory = mkdtempSync(join(tmpdir(), 'holdfast-sector-'));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const level = await openDurableLevel(join(directory, 'index'));
+  await level.put('in the log', '');
+  Object.assign(disk, { unreadable: /\.log$/, isAway: true });
+  await expect(reopenLevel(level)).rejects.toMatchObject({ code: 'DISK_FAILED' });
 });

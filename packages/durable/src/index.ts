@@ -12,6 +12,7 @@ export {
   isLevelDamage,
   isUnfinishedLevel,
   openDurableLevel,
+  reopenLevel,
   setAside,
 } from './level.ts';
 export { atOneMoment } from './no-snapshots.ts';

@@ -39,6 +39,15 @@ export async function openDurableLevel<K = string, V = string>(
   return level;
 }
 
+/** Closes a database and opens it again, after which it takes writes again. Throws as {@link openDurableLevel} does. */
+export async function reopenLevel(
+  level: Pick<Level, 'close' | 'open' | 'location'>,
+): Promise<void> {
+  await level.close();
+  await checkLogs(level.location);
+  await level.open();
+}
+
 async function ensureDurable(path: string): Promise<void> {
   const names = await namesIn(path);
   if (names.includes('CURRENT')) return checkCurrent(join(path, 'CURRENT'));

@@ -4,6 +4,7 @@
  * the older one, and deleted keys can come back. Later versions have `AddBoundaryInputs` against that.
  *
  * An iterator needs its snapshot only while it is made: after that it holds on to the tables of that moment.
+ * The bug would need a write, the flush of that write into a table, and the start of a compaction, all within that instant.
  * So never call `snapshot()`, and use `getSync`: the asynchronous reads take a snapshot too.
  */
 import type { Level } from 'level';
