@@ -110,7 +110,7 @@ class Gathering {
 
   #addChunks({ pieces }: RegionRecord): void {
     const { transaction, volume } = this.#context;
-    for (const chunk of tallyOf(pieces).chunks.keys()) {
+    for (const chunk of tallyOf(pieces.all()).chunks.keys()) {
       if (this.chunks.has(chunk)) continue;
       const known = shownChunk(transaction, { volume, chunk });
       if (known === undefined) throw new HoldfastError('CORRUPT', 'an extent of an unknown chunk');
@@ -173,7 +173,7 @@ function addBlobs(
 ): void {
   const region = gathering.read(REGION, regionKey(volume, content, index));
   if (region === undefined) return;
-  for (const blob of tallyOf(region.pieces).blobs) {
+  for (const blob of tallyOf(region.pieces.all()).blobs) {
     if (gathering.isFull) return;
     gathering.read(headType(KIND.blob), blobKey(volume, content, index, blob));
   }

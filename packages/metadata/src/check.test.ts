@@ -2,6 +2,7 @@
 import { ROOT_INODE } from '@holdfast/protocol';
 import { describe, expect, it } from 'vitest';
 import { check } from './check.ts';
+import { PieceList } from './content/piece-list.ts';
 import {
   answerKey,
   blobKey,
@@ -68,7 +69,10 @@ const BREAKS: readonly [string, (state: Sound) => void][] = [
   ['a lost listing', (s) => s.shard.state.delete(listingKey(V, s.d, 1))],
   ['a lost inode', (s) => s.shard.state.delete(inodeKey(V, s.ino))],
   ['a lost region', (s) => s.shard.state.delete(regionKey(V, s.ino, 0))],
-  ['an empty region', (s) => change(s, REGION, regionKey(V, s.ino, 0), { pieces: [] })],
+  [
+    'an empty region',
+    (s) => change(s, REGION, regionKey(V, s.ino, 0), { pieces: PieceList.EMPTY }),
+  ],
   ['a lost blob', (s) => s.shard.state.delete(blobKey(V, s.ino, 0, 0))],
   [
     'a blob of nobody',

@@ -1,12 +1,9 @@
 /** Keeps records decoded between commands, which saves decoding them each time. */
 import type { RecordType } from './record-type.ts';
-import { REGION } from './records.ts';
 
 /** Bytes of records that were read and not changed, which are remembered; some more for each one. */
 const READ_BYTES_MAX = 1024 * 1024;
 const READ_OVERHEAD_BYTES = 256;
-/** Bytes from which on a region stays decoded: it has many pieces, as when a database writes here and there. */
-const KEPT_REGION_BYTES_MIN = 256;
 
 /** Where records go as bytes. */
 interface Target {
@@ -73,21 +70,14 @@ export class DecodedRecords {
     return changed.record === undefined ? null : changed.type.encode(changed.record);
   }
 
-  /** Gives the state all that was changed, and then forgets everything but large regions among that. */
+  /** Gives the state all that was changed, and then forgets everything. */
   moveInto(state: Target): void {
     if (this.#changed.size === 0) return;
-    const changes = [...this.#changed];
+    const changes = [...this.#changed.values()];
     this.forget();
-    for (const [name, decoded] of changes) {
-      const { key, type, record } = decoded;
-      if (record === undefined) {
-        state.delete(key);
-        continue;
-      }
-      const bytes = type.encode(record);
-      state.put(key, bytes);
-      if (type === REGION && bytes.length >= KEPT_REGION_BYTES_MIN)
-        this.learned(name, decoded, bytes.length);
+    for (const { key, type, record } of changes) {
+      if (record === undefined) state.delete(key);
+      else state.put(key, type.encode(record));
     }
   }
 

@@ -111,7 +111,7 @@ describe('history', () => {
     const kept = CHUNK.decode(shard.state.get(chunkKey(V, chunkId(1))) as Uint8Array);
     expect(kept).toMatchObject({ liveBytes: 1000, freed: 0 });
     const region = recordAt(shard.state, REGION, regionKey(V, ino, 0), first);
-    expect(region?.pieces[0]?.source).toMatchObject({ chunk: chunkId(1) });
+    expect(region?.pieces.all()[0]?.source).toMatchObject({ chunk: chunkId(1) });
     expect(await check(shard.state)).toEqual([]);
   });
 

@@ -49,7 +49,7 @@ function preserve<T extends HeadRecord>(
   keep(transaction, head.key, { birth, death, record: type.encode(present) });
   // The old version goes on showing its chunks beside whatever the head shows from now on.
   if ((type as unknown) === REGION) {
-    retainChunks(transaction, head.volume, (present as unknown as RegionRecord).pieces);
+    retainChunks(transaction, head.volume, (present as unknown as RegionRecord).pieces.all());
   }
   return generation;
 }

@@ -226,7 +226,7 @@ class PartialClones implements StateSource {
           records.push([bareKey(key), record]);
           bytes += key.length + (record?.length ?? 0);
           if (record === null || parseKey(key).kind !== KIND.region) continue;
-          for (const chunk of tallyOf(REGION.decode(record).pieces).chunks.keys()) {
+          for (const chunk of tallyOf(REGION.decode(record).pieces.all()).chunks.keys()) {
             chunks.set(chunk, this.#lengthOf(volume, chunk));
             bytes += chunk.length;
           }

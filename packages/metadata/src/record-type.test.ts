@@ -1,5 +1,6 @@
 import { decode, encode, HoldfastError, type InodeNumber } from '@holdfast/protocol';
 import { describe, expect, it } from 'vitest';
+import { PieceList } from './content/piece-list.ts';
 import { freshInode } from './operations/names.ts';
 import { INODE, type InodeRecord, REGION, XATTRS } from './records.ts';
 import { LOCKS } from './shard-records.ts';
@@ -42,11 +43,11 @@ describe('record types', () => {
       epoch: 2,
       modified: 9,
       nextBlob: 3,
-      pieces: [
+      pieces: PieceList.of([
         { at: 0, length: 5, source: { kind: 'zero' } },
         { at: 5, length: 2, source: { kind: 'chunk', chunk: chunkId(7), offset: 4_000_000 } },
         { at: 9, length: 1, source: { kind: 'blob', blob: 2, offset: 0, version: 2 ** 40 } },
-      ],
+      ]),
     } as const;
     expect(REGION.decode(REGION.encode(region))).toEqual(region);
     const cuts = [

@@ -10,8 +10,7 @@ import type {
   VolumeNumber,
 } from '@holdfast/protocol';
 import { type ContentCut, packCuts, unpackCuts } from './content/cut-record.ts';
-import { packPieces, unpackPieces } from './content/piece-codec.ts';
-import type { Piece } from './content/pieces.ts';
+import { PieceList } from './content/piece-list.ts';
 import type { HeldDirectories } from './held/held-record.ts';
 import { recordType } from './record-type.ts';
 import { FOR_MANY_HOSTS, USE_FIELDS, type VolumeUse } from './use-record.ts';
@@ -288,7 +287,7 @@ export interface RegionRecord extends HeadRecord {
   /** Number of the next blob. */
   readonly nextBlob: number;
   /** Ascending, none overlaps, none is empty; what no piece covers is a hole. */
-  readonly pieces: readonly Piece[];
+  readonly pieces: PieceList;
 }
 
 /** {@link RegionRecord} in bytes. */
@@ -300,9 +299,9 @@ export const REGION = recordType<RegionRecord>('region', {
   nextBlob: { short: 'nb', absent: 0 },
   pieces: {
     short: 'x',
-    absent: [],
-    pack: packPieces,
-    unpack: unpackPieces,
+    absent: PieceList.EMPTY,
+    pack: ({ bytes }) => bytes,
+    unpack: (bytes: Uint8Array) => PieceList.fromBytes(bytes),
   },
 });
 

@@ -84,7 +84,7 @@ async function ownSpace(state: StateSource, context: Context, generation: number
   for await (const { kind, record } of concat(versions, headsSeenBy(state, context, generation))) {
     if (kind === KIND.blob) inlineBytes += BLOB.decode(record).bytes.length;
     if (kind !== KIND.region) continue;
-    for (const [chunk, bytes] of tallyOf(REGION.decode(record).pieces).chunks) {
+    for (const [chunk, bytes] of tallyOf(REGION.decode(record).pieces.all()).chunks) {
       chunks.set(chunk, (chunks.get(chunk) ?? 0) + bytes);
     }
   }

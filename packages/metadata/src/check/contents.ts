@@ -22,7 +22,7 @@ export function checkContents(
     if (!isBorn(region.record, volume)) report('a region was born in a generation still to come');
     if (owner === undefined) continue;
     const sum = allocated.get(owner) ?? { bytes: 0, inline: 0 };
-    const { bytes, inlineBytes } = tallyOf(region.record.pieces);
+    const { bytes, inlineBytes } = tallyOf(region.record.pieces.all());
     sum.bytes += bytes;
     sum.inline += inlineBytes;
     allocated.set(owner, sum);
@@ -41,7 +41,7 @@ function checkRegion(
 ): InodeNumber | undefined {
   const content: number = at.ino;
   const say: Report = (problem) => report(`region ${at.number} of content ${content}: ${problem}`);
-  checkPieces(found, record.pieces, say);
+  checkPieces(found, record.pieces.all(), say);
   if (census.deadContents.has(`${found.number} ${content}`)) return undefined;
   const owner = record.owner === 0 ? at.ino : record.owner;
   const inode = found.inodes.get(owner);
@@ -52,9 +52,9 @@ function checkRegion(
   if (isCutOff(inode.cuts, at.number, record)) return owner;
   if (at.number >= inode.regionEnd) say('it lies behind the last region');
   const base = at.number * REGION_BYTES;
-  const behind = record.pieces.some(
-    (piece) => piece.source.kind !== 'zero' && base + piece.at + piece.length > inode.size,
-  );
+  const behind = record.pieces
+    .all()
+    .some((piece) => piece.source.kind !== 'zero' && base + piece.at + piece.length > inode.size);
   if (behind) say('it has data behind the end of file');
   if (record.epoch > inode.epoch || record.modified > inode.contentVersion) say('it is too new');
   return owner;
@@ -126,7 +126,7 @@ function checkBlobs(found: VolumeCensus, report: Report): void {
   }
   const shown = new Set<string>();
   for (const { at, record } of found.regions) {
-    for (const { source, length } of record.pieces) {
+    for (const { source, length } of record.pieces.all()) {
       if (source.kind !== 'blob') continue;
       const name = blobName(at.ino, at.number, source.blob);
       shown.add(name);
@@ -146,11 +146,11 @@ export function checkChunks(census: Census, found: VolumeCensus, report: Report)
       live.set(chunk, (live.get(chunk) ?? 0) + bytes);
     }
   };
-  for (const { record } of found.regions) count(record.pieces);
+  for (const { record } of found.regions) count(record.pieces.all());
   for (const { key, record } of found.history) {
     if (record.birth >= record.death) report('an older version that no generation saw');
     const isRegion = key[HISTORY_KIND_AT] === KIND.region;
-    if (isRegion) count(REGION.decode(record.record).pieces);
+    if (isRegion) count(REGION.decode(record.record).pieces.all());
   }
   const freed = new Map(census.freedChunks.map(({ at, record }) => [at.number, record]));
   for (const [chunk, record] of found.chunks) {

@@ -82,7 +82,9 @@ function checkRemoteBase(
   }
   const clone = census.volumes.get(remoteBase.holder)?.volume;
   if (clone?.baseVolume !== found.number) report('its clone does not rest on it');
-  const chunksOf = found.regions.flatMap(({ record }) => [...tallyOf(record.pieces).chunks.keys()]);
+  const chunksOf = found.regions.flatMap(({ record }) => [
+    ...tallyOf(record.pieces.all()).chunks.keys(),
+  ]);
   if (chunksOf.some((chunk) => !found.borrowed.has(chunk)))
     report('it shows a chunk that is not known');
   if (found.chunks.size > 0 || found.history.length > 0) report('it counts what is not its own');

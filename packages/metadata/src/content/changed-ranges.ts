@@ -101,7 +101,7 @@ interface Region {
 
 function alive({ inode }: Side, region: Region | undefined): readonly Piece[] {
   if (inode === undefined || region === undefined || region.index >= inode.regionEnd) return [];
-  return isCutOff(inode.cuts, region.index, region.record) ? [] : region.record.pieces;
+  return isCutOff(inode.cuts, region.index, region.record) ? [] : region.record.pieces.all();
 }
 
 async function* regionsOf(

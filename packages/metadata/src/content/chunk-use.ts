@@ -74,6 +74,6 @@ export async function* regionUses(
     const { owner, pieces, birth } = REGION.decode(bytes);
     const { ino: content, number: region } = parseKey(key);
     const ino = owner === 0 ? content : owner;
-    yield { ino, region, chunks: tallyOf(pieces).chunks, isPinned: birth <= newestPin };
+    yield { ino, region, chunks: tallyOf(pieces.all()).chunks, isPinned: birth <= newestPin };
   }
 }

@@ -17,15 +17,14 @@ import { countChunk, freeUnused, registerChunk } from './chunks.ts';
 import type { ContentCut } from './cut-record.ts';
 import { cutOffIn } from './cuts.ts';
 import { markDead } from './dead-content.ts';
+import { PieceList, unshownBlobs } from './piece-list.ts';
 import {
-  exchanged,
   holes,
   type Piece,
   type PieceSource,
   pieceEndingAt,
   placed,
   tallyOf,
-  unshownBlobs,
   within,
   without,
 } from './pieces.ts';
@@ -48,12 +47,15 @@ interface OpenRegion {
   readonly index: number;
   readonly key: Uint8Array;
   /** As stored, dead pieces included: what allocated bytes and live bytes count. */
-  readonly stored: readonly Piece[];
+  readonly stored: PieceList;
   readonly isStored: boolean;
   readonly newBlobs: Map<number, Uint8Array>;
   /** When what is stored came out of sight of later snapshots; none: with this change. */
   readonly death: { readonly death?: number };
-  pieces: readonly Piece[];
+  /** What the changes have taken out and put in. A piece can be in both. */
+  readonly gone: Piece[];
+  readonly added: Piece[];
+  pieces: PieceList;
   nextBlob: number;
   modified: number;
   isChanged: boolean;
@@ -138,8 +140,7 @@ export class ContentEditor {
           source.kind === 'zero'
             ? { kind: 'zero' }
             : { kind: 'chunk', chunk: source.chunk, offset: source.chunkOffset + part.skipped };
-        const piece: Piece = { at: part.at, length: part.length, source: from };
-        this.#change(region, placed(region.pieces, piece));
+        this.#placePiece(region, { at: part.at, length: part.length, source: from });
       }
     }
   }
@@ -149,11 +150,12 @@ export class ContentEditor {
     // Some programs grow a file by allocating all of it again.
     const start = length > SHORT_ALLOCATION_BYTES ? Math.max(offset, this.#fullUpTo()) : offset;
     for (const { index, at, length: bytes } of regionParts(start, offset + length - start)) {
-      const region = this.#open(index);
-      for (const [from, to] of holes(region.pieces, at, at + bytes)) {
-        const piece: Piece = { at: from, length: to - from, source: { kind: 'zero' } };
-        this.#change(region, placed(region.pieces, piece));
-      }
+      this.#change(this.#open(index), at, at + bytes, (near) => {
+        let pieces = near;
+        for (const [from, to] of holes(near, at, at + bytes))
+          pieces = placed(pieces, { at: from, length: to - from, source: { kind: 'zero' } });
+        return pieces;
+      });
     }
   }
 
@@ -163,7 +165,9 @@ export class ContentEditor {
     const start = (regionEnd - 1) * REGION_BYTES;
     // What is cut off still counts.
     if (cuts.length > 0 || start <= 0 || allocatedBytes < start) return 0;
-    return allocatedBytes - tallyOf(this.#open(regionEnd - 1).stored).bytes === start ? start : 0;
+    return allocatedBytes - tallyOf(this.#open(regionEnd - 1).stored.all()).bytes === start
+      ? start
+      : 0;
   }
 
   /** Makes [from, to) a hole, whatever its length. */
@@ -201,21 +205,25 @@ export class ContentEditor {
       const isSame = region.modified <= contentVersion;
       const base = part.index * REGION_BYTES;
       const to = part.at + part.length;
-      const known: (readonly [number, number])[] = [];
-      for (const { at, length: bytes, source: old } of within(region.pieces, part.at, to)) {
-        const isInline = old.kind === 'blob' && old.version <= contentVersion;
-        if (old.kind !== 'zero' && (isInline || isSame)) known.push([base + at, base + at + bytes]);
-        else known.push(...seen.unchanged(base + at, base + at + bytes, old));
-      }
-      for (const [from, end] of holes(region.pieces, part.at, to)) {
-        known.push(...seen.unchanged(base + from, base + end, undefined));
-      }
-      for (const [from, end] of known) {
-        const chunkOffset = source.chunkOffset + from - offset;
-        const target: PieceSource = { kind: 'chunk', chunk: source.chunk, offset: chunkOffset };
-        const piece: Piece = { at: from - base, length: end - from, source: target };
-        this.#change(region, placed(region.pieces, piece));
-      }
+      this.#change(region, part.at, to, (near) => {
+        const known: (readonly [number, number])[] = [];
+        for (const { at, length: bytes, source: old } of within(near, part.at, to)) {
+          const isInline = old.kind === 'blob' && old.version <= contentVersion;
+          if (old.kind !== 'zero' && (isInline || isSame))
+            known.push([base + at, base + at + bytes]);
+          else known.push(...seen.unchanged(base + at, base + at + bytes, old));
+        }
+        for (const [from, end] of holes(near, part.at, to)) {
+          known.push(...seen.unchanged(base + from, base + end, undefined));
+        }
+        let pieces = near;
+        for (const [from, end] of known) {
+          const chunkOffset = source.chunkOffset + from - offset;
+          const target: PieceSource = { kind: 'chunk', chunk: source.chunk, offset: chunkOffset };
+          pieces = placed(pieces, { at: from - base, length: end - from, source: target });
+        }
+        return pieces;
+      });
     }
   }
 
@@ -258,14 +266,17 @@ export class ContentEditor {
     const isDead = cutIn < Infinity;
     const { death = Infinity } = outOfSight(this.#inode);
     const firstDeath = Math.min(death, cutIn);
+    const stored = record?.pieces ?? PieceList.EMPTY;
     const region: OpenRegion = {
       index,
       key,
-      stored: record?.pieces ?? [],
+      stored,
       isStored: record !== undefined,
       newBlobs: new Map(),
       death: firstDeath < Infinity ? { death: firstDeath } : {},
-      pieces: isDead ? [] : (record?.pieces ?? []),
+      gone: isDead ? stored.all() : [],
+      added: [],
+      pieces: isDead ? PieceList.EMPTY : stored,
       nextBlob: record?.nextBlob ?? 0,
       modified: record?.modified ?? 0,
       isChanged: isDead,
@@ -274,11 +285,25 @@ export class ContentEditor {
     return region;
   }
 
-  #change(region: OpenRegion, pieces: Piece[]): void {
+  #placePiece(region: OpenRegion, piece: Piece): void {
+    this.#change(region, piece.at, piece.at + piece.length, (near) => placed(near, piece));
+  }
+
+  /** See {@link PieceList.changed}. */
+  #change(
+    region: OpenRegion,
+    from: number,
+    to: number,
+    change: (near: readonly Piece[]) => readonly Piece[],
+  ): void {
+    const { pieces, gone, added } = region.pieces.changed(from, to, change);
+    if (pieces === region.pieces) return;
+    for (const piece of gone) region.gone.push(piece);
+    for (const piece of added) region.added.push(piece);
     region.pieces = pieces;
     region.modified = this.version;
     region.isChanged = true;
-    if (pieces.length > 0) this.#regionEnd = Math.max(this.#regionEnd, region.index + 1);
+    if (pieces.count > 0) this.#regionEnd = Math.max(this.#regionEnd, region.index + 1);
   }
 
   #name({ chunk, chunkLength }: ExtentSource & { kind: 'chunk' }): void {
@@ -288,7 +313,7 @@ export class ContentEditor {
   }
 
   #placeInline(region: OpenRegion, at: number, bytes: Uint8Array): void {
-    const before = pieceEndingAt(region.pieces, at);
+    const before = pieceEndingAt(region.pieces.touching(at, at), at);
     let from = at;
     let joined = bytes;
     const isShort = before !== undefined && before.length + bytes.length <= BLOB_JOIN_BYTES_MAX;
@@ -299,7 +324,7 @@ export class ContentEditor {
     const blob = region.nextBlob++;
     region.newBlobs.set(blob, joined);
     const source: PieceSource = { kind: 'blob', blob, offset: 0, version: this.version };
-    this.#change(region, placed(region.pieces, { at: from, length: joined.length, source }));
+    this.#placePiece(region, { at: from, length: joined.length, source });
   }
 
   #blobBytes(region: OpenRegion, { source, length }: Piece): Uint8Array {
@@ -312,9 +337,9 @@ export class ContentEditor {
   }
 
   #clearPart(index: number, from: number, to: number): void {
-    const region = this.#open(index);
-    if (within(region.pieces, from, to).length === 0) return;
-    this.#change(region, without(region.pieces, from, to));
+    this.#change(this.#open(index), from, to, (near) =>
+      within(near, from, to).length === 0 ? near : without(near, from, to),
+    );
   }
 
   /** Clears regions [from, to): one by one, or by a new content, or by a cut. */
@@ -328,7 +353,8 @@ export class ContentEditor {
       return;
     }
     for (const region of this.#regions.values()) {
-      if (region.index >= from && region.index < to) this.#change(region, []);
+      if (region.index >= from && region.index < to)
+        this.#change(region, 0, REGION_BYTES, () => []);
     }
     // An older generation's cut stays: it tells since when no snapshot sees what it cut off.
     const { generation } = volumeOf(this.#context);
@@ -356,12 +382,13 @@ export class ContentEditor {
   }
 
   #finishRegion(region: OpenRegion, counts: Map<ChunkId, number>): void {
-    const { index, key, stored, pieces, isStored } = region;
-    if (pieces.length > REGION_PIECES_MAX && this.#context.isDone !== true) {
+    const { index, key, pieces, gone, added, isStored } = region;
+    if (pieces.count > REGION_PIECES_MAX && this.#context.isDone !== true) {
       const detail = { crowdedRegion: index };
       throw new HoldfastError('OVERLOADED', 'a part of the file is in too many pieces', { detail });
     }
-    const { gone, added } = exchanged(stored, pieces);
+    // Chunks are freed in this order.
+    gone.sort((a, b) => a.at - b.at);
     const before = tallyOf(gone);
     const after = tallyOf(added);
     this.#allocatedBytes += after.bytes - before.bytes;
@@ -372,10 +399,10 @@ export class ContentEditor {
     for (const [chunk, bytes] of after.chunks) {
       counts.set(chunk, (counts.get(chunk) ?? 0) + bytes);
     }
-    this.#finishBlobs(region, unshownBlobs(gone, pieces), after.blobs);
+    this.#finishBlobs(region);
     const { transaction, volume } = this.#context;
     const head = { volume, key, ...region.death };
-    if (pieces.length === 0) {
+    if (pieces.count === 0) {
       if (isStored) removeHead(transaction, REGION, head);
       return;
     }
@@ -384,18 +411,15 @@ export class ContentEditor {
     putHead(transaction, REGION, head, { owner, epoch: this.#epoch, modified, nextBlob, pieces });
   }
 
-  #finishBlobs(
-    { index, newBlobs, death }: OpenRegion,
-    unshown: ReadonlySet<number>,
-    shown: ReadonlySet<number>,
-  ): void {
+  #finishBlobs({ index, newBlobs, death, gone, pieces }: OpenRegion): void {
     const { transaction, volume } = this.#context;
-    for (const blob of unshown) {
+    for (const blob of unshownBlobs(gone, pieces)) {
+      // One that this command has made was never stored.
+      if (newBlobs.delete(blob)) continue;
       const key = blobKey(volume, this.#content, index, blob);
       removeHead(transaction, BLOB, { volume, key, ...death });
     }
     for (const [blob, bytes] of newBlobs) {
-      if (!shown.has(blob)) continue;
       const head = { volume, key: blobKey(volume, this.#content, index, blob) };
       putHead(transaction, BLOB, head, { bytes });
     }

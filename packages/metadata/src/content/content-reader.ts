@@ -11,6 +11,7 @@ import type { Transaction } from '../transaction.ts';
 import { shownChunk } from './chunks.ts';
 import { REGION_BYTES, regionParts } from './content-editor.ts';
 import { isCutOff } from './cuts.ts';
+import { PieceList } from './piece-list.ts';
 import { type Piece, within } from './pieces.ts';
 
 /** The alive pieces of a region, none when there are none. */
@@ -19,10 +20,10 @@ export function alivePieces(
   volume: VolumeNumber,
   inode: InodeRecord,
   index: number,
-): readonly Piece[] {
-  if (index >= inode.regionEnd) return [];
+): PieceList {
+  if (index >= inode.regionEnd) return PieceList.EMPTY;
   const region = transaction.read(REGION, regionKey(volume, inode.content, index));
-  if (region === undefined || isCutOff(inode.cuts, index, region)) return [];
+  if (region === undefined || isCutOff(inode.cuts, index, region)) return PieceList.EMPTY;
   return region.pieces;
 }
 
@@ -44,7 +45,7 @@ class ExtentReader {
       const base = index * REGION_BYTES;
       const pieces = alivePieces(this.#transaction, this.#volume, this.#inode, index);
       let next = at;
-      for (const piece of within(pieces, at, at + length)) {
+      for (const piece of within(pieces.touching(at, at + length), at, at + length)) {
         this.#addHole(base + next, base + piece.at);
         const source = this.#sourceOf(index, piece);
         this.#add({ offset: base + piece.at, length: piece.length, source });

@@ -28,7 +28,7 @@ export function releaseRegion(context: Context, content: number, index: number, 
   if (region === undefined) return;
   const death = Math.min(drop.generation, cutOffIn(drop.cuts, index, region));
   removeHead(transaction, REGION, { volume, key, death });
-  const { blobs, chunks } = tallyOf(region.pieces);
+  const { blobs, chunks } = tallyOf(region.pieces.all());
   for (const blob of blobs) {
     removeHead(transaction, BLOB, { volume, key: blobKey(volume, content, index, blob), death });
   }

@@ -107,7 +107,7 @@ function lookAt(state: StateReader, file: FileOfShard, region: number): InlineRe
   const inode = inodeOf(state, file);
   if (inode === undefined) return undefined;
   const transaction = new Transaction(state);
-  const pieces = alivePieces(transaction, file.volume, inode, region);
+  const pieces = alivePieces(transaction, file.volume, inode, region).all();
   const isPart = restsOnPart(state, file.volume);
   const base = region * REGION_BYTES;
   const places = new Map<InlinePiece, { blob: number; from: number }>();

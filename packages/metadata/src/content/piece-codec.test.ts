@@ -1,7 +1,7 @@
 import { HoldfastError } from '@holdfast/protocol';
 import { describe, expect, it } from 'vitest';
 import { chunkId } from '../test-shard.ts';
-import { packPieces, unpackPieces } from './piece-codec.ts';
+import { countPieces, packPieces, unpackPieces } from './piece-codec.ts';
 import type { Piece } from './pieces.ts';
 
 const PIECES: readonly Piece[] = [
@@ -42,7 +42,7 @@ describe('pieces in bytes', () => {
   it('are refused when they end too early or are of no known kind', () => {
     const refused = (bytes: Uint8Array): string => {
       try {
-        return `taken: ${unpackPieces(bytes).length}`;
+        return `taken: ${countPieces(bytes)}`;
       } catch (error) {
         return error instanceof HoldfastError ? error.code : String(error);
       }

@@ -67,18 +67,55 @@ function below(limit: number, value: number): number {
   throw new HoldfastError('INTERNAL', `${value} does not fit its field of a piece`);
 }
 
-/** Bytes to pieces. Throws CORRUPT for an unknown kind and for bytes that end too early. */
-export function unpackPieces(bytes: Uint8Array): Piece[] {
+/** Offsets [start, end) in the stored bytes, of some pieces in a row. */
+interface Span {
+  readonly start: number;
+  readonly end: number;
+}
+
+/** Checks stored bytes, which the functions below rely on. Throws CORRUPT for an unknown kind and for bytes that end too early. */
+export function countPieces(bytes: Uint8Array): number {
+  if (!(bytes instanceof Uint8Array)) throw undecodable();
+  let count = 0;
+  let at = 0;
+  for (; at < bytes.length; count++) at = nextAfter(bytes, at);
+  if (at > bytes.length) throw undecodable();
+  return count;
+}
+
+function nextAfter(bytes: Uint8Array, at: number): number {
+  const kind = bytes[at + HEAD_BYTES - 1];
+  if (kind === KIND.chunk) return at + HEAD_BYTES + CHUNK_BYTES;
+  if (kind === KIND.blob) return at + HEAD_BYTES + BLOB_BYTES;
+  if (kind === KIND.zero) return at + HEAD_BYTES;
+  throw undecodable();
+}
+
+function undecodable(): HoldfastError {
+  return new HoldfastError('CORRUPT', 'the pieces of a region cannot be decoded');
+}
+
+/** Where the pieces are stored that overlap bytes [from, to) of the region, or border on them. */
+export function spanTouching(bytes: Uint8Array, from: number, to: number): Span {
+  const view = viewOf(bytes);
+  let start = 0;
+  while (start < bytes.length && view.getUint32(start) + view.getUint32(start + 4) < from)
+    start = nextAfter(bytes, start);
+  let end = start;
+  while (end < bytes.length && view.getUint32(end) <= to) end = nextAfter(bytes, end);
+  return { start, end };
+}
+
+/** Bytes to pieces: all, or those of a span. */
+export function unpackPieces(
+  bytes: Uint8Array,
+  { start, end }: Span = { start: 0, end: bytes.length },
+): Piece[] {
   const view = viewOf(bytes);
   const pieces: Piece[] = [];
-  try {
-    for (let at = 0; at < bytes.length; ) {
-      const source = unpackSource(view, at + HEAD_BYTES);
-      pieces.push({ at: view.getUint32(at), length: view.getUint32(at + 4), source });
-      at += HEAD_BYTES + bodyBytes(source);
-    }
-  } catch (cause) {
-    throw new HoldfastError('CORRUPT', 'the pieces of a region cannot be decoded', { cause });
+  for (let at = start; at < end; at = nextAfter(bytes, at)) {
+    const source = unpackSource(view, at + HEAD_BYTES);
+    pieces.push({ at: view.getUint32(at), length: view.getUint32(at + 4), source });
   }
   return pieces;
 }
@@ -99,7 +136,7 @@ function unpackSource(view: DataView, at: number): PieceSource {
       return { kind: 'blob', blob: getUint48(view, at), offset: view.getUint32(at + 6), version };
     }
     default:
-      throw new HoldfastError('CORRUPT', `a piece of kind ${kind} is unknown`);
+      throw undecodable();
   }
 }
 

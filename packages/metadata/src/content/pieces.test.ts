@@ -2,6 +2,7 @@ import { type ChunkId, LIMITS } from '@holdfast/protocol';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { chunkId } from '../test-shard.ts';
+import { PieceList, unshownBlobs } from './piece-list.ts';
 import {
   exchanged,
   holes,
@@ -9,7 +10,6 @@ import {
   pieceEndingAt,
   placed,
   tallyOf,
-  unshownBlobs,
   within,
   without,
 } from './pieces.ts';
@@ -125,7 +125,7 @@ describe('what writes exchange', () => {
       expect(gone).toEqual(old.filter((piece) => !young.includes(piece)));
       expect(added).toEqual(young.filter((piece) => !old.includes(piece)));
       const unshown = new Set(tallyOf(old).blobs).difference(tallyOf(young).blobs);
-      expect(unshownBlobs(gone, young)).toEqual(unshown);
+      expect(unshownBlobs(gone, PieceList.of(young))).toEqual(unshown);
     });
     fc.assert(property, { numRuns: 2_000 });
   });

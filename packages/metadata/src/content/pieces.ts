@@ -1,5 +1,5 @@
 /** Lists of a region's pieces: cutting, inserting, merging. Pure arithmetic on sorted lists. */
-import { type ChunkId, LIMITS } from '@holdfast/protocol';
+import type { ChunkId } from '@holdfast/protocol';
 
 /** Where a piece's bytes are. */
 export type PieceSource =
@@ -176,44 +176,21 @@ export function differing(
   return found;
 }
 
-/** Two lists without the pieces that both have. A write changes a few pieces, of thousands perhaps. */
+/** Two lists without the pieces that both have. */
 export function exchanged(
   old: readonly Piece[],
   young: readonly Piece[],
 ): { readonly gone: Piece[]; readonly added: Piece[] } {
-  // Skip the pieces that both lists begin and end with.
   let next = 0;
-  while (next < old.length && old[next] === young[next]) next++;
-  let [oldEnd, youngEnd] = [old.length, young.length];
-  while (Math.min(oldEnd, youngEnd) > next && old[oldEnd - 1] === young[youngEnd - 1]) {
-    oldEnd--;
-    youngEnd--;
-  }
   const gone: Piece[] = [];
   const added: Piece[] = [];
-  for (const piece of old.slice(next, oldEnd)) {
-    while (next < youngEnd && (young[next] as Piece).at < piece.at)
+  for (const piece of old) {
+    while (next < young.length && (young[next] as Piece).at < piece.at)
       added.push(young[next++] as Piece);
     if (young[next] === piece) next++;
     else gone.push(piece);
   }
-  return { gone, added: added.concat(young.slice(next, youngEnd)) };
-}
-
-/**
- * Numbers of the blobs that occur in `gone` and no longer in `pieces`. Only nearby pieces are looked at: bytes never move
- * in a file, and a blob is at most LIMITS.inlineBytesMax long.
- */
-export function unshownBlobs(gone: readonly Piece[], pieces: readonly Piece[]): Set<number> {
-  const blobs = new Set<number>();
-  for (const { at, source } of gone) {
-    if (source.kind !== 'blob') continue;
-    const start = at - source.offset;
-    const near = pieces.slice(...overlap(pieces, start, start + LIMITS.inlineBytesMax));
-    if (!near.some(({ source: other }) => other.kind === 'blob' && other.blob === source.blob))
-      blobs.add(source.blob);
-  }
-  return blobs;
+  return { gone, added: added.concat(young.slice(next)) };
 }
 
 /** What pieces show, counted. */

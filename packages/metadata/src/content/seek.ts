@@ -39,7 +39,7 @@ export async function seek(
     if (fetching !== undefined) await fetching;
     const now = { ...context, transaction: context.transaction.fresh() };
     const { record } = fileOf(now, ino);
-    const pieces = alivePieces(now.transaction, now.volume, record, index);
+    const pieces = alivePieces(now.transaction, now.volume, record, index).all();
     const base = index * REGION_BYTES;
     const found = whence === 'data' ? dataFrom(pieces, at - base) : holeFrom(pieces, at - base);
     if (found < REGION_BYTES) return endedAt(base + found, size, whence);
@@ -71,7 +71,7 @@ export async function dataRanges(
       return next < end ? { ranges, next } : { ranges };
     }
     const base = index * REGION_BYTES;
-    for (const piece of alivePieces(context.transaction, context.volume, record, index)) {
+    for (const piece of alivePieces(context.transaction, context.volume, record, index).all()) {
       const from = Math.max(offset, base + piece.at);
       const to = Math.min(end, base + piece.at + piece.length);
       if (piece.source.kind === 'zero' || to <= from) continue;

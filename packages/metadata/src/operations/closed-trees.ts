@@ -22,7 +22,7 @@ export function reclaimHead(context: Context, key: Uint8Array): boolean {
   if (head === undefined || head.birth <= newestPin) return false;
   if (kind === KIND.region) {
     const region = transaction.read(REGION, key);
-    if (region !== undefined) releasePieces(context, region.pieces);
+    if (region !== undefined) releasePieces(context, region.pieces.all());
   }
   // With a whiteout. Else a cut would find the record of the tree below, and put that in place of a snapshot's version.
   if (kind === KIND.region || kind === KIND.inode)

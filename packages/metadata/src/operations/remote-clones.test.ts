@@ -10,6 +10,7 @@ import {
 import { describe, expect, it } from 'vitest';
 import { freedChunks } from '../background.ts';
 import { check } from '../check.ts';
+import { PieceList } from '../content/piece-list.ts';
 import { dentryKey, inodeKey, keyIn, regionKey, volumeRange } from '../keys.ts';
 import {
   BaseMemory,
@@ -306,7 +307,7 @@ describe('adopted records', () => {
             epoch: 0,
             modified: 0,
             nextBlob: 0,
-            pieces: [],
+            pieces: PieceList.EMPTY,
           }),
         ],
       ],

@@ -193,7 +193,7 @@ function adoptOne(transaction: Transaction, key: Uint8Array, bytes: Uint8Array |
   if (record.birth !== REMOTE_BASE_GENERATION) {
     throw new HoldfastError('BAD_REQUEST', 'a record of another generation');
   }
-  const pieces = kind === KIND.region ? REGION.decode(bytes).pieces : [];
+  const pieces = kind === KIND.region ? REGION.decode(bytes).pieces.all() : [];
   for (const chunk of tallyOf(pieces).chunks.keys()) {
     if (transaction.read(BORROWED, borrowedKey(volume, chunk)) === undefined) {
       throw new HoldfastError('BAD_REQUEST', 'a record without the chunks that it shows');

@@ -26,7 +26,7 @@ export function reclaimVersion(context: Context, key: Uint8Array): void {
   transaction.remove(DEATH, deathKey(head, death));
   if (rest.length === 0) transaction.remove(VERSIONS, versionsKey(head));
   else transaction.write(VERSIONS, versionsKey(head), { lives: rest });
-  if (head[KIND_AT] === KIND.region) releasePieces(context, REGION.decode(record).pieces);
+  if (head[KIND_AT] === KIND.region) releasePieces(context, REGION.decode(record).pieces.all());
 }
 
 /** Notes how far the look for a removed snapshot's garbage has come; at its end the mark goes. */
