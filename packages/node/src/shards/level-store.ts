@@ -7,8 +7,8 @@
  * crash leaves the one or the other whole.
  *
  * What entries change is staged in memory and written behind, the changes of many entries of all
- * shards with their applied indices in one batch with a flush. LevelDB is never written without one:
- * it starts a new log file without flushing the old, so that after a power cut later batches may be
+ * shards with their applied indices in one batch with a flush. Only `clearBefore` writes without one:
+ * LevelDB starts a new log file without flushing the old, so that after a power cut later batches may be
  * there and earlier ones not. After a crash the Raft log is applied again from the index found.
  *
  * Nothing that LevelDB answers is trusted: every record carries a seal (sealed-value.ts), and a shard's head
@@ -36,7 +36,13 @@ import { EMPTY_HEAD, HEAD_VERSION, type Head, headKey, prefixOf } from './level-
 import { merge } from './merged-pairs.ts';
 import { SecondCopy } from './second-copy.ts';
 import { StagedChanges } from './staged-changes.ts';
-import { headIn, openDatabase, openReaching, type StateDatabase } from './state-database.ts';
+import {
+  clearDurably,
+  headIn,
+  openDatabase,
+  openReaching,
+  type StateDatabase,
+} from './state-database.ts';
 import { StateDigest } from './state-digest.ts';
 import { type Pair, unpackPairs } from './state-stream.ts';
 
@@ -230,7 +236,7 @@ export class LevelStore {
     const { incarnation } = head;
     // A crash while a snapshot came in, or before what it replaced was gone.
     await this.clearBefore(shard, incarnation);
-    await this.#clear(prefixOf(shard, incarnation + 1), prefixOf((shard + 1) as ShardId, 0));
+    await this.#clearFrom(shard, incarnation + 1);
     this.#open.add(shard);
     this.#unseen.add(shard);
     return head;
@@ -259,9 +265,10 @@ export class LevelStore {
     this.#unseen.delete(shard);
   }
 
-  async #clear(from: string, to: string): Promise<void> {
-    if (from >= to) return;
-    await this.#orFail(this.#database.clear({ gte: keyFromText(from), lt: keyFromText(to) }));
+  /** Deletes what unfinished snapshots left. Durably: the next one is put under the same keys. */
+  async #clearFrom(shard: ShardId, incarnation: number): Promise<void> {
+    const [from, to] = [prefixOf(shard, incarnation), prefixOf((shard + 1) as ShardId, 0)];
+    await this.#orFail(clearDurably(this.#database, keyFromText(from), keyFromText(to)));
   }
 
   /** LevelDB goes on writing behind half a record of its log, and drops all that at the next start. */
@@ -413,7 +420,7 @@ export class LevelStore {
     await this.flush();
     const incarnation = present.incarnation + 1;
     const prefix = prefixOf(shard, incarnation);
-    await this.#clear(prefix, prefixOf((shard + 1) as ShardId, 0));
+    await this.#clearFrom(shard, incarnation);
     const prefixBytes = keyFromText(prefix);
     const digest = new StateDigest();
     let batch: BatchChange[] = [];
@@ -443,9 +450,10 @@ export class LevelStore {
     return head;
   }
 
-  /** Deletes what a snapshot has replaced. */
+  /** Deletes what a snapshot has replaced. Not flushed: nobody reads these keys, and each start deletes them again. */
   async clearBefore(shard: ShardId, incarnation: number): Promise<void> {
-    await this.#clear(prefixOf(shard, 0), prefixOf(shard, incarnation));
+    const [from, to] = [prefixOf(shard, 0), prefixOf(shard, incarnation)];
+    await this.#orFail(this.#database.clear({ gte: keyFromText(from), lt: keyFromText(to) }));
   }
 
   /** Writes what is staged, unless the disk is full: then it comes again from the Raft log. Closes. */

@@ -8,6 +8,9 @@ import { EMPTY_HEAD, type Head, headKey } from './level-keys.ts';
 /** Its keys are described in level-store.ts. */
 export type StateDatabase = Level<Uint8Array, Uint8Array>;
 
+/** Keys that are deleted with one flush. */
+const CLEARED_KEYS = 4096;
+
 /** The head in what is stored under its key. Throws CORRUPT. */
 export function headIn(key: string, sealed: Uint8Array | undefined): Head {
   return sealed === undefined ? EMPTY_HEAD : decode<Head>(unseal(keyFromText(key), sealed));
@@ -21,6 +24,20 @@ export function openDatabase(path: string): Promise<StateDatabase> {
     writeBufferSize: 16 * 1024 * 1024,
     cacheSize: 32 * 1024 * 1024,
   });
+}
+
+/** Deletes the keys of [gte, lt); durable when it resolves. Level's `clear` is not, even after a later flush. */
+export async function clearDurably(
+  database: StateDatabase,
+  gte: Uint8Array,
+  lt: Uint8Array,
+): Promise<void> {
+  for (let from: Uint8Array | undefined = gte; from !== undefined; ) {
+    const keys: Uint8Array[] = await database.keys({ gte: from, lt, limit: CLEARED_KEYS }).all();
+    const deletions = keys.map((key) => ({ type: 'del', key }) as const);
+    await database.batch(deletions, { sync: true });
+    from = keys[CLEARED_KEYS - 1];
+  }
 }
 
 /** Throws CORRUPT when LevelDB has lost what is in the second copy: it passes over damaged logs. */
