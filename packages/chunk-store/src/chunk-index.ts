@@ -185,7 +185,10 @@ export class ChunkIndex {
     }
   }
 
-  /** Writes changes as one, in order; `sync` makes them durable, and all before them. */
+  /**
+   * Writes changes as one, in order; `sync` makes them durable. A power cut can still take earlier ones, from a log
+   * that LevelDB has just left. Then the tally is wrong, and the next start makes the index anew.
+   */
   async write(
     changes: readonly IndexChange[],
     options: { scanned?: ReadonlyMap<number, number>; sync?: boolean } = {},
