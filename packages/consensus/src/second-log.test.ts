@@ -183,3 +183,12 @@ describe('the log of a peer that alone has it', () => {
     expect(await count()).toBe(ENTRIES);
   });
 });
+
+it('removes what a crash left of a segment that was being mended', async () => {
+  await write();
+  const both = [directory, `${directory}.copy`];
+  const left = both.map((one) => join(one, '0000000000000001.wal.0123abcd.tmp'));
+  for (const path of left) await writeFile(path, 'half');
+  expect(await count()).toBe(ENTRIES);
+  expect(left.filter((path) => existsSync(path))).toEqual([]);
+});

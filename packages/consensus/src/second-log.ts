@@ -46,6 +46,7 @@ export async function openLog(options: LogOptions): Promise<Wal> {
 
 async function openCopies(options: LogOptions): Promise<Wal> {
   const { directory, onMended } = options;
+  await removeUnfinished(directory);
   const first = directoryDisk(directory);
   let hasRoom = (await first.freeBytes()) >= AMPLE_BYTES;
   const isOnlyCopy = (): boolean => hasRoom && options.isOnlyCopy();
@@ -54,6 +55,7 @@ async function openCopies(options: LogOptions): Promise<Wal> {
   };
   const copy = `${directory}.copy`;
   if (existsSync(copy)) {
+    await removeUnfinished(copy);
     const files = await mend(directory, copy);
     if (files.length > 0) onMended(files);
     if (!isOnlyCopy()) await removeDurably(copy);
@@ -64,6 +66,12 @@ async function openCopies(options: LogOptions): Promise<Wal> {
     ...options,
     disk: new TwoDisks(first, directoryDisk(copy), { isWanted: isOnlyCopy, look }),
   });
+}
+
+/** Removes what a crash in `mend` has left: files as large as a segment. */
+async function removeUnfinished(directory: string): Promise<void> {
+  for (const name of await readdir(directory))
+    if (name.endsWith('.tmp')) await rm(join(directory, name));
 }
 
 /** Takes from the second log what is damaged or missing in the first one. Answers in which files. */
