@@ -312,6 +312,7 @@ async function openConsensus(
     onFlush: consensusMetrics.onFlush,
   });
   teardown.add('wal', () => wal.close());
+  if (wal.tornBytes > 0) log.warn({ event: 'log.torn', bytes: wal.tornBytes });
   const transport = new GrpcRaftTransport({
     clusterId: identity.clusterId,
     self: identity.number,

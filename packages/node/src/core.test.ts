@@ -1,0 +1,27 @@
+import { readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { loadConfig } from './config.ts';
+import { startPeer } from './daemon.ts';
+import { LOOPBACK, TestCluster } from './testing/peers.ts';
+
+it('says at its start that it dropped the end of its Raft log', async () => {
+  const cluster = await TestCluster.begin();
+  onTestFinished(() => cluster.close());
+  await cluster.stop('n1');
+  const data = cluster.data('n1');
+  const path = join(data, 'raft/wal/0000000000000001.wal');
+  const bytes = await readFile(path);
+  await writeFile(path, bytes.fill(7, bytes.length - 512));
+
+  const log = {
+    debug: () => {},
+    info: () => {},
+    warn: vi.fn<(fields: unknown) => void>(),
+    error: () => {},
+  };
+  const config = loadConfig({ flags: { data, bind: LOOPBACK, discovery: false } });
+  cluster.running.set('n1', await startPeer(config, { log }));
+
+  expect(log.warn).toHaveBeenCalledWith({ event: 'log.torn', bytes: expect.any(Number) });
+});
