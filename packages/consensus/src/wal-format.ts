@@ -10,7 +10,7 @@
  *
  * Then batches, one after the other. A batch is what one write and one flush made durable; a batch
  * is written only after the one before it is durable, so that a bad batch that others follow is
- * damage, and a bad last batch is a write that a crash cut off:
+ * damage, and a bad last batch with zeros in place of a part is a write that a crash cut off:
  *
  *     0  u32  magic 'HFWB'          16  u53  its offset in the file
  *     4  u32  CRC-32 of [8, 32)     24  u32  bytes of its records
@@ -188,6 +188,12 @@ export function encodeRecord(record: WalRecord, salt: number): Uint8Array[] {
   putU53(header, record.index, 24);
   header.writeUInt32LE(crc32(record.payload, crc32(header.subarray(4), salt)), 0);
   return [header, record.payload, ZEROS.subarray(0, padding(record.payload.length))];
+}
+
+/** Where the payload of the record at `offset` ends, if its length is to be believed. */
+export function payloadEnd(source: Buffer, offset: number): number {
+  const start = offset + RECORD_HEADER_BYTES;
+  return start > source.length ? start : start + source.readUInt32LE(offset + 4);
 }
 
 /** The record at `offset`, its payload a view of `source`; undefined when it is not valid or not whole. */

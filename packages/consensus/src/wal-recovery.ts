@@ -13,6 +13,7 @@ import {
   decodeRecord,
   decodeSegmentHeader,
   getU53,
+  payloadEnd,
   RECORD,
   recordBytes,
   SEGMENT_HEADER_BYTES,
@@ -45,6 +46,8 @@ export function segmentName(number: number): string {
 
 /** Bytes at the beginning of a file that tell whether anything was ever written to it. */
 const UNUSED_BYTES = 4096;
+/** The least that a disk writes at once. */
+const SECTOR_BYTES = 512;
 const SEGMENT_NAME = /^[0-9a-f]{16}\.wal$/;
 
 /** What the operator is told when own records are damaged. */
@@ -177,6 +180,33 @@ function refuseUnlessTorn(bytes: Buffer, segment: Segment, end: number, isLast: 
     if (decodeBatchHeader(bytes, at, segment.header.salt) !== undefined) {
       throw corrupt('a record is damaged, and later ones follow', { ...detail, next: at });
     }
+  }
+  if (!mayBeTorn(bytes, end, segment.header.salt))
+    throw corrupt('the last write is damaged, and was not cut off by a crash', detail);
+}
+
+/**
+ * Whether a crash explains the bad batch at `start`. It was written over zeros, so its first bad part must then have
+ * a sector of zeros (as in etcd's isTornEntry), or end in zeros that nothing follows.
+ */
+function mayBeTorn(bytes: Buffer, start: number, salt: number): boolean {
+  const { from, to } = firstBadPart(bytes, start, salt);
+  if (lastNonZero(bytes) + 1 < to) return true;
+  for (let at = from - (from % SECTOR_BYTES); at < to; at += SECTOR_BYTES) {
+    // The first sector may begin with the batch before.
+    if (lastNonZero(bytes.subarray(Math.max(at, start), at + SECTOR_BYTES)) === -1) return true;
+  }
+  return false;
+}
+
+/** The header of the batch at `start` if that is bad, or else its first bad record. */
+function firstBadPart(bytes: Buffer, start: number, salt: number): { from: number; to: number } {
+  let at = start + BATCH_HEADER_BYTES;
+  if (decodeBatchHeader(bytes, start, salt) === undefined) return { from: start, to: at };
+  for (;;) {
+    const record = decodeRecord(bytes, at, salt);
+    if (record === undefined) return { from: at, to: payloadEnd(bytes, at) };
+    at += recordBytes(record.payload.length);
   }
 }
 

@@ -214,22 +214,22 @@ describe('write-ahead log', () => {
     }
   });
 
-  it('never returns a flipped bit: the last batch is cut off, damage before it is refused', async () => {
+  it('refuses a flipped bit, unless it makes the last record look cut off', async () => {
     const disk = await writtenDisk();
     const name = [...disk.files.keys()][0]!;
     const { bytes } = disk.files.get(name)!;
     const end = lastNonZero(bytes) + 1;
-    const lastBatch = lastBatchOffset(bytes, end);
+    const lengthAt = lastBatchOffset(bytes, end) + BATCH_HEADER_BYTES + 4;
     for (let bit = 0; bit < end * 8; bit += 1) {
       const damaged = disk.copy();
       const content = damaged.files.get(name)!;
       content.bytes[bit >> 3]! ^= 1 << (bit & 7);
+      const isLonger = content.bytes.readUInt32LE(lengthAt) > bytes.readUInt32LE(lengthAt);
       const outcome = await openWal(damaged).then(
         (wal) => textOf(wal, 1).length,
         (error: { code: string }) => error.code,
       );
-      const isLast = bit >> 3 >= lastBatch;
-      expect(outcome, `bit ${bit}`).toBe(isLast ? 2 : 'CORRUPT');
+      expect(outcome, `bit ${bit}`).toBe(isLonger ? 2 : 'CORRUPT');
       await open.pop()?.abandon();
     }
   });

@@ -1,0 +1,39 @@
+import { membershipOf } from '@holdfast/raft';
+import { expect, it } from 'vitest';
+import { FaultyDisk } from './testing/faulty-disk.ts';
+import { Wal } from './wal.ts';
+
+function open(disk: FaultyDisk): Promise<Wal> {
+  return Wal.open({ disk, segmentBytes: 16_384, onFatal: () => {} });
+}
+
+/** From now on, collects what a power cut can leave in each flush: every choice of the first five sectors. */
+function powerCuts(disk: FaultyDisk): FaultyDisk[] {
+  const cuts: FaultyDisk[] = [];
+  disk.beforeSync = async () => {
+    for (let kept = 0; kept < 32; kept++)
+      cuts.push(disk.afterCrash((sector) => (kept >> sector) % 2 === 1));
+  };
+  return cuts;
+}
+
+it('takes no torn write for damage, wherever in a sector its batch begins', async () => {
+  for (let shift = 0; shift < 512; shift += 8) {
+    const disk = new FaultyDisk();
+    const wal = await open(disk);
+    const entry = (index: number, bytes: number) =>
+      ({ index, term: 1, kind: 'normal', data: new Uint8Array(bytes).fill(7) }) as const;
+    await wal.create(1, membershipOf([1]));
+    await wal.append({ group: 1, entries: [entry(1, shift)], mustSync: true });
+    const cuts = powerCuts(disk);
+    const entries = [entry(2, 3), entry(3, 1_100), entry(4, 300)];
+    await wal.append({ group: 1, entries, mustSync: true });
+    await wal.abandon();
+    expect(cuts).toHaveLength(32);
+    for (const cut of cuts) {
+      const again = await open(cut);
+      expect([1, 4]).toContain(again.groups.get(1)?.lastIndex());
+      await again.abandon();
+    }
+  }
+});
