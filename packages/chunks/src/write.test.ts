@@ -252,3 +252,13 @@ it('tries a peer that the map calls down when too few of the others can be reach
   await writer.store(Buffer.from('bytes'), { replicas: 3, minReplicas: 2 });
   expect(asked).toEqual([1, 2, 1, 2, 3]);
 });
+
+it('promises no chunk while one of two peers is down', () => {
+  const { cluster } = threePeers();
+  const mayPromise = (state: string): boolean => {
+    const peers = [cluster.map.peers[0], { number: 2, state }];
+    const map = { ...cluster.map, peers } as ClusterMap;
+    return new ChunkWriter({ ...cluster, map }).mayPromise({ replicas: 3, minReplicas: 2 });
+  };
+  expect(['up', 'down', 'out'].map(mayPromise)).toEqual([true, false, false]);
+});

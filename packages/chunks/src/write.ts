@@ -167,9 +167,10 @@ export class ChunkWriter {
   /**
    * False when the loss of one more peer would keep such chunks from being stored, while those of the usual two copies go on.
    * Promised ones would then take the room of all volumes, and keep their own from other hosts.
+   * Also false when too few are up already.
    */
   mayPromise({ minReplicas }: CopyPolicy): boolean {
-    if (minReplicas <= 2) return true;
+    if (minReplicas <= 2) return hasEnoughPeers(this.#cluster.map.peers, minReplicas);
     return this.#cluster.map.peers.filter(({ state }) => state === 'up').length > minReplicas;
   }
 
