@@ -190,7 +190,7 @@ export function encodeRecord(record: WalRecord, salt: number): Uint8Array[] {
   return [header, record.payload, ZEROS.subarray(0, padding(record.payload.length))];
 }
 
-/** Where the payload of the record at `offset` ends, if its length is to be believed. */
+/** Where the payload of the record at `offset` ends, by its unchecked length. */
 export function payloadEnd(source: Buffer, offset: number): number {
   const start = offset + RECORD_HEADER_BYTES;
   return start > source.length ? start : start + source.readUInt32LE(offset + 4);

@@ -37,3 +37,18 @@ it('takes no torn write for damage, wherever in a sector its batch begins', asyn
     }
   }
 });
+
+it('drops garbage behind the last batch', async () => {
+  const disk = new FaultyDisk();
+  const wal = await open(disk);
+  await wal.create(1, membershipOf([1]));
+  const entry = { index: 1, term: 1, kind: 'normal', data: new Uint8Array(64).fill(7) } as const;
+  await wal.append({ group: 1, entries: [entry], mustSync: true });
+  await wal.abandon();
+  const { bytes } = [...disk.files.values()][0]!;
+  const end = bytes.lastIndexOf(7) + 1;
+  bytes.fill(0xa5, end, end + 2_000);
+  const again = await open(disk);
+  expect([again.groups.get(1)?.lastIndex(), again.tornBytes]).toEqual([1, 2_000]);
+  await again.abandon();
+});

@@ -187,10 +187,12 @@ function refuseUnlessTorn(bytes: Buffer, segment: Segment, end: number, isLast: 
 
 /**
  * Whether a crash explains the bad batch at `start`. It was written over zeros, so its first bad part must then have
- * a sector of zeros (as in etcd's isTornEntry), or end in zeros that nothing follows.
+ * a sector of zeros (as in etcd's isTornEntry), or end in zeros that nothing follows. Bytes with neither a sound header
+ * nor a sound first record count as torn, too: nothing shows that they ever were a batch.
  */
 function mayBeTorn(bytes: Buffer, start: number, salt: number): boolean {
   const { from, to } = firstBadPart(bytes, start, salt);
+  if (from === start && decodeRecord(bytes, to, salt) === undefined) return true;
   if (lastNonZero(bytes) + 1 < to) return true;
   for (let at = from - (from % SECTOR_BYTES); at < to; at += SECTOR_BYTES) {
     // The first sector may begin with the batch before.
