@@ -199,6 +199,7 @@ async function serve(core: Core): Promise<void> {
     map,
     liveness,
     findAbsent,
+    shards: async () => (await status()).shards,
     isFounding: () => isFounding(config.dataDirectory),
   });
   const schedules = new SnapshotSchedules({ ...core, now: Date.now });

@@ -1,7 +1,7 @@
 import type { PeerNumber } from '@holdfast/protocol';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import type { FindAbsentData } from './absent-data.ts';
-import { refuseJoiningOver } from './rejoining.ts';
+import { refuseJoiningOver, refuseLosingLogs } from './rejoining.ts';
 
 const OLD = { number: 2 as PeerNumber, name: 'b', state: 'down' } as const;
 const someAbsent: FindAbsentData = async () => [{ name: 'v', state: 'trashed', bytes: 2 ** 20 }];
@@ -30,4 +30,10 @@ describe('joining under the name of a peer', () => {
     await vi.runAllTimersAsync();
     expect(await refusal).toMatch(/not known.*'holdfast node rm b'/);
   });
+});
+
+it('refuses to join over a peer whose intent logs are needed', () => {
+  const gone = { number: 1 as PeerNumber, name: 'h1', state: 'down' } as const;
+  expect(() => refuseLosingLogs(gone, [{ stillNeeded: [1] }])).toThrow(/synced writes/);
+  expect(() => refuseLosingLogs(gone, [{}, { stillNeeded: [2] }])).not.toThrow();
 });

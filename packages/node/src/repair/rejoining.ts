@@ -26,3 +26,13 @@ export async function refuseJoiningOver(
   );
   if (why !== undefined) throw new HoldfastError('CONFLICT', whyNameIsTaken(old) ?? why);
 }
+
+/** Throws CONFLICT while `old` may have the only intent log of a mount. */
+export function refuseLosingLogs(
+  old: Pick<PeerRecord, 'number' | 'name' | 'state'>,
+  shards: readonly { readonly stillNeeded?: readonly number[] }[],
+): void {
+  if (!shards.some(({ stillNeeded }) => stillNeeded?.includes(old.number))) return;
+  const why = `the old disk of '${old.name}' may have synced writes of a mount that has stopped: mount it and start that peer; if it is lost, run 'holdfast node rm --force ${old.name}' on another host and join again`;
+  throw new HoldfastError('CONFLICT', whyNameIsTaken(old) ?? why);
+}

@@ -274,12 +274,12 @@ export class VolumeShards {
     for (const [shard, { service }] of this.#open) yield [shard, service.leases.count];
   }
 
-  /** The peers that have intent logs of a shard's open sessions, as far as the replica here knows. Throws CORRUPT. */
-  async intentPeers(shard: ShardId): Promise<readonly PeerNumber[]> {
+  /** For each open session of a shard the peers that have its intent logs, as far as the replica here knows. Throws CORRUPT. */
+  async intentPeers(shard: ShardId): Promise<(readonly PeerNumber[])[]> {
     const state = this.#open.get(shard)?.machine.state;
     if (state === undefined) return [];
     const sessions = await openSessions(state);
-    return [...new Set(sessions.flatMap(({ session }) => intentLogsOf(state, session).peers))];
+    return sessions.map(({ session }) => intentLogsOf(state, session).peers);
   }
 
   /** The service of a shard; throws NOT_LEADER with who leads. */

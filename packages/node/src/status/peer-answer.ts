@@ -40,7 +40,7 @@ export interface StatusParts {
   readonly leaderRoom: () => Promise<LeaderRoom>;
   readonly stateGuard: Pick<StateGuard, 'condition'>;
   /** See VolumeShards.intentPeers. */
-  readonly intentPeers: (shard: ShardId) => Promise<readonly PeerNumber[]>;
+  readonly intentPeers: (shard: ShardId) => Promise<(readonly PeerNumber[])[]>;
   readonly peers: Peers;
 }
 
@@ -53,7 +53,7 @@ export interface ShardStatus {
   readonly applied: number;
   /** Its voters; while they are changed, the old and the new ones. */
   readonly members: readonly PeerNumber[];
-  /** Former voters that still have intent logs: a dead mount does not move its own. Told only while a peer is draining or out. */
+  /** Peers of intent logs that are no longer on a majority of the voters: a dead mount does not move its own. */
   readonly stillNeeded?: readonly PeerNumber[];
 }
 
@@ -100,11 +100,19 @@ export function shardStatuses(parts: ShardParts): readonly ShardStatus[] {
 }
 
 async function withStillNeeded(parts: StatusParts, status: ShardStatus): Promise<ShardStatus> {
-  if (!parts.map.current?.peers.some(({ state }) => state === 'draining' || state === 'out'))
-    return status;
   // Other replicas tell when this one is damaged.
-  const peers = await parts.intentPeers(status.shard).catch(() => []);
-  return { ...status, stillNeeded: peers.filter((peer) => !status.members.includes(peer)) };
+  const logs = await parts.intentPeers(status.shard).catch(() => []);
+  return { ...status, stillNeeded: peersOfThinLogs(logs, status.members) };
+}
+
+/** See {@link ShardStatus.stillNeeded}. */
+export function peersOfThinLogs(
+  logs: readonly (readonly PeerNumber[])[],
+  voters: readonly PeerNumber[],
+): PeerNumber[] {
+  const isThin = (peers: readonly PeerNumber[]): boolean =>
+    2 * peers.filter((peer) => voters.includes(peer)).length <= voters.length;
+  return [...new Set(logs.filter(isThin).flat())];
 }
 
 /** Volumes in the registry; undefined where the system shard is not, or not any more. */

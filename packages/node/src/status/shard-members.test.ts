@@ -1,6 +1,6 @@
 import type { PeerNumber } from '@holdfast/protocol';
 import { expect, it } from 'vitest';
-import type { ShardStatus } from './peer-answer.ts';
+import { peersOfThinLogs, type ShardStatus } from './peer-answer.ts';
 import { isNeededBy, mayVoteIn, mergeShards } from './shard-members.ts';
 
 function replica(applied: number, ...members: readonly number[]): ShardStatus {
@@ -24,4 +24,13 @@ it('a former voter is needed while any replica knows of an intent log on it', ()
   const isNeeded = (by: ShardStatus[]): boolean =>
     mergeShards([replica(0, 2, 3, 4)], by).some((shard) => isNeededBy(shard, former));
   expect([isNeeded(told), isNeeded(told.slice(0, 1))]).toEqual([true, false]);
+});
+
+it.each([
+  ['nothing has changed', [1, 2], [1, 2, 3], []],
+  ['one voter became three', [1], [1, 2, 3], [1]],
+  ['three became five', [1, 2], [1, 2, 3, 4, 5], [1, 2]],
+  ['one of them was replaced', [1, 2], [2, 3, 4], [1, 2]],
+])('tells which peers of an intent log are needed when %s', (_, log, voters, needed) => {
+  expect(peersOfThinLogs([[], log as PeerNumber[]], voters as PeerNumber[])).toEqual(needed);
 });

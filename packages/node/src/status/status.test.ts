@@ -274,3 +274,11 @@ it('is not ok while a peer that counts as up does not answer', () => {
   const status = lookAt({ silent: [2 as PeerNumber] });
   expect(status).toMatchObject({ health: 'warning', reasons: [{ code: 'peer.silent' }] });
 });
+
+it('is not ok while synced writes are on too few voters', () => {
+  const members = [1, 2, 3] as PeerNumber[];
+  const one = 1 as PeerNumber;
+  const shard = { shard: 1 as ShardId, leader: one, term: 1, commit: 1, applied: 1, members };
+  const { reasons } = lookAt({ shards: [{ ...shard, stillNeeded: [one] }] });
+  expect(reasons.map(({ code }) => code)).toEqual(['synced.thin']);
+});

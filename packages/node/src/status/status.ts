@@ -119,6 +119,7 @@ export function describeCluster(input: StatusInput): ClusterStatus {
     ...unanswering(peers.filter(({ number }) => input.silent?.includes(number))),
     ...(input.tooFewPeers ?? []),
     ...growing(map, shards),
+    ...thinLogs(peers, shards),
     ...movingReasons(moving),
     ...thin(map),
     ...failedDisks(peers),
@@ -257,6 +258,21 @@ function growing(map: ClusterMap, shards: readonly ShardStatus[]): StatusReason[
       message: `shard ${shard} has ${members.length} of ${wanted} members yet`,
       fix: "nothing: it grows by itself when peers are up; 'holdfast node ls' shows which are not",
     }));
+}
+
+function thinLogs(peers: readonly PeerStatus[], shards: readonly ShardStatus[]): StatusReason[] {
+  const names = peers
+    .filter(({ number }) => shards.some(({ stillNeeded }) => stillNeeded?.includes(number)))
+    .map(({ name }) => name)
+    .join(', ');
+  if (names === '') return [];
+  return [
+    {
+      code: 'synced.thin',
+      message: `the last synced writes of a mount may be only on ${names}: without them, its volumes wait`,
+      fix: `start ${names} or keep them running; it then ends by itself in about a minute`,
+    },
+  ];
 }
 
 function movingReasons(moving: number): StatusReason[] {

@@ -31,7 +31,8 @@ import type { MapCache } from '../../membership/map-cache.ts';
 import type { Registry } from '../../membership/registry.ts';
 import { checkToken, parseToken } from '../../membership/tokens.ts';
 import type { FindAbsentData } from '../../repair/absent-data.ts';
-import { refuseJoiningOver } from '../../repair/rejoining.ts';
+import { refuseJoiningOver, refuseLosingLogs } from '../../repair/rejoining.ts';
+import type { ShardStatus } from '../../status/peer-answer.ts';
 
 /** What the calls work on. */
 export interface MembershipServiceOptions {
@@ -43,6 +44,7 @@ export interface MembershipServiceOptions {
   readonly map: MapCache;
   readonly liveness: Liveness;
   readonly findAbsent: FindAbsentData;
+  readonly shards: () => Promise<readonly ShardStatus[]>;
   /** Whether this peer is just telling the cluster what `init` decided, the first tokens among that. */
   readonly isFounding: () => boolean;
 }
@@ -127,7 +129,10 @@ class MembershipService {
       const old = this.#presentMap().peers.find((peer) => peer.name === name);
       // A replacement was checked when its token was made.
       if (old !== undefined && old.incarnation !== facts.incarnation && replaces === undefined)
-        await refuseJoiningOver(old, this.#options.findAbsent);
+        await Promise.all([
+          refuseJoiningOver(old, this.#options.findAbsent),
+          this.#options.shards().then((shards) => refuseLosingLogs(old, shards)),
+        ]);
       const answer = await registry.execute({
         op: 'register-peer',
         peer: facts,

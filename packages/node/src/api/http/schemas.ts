@@ -188,7 +188,7 @@ const SHARD_STATUS = z
       .array(z.int())
       .readonly()
       .optional()
-      .describe('former members that may still have synced writes of a mount'),
+      .describe('peers that may have the only copies of synced writes of a mount'),
   })
   .meta({ id: 'ShardStatus' });
 
