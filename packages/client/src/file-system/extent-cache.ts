@@ -11,6 +11,8 @@ const FILES_MAX = 32_768;
 const BYTES_MAX = 64 * 2 ** 20;
 /** What an extent or a window costs beside inline bytes, about. */
 const OVERHEAD_BYTES = 250;
+/** So many extents cost the shard about as much as one more question. */
+const EXTENTS_PER_QUESTION = 8;
 
 /** The extents of one window of a file, and how long the file is. */
 export interface ExtentWindow {
@@ -21,6 +23,8 @@ export interface ExtentWindow {
 interface CachedFile {
   readonly windows: Map<number, ExtentWindow>;
   bytes: number;
+  /** See {@link ExtentCache.skipsWindow}. */
+  skips?: number;
 }
 
 /** A window that is being fetched; it is not kept when the file changes meanwhile. */
@@ -49,6 +53,18 @@ export class ExtentCache {
   /** The window of a file that holds an offset. */
   get(node: NodeReference, offset: number): ExtentWindow | undefined {
     return this.#files.get(keyOf(node))?.windows.get(Math.floor(offset / WINDOW_BYTES));
+  }
+
+  /**
+   * Notes that a read has missed its window. True: it should ask only for its own bytes. In a full cache a window may never be
+   * used again, and one of a database has hundreds of extents. So the larger the last one was, the more misses go by before
+   * the next is fetched. Windows that are read often still get their turn soon.
+   */
+  skipsWindow(node: NodeReference): boolean {
+    const file = this.#files.peek(keyOf(node));
+    if (!file?.skips) return false;
+    file.skips -= 1;
+    return true;
   }
 
   /** Whether anything of a file is kept, or on its way. */
@@ -128,6 +144,8 @@ export class ExtentCache {
     file.windows.set(index, { ...window, extents: window.extents.map(ownExtent) });
     file.bytes += more;
     this.#bytes += more;
+    if (this.#bytes > BYTES_MAX)
+      file.skips = Math.floor(window.extents.length / EXTENTS_PER_QUESTION);
     this.#makeRoom();
   }
 

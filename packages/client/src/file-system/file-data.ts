@@ -200,7 +200,7 @@ export class FileData {
   ): Promise<readonly Uint8Array[]> {
     const known = this.#extents.get(node, offset);
     // A database reads a page and writes another, and each write would cost a whole window.
-    if (known === undefined && this.#isHeld?.(node) === true)
+    if (known === undefined && (this.#isHeld?.(node) === true || this.#extents.skipsWindow(node)))
       return this.#readOnce(volume, node, offset, length, context);
     const found = known ?? (await this.#fetchWindow(volume, node, offset, context.signal));
     return this.#bytesOf(volume, node, found, { from: offset, to: offset + length }, context);

@@ -35,12 +35,12 @@ export class KnownState implements StateWriter, StateScanner {
   readonly pause: () => Promise<void>;
   readonly #records = new MemoryState();
   readonly #known = new KeyRanges();
-  readonly #pages = new PageChoice(this.#known);
+  #pages = new PageChoice(this.#known);
   /** Keys outside these ranges that were written here. */
   readonly #written = new Set<string>();
   readonly #ask: AskRecords;
   /** Questions on their way. */
-  readonly #asking = new Set<{ readonly from: Uint8Array; readonly told: Promise<boolean> }>();
+  readonly #asking = new Set<WantedPage & { readonly told: Promise<boolean> }>();
   #bytes = 0;
   #askedUpTo = '';
   #askedCount = PAGE_RECORDS;
@@ -55,7 +55,9 @@ export class KnownState implements StateWriter, StateScanner {
   /** A state that knows only the lengths of chunks: these never change. */
   emptied(): KnownState {
     const isTooMany = this.chunkLengths.size > CHUNK_LENGTHS_MAX;
-    return new KnownState(this.#ask, isTooMany ? undefined : this.chunkLengths, this.pause);
+    const next = new KnownState(this.#ask, isTooMany ? undefined : this.chunkLengths, this.pause);
+    next.#pages = new PageChoice(next.#known, this.#pages);
+    return next;
   }
 
   /** Bytes of memory that it takes, about; without the lengths of chunks that it has taken over. */
@@ -119,9 +121,9 @@ export class KnownState implements StateWriter, StateScanner {
     const { from } = page;
     while ([from, wanted].every((key) => this.#known.endFrom(keyText(key)) === undefined)) {
       // Deleted files are released side by side: each would ask for nearly the same records.
-      const near = this.#asking.values().find((other) => isCloseBehind(from, other.from));
+      const near = this.#asking.values().find((other) => mayBring(other, from));
       if (near === undefined) {
-        const question = { from, told: this.#learn(page) };
+        const question = { ...page, told: this.#learn(page) };
         this.#asking.add(question);
         try {
           return await question.told;
@@ -142,15 +144,17 @@ export class KnownState implements StateWriter, StateScanner {
     const { records, to, finishedCuts } = answer;
     this.#finishedCuts ??= finishedCuts;
     if (finishedCuts !== this.#finishedCuts) return false;
-    const areChunks = parseKey(from).kind === KIND.chunk;
+    const { kind } = parseKey(from);
+    const bytesBefore = this.#bytes;
     for (const [key, value] of records) {
       if (this.#isKnown(keyText(key))) continue;
       // A change that is still in `decoded` hides this, and replaces it later.
       this.#put(key, value);
-      if (!areChunks) continue;
+      if (kind !== KIND.chunk) continue;
       this.chunkLengths.set(chunkIn(key), CHUNK.decode(value).length);
       this.#bytes += CHUNK_LENGTH_BYTES;
     }
+    this.#pages.told(kind, this.#bytes - bytesBefore);
     this.#askedUpTo = keyText(to);
     this.#known.add(first, this.#askedUpTo);
     return true;
@@ -190,10 +194,10 @@ function bytesOf(key: Uint8Array, value: Uint8Array | undefined): number {
   return value === undefined ? 0 : key.length + value.length + RECORD_OVERHEAD_BYTES;
 }
 
-/** Whether a key is `first`, or of one of the next files, so that the records from `first` on will most likely have it. */
-function isCloseBehind(key: Uint8Array, first: Uint8Array): boolean {
+/** Whether a page will most likely have a key: it is the first one, or of one of the next files. */
+function mayBring({ from: first, count }: WantedPage, key: Uint8Array): boolean {
   if (keyText(key) === keyText(first)) return true;
-  if (!isHeadKey(key) || !isHeadKey(first)) return false;
+  if (count === 1 || !isHeadKey(key) || !isHeadKey(first)) return false;
   const [wanted, asked] = [parseKey(key), parseKey(first)];
   const distance = wanted.ino - asked.ino;
   return wanted.kind === asked.kind && distance > 0 && distance < PAGE_RECORDS;

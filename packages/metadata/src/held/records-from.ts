@@ -2,7 +2,7 @@
 
 import { HoldfastError, type KnownRecords, type View } from '@holdfast/protocol';
 import { type Context, volumeOf } from '../context.ts';
-import { isHeadKey, neighboursOf, volumeIn, volumeKey } from '../keys.ts';
+import { isHeadKey, keyAfter, neighboursOf, volumeIn, volumeKey } from '../keys.ts';
 import { exclusiveHolder } from '../operations/volumes.ts';
 import { VOLUME } from '../records.ts';
 import type { StateSource } from '../state.ts';
@@ -22,6 +22,14 @@ export async function recordsFrom(
   const isHolder = exclusiveHolder(context) === context.session || ownHold(context) !== undefined;
   if (!isHolder || !mayBeTold(context, from))
     throw new HoldfastError('CONFLICT', 'the volume is not held exclusively by this session');
+  // A scan costs several times as much.
+  const one = count === 1 ? state.get(from) : undefined;
+  if (one !== undefined)
+    return {
+      records: [[from, one]],
+      to: keyAfter(from),
+      finishedCuts: finishedCutsIn(state, context),
+    };
   const pageOf = isHeadKey(from) && volumeOf(context).baseVolume !== 0 ? flatPage : storedPage;
   for (;;) {
     const finishedCuts = finishedCutsIn(state, context);
