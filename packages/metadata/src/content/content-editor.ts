@@ -17,6 +17,7 @@ import { countChunk, freeUnused, registerChunk } from './chunks.ts';
 import type { ContentCut } from './cut-record.ts';
 import { cutOffIn } from './cuts.ts';
 import { markDead } from './dead-content.ts';
+import { PieceDraft } from './piece-draft.ts';
 import { PieceList, unshownBlobs } from './piece-list.ts';
 import {
   holes,
@@ -52,10 +53,7 @@ interface OpenRegion {
   readonly newBlobs: Map<number, Uint8Array>;
   /** When what is stored came out of sight of later snapshots; none: with this change. */
   readonly death: { readonly death?: number };
-  /** What the changes have taken out and put in. A piece can be in both. */
-  readonly gone: Piece[];
-  readonly added: Piece[];
-  pieces: PieceList;
+  readonly draft: PieceDraft;
   nextBlob: number;
   modified: number;
   isChanged: boolean;
@@ -274,9 +272,7 @@ export class ContentEditor {
       isStored: record !== undefined,
       newBlobs: new Map(),
       death: firstDeath < Infinity ? { death: firstDeath } : {},
-      gone: isDead ? stored.all() : [],
-      added: [],
-      pieces: isDead ? PieceList.EMPTY : stored,
+      draft: new PieceDraft(stored, isDead),
       nextBlob: record?.nextBlob ?? 0,
       modified: record?.modified ?? 0,
       isChanged: isDead,
@@ -289,21 +285,17 @@ export class ContentEditor {
     this.#change(region, piece.at, piece.at + piece.length, (near) => placed(near, piece));
   }
 
-  /** See {@link PieceList.changed}. */
+  /** See {@link PieceDraft.change}. */
   #change(
     region: OpenRegion,
     from: number,
     to: number,
     change: (near: readonly Piece[]) => readonly Piece[],
   ): void {
-    const { pieces, gone, added } = region.pieces.changed(from, to, change);
-    if (pieces === region.pieces) return;
-    for (const piece of gone) region.gone.push(piece);
-    for (const piece of added) region.added.push(piece);
-    region.pieces = pieces;
+    if (!region.draft.change(from, to, change)) return;
     region.modified = this.version;
     region.isChanged = true;
-    if (pieces.count > 0) this.#regionEnd = Math.max(this.#regionEnd, region.index + 1);
+    if (region.draft.count > 0) this.#regionEnd = Math.max(this.#regionEnd, region.index + 1);
   }
 
   #name({ chunk, chunkLength }: ExtentSource & { kind: 'chunk' }): void {
@@ -313,7 +305,7 @@ export class ContentEditor {
   }
 
   #placeInline(region: OpenRegion, at: number, bytes: Uint8Array): void {
-    const before = pieceEndingAt(region.pieces.touching(at, at), at);
+    const before = pieceEndingAt(region.draft.around(at), at);
     let from = at;
     let joined = bytes;
     const isShort = before !== undefined && before.length + bytes.length <= BLOB_JOIN_BYTES_MAX;
@@ -382,13 +374,12 @@ export class ContentEditor {
   }
 
   #finishRegion(region: OpenRegion, counts: Map<ChunkId, number>): void {
-    const { index, key, pieces, gone, added, isStored } = region;
+    const { index, key, draft, isStored } = region;
+    const { pieces, gone, added } = draft.finish();
     if (pieces.count > REGION_PIECES_MAX && this.#context.isDone !== true) {
       const detail = { crowdedRegion: index };
       throw new HoldfastError('OVERLOADED', 'a part of the file is in too many pieces', { detail });
     }
-    // Chunks are freed in this order.
-    gone.sort((a, b) => a.at - b.at);
     const before = tallyOf(gone);
     const after = tallyOf(added);
     this.#allocatedBytes += after.bytes - before.bytes;
@@ -399,7 +390,7 @@ export class ContentEditor {
     for (const [chunk, bytes] of after.chunks) {
       counts.set(chunk, (counts.get(chunk) ?? 0) + bytes);
     }
-    this.#finishBlobs(region);
+    this.#finishBlobs(region, unshownBlobs(gone, pieces), after.blobs);
     const { transaction, volume } = this.#context;
     const head = { volume, key, ...region.death };
     if (pieces.count === 0) {
@@ -411,15 +402,18 @@ export class ContentEditor {
     putHead(transaction, REGION, head, { owner, epoch: this.#epoch, modified, nextBlob, pieces });
   }
 
-  #finishBlobs({ index, newBlobs, death, gone, pieces }: OpenRegion): void {
+  #finishBlobs(
+    { index, newBlobs, death }: OpenRegion,
+    unshown: ReadonlySet<number>,
+    shown: ReadonlySet<number>,
+  ): void {
     const { transaction, volume } = this.#context;
-    for (const blob of unshownBlobs(gone, pieces)) {
-      // One that this command has made was never stored.
-      if (newBlobs.delete(blob)) continue;
+    for (const blob of unshown) {
       const key = blobKey(volume, this.#content, index, blob);
       removeHead(transaction, BLOB, { volume, key, ...death });
     }
     for (const [blob, bytes] of newBlobs) {
+      if (!shown.has(blob)) continue;
       const head = { volume, key: blobKey(volume, this.#content, index, blob) };
       putHead(transaction, BLOB, head, { bytes });
     }

@@ -7,7 +7,7 @@ import { countPieces, packPieces, spanTouching, unpackPieces } from './piece-cod
 import { exchanged, type Piece } from './pieces.ts';
 
 /** A list after a change, and the pieces in which it differs from the list before. */
-interface ChangedPieces {
+export interface ChangedPieces {
   readonly pieces: PieceList;
   readonly gone: readonly Piece[];
   readonly added: readonly Piece[];

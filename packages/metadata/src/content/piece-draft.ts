@@ -1,0 +1,49 @@
+/** The pieces of a region while one command changes them. */
+import { type ChangedPieces, PieceList } from './piece-list.ts';
+import type { Piece } from './pieces.ts';
+
+/** Adds changes up: a piece that one puts in and a later one takes out is neither gone nor added. */
+export class PieceDraft {
+  #list: PieceList;
+  readonly #gone: Piece[];
+  /** By where they begin. */
+  readonly #added = new Map<number, Piece>();
+
+  /** `isDead`: it begins empty, and all stored pieces are gone. */
+  constructor(stored: PieceList, isDead: boolean) {
+    this.#list = isDead ? PieceList.EMPTY : stored;
+    this.#gone = isDead ? stored.all() : [];
+  }
+
+  get count(): number {
+    return this.#list.count;
+  }
+
+  /** At least the pieces that touch `at`. */
+  around(at: number): readonly Piece[] {
+    return this.#list.touching(at, at);
+  }
+
+  /** As {@link PieceList.changed}. False: `change` returned what it got. */
+  change(from: number, to: number, change: (near: readonly Piece[]) => readonly Piece[]): boolean {
+    const before = this.#list;
+    this.#take(before.changed(from, to, change));
+    return this.#list !== before;
+  }
+
+  /** Ends the draft. Both lists ascend: chunks are freed in their order, which is part of the replicated state. */
+  finish(): ChangedPieces {
+    const [gone, added] = [ascending(this.#gone), ascending(this.#added.values())];
+    return { pieces: this.#list, gone, added };
+  }
+
+  #take({ pieces, gone, added }: ChangedPieces): void {
+    this.#list = pieces;
+    for (const piece of gone) if (!this.#added.delete(piece.at)) this.#gone.push(piece);
+    for (const piece of added) this.#added.set(piece.at, piece);
+  }
+}
+
+function ascending(pieces: Iterable<Piece>): Piece[] {
+  return [...pieces].sort((a, b) => a.at - b.at);
+}
