@@ -1,6 +1,9 @@
 /** The pieces of a region while one command changes them. */
 import { type ChangedPieces, PieceList } from './piece-list.ts';
-import type { Piece } from './pieces.ts';
+import { exchanged, type Piece } from './pieces.ts';
+
+/** Each change of the stored form searches and copies it. After so many, decoding all of it once is cheaper. */
+const STORED_CHANGES_MAX = 16;
 
 /** Adds changes up: a piece that one puts in and a later one takes out is neither gone nor added. */
 export class PieceDraft {
@@ -8,6 +11,9 @@ export class PieceDraft {
   readonly #gone: Piece[];
   /** By where they begin. */
   readonly #added = new Map<number, Piece>();
+  #changes = 0;
+  /** All of `#list`, and what has become of it since. */
+  #decoded: { readonly old: readonly Piece[]; young: readonly Piece[] } | undefined;
 
   /** `isDead`: it begins empty, and all stored pieces are gone. */
   constructor(stored: PieceList, isDead: boolean) {
@@ -16,16 +22,25 @@ export class PieceDraft {
   }
 
   get count(): number {
-    return this.#list.count;
+    return this.#decoded?.young.length ?? this.#list.count;
   }
 
   /** At least the pieces that touch `at`. */
   around(at: number): readonly Piece[] {
-    return this.#list.touching(at, at);
+    return this.#decoded?.young ?? this.#list.touching(at, at);
   }
 
-  /** As {@link PieceList.changed}. False: `change` returned what it got. */
+  /** As {@link PieceList.changed}, but `change` may get more pieces. False: it returned what it got. */
   change(from: number, to: number, change: (near: readonly Piece[]) => readonly Piece[]): boolean {
+    if (this.#changes++ === STORED_CHANGES_MAX) {
+      const old = this.#list.all();
+      this.#decoded = { old, young: old };
+    }
+    if (this.#decoded !== undefined) {
+      const { young } = this.#decoded;
+      this.#decoded.young = change(young);
+      return this.#decoded.young !== young;
+    }
     const before = this.#list;
     this.#take(before.changed(from, to, change));
     return this.#list !== before;
@@ -33,6 +48,10 @@ export class PieceDraft {
 
   /** Ends the draft. Both lists ascend: chunks are freed in their order, which is part of the replicated state. */
   finish(): ChangedPieces {
+    if (this.#decoded !== undefined) {
+      const { old, young } = this.#decoded;
+      this.#take({ pieces: PieceList.of(young), ...exchanged(old, young) });
+    }
     const [gone, added] = [ascending(this.#gone), ascending(this.#added.values())];
     return { pieces: this.#list, gone, added };
   }
