@@ -17,6 +17,8 @@ export interface StateReader {
   readonly isOfHolder?: boolean;
   /** Bytes of chunks, as far as they are known without reading a record. */
   readonly chunkLengths?: ReadonlyMap<ChunkId, number>;
+  /** Tells a holder that a change will have the shard count the chunks of so many pieces anew. */
+  willRecount?(pieces: number): void;
   /** The value of a key, staged changes included. The caller must not change the bytes. */
   get(key: Uint8Array): Uint8Array | undefined;
 }

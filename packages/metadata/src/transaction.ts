@@ -57,6 +57,11 @@ export class Transaction {
     return this.#state.chunkLengths;
   }
 
+  /** See {@link StateReader.willRecount}. */
+  willRecount(pieces: number): void {
+    this.#state.willRecount?.(pieces);
+  }
+
   /** A reader of what the state holds now, whatever this one has read. */
   fresh(): Transaction {
     return new Transaction(this.#state);

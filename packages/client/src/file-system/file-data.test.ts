@@ -55,7 +55,7 @@ function fileIn(first: ChunkId, options: Partial<FileDataOptions> = {}) {
   });
   const read = async (node = NODE): Promise<string> =>
     Buffer.concat(await data.read(VOLUME, node, 0, 10, CONTEXT)).toString();
-  return { world, read };
+  return { world, read, data };
 }
 
 describe('reading while other hosts change the volume', () => {
@@ -242,4 +242,27 @@ describe('reading where the bytes were last time', () => {
     await expect(read()).rejects.toMatchObject({ code: 'CHUNK_MISSING' });
     expect(world.looks).toBe(2);
   });
+});
+
+it('asks for few whole windows of a database that is too large for the cache, but for those that are read often', async () => {
+  const source = { kind: 'zero', allocated: true } as const;
+  let [windows, questions] = [0, 0];
+  const view = async (_: unknown, { offset, length }: { offset: number; length: number }) => {
+    questions += 1;
+    if (length === WINDOW_BYTES) windows += 1;
+    const extents = Array.from({ length: length / 4096 }, (_, page) => ({
+      offset: offset + page * 4096,
+      length: 4096,
+      source,
+    }));
+    return { attributes: { size: 2 ** 40 }, extents };
+  };
+  const { data } = fileIn(OLD, { session: { view: view as never } });
+  const read = (window: number) => data.read(VOLUME, NODE, window * WINDOW_BYTES, 4096, CONTEXT);
+  for (let window = 1; window <= 500; window++) await read(window);
+  expect(windows).toBe(500);
+  for (let window = 501; window <= 1_000; window++) await read(window);
+  expect(windows).toBeLessThan(540);
+  for (let times = 0; times < 200; times++) await read(2_000);
+  expect(questions).toBeLessThan(1_070);
 });

@@ -448,9 +448,11 @@ export class VolumeChanges {
       if (!this.#hold.isWhole) return wait(this.giveBack(undefined, how));
       return wait(isAwaited ? this.share() : this.end(how));
     }
-    if (this.#hold.known?.isFull === true) await wait(this.refresh());
-    else if (this.#hold.known?.isSpent === true)
+    const { known } = this.#hold;
+    if (known?.isFull === true) await wait(this.refresh());
+    else if (known?.isSpent === true)
       await wait(this.#ending(false, () => this.sync().then(() => this.#hold.renew())));
+    else if (known?.isCostly === true) await wait(this.sync().then(() => known.caughtUp()));
     else if (log.isFull(address.volume) || this.#sender.isStuck) await wait(this.sync());
     else this.#sender.sendWhenMuch();
     // Not until all is sent: the shard would lie idle while the next changes are made.

@@ -49,7 +49,8 @@ interface OpenRegion {
   readonly key: Uint8Array;
   /** As stored, dead pieces included: what allocated bytes and live bytes count. */
   readonly stored: PieceList;
-  readonly isStored: boolean;
+  /** Generation of the stored record; undefined: there is none. */
+  readonly birth: number | undefined;
   readonly newBlobs: Map<number, Uint8Array>;
   /** When what is stored came out of sight of later snapshots; none: with this change. */
   readonly death: { readonly death?: number };
@@ -269,7 +270,7 @@ export class ContentEditor {
       index,
       key,
       stored,
-      isStored: record !== undefined,
+      birth: record?.birth,
       newBlobs: new Map(),
       death: firstDeath < Infinity ? { death: firstDeath } : {},
       draft: new PieceDraft(stored, isDead),
@@ -374,7 +375,7 @@ export class ContentEditor {
   }
 
   #finishRegion(region: OpenRegion, counts: Map<ChunkId, number>): void {
-    const { index, key, draft, isStored } = region;
+    const { index, key, draft, stored, birth } = region;
     const { pieces, gone, added } = draft.finish();
     if (pieces.count > REGION_PIECES_MAX && this.#context.isDone !== true) {
       const detail = { crowdedRegion: index };
@@ -392,9 +393,12 @@ export class ContentEditor {
     }
     this.#finishBlobs(region, unshownBlobs(gone, pieces), after.blobs);
     const { transaction, volume } = this.#context;
+    // The version that is kept for a snapshot counts all of its chunks once more.
+    const isKept = birth !== undefined && birth <= volumeOf(this.#context).newestPin;
+    transaction.willRecount(isKept ? stored.count : gone.length);
     const head = { volume, key, ...region.death };
     if (pieces.count === 0) {
-      if (isStored) removeHead(transaction, REGION, head);
+      if (birth !== undefined) removeHead(transaction, REGION, head);
       return;
     }
     const owner = this.#content === this.#ino ? (0 as InodeNumber) : this.#ino;

@@ -34,6 +34,8 @@ import { isShareSpent } from './quota-shares.ts';
 
 /** Bytes that are kept of what is known; with more of them, {@link HeldVolume.isFull}. */
 const BYTES_MAX = 64 * 2 ** 20;
+/** Pieces whose chunks the shard has to count for unsent changes. So many block each peer for about 0.2 s. */
+const RECOUNTS_MAX = 8_192;
 /** Numbers for new inodes that are left when it is time for more: several changes may be under way. */
 const NUMBERS_MIN = 1_024;
 
@@ -106,6 +108,19 @@ export class HeldVolume {
   /** So much is known that it is time to {@link forget}. */
   get isFull(): boolean {
     return this.#state.bytes > (this.#options.bytesMax ?? BYTES_MAX);
+  }
+
+  /**
+   * The changes since {@link caughtUp} will take the shard long, however few their bytes are: as do the first writes to a
+   * database after a snapshot. They are to be sent before more are made.
+   */
+  get isCostly(): boolean {
+    return this.#state.recounts >= RECOUNTS_MAX;
+  }
+
+  /** The shard has applied what was done. */
+  caughtUp(): void {
+    this.#state.recounts = 0;
   }
 
   /** The numbers for new inodes are nearly used up, or half of the share of the quota. */

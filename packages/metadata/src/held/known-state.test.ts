@@ -1,7 +1,7 @@
-import { type BatchStep, type InodeNumber, ROOT_INODE } from '@holdfast/protocol';
+import { type BatchStep, encode, type InodeNumber, ROOT_INODE } from '@holdfast/protocol';
 import { beforeEach, describe, expect, it, vi } from 'vitest';
 import { freedChunks } from '../background.ts';
-import { inodeKey, KIND, parseKey } from '../keys.ts';
+import { chunkKey, inodeKey, KIND, keyAfter, parseKey, regionKey } from '../keys.ts';
 import { chunkExtent, chunkId, inlineExtent, TestShard } from '../test-shard.ts';
 import { HeldVolume } from './held-volume.ts';
 import { type AskRecords, KnownState } from './known-state.ts';
@@ -24,8 +24,7 @@ const timesAsked = (kind: number): number => kindsAsked.filter((one) => one === 
 const byteAt = (ino: InodeNumber, offset: number) =>
   ({ view: 'extents', ino, offset, length: 1 }) as const;
 
-function writeOfChunk(ino: InodeNumber): BatchStep {
-  const extents = [chunkExtent(0, 15, 2)];
+function writeOfChunk(ino: InodeNumber, extents = [chunkExtent(0, 15, 2)]): BatchStep {
   return {
     timeNs: 1n,
     operation: { op: 'write-extents', ino, extents, append: false, killPrivileges: false },
@@ -130,3 +129,86 @@ it('leaves a write to the shard when its chunk is fenced', async () => {
   shard.internal({ op: 'fence-chunks', before: 1 });
   expect(await hold().execute(writeOfChunk(ino), { done: () => {} })).toBeUndefined();
 });
+
+describe('a database whose records do not fit in memory', () => {
+  const region = (number: number) => regionKey(shard.volume, 2, number);
+  const chunk = (number: number) => chunkKey(shard.volume, chunkId(number));
+  /** Each answer is one record of a MiB. */
+  function largeRecords() {
+    const value = encode({ v: 1, padding: new Uint8Array(MiB) });
+    const counts: number[] = [];
+    const state = new KnownState(async (from, count) => {
+      counts.push(count);
+      return { records: [[from, value]], to: keyAfter(from), finishedCuts: 0 };
+    });
+    const fill = async (filled: KnownState, keyOf: typeof region, records: number) => {
+      for (let at = 1; at <= records; at++) await filled.ask(keyOf(at * 128));
+      return counts.splice(0).filter((count) => count > 1).length;
+    };
+    return { state, counts, fill };
+  }
+
+  it.each([
+    ['regions', region],
+    ['chunks', chunk],
+  ])('gets %s one by one, once they have filled it', async (_, keyOf) => {
+    const { state, fill } = largeRecords();
+    const pages: number[] = [];
+    let next = state;
+    for (const records of [40, 60, 20, 60]) {
+      pages.push(await fill(next, keyOf, records));
+      next = next.emptied();
+    }
+    expect(pages).toEqual([40, 60, 16, 16]);
+  });
+
+  it('still gets pages when it is read from front to back', async () => {
+    const { state, counts, fill } = largeRecords();
+    await fill(state, region, 60);
+    const next = state.emptied();
+    await fill(next, region, 20);
+    for (const number of [5, 6]) await next.ask(region(number));
+    expect(counts).toEqual([1, 64]);
+  });
+
+  it('gets one record without a scan, and no word about the next', async () => {
+    const { ino } = shard.create('file');
+    shard.write(ino, chunkExtent(0, 2 * MiB, 1));
+    hold();
+    using scan = vi.spyOn(shard.state, 'scan');
+    const key = regionKey(shard.volume, ino, 0);
+    expect(await ask(key, 1)).toMatchObject({
+      records: [[key, shard.state.get(key)]],
+      to: keyAfter(key),
+    });
+    expect(scan).not.toHaveBeenCalled();
+  });
+});
+
+it.each([
+  ['small writes', false, 1, false],
+  ['small writes after a snapshot', true, 1, true],
+  ['large writes', false, 512, true],
+])(
+  'knows whether %s into many pieces take the shard long',
+  async (_, hasSnapshot, length, isCostly) => {
+    const { ino } = shard.create('database');
+    const starts = Array.from({ length: 40 }, (_, region) => region * MiB);
+    for (const start of starts)
+      shard.write(
+        ino,
+        ...Array.from({ length: 256 }, (_, at) => chunkExtent(start + 2 * at, 1, 1)),
+      );
+    if (hasSnapshot) shard.do({ op: 'create-snapshot', name: 's' });
+    const held = hold();
+    const step = writeOfChunk(
+      ino,
+      starts.map((start) => chunkExtent(start, length, 2)),
+    );
+    await held.execute(step, { done: () => {} });
+    expect(held.isCostly).toBe(isCostly);
+    held.caughtUp();
+    await held.execute(step, { done: () => {} });
+    expect(held.isCostly).toBe(false);
+  },
+);

@@ -23,6 +23,8 @@ const CHUNK_LENGTH_BYTES = 100;
 const RECORD_OVERHEAD_BYTES = 200;
 /** Changes that are kept as values, with up to 32 KiB each: more of them are put where scans find them. */
 const VALUES_MAX = 1024;
+/** Pieces that an ordinary write replaces in a region, at most. The limits of a batch allow for these. */
+const ORDINARY_PIECES = 4;
 
 /**
  * As much of a shard's state as one session knows, with what it has changed itself. It knows ranges of keys:
@@ -33,6 +35,8 @@ export class KnownState implements StateWriter, StateScanner {
   readonly isOfHolder = true;
   readonly chunkLengths: Map<ChunkId, number>;
   readonly pause: () => Promise<void>;
+  /** Pieces beyond the ordinary that {@link willRecount} was told of. */
+  recounts = 0;
   readonly #records = new MemoryState();
   readonly #known = new KeyRanges();
   #pages = new PageChoice(this.#known);
@@ -99,6 +103,10 @@ export class KnownState implements StateWriter, StateScanner {
     if (this.#isKnown(text)) return;
     this.#written.add(text);
     this.#bytes += key.length + RECORD_OVERHEAD_BYTES / 4;
+  }
+
+  willRecount(pieces: number): void {
+    this.recounts += Math.max(0, pieces - ORDINARY_PIECES);
   }
 
   /** To be called after a change, so that not too much is kept twice. */
