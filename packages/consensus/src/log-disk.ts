@@ -2,7 +2,7 @@
 import { constants, readSync, write } from 'node:fs';
 import { type FileHandle, open, readdir, statfs, unlink } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { syncDirectory } from '@holdfast/durable';
+import { readFully, syncDirectory } from '@holdfast/durable';
 
 /** An open file of the write-ahead log. Errors are those of node:fs, with their `code`. */
 export interface LogFile {
@@ -76,17 +76,7 @@ class DirectoryFile implements LogFile {
 
   async read(position: number, length: number): Promise<Uint8Array> {
     const bytes = Buffer.allocUnsafe(length);
-    let filled = 0;
-    while (filled < length) {
-      const { bytesRead } = await this.#handle.read(
-        bytes,
-        filled,
-        length - filled,
-        position + filled,
-      );
-      if (bytesRead === 0) throw endsEarly();
-      filled += bytesRead;
-    }
+    if ((await readFully(this.#handle, bytes, position)) < length) throw endsEarly();
     return bytes;
   }
 

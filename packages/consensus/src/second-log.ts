@@ -11,7 +11,7 @@
 import { existsSync } from 'node:fs';
 import { mkdir, open, readdir, rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { readWholeFile, syncDirectory, writeBytesDurably } from '@holdfast/durable';
+import { readFully, readWholeFile, syncDirectory, writeBytesDurably } from '@holdfast/durable';
 import { HoldfastError } from '@holdfast/protocol';
 import { directoryDisk, type LogDisk, type LogFile } from './log-disk.ts';
 import { Wal, type WalOptions } from './wal.ts';
@@ -156,7 +156,7 @@ async function copyDifferences(from: string, to: string): Promise<void> {
   const { size } = await source.stat();
   await target.truncate(size);
   for (let at = 0; at < size; at += BLOCK_BYTES) {
-    const { bytesRead } = await source.read(wanted, 0, BLOCK_BYTES, at);
+    const bytesRead = await readFully(source, wanted, at);
     const there = await target.read(present, 0, BLOCK_BYTES, at);
     const block = wanted.subarray(0, bytesRead);
     if (block.equals(present.subarray(0, there.bytesRead))) continue;

@@ -2,6 +2,7 @@
 import type { FileHandle } from 'node:fs/promises';
 import { crc32 } from 'node:zlib';
 import { LIMITS } from '@holdfast/protocol';
+import { readFully } from './whole-file.ts';
 
 const BLOCK_BYTES = LIMITS.checksumBlockBytes;
 
@@ -43,12 +44,7 @@ export async function readChecked(
   const from = first * BLOCK_BYTES;
   const to = Math.min(chunk.length, Math.ceil((offset + length) / BLOCK_BYTES) * BLOCK_BYTES);
   const bytes = memoryFor(Math.max(0, to - from));
-  // A read also ends early in front of what the disk cannot read. The next one throws.
-  for (let at = 0; at < bytes.length; ) {
-    const { bytesRead } = await file.read(bytes, at, bytes.length - at, chunk.offset + from + at);
-    if (bytesRead === 0) return undefined;
-    at += bytesRead;
-  }
+  if ((await readFully(file, bytes, chunk.offset + from)) < bytes.length) return undefined;
   if (!matches(bytes, chunk.blocks, first)) return undefined;
   return bytes.subarray(offset - from, offset - from + length);
 }

@@ -27,4 +27,4 @@ export {
   removeSecondCopy,
 } from './second-copy.ts';
 export { findDamagedTable } from './tables/damaged-table.ts';
-export { ignoreMissing, readWholeFile } from './whole-file.ts';
+export { ignoreMissing, readFully, readWholeFile } from './whole-file.ts';

@@ -1,16 +1,26 @@
 /** Node's `readFile` takes a short read for the end of the file. But Linux also ends a read in front of what the disk cannot read. */
-import { open } from 'node:fs/promises';
+import { type FileHandle, open } from 'node:fs/promises';
+
+/** Fills `into` from an offset of a file. Resolves to the bytes read: fewer only at its end. Throws what the file system does. */
+export async function readFully(
+  file: Pick<FileHandle, 'read'>,
+  into: Uint8Array,
+  offset: number,
+): Promise<number> {
+  let done = 0;
+  while (done < into.length) {
+    const { bytesRead } = await file.read(into, done, into.length - done, offset + done);
+    if (bytesRead === 0) break;
+    done += bytesRead;
+  }
+  return done;
+}
 
 /** The bytes of a regular file, up to the size that it has at first. Throws what the file system does, EIO included. */
 export async function readWholeFile(path: string): Promise<Buffer> {
   await using file = await open(path);
   const bytes = Buffer.allocUnsafeSlow((await file.stat()).size);
-  for (let at = 0; at < bytes.length; ) {
-    const { bytesRead } = await file.read(bytes, at, bytes.length - at, at);
-    if (bytesRead === 0) return bytes.subarray(0, at);
-    at += bytesRead;
-  }
-  return bytes;
+  return bytes.subarray(0, await readFully(file, bytes, 0));
 }
 
 /** For `catch`: throws the error again, unless the file is not there. */
