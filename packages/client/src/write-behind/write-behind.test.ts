@@ -399,3 +399,26 @@ it('does not give the inode numbers of a refused batch to other files', async ()
   const next = await behind.execute(ADDRESS, create('next'), request(10));
   expect(next.attributes?.ino).toBeGreaterThan(lost.attributes?.ino as number);
 });
+
+it('sends changes that take the shard long before it makes more', async () => {
+  const behind = begin(false);
+  await makeThreeFiles(behind);
+  const punchAll = [
+    { offset: 0, length: 2 ** 20, source: { kind: 'zero', allocated: false } },
+  ] as const;
+  const source = { kind: 'zero', allocated: true } as const;
+  const pieces = Array.from({ length: 1_100 }, (_, at) => ({ offset: 2 * at, length: 1, source }));
+  const write = {
+    op: 'write-extents',
+    ino: 2 as InodeNumber,
+    append: false,
+    killPrivileges: false,
+  } as const;
+  const unsent: number[] = [];
+  for (let round = 0; round < 10; round++) {
+    await behind.execute(ADDRESS, { ...write, extents: pieces }, request(10 + 4 * round));
+    await behind.execute(ADDRESS, { ...write, extents: punchAll }, request(12 + 4 * round));
+    unsent.push(behind.holdings.unsentChanges);
+  }
+  expect(unsent).toEqual([4, 6, 8, 10, 12, 14, 16, 18, 2, 4]);
+});
