@@ -2,7 +2,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { ShardId } from '@holdfast/protocol';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { LevelState } from './level-state.ts';
 import { LevelStore, type LevelStoreOptions } from './level-store.ts';
 
@@ -219,4 +219,15 @@ describe('level state', () => {
     await crash(store);
     await expect(state.settled()).rejects.toMatchObject({ code: 'SHUTTING_DOWN' });
   });
+});
+
+it('opens no iterator for a void state: nobody would close it', async () => {
+  const store = await openStore();
+  const state = await LevelState.open(store, ONE);
+  state.forget();
+  using scan = vi.spyOn(store, 'scan');
+  const refusal = { code: 'NOT_LEADER' };
+  await expect(textsOf(state.scan(bytes(''), END, 9))).rejects.toMatchObject(refusal);
+  await expect(state.wholeState().next()).rejects.toMatchObject(refusal);
+  expect(scan).not.toHaveBeenCalled();
 });

@@ -164,14 +164,19 @@ export class LevelState implements StateWriter, StateScanner {
   ): AsyncGenerator<[Uint8Array, Uint8Array]> {
     this.#stageDecoded();
     const to = this.#prefix + keyText(toExclusive);
-    return this.#records(this.#store.scan(this.#prefix + keyText(from), to, limit));
+    return this.#records(this.#pairs(this.#prefix + keyText(from), to, limit));
+  }
+
+  /** Undefined while the state is void. A scan that is never read stays open, and LevelDB keeps all that it could show. */
+  #pairs(from: string, to: string, limit: number): AsyncIterable<Pair> | undefined {
+    return this.#isVoid ? undefined : this.#store.scan(from, to, limit);
   }
 
   async *#records(
-    pairs: AsyncIterable<Pair>,
+    pairs: AsyncIterable<Pair> | undefined,
     found?: StateDigest,
   ): AsyncGenerator<[Uint8Array, Uint8Array]> {
-    if (this.#isVoid) throw voidState();
+    if (this.#isVoid || pairs === undefined) throw voidState();
     try {
       for await (const [storedKey, sealed] of pairs) {
         const key = storedKey.subarray(PREFIX_BYTES);
@@ -199,11 +204,14 @@ export class LevelState implements StateWriter, StateScanner {
   wholeState(): AsyncGenerator<Uint8Array> {
     this.#stageDecoded();
     const end = prefixOf(this.shard, this.#head.incarnation + 1);
-    const pairs = this.#store.scan(this.#prefix, end, Number.MAX_SAFE_INTEGER);
+    const pairs = this.#pairs(this.#prefix, end, Number.MAX_SAFE_INTEGER);
     return packPairs(this.#whole(pairs, this.#digest.value));
   }
 
-  async *#whole(pairs: AsyncIterable<Pair>, expected: DigestValue): AsyncGenerator<Pair> {
+  async *#whole(
+    pairs: AsyncIterable<Pair> | undefined,
+    expected: DigestValue,
+  ): AsyncGenerator<Pair> {
     const found = new StateDigest();
     yield* this.#records(pairs, found);
     if (!sameDigest(found.value, expected)) {
