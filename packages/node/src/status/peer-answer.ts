@@ -175,7 +175,7 @@ export interface ConditionSource {
 /** Schedules, backups, and restores, told in one answer. */
 const TOLD_MAX = 256;
 
-/** {@link PeerAnswer} of this peer. `isBrief`: without what it knows of each volume, which takes long with thousands. */
+/** {@link PeerAnswer} of this peer. `isBrief`: without what it knows of each volume and session, which takes long with thousands. */
 export async function answerHere(
   parts: StatusParts,
   source: ConditionSource,
@@ -188,7 +188,8 @@ export async function answerHere(
   const epoch = parts.map.current?.epoch ?? 0;
   const trash = source.trash();
   const failure = source.diskFailure()?.message;
-  const shards = await Promise.all(shardStatuses(parts).map((one) => withStillNeeded(parts, one)));
+  const here = shardStatuses(parts);
+  const shards = isBrief ? here : await Promise.all(here.map((one) => withStillNeeded(parts, one)));
   return {
     shards,
     behind: shards.flatMap(({ shard }) =>

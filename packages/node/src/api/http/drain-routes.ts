@@ -167,7 +167,7 @@ function refuseWhileVoting({ nodes, shards }: ClusterStatus, number: PeerNumber)
   if (shards.some(({ stillNeeded }) => stillNeeded?.includes(number)))
     throw new HoldfastError(
       'CONFLICT',
-      `'${peer.name}' may have synced writes of a mount that has stopped: start that peer and try again in a minute, or give them up (--force)`,
+      `'${peer.name}' may have synced writes of a mount that has stopped: try again in a minute; if this stays, start that peer, or give them up (--force)`,
     );
   const stuck = shards
     .filter((shard) => mayVoteIn(shard, number))
