@@ -33,11 +33,18 @@ export const INLINE_LIMITS = {
   failedMs: 10_000,
   /** A chunk is repacked when less than this share of it is used: so at most one byte is copied for two that are freed. */
   sparseShare: 1 / 3,
+  /** The same for a chunk that a snapshot keeps, and the share that present files show. It is lower, since the copy frees nothing yet. */
+  pinnedShare: 1 / 10,
+  /**
+   * References from regions to chunks, in all regions that are repacked into one chunk. The first change of a region
+   * after a snapshot counts each of them again, which takes every peer about 20 µs.
+   */
+  referencesPerChunk: 4_096,
   /** Age up to which a chunk is not repacked: the rest of it may soon be overwritten too. */
   youngSeconds: 60,
   /** Unused bytes in such chunks from which on a volume is repacked. */
   wastedBytesMin: 4 * 2 ** 20,
-  /** Sparse chunks that one search of a volume remembers, and bytes that are copied after it. */
+  /** Chunks that one search of a volume remembers (twice as many if it has snapshots), and bytes that are copied after it. */
   sparseChunksMax: 65_536,
   repackedBytesMax: 256 * 2 ** 20,
   /** Milliseconds between two searches of a volume: at least, and for each record that the last one read. */

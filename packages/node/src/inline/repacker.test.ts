@@ -1,5 +1,10 @@
-import { check, freedChunks } from '@holdfast/metadata';
-import type { ChunkId, InodeNumber, VolumeNumber } from '@holdfast/protocol';
+import { check, freedChunks, planReclaim, ReclaimPlaces } from '@holdfast/metadata';
+import {
+  type ChunkId,
+  INTERNAL_SESSION,
+  type InodeNumber,
+  type VolumeNumber,
+} from '@holdfast/protocol';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { INLINE_LIMITS, type InlineLimits } from './limits.ts';
 import { sparseChunks } from './sparse-chunks.ts';
@@ -33,6 +38,22 @@ async function untilFreed(chunk: ChunkId): Promise<void> {
   await world.mover.stop();
 }
 
+async function untilMoves(count: number): Promise<void> {
+  world.mover.start();
+  await expect.poll(() => world.moves.length, { timeout: 4000 }).toBe(count);
+  await world.mover.stop();
+}
+
+async function removeSnapshot(name: string): Promise<void> {
+  world.do({ op: 'remove-snapshot', name });
+  const places = new ReclaimPlaces();
+  await world.until(async () => {
+    const step = await planReclaim(world.state, 64, places);
+    if (step !== undefined) world.apply(world.command(step, 0 as VolumeNumber, INTERNAL_SESSION));
+    return step === undefined;
+  });
+}
+
 describe('the repacker', () => {
   it('copies only what is used of sparse chunks, and so frees them', async () => {
     const [a, b] = [overwritten('a', 2), overwritten('b', 3)];
@@ -50,19 +71,48 @@ describe('the repacker', () => {
     expect((await world.read(ino)).text).toBe('-----------------r!t');
   });
 
-  it('stops at a snapshot, and goes on with what comes after it', async () => {
+  it('lets a chunk go with the snapshot that shows it, though there is a newer one', async () => {
+    const { ino, chunk } = overwritten('a', 1);
+    world.do({ op: 'create-snapshot', name: 'old' });
+    await untilMoves(1);
+    world.do({ op: 'create-snapshot', name: 'new' });
+    expect(await freedChunks(world.state, 0, 10)).toEqual([]);
+    await removeSnapshot('old');
+    expect(await freedChunks(world.state, 0, 10)).toMatchObject([{ chunk }]);
+    expect((await world.read(ino)).text).toBe('-------------------t');
+  });
+
+  it('goes on when snapshots are taken meanwhile', async () => {
     world = new InlineWorld({ ...EAGER, filesPerChunk: 1 });
-    const [first] = ['a', 'b', 'c'].map((name) => overwritten(name, 2));
-    const later = Promise.withResolvers<ReturnType<typeof overwritten>>();
+    const files = ['a', 'b', 'c'].map((name) => ({ ino: overwritten(name, 2).ino }));
+    world.onWritten = () => void world.do({ op: 'create-snapshot', name: `s${world.chunks.size}` });
+    await untilMoves(3);
+    expect(world.moves).toMatchObject(files);
+  });
+
+  it('stops at a rollback', async () => {
+    world = new InlineWorld({ ...EAGER, referencesPerChunk: 2 });
+    const [first] = ['a', 'b', 'c'].map((name) => overwritten(name, 1));
+    world.do({ op: 'create-snapshot', name: 's' });
+    let later: InodeNumber | undefined;
     world.onWritten = () => {
       world.onWritten = () => {};
-      world.do({ op: 'create-snapshot', name: 's' });
-      later.resolve(overwritten('later', 2));
+      world.do({ op: 'rollback-volume', snapshot: 's', keep: 'kept' });
+      world.do({ op: 'acknowledge-rollback' });
+      later = overwritten('later', 2).ino;
     };
-    world.mover.start();
-    const { ino } = await later.promise;
-    await world.until(() => world.moves.length >= 2);
-    expect(world.moves).toMatchObject([{ ino: first?.ino }, { ino }]);
+    await untilMoves(2);
+    expect(world.moves).toMatchObject([{ ino: first?.ino }, { ino: later }]);
+    expect(world.deleted).toHaveLength(1);
+  });
+
+  it('changes only a few regions at once when they show many chunks', async () => {
+    world = new InlineWorld({ ...EAGER, referencesPerChunk: 4 });
+    const ino = world.file('a');
+    for (let region = 0; region < 5; region++)
+      for (const length of [20, 19]) world.writeChunk(ino, region * 2 ** 20, Buffer.alloc(length));
+    await untilMoves(3);
+    expect(world.moves.map((move) => 'extents' in move && move.extents.length)).toEqual([2, 2, 1]);
   });
 
   it('tells why a round has failed, and does its work in a later one', async () => {
@@ -103,7 +153,28 @@ describe('chunks that are worth repacking', () => {
     expect(await chosen({ wastedBytesMin: 19 })).toEqual([]);
   });
 
-  it('are not those that a snapshot would keep', async () => {
+  it('are those that a snapshot shows in full and the files hardly, until they are copied', async () => {
+    const ino = world.file('a');
+    const chunk = world.writeChunk(ino, 0, Buffer.alloc(20));
+    world.do({ op: 'create-snapshot', name: 's' });
+    world.writeChunk(ino, 0, Buffer.alloc(19));
+    expect(await chosen()).toEqual([chunk]);
+    await untilMoves(1);
+    expect(await chosen()).toEqual([]);
+  });
+
+  it('all get their turn when a search cannot remember them all', async () => {
+    const waiting = new Set(Array.from({ length: 8 }, (_, i) => overwritten(`${i}`, 1).chunk));
+    world.do({ op: 'create-snapshot', name: 's' });
+    for (let search = 0; search < 1000 && waiting.size > 0; search++) {
+      const chunks = await chosen({ sparseChunksMax: 2 });
+      expect(chunks.length).toBeLessThanOrEqual(4);
+      for (const chunk of chunks) waiting.delete(chunk);
+    }
+    expect(waiting.size).toBe(0);
+  });
+
+  it('are not those that a snapshot would keep, if the files show a tenth', async () => {
     overwritten('unchanged', 2);
     const { ino } = overwritten('changed', 2);
     world.do({ op: 'create-snapshot', name: 's' });

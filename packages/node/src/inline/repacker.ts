@@ -12,6 +12,8 @@ import { sparseChunks } from './sparse-chunks.ts';
 const RECORDS_AT_ONCE = 128;
 /** Bytes that each read counts for the pace: even a short one has to check a whole block. */
 const READ_COST_BYTES = 32 * 1024;
+/** The same for each chunk of a region that a snapshot sees: a change of the region rewrites their records. */
+const REFERENCE_COST_BYTES = 4 * 1024;
 
 /** The repacking of one tree. */
 interface Job {
@@ -83,8 +85,8 @@ export class Repacker {
   async #repack(tree: VolumeNumber, signal: AbortSignal): Promise<boolean> {
     const { state, nowNs, metrics } = this.#options;
     const limits = this.#limits;
-    const pinned = pinnedUpTo(state, tree);
-    if (pinned === Number.POSITIVE_INFINITY) return false;
+    const isClosed = () => pinnedUpTo(state, tree) === Number.POSITIVE_INFINITY;
+    if (isClosed()) return false;
     const second = Number(nowNs() / 1_000_000_000n);
     const slowly = <T>(records: AsyncIterable<T> | Iterable<T>) => this.#slowly(records, signal);
     const sparse = await sparseChunks({ state, tree, limits, second, slowly });
@@ -94,10 +96,18 @@ export class Repacker {
     if ((await packer.policyOf(tree)) === undefined) return false;
     const job = { tree, sparse, packer, reader: new RegionReader(this.#options, how), signal };
     let bytes = 0;
+    let references = 0;
     for await (const use of slowly(regionUses(state, tree))) {
       if (!use.chunks.keys().some((chunk) => sparse.has(chunk))) continue;
-      // A new snapshot keeps the old chunks. And after a rollback, the same number shows the files of another tree.
-      if (pinnedUpTo(state, tree) > pinned) return false;
+      // Also of a region that no snapshot sees: one may come before the commands do.
+      references += use.chunks.size;
+      if (references > limits.referencesPerChunk) {
+        await packer.flush();
+        references = use.chunks.size;
+      }
+      if (use.isPinned) await this.#paced(use.chunks.size * REFERENCE_COST_BYTES, signal);
+      // After a rollback, the same number shows the files of another tree.
+      if (isClosed()) return false;
       bytes += await this.#copy(use, job);
     }
     await packer.flush();
@@ -116,13 +126,17 @@ export class Repacker {
     for (const extent of extents) {
       const { offset, length, source } = extent;
       if (source.kind !== 'chunk' || !sparse.has(source.chunk)) continue;
-      await pause(this.#pace.delayMs(READ_COST_BYTES, this.#options.now()), signal);
+      await this.#paced(READ_COST_BYTES, signal);
       const bytes = await reader.read({ offset, length, extents: [extent] }).catch(throwOutage);
       if (bytes === undefined) sparse.delete(source.chunk);
       else await packer.add(tree, { ino, contentVersion, offset, bytes, beside: [extent] });
       copied += bytes?.length ?? 0;
     }
     return copied;
+  }
+
+  async #paced(bytes: number, signal: AbortSignal): Promise<void> {
+    await pause(this.#pace.delayMs(bytes, this.#options.now()), signal);
   }
 
   async *#slowly<T>(

@@ -3,6 +3,7 @@ import {
   type ChunkUse,
   chunkUses,
   liveBytesOf,
+  pinnedUpTo,
   regionUses,
   type StateSource,
 } from '@holdfast/metadata';
@@ -20,17 +21,17 @@ export interface SparseSearch {
   readonly slowly: <T>(records: AsyncIterable<T> | Iterable<T>) => AsyncIterable<T>;
 }
 
-/** Chunks of which little is used, and that no snapshot keeps: the emptiest of them. None when that would free too little. */
+/** Chunks of which the present files show little: the emptiest of them. None when that would free too little. */
 export async function sparseChunks(search: SparseSearch): Promise<Set<ChunkId>> {
   const { wastedBytesMin, repackedBytesMax } = search.limits;
   const chosen = new Set<ChunkId>();
-  const all = await candidates(search);
-  if (wastedBy(all) < wastedBytesMin) return chosen;
-  const loose = await withoutPinned(all, search);
-  if (wastedBy(loose) < wastedBytesMin) return chosen;
-  loose.sort((a, b) => a.liveBytes / a.length - b.liveBytes / b.length);
+  const { sparse, sample } = await candidates(search);
+  if (sample.length === 0 && wastedBy(sparse) < wastedBytesMin) return chosen;
+  const worthwhile = await worthCopying([...sparse, ...sample], search);
+  if (wastedBy(worthwhile) < wastedBytesMin) return chosen;
+  worthwhile.sort((a, b) => a.liveBytes / a.length - b.liveBytes / b.length);
   let bytes = 0;
-  for (const { chunk, liveBytes } of loose) {
+  for (const { chunk, liveBytes } of worthwhile) {
     chosen.add(chunk);
     bytes += liveBytes;
     if (bytes >= repackedBytesMax) break;
@@ -38,46 +39,60 @@ export async function sparseChunks(search: SparseSearch): Promise<Set<ChunkId>> 
   return chosen;
 }
 
-async function candidates({
-  state,
-  tree,
-  limits,
-  second,
-  slowly,
-}: SparseSearch): Promise<ChunkUse[]> {
-  const found: ChunkUse[] = [];
+/**
+ * The chunks with few live bytes. Snapshots count among these bytes, so in a tree that has some, any other chunk may
+ * be worth copying too. Of such a tree it also takes a random sample: each chunk gets its turn, whoever leads.
+ */
+async function candidates(search: SparseSearch): Promise<Record<'sparse' | 'sample', ChunkUse[]>> {
+  const { state, tree, limits, second, slowly } = search;
+  const hasPins = pinnedUpTo(state, tree) > 0;
+  const sparse: ChunkUse[] = [];
+  const sample: ChunkUse[] = [];
+  let seen = 0;
   for await (const use of slowly(chunkUses(state, tree))) {
-    const isSparse = use.liveBytes > 0 && use.liveBytes < use.length * limits.sparseShare;
     const isYoung = Math.abs(second - madeAtOf(use.chunk)) < limits.youngSeconds;
-    if (!isSparse || isYoung) continue;
-    found.push(use);
+    if (use.liveBytes === 0 || isYoung) continue;
+    if (hasPins) {
+      // Reservoir sampling (Vitter 1985, algorithm R).
+      const place = ++seen <= limits.sparseChunksMax ? seen - 1 : Math.floor(Math.random() * seen);
+      if (place < limits.sparseChunksMax) sample[place] = use;
+    }
+    if (use.liveBytes < use.length * limits.sparseShare) sparse.push(use);
     // The newer half stays: snapshots keep old chunks, which would take the place of all others each time.
-    if (found.length >= limits.sparseChunksMax)
-      found.sort((a, b) => madeAtOf(b.chunk) - madeAtOf(a.chunk)).splice(found.length / 2);
+    if (sparse.length >= limits.sparseChunksMax)
+      sparse.sort((a, b) => madeAtOf(b.chunk) - madeAtOf(a.chunk)).splice(sparse.length / 2);
   }
-  return found;
+  return { sparse, sample };
 }
 
-/** Those whose live bytes are all in regions that no snapshot sees. */
-async function withoutPinned(
+/** Those of which the present files show little enough. In the result, only these bytes count as live. */
+async function worthCopying(
   uses: readonly ChunkUse[],
-  { state, tree, slowly }: SparseSearch,
+  { state, tree, limits, slowly }: SparseSearch,
 ): Promise<ChunkUse[]> {
-  const shown = new Map(uses.map(({ chunk }) => [chunk, 0]));
+  const tallies = new Map(
+    uses.map(({ chunk, length }) => [chunk, { length, shown: 0, unpinned: 0 }]),
+  );
   for await (const { chunks, isPinned } of slowly(regionUses(state, tree))) {
-    for (const [chunk, bytes] of isPinned ? [] : chunks) {
-      const before = shown.get(chunk);
-      if (before !== undefined) shown.set(chunk, before + bytes);
+    for (const [chunk, bytes] of chunks) {
+      const tally = tallies.get(chunk);
+      if (tally === undefined) continue;
+      tally.shown += bytes;
+      if (!isPinned) tally.unpinned += bytes;
     }
   }
-  const loose: ChunkUse[] = [];
-  for await (const { chunk, length } of slowly(uses)) {
+  const sparse = tallies
+    .entries()
+    .filter(([, { length, shown }]) => shown > 0 && shown < length * limits.sparseShare);
+  const found: ChunkUse[] = [];
+  for await (const [chunk, { length, shown, unpinned }] of slowly(sparse)) {
     // Read again: more may have been overwritten during the look.
     const liveBytes = liveBytesOf(state, tree, chunk);
-    if (liveBytes > 0 && liveBytes <= (shown.get(chunk) ?? 0))
-      loose.push({ chunk, length, liveBytes });
+    const share = liveBytes > unpinned ? limits.pinnedShare : limits.sparseShare;
+    if (liveBytes > 0 && shown < length * share)
+      found.push({ chunk, length, liveBytes: Math.min(shown, liveBytes) });
   }
-  return loose;
+  return found;
 }
 
 function wastedBy(uses: readonly ChunkUse[]): number {
