@@ -33,6 +33,6 @@ export function refuseLosingLogs(
   shards: readonly { readonly stillNeeded?: readonly number[] }[],
 ): void {
   if (!shards.some(({ stillNeeded }) => stillNeeded?.includes(old.number))) return;
-  const why = `the old disk of '${old.name}' may have synced writes of a mount that has stopped: mount it and start that peer; if it is lost, run 'holdfast node rm --force ${old.name}' on another host and join again`;
+  const why = `the old disk of '${old.name}' may have synced writes of a mount that has stopped: try again in a minute; if this stays, mount that disk and start its peer; if it is lost, run 'holdfast node rm --force ${old.name}' on another host and join again`;
   throw new HoldfastError('CONFLICT', whyNameIsTaken(old) ?? why);
 }
