@@ -1,6 +1,6 @@
 /**
- * A chunk's id as the 16 bytes that are stored of it. Each write to a database's file decodes and encodes a region with
- * hundreds of ids, mostly the same ones as before. So both forms of recent ids are kept in a table.
+ * A chunk's id as the 16 bytes that are stored of it. A region of a database's file has hundreds of ids,
+ * mostly the same ones as its neighbours. So both forms of recent ids are kept in a table.
  */
 import { type ChunkId, HoldfastError } from '@holdfast/protocol';
 

@@ -94,7 +94,7 @@ const nobody: TakeIntents = async () => {
 const OTHERS_MS = 500;
 
 /**
- * Each of the peers was given all that was synced, so one answer will do. But a peer takes damage at the end of its write-ahead
+ * Each of the peers was given all that was synced, so one answer will do. But a peer may take damage at the end of its write-ahead
  * log for a write that was cut off: the answer that reaches furthest counts.
  */
 async function taken(
