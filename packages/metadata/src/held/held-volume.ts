@@ -30,10 +30,9 @@ import { ownDirectoriesAt, ownDirectoryWith, whereIsSeen } from './held-director
 import type { QuotaShare } from './held-record.ts';
 import { type AskRecords, KnownState } from './known-state.ts';
 import { nextNumberOf, ownHold, type Visitor } from './own-hold.ts';
+import { KNOWN_BYTES_MAX } from './page-choice.ts';
 import { isShareSpent } from './quota-shares.ts';
 
-/** Bytes that are kept of what is known; with more of them, {@link HeldVolume.isFull}. */
-const BYTES_MAX = 64 * 2 ** 20;
 /** Pieces whose chunks the shard has to count for unsent changes. So many block each peer for about 0.2 s. */
 const RECOUNTS_MAX = 8_192;
 /** Numbers for new inodes that are left when it is time for more: several changes may be under way. */
@@ -78,7 +77,7 @@ export interface HeldVolumeOptions {
   readonly ask: AskRecords;
   /** Lets the process do other work in the middle of a long look. */
   readonly pause?: () => Promise<void>;
-  /** BYTES_MAX, but for tests. */
+  /** KNOWN_BYTES_MAX, but for tests. */
   readonly bytesMax?: number;
 }
 
@@ -107,7 +106,7 @@ export class HeldVolume {
 
   /** So much is known that it is time to {@link forget}. */
   get isFull(): boolean {
-    return this.#state.bytes > (this.#options.bytesMax ?? BYTES_MAX);
+    return this.#state.bytes > (this.#options.bytesMax ?? KNOWN_BYTES_MAX);
   }
 
   /**

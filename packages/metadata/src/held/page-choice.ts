@@ -28,10 +28,12 @@ const LONG_PAGE_RECORDS = 256;
 /** Between so many missing names of a directory, each also brings the directory's first unknown page. */
 const NAME_MISSES_MIN = 3;
 const NAME_MISSES_MAX = 256;
-/** When one state was told so many bytes of regions and chunks, they are too many to keep: three quarters of its memory. */
-const TOO_MANY_BYTES = 48 * 2 ** 20;
+/** Bytes of memory for what a holder knows of one volume. */
+export const KNOWN_BYTES_MAX = 64 * 2 ** 20;
+/** When one state was told so many bytes of regions and chunks, they are too many to keep. */
+const TOO_MANY_BYTES = (KNOWN_BYTES_MAX * 3) / 4;
 /** Bytes of regions, and of chunks, that each later state still gets in pages: the programs may need less by then. */
-const PAGED_BYTES = 16 * 2 ** 20;
+const PAGED_BYTES = KNOWN_BYTES_MAX / 4;
 
 /** Records from a key on. */
 export interface WantedPage {

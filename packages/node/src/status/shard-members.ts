@@ -27,7 +27,15 @@ export function mayVoteIn({ leader, term, members }: ShardStatus, peer: PeerNumb
   return term === 0 || members.length === 0 || leader === peer || members.includes(peer);
 }
 
+/** Whether a peer may have the only intent log of a mount, in any of these shards. */
+export function mayHaveOnlyLog(
+  shards: readonly Pick<ShardStatus, 'stillNeeded'>[],
+  peer: PeerNumber,
+): boolean {
+  return shards.some(({ stillNeeded }) => stillNeeded?.includes(peer));
+}
+
 /** Whether a shard may still need a peer: its vote, or its intent logs. */
 export function isNeededBy(shard: ShardStatus, peer: PeerNumber): boolean {
-  return mayVoteIn(shard, peer) || shard.stillNeeded?.includes(peer) === true;
+  return mayVoteIn(shard, peer) || mayHaveOnlyLog([shard], peer);
 }

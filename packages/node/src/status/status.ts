@@ -30,7 +30,7 @@ import {
   shardStatuses,
 } from './peer-answer.ts';
 import type { RestoreStatus } from './restore-status.ts';
-import { isNeededBy, mergeShards } from './shard-members.ts';
+import { isNeededBy, mayHaveOnlyLog, mergeShards } from './shard-members.ts';
 import {
   crowdedOut,
   failing,
@@ -262,7 +262,7 @@ function growing(map: ClusterMap, shards: readonly ShardStatus[]): StatusReason[
 
 function thinLogs(peers: readonly PeerStatus[], shards: readonly ShardStatus[]): StatusReason[] {
   const names = peers
-    .filter(({ number }) => shards.some(({ stillNeeded }) => stillNeeded?.includes(number)))
+    .filter(({ number }) => mayHaveOnlyLog(shards, number))
     .map(({ name }) => name)
     .join(', ');
   if (names === '') return [];

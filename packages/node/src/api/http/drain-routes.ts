@@ -12,7 +12,7 @@ import { z } from 'zod';
 import type { Registry } from '../../membership/registry.ts';
 import type { CreateToken } from '../../membership/tokens.ts';
 import { absentText, type FindAbsentData } from '../../repair/absent-data.ts';
-import { mayVoteIn } from '../../status/shard-members.ts';
+import { mayHaveOnlyLog, mayVoteIn } from '../../status/shard-members.ts';
 import type { ClusterStatus } from '../../status/status.ts';
 import type { Api } from './api.ts';
 import { longCall } from './long-call.ts';
@@ -164,7 +164,7 @@ function refuseWhileVoting({ nodes, shards }: ClusterStatus, number: PeerNumber)
   if (peer === undefined || peer.state === 'up') return;
   if (peer.state === 'draining' && peer.left !== undefined && !isEmpty(peer.left))
     throw new HoldfastError('CONFLICT', notEmptyText(peer.name, peer.left));
-  if (shards.some(({ stillNeeded }) => stillNeeded?.includes(number)))
+  if (mayHaveOnlyLog(shards, number))
     throw new HoldfastError(
       'CONFLICT',
       `'${peer.name}' may have synced writes of a mount that has stopped: try again in a minute; if this stays, start that peer, or give them up (--force)`,
