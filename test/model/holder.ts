@@ -4,7 +4,6 @@ import {
   type ChunkId,
   type CommandResult,
   type InodeNumber,
-  type KnownRecords,
   mayBeSentLater,
   type Operation,
   type OperationAnswer,
@@ -15,6 +14,7 @@ import {
 } from '@holdfast/protocol';
 import type { LoggedStep } from '../../packages/client/src/write-behind/log-records.ts';
 import { packed } from '../../packages/client/src/write-behind/small-writes.ts';
+import type { AskRecords } from '../../packages/metadata/src/held/known-state.ts';
 import type { TestSession } from './test-session.ts';
 
 /** The way to the shard. */
@@ -24,10 +24,8 @@ export interface HolderOptions {
   /** A whole number below `count`. */
   readonly roll: (count: number) => number;
   readonly execute: (session: TestSession, operation: Operation) => Promise<CommandResult>;
-  readonly view: <V extends View>(
-    session: TestSession,
-    wanted: V,
-  ) => Promise<ViewAnswers[V['view']]>;
+  /** Answers questions from the state as it is now, whenever they come. */
+  readonly recordsOfNow: (session: TestSession) => AskRecords;
   /** Writes a chunk. */
   readonly store: (bytes: Uint8Array) => ChunkId;
 }
@@ -117,7 +115,7 @@ export class Holder {
 
   /** Holds the volume, or only a directory that an operation is about, if it is about one. */
   async #hold(session: TestSession, operation: Operation): Promise<Held | undefined> {
-    const { execute, view, volume, roll } = this.#options;
+    const { execute, volume, roll } = this.#options;
     const around = 'parent' in operation ? operation.parent : 'ino' in operation && operation.ino;
     const acquire = { op: 'acquire-delegation', exclusive: true } as const;
     const wanted =
@@ -129,10 +127,18 @@ export class Holder {
       acquired = await execute(session, acquire);
     if (!acquired.ok || acquired.answer.delegation?.granted !== true) return undefined;
     const [directory] = acquired.answer.delegation.directories ?? [];
-    const ask = (from: Uint8Array, count: number): Promise<KnownRecords> =>
-      view(session, { view: 'records', from, count: 1 + (count % 5) });
-    const held = new HeldVolume({ session: session.id, volume, ask });
+    const held = new HeldVolume({ session: session.id, volume, ask: this.#lagging(session) });
     return { session, volume: held, steps: [], directory };
+  }
+
+  /** Tells a few records at a time, and often as old ones as the holder allows: a deposed leader would. */
+  #lagging(session: TestSession): AskRecords {
+    const { recordsOfNow, roll } = this.#options;
+    let ask = recordsOfNow(session);
+    return async (from, count, since) => {
+      if (since === undefined || roll(4) === 0) ask = recordsOfNow(session);
+      return { ...(await ask(from, 1 + (count % 5))), applied: 1 };
+    };
   }
 
   /** All that was done takes effect in the shard. */

@@ -4,7 +4,7 @@ import {
   check,
   type FreedChunk,
   freedChunks,
-  type MemoryState,
+  MemoryState,
   partialRemoteBases,
   planAdoption,
   planReclaim,
@@ -26,6 +26,7 @@ import {
   type ViewAnswers,
   type VolumeNumber,
 } from '@holdfast/protocol';
+import type { AskRecords } from '../../packages/metadata/src/held/known-state.ts';
 import { Holder } from './holder.ts';
 import { ShardPair } from './shard-pair.ts';
 import type { TestSession } from './test-session.ts';
@@ -100,7 +101,7 @@ export class RealShard {
         nowNs: () => this.nowNs,
         roll: (count) => this.pair.roll(count),
         execute: (session, operation) => this.#send(session, operation),
-        view: (session, wanted) => this.#look(session, wanted),
+        recordsOfNow: (session) => this.#recordsOfNow(session),
         store: (bytes) => {
           const chunk = this.store(bytes);
           this.packed.add(chunk);
@@ -382,6 +383,14 @@ export class RealShard {
   #look<V extends View>(session: TestSession, wanted: V): Promise<ViewAnswers[V['view']]> {
     const { volume, shard } = this;
     return viewWithBase(this.pair.of(shard), { session: session.id, volume, view: wanted });
+  }
+
+  #recordsOfNow({ id: session }: TestSession): AskRecords {
+    const state = new MemoryState();
+    for (const [key, value] of this.state.entries()) state.put(key, value);
+    const parts = { ...this.pair.of(this.shard), state };
+    return (from, count) =>
+      viewWithBase(parts, { session, volume: this.volume, view: { view: 'records', from, count } });
   }
 
   /** Lets the leader delete all garbage, `count` keys at a time. */

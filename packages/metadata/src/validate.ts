@@ -410,7 +410,7 @@ const VIEWS: {
     count,
   },
   snapshots: { after: whole(Number.MAX_SAFE_INTEGER), count: whole(Number.MAX_SAFE_INTEGER, 1) },
-  records: { from: bytes(KEY_BYTES_MAX), count },
+  records: { from: bytes(KEY_BYTES_MAX), count, since: optional(whole(Number.MAX_SAFE_INTEGER)) },
 };
 
 /** What all of a table have beside their own: their name, and which snapshot a view looks at. */

@@ -235,8 +235,9 @@ export class HoldfastError extends Error {
   /** `message` says what was wrong, what is allowed and what to do next; default: the table's meaning. */
   constructor(code: ErrorCode, message?: string, options: HoldfastErrorOptions = {}) {
     // A refusal is an answer, such as "no such file", and its stack would cost more than the rest of the call.
+    // So is BASE_MISSING, to a holder that then asks for the record.
     const { stackTraceLimit } = Error;
-    if (ERROR_TABLE[code]?.kind === 'refusal') Error.stackTraceLimit = 0;
+    if (ERROR_TABLE[code]?.kind === 'refusal' || code === 'BASE_MISSING') Error.stackTraceLimit = 0;
     super(
       message ?? ERROR_TABLE[code].meaning,
       options.cause === undefined ? undefined : { cause: options.cause },

@@ -96,7 +96,13 @@ type LookAt =
   /**
    * For who holds the volume exclusively: its records as they are kept, from a key on. CONFLICT for others.
    */
-  | { readonly view: 'records'; readonly from: Uint8Array; readonly count: number };
+  | {
+      readonly view: 'records';
+      readonly from: Uint8Array;
+      readonly count: number;
+      /** {@link KnownRecords.applied} of an earlier answer. Any state from then on will do, so no quorum is asked. */
+      readonly since?: number;
+    };
 
 /** Answers of {@link View}, by name. Refusals are thrown as HoldfastError (ENOENT, ESTALE, ENOTDIR, EINVAL, ENODATA, ENXIO). */
 export interface ViewAnswers {
@@ -166,6 +172,8 @@ export interface KnownRecords {
   readonly to: Uint8Array;
   /** What was told before goes with this only while it stays the same: see VolumeRecord. */
   readonly finishedCuts: number;
+  /** The index of the log up to which the peer had applied. No record here is newer. */
+  readonly applied?: number;
 }
 
 /** How an inode differs between two snapshots. */

@@ -223,7 +223,13 @@ export class VolumeHold {
     this.#known = new HeldVolume({
       session: session.idWith(address.shard),
       volume: address.volume,
-      ask: (from, count) => session.view(address, { view: 'records', from, count }),
+      ask: (from, count, since) =>
+        session.view(address, {
+          view: 'records',
+          from,
+          count,
+          ...(since !== undefined && { since }),
+        }),
       pause: () => new Promise((resolve) => setImmediate(resolve)),
     });
   }

@@ -119,6 +119,18 @@ it('keeps its own changes when a page brings the older records', async () => {
   expect([state.get(changed), state.get(deleted)]).toEqual([Uint8Array.of(7), undefined]);
 });
 
+it('takes no older records than it was told before, and only the newest after it has forgotten', async () => {
+  const indexes = [7, 9, 8, 9, 9];
+  const asked: (number | undefined)[] = [];
+  const state = new KnownState(async (from, _count, since) => {
+    asked.push(since);
+    return { records: [], to: keyAfter(from), finishedCuts: 0, applied: indexes.shift()! };
+  });
+  for (const number of [1, 2, 3, 4]) await state.ask(chunkKey(shard.volume, chunkId(number)));
+  await state.emptied().ask(chunkKey(shard.volume, chunkId(1)));
+  expect(asked).toEqual([undefined, 7, 9, 9, undefined]);
+});
+
 it('forgets the lengths of chunks too when they are very many', () => {
   const lengths = new Map(Array.from({ length: 131_073 }, (_, at) => [chunkId(at), 1]));
   expect(new KnownState(ask, lengths).emptied().chunkLengths.size).toBe(0);

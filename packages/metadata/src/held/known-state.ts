@@ -10,8 +10,8 @@ import type { StateScanner, StateWriter } from '../state.ts';
 import { KeyRanges } from './key-ranges.ts';
 import { PAGE_RECORDS, PageChoice, type WantedPage } from './page-choice.ts';
 
-/** Asks the shard for its records from a key on. Throws outages. */
-export type AskRecords = (from: Uint8Array, count: number) => Promise<KnownRecords>;
+/** Asks the shard for its records from a key on: see the view 'records'. Throws outages. */
+export type AskRecords = (from: Uint8Array, count: number, since?: number) => Promise<KnownRecords>;
 
 /** Records that are asked for at a time, in a row of questions that go on. */
 const ASKED_MAX = 1024;
@@ -49,6 +49,8 @@ export class KnownState implements StateWriter, StateScanner {
   #askedUpTo = '';
   #askedCount = PAGE_RECORDS;
   #finishedCuts: number | undefined;
+  /** Of the newest answer. Each record might have been told then and kept, so none has to be newer. */
+  #applied: number | undefined;
 
   constructor(ask: AskRecords, chunkLengths = new Map<ChunkId, number>(), pause = async () => {}) {
     this.#ask = ask;
@@ -148,8 +150,9 @@ export class KnownState implements StateWriter, StateScanner {
     const first = keyText(from);
     const isNext = first === this.#askedUpTo;
     this.#askedCount = isNext ? Math.min(ASKED_MAX, this.#askedCount * 2) : count;
-    const answer = await this.#ask(Uint8Array.from(from), this.#askedCount);
-    const { records, to, finishedCuts } = answer;
+    const answer = await this.#ask(Uint8Array.from(from), this.#askedCount, this.#applied);
+    const { records, to, finishedCuts, applied } = answer;
+    if (applied !== undefined) this.#applied = Math.max(applied, this.#applied ?? 0);
     this.#finishedCuts ??= finishedCuts;
     if (finishedCuts !== this.#finishedCuts) return false;
     const { kind } = parseKey(from);

@@ -335,11 +335,12 @@ export class VolumeService {
     throw refusalOf(result);
   }
 
-  /** A linearizable look. Throws the view's refusals, NOT_LEADER, NO_QUORUM, OVERLOADED. */
+  /** A linearizable look, unless it says how old its answer may be. Throws the view's refusals, NOT_LEADER, NO_QUORUM, OVERLOADED. */
   async view(call: ViewCall, signal?: AbortSignal): Promise<ViewAnswers[View['view']]> {
     const { volume, session, view } = call;
     const answer = await this.#retryAfterRecall({ volume, signal }, async () => {
-      await this.#options.host.readBarrier(this.#id, signal === undefined ? {} : { signal });
+      if (!this.#isNewEnoughFor(view))
+        await this.#options.host.readBarrier(this.#id, signal === undefined ? {} : { signal });
       this.#uncached.looked(volume, session, view);
       const writer = writerToAsk(this.#shard.state, call);
       const holds = holdsInTheWay(this.#shard.state, call);
@@ -356,6 +357,7 @@ export class VolumeService {
         throw error;
       }
     });
+    if (view.view === 'records') return { ...answer, applied: this.#shard.applied };
     if (view.view === 'wait-for-lock' && 'isFree' in answer && !answer.isFree) {
       return this.#lockWaits.wait({ volume, session, view }, signal);
     }
@@ -370,6 +372,10 @@ export class VolumeService {
     const about = { notice: 'confirm-locks', volume, ino: view.ino } as const;
     await Promise.all([...holders].map((holder) => this.#questions.ask(holder, about, signal)));
     return viewWithBase(this.#base, call);
+  }
+
+  #isNewEnoughFor(view: View): boolean {
+    return view.view === 'records' && view.since !== undefined && view.since <= this.#shard.applied;
   }
 
   /** A look at a volume with access 'single' begins its use by the session's host. Throws DELEGATED. */
