@@ -109,6 +109,7 @@ function replayIntents(
 ): Outcome {
   checkReplayed(new Transaction(state), of, turn);
   const steps: AppliedStep[] = [];
+  let answer: OperationAnswer = {};
   for (const { sequence, ...batch } of batches) {
     const session = openSessionOf(new Transaction(state), of);
     const own = {
@@ -128,13 +129,13 @@ function replayIntents(
     book.write(ANSWER, answerKey(of, sequence), { result: REPLAYED });
     book.write(SESSION, sessionKey(of), { ...session, kept: [...session.kept, sequence] });
     book.commit(state);
-    if (!result.ok) break;
+    if (result.ok) continue;
+    answer = { refused: result.message ?? result.code };
+    break;
   }
   const back = { op: 'return-delegation', of, intents: turn } as const;
-  const result: CommandResult =
-    keepsHold === true
-      ? { ok: true, answer: {} }
-      : run(state, { ...command, operation: back }, NOBODY);
+  const returned = keepsHold ? undefined : run(state, { ...command, operation: back }, NOBODY);
+  const result: CommandResult = returned?.ok === false ? returned : { ok: true, answer };
   return { ...first(result), ...(steps.length > 0 && { steps }) };
 }
 

@@ -35,7 +35,7 @@ export type { DirectoryHold } from './held/held-directories.ts';
 export { HeldVolume, isLookHere, type OwnUse } from './held/held-volume.ts';
 export { keyFromText, keyText } from './key-text.ts';
 export { MemoryState } from './memory-state.ts';
-export { hasEnded, intentLogsOf, repeatedBatch } from './open-sessions.ts';
+export { hasEnded, hostOfSession, intentLogsOf, repeatedBatch } from './open-sessions.ts';
 export type { LockHolder } from './operations/locks.ts';
 export {
   BaseMemory,

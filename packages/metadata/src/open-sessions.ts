@@ -20,6 +20,11 @@ export function intentLogsOf(
   return { peers: record?.intentPeers ?? [], turn: record?.intentTurn ?? 0 };
 }
 
+/** The host of a session; '' when it is not known any more. */
+export function hostOfSession(state: StateReader, session: SessionId): string {
+  return new Transaction(state).read(SESSION, sessionKey(session))?.host ?? '';
+}
+
 /** Whether a session has ended: it never comes back. */
 export function hasEnded(state: StateReader, session: SessionId): boolean {
   return new Transaction(state).read(SESSION, sessionKey(session))?.ended === true;

@@ -263,6 +263,7 @@ async function openVolumeShards(
     },
     needsShortFollower: (shard) => leadership.needsShortFollower(shard),
     deleteChunks: (chunks) => collector.delete(chunks),
+    onSyncedLost: (loss) => log.error({ event: 'synced.lost', ...loss }),
     onReclaimRefused: (shard, error) => log.error({ event: 'reclaim.refused', shard, error }),
     inline,
   });

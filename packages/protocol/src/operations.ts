@@ -385,6 +385,8 @@ export interface OperationAnswer {
   readonly snapshots?: number;
   /** hold-snapshot. */
   readonly held?: HeldSnapshot;
+  /** replay-intents: why a batch was refused. It is lost, and so are those behind it. */
+  readonly refused?: string;
 }
 
 /** A snapshot of a volume. */

@@ -62,3 +62,32 @@ it.each([
     attributes: { size: 2 * WRITES * LIMITS.inlineBytesMax },
   });
 });
+
+const batchWith = (nextInode: number): Uint8Array =>
+  encode({ volume: VOLUME, sequence: 100, steps: [write(0)], nextInode });
+
+it.each([
+  ['is gone', undefined, ['no peer has']],
+  ['makes no sense', encode('nonsense'), ['cannot be read']],
+  ['has a malformed batch', batchWith(-1), ['nextInode']],
+  ['has a batch that is refused', batchWith(FILE + 9), ['numbers inodes otherwise']],
+  ['is replayed', batchWith(FILE + 1), []],
+])('tells what is lost when the log of a dead host %s', async (_what, intent, reasons) => {
+  let now = (): number => 0;
+  const losses: unknown[] = [];
+  const onSyncedLost = (loss: unknown): void => void losses.push(loss);
+  const on = await start(1, { now: () => now(), leaseMs: 100, onSyncedLost });
+  const dead = await new VolumeSession(on, 'a').open();
+  await dead.create('file');
+  await dead.execute({ op: 'acquire-delegation', exclusive: true });
+  const peer = 1 as PeerNumber;
+  const logs = on.intents.get(peer)!;
+  // A log of another turn is of no use, but shows when the session has ended.
+  const id = { shard: SHARD, session: dead.id, turn: intent === undefined ? 2 : 1 };
+  await logs.begin(id);
+  await dead.execute({ op: 'keep-intents', peers: [peer], turn: 1 }, ROOT_VOLUME);
+  if (intent !== undefined) await logs.append(id, { index: 1, settled: 1, intent });
+  now = () => performance.now();
+  await on.cluster.until(() => logs.sessions.length === 0);
+  expect(losses).toMatchObject(reasons.map((one) => ({ reason: expect.stringContaining(one) })));
+});

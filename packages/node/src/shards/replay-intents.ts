@@ -1,5 +1,5 @@
 /** Brings into a shard what a session has synced and could not send any more. */
-import { intentLogsOf, type StateReader } from '@holdfast/metadata';
+import { hostOfSession, intentLogsOf, type StateReader } from '@holdfast/metadata';
 import {
   type BatchStep,
   type CommandResult,
@@ -37,6 +37,15 @@ export type TakeIntents = (
   from: number,
 ) => Promise<readonly TakenIntent[]>;
 
+/** Changes that a host has synced, or may have, and that the shard will never get. */
+export interface SyncedLoss {
+  readonly shard: ShardId;
+  readonly syncedOn: string;
+  /** Absent: any volume of the shard that the host held. */
+  readonly volume?: VolumeNumber | undefined;
+  readonly reason: string;
+}
+
 /** What {@link replayIntents} works with. */
 export interface ReplayOptions {
   readonly shard: ShardId;
@@ -45,6 +54,7 @@ export interface ReplayOptions {
   readonly take: TakeIntents | undefined;
   /** Proposes an operation of the shard's own. Throws outages. */
   readonly propose: (operation: Operation, volume: VolumeNumber) => Promise<CommandResult>;
+  readonly onLost: ((loss: SyncedLoss) => void) | undefined;
 }
 
 /**
@@ -54,14 +64,22 @@ export interface ReplayOptions {
  */
 export async function replayIntents(
   session: SessionId,
-  { shard, state, take = nobody, propose }: ReplayOptions,
+  { shard, state, take = nobody, propose, onLost }: ReplayOptions,
   wanted?: { readonly volume: VolumeNumber; readonly isVacant: () => boolean },
 ): Promise<number> {
   const { peers, turn } = intentLogsOf(state, session);
   if (turn === 0) return 0;
-  const synced = batchesIn(await taken(peers, { shard, session, turn }, take));
+  const entries = await taken(peers, { shard, session, turn }, take);
   // Its next process has come meanwhile, and counts on what the session holds.
   if (wanted?.isVacant() === false) return turn;
+  const lost = (reason: string, volume = wanted?.volume): void => {
+    // A session that has begun other logs meanwhile, or has closed, has sent all that these had.
+    if (intentLogsOf(state, session).turn === turn)
+      onLost?.({ shard, syncedOn: hostOfSession(state, session), volume, reason });
+  };
+  if (entries === undefined)
+    lost(`no peer has its intent log (it was on ${peers.join(', ')}): its last syncs may be lost`);
+  const synced = batchesIn(entries ?? [], () => lost('its intent log cannot be read to the end'));
   const volumes = wanted === undefined ? synced.keys() : [wanted.volume];
   // All volumes go with the session's end. Another leader may come before that, and let it live.
   const keepsHold = wanted === undefined;
@@ -71,11 +89,20 @@ export async function replayIntents(
       { op: 'replay-intents', of: session, turn, batches, keepsHold },
       volume,
     );
-    // The volume may be gone, and only the session itself can have written what makes no sense.
-    if (!result.ok && ERROR_TABLE[result.code as ErrorCode].kind !== 'refusal')
-      throw new HoldfastError(result.code as ErrorCode, result.message);
+    const refused = whyRefused(result);
+    if (refused !== undefined && batches.length > 0)
+      lost(`the shard refuses what it synced: ${refused}`, volume);
   }
   return turn;
+}
+
+/** Of a replay; undefined: nothing was refused. Throws outages. */
+function whyRefused(result: CommandResult): string | undefined {
+  if (result.ok) return result.answer.refused;
+  if (ERROR_TABLE[result.code as ErrorCode].kind !== 'refusal')
+    throw new HoldfastError(result.code as ErrorCode, result.message);
+  // Nobody misses anything of a volume that is gone.
+  return result.code === 'ENOENT' ? undefined : (result.message ?? result.code);
 }
 
 /** Ends a silent session when the shard has all that it has synced. Throws outages, and CONFLICT when it speaks again. */
@@ -95,13 +122,13 @@ const OTHERS_MS = 500;
 
 /**
  * Each of the peers was given all that was synced, so one answer will do. But a peer may take damage at the end of its write-ahead
- * log for a write that was cut off: the answer that reaches furthest counts.
+ * log for a write that was cut off: the answer that reaches furthest counts. Undefined: none of them has the log.
  */
 async function taken(
   peers: readonly PeerNumber[],
   id: IntentLogId,
   take: TakeIntents,
-): Promise<readonly TakenIntent[]> {
+): Promise<readonly TakenIntent[] | undefined> {
   let furthest: readonly TakenIntent[] = [];
   const answers = peers.map(async (peer) => {
     const entries = await takenFrom(peer, id, take);
@@ -113,8 +140,7 @@ async function taken(
     const { errors } = error as AggregateError;
     const outage = errors.find((one) => !isNotFound(one));
     if (outage !== undefined) throw outage;
-    // The session was about to begin others, for which it has sent all.
-    return [];
+    return undefined;
   }
   const answered = new AbortController();
   void Promise.allSettled(answers).then(() => answered.abort());
@@ -153,12 +179,16 @@ const INTENT = z.strictObject({
 /** The batches of each volume by their sequence, in the order in which the session began them. */
 function batchesIn(
   entries: readonly TakenIntent[],
+  onUnreadable: () => void,
 ): ReadonlyMap<VolumeNumber, ReadonlyMap<number, IntendedBatch>> {
   const volumes = new Map<VolumeNumber, Map<number, IntendedBatch>>();
   for (const { intent } of entries) {
     const parsed = parsedIntent(intent);
     // Only its own session can have written it: nothing behind it makes sense either.
-    if (parsed === undefined) break;
+    if (parsed === undefined) {
+      onUnreadable();
+      break;
+    }
     const { volume, ...batch } = parsed;
     const batches = volumes.get(volume) ?? new Map<number, IntendedBatch>();
     volumes.set(volume, batches);

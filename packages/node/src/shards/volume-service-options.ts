@@ -3,7 +3,7 @@ import type { ShardHost } from '@holdfast/consensus';
 import type { FreedPlace, LookAtBase } from '@holdfast/metadata';
 import type { ChunkId, HoldfastError, ShardId } from '@holdfast/protocol';
 import type { InlineDestination } from '../inline/options.ts';
-import type { TakeIntents } from './replay-intents.ts';
+import type { SyncedLoss, TakeIntents } from './replay-intents.ts';
 
 /** Options of VolumeService. */
 export interface VolumeServiceOptions {
@@ -20,6 +20,8 @@ export interface VolumeServiceOptions {
   readonly lookAtBase?: LookAtBase;
   /** Reads intent logs, wherever they are. NO_QUORUM when absent. */
   readonly takeIntents?: TakeIntents;
+  /** Told when intent logs are gone, or cannot be replayed. */
+  readonly onSyncedLost?: (loss: SyncedLoss) => void;
   /** Where small writes go in the end; they stay in the metadata when absent. */
   readonly inline?: InlineDestination;
   /** Milliseconds on a clock that never goes back. */

@@ -89,6 +89,7 @@ export class VolumeService {
       shard: shard.shard,
       state,
       take: options.takeIntents,
+      onLost: options.onSyncedLost,
       propose: (operation, volume) => this.#propose(operation, volume),
     };
     this.leases = new SessionLeases({

@@ -52,6 +52,7 @@ export async function start(
     everyEntries?: number;
     inline?: InlineDestination;
     isOnlyCopy?: () => boolean;
+    onSyncedLost?: (loss: unknown) => void;
     onFatal?: (error: unknown) => void;
   } = {},
 ): Promise<VolumePeers> {
