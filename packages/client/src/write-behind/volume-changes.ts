@@ -24,7 +24,7 @@ import { answerOf, isConflict, leaveRefusal } from './outcomes.ts';
 import { sendAll } from './send-all.ts';
 import { QUIET_MS_MAX } from './sending-limits.ts';
 import { SequentialWrites } from './sequential-writes.ts';
-import { endingFor, isStep, OF_LOCKS } from './steps.ts';
+import { changesLocksOf, endingFor, isStep } from './steps.ts';
 import type { VolumeChangesOptions } from './volume-changes-options.ts';
 import { type AttributesView, VolumeHold } from './volume-hold.ts';
 import { VolumeSender } from './volume-sender.ts';
@@ -41,8 +41,8 @@ export class VolumeChanges {
   readonly #sender: VolumeSender;
   readonly #writes: SequentialWrites;
   readonly #gate = new ChangeGate();
-  /** Programs that wait for a lock. */
-  #lockWaits = 0;
+  /** For each program that waits for a lock, the file. */
+  readonly #lockWaits: InodeNumber[] = [];
   readonly #lastChanges = new LastChanges();
   /** Others want to look: the right to write behind is being given back. */
   #sharing: Promise<boolean> | undefined;
@@ -101,7 +101,7 @@ export class VolumeChanges {
 
   /** Whether the shard knows of programs here that wait for a lock. */
   get hasLockWaits(): boolean {
-    return this.#lockWaits > 0;
+    return this.#lockWaits.length > 0;
   }
 
   /** See HeldVolume.bytes; 0 when nothing is held. */
@@ -206,7 +206,7 @@ export class VolumeChanges {
   #note(step: Parameters<ChangeLog['append']>[1]): boolean {
     const isSafe = this.#sender.add(step);
     this.#hold.served(step.operation);
-    if (this.#lockWaits > 0 && OF_LOCKS.has(step.operation.op)) this.#sender.sendUnasked();
+    if (changesLocksOf(step.operation, this.#lockWaits)) this.#sender.sendUnasked();
     return isSafe;
   }
 
@@ -280,11 +280,11 @@ export class VolumeChanges {
   async view<V extends View>(view: V, signal?: AbortSignal): Promise<ViewAnswers[V['view']]> {
     if (view.view !== 'wait-for-lock') return this.#view(view, signal);
     // The shard tells when the lock is free: from now on it has to hear of that at once.
-    this.#lockWaits += 1;
+    this.#lockWaits.push(view.ino);
     try {
       return await this.#view(view, signal);
     } finally {
-      this.#lockWaits -= 1;
+      this.#lockWaits.splice(this.#lockWaits.indexOf(view.ino), 1);
     }
   }
 

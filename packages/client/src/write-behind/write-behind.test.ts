@@ -6,6 +6,7 @@ import {
   HoldfastError,
   type InodeNumber,
   LIMITS,
+  type LockRequest,
   type Operation,
   ROOT_INODE,
   type VolumeNumber,
@@ -421,4 +422,32 @@ it('sends changes that take the shard long before it makes more', async () => {
     unsent.push(behind.holdings.unsentChanges);
   }
   expect(unsent).toEqual([4, 6, 8, 10, 12, 14, 16, 18, 2, 4]);
+});
+
+function flock(ino: InodeNumber, owner: string, type: LockRequest['type']) {
+  const lock = { family: 'flock', type, start: 0, end: 1, owner, pid: 1 } as const;
+  return { op: 'set-lock', ino, lock } as const;
+}
+
+it('sends a lock at once only when a program waits for a lock of the same file', async () => {
+  const shard = new SessionShard();
+  const behind = begin(false, undefined, shard);
+  const { address, ino } = await heldFile(behind, shard, 2);
+  const over = Promise.withResolvers<void>();
+  const { callLeader } = shard;
+  vi.spyOn(shard, 'callLeader').mockImplementationOnce((...call) =>
+    over.promise.then(() => callLeader(...call)),
+  );
+  const { lock } = flock(ino, '2', 'write');
+  const wait = behind.view(address, { view: 'wait-for-lock', ino, lock, waitedMs: 0 });
+  await setImmediate();
+  const unsentAfterLockOf = async (file: InodeNumber): Promise<number> => {
+    await behind.execute(address, flock(file, '1', 'write'), behind.internalContext());
+    await setImmediate();
+    return behind.holdings.unsentChanges;
+  };
+  expect(await unsentAfterLockOf(ROOT_INODE)).toBe(1);
+  expect(await unsentAfterLockOf(ino)).toBe(0);
+  over.resolve();
+  await wait;
 });
