@@ -228,8 +228,7 @@ export class VolumeChanges {
     }
     return this.#gate.alone(async () => {
       await this.#before(operation, context, this.sync());
-      // Also after a refusal: that of a flock gives up the lock that was held before.
-      return this.#tell(operation, context, options).finally(() => this.#hold.forget());
+      return this.#hold.forgetAfter(this.#tell(operation, context, options));
     });
   }
 

@@ -1,6 +1,7 @@
 /** What this session holds exclusively of one volume: all of it, or some directories while others use the rest. */
 import { HeldVolume } from '@holdfast/metadata';
 import {
+  HoldfastError,
   type InodeNumber,
   LIMITS,
   type Operation,
@@ -378,6 +379,21 @@ export class VolumeHold {
   forget(): void {
     cachedBytesDropped(this.#known?.bytes ?? 0);
     this.#known?.forget();
+  }
+
+  /**
+   * Waits for a change that the shard judges, and then forgets. It does so after a refusal too: that of a flock gives up the old
+   * lock. But a full quota changes nothing, and programs may run into it at each write.
+   */
+  async forgetAfter(change: Promise<OperationAnswer>): Promise<OperationAnswer> {
+    try {
+      const answer = await change;
+      this.forget();
+      return answer;
+    } catch (error) {
+      if (!(error instanceof HoldfastError) || error.code !== 'EDQUOT') this.forget();
+      throw error;
+    }
   }
 
   /** Nothing is held any more; the shard knows, or is about to be told. */

@@ -451,3 +451,15 @@ it('sends a lock at once only when a program waits for a lock of the same file',
   over.resolve();
   await wait;
 });
+
+it('keeps what it knows of a volume when the quota refuses a change', async () => {
+  const shard = new SessionShard();
+  shard.internal({ op: 'set-quota', quotaBytes: 0, quotaInodes: 4 }, ADDRESS.volume);
+  const behind = begin(false, undefined, shard);
+  await makeThreeFiles(behind);
+  const oneMore = behind.execute(ADDRESS, create('too many'), request(8));
+  await expect(oneMore).rejects.toMatchObject({ code: 'EDQUOT' });
+  const calls = vi.spyOn(shard, 'callLeader');
+  await behind.view(ADDRESS, { view: 'lookup', parent: ROOT_INODE, name: 'f4' });
+  expect(calls).not.toHaveBeenCalled();
+});
