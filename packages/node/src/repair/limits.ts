@@ -4,7 +4,7 @@ export interface RepairLimits {
   readonly intervalMs: number;
   /** Milliseconds after which a difference is looked at again: writes under way differ for a moment. */
   readonly confirmMs: number;
-  /** Milliseconds of copying after which digests are compared anew. */
+  /** Milliseconds that a round spends on each of damaged, missing and stray chunks, before digests are compared anew. */
   readonly sliceMs: number;
   /** Chunks, and their bytes, that are being copied at a time. */
   readonly chunksInFlight: number;

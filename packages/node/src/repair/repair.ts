@@ -2,6 +2,7 @@
 
 import type { ChunkStore } from '@holdfast/chunk-store';
 import {
+  type ChunkId,
   type ClusterMap,
   codeOf,
   type PartitionId,
@@ -9,7 +10,7 @@ import {
   type PeerRecord,
   partitionOf,
 } from '@holdfast/protocol';
-import { forEachOf, pause } from '@holdfast/waiting';
+import { pause } from '@holdfast/waiting';
 import type { Registry } from 'prom-client';
 import type { Log } from '../process/log.ts';
 import { CatchUp } from './catch-up.ts';
@@ -23,6 +24,7 @@ import { RepairMetrics, type RepairStatus } from './metrics.ts';
 import { PeerDigests } from './peer-digests.ts';
 import type { PeerCall } from './peers.ts';
 import { type Settled, Settlement } from './settlement.ts';
+import { SlicedWork } from './sliced-work.ts';
 import { ChunkTransfer } from './transfer.ts';
 
 /** What {@link Repair} works with. */
@@ -53,6 +55,9 @@ export class Repair {
   readonly #transfer: ChunkTransfer;
   readonly #catchUp: CatchUp;
   readonly #handOver: HandOver;
+  readonly #replacing: SlicedWork<ChunkId>;
+  readonly #copying: SlicedWork<PartitionId>;
+  readonly #dropping: SlicedWork<PartitionId>;
   /** Differences that outlived a second look: `partition/peer`. */
   #confirmed = new Set<string>();
   #holdings: Holdings | undefined;
@@ -61,7 +66,6 @@ export class Repair {
   /** Whether a round could not report, since the last report was still on its way. */
   #isReportWaiting = false;
   #wake = new AbortController();
-  #sliceEndMs = 0;
 
   constructor(options: RepairOptions) {
     this.#options = options;
@@ -76,6 +80,9 @@ export class Repair {
       (partition) => store.digests.of(partition),
       this.#settlement,
     );
+    this.#replacing = new SlicedWork(limits.sliceMs, limits.chunksInFlight, signal);
+    this.#copying = new SlicedWork(limits.sliceMs, REPAIR_LIMITS.partitionsInFlight, signal);
+    this.#dropping = new SlicedWork(limits.sliceMs, REPAIR_LIMITS.partitionsInFlight, signal);
     this.#peers = peers;
     this.#transfer = transfer;
     this.#comparison = comparison;
@@ -193,30 +200,24 @@ export class Repair {
     }
     await this.#peers.ask(peers, this.#stop.signal);
     const differences = await this.#differences(holdings, peers);
-    this.#sliceEndMs = performance.now() + this.#limits.sliceMs;
     const failures: unknown[] = [];
-    const fail = (error: unknown): void => void failures.push(error);
-    await this.#replaceDamaged(holdings).catch(fail);
-    await this.#copyMissing(holdings, differences).catch(fail);
+    const fail = (error: unknown): undefined => void failures.push(error);
+    const hasMoreDamaged = await this.#replaceDamaged(holdings).catch(fail);
+    const hasMoreMissing = await this.#copyMissing(holdings, differences).catch(fail);
     this.#reportSettled(holdings);
     // A full store gets room from what others hold now.
-    await this.#dropStrays(strays, map).catch(fail);
+    const hasMoreStrays = await this.#dropStrays(strays, map).catch(fail);
     if (failures.length > 0) throw failures[0];
-    return this.#restAfter(map, peers);
+    return hasMoreDamaged || hasMoreMissing || hasMoreStrays ? 0 : this.#restAfter(map, peers);
   }
 
   #restAfter(map: ClusterMap, peers: ReadonlySet<PeerNumber>): number {
-    if (this.#isOver()) return 0;
     const { intervalMs } = this.#limits;
     const isLate = ({ number, state }: PeerRecord): boolean =>
       peers.has(number) &&
       state === 'up' &&
       (!this.#peers.hasAnswered(number) || this.#peers.epochOf(number) < map.epoch);
     return map.peers.some(isLate) ? Math.min(intervalMs, REPAIR_LIMITS.soonMs) : intervalMs;
-  }
-
-  #isOver(): boolean {
-    return this.#stop.signal.aborted || performance.now() >= this.#sliceEndMs;
   }
 
   #holdingsOf(map: ClusterMap): Holdings {
@@ -228,7 +229,10 @@ export class Repair {
   }
 
   /** What differs, and still did after a moment if it is new: what is being written comes by itself. */
-  async #differences(holdings: Holdings, peers: ReadonlySet<PeerNumber>): Promise<Difference[]> {
+  async #differences(
+    holdings: Holdings,
+    peers: ReadonlySet<PeerNumber>,
+  ): Promise<ReadonlyMap<PartitionId, Difference>> {
     let found = this.#comparison.differences(holdings, this.#peers);
     const fresh = keysOf(found.values()).filter((key) => !this.#confirmed.has(key));
     if (fresh.length > 0) {
@@ -239,51 +243,39 @@ export class Repair {
     }
     this.#confirmed = new Set(keysOf(found.values()));
     this.#catchUp.expect(found, holdings);
-    return mostEndangeredFirst(holdings, found.keys()).flatMap((key) => found.get(key) ?? []);
+    return found;
   }
 
-  async #copyMissing(holdings: Holdings, differences: readonly Difference[]): Promise<void> {
-    const isOver = (): boolean => this.#isOver();
-    await forEachOf(
-      differences,
-      REPAIR_LIMITS.partitionsInFlight,
-      async (difference) => {
-        const present = this.#options.map();
-        const { partition } = difference.holding;
-        // Moved away since: what is not to be here need not come.
-        if (present === undefined || !isNamed(present, partition, this.#options.self)) return;
-        await this.#catchUp.run(difference, holdings, isOver);
-      },
-      isOver,
-    );
+  #copyMissing(
+    holdings: Holdings,
+    differences: ReadonlyMap<PartitionId, Difference>,
+  ): Promise<boolean> {
+    const partitions = mostEndangeredFirst(holdings, differences.keys());
+    return this.#copying.run(partitions, async (partition, isOver) => {
+      const present = this.#options.map();
+      // Moved away since: what is not to be here need not come.
+      if (present === undefined || !isNamed(present, partition, this.#options.self)) return;
+      await this.#catchUp.run(differences.get(partition)!, holdings, isOver);
+    });
   }
 
-  async #dropStrays(strays: readonly PartitionId[], map: ClusterMap): Promise<void> {
-    const isOver = (): boolean => this.#isOver();
-    await forEachOf(
-      strays,
-      REPAIR_LIMITS.partitionsInFlight,
-      (partition) => this.#handOver.run(partition, map, isOver),
-      isOver,
+  #dropStrays(strays: readonly PartitionId[], map: ClusterMap): Promise<boolean> {
+    return this.#dropping.run(strays, (partition, isOver) =>
+      this.#handOver.run(partition, map, isOver),
     );
   }
 
   /** Writes damaged chunks anew from good copies. */
-  async #replaceDamaged({ held }: Holdings): Promise<void> {
+  #replaceDamaged({ held }: Holdings): Promise<boolean> {
     const { store, log } = this.#options;
-    await forEachOf(
-      [...store.damaged],
-      this.#limits.chunksInFlight,
-      async (chunk) => {
-        const length = store.length(chunk);
-        const holding = held.get(partitionOf(chunk));
-        // Deleted since, or not to be kept here.
-        if (length === undefined || holding === undefined) return;
-        const outcome = await this.#transfer.fetch({ chunk, length }, holding.others, 'damaged');
-        if (outcome === 'stored') log.warn({ event: 'chunk.replaced', chunk, length });
-      },
-      () => this.#isOver(),
-    );
+    return this.#replacing.run([...store.damaged], async (chunk) => {
+      const length = store.length(chunk);
+      const holding = held.get(partitionOf(chunk));
+      // Deleted since, or not to be kept here.
+      if (length === undefined || holding === undefined) return;
+      const outcome = await this.#transfer.fetch({ chunk, length }, holding.others, 'damaged');
+      if (outcome === 'stored') log.warn({ event: 'chunk.replaced', chunk, length });
+    });
   }
 
   /** In the background: while the registry has no leader, copying goes on. */

@@ -18,6 +18,7 @@ import { shapeOf } from '@holdfast/wire/shape';
 import { TestAuthority } from '@holdfast/wire/testing';
 import { Registry } from 'prom-client';
 import { chunkRules } from '../chunk-rules.ts';
+import type { RepairLimits } from '../limits.ts';
 import { ChunkPeers } from '../peers.ts';
 import { Repair } from '../repair.ts';
 
@@ -97,10 +98,14 @@ export class TestChunkPeers {
   /** Another peer joins and is up; `repairs` false: it only serves. */
   async add({
     repairs,
+    limits = {},
     ...room
-  }: StoreRoom & { readonly repairs?: boolean } = {}): Promise<ChunkPeer> {
+  }: StoreRoom & {
+    readonly repairs?: boolean;
+    readonly limits?: Partial<RepairLimits>;
+  } = {}): Promise<ChunkPeer> {
     const number = (this.peers.length + 1) as PeerNumber;
-    const peer = await this.#start(number, room);
+    const peer = await this.#start(number, room, limits);
     this.peers.push(peer);
     const facts = {
       name: `peer-${number}`,
@@ -124,7 +129,11 @@ export class TestChunkPeers {
     return peer;
   }
 
-  async #start(number: PeerNumber, room: StoreRoom): Promise<ChunkPeer> {
+  async #start(
+    number: PeerNumber,
+    room: StoreRoom,
+    limits: Partial<RepairLimits>,
+  ): Promise<ChunkPeer> {
     const holder: { peer?: ChunkPeer } = {};
     const map = (): ClusterMap | undefined => holder.peer?.map;
     const tls = this.authority.issue('node', String(number));
@@ -153,7 +162,7 @@ export class TestChunkPeers {
         this.change({ op: 'partitions-synced', peer: number, epoch: epoch as never, partitions }),
       registry: metrics,
       log: SILENT,
-      limits: { intervalMs: 50, confirmMs: 0 },
+      limits: { intervalMs: 50, confirmMs: 0, ...limits },
     });
     const at = { tls, clusterId: CLUSTER, host: '127.0.0.1', port: 0 };
     const server = new WireServer({ ...at, isRevoked: () => false });
