@@ -1,4 +1,5 @@
 /** Gives space back: copies the live records of a segment to the end of the log, then deletes the segment. */
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { readChecked } from '@holdfast/durable/checksummed-blocks';
 import type { ChunkId, HoldfastError } from '@holdfast/protocol';
 import { pause } from '@holdfast/waiting';
@@ -134,9 +135,7 @@ export class Compaction {
     if (space.of(segment).live > 0) await this.#handleUnreadable(segment);
     // Damaged records cannot be moved: they stay until repair has written their chunks anew.
     const { live } = space.of(segment);
-    const isEmpty =
-      live === 0 && records.every(({ head }) => index.get(head.chunk)?.segment !== segment);
-    if (!isEmpty) {
+    if (live > 0 || (await this.#holdsChunks(segment, records))) {
       this.#kept.set(segment, live);
       return true;
     }
@@ -149,6 +148,13 @@ export class Compaction {
     room.freed();
     await index.forgetSegment(segment);
     return true;
+  }
+
+  async #holdsChunks(segment: number, records: readonly FoundRecord[]): Promise<boolean> {
+    const { index } = this.#parts;
+    for await (const { head } of oneByOne(records))
+      if (index.get(head.chunk)?.segment === segment) return true;
+    return false;
   }
 
   /** The records of a segment: none if its file has vanished, undefined if it cannot be read now. */
@@ -185,10 +191,11 @@ export class Compaction {
   /** Whether the freed chunks of a segment may go for good. */
   async #isLossAllowed(segment: number, records: readonly FoundRecord[]): Promise<boolean> {
     const { index, beforeLoss } = this.#parts;
-    const freed = records.flatMap(({ head, offset }) => {
+    const freed: ChunkId[] = [];
+    for await (const { head, offset } of oneByOne(records)) {
       const place = index.grave(head.chunk)?.place;
-      return place?.segment === segment && place.offset === offset ? [head.chunk] : [];
-    });
+      if (place?.segment === segment && place.offset === offset) freed.push(head.chunk);
+    }
     if (freed.length === 0) return true;
     try {
       await beforeLoss(freed);
@@ -201,7 +208,7 @@ export class Compaction {
   async #moveAll(segment: number, records: readonly FoundRecord[]): Promise<void> {
     let group: FoundRecord[] = [];
     let bytes = 0;
-    for (const record of records) {
+    for await (const record of oneByOne(records)) {
       if (!this.#isNeeded(segment, record)) continue;
       group.push(record);
       bytes += recordBytes(record.head.length);
@@ -249,13 +256,28 @@ export class Compaction {
   /** Of tombstones that were not moved. */
   async #forgetGraves(segment: number, records: readonly FoundRecord[]): Promise<void> {
     const { index, space } = this.#parts;
-    const chunks = records
-      .filter(({ head }) => head.kind !== 'chunk')
-      .map(({ head }) => head.chunk);
-    for (const grave of await index.forgetGraves(segment, chunks)) space.removeGrave(grave);
+    for await (const part of inParts(records)) {
+      const chunks = part.filter(({ head }) => head.kind !== 'chunk').map(({ head }) => head.chunk);
+      if (chunks.length === 0) continue;
+      for (const grave of await index.forgetGraves(segment, chunks)) space.removeGrave(grave);
+    }
   }
 
   async #breathe(bytes: number): Promise<void> {
     await pause((bytes / this.#parts.bytesPerSecond) * 1000, this.#stop.signal);
   }
+}
+
+/** Lets other work run between the parts: lookups in the index block the event loop. */
+async function* inParts(records: readonly FoundRecord[]): AsyncGenerator<readonly FoundRecord[]> {
+  const { lookupRecords } = CHUNK_STORE_LIMITS;
+  for (let at = 0; at < records.length; at += lookupRecords) {
+    if (at > 0) await nextTurn();
+    yield records.slice(at, at + lookupRecords);
+  }
+}
+
+/** With the pauses of {@link inParts}. */
+async function* oneByOne(records: readonly FoundRecord[]): AsyncGenerator<FoundRecord> {
+  for await (const part of inParts(records)) yield* part;
 }

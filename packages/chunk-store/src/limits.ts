@@ -57,6 +57,8 @@ export const CHUNK_STORE_LIMITS = {
   /** Bytes and records that compaction moves in one flush. */
   moveBytes: 8 * 2 ** 20,
   moveRecords: 64,
+  /** Records that it looks up in one turn of the event loop: a segment can hold half a million. */
+  lookupRecords: 1024,
   /** Bytes that it may move even on a very full disk: a segment without live chunks may still hold tombstones. */
   movableBytesMin: 2 ** 20,
   /** Milliseconds until compaction tries again when writers or a full disk were in its way. */
