@@ -39,6 +39,7 @@ export async function recover(parts: RecoveryParts): Promise<{ segment: number; 
   const last = segments.at(-1) ?? 1;
   let end = 0;
   const lost: Lost[] = [];
+  const displaced = new Map<ChunkId, ChunkPlace>();
   let isReplaying = false;
   for (const segment of segments) {
     // An old segment that was put back may undo newer records, so all behind it are read again.
@@ -52,7 +53,7 @@ export async function recover(parts: RecoveryParts): Promise<{ segment: number; 
       end = scan.end;
       await tidy(parts, segment, scan);
     }
-    await replay(parts, segment, scan.records);
+    await replay(parts, segment, scan.records, displaced);
   }
   await account(parts, sizes, last, end);
   await note(parts, lost);
@@ -102,11 +103,15 @@ async function tidy(
   await files.use(segment, (file) => file.datasync());
 }
 
-/** Applies the records of a segment to the index. */
+/**
+ * Applies the records of a segment to the index. `displaced` keeps places that an older record of their chunk has
+ * overwritten, until their own record is read: only they have a changed number of copies.
+ */
 async function replay(
   { index, damaged }: RecoveryParts,
   segment: number,
   records: readonly FoundRecord[],
+  displaced: Map<ChunkId, ChunkPlace>,
 ): Promise<void> {
   let changes = new Map<ChunkId, IndexChange>();
   for (const record of records) {
@@ -118,7 +123,7 @@ async function replay(
     };
     // A damaged record must not hide a sound one of before; alone, it says which chunk is bad here.
     if (record.isWhole || present.place === undefined) {
-      changes.set(chunk, stateAfter(record, segment, present));
+      changes.set(chunk, stateAfter(record, segment, present, displaced));
       if (record.isWhole) damaged.delete(chunk);
       else if (damaged.size < CHUNK_STORE_LIMITS.damagedMax) damaged.add(chunk);
     }
@@ -151,10 +156,16 @@ function stateAfter(
   { head, offset }: FoundRecord,
   segment: number,
   before: IndexChange,
+  displaced: Map<ChunkId, ChunkPlace>,
 ): IndexChange {
   const { kind, chunk, length, copies, blocks } = head;
+  const place = displaced.get(chunk) ?? before.place;
+  const isPlaceAhead =
+    place !== undefined &&
+    (place.segment === segment ? place.offset > offset : place.segment > segment);
+  if (isPlaceAhead) displaced.set(chunk, place);
+  else displaced.delete(chunk);
   if (kind === 'chunk') {
-    const { place } = before;
     // The number of copies may have been changed since it was written.
     if (place?.segment === segment && place.offset === offset) return { chunk, place };
     return { chunk, place: { segment, offset, length, copies, blocks } };

@@ -26,6 +26,17 @@ describe('the number of copies that a chunk is to have', () => {
     rmSync(directory, { recursive: true });
   });
 
+  it('stays after a start for a chunk that left and came back', async () => {
+    const chunk = makeChunkId(3 as PartitionId, 'abcdefabcdef', 1);
+    await store.write(chunk, new Uint8Array(100), 2);
+    await store.release([chunk]);
+    await store.write(chunk, new Uint8Array(100), 2);
+    await store.wantedCopies.set([chunk], 3);
+    await store.close();
+    await open();
+    expect(await store.wantedCopies.verified(chunk)).toBe(3);
+  });
+
   it('stays as it was changed when the record moves, and after a start', async () => {
     const chunks = Array.from({ length: 12 }, (_, index) =>
       makeChunkId(3 as PartitionId, 'abcdefabcdef', index),
