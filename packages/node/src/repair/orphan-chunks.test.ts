@@ -106,6 +106,21 @@ describe('a search for chunks that nobody names', () => {
     expect(fences).toEqual(SHARDS.map((shard) => [shard, NOW - AGE]));
   });
 
+  it('goes on where an outage has stopped it, and then begins anew', async () => {
+    await Promise.all(Array.from({ length: LIMITS.knownChunksMax + 1 }, (_, i) => put(50, i)));
+    const asked: number[] = [];
+    const search = searcher({
+      look: async (_, chunks) => {
+        if (asked.push(chunks.length) === 2) throw new HoldfastError('NO_QUORUM');
+        return { known: chunks, inUse: chunks, fencedBefore: 0 };
+      },
+    });
+    await expect(search.run()).rejects.toMatchObject({ code: 'NO_QUORUM' });
+    await search.run();
+    await search.run();
+    expect(asked).toEqual([LIMITS.knownChunksMax, 1, 1, LIMITS.knownChunksMax, 1]);
+  });
+
   it('names a voter whose clock is far behind, once a search, and none that is a little behind', async () => {
     await Promise.all(Array.from({ length: LIMITS.knownChunksMax + 1 }, (_, i) => put(50, i)));
     const told: unknown[] = [];

@@ -58,6 +58,8 @@ export class OrphanSearch {
   readonly #clock: WaryClock;
   /** Voters whose clocks this search has reported. */
   readonly #reported = new Set<PeerNumber>();
+  /** How far a search came before it failed. The next goes on there: millions of chunks take hours. */
+  #after: ChunkId | '' = '';
 
   constructor(parts: OrphanSearchParts) {
     this.#parts = parts;
@@ -70,16 +72,18 @@ export class OrphanSearch {
     const before = Math.floor((this.#clock.nowMs() - ageMs) / 1000);
     this.#reported.clear();
     let batch: ListedChunk[] = [];
-    const all = listing((after) => store.list('all', after, REPAIR_LIMITS.pageCount));
+    const all = listing((after) => store.list('all', after, REPAIR_LIMITS.pageCount), this.#after);
     for await (const listed of all) {
       if (signal.aborted) return;
       if (madeAtOf(listed.chunk) < before) batch.push(listed);
       if (batch.length < LIMITS.knownChunksMax) continue;
       await this.#judge(batch, before);
+      this.#after = listed.chunk;
       batch = [];
       await pause(REPAIR_LIMITS.orphanBatchMs, signal);
     }
     await this.#judge(batch, before);
+    this.#after = '';
   }
 
   async #judge(chunks: readonly ListedChunk[], ownBefore: number): Promise<void> {
