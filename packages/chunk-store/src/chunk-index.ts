@@ -221,14 +221,19 @@ export class ChunkIndex {
     });
   }
 
-  /** Notes another number of copies for chunks that are here. */
-  async setCopies(chunks: readonly ChunkId[], copies: number): Promise<void> {
-    await this.#inTurn(async () => {
-      const places = chunks.map((chunk) => ({ chunk, place: this.get(chunk) }));
-      const here = places.flatMap(({ chunk, place }) =>
-        place === undefined ? [] : [{ chunk, place: { ...place, copies } }],
-      );
-      await this.#batch(changesOf(here));
+  /** Notes another number of copies for chunks that are here; returns the numbers that they had. */
+  setCopies(chunks: readonly ChunkId[], copies: number): Promise<ReadonlyMap<ChunkId, number>> {
+    return this.#inTurn(async () => {
+      const before = new Map<ChunkId, number>();
+      const changes: IndexChange[] = [];
+      for (const chunk of chunks) {
+        const place = this.get(chunk);
+        if (place === undefined) continue;
+        before.set(chunk, place.copies);
+        changes.push({ chunk, place: { ...place, copies } });
+      }
+      await this.#batch(changesOf(changes));
+      return before;
     });
   }
 

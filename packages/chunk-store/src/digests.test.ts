@@ -10,7 +10,7 @@ const chunkIds = fc
 
 function digestsOf(chunks: Iterable<ChunkId>): PartitionDigests {
   const digests = new PartitionDigests();
-  for (const chunk of chunks) digests.added(chunk);
+  for (const chunk of chunks) digests.changed(chunk, undefined, 3);
   return digests;
 }
 
@@ -20,7 +20,7 @@ describe('the digests of partitions', () => {
       fc.property(fc.uniqueArray(chunkIds), fc.uniqueArray(chunkIds), (kept, passing) => {
         const gone = passing.filter((chunk) => !kept.includes(chunk));
         const digests = digestsOf([...gone, ...kept].reverse());
-        for (const chunk of gone) digests.removed(chunk);
+        for (const chunk of gone) digests.changed(chunk, 3, undefined);
         const plain = digestsOf(kept);
         for (const partition of PARTITIONS)
           expect(digests.of(partition)).toEqual(plain.of(partition));
@@ -51,8 +51,8 @@ describe('the digests of partitions', () => {
     const digests = digestsOf([first as ChunkId]);
     const { version } = digests;
     expect(digests.changedSince(version)).toEqual([]);
-    digests.added(second as ChunkId);
-    digests.removed(first as ChunkId);
+    digests.changed(second as ChunkId, undefined, 3);
+    digests.changed(first as ChunkId, 3, undefined);
     expect(digests.changedSince(version).map(([partition, count]) => [partition, count])).toEqual([
       [0, 0],
       [7, 1],

@@ -9,18 +9,51 @@ export interface Digest {
   readonly low: number;
 }
 
-/** A digest as it travels: partition, count, high, low. */
-export type DigestRow = readonly [PartitionId, number, number, number];
+/** The digest of those chunks of a partition that are to have so many copies. 0: one on every replica. */
+export type CopiesDigest = readonly [copies: number, count: number, high: number, low: number];
+
+/** A digest as it travels. */
+export type DigestRow = readonly [
+  partition: PartitionId,
+  count: number,
+  high: number,
+  low: number,
+  byCopies?: readonly CopiesDigest[],
+];
 
 const HALVES = 2;
+/** A partition has at most seven replicas, so a higher number than this counts as 0. That bounds the digests, whatever writers ask for. */
+const COPIES_MAX = 6;
+
+/** One digest for each partition. */
+class DigestTable {
+  readonly #counts = new Int32Array(PARTITION_COUNT);
+  readonly #hashes = new Uint32Array(PARTITION_COUNT * HALVES);
+
+  of(partition: PartitionId): Digest {
+    return {
+      count: this.#counts[partition] ?? 0,
+      high: this.#hashes[partition * HALVES] ?? 0,
+      low: this.#hashes[partition * HALVES + 1] ?? 0,
+    };
+  }
+
+  /** With a negative count, it takes chunks away. */
+  add(partition: PartitionId, { count, high, low }: Digest): void {
+    const half = partition * HALVES;
+    this.#hashes[half] = (this.#hashes[half] ?? 0) ^ high;
+    this.#hashes[half + 1] = (this.#hashes[half + 1] ?? 0) ^ low;
+    this.#counts[partition] = (this.#counts[partition] ?? 0) + count;
+  }
+}
 
 /**
  * The digests of all partitions of a store, kept up to date with every chunk that comes or goes.
  * A version grows with each change, so that those who asked before are told only what changed since.
  */
 export class PartitionDigests {
-  readonly #counts = new Uint32Array(PARTITION_COUNT);
-  readonly #hashes = new Uint32Array(PARTITION_COUNT * HALVES);
+  readonly #all = new DigestTable();
+  readonly #byCopies = new Map<number, DigestTable>();
   readonly #changedAt = new Float64Array(PARTITION_COUNT);
   #version = 0;
   #total = 0;
@@ -35,22 +68,25 @@ export class PartitionDigests {
     return this.#total;
   }
 
-  /** A chunk is here that was not. */
-  added(chunk: ChunkId): void {
-    this.#toggle(chunk, 1);
-  }
-
-  /** A chunk is here no more. */
-  removed(chunk: ChunkId): void {
-    this.#toggle(chunk, -1);
+  /** A chunk has come, has gone, or is to have another number of copies. Undefined in place of that number: it is not here. */
+  changed(chunk: ChunkId, copiesBefore: number | undefined, copies: number | undefined): void {
+    if (copiesBefore === copies) return;
+    if (copiesBefore !== undefined) this.#toggle(chunk, copiesBefore, -1);
+    if (copies !== undefined) this.#toggle(chunk, copies, 1);
   }
 
   of(partition: PartitionId): Digest {
-    return {
-      count: this.#counts[partition] ?? 0,
-      high: this.#hashes[partition * HALVES] ?? 0,
-      low: this.#hashes[partition * HALVES + 1] ?? 0,
-    };
+    return this.#all.of(partition);
+  }
+
+  /** The same chunks, told apart by their number of copies. */
+  byCopies(partition: PartitionId): CopiesDigest[] {
+    const digests: CopiesDigest[] = [];
+    for (const [copies, table] of this.#byCopies) {
+      const { count, high, low } = table.of(partition);
+      if (count !== 0) digests.push([copies, count, high, low]);
+    }
+    return digests;
   }
 
   /** Partitions that changed after a version; from 0, all that are or were not empty. */
@@ -60,7 +96,7 @@ export class PartitionDigests {
     for (let index = 0 as PartitionId; index < PARTITION_COUNT; index++) {
       if ((this.#changedAt[index] ?? 0) <= version) continue;
       const { count, high, low } = this.of(index);
-      rows.push([index, count, high, low]);
+      rows.push([index, count, high, low, this.byCopies(index)]);
     }
     return rows;
   }
@@ -68,11 +104,11 @@ export class PartitionDigests {
   /** Partitions with at least one chunk, in order. */
   *nonEmpty(): Iterable<PartitionId> {
     for (let index = 0 as PartitionId; index < PARTITION_COUNT; index++) {
-      if ((this.#counts[index] ?? 0) > 0) yield index;
+      if (this.of(index).count > 0) yield index;
     }
   }
 
-  #toggle(chunk: ChunkId, by: 1 | -1): void {
+  #toggle(chunk: ChunkId, copies: number, count: 1 | -1): void {
     const partition = partitionOf(chunk);
     let high = 0x9e3779b9;
     let low = 0x85ebca6b;
@@ -81,11 +117,12 @@ export class PartitionDigests {
       high = mixed(high ^ word);
       low = mixed((low + Math.imul(word, 0x2c1b3c6d)) | 0);
     }
-    const half = partition * HALVES;
-    this.#hashes[half] = (this.#hashes[half] ?? 0) ^ high;
-    this.#hashes[half + 1] = (this.#hashes[half + 1] ?? 0) ^ low;
-    this.#total += by;
-    this.#counts[partition] = (this.#counts[partition] ?? 0) + by;
+    const counted = copies > COPIES_MAX ? 0 : copies;
+    const table = this.#byCopies.get(counted) ?? new DigestTable();
+    this.#byCopies.set(counted, table);
+    table.add(partition, { count, high, low });
+    this.#all.add(partition, { count, high, low });
+    this.#total += count;
     this.#changedAt[partition] = ++this.#version;
   }
 }

@@ -1,4 +1,4 @@
-export { type Digest, mixed } from './digests.ts';
+export { type CopiesDigest, type Digest, mixed } from './digests.ts';
 export { ChunkMetrics } from './metrics.ts';
 export type { PromiseLimits } from './promised-room.ts';
 export type { StoreSpace } from './room.ts';

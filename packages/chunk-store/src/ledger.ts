@@ -32,7 +32,7 @@ export class Ledger {
   async enter(batch: readonly Appended[]): Promise<void> {
     const { index, digests, damaged } = this.#parts;
     const changes = new Map<ChunkId, IndexChange>();
-    const here = new Set<ChunkId>();
+    const copiesBefore = new Map<ChunkId, number | undefined>();
     await index.enter(() => {
       // Read first: when that fails, nothing has been counted.
       const known = new Map(batch.map(({ append }) => this.#known(append.head.chunk)));
@@ -40,7 +40,7 @@ export class Ledger {
         const { chunk } = appended.append.head;
         const change = changes.get(chunk);
         const { place, grave } = change ?? known.get(chunk) ?? {};
-        if (change === undefined && place !== undefined) here.add(chunk);
+        if (change === undefined) copiesBefore.set(chunk, place?.copies);
         this.#leave({ place, grave });
         changes.set(chunk, this.#arrive(appended, { place, grave }));
       }
@@ -50,10 +50,8 @@ export class Ledger {
     for (const { append } of batch)
       if (append.movedFrom === undefined) damaged.delete(append.head.chunk);
     // Behind the index: who sees a digest must find all of it in the listing.
-    for (const { chunk, place } of changes.values()) {
-      if (place !== undefined && !here.has(chunk)) digests.added(chunk);
-      if (place === undefined && here.has(chunk)) digests.removed(chunk);
-    }
+    for (const { chunk, place } of changes.values())
+      digests.changed(chunk, copiesBefore.get(chunk), place?.copies);
   }
 
   #known(chunk: ChunkId): [ChunkId, Known] {

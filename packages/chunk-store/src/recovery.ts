@@ -218,7 +218,7 @@ async function account(
   for (const segment of sizes.keys()) space.dead(segment, 0);
   for await (const [chunk, place] of index.all()) {
     space.lived(place.segment, recordBytes(place.length));
-    digests.added(chunk);
+    digests.changed(chunk, undefined, place.copies);
     const isCut = place.offset + RECORD_ALIGNMENT + place.length > (sizes.get(place.segment) ?? 0);
     if (isCut && damaged.size < CHUNK_STORE_LIMITS.damagedMax) damaged.add(chunk);
   }

@@ -126,7 +126,7 @@ export class ChunkStore {
     );
     this.#compaction = this.#compactor(parts);
     this.#reader = new RecordReader(files);
-    this.wantedCopies = new WantedCopies(index, this.#reader, this.#noteDamage);
+    this.wantedCopies = new WantedCopies(index, this.digests, this.#reader, this.#noteDamage);
     this.#freed = new FreedChunks({
       index,
       reader: this.#reader,

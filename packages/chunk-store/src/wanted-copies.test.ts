@@ -26,6 +26,24 @@ describe('the number of copies that a chunk is to have', () => {
     rmSync(directory, { recursive: true });
   });
 
+  it('is in the digests as a start would count it', async () => {
+    const partition = 3 as PartitionId;
+    const idOf = (counter: number) => makeChunkId(partition, 'abcdefabcdef', counter);
+    for (const [counter, copies] of [1, 2, 2, 2, 0, 200].entries())
+      await store.write(idOf(counter), new Uint8Array(100), copies);
+    const { version } = store.digests;
+    await store.wantedCopies.set([0, 0, 1, 9].map(idOf), 3);
+    expect(store.digests.changedSince(version)).toHaveLength(1);
+    await store.delete([idOf(1)]);
+    await store.release([idOf(2)]);
+    const digests = () => store.digests.byCopies(partition).sort(([a], [b]) => a - b);
+    const running = digests();
+    expect(Object.fromEntries(running)).toEqual({ 0: 2, 2: 1, 3: 1 });
+    await store.close();
+    await open();
+    expect(digests()).toEqual(running);
+  });
+
   it('stays after a start for a chunk that left and came back', async () => {
     const chunk = makeChunkId(3 as PartitionId, 'abcdefabcdef', 1);
     await store.write(chunk, new Uint8Array(100), 2);

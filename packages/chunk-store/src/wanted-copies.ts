@@ -2,6 +2,7 @@
 import type { ChunkId } from '@holdfast/protocol';
 import type { ChunkIndex } from './chunk-index.ts';
 import type { NoteDamage } from './damaged-chunks.ts';
+import type { PartitionDigests } from './digests.ts';
 import type { RecordReader } from './record-reader.ts';
 
 /**
@@ -10,11 +11,18 @@ import type { RecordReader } from './record-reader.ts';
  */
 export class WantedCopies {
   readonly #index: ChunkIndex;
+  readonly #digests: PartitionDigests;
   readonly #reader: RecordReader;
   readonly #noteDamage: NoteDamage;
 
-  constructor(index: ChunkIndex, reader: RecordReader, noteDamage: NoteDamage) {
+  constructor(
+    index: ChunkIndex,
+    digests: PartitionDigests,
+    reader: RecordReader,
+    noteDamage: NoteDamage,
+  ) {
     this.#index = index;
+    this.#digests = digests;
     this.#reader = reader;
     this.#noteDamage = noteDamage;
   }
@@ -26,7 +34,9 @@ export class WantedCopies {
       return place !== undefined && place.copies !== copies;
     };
     const others = chunks.filter(isOther);
-    if (others.length > 0) await this.#index.setCopies(others, copies);
+    if (others.length === 0) return;
+    for (const [chunk, before] of await this.#index.setCopies(others, copies))
+      this.#digests.changed(chunk, before, copies);
   }
 
   /** Reads the whole chunk, and returns the number if it is sound; undefined if it is damaged or not here. */

@@ -38,7 +38,7 @@ describe('a comparison of digests', () => {
     own = SOME;
     theirs = { digest: SOME, epoch: 9, answered: true };
     settlement = new Settlement();
-    comparison = new ReplicaComparison(() => own, settlement);
+    comparison = new ReplicaComparison({ of: () => own, byCopies: () => [] }, settlement);
   });
 
   it('finds what differs, and how much is missing at least', () => {
@@ -53,7 +53,7 @@ describe('a comparison of digests', () => {
     expect(found()).toEqual([]);
     expect(settlement.isOpen(holding)).toBe(false);
     settlement = new Settlement();
-    comparison = new ReplicaComparison(() => own, settlement);
+    comparison = new ReplicaComparison({ of: () => own, byCopies: () => [] }, settlement);
     theirs.digest = NOTHING;
     expect(found()).toEqual([]);
     expect(settlement.isOpen(holding)).toBe(false);

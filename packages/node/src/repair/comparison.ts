@@ -1,15 +1,18 @@
 /** Finds the partitions in which this peer and another one differ. */
-import type { Digest } from '@holdfast/chunk-store';
+import type { ChunkStore, CopiesDigest, Digest } from '@holdfast/chunk-store';
 import type { PartitionId, PeerNumber } from '@holdfast/protocol';
-import type { Holding, Holdings } from './holdings.ts';
+import { type Holding, type Holdings, isFor } from './holdings.ts';
+import type { ToldDigest } from './peer-digests.ts';
 import type { Settlement } from './settlement.ts';
 
 /** What peers said of their partitions; see PeerDigests. */
 export interface DigestSource {
   hasAnswered(peer: PeerNumber): boolean;
   epochOf(peer: PeerNumber): number;
-  of(peer: PeerNumber, partition: PartitionId): Digest;
+  of(peer: PeerNumber, partition: PartitionId): ToldDigest;
 }
+
+type OwnDigests = Pick<ChunkStore['digests'], 'of' | 'byCopies'>;
 
 /** A partition of which some peers may have more than this one. */
 export interface Difference {
@@ -25,12 +28,12 @@ export interface Difference {
  * A peer that moves up must fetch chunks that it has passed over before.
  */
 export class ReplicaComparison {
-  readonly #own: (partition: PartitionId) => Digest;
+  readonly #own: OwnDigests;
   readonly #settlement: Settlement;
   /** By partition and peer: the place and the two digests of a listing that found nothing missing. */
   readonly #fruitless = new Map<PartitionId, Map<PeerNumber, string>>();
 
-  constructor(own: (partition: PartitionId) => Digest, settlement: Settlement) {
+  constructor(own: OwnDigests, settlement: Settlement) {
     this.#own = own;
     this.#settlement = settlement;
   }
@@ -44,7 +47,7 @@ export class ReplicaComparison {
       for (const partition of partitions) {
         const holding = holdings.held.get(partition);
         if (holding === undefined) continue;
-        const own = this.#own(partition);
+        const own = this.#own.of(partition);
         const theirs = source.of(peer, partition);
         if (this.#agree(holding, peer, own, theirs)) {
           this.#complete(holding, peer, holdings, source);
@@ -54,7 +57,7 @@ export class ReplicaComparison {
         found.set(partition, {
           holding,
           peers: [...(known?.peers ?? []), peer],
-          estimate: Math.max(known?.estimate ?? 0, theirs.count - own.count),
+          estimate: Math.max(known?.estimate ?? 0, countFor(holding.place, theirs) - own.count),
         });
       }
     }
@@ -65,7 +68,7 @@ export class ReplicaComparison {
   exhausted(holding: Holding, peer: PeerNumber, holdings: Holdings, source: DigestSource): void {
     const { partition } = holding;
     const marks = this.#fruitless.get(partition) ?? new Map<PeerNumber, string>();
-    marks.set(peer, mark(holding.place, this.#own(partition), source.of(peer, partition)));
+    marks.set(peer, mark(holding.place, this.#own.of(partition), source.of(peer, partition)));
     this.#fruitless.set(partition, marks);
     this.#complete(holding, peer, holdings, source);
   }
@@ -75,12 +78,25 @@ export class ReplicaComparison {
     if (source.epochOf(peer) >= map.epoch) this.#settlement.complete(holding, peer, map.epoch);
   }
 
-  #agree({ partition, place }: Holding, peer: PeerNumber, own: Digest, theirs: Digest): boolean {
-    if (theirs.count === 0 || isSame(own, theirs)) {
+  #agree(holding: Holding, peer: PeerNumber, own: Digest, theirs: ToldDigest): boolean {
+    const { partition, place } = holding;
+    if (theirs.count === 0 || isSame(own, theirs) || this.#hasItsShare(holding, theirs)) {
       this.#fruitless.get(partition)?.delete(peer);
       return true;
     }
     return this.#fruitless.get(partition)?.get(peer) === mark(place, own, theirs);
+  }
+
+  /**
+   * Whether the two differ only in chunks with too few copies for both. Else each such chunk would cost a listing.
+   * A partition that moves is listed anyway: so a peer that was out is told of all that was freed.
+   */
+  #hasItsShare({ partition, place, move }: Holding, { byCopies }: ToldDigest): boolean {
+    if (move !== undefined || byCopies === undefined) return false;
+    const own = this.#own.byCopies(partition);
+    const isHere = (theirs: CopiesDigest): boolean =>
+      own.some((digest) => digest.every((number, at) => number === theirs[at]));
+    return byCopies.filter(([copies]) => isFor(place, copies)).every(isHere);
   }
 
   #prune({ held }: Holdings): void {
@@ -109,6 +125,14 @@ export function lasting(
     !found.has(holding.partition) &&
     peers.every((peer) => answered.has(peer));
   return new Map([...second].filter(([, difference]) => !isPutOff(difference)));
+}
+
+/** Chunks of a digest that are for the replica at a place. */
+function countFor(place: number, { count, byCopies = [] }: ToldDigest): number {
+  return byCopies.reduce(
+    (left, [copies, chunks]) => (isFor(place, copies) ? left : left - chunks),
+    count,
+  );
 }
 
 function isSame(a: Digest, b: Digest): boolean {

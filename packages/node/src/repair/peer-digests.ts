@@ -1,14 +1,20 @@
 /** Remembers the digests that other peers sent. */
-import type { Digest, DigestAnswer, DigestRequest } from '@holdfast/chunk-store';
+import type { CopiesDigest, Digest, DigestAnswer, DigestRequest } from '@holdfast/chunk-store';
 import type { PartitionId, PeerNumber } from '@holdfast/protocol';
 import { pause } from '@holdfast/waiting';
 import { REPAIR_LIMITS } from './limits.ts';
 import type { PeerCall } from './peers.ts';
 
+/** A digest as a peer told it. */
+export interface ToldDigest extends Digest {
+  /** Absent from a peer that does not tell them apart. */
+  readonly byCopies?: readonly CopiesDigest[] | undefined;
+}
+
 interface Known {
   request: DigestRequest;
   epoch: number;
-  readonly digests: Map<PartitionId, Digest>;
+  readonly digests: Map<PartitionId, ToldDigest>;
 }
 
 interface Silence {
@@ -73,10 +79,10 @@ export class PeerDigests {
   #take(peer: PeerNumber, { instance, version, epoch, digests }: DigestAnswer): void {
     const known = this.#known.get(peer);
     const same = known?.request.instance === instance;
-    const all = same ? known.digests : new Map<PartitionId, Digest>();
-    for (const [partition, count, high, low] of digests) {
+    const all = same ? known.digests : new Map<PartitionId, ToldDigest>();
+    for (const [partition, count, high, low, byCopies] of digests) {
       if (count === 0) all.delete(partition);
-      else all.set(partition, { count, high, low });
+      else all.set(partition, { count, high, low, byCopies });
     }
     this.#known.set(peer, { request: { instance, version }, epoch, digests: all });
   }
@@ -92,7 +98,7 @@ export class PeerDigests {
   }
 
   /** As of its last answer. */
-  of(peer: PeerNumber, partition: PartitionId): Digest {
+  of(peer: PeerNumber, partition: PartitionId): ToldDigest {
     return this.#known.get(peer)?.digests.get(partition) ?? NOTHING;
   }
 

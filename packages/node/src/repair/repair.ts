@@ -76,10 +76,7 @@ export class Repair {
     const metrics = new RepairMetrics(options.registry, () => this.status());
     const peers = new PeerDigests(call);
     const transfer = new ChunkTransfer({ store, call, peers, metrics, limits, signal });
-    const comparison = new ReplicaComparison(
-      (partition) => store.digests.of(partition),
-      this.#settlement,
-    );
+    const comparison = new ReplicaComparison(store.digests, this.#settlement);
     this.#replacing = new SlicedWork(limits.sliceMs, limits.chunksInFlight, signal);
     this.#copying = new SlicedWork(limits.sliceMs, REPAIR_LIMITS.partitionsInFlight, signal);
     this.#dropping = new SlicedWork(limits.sliceMs, REPAIR_LIMITS.partitionsInFlight, signal);

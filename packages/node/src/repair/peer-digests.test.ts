@@ -1,0 +1,30 @@
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { TestChunkPeers } from './testing/chunk-cluster.ts';
+
+const WAIT = { timeout: 240_000, interval: 20 };
+
+it('lists no partition in which peers differ only by chunks with few copies', async () => {
+  const cluster = new TestChunkPeers();
+  onTestFinished(() => cluster.close());
+  for (let count = 0; count < 3; count++) await cluster.add();
+  await vi.waitFor(() => expect(cluster.moving).toBeFalsy(), WAIT);
+  const writeOnFirst = async (partition: number, copies: number) => {
+    const chunk = cluster.chunkIn(partition);
+    const [first] = cluster.map.partitions[partition]!.replicas;
+    await cluster.peer(first!).store.write(chunk, Buffer.from('bytes'), copies);
+    await vi.waitFor(() => expect(cluster.holders(chunk)).toHaveLength(copies), WAIT);
+  };
+  // Fetching such a chunk takes a round of repair.
+  const someRounds = async () => {
+    for (const partition of [8, 9]) await writeOnFirst(partition, 3);
+  };
+  await someRounds();
+  const [, ...others] = cluster.map.partitions[7]!.replicas;
+  const lists = others.map((other) => vi.spyOn(cluster.peer(other).store, 'list'));
+  await writeOnFirst(7, 1);
+  await someRounds();
+  expect(lists.flatMap(({ mock }) => mock.calls.map(([partition]) => partition))).not.toContain(7);
+
+  // What is missing beside them is still fetched.
+  for (const copies of [2, 3, 2, 3]) await writeOnFirst(7, copies);
+});
