@@ -120,7 +120,7 @@ describe('a volume that goes to another cluster', () => {
     fs.writeFileSync(at(here, 'v', 'd', 'f'), randomBytes(3 * MIB));
     await run(here, 'snapshot', 'create', 'v@b');
     await send('v@a', 'a');
-    await send('v@b', 'ab', '--from', 'a');
+    await send('v@b', 'ab', '--from', 'v@a');
     for (const name of ['a', 'ab']) {
       const whole = fs.readFileSync(file(name));
       fs.writeFileSync(file(`${name}.cut`), whole.subarray(0, whole.length - 30));
@@ -128,6 +128,8 @@ describe('a volume that goes to another cluster', () => {
     fs.writeFileSync(file('foreign'), 'something else');
     const order = await attempt(here, 'volume', 'send', 'v@a', '--from', 'b', '-o', file('x'));
     expect(order.stderr).toContain('--from names the older one');
+    const foreign = await attempt(here, 'volume', 'send', 'v@b', '--from', 'w@a', '-o', file('x'));
+    expect(foreign.stderr).toContain("must name a snapshot of 'v'");
     const gone = await attempt(here, 'volume', 'send', 'v@a', '--from', 'no', '-o', file('x'));
     expect(gone.stderr).toContain('snapshots of a schedule go by its rule');
     expect((await refused('v', 'ab')).stderr).toContain('only what changed since v@a');

@@ -5,6 +5,7 @@ import type { ClusterClient } from '@holdfast/client';
 import {
   HoldfastError,
   parseSnapshotName,
+  parseWholeSnapshotName,
   RECEIVE_SNAPSHOTS,
   type Snapshot,
   type VolumeRecord,
@@ -39,7 +40,7 @@ export interface StreamReport {
 export interface SendRequest {
   /** VOLUME or VOLUME@SNAPSHOT. */
   readonly name: string;
-  /** Only what changed since this snapshot. */
+  /** Only what changed since this snapshot: SNAPSHOT or VOLUME@SNAPSHOT. */
   readonly from?: string;
   /** How far the receiver is, who has what was before. Of a whole snapshot that is named. */
   readonly resume?: string;
@@ -93,6 +94,7 @@ export async function sendVolume(
       'BAD_REQUEST',
       '--resume needs the snapshot that was being sent, as VOLUME@NAME, and cannot be used with --from',
     );
+  const from = request.from && baseNameIn(request.from, wanted.volume);
   const volume = await client.volumes.get(wanted.volume);
   if (volume === undefined)
     throw new HoldfastError('NOT_FOUND', `there is no volume '${wanted.volume}'`);
@@ -100,9 +102,9 @@ export async function sendVolume(
   const name = wanted.name ?? own ?? '';
   try {
     return await withSnapshot(client, { volume, name }, (held) =>
-      request.from === undefined
+      from === undefined
         ? sendWhole(client, { volume, held, request }, report)
-        : sendSince(client, { volume, held, request, from: request.from }, report),
+        : sendSince(client, { volume, held, request, from }, report),
     );
   } catch (error) {
     if (own !== undefined) await client.snapshots.remove(volume, own).catch(() => {});
@@ -150,6 +152,16 @@ async function sendWhole(
   const header = { ...whole, ...(position !== undefined && { resume: position }) };
   return write(sending, report, (onInode) =>
     fullFrames(source, header, { signal: report.signal, onInode }),
+  );
+}
+
+function baseNameIn(from: string, volume: string): string {
+  if (!from.includes('@')) return from;
+  const base = parseWholeSnapshotName(from);
+  if (base.volume === volume) return base.name;
+  throw new HoldfastError(
+    'BAD_REQUEST',
+    `--from must name a snapshot of '${volume}', the volume that is sent`,
   );
 }
 
