@@ -58,6 +58,9 @@ export class HandOver {
   /** Partitions that may have chunks here which only others are to hold. */
   strays({ map, held }: Holdings): PartitionId[] {
     const { store, self } = this.#parts;
+    // Else each new chunk of a young cluster would cost a listing: all its partitions have moved.
+    for (const partition of this.#moved)
+      if (store.digests.of(partition).count === 0) this.#moved.delete(partition);
     for (const { partition, move } of held.values())
       if (move !== undefined) this.#moved.add(partition);
     return [...store.digests.nonEmpty()].filter(
