@@ -32,6 +32,11 @@ export class ReplicaComparison {
   readonly #settlement: Settlement;
   /** By partition and peer: the place and the two digests of a listing that found nothing missing. */
   readonly #fruitless = new Map<PartitionId, Map<PeerNumber, string>>();
+  /**
+   * By peer: partitions that have moved, and were not compared in full since. A peer that was out learns only from a listing
+   * what was freed, and the move does not wait for that.
+   */
+  readonly #moved = new Map<PeerNumber, Set<PartitionId>>();
 
   constructor(own: OwnDigests, settlement: Settlement) {
     this.#own = own;
@@ -41,6 +46,7 @@ export class ReplicaComparison {
   /** Compares all that is shared with peers that have answered; what agrees counts for settlement. */
   differences(holdings: Holdings, source: DigestSource): Map<PartitionId, Difference> {
     this.#prune(holdings);
+    this.#noteMoves(holdings);
     const found = new Map<PartitionId, Difference>();
     for (const [peer, partitions] of holdings.shared) {
       if (!source.hasAnswered(peer)) continue;
@@ -74,32 +80,39 @@ export class ReplicaComparison {
   }
 
   #complete(holding: Holding, peer: PeerNumber, { map }: Holdings, source: DigestSource): void {
+    this.#moved.get(peer)?.delete(holding.partition);
     // A peer with an older map may still admit writes that belong to it no more.
     if (source.epochOf(peer) >= map.epoch) this.#settlement.complete(holding, peer, map.epoch);
   }
 
   #agree(holding: Holding, peer: PeerNumber, own: Digest, theirs: ToldDigest): boolean {
     const { partition, place } = holding;
-    if (theirs.count === 0 || isSame(own, theirs) || this.#hasItsShare(holding, theirs)) {
+    if (theirs.count === 0 || isSame(own, theirs) || this.#hasItsShare(holding, peer, theirs)) {
       this.#fruitless.get(partition)?.delete(peer);
       return true;
     }
     return this.#fruitless.get(partition)?.get(peer) === mark(place, own, theirs);
   }
 
-  /**
-   * Whether the two differ only in chunks with too few copies for both. Else each such chunk would cost a listing.
-   * A partition that moves is listed anyway: so a peer that was out is told of all that was freed.
-   */
-  #hasItsShare({ partition, place, move }: Holding, { byCopies }: ToldDigest): boolean {
-    if (move !== undefined || byCopies === undefined) return false;
+  /** Whether the two differ only in chunks with too few copies for both. Else each such chunk would cost a listing. */
+  #hasItsShare({ partition, place }: Holding, peer: PeerNumber, { byCopies }: ToldDigest): boolean {
+    if (this.#moved.get(peer)?.has(partition) === true || byCopies === undefined) return false;
     const own = this.#own.byCopies(partition);
     const isHere = (theirs: CopiesDigest): boolean =>
       own.some((digest) => digest.every((number, at) => number === theirs[at]));
     return byCopies.filter(([copies]) => isFor(place, copies)).every(isHere);
   }
 
-  #prune({ held }: Holdings): void {
+  #noteMoves({ held }: Holdings): void {
+    for (const { partition, move, others } of held.values()) {
+      if (move === undefined) continue;
+      for (const peer of others)
+        this.#moved.set(peer, (this.#moved.get(peer) ?? new Set<PartitionId>()).add(partition));
+    }
+  }
+
+  #prune({ held, shared }: Holdings): void {
+    for (const peer of this.#moved.keys()) if (!shared.has(peer)) this.#moved.delete(peer);
     for (const [partition, marks] of this.#fruitless) {
       if (marks.size === 0 || !held.has(partition)) this.#fruitless.delete(partition);
     }

@@ -1,3 +1,4 @@
+import { HoldfastError } from '@holdfast/protocol';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { TestChunkPeers } from './testing/chunk-cluster.ts';
 
@@ -27,4 +28,27 @@ it('lists no partition in which peers differ only by chunks with few copies', as
 
   // What is missing beside them is still fetched.
   for (const copies of [2, 3, 2, 3]) await writeOnFirst(7, copies);
+});
+
+it('tells a peer that was out of freed chunks with one copy, even when the move ends first', async () => {
+  const cluster = new TestChunkPeers();
+  onTestFinished(() => cluster.close());
+  for (let count = 0; count < 3; count++) await cluster.add();
+  const settled = () => vi.waitFor(() => expect(cluster.moving).toBeFalsy(), WAIT);
+  await settled();
+  const away = cluster.peer(3);
+  const isFirstIn = (partition: number) =>
+    cluster.map.partitions[partition]!.replicas[0] === away.number;
+  const partitions = [...Array(100).keys()].filter(isFirstIn);
+  const chunks = partitions.map((partition) => cluster.chunkIn(partition));
+  cluster.change({ op: 'set-peer-state', peer: away.number, state: 'out' });
+  await settled();
+  for (const peer of [1, 2]) await cluster.peer(peer).store.delete(chunks);
+  await Promise.all(chunks.map((chunk) => away.store.write(chunk, Buffer.from('bytes'), 1)));
+
+  const busy = vi.spyOn(away.store, 'delete').mockRejectedValue(new HoldfastError('OVERLOADED'));
+  cluster.change({ op: 'set-peer-state', peer: away.number, state: 'up' });
+  await settled();
+  busy.mockRestore();
+  await vi.waitFor(() => expect(away.store.digests.total).toBe(0), WAIT);
 });
