@@ -1,6 +1,7 @@
 import { open } from 'node:fs/promises';
 import type { ChunkId } from '@holdfast/protocol';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { SlicedWork } from './sliced-work.ts';
 import { type ChunkPeer, TestChunkPeers } from './testing/chunk-cluster.ts';
 
 const WAIT = { timeout: 240_000, interval: 20 };
@@ -45,3 +46,15 @@ it.each([1, 2])(
     }, WAIT);
   },
 );
+
+it('gives every item turn after turn while others take longer than a slice', async () => {
+  const work = new SlicedWork<string>(20, 2, new AbortController().signal);
+  let turns = 0;
+  for (let slice = 0; slice < 40 && turns < 2; slice++) {
+    await work.run(['endless', 'endless too', 'short'], async (key, isOver) => {
+      if (key === 'short') turns += 1;
+      else await vi.waitUntil(isOver, WAIT);
+    });
+  }
+  expect(turns).toBe(2);
+});

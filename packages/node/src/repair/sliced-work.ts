@@ -30,9 +30,11 @@ export class SlicedWork<Key> {
     const ordered = this.#isFairSlice
       ? [...keys.filter((key) => !isServed(key)), ...keys.filter(isServed)]
       : keys;
+    // These have the whole slice: that is their turn, even if they need more.
+    const first = ordered.slice(0, this.#inFlight);
     const serve = async (key: Key): Promise<void> => {
       await work(key, isOver);
-      if (!isOver()) this.#served.add(key);
+      if (!isOver() || first.includes(key)) this.#served.add(key);
     };
     await forEachOf(ordered, this.#inFlight, serve, isOver);
     if (keys.every(isServed)) this.#served.clear();
