@@ -1,6 +1,6 @@
-import type { KnownRecords } from '@holdfast/protocol';
+import { codeOf, type KnownRecords, type PeerNumber } from '@holdfast/protocol';
 import { afterEach, expect, it, vi } from 'vitest';
-import { SHARD, start, stop, VolumeSession } from './testing/volume-peers.ts';
+import { SHARD, start, stop, VOLUME, VolumeSession } from './testing/volume-peers.ts';
 
 afterEach(stop);
 
@@ -20,4 +20,17 @@ it('asks a quorum for the records of a holder unless it has applied what the hol
   expect(ofLooks()).toHaveLength(1);
   await session.view({ ...records, since: first.applied + 1_000 });
   expect(ofLooks()).toHaveLength(2);
+});
+
+it('sends a question for records that waits for a recall to the next leader', async () => {
+  const on = await start(3, { recallWaitMs: 10_000 });
+  const earlier = await new VolumeSession(on, 'a').open();
+  const holder = await new VolumeSession(on, 'b').open();
+  await holder.execute({ op: 'acquire-delegation', exclusive: true });
+  const { number, driver } = await on.cluster.leader(SHARD);
+  const service = on.shards.get(number)!.service(SHARD);
+  const view = { view: 'records', from: new Uint8Array(5), count: 1, since: 1 } as const;
+  const outcome = service.view({ session: earlier.id, volume: VOLUME, view }).catch(codeOf);
+  await driver.transfer(SHARD, ((number % 3) + 1) as PeerNumber);
+  expect(await outcome).toBe('NOT_LEADER');
 });

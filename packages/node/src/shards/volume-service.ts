@@ -376,7 +376,9 @@ export class VolumeService {
   }
 
   #isNewEnoughFor(view: View): boolean {
-    return view.view === 'records' && view.since !== undefined && view.since <= this.#shard.applied;
+    if (view.view !== 'records' || view.since === undefined) return false;
+    // Leadership may have ended while the look waited for a recall.
+    return view.since <= this.#shard.applied && this.#options.host.isLeader(this.#id);
   }
 
   /** A look at a volume with access 'single' begins its use by the session's host. Throws DELEGATED. */
