@@ -17,16 +17,17 @@ export class AwaitedLocks {
 
   /** Whether an operation may take or give up a lock in the way of one of them. */
   areTouchedBy(operation: Operation): boolean {
-    if (operation.op !== 'set-lock' && operation.op !== 'release-locks') return false;
-    if (this.#locks.length === 0 || performance.now() > this.#untilMs) return false;
-    const { family, start, end } =
-      operation.op === 'set-lock' ? operation.lock : { ...operation, start: 0, end: Infinity };
-    return this.#locks.some(
-      (lock) =>
-        lock.ino === operation.ino &&
-        lock.family === family &&
-        lock.start < end &&
-        start < lock.end,
-    );
+    return touchesAny(operation, this.#locks) && performance.now() <= this.#untilMs;
   }
+}
+
+/** Whether an operation may take or give up a lock in the way of one of these. */
+export function touchesAny(operation: Operation, locks: readonly AwaitedLock[]): boolean {
+  if (operation.op !== 'set-lock' && operation.op !== 'release-locks') return false;
+  const { family, start, end } =
+    operation.op === 'set-lock' ? operation.lock : { ...operation, start: 0, end: Infinity };
+  return locks.some(
+    (lock) =>
+      lock.ino === operation.ino && lock.family === family && lock.start < end && start < lock.end,
+  );
 }

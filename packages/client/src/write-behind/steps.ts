@@ -3,7 +3,6 @@ import {
   type BatchStep,
   type ChunkId,
   type ExtentWrite,
-  type InodeNumber,
   LIMITS,
   mayBeSentLater,
   type Operation,
@@ -39,11 +38,6 @@ export const OF_LOCKS: ReadonlySet<OperationName> = new Set<OperationName>([
   'set-lock',
   'release-locks',
 ]);
-
-/** Whether an operation takes or gives up a lock of one of these files. */
-export function changesLocksOf(operation: Operation, files: readonly InodeNumber[]): boolean {
-  return OF_LOCKS.has(operation.op) && 'ino' in operation && files.includes(operation.ino);
-}
 
 /** Bytes of a file that extents fill. */
 export function bytesOf(extents: readonly ExtentWrite[]): number {

@@ -2,6 +2,7 @@
 
 import { type HeldVolume, isLookHere } from '@holdfast/metadata';
 import {
+  type AwaitedLock,
   type CommandResult,
   HoldfastError,
   type InodeNumber,
@@ -17,6 +18,7 @@ import {
 import { interruptible } from '@holdfast/waiting';
 import type { ExecuteOptions, VolumeAddress } from '../session/session.ts';
 import { giveUpLostNumbers, releaseLostLocks } from './after-refusal.ts';
+import { touchesAny } from './awaited-locks.ts';
 import { ChangeGate } from './change-gate.ts';
 import type { ChangeLog } from './change-log.ts';
 import { LastChanges } from './last-changes.ts';
@@ -24,7 +26,7 @@ import { answerOf, isConflict, leaveRefusal } from './outcomes.ts';
 import { sendAll } from './send-all.ts';
 import { QUIET_MS_MAX } from './sending-limits.ts';
 import { SequentialWrites } from './sequential-writes.ts';
-import { changesLocksOf, endingFor, isStep } from './steps.ts';
+import { endingFor, isStep } from './steps.ts';
 import type { VolumeChangesOptions } from './volume-changes-options.ts';
 import { type AttributesView, VolumeHold } from './volume-hold.ts';
 import { VolumeSender } from './volume-sender.ts';
@@ -41,8 +43,8 @@ export class VolumeChanges {
   readonly #sender: VolumeSender;
   readonly #writes: SequentialWrites;
   readonly #gate = new ChangeGate();
-  /** For each program that waits for a lock, the file. */
-  readonly #lockWaits: InodeNumber[] = [];
+  /** The locks that programs here wait for. */
+  readonly #lockWaits: AwaitedLock[] = [];
   readonly #lastChanges = new LastChanges();
   /** Others want to look: the right to write behind is being given back. */
   #sharing: Promise<boolean> | undefined;
@@ -206,7 +208,7 @@ export class VolumeChanges {
   #note(step: Parameters<ChangeLog['append']>[1]): boolean {
     const isSafe = this.#sender.add(step);
     this.#hold.served(step.operation);
-    if (changesLocksOf(step.operation, this.#lockWaits)) this.#sender.sendUnasked();
+    if (touchesAny(step.operation, this.#lockWaits)) this.#sender.sendUnasked();
     return isSafe;
   }
 
@@ -278,12 +280,13 @@ export class VolumeChanges {
   /** As Session.view. */
   async view<V extends View>(view: V, signal?: AbortSignal): Promise<ViewAnswers[V['view']]> {
     if (view.view !== 'wait-for-lock') return this.#view(view, signal);
+    const awaited = { ...view.lock, ino: view.ino };
     // The shard tells when the lock is free: from now on it has to hear of that at once.
-    this.#lockWaits.push(view.ino);
+    this.#lockWaits.push(awaited);
     try {
       return await this.#view(view, signal);
     } finally {
-      this.#lockWaits.splice(this.#lockWaits.indexOf(view.ino), 1);
+      this.#lockWaits.splice(this.#lockWaits.indexOf(awaited), 1);
     }
   }
 

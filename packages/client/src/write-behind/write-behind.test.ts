@@ -6,7 +6,6 @@ import {
   HoldfastError,
   type InodeNumber,
   LIMITS,
-  type LockRequest,
   type Operation,
   ROOT_INODE,
   type VolumeNumber,
@@ -424,12 +423,12 @@ it('sends changes that take the shard long before it makes more', async () => {
   expect(unsent).toEqual([4, 6, 8, 10, 12, 14, 16, 18, 2, 4]);
 });
 
-function flock(ino: InodeNumber, owner: string, type: LockRequest['type']) {
-  const lock = { family: 'flock', type, start: 0, end: 1, owner, pid: 1 } as const;
+function byteLock(ino: InodeNumber, owner: string, start: number) {
+  const lock = { family: 'posix', type: 'write', start, end: start + 1, owner, pid: 1 } as const;
   return { op: 'set-lock', ino, lock } as const;
 }
 
-it('sends a lock at once only when a program waits for a lock of the same file', async () => {
+it('sends a lock at once only when a program waits for a lock of the same bytes', async () => {
   const shard = new SessionShard();
   const behind = begin(false, undefined, shard);
   const { address, ino } = await heldFile(behind, shard, 2);
@@ -438,15 +437,16 @@ it('sends a lock at once only when a program waits for a lock of the same file',
   vi.spyOn(shard, 'callLeader').mockImplementationOnce((...call) =>
     over.promise.then(() => callLeader(...call)),
   );
-  const { lock } = flock(ino, '2', 'write');
+  const { lock } = byteLock(ino, '2', 0);
   const wait = behind.view(address, { view: 'wait-for-lock', ino, lock, waitedMs: 0 });
   await setImmediate();
-  const unsentAfterLockOf = async (file: InodeNumber): Promise<number> => {
-    await behind.execute(address, flock(file, '1', 'write'), behind.internalContext());
+  const unsentAfterLockOf = async (file: InodeNumber, start = 0): Promise<number> => {
+    await behind.execute(address, byteLock(file, '1', start), behind.internalContext());
     await setImmediate();
     return behind.holdings.unsentChanges;
   };
   expect(await unsentAfterLockOf(ROOT_INODE)).toBe(1);
+  expect(await unsentAfterLockOf(ino, 1)).toBe(2);
   expect(await unsentAfterLockOf(ino)).toBe(0);
   over.resolve();
   await wait;
