@@ -1,4 +1,4 @@
-import { codeOf, type KnownRecords, type PeerNumber } from '@holdfast/protocol';
+import { codeOf, type KnownRecords, type PeerNumber, ROOT_INODE } from '@holdfast/protocol';
 import { afterEach, expect, it, vi } from 'vitest';
 import { SHARD, start, stop, VOLUME, VolumeSession } from './testing/volume-peers.ts';
 
@@ -33,4 +33,24 @@ it('sends a question for records that waits for a recall to the next leader', as
   const outcome = service.view({ session: earlier.id, volume: VOLUME, view }).catch(codeOf);
   await driver.transfer(SHARD, ((number % 3) + 1) as PeerNumber);
   expect(await outcome).toBe('NOT_LEADER');
+});
+
+it('has the holder of a volume confirm its lock, and recalls nothing for that', async () => {
+  const on = await start(1);
+  const worker = await new VolumeSession(on, 'a').open();
+  const standby = await new VolumeSession(on, 'b').open();
+  const ino = ROOT_INODE;
+  const lock = { family: 'posix', type: 'write', start: 0, end: 1, owner: '1', pid: 0 } as const;
+  await worker.execute({ op: 'set-lock', ino, lock });
+  await worker.execute({ op: 'acquire-delegation', exclusive: true });
+
+  for (const isKept of [true, false]) {
+    worker.notices.length = 0;
+    const answer = standby.view({ view: 'test-lock', ino, lock, confirmed: true });
+    const { notice } = await on.cluster.until(async () => worker.notices[0]);
+    if (notice.notice !== 'confirm-locks') expect.unreachable(notice.notice);
+    if (!isKept) await worker.execute({ op: 'release-locks', ino, family: 'posix', owner: '1' });
+    await worker.call('meta.answer', { session: worker.id, question: notice.question });
+    expect(await answer).toEqual(isKept ? { conflict: lock } : {});
+  }
 });

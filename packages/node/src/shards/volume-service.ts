@@ -339,13 +339,15 @@ export class VolumeService {
   /** A linearizable look, unless it says how old its answer may be. Throws the view's refusals, NOT_LEADER, NO_QUORUM, OVERLOADED. */
   async view(call: ViewCall, signal?: AbortSignal): Promise<ViewAnswers[View['view']]> {
     const { volume, session, view } = call;
+    let writers: readonly SessionId[] = [];
     const answer = await this.#retryAfterRecall({ volume, signal }, async () => {
       if (!this.#isNewEnoughFor(view))
         await this.#options.host.readBarrier(this.#id, signal === undefined ? {} : { signal });
       this.#uncached.looked(volume, session, view);
       const writer = writerToAsk(this.#shard.state, call);
       const holds = holdsInTheWay(this.#shard.state, call);
-      if (writer !== undefined || holds.length > 0) {
+      writers = writer === undefined ? holds.map((hold) => hold.session) : [writer];
+      if (!writers.every((one) => this.#willConfirm(one, call))) {
         if ('isAhead' in view && view.isAhead) return { entries: [], end: false };
         const detail = writer === undefined ? { holds } : { sessions: [writer] };
         throw new HoldfastError('DELEGATED', undefined, { detail });
@@ -362,10 +364,8 @@ export class VolumeService {
     if (view.view === 'wait-for-lock' && 'isFree' in answer && !answer.isFree) {
       return this.#lockWaits.wait({ volume, session, view }, signal);
     }
-    if (view.view !== 'test-lock' || !('conflict' in answer)) return answer;
-    const holders = new Set(
-      lockHolders(this.#shard.state, { volume, session, view }).map((holder) => holder.session),
-    );
+    if (view.view !== 'test-lock' || !('conflict' in answer || writers.length > 0)) return answer;
+    const holders = new Set([...writers, ...this.#lockHolders(call)]);
     if (view.confirmed !== true) {
       const isSilent = holders.values().every((holder) => this.leases.isSilent(holder));
       return isSilent ? { ...answer, isSilent } : answer;
@@ -373,6 +373,19 @@ export class VolumeService {
     const about = { notice: 'confirm-locks', volume, ino: view.ino } as const;
     await Promise.all([...holders].map((holder) => this.#questions.ask(holder, about, signal)));
     return viewWithBase(this.#base, call);
+  }
+
+  /** Whether a look makes a session confirm its lock. It sends all its changes for that, so it may keep what it holds. */
+  #willConfirm(writer: SessionId, call: ViewCall): boolean {
+    const isConfirmed = call.view.view === 'test-lock' && call.view.confirmed === true;
+    return isConfirmed && !this.leases.isSilent(writer) && this.#lockHolders(call).includes(writer);
+  }
+
+  #lockHolders({ volume, session, view }: ViewCall): SessionId[] {
+    if (view.view !== 'test-lock') return [];
+    return lockHolders(this.#shard.state, { volume, session, view }).map(
+      (holder) => holder.session,
+    );
   }
 
   #isNewEnoughFor(view: View): boolean {
