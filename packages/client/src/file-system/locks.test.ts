@@ -97,3 +97,27 @@ it('wakes those who wait for a lock in a held volume one at a time, in order', a
   expect(served).toEqual(owners);
   expect(tries).toBeLessThan(2 * owners.length);
 });
+
+it.each([
+  ['write', 1],
+  ['read', 3],
+] as const)('polling three times behind a %s lock makes %i tries', async (type, expected) => {
+  let conflict: LockRequest | undefined = { ...HELD, type };
+  const { tries, tryLock } = refused(expected);
+  const view = async () => ({ conflict });
+  const locks = new Locks({
+    session: { internalContext: () => CONTEXT, moment: 0, view: view as never },
+    isHeld: () => false,
+    confirm: async () => {},
+    volumeOf: async () => ({ number: 1, shard: 1 }) as never,
+    change: tryLock,
+  });
+  const poll = () =>
+    locks.set({ volume: 1, ino: 2 } as NodeReference, HELD, { wait: false }, CONTEXT);
+  for (let polls = 0; polls < 3; polls++)
+    await expect(poll()).rejects.toMatchObject({ code: 'EAGAIN' });
+  expect(tries.count).toBe(expected);
+  conflict = undefined;
+  await poll();
+  expect(tries.count).toBe(expected + 1);
+});

@@ -14,6 +14,7 @@ import {
   type VolumeRecord,
 } from '@holdfast/protocol';
 import { pause, withDeadline } from '@holdfast/waiting';
+import { LRUCache } from 'lru-cache';
 import type { Session } from '../session/session.ts';
 import { isOutage } from '../write-behind/outcomes.ts';
 import { addressOf } from './file-data.ts';
@@ -25,6 +26,8 @@ const CONFIRM_MS_MAX = 15_000;
 const WAIT_HERE_MS = 50;
 /** Waiters that may all look again whenever a file's locks change. */
 const CROWD = 32;
+/** Files of which a refused lock is remembered. */
+const REFUSALS_MAX = 256;
 
 /** What {@link Locks} works with. */
 export interface LocksOptions {
@@ -51,6 +54,8 @@ export class Locks {
   readonly #changes = new EventEmitter().setMaxListeners(0);
   /** For each lock that is waited for: resolves when all who wait for it now have had their turn. */
   readonly #lines = new Map<string, Promise<unknown>>();
+  /** Files whose last lock was refused because of a lock for writing. */
+  readonly #refused = new LRUCache<string, true>({ max: REFUSALS_MAX });
 
   constructor(options: LocksOptions) {
     this.#options = options;
@@ -94,10 +99,7 @@ export class Locks {
     const tryLock = async (): Promise<void> => {
       await this.#change(node, operation, session.internalContext(), moment);
     };
-    if (!wait) {
-      await takeLock(tryLock, async () => (await this.test(node, lock, context)) !== undefined);
-      return;
-    }
+    if (!wait) return this.#takeNow(node, tryLock, () => this.test(node, lock, context));
     const address = addressOf(await volumeOf(node, context));
     const look = async (waitedMs: number): Promise<{ isFree: boolean }> => {
       const view = { view: 'wait-for-lock', ino: node.ino, lock, waitedMs } as const;
@@ -114,6 +116,26 @@ export class Locks {
       return { isFree: isFree || session.moment !== moment };
     };
     await waitForLock(tryLock, look, context);
+  }
+
+  /**
+   * Takes a lock, or throws EAGAIN. After a refusal it looks first: a standby tries again and again, and each try would take
+   * the volume from the host that works in it. Not behind readers, since a refused flock gives up the caller's own lock.
+   */
+  async #takeNow(
+    node: NodeReference,
+    tryLock: () => Promise<void>,
+    test: () => Promise<LockRequest | undefined>,
+  ): Promise<void> {
+    const key = nodeKey(node);
+    const look = async (): Promise<LockRequest | undefined> => {
+      const conflict = await test();
+      if (conflict?.type === 'write') this.#refused.set(key, true);
+      return conflict;
+    };
+    if (this.#refused.delete(key) && (await look())?.type === 'write')
+      throw new HoldfastError('EAGAIN');
+    await takeLock(tryLock, async () => (await look()) !== undefined);
   }
 
   /** Gives up all locks that an owner has of a file. */
