@@ -46,6 +46,17 @@ describe('pages of mapped files', () => {
     expect(dropped).toEqual([NODE.ino]);
   });
 
+  it('are dropped by the first lock in a hold, and by each lock without one', async () => {
+    const { pages, dropped } = bench();
+    const drops: number[] = [];
+    for (const hold of [1, 1, 2, 2, undefined, undefined, 2]) {
+      await pages.pageIn(NODE, 0, async () => []);
+      await pages.locked(NODE, hold);
+      drops.push(dropped.splice(0).length);
+    }
+    expect(drops).toEqual([1, 0, 1, 0, 1, 1, 1]);
+  });
+
   it('are frozen for many files at a time, within one bound for all', async () => {
     const { pages, world } = bench();
     world.isCached = true;

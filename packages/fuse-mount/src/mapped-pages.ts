@@ -75,6 +75,8 @@ export class MappedPages {
   readonly #alone = new Map<string, VolumeNumber>();
   /** Files of which the kernel may keep pages from one open to the next, by volume and inode; the first opened first. */
   readonly #kept = new Map<string, VolumeNumber>();
+  /** Of open files: the hold under which a lock last refreshed their pages. */
+  readonly #refreshedIn = new Map<string, number>();
 
   constructor(options: MappedPagesOptions) {
     this.#options = options;
@@ -299,6 +301,15 @@ export class MappedPages {
     }
   }
 
+  /** {@link refresh} for a lock that was taken. Once is enough in each `hold` (FileSystem.holdOf): no other host writes meanwhile. */
+  async locked(node: NodeReference, hold: number | undefined): Promise<void> {
+    const key = nodeKey(node);
+    if (hold !== undefined && this.#refreshedIn.get(key) === hold) return;
+    this.#refreshedIn.delete(key);
+    await this.refresh(node);
+    if (hold !== undefined && this.mayHave(node)) this.#refreshedIn.set(key, hold);
+  }
+
   /** Resolves when the kernel has written back all that was stored to this file. It can only be told to drop the pages too. */
   writeBack(node: NodeReference): Promise<void> {
     this.suspect(node);
@@ -349,6 +360,7 @@ export class MappedPages {
   closed(node: NodeReference): void {
     this.#cached.delete(nodeKey(node));
     this.#checked.delete(nodeKey(node));
+    this.#refreshedIn.delete(nodeKey(node));
     this.#alone.delete(nodeKey(node));
     this.#delegated.forget(node);
     this.#originals.delete(nodeKey(node));

@@ -24,11 +24,14 @@ it.each(['before', 'after'])(
     };
     const state = {
       lockOwners,
-      fileSystem: { setLock },
+      fileSystem: {
+        holdOf: () => undefined,
+        setLock,
+      },
       writeLocks: new WriteLocks(),
       released: async () => {},
       endedLocks: new EndedLocks({ releaseLocks: async () => {} }),
-      mappedPages: { refresh: async () => {} },
+      mappedPages: { locked: async () => {} },
     } as unknown as MountState;
     await LOCK_HANDLERS.setlkw(
       { op: 'setlkw', handle: 2, lock },

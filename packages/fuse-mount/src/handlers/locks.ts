@@ -35,6 +35,7 @@ async function setLock(
   await (isPosixLock ? state.endedLocks.locking(request.node, lock.owner, set) : set());
   state.writeLocks.changed(request.node, handle, lock);
   // Who has the lock sees what its last owner left, in a mapping too.
-  if (isLocking) await state.mappedPages.refresh(request.node);
+  if (isLocking)
+    await state.mappedPages.locked(request.node, state.fileSystem.holdOf(request.node, true));
   return done();
 }
