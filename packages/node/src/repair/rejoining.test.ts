@@ -34,8 +34,6 @@ describe('joining under the name of a peer', () => {
 
 it('refuses to join over a peer whose intent logs are needed', () => {
   const gone = { number: 1 as PeerNumber, name: 'h1', state: 'down' } as const;
-  expect(() => refuseLosingLogs(gone, [{ stillNeeded: [1 as PeerNumber] }])).toThrow(
-    /synced writes/,
-  );
-  expect(() => refuseLosingLogs(gone, [{}, { stillNeeded: [2 as PeerNumber] }])).not.toThrow();
+  expect(() => refuseLosingLogs(gone, [{ stillNeeded: [1] }])).toThrow(/synced writes/);
+  expect(() => refuseLosingLogs(gone, [{}, { stillNeeded: [2] }])).not.toThrow();
 });

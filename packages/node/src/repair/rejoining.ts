@@ -2,8 +2,6 @@
 import { HoldfastError, type PeerRecord } from '@holdfast/protocol';
 import { whyNameIsTaken } from '@holdfast/registry';
 import { withDeadline } from '@holdfast/waiting';
-import type { ShardStatus } from '../status/peer-answer.ts';
-import { mayHaveOnlyLog } from '../status/shard-members.ts';
 import { absentText, type FindAbsentData } from './absent-data.ts';
 
 /** Milliseconds for the search. The host that joins waits 20 s for its answer. */
@@ -32,9 +30,9 @@ export async function refuseJoiningOver(
 /** Throws CONFLICT while `old` may have the only intent log of a mount. */
 export function refuseLosingLogs(
   old: Pick<PeerRecord, 'number' | 'name' | 'state'>,
-  shards: readonly Pick<ShardStatus, 'stillNeeded'>[],
+  shards: readonly { readonly stillNeeded?: readonly number[] }[],
 ): void {
-  if (!mayHaveOnlyLog(shards, old.number)) return;
+  if (!shards.some(({ stillNeeded }) => stillNeeded?.includes(old.number))) return;
   const why = `the old disk of '${old.name}' may have synced writes of a mount that has stopped: try again in a minute; if this stays, mount that disk and start its peer; if it is lost, run 'holdfast node rm --force ${old.name}' on another host and join again`;
   throw new HoldfastError('CONFLICT', whyNameIsTaken(old) ?? why);
 }

@@ -48,7 +48,7 @@ it('has the holder of a volume confirm its lock, and recalls nothing for that', 
     worker.notices.length = 0;
     const answer = standby.view({ view: 'test-lock', ino, lock, confirmed: true });
     const { notice } = await on.cluster.until(async () => worker.notices[0]);
-    if (notice.notice !== 'confirm-locks') expect.unreachable(notice.notice);
+    if (notice.notice !== 'confirm-locks') throw new Error(`told to ${notice.notice}`);
     if (!isKept) await worker.execute({ op: 'release-locks', ino, family: 'posix', owner: '1' });
     await worker.call('meta.answer', { session: worker.id, question: notice.question });
     expect(await answer).toEqual(isKept ? { conflict: lock } : {});
