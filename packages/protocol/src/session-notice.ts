@@ -19,7 +19,8 @@ export type SessionNotice =
     }
   /**
    * Someone wants a lock that the session holds: once the locks of all files that were closed before have
-   * been given up, answer with meta.answer and the question's number. Asked again until then.
+   * been given up, and the volume's changes have been sent, answer with meta.answer and the question's number. Asked
+   * again until then.
    */
   | {
       readonly notice: 'confirm-locks';
