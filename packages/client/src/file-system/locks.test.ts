@@ -6,7 +6,7 @@ import {
   type RequestContext,
   type View,
 } from '@holdfast/protocol';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { confirmedConflict, Locks, takeLock, waitForLock } from './locks.ts';
 
 const CONTEXT: RequestContext = { uid: 0, gid: 0, pid: 0, requestId: 2 };
@@ -99,9 +99,12 @@ it('wakes those who wait for a lock in a held volume one at a time, in order', a
 });
 
 it.each([
-  ['write', 1],
-  ['read', 3],
-] as const)('polling three times behind a %s lock makes %i tries', async (type, expected) => {
+  ['write', 100, 3],
+  ['write', 3_000, 2],
+  ['read', 3_000, 3],
+] as const)('three polls of a %s lock, %i ms apart, make %i tries', async (type, ms, expected) => {
+  vi.useFakeTimers({ toFake: ['performance'] });
+  onTestFinished(() => void vi.useRealTimers());
   let conflict: LockRequest | undefined = { ...HELD, type };
   const { tries, tryLock } = refused(expected);
   const view = async () => ({ conflict });
@@ -114,8 +117,10 @@ it.each([
   });
   const poll = () =>
     locks.set({ volume: 1, ino: 2 } as NodeReference, HELD, { wait: false }, CONTEXT);
-  for (let polls = 0; polls < 3; polls++)
+  for (let polls = 0; polls < 3; polls++) {
     await expect(poll()).rejects.toMatchObject({ code: 'EAGAIN' });
+    vi.advanceTimersByTime(ms);
+  }
   expect(tries.count).toBe(expected);
   conflict = undefined;
   await poll();

@@ -28,6 +28,8 @@ const WAIT_HERE_MS = 50;
 const CROWD = 32;
 /** Files of which a refused lock is remembered. */
 const REFUSALS_MAX = 256;
+/** Milliseconds of nothing but refusals after which a program counts as a standby. */
+const STANDBY_MS = 5_000;
 
 /** What {@link Locks} works with. */
 export interface LocksOptions {
@@ -54,8 +56,8 @@ export class Locks {
   readonly #changes = new EventEmitter().setMaxListeners(0);
   /** For each lock that is waited for: resolves when all who wait for it now have had their turn. */
   readonly #lines = new Map<string, Promise<unknown>>();
-  /** Files whose last lock was refused because of a lock for writing. */
-  readonly #refused = new LRUCache<string, true>({ max: REFUSALS_MAX });
+  /** Since when the locks of a file have been refused because of a lock for writing. */
+  readonly #refused = new LRUCache<string, number>({ max: REFUSALS_MAX });
 
   constructor(options: LocksOptions) {
     this.#options = options;
@@ -119,8 +121,9 @@ export class Locks {
   }
 
   /**
-   * Takes a lock, or throws EAGAIN. After a refusal it looks first: a standby tries again and again, and each try would take
-   * the volume from the host that works in it. Not behind readers, since a refused flock gives up the caller's own lock.
+   * Takes a lock, or throws EAGAIN. A standby looks first: each of its tries would take the volume from the host that works
+   * in it. Others do not, or a busy lock would have to be free twice in a row. Nor behind readers, since a refused flock gives
+   * up the caller's own lock.
    */
   async #takeNow(
     node: NodeReference,
@@ -128,14 +131,18 @@ export class Locks {
     test: () => Promise<LockRequest | undefined>,
   ): Promise<void> {
     const key = nodeKey(node);
-    const look = async (): Promise<LockRequest | undefined> => {
+    let sinceMs = this.#refused.get(key) ?? performance.now();
+    if (performance.now() - sinceMs >= STANDBY_MS) {
+      if ((await test())?.type === 'write') throw new HoldfastError('EAGAIN');
+      sinceMs = performance.now();
+    }
+    await takeLock(tryLock, async () => {
       const conflict = await test();
-      if (conflict?.type === 'write') this.#refused.set(key, true);
-      return conflict;
-    };
-    if (this.#refused.delete(key) && (await look())?.type === 'write')
-      throw new HoldfastError('EAGAIN');
-    await takeLock(tryLock, async () => (await look()) !== undefined);
+      if (conflict?.type === 'write') this.#refused.set(key, sinceMs);
+      else this.#refused.delete(key);
+      return conflict !== undefined;
+    });
+    this.#refused.delete(key);
   }
 
   /** Gives up all locks that an owner has of a file. */
