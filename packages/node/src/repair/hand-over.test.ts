@@ -1,22 +1,17 @@
-import type { PartitionId, PeerNumber } from '@holdfast/protocol';
-import { expect, it } from 'vitest';
+import type { ClusterMap, PartitionId } from '@holdfast/protocol';
+import { expect, it, vi } from 'vitest';
 import { HandOver, type HandOverParts } from './hand-over.ts';
-import { holdingsOf } from './holdings.ts';
+import type { ChunkPage } from './listings.ts';
 
-it('looks through a partition that has moved only if it had chunks by then', () => {
-  const self = 1 as PeerNumber;
-  const filled = new Set<number>();
-  const digests = {
-    of: (partition: PartitionId) => ({ count: filled.has(partition) ? 1 : 0 }),
-    nonEmpty: () => filled,
-  };
-  const handOver = new HandOver({ self, store: { digests } } as unknown as HandOverParts);
-  const straysIn = (placement: object) =>
-    handOver.strays(holdingsOf({ peers: [], partitions: [placement, placement] } as never, self));
-
-  expect(straysIn({ replicas: [2, 1], previous: [1] })).toEqual([]);
-  filled.add(0);
-  expect(straysIn({ replicas: [2, 1] })).toEqual([0]);
-  filled.add(1);
-  expect(straysIn({ replicas: [2, 1] })).toEqual([0]);
+it.each([
+  [[2], 0],
+  [[2, 1], 1],
+])('lists the second replica of chunks with %j copies %i times', async (numbers, listings) => {
+  const list = vi.fn<() => Promise<ChunkPage>>(async () => ({ chunks: [], end: true }));
+  const digests = { of: () => ({}), byCopies: () => numbers.map((copies) => [copies]) };
+  const peers = { hasAnswered: () => true, epochOf: () => 1 };
+  const parts = { self: 2, store: { digests, list }, peers } as unknown as HandOverParts;
+  const map = { epoch: 1, partitions: [{ replicas: [1, 2] }] } as unknown as ClusterMap;
+  await new HandOver(parts).run(0 as PartitionId, map, () => false);
+  expect(list).toHaveBeenCalledTimes(listings);
 });

@@ -58,9 +58,6 @@ export class HandOver {
   /** Partitions that may have chunks here which only others are to hold. */
   strays({ map, held }: Holdings): PartitionId[] {
     const { store, self } = this.#parts;
-    // Else each new chunk of a young cluster would cost a listing: all its partitions have moved.
-    for (const partition of this.#moved)
-      if (store.digests.of(partition).count === 0) this.#moved.delete(partition);
     for (const { partition, move } of held.values())
       if (move !== undefined) this.#moved.add(partition);
     return [...store.digests.nonEmpty()].filter(
@@ -85,6 +82,13 @@ export class HandOver {
         replica === self || (peers.hasAnswered(replica) && peers.epochOf(replica) >= map.epoch),
     );
     if (replicas.length === 0 || !canCompare) return;
+    // Saves a listing for nearly each new chunk of a young cluster, all of whose partitions have moved.
+    if (
+      store.digests.byCopies(partition).every(([copies]) => isKept(map, partition, self, copies))
+    ) {
+      this.#moved.delete(partition);
+      return;
+    }
     const stamp = this.#stamp(partition, map);
     let isHanded = !isNamed(map, partition, self) && mayReturn(map, partition, self);
     let dropped = 0;
