@@ -68,7 +68,7 @@ export class PartitionDigests {
     return this.#total;
   }
 
-  /** A chunk has come, has gone, or is to have another number of copies. Undefined in place of that number: it is not here. */
+  /** A chunk has come, has gone, or is to have another number of copies. Undefined stands for a chunk that is not here. */
   changed(chunk: ChunkId, copiesBefore: number | undefined, copies: number | undefined): void {
     if (copiesBefore === copies) return;
     if (copiesBefore !== undefined) this.#toggle(chunk, copiesBefore, -1);

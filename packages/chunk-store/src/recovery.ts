@@ -104,8 +104,8 @@ async function tidy(
 }
 
 /**
- * Applies the records of a segment to the index. `displaced` keeps places that an older record of their chunk has
- * overwritten, until their own record is read: only they have a changed number of copies.
+ * Applies the records of a segment to the index. An older record of a chunk overwrites its entry, and only that entry knows a
+ * changed number of copies. So `displaced` keeps the entry until the newer record is read.
  */
 async function replay(
   { index, damaged }: RecoveryParts,

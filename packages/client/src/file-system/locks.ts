@@ -121,9 +121,9 @@ export class Locks {
   }
 
   /**
-   * Takes a lock, or throws EAGAIN. A standby looks first: each of its tries would take the volume from the host that works
-   * in it. Others do not, or a busy lock would have to be free twice in a row. Nor behind readers, since a refused flock gives
-   * up the caller's own lock.
+   * Takes a lock, or throws EAGAIN. A standby tests the lock first, because each try would end the working host's hold.
+   * Other callers try at once: with a test first, a busy lock would have to be free twice in a row.
+   * When only readers are in the way, a standby tries too, because a refused flock must give up the caller's own lock.
    */
   async #takeNow(
     node: NodeReference,

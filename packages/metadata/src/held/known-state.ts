@@ -49,7 +49,7 @@ export class KnownState implements StateWriter, StateScanner {
   #askedUpTo = '';
   #askedCount = PAGE_RECORDS;
   #finishedCuts: number | undefined;
-  /** Of the newest answer. Each record might have been told then and kept, so none has to be newer. */
+  /** Log index of the newest answer. Later ones need be no newer: the records that are kept here are just as old. */
   #applied: number | undefined;
 
   constructor(ask: AskRecords, chunkLengths = new Map<ChunkId, number>(), pause = async () => {}) {
