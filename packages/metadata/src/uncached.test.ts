@@ -172,6 +172,18 @@ describe('an uncached part', () => {
     expect(hold(file)).toEqual({ granted: true, directories: [file] });
   });
 
+  it('is held without a recall when it is a file, and ends only after that hold', () => {
+    stop(file);
+    otherCaches();
+    expect(hold(file)).toEqual({ granted: true, directories: [file] });
+    expect(shard.code({ op: 'set-attributes', ino: file, uid: 7 })).toBe('DELEGATED');
+    const resume = (): string =>
+      shard.code({ op: 'resume-caching', ino: file }, { session: INTERNAL_SESSION });
+    expect(resume()).toBe('DELEGATED');
+    shard.do({ op: 'return-delegation', directory: file });
+    expect(resume()).toBe('ok');
+  });
+
   it('is not in a volume for one host at a time, which could not hold all of it', () => {
     stop(top);
     shard.internal({ op: 'set-access', access: 'single', attached: [] });

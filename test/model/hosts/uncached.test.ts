@@ -85,6 +85,22 @@ describe('an uncached part of a volume', () => {
     });
   });
 
+  it.each(['uid', 'gid', 'mode'])(
+    'recalls its cached name when its holder sets another %s',
+    async (field) => {
+      await onTwoHosts(async ({ a, b, uncache }) => {
+        await uncache('/var/file');
+        const file = await b.node('/var/file');
+        for (let line = 0; line < 20; line++)
+          await Promise.all([a.write('/var/file', 'a'), pause(50)]);
+        expect(b.recalls).toBe(0);
+        a.returns = 0;
+        await a.call((context) => a.files.setAttributes(file, { [field]: 7 }, context));
+        expect([a.returns, b.recalls]).toEqual([1, 1]);
+      });
+    },
+  );
+
   it('is not taken for empty because it once was', async () => {
     await onTwoHosts(async ({ a, b, uncache }) => {
       await uncache('/var/sub');

@@ -170,7 +170,7 @@ export function isInOwnHold(context: Visitor, operation: Operation): boolean {
   refuse(context, [...new Set([...touched, ...moved])].filter(isOfOthers(context)));
   // Who moves or removes one gives it back before, or has forgotten that it holds it. It must not come to lie in another.
   for (const { holder, directory } of moved) returnDirectories(context, holder, directory);
-  return around.every((hold) => hold !== undefined);
+  return around.every((hold) => hold !== undefined) && !setsRightsOfPart(context, operation);
 }
 
 /** Whether an operation changes files, and only such as no host caches. */
@@ -192,6 +192,16 @@ function changesRightsOfCachedName(context: InVolume, operation: Operation): boo
   const record = recordOf(context, operation.ino);
   return (['uid', 'gid', 'mode'] as const).some(
     (field) => operation[field] !== undefined && operation[field] !== record?.[field],
+  );
+}
+
+/** Other hosts may have cached the name of an uncached file even while it is held: see {@link changesRightsOfCachedName}. */
+function setsRightsOfPart(context: InVolume, operation: Operation): boolean {
+  if (operation.op !== 'set-attributes') return false;
+  const { ino, uid, gid, mode } = operation;
+  return (
+    (uid ?? gid ?? mode) !== undefined &&
+    volumeOf(context).uncached.some((part) => part.ino === ino)
   );
 }
 
@@ -259,6 +269,16 @@ export function checkHeldIn(context: InVolume, part: UncachedPart): void {
   const isIn = ({ directory }: HeldPlace): boolean =>
     partWith(context, directory, [part]) !== undefined;
   refuse(context, held(context).flatMap(placesOf).filter(isIn));
+}
+
+/** The same for one inode that is held by itself. */
+export function checkNotHeld(context: InVolume, ino: InodeNumber): void {
+  refuse(
+    context,
+    held(context)
+      .flatMap(placesOf)
+      .filter(({ directory }) => directory === ino),
+  );
 }
 
 /** What has to be given back before another session may see what a look asks for. */
@@ -341,7 +361,7 @@ interface HoldWish {
 
 /**
  * Goes up from an inode as far as it can without taking in a directory that others hold or use. If they use even the inode's
- * own directory, it is that one all the same, or with `orFile` the file. It never takes in all of an uncached part.
+ * own directory, it is that one all the same, or with `orFile` the file. It never takes in an uncached directory.
  */
 function choose(context: Visitor, { around, shared, orFile }: HoldWish): InodeNumber | undefined {
   // A removed file is not held by itself: it could be gone before it is given back.
@@ -352,6 +372,8 @@ function choose(context: Visitor, { around, shared, orFile }: HoldWish): InodeNu
   const ofOthers = holds.filter(isOfOthers(context)).map(({ directory }) => directory);
   const uncached = volumeOf(context).uncached.map(({ ino }) => ino);
   const aboveOthers = withAllAround(context, [...ofOthers, ...uncached]);
+  // Nobody caches anything of it but its name, so this hold costs other hosts nothing.
+  if (uncached.includes(around) && !isDirectory(context, around)) aboveOthers.delete(around);
   const aboveShared = withAllAround(context, shared);
   const free = way.filter(
     (ino) => !aboveOthers.has(ino) && (orFile || recordOf(context, ino)?.kind === 'directory'),
@@ -394,6 +416,8 @@ export function whereIs(context: Visitor, operation: Operation): Whereabouts {
   // A second name ends the hold of a file, so it is given back before.
   if (operation.op === 'link' && directories.includes(operation.ino)) return 'across';
   const { places, inodes } = about;
+  if (setsRightsOfPart(context, operation) && inodes.some((ino) => directories.includes(ino)))
+    return 'across';
   const first = [...inodes, ...places.map(({ parent }) => parent)];
   const isInside = insideOf(context);
   if (first.some(isInside))

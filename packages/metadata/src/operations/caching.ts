@@ -1,7 +1,7 @@
 /** Operations that say which parts of a volume no host caches: see uncached.ts. */
 import { LIMITS, type Operation, type OperationAnswer } from '@holdfast/protocol';
 import { type Context, changeVolume, volumeOf } from '../context.ts';
-import { checkHeldIn } from '../held/held-directories.ts';
+import { checkHeldIn, checkNotHeld } from '../held/held-directories.ts';
 import { inodeOf } from '../inodes.ts';
 import { checkDelegation } from './volumes.ts';
 
@@ -32,6 +32,8 @@ export function resumeCaching(
   context: Context,
   { ino, below }: Of<'resume-caching'>,
 ): OperationAnswer {
+  // Only the part tells the holder of an uncached file that others may have cached its name.
+  checkNotHeld(context, ino);
   const uncached = volumeOf(context).uncached.flatMap((part) => {
     if (part.ino !== ino) return [part];
     if (below === undefined) return [];
