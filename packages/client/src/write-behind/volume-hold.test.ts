@@ -118,6 +118,21 @@ it('asks again soon after many changes in a short time, unless another host want
   expect(pauses).toEqual([600, 1_300, 250, 600]);
 });
 
+it.each([
+  { changes: 16, heldMs: 100, grantMs: 0, pauseMs: 50 },
+  { changes: 16, heldMs: 100, grantMs: 50, pauseMs: 200 },
+  { changes: 16, heldMs: 99, grantMs: 50, pauseMs: 600 },
+  { changes: 15, heldMs: 100, grantMs: 0, pauseMs: 600 },
+])('asks again between two looks only after a hold that has paid: %o', async (one) => {
+  answerMs = one.grantMs;
+  const changeAndLose = (): void => {
+    for (let i = 0; i < one.changes; i++)
+      hold.served({ op: 'unlink', parent: ROOT_INODE, name: 'a' });
+    hold.lookedAt();
+  };
+  expect(await pauseAfter(one.heldMs, changeAndLose)).toBe(one.pauseMs);
+});
+
 it('asks at once for a directory beside those of others when it first hears of them, and then with pauses', async () => {
   const [own, theirs] = [2, 3] as [InodeNumber, InodeNumber];
   await hold.acquire(undefined);

@@ -23,7 +23,7 @@ const ASK_AGAIN_MS = 2_000;
 /** The same after a first refusal, which is mostly for a recall that is about to end. It doubles with each further one. */
 const ASK_AGAIN_MS_FIRST = 150;
 /**
- * Milliseconds until it is asked again after a hold has ended. A host that looks in now and then costs the shortest pause each
+ * Milliseconds until it is asked again after a hold has ended. A host that looks in now and then costs a short pause each
  * time. Beside one that is at work there, pauses grow to the longest.
  */
 const PAUSE_MS_MIN = 250;
@@ -35,9 +35,15 @@ const PAUSE_MS_MAX = 8_000;
 const PAUSES_MS = [600, 1_300, 2_300, 4_300, 7_300];
 /** After another host has looked, the pause is at least this many times as long as the shard took to answer. */
 const PAUSE_ANSWERS = 8;
-/** Milliseconds that a hold must have lasted for the next pause to be the shortest. */
+/**
+ * After a busy hold that another host has interrupted, the pause is shorter still: so many times as long as the grant took, and
+ * at least so many milliseconds. So a hold fits between the looks of a host that polls.
+ */
+const QUICK_GRANTS = 4;
+const QUICK_MS_MIN = 20;
+/** Milliseconds that a hold must have lasted for the pauses not to grow. */
 const WORTH_IT_MS = 500;
-/** Changes that it must have served otherwise, if no other host wanted it: a large file is written in less time. */
+/** Changes that it must have served otherwise. Each saves a commit, and a hold costs three. */
 const WORTH_IT_CHANGES = 16;
 
 /** Milliseconds without a change after which a held directory may have to make room for another. */
@@ -62,6 +68,7 @@ type Granted = NonNullable<OperationAnswer['delegation']>;
 
 /** How a held directory has been used. */
 interface DirectoryUse {
+  readonly grantedAtMs: number;
   /** When it was granted or last changed. */
   atMs: number;
   changes: number;
@@ -84,6 +91,10 @@ export class VolumeHold {
   /** Since then. */
   #changes = 0;
   #wasWanted = false;
+  /** Whether the hold had saved more than it cost when another host wanted it. */
+  #hasPaid = false;
+  /** Milliseconds that the shard took for the last grant. */
+  #grantMs = 0;
   /** How often other hosts have wanted the volume. */
   #looks = 0;
   /** Wishes that were refused in a row. */
@@ -185,6 +196,7 @@ export class VolumeHold {
       return delegation?.granted === true ? delegation : undefined;
     };
     const silences = session.silences(address.shard);
+    const askedAtMs = performance.now();
     let granted: Granted | undefined;
     try {
       const shared = this.#shared.all;
@@ -200,25 +212,28 @@ export class VolumeHold {
       throw error;
     }
     if (granted === undefined) return;
+    const now = performance.now();
     const before = new Map(this.#directories);
     this.lose();
     // An earlier process of the same session may have held some.
     for (const directory of granted.directories ?? [])
       this.#directories.set(
         directory,
-        before.get(directory) ?? { atMs: performance.now(), changes: 0 },
+        before.get(directory) ?? { grantedAtMs: now, atMs: now, changes: 0 },
       );
     // A hold of the whole volume is always new: the time of the last grant must not count for it.
     if (granted.directories === undefined) this.#shared.held([]);
     this.#shared.held(granted.directories ?? [ROOT_INODE]);
     // Recalled meanwhile: it is about to be given back.
     if (granted.directories === undefined && !isCached()) return;
-    this.#grantedAtMs = performance.now();
+    this.#grantedAtMs = now;
     if (before.size === 0 || granted.directories === undefined) {
       this.#heldAtMs = this.#grantedAtMs;
       this.#changes = 0;
     }
     this.#wasWanted = false;
+    this.#hasPaid = false;
+    this.#grantMs = now - askedAtMs;
     this.#silences = silences;
     this.awaitedLocks.granted(granted.awaited);
     this.#known = new HeldVolume({
@@ -276,13 +291,27 @@ export class VolumeHold {
     return directory && this.#directories.get(directory);
   }
 
+  /** Another host wants something that has served so many changes since it was granted. */
+  #wantedAfter(changes: number, grantedAtMs: number): void {
+    this.#wasWanted = true;
+    // The recall for a host that was already waiting takes about as long as a grant.
+    const wasLeftAlone =
+      performance.now() - grantedAtMs >= Math.max(QUICK_MS_MIN, 2 * this.#grantMs);
+    this.#hasPaid = wasLeftAlone && changes >= WORTH_IT_CHANGES;
+  }
+
+  /** The pause after a hold that has paid. The other host gets time for a few calls. */
+  get #quickPauseMs(): number {
+    return Math.min(PAUSE_MS_MIN, Math.max(QUICK_MS_MIN, QUICK_GRANTS * this.#grantMs));
+  }
+
   /** Another host wants the volume, perhaps only to look at it. */
   lookedAt(): void {
     this.#looks += 1;
-    this.#wasWanted = true;
+    this.#wantedAfter(this.#changes, this.#heldAtMs);
     // The second short hold in a row: that host keeps reading, and can cache nothing until the changes here lie in a held part.
     const isShort = this.isWhole && performance.now() - this.#heldAtMs <= WORTH_IT_MS;
-    if (isShort && this.#pauseMs > PAUSE_MS_MIN) this.wanted(ROOT_INODE);
+    if (isShort && !this.#hasPaid && this.#pauseMs > PAUSE_MS_MIN) this.wanted(ROOT_INODE);
   }
 
   /** Tells the shard that others may look, after the hold has ended. True: it was wanted again meanwhile. Throws outages. */
@@ -301,10 +330,15 @@ export class VolumeHold {
 
   /** Another host wants a directory; the root stands for the volume. If it works there too, a lower one is asked for soon. */
   wanted(directory: InodeNumber): void {
-    this.#wasWanted = true;
+    const use = this.#directories.get(directory);
+    this.#wantedAfter(use?.changes ?? this.#changes, use?.grantedAtMs ?? this.#heldAtMs);
     // Other directories stay held, so `end` will set no pause.
-    if (this.#directories.size > 1 && this.#directories.has(directory))
-      this.#askAtMs = Math.max(this.#askAtMs, this.#grantedAtMs + ASK_AGAIN_MS);
+    if (this.#directories.size > 1 && use !== undefined) {
+      const atMs = this.#hasPaid
+        ? performance.now() + this.#quickPauseMs
+        : this.#grantedAtMs + ASK_AGAIN_MS;
+      this.#askAtMs = Math.max(this.#askAtMs, atMs);
+    }
     if (!this.#shared.recalled(directory)) return;
     this.#pauseMs = PAUSE_MS_MIN;
     this.#askAtMs = Math.min(this.#askAtMs, performance.now() + PAUSE_MS_MIN);
@@ -402,10 +436,10 @@ export class VolumeHold {
     this.lose();
     const now = performance.now();
     const hasServed = !this.#wasWanted && this.#changes >= WORTH_IT_CHANGES;
-    const wasWorthIt = hasServed || now - this.#heldAtMs > WORTH_IT_MS;
+    const wasWorthIt = hasServed || this.#hasPaid || now - this.#heldAtMs > WORTH_IT_MS;
     const longerMs = PAUSES_MS.find((ms) => ms > this.#pauseMs) ?? this.#pauseMs;
     this.#pauseMs = wasWorthIt ? PAUSE_MS_MIN : longerMs;
-    this.#askAtMs = now + this.#pauseMs;
+    this.#askAtMs = now + (this.#hasPaid ? this.#quickPauseMs : this.#pauseMs);
   }
 
   /** The session has ended. */

@@ -95,7 +95,7 @@ describe('what is to be uncached', () => {
       return undefined;
     };
     expect(watched(() => {})).toEqual(PART);
-    expect(watched(() => contention.held([VAR]))).toBeUndefined();
+    expect(watched(() => contention.held([VAR], nowMs))).toBeUndefined();
     // More changes than looks.
     expect(watched(() => contention.changed(A, DIRECTORY, nowMs))).toBeUndefined();
   });
@@ -111,6 +111,20 @@ describe('what is uncached', () => {
     expect(isCalm()).toBe(false);
     nowMs += WINDOW_MS;
     expect(isCalm()).toBe(true);
+  });
+
+  it.each([
+    ['soon', 10, DIRECTORY, true],
+    ['slowly', TURN_MS, DIRECTORY, false],
+    ['elsewhere', 10, at(true, 4), false],
+  ])('ends as a file when its directory is busy (changes come %s)', (_, everyMs, where, ends) => {
+    const part = { ino: 9 as InodeNumber };
+    contention.calmAmong([part], nowMs);
+    for (let change = 0; change < IN_A_ROW_MAX; change++) {
+      inTurn(2, () => ({ ...inside, part }), everyMs);
+      contention.changed(A, where, nowMs);
+    }
+    expect(contention.calmAmong([part], nowMs)).toEqual(ends ? [part] : []);
   });
 
   it('is cached again as soon as one host has it to itself', () => {

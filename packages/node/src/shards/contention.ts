@@ -22,6 +22,10 @@ const TURNS_TO_KEEP = 5;
 const ABOVE_HOLD_FACTOR = 4;
 /** Changes of one session in a row that show it to be alone in a place: it should hold it. */
 export const IN_A_ROW_MAX = 128;
+/** A hold that ends within so many milliseconds leaves other hosts no time to cache anything. */
+const SHORT_HOLD_MS = 500;
+/** Looks during such a hold which show that other hosts miss their caches. */
+const MISSED_LOOKS = 8;
 /** How many more looks than changes are remembered, or the other way round. */
 const SURPLUS_MAX = 256;
 /** Places that are watched; the longest unused is dropped first. */
@@ -35,6 +39,11 @@ class Turns {
   #inARow = 0;
   /** When a session last made many changes in a hold below it. */
   busyBelowAtMs = Number.NEGATIVE_INFINITY;
+  /** When it was last changed outside of a hold, and how many looks the volume had got by then. */
+  last = { atMs: Number.NEGATIVE_INFINITY, looks: 0 };
+  /** Of an uncached file: the directory in which it lies. */
+  directory: InodeNumber | undefined;
+  #beside = { sinceMs: Number.NEGATIVE_INFINITY, changes: 0 };
   /** Of a tree: when there was last a change below each directory in its top. */
   readonly branches = new Map<InodeNumber, number>();
 
@@ -52,6 +61,12 @@ class Turns {
     if (!this.#isShared || nowMs - (this.#atMs.at(-1) ?? -TURN_MS) < TURN_MS) return;
     this.#isShared = false;
     this.#atMs.push(nowMs);
+  }
+
+  /** Something else in the directory of this uncached file was changed. Nobody can hold that directory until the part ends. */
+  changedBeside(nowMs: number): void {
+    if (nowMs - this.#beside.sinceMs > WINDOW_MS) this.#beside = { sinceMs: nowMs, changes: 0 };
+    if (++this.#beside.changes >= IN_A_ROW_MAX) this.reset();
   }
 
   count(nowMs: number): number {
@@ -79,9 +94,11 @@ export class Contention {
    * not worth it while hosts mostly change.
    */
   #surplus = 0;
+  #looks = 0;
 
   /** A session has asked the leader about an inode, or for a name in it. */
   looked(session: SessionId, position: Position): void {
+    this.#looks += 1;
     this.#surplus = Math.min(SURPLUS_MAX, this.#surplus + 1);
     if (position.part !== undefined) this.#parts.get(position.part.ino)?.used(session);
     else for (const ino of placesOf(position)) this.#places.peek(String(ino))?.used(session);
@@ -91,12 +108,18 @@ export class Contention {
   changed(session: SessionId, position: Position, nowMs: number): UncachedPart | undefined {
     this.#surplus = Math.max(-SURPLUS_MAX, this.#surplus - 1);
     if (position.part !== undefined) {
-      this.#parts.get(position.part.ino)?.changed(session, nowMs);
+      const turns = this.#parts.get(position.part.ino);
+      turns?.changed(session, nowMs);
+      if (turns !== undefined && position.part.ino === position.ino && !position.isDirectory)
+        [turns.directory] = position.above;
       return undefined;
     }
+    for (const turns of this.#parts.values())
+      if (turns.directory === placesOf(position).at(-1)) turns.changedBeside(nowMs);
     const [own = 0, ofParent = 0] = placesOf(position).map((ino) => {
       const turns = this.#of(String(ino));
       turns.changed(session, nowMs);
+      turns.last = { atMs: nowMs, looks: this.#looks };
       return turns.count(nowMs);
     });
     const tree = this.#changedBelow(session, position, nowMs);
@@ -130,9 +153,17 @@ export class Contention {
     return undefined;
   }
 
-  /** A session has made many changes in places that it holds. That serves it better, also when others look in now and then. */
-  held(places: Iterable<InodeNumber>): void {
-    for (const ino of places) this.#places.peek(String(ino))?.reset();
+  /**
+   * A session has made many changes in places that it holds. That serves it better, also when others look in now and then. But
+   * short holds do not count while they keep other hosts from caching what they read.
+   */
+  held(places: Iterable<InodeNumber>, nowMs: number): void {
+    for (const ino of places) {
+      const turns = this.#places.peek(String(ino));
+      if (turns === undefined) continue;
+      const { atMs, looks } = turns.last;
+      if (nowMs - atMs > SHORT_HOLD_MS || this.#looks - looks < MISSED_LOOKS) turns.reset();
+    }
   }
 
   /** A session has made many changes in a place that it holds. Its paths lead through the directories above. */

@@ -122,7 +122,10 @@ export class UncachedParts {
     const contention = this.#volumes.peek(volume)?.contention;
     if (contention === undefined) return;
     if (steps.length >= IN_A_ROW_MAX / 2)
-      contention.held(steps.values().flatMap(({ operation }) => placesOf(operation)));
+      contention.held(
+        steps.values().flatMap(({ operation }) => placesOf(operation)),
+        nowMs(),
+      );
     // Only names tell of paths: a log that stays open gains nothing from a cached directory.
     const named = steps.find(({ operation }) => 'parent' in operation);
     const directory = named && placeOf(named.operation);
