@@ -28,6 +28,7 @@ describe('what a mount keeps of a snapshot', () => {
         find('f1'),
         find('absent'),
         list(),
+        world.fileSystem.getAttributes(root, CONTEXT),
         world.fileSystem.getAttributes(node, CONTEXT),
         world.fileSystem.readLink(node, CONTEXT),
       ]);

@@ -5,7 +5,6 @@ import {
   type InodeNumber,
   type NodeReference,
   nodeKey,
-  ROOT_INODE,
   type ViewAnswers,
   type VolumeNumber,
 } from '@holdfast/protocol';
@@ -42,9 +41,9 @@ export class SnapshotMetadata {
     return this.#views.isTrusted(node.volume) ? this.#attributes.get(nodeKey(node)) : undefined;
   }
 
-  /** An inode's attributes. Those of a root are always asked for, so that no path leads into a removed snapshot. */
+  /** An inode's attributes. Also a root's may be kept ones: SnapshotList asks the shard at each lookup of its name. */
   async lookAt(node: NodeReference, signal?: AbortSignal): Promise<Attributes> {
-    const known = node.ino === ROOT_INODE ? undefined : this.known(node);
+    const known = this.known(node);
     if (known !== undefined) return known;
     const view = { view: 'attributes', ino: node.ino } as const;
     return this.#keep(node.volume, (await this.#views.look(node.volume, view, signal)).attributes);
