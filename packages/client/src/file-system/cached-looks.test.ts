@@ -150,6 +150,33 @@ describe('small files', () => {
     expect(counts.filter((count) => count > 0)).toEqual([1, 3, 9, 27, 33, 33, 14]);
   });
 
+  /** How many of these reads had to ask the shard. */
+  async function waitsOf(nodes: readonly NodeReference[]): Promise<number> {
+    await list(99);
+    let waits = 0;
+    for (const node of nodes) {
+      asked();
+      await world.live.read(node, 0, 1, CONTEXT);
+      if (asked().length > 0) waits += 1;
+    }
+    return waits;
+  }
+
+  it('are read ahead backwards', async () => {
+    expect(await waitsOf((await files(120)).toReversed())).toBe(7);
+  });
+
+  it('are read ahead of a program that jumps about among neighbours', async () => {
+    const nodes = await files(61);
+    expect(await waitsOf(nodes.flatMap((_, i) => nodes[(i * 23) % 61] ?? []))).toBeLessThan(12);
+  });
+
+  it('may have a MiB, and then come eight at a time', async () => {
+    const nodes = await files(40);
+    for (const node of nodes) await world.live.setAttributes(node, { size: 2 ** 20 }, CONTEXT);
+    expect(await waitsOf(nodes)).toBe(6);
+  });
+
   it('are not read ahead when nobody here has looked at them: another host may hold them', async () => {
     for (const node of (await files(9)).slice(0, 3)) await world.read(node);
     expect(asked()).toHaveLength(3);

@@ -2,17 +2,21 @@
 import type { Attributes, InodeNumber, NodeReference } from '@holdfast/protocol';
 
 /** Bytes of a file that is read ahead as a whole. */
-export const SMALL_FILE_BYTES_MAX = 128 * 1024;
-/** Files that are read ahead at a time. */
+export const SMALL_FILE_BYTES_MAX = 2 ** 20;
+/** Bytes of the files that are read ahead at a time. */
+const BYTES_MAX = 8 * 2 ** 20;
+/** Files that are read ahead at a time, in each direction. */
 const FILES_MAX = 32;
 /** Files of which it is remembered that they were read: several programs may read at once. */
 const RECENT_FILES = 32;
-/** A file follows another one whose inode number is lower by up to this. */
+/** A file follows another one whose inode number differs by up to this. */
 const NEAR_INODES = 4;
+/** So many files that were just read around a file count as much, in any order. */
+const AROUND_MIN = 4;
 
 /**
  * Goes by inode numbers. They are given in the order in which files are made, which is also that of a listing: so `tar`,
- * `cp -r` and `grep -r` read files in that order.
+ * `cp -r` and `grep -r` read files in that order. Programs that sort names still stay among neighbours for a while.
  */
 export class NextFiles {
   readonly #cached: (node: NodeReference) => Attributes | undefined;
@@ -24,26 +28,36 @@ export class NextFiles {
     this.#cached = cached;
   }
 
-  /** A file is being read from its start. */
-  read(node: NodeReference): void {
+  /** A file is being read from its start. False when it is one of the last ones again. */
+  read(node: NodeReference): boolean {
+    if (this.#recent.some(({ volume, ino }) => ino === node.ino && volume === node.volume))
+      return false;
     this.#recent[this.#reads++ % RECENT_FILES] = node;
+    return true;
   }
 
-  /** The small files that will probably be read after this one. None unless it follows one that was just read. */
-  after({ volume, ino }: NodeReference): NodeReference[] {
-    const distances = this.#recent.flatMap((one) =>
-      one.volume === volume && one.ino < ino ? [ino - one.ino] : [],
-    );
-    if (Math.min(...distances) > NEAR_INODES) return [];
-    // Twice as many as were read in a row, so that little is fetched in vain for who stops soon.
-    const inARow = new Set(distances.filter((distance) => distance <= FILES_MAX)).size;
-    const next = Array.from({ length: Math.min(FILES_MAX, 2 * inARow) }, (_, index) => ({
-      volume,
-      ino: (ino + 1 + index) as InodeNumber,
-    }));
-    return next.filter((node) => {
-      const { kind, size = 0 } = this.#cached(node) ?? {};
-      return kind === 'file' && size > 0 && size <= SMALL_FILE_BYTES_MAX;
+  /** The small files that will probably be read after this one. None unless its neighbours were just read. */
+  after(node: NodeReference): NodeReference[] {
+    let bytes = 0;
+    return this.around(node).flatMap(({ ino, kind, size }) => {
+      if (kind !== 'file' || size === 0 || size > SMALL_FILE_BYTES_MAX) return [];
+      bytes += size;
+      return bytes > BYTES_MAX ? [] : { volume: node.volume, ino };
     });
+  }
+
+  /** The same for inodes of any kind and size, the nearest first. */
+  around({ volume, ino }: NodeReference): Attributes[] {
+    const distances = this.#recent
+      .filter((one) => one.volume === volume && one.ino !== ino)
+      .map((one) => ino - one.ino)
+      .filter((distance) => Math.abs(distance) <= FILES_MAX);
+    const follows = distances.some((distance) => Math.abs(distance) <= NEAR_INODES);
+    if (!follows && distances.length < AROUND_MIN) return [];
+    const directions = [...new Set(distances.map(Math.sign))];
+    // Twice as far as files were read, so that little is fetched in vain for who stops soon.
+    return Array.from({ length: Math.min(FILES_MAX, 2 * distances.length) })
+      .flatMap((_, index) => directions.map((direction) => ino + direction * (index + 1)))
+      .flatMap((next) => this.#cached({ volume, ino: next as InodeNumber }) ?? []);
   }
 }
