@@ -58,6 +58,22 @@ function fileIn(first: ChunkId, options: Partial<FileDataOptions> = {}) {
   return { world, read, data };
 }
 
+describe('small files that this host holds', () => {
+  it('have their chunks brought ahead, but not when the same ones are read again', async () => {
+    const ahead = vi.fn<() => void>();
+    const { read, data } = fileIn(OLD, {
+      source: { read: async () => [Buffer.from('bytes')], ahead },
+      isHeld: () => true,
+      cachedAttributes: ({ ino }) => ({ ino, kind: 'file', size: 5 }) as never,
+    });
+    for (let turn = 0; turn < 2; turn++) {
+      for (const ino of [2, 3]) await read({ ...NODE, ino: ino as InodeNumber });
+      expect(ahead).toHaveBeenCalledTimes(2);
+      data.forget(NODE.volume);
+    }
+  });
+});
+
 describe('reading while other hosts change the volume', () => {
   /** What a shard answers about a file that is one chunk. */
   function fileOf(chunk: typeof OLD, size: number): never {

@@ -165,8 +165,8 @@ export class FileData {
 
   /** Questions that are sent together cost much less than one after the other: they share a message, and the leader's call to its quorum. */
   #readNextFiles(volume: VolumeRecord, node: NodeReference): void {
-    if (this.#isHeld?.(node) === true) return;
-    this.#nextFiles.read(node);
+    // A holder has the extents, but not the chunks. Its databases read their headers again and again.
+    if (!this.#nextFiles.read(node) && this.#isHeld?.(node) === true) return;
     if (this.#extents.has(node)) return;
     for (const next of this.#nextFiles.after(node)) {
       if (this.#filesAhead >= FILES_AHEAD_MAX || this.#extents.has(next)) continue;
