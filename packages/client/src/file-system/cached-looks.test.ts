@@ -219,6 +219,23 @@ describe('what attributes do not tell', () => {
     expect(asked()).toEqual(['read-link']);
   });
 
+  it('is asked ahead of a program that reads link after link', async () => {
+    const links: NodeReference[] = [];
+    for (let i = 0; i < 40; i++) {
+      const link = { ...FILE, kind: 'symlink', target: `${i}` } as const;
+      links.push((await world.live.create(ROOT, `${i}`, link, CONTEXT)).node);
+    }
+    await recall();
+    await list(99);
+    asked();
+    const counts: number[] = [];
+    for (const [i, node] of links.entries()) {
+      expect(await world.live.readLink(node, CONTEXT)).toBe(`${i}`);
+      counts.push(asked().length);
+    }
+    expect(counts.filter((count) => count > 0)).toEqual([1, 3, 9, 27]);
+  });
+
   it('follows a directory that moves', async () => {
     const { live } = world;
     await recall();

@@ -2,17 +2,21 @@
 import {
   type Attributes,
   HoldfastError,
+  type NodeReference,
   ownBytes,
   type View,
   type ViewAnswers,
   type VolumeNumber,
 } from '@holdfast/protocol';
 import { LRUCache } from 'lru-cache';
+import { NextFiles } from './next-files.ts';
 
 /** Bytes of extended attributes, links' targets and the like that a mount keeps; the longest unused is dropped first. */
 const BYTES_MAX = 16 * 2 ** 20;
 /** What an answer costs beside its own bytes, about. */
 const OVERHEAD_BYTES = 400;
+/** Different questions of which it is remembered which inodes they were about. */
+const QUESTIONS_MAX = 16;
 
 /** A look whose answer only changes with a change of its inode. */
 export type DetailView = Extract<
@@ -30,27 +34,55 @@ export class DetailCache {
     maxSize: BYTES_MAX,
     sizeCalculation: ({ outcome }, key) => OVERHEAD_BYTES + key.length + bytesOf(outcome),
   });
+  readonly #askedOf = new LRUCache<string, NextFiles>({ max: QUESTIONS_MAX });
+  readonly #cached: (node: NodeReference) => Attributes | undefined;
+
+  /** `cached` tells what is cached now of an inode. */
+  constructor(cached: (node: NodeReference) => Attributes | undefined) {
+    this.#cached = cached;
+  }
 
   /**
-   * Answers from memory, or with `ask`. `cached` is what is cached now of the inode. Throws what `ask` does, or did.
-   * The answer may be shared: do not change it.
+   * Answers from memory, or with `ask`. Throws what `ask` does, or did. The answer may be shared: do not change it.
+   * When a program asks the same of inode after inode, the next ones are asked for along with it.
    */
   async look<V extends DetailView>(
     volume: VolumeNumber,
     view: V,
-    cached: Attributes | undefined,
-    ask: () => Promise<ViewAnswers[V['view']]>,
+    ask: (view: V) => Promise<ViewAnswers[V['view']]>,
   ): Promise<ViewAnswers[V['view']]> {
-    if (cached === undefined) return ask();
-    const key = `${volume}${JSON.stringify(view)}`;
-    let known = this.#outcomes.get(key);
-    if (known?.of !== cached) {
-      known = { of: cached, outcome: await ask().then(withOwnBytes, absenceOf) };
-      this.#outcomes.set(key, known);
+    const node = { volume, ino: view.ino };
+    const cached = this.#cached(node);
+    if (cached === undefined) return ask(view);
+    const question = JSON.stringify({ ...view, ino: undefined });
+    const keyOf = ({ ino }: Attributes): string => `${volume}/${ino}${question}`;
+    const known = (of: Attributes): Outcome | undefined => {
+      const kept = this.#outcomes.get(keyOf(of));
+      return kept?.of === of ? kept.outcome : undefined;
+    };
+    const fetch = async (of: Attributes): Promise<Outcome> => {
+      const outcome = await ask({ ...view, ino: of.ino }).then(withOwnBytes, absenceOf);
+      this.#outcomes.set(keyOf(of), { of, outcome });
+      return outcome;
+    };
+    const askedOf = this.#askedOf.get(question) ?? new NextFiles(this.#cached);
+    this.#askedOf.set(question, askedOf);
+    const isNew = askedOf.read(node);
+    let outcome = known(cached);
+    if (outcome === undefined) {
+      const next = (isNew ? askedOf.around(node) : []).filter(
+        (of) => isAskedAhead(view, of) && known(of) === undefined,
+      );
+      [outcome] = await Promise.all([fetch(cached), Promise.allSettled(next.map(fetch))]);
     }
-    if (typeof known.outcome === 'string') throw new HoldfastError(known.outcome);
-    return known.outcome as ViewAnswers[V['view']];
+    if (typeof outcome === 'string') throw new HoldfastError(outcome);
+    return outcome as ViewAnswers[V['view']];
   }
+}
+
+function isAskedAhead({ view }: DetailView, { kind, hasXattrs }: Attributes): boolean {
+  if (view === 'read-link') return kind === 'symlink';
+  return (view === 'xattr' || view === 'xattr-names') && hasXattrs === true;
 }
 
 /** A value is a part of the message that it came with, and would keep all of that in memory. */

@@ -53,7 +53,7 @@ export class VolumeMetadata {
   readonly #invalidations: Invalidations;
   readonly #delegations: Delegations;
   readonly #metadataCache = new MetadataCaches();
-  readonly #details = new DetailCache();
+  readonly #details = new DetailCache(({ volume, ino }) => this.known(volume, ino));
   readonly #listings = new LiveListings();
   readonly #listAhead = new ListAhead();
   readonly #accessTimes: AccessTimes;
@@ -313,8 +313,8 @@ export class VolumeMetadata {
     view: V,
     context: RequestContext,
   ): Promise<ViewAnswers[V['view']]> {
-    return this.#details.look(volume.number, view, this.known(volume.number, view.ino), () =>
-      this.#session.view(addressOf(volume), view, context.signal),
+    return this.#details.look(volume.number, view, (one) =>
+      this.#session.view(addressOf(volume), one, context.signal),
     );
   }
 

@@ -29,7 +29,7 @@ export class SnapshotMetadata {
   /** 0: there is no such name. */
   readonly #names = new LRUCache<string, InodeNumber | 0>(BOUND);
   readonly #listings = new ListingCache();
-  readonly #details = new DetailCache();
+  readonly #details = new DetailCache((node) => this.known(node));
   readonly #listAhead = new ListAhead();
 
   constructor(views: SnapshotViews) {
@@ -99,9 +99,7 @@ export class SnapshotMetadata {
     view: V,
     signal?: AbortSignal,
   ): Promise<ViewAnswers[V['view']]> {
-    return this.#details.look(volume, view, this.known({ volume, ino: view.ino }), () =>
-      this.#views.look(volume, view, signal),
-    );
+    return this.#details.look(volume, view, (one) => this.#views.look(volume, one, signal));
   }
 
   /** The first object stays: the other caches would take a new one for a change. */
