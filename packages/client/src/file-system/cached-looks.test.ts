@@ -236,13 +236,17 @@ describe('what attributes do not tell', () => {
     expect(counts.filter((count) => count > 0)).toEqual([1, 3, 9, 27]);
   });
 
-  it('follows a directory that moves', async () => {
+  it('knows the parent of a directory from a listing, and follows it when it moves', async () => {
     const { live } = world;
     await recall();
     const make = async (name: string) =>
       (await live.create(ROOT, name, { ...FILE, kind: 'directory' }, CONTEXT)).node;
     const [a, b] = [await make('a'), await make('b')];
+    await recall();
+    await list(9);
     expect((await live.parentOf(a, CONTEXT)).ino).toBe(ROOT_INODE);
+    expect(asked()).not.toContain('parent');
+    await live.lookup(b, 'a', CONTEXT).catch(codeOf);
     await live.rename({ parent: ROOT, name: 'a' }, { parent: b, name: 'a' }, 'replace', CONTEXT);
     expect(await live.parentOf(a, CONTEXT)).toEqual(b);
   });

@@ -1,7 +1,9 @@
 /** Caches what attributes do not tell of an inode: extended attributes, holes, a link's target, a directory's parent. */
 import {
   type Attributes,
+  type DirectoryEntry,
   HoldfastError,
+  type InodeNumber,
   type NodeReference,
   ownBytes,
   type View,
@@ -35,11 +37,18 @@ export class DetailCache {
     sizeCalculation: ({ outcome }, key) => OVERHEAD_BYTES + key.length + bytesOf(outcome),
   });
   readonly #askedOf = new LRUCache<string, NextFiles>({ max: QUESTIONS_MAX });
+  readonly #parents = new WeakMap<Attributes, InodeNumber>();
   readonly #cached: (node: NodeReference) => Attributes | undefined;
 
   /** `cached` tells what is cached now of an inode. */
   constructor(cached: (node: NodeReference) => Attributes | undefined) {
     this.#cached = cached;
+  }
+
+  /** These were found in a directory. Each listing needs `..`, which then need not be asked for. */
+  foundIn(parent: InodeNumber, entries: readonly DirectoryEntry[]): void {
+    for (const { attributes } of entries)
+      if (attributes.kind === 'directory') this.#parents.set(attributes, parent);
   }
 
   /**
@@ -54,6 +63,8 @@ export class DetailCache {
     const node = { volume, ino: view.ino };
     const cached = this.#cached(node);
     if (cached === undefined) return ask(view);
+    const parent = view.view === 'parent' ? this.#parents.get(cached) : undefined;
+    if (parent !== undefined) return { parent } as ViewAnswers[V['view']];
     const question = JSON.stringify({ ...view, ino: undefined });
     const keyOf = ({ ino }: Attributes): string => `${volume}/${ino}${question}`;
     const known = (of: Attributes): Outcome | undefined => {

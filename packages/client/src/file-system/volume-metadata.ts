@@ -280,6 +280,7 @@ export class VolumeMetadata {
       ...page,
       count,
     });
+    this.#details.foundIn(page.ino, entries);
     const cachedMs = this.#delegations.validMs(number, ticket);
     const listed = entries.map((entry) => {
       const { node, attributes, validMs } = this.#answerFor(number, entry.attributes, cachedMs);

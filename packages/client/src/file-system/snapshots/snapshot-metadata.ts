@@ -89,6 +89,7 @@ export class SnapshotMetadata {
       this.#names.set(nameKey(node, name), attributes.ino);
       this.#keep(volume, attributes);
     }
+    this.#details.foundIn(node.ino, page.entries);
     if (directory !== undefined) this.#listings.add(directory, wanted.after, page);
     return page;
   }
