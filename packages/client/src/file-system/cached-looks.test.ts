@@ -89,6 +89,38 @@ describe('a directory that was listed', () => {
     expect(await list(9)).toEqual(['new:0']);
   });
 
+  it('is kept when a file was written meanwhile, except for that file', async () => {
+    const [log, other] = (await files(2)) as [NodeReference, NodeReference];
+    world.afterView = () => {
+      world.afterView = () => {};
+      // Two at once, so that neither answer is cached.
+      return Promise.all([0, 1].map(() => world.write(log, Buffer.from('longer'))));
+    };
+    await list(9);
+    expect(await lookUp('1')).toEqual(other);
+    expect(asked()).toEqual(['read-directory']);
+    expect(await list(9)).toEqual(['0:6', '1:1']);
+  });
+
+  it.each([true, false])(
+    'brings back no name that was moved meanwhile (cached: %s)',
+    async (isCached) => {
+      await files(2);
+      if (isCached) for (const name of '01') await lookUp(name);
+      world.afterView = () => {
+        world.afterView = () => {};
+        return world.live.rename(
+          { parent: ROOT, name: '0' },
+          { parent: ROOT, name: '1' },
+          'replace',
+          CONTEXT,
+        );
+      };
+      await list(9);
+      expect(await lookUp('0')).toBe('ENOENT');
+    },
+  );
+
   it('tells which names are absent, but only when it was listed from start to end', async () => {
     const nodes = await files(4);
     const { entries } = await world.live.readDirectory(ROOT, 0, 2, CONTEXT);

@@ -57,7 +57,7 @@ export class MetadataCache {
   readonly #whole = new Set<InodeNumber>();
   /** Inodes of which the last answer said `isUncached`. They may have become cached since. */
   readonly #uncached = new LRUCache<InodeNumber, true>({ ...BOUND, maxSize: UNCACHED_MAX });
-  /** For each listing under way: the inodes that were changed meanwhile as uncached ones. */
+  /** For each listing under way: the inodes that were changed meanwhile. */
   readonly #listings = new Set<Set<InodeNumber>>();
   readonly #busy = new Map<string, Busy>();
   readonly #looks = new Map<string, Set<Look>>();
@@ -166,16 +166,20 @@ export class MetadataCache {
     });
   }
 
-  /** Asks for a page of a directory that is cached. Its names and attributes are kept when nothing at all has changed meanwhile. */
+  /** Asks for a page of a directory that is cached. Its names and attributes are kept, unless it or they were changed meanwhile. */
   async list(parent: InodeNumber, ask: () => Promise<Page>, mayKeep: () => boolean): Promise<Page> {
-    const isQuiet = this.#quiet();
+    const era = this.#era;
     const changed = new Set<InodeNumber>();
+    const isTouched = (ino: InodeNumber): boolean =>
+      changed.has(ino) || this.#isBusy(inodeKey(ino));
     this.#listings.add(changed);
     try {
       const page = await ask();
-      for (const { name, attributes } of isQuiet() && mayKeep() ? page.entries : []) {
+      // Each change of a name touches its directory.
+      if (era !== this.#era || isTouched(parent) || !mayKeep()) return page;
+      for (const { name, attributes } of page.entries) {
         const { ino, isUncached } = attributes;
-        if (isUncached === true || changed.has(ino)) continue;
+        if (isUncached === true || isTouched(ino)) continue;
         this.#keepName({ parent, name }, ino);
         if (this.attributes(ino) === undefined) this.#keepInode(attributes);
       }
@@ -236,6 +240,7 @@ export class MetadataCache {
       answer = await act();
       return answer;
     } finally {
+      for (const changed of this.#listings) for (const ino of writeSet.inos) changed.add(ino);
       const alone = new Set(keys.filter((key) => this.#end(key)));
       if (answer !== undefined && mayKeep()) this.#learn(operation, answer, alone);
       this.#dropUnknown(writeSet);
