@@ -125,3 +125,38 @@ describe('a leader of two shards', () => {
     expect(await triesOf(act, voters)).toEqual(tries);
   });
 });
+
+describe('a leader near a full disk', () => {
+  it.each([
+    [1, [0.5, 5, 5], [1]],
+    [1, [0.5, 5, 0.5], []],
+    [1, [0.9, 1.1, 1.1], []],
+    [1, [2, 5, 5], []],
+    [2, [5, 0.5, 5], []],
+    [2, [0.5, 0.5, 0.5], [1]],
+  ])('with %i shards, the first of peers with %j GiB, hands over to %j', async (led, free, to) => {
+    const tries: number[] = [];
+    const roomAt = async (peer: number) => ({
+      isFull: false,
+      freeBytes: (free[peer] ?? 0) * 2 ** 30,
+    });
+    const host = {
+      shards: () => [1, 2].slice(0, led),
+      isLeader: () => true,
+      leaderOf: () => 0,
+      status: () => ({ membership: { voters: [0, 1, 2] } }),
+      behind: () => [],
+      transfer: async (_shard: number, peer: number) => tries.push(peer),
+    };
+    await new Leadership({
+      self: 0,
+      host,
+      roomAt,
+      roomHere: () => roomAt(0),
+      log: { warn: () => {} },
+      isUp: () => true,
+      isDraining: () => false,
+    } as unknown as LeadershipOptions).spread();
+    expect(tries).toEqual(to);
+  });
+});

@@ -8,6 +8,8 @@ import type { LeaderRoom } from './leader-disk-space.ts';
 
 /** Bytes free, beside the reserve, on a peer that is given a shard for balance: below, chunks may soon take the rest. */
 const AMPLE_BYTES = 64 * 2 ** 20;
+/** The same on a peer that is given a shard so that mounts can write behind. With less, the shard might soon move again. */
+const SPARE_BYTES = 1.25 * BEHIND_ROOM_BYTES;
 /** Milliseconds between two questions to a follower how much room it has; and to one that had little. */
 const ROOM_ASKED_MS = 10_000;
 const SHORT_ASKED_MS = 500;
@@ -85,19 +87,40 @@ export class Leadership {
 
   /**
    * Hands one shard over when another of its voters leads at least two fewer, and has room; all of them while this
-   * peer is emptied.
+   * peer is emptied. Room for writing behind comes before balance.
    */
   async spread(): Promise<void> {
     if (this.#options.isDraining()) return this.handOver({ mayWait: true });
     const led = this.#led();
+    if (led.length === 0) return;
+    const isShort = (await this.#options.roomHere()).freeBytes < BEHIND_ROOM_BYTES;
     for (const shard of led) {
-      const to = this.#others(shard).find((member) => this.#leads(member) + 2 <= led.length);
+      if (isShort && (await this.#leaveShortDisk(shard))) return;
+      const to = this.#others(shard).find(
+        (member) => this.#leads(member) + 2 <= led.length && (isShort || !this.#short.has(member)),
+      );
       if (to === undefined || this.#hasMemberBehind(shard)) continue;
       const room = await this.#options.roomAt(to);
       if (!this.#isReady(shard, to, room) || room?.isFull === true || rankOf(room) > 0) continue;
+      if (!isShort && !hasSpare(room)) continue;
       await this.#transfer(shard, to);
       return;
     }
+  }
+
+  /** Mounts send each change at once to a leader with little room. False: no quorum has more, or none of it is ready. */
+  async #leaveShortDisk(shard: ShardId): Promise<boolean> {
+    if (this.#hasMemberBehind(shard)) return false;
+    const others = this.#others(shard);
+    const rooms = await this.#roomsOf(new Set(others));
+    const roomy = others.filter((peer) => hasSpare(rooms.get(peer)));
+    const to = roomy.find(
+      (peer) => rankOf(rooms.get(peer)) === 0 && this.#isReady(shard, peer, rooms.get(peer)),
+    );
+    if (to === undefined || !this.#isQuorum(shard, roomy.length)) return false;
+    this.#options.log.warn({ event: 'shard.leaves-full-disk', shard, to });
+    await this.#transfer(shard, to);
+    return true;
   }
 
   /**
@@ -149,8 +172,11 @@ export class Leadership {
     if (this.#short.size === 0) return false;
     const others = this.#others(shard);
     const roomy = others.filter((peer) => !lacksRoom(peer)).length;
-    const voters = this.#options.host.status(shard)?.membership.voters.length ?? 0;
-    return roomy < others.length && 1 + roomy <= voters / 2;
+    return roomy < others.length && !this.#isQuorum(shard, 1 + roomy);
+  }
+
+  #isQuorum(shard: ShardId, peers: number): boolean {
+    return peers > (this.#options.host.status(shard)?.membership.voters.length ?? 0) / 2;
   }
 
   async #leave(): Promise<void> {
@@ -208,6 +234,10 @@ export class Leadership {
     const { host } = this.#options;
     return host.shards().filter((shard) => host.leaderOf(shard) === member).length;
   }
+}
+
+function hasSpare(room: LeaderRoom | undefined): boolean {
+  return room !== undefined && room.freeBytes >= SPARE_BYTES;
 }
 
 /** 0: fit to lead. A slow disk is worse than little room: it would hand the shard straight back. */
