@@ -163,6 +163,12 @@ describe('the health of a cluster', () => {
       /nothing/,
     ],
     [
+      'too full for writing behind',
+      { space: { totalBytes: 6 * GIB, freeBytes: 0.9 * GIB, usedBytes: 0 } },
+      'space.low',
+      /--capacity/,
+    ],
+    [
       'nearly full',
       { space: { totalBytes: 100 * GIB, freeBytes: 4 * GIB, usedBytes: 0 } },
       'space.low',

@@ -17,6 +17,7 @@ import type { BackupStatus } from '../jobs/overdue-backups.ts';
 import type { ScheduleStatus } from '../jobs/schedule-metrics.ts';
 import type { TrashStatus } from '../jobs/trash-metrics.ts';
 import { type AbsentData, absentText } from '../repair/absent-data.ts';
+import { BEHIND_ROOM_BYTES } from '../shards/disk-room.ts';
 import { type CopyChange, copyChanges, thinner } from './copy-changes.ts';
 import { failedDisks, fetchedMetadata, lostMetadata } from './disk-reasons.ts';
 import {
@@ -335,11 +336,15 @@ function catchingUp(
 /** Room below both is worth a word: a share of what a peer has, and bytes. */
 const FREE_SHARE_MIN = 0.05;
 const FREE_BYTES_MIN = 5 * 2 ** 30;
+/** The share for a disk so small that writes get slow before that. */
+const SLOW_SHARE_MIN = 0.25;
 
 function crowded({ number, name, space }: PeerStatus): StatusReason[] {
   if (space === undefined) return [];
   const { freeBytes, totalBytes } = space;
-  if (freeBytes >= FREE_BYTES_MIN || freeBytes >= totalBytes * FREE_SHARE_MIN) return [];
+  const hasSlowed = freeBytes < BEHIND_ROOM_BYTES && totalBytes > BEHIND_ROOM_BYTES;
+  const share = hasSlowed ? SLOW_SHARE_MIN : FREE_SHARE_MIN;
+  if (freeBytes >= FREE_BYTES_MIN || freeBytes >= totalBytes * share) return [];
   return [
     {
       code: 'space.low',
