@@ -27,6 +27,7 @@ import { ClusterFileSystem } from './file-system/cluster-file-system.ts';
 import { addressOf, FileData } from './file-system/file-data.ts';
 import { SnapshotNumbers } from './file-system/snapshots/snapshot-numbers.ts';
 import { withSnapshots } from './file-system/snapshots/with-snapshots.ts';
+import { spaceOfPeers } from './file-system/space.ts';
 import type { ListAccess } from './file-system/volume-list.ts';
 import { Repositories } from './repositories.ts';
 import { FileJournal, MemoryJournal } from './session/journal.ts';
@@ -330,13 +331,7 @@ export class ClusterClient {
     const known = spaces
       .filter((result) => result.status === 'fulfilled')
       .map((result) => result.value);
-    const copies = Math.max(1, Math.min(3, peers.length));
-    const sum = (pick: (space: Space) => number): number =>
-      Math.floor(known.reduce((total, space) => total + pick(space), 0) / copies);
-    return {
-      totalBytes: sum((space) => space.totalBytes),
-      freeBytes: sum((space) => space.freeBytes),
-    };
+    return spaceOfPeers(known, peers.length);
   }
 
   async #spaceOf(peer: PeerNumber): Promise<Space> {

@@ -10,6 +10,19 @@ export interface ClusterSpace {
   readonly freeBytes: number;
 }
 
+/** From what the peers have that answered, of `up` peers: in three copies, or as many as there are peers. */
+export function spaceOfPeers(known: readonly ClusterSpace[], up: number): ClusterSpace {
+  const copies = Math.max(1, Math.min(3, up));
+  const total = known.reduce((sum, { totalBytes }) => sum + totalBytes, 0);
+  const free = known.reduce((sum, { freeBytes }) => sum + freeBytes, 0);
+  // A write needs a second copy: the emptiest peer's room is of use only while others have some.
+  const most = known.length < 2 ? 0 : Math.max(...known.map(({ freeBytes }) => freeBytes));
+  return {
+    totalBytes: Math.floor(total / copies),
+    freeBytes: Math.floor(Math.min(free / copies, free - most)),
+  };
+}
+
 /** Of the list of volumes. */
 export function spaceOfCluster({ totalBytes, freeBytes }: ClusterSpace): SpaceAnswer {
   return { totalBytes, freeBytes, totalInodes: INODES_UNLIMITED, freeInodes: INODES_UNLIMITED };
