@@ -232,6 +232,12 @@ it('lets work in bulk be removed for which there was no room', async () => {
   expect(await behind.view(ADDRESS, listing)).toMatchObject({ entries: [] });
 });
 
+it('tells the use of space while unsent changes have no room', async () => {
+  const behind = begin(false, new HoldfastError('ENOSPC'));
+  await makeThreeFiles(behind);
+  expect(await behind.space(ADDRESS)).toMatchObject({ usedBytes: 0 });
+});
+
 it('tells what only this host has', async () => {
   const behind = begin(false);
   await makeThreeFiles(behind);

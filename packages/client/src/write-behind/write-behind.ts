@@ -304,11 +304,17 @@ export class WriteBehind {
     return interruptible(Promise.all(sent), signal).then(() => to.view(view, signal));
   }
 
-  /** What a volume uses and may use, with all that was done to it here. */
+  /** What a volume uses and may use, with all that was done to it here; without what the peers have no room for. */
   space(address: VolumeAddress, signal?: AbortSignal): Promise<VolumeSpace> {
     const space = this.#spaces.get(address.volume) ?? new HeldSpace(() => performance.now());
     this.#spaces.set(address.volume, space);
-    return space.of(this.#of(address)?.whole, () => this.view(address, { view: 'space' }, signal));
+    const view = { view: 'space' } as const;
+    return space
+      .of(this.#of(address)?.whole, () => this.view(address, view, signal))
+      .catch((error: unknown) => {
+        if (!(error instanceof HoldfastError) || error.code !== 'ENOSPC') throw error;
+        return this.#options.session.view(address, view, signal);
+      });
   }
 
   /**
