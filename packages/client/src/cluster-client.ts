@@ -211,7 +211,7 @@ export class ClusterClient {
         journalDirectory === undefined ? new MemoryJournal() : new FileJournal(journalDirectory),
       host: host ?? this.cluster.identity.name,
       boot: readFileSync('/proc/sys/kernel/random/boot_id', 'latin1').trim(),
-      onNotice: (_shard, notice) => this.#sessionNotice(notice),
+      onNotice: (shard, notice) => this.#sessionNotice(shard, notice),
       onIntentPeers: (shard, peers) => this.#writeBehind?.intentsAreOn(shard, peers),
       volumesOf: async (shard) => {
         const volumes = await this.volumes.list();
@@ -376,11 +376,13 @@ export class ClusterClient {
     return false;
   }
 
-  #sessionNotice(notice: SessionNotice): void {
+  #sessionNotice(shard: ShardId, notice: SessionNotice): void {
     if (notice.notice === 'recall') {
       this.#recalls += 1;
       this.#fileSystem?.recalled(notice.volume, notice.directory);
     }
+    if (notice.notice === 'recall-if-idle')
+      this.#writeBehind?.giveBackIfIdle({ shard, volume: notice.volume }, notice.directory);
     if (notice.notice === 'orphans') this.#fileSystem?.orphansAnnounced(notice.volume, notice.inos);
   }
 

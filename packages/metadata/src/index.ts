@@ -48,6 +48,7 @@ export {
   viewWithBase,
 } from './partial-clones.ts';
 export {
+  blockingHolds,
   changesUncached,
   filesChangedBy,
   nextInodeOf,

@@ -1,7 +1,12 @@
 /** Tells a leader where in a volume sessions are at work, and what of it is uncached. */
 import type { Command, InodeNumber, UncachedPart, VolumeNumber } from '@holdfast/protocol';
 import type { InVolume } from './context.ts';
-import { inodesChangedBy, isAllUncached } from './held/held-directories.ts';
+import {
+  type DirectoryHold,
+  holdsBelow,
+  inodesChangedBy,
+  isAllUncached,
+} from './held/held-directories.ts';
 import { volumeKey } from './keys.ts';
 import { type ShardVolumeRecord, VOLUME } from './records.ts';
 import type { StateReader } from './state.ts';
@@ -64,6 +69,18 @@ export function filesChangedBy(
   if (context === undefined) return [];
   const files = inodesChangedBy(context, operation).filter((ino) => !isDirectory(context, ino));
   return files.map((ino) => positionIn(context, ino));
+}
+
+/** The holds that keep a directory, or that of a file, from being held. None for an uncached one: nobody could hold it anyway. */
+export function blockingHolds(
+  state: StateReader,
+  home: VolumeNumber,
+  ino: InodeNumber,
+): readonly DirectoryHold[] {
+  const context = inVolume(state, home);
+  if (context === undefined) return [];
+  const [top] = isDirectory(context, ino) ? [ino] : directoriesAbove(context, ino);
+  return top === undefined || partWith(context, top) !== undefined ? [] : holdsBelow(context, top);
 }
 
 function positionIn(context: InVolume, ino: InodeNumber): Position {

@@ -17,6 +17,12 @@ export type SessionNotice =
       readonly volume: VolumeNumber;
       readonly directory?: InodeNumber | undefined;
     }
+  /** Another session could hold a directory above this one. Give it back unless it is in use; nobody waits for that. */
+  | {
+      readonly notice: 'recall-if-idle';
+      readonly volume: VolumeNumber;
+      readonly directory: InodeNumber;
+    }
   /**
    * Someone wants a lock that the session holds: once the locks of all files that were closed before have
    * been given up, and the volume's changes have been sent, answer with meta.answer and the question's number. Asked

@@ -84,6 +84,8 @@ export class Mount {
           void session.execute(ADDRESS, { op: 'return-delegation' }, session.internalContext());
         else if (notice.notice === 'recall')
           this.#cluster.recalled(notice.volume, notice.directory);
+        if (notice.notice === 'recall-if-idle')
+          this.writeBehind.giveBackIfIdle(ADDRESS, notice.directory);
         if (notice.notice === 'orphans') this.#cluster.orphansAnnounced(notice.volume, notice.inos);
       },
       volumesOf: async () => [VOLUME],

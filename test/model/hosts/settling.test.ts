@@ -120,6 +120,29 @@ describe('tasks on two hosts', () => {
     expect((await costOf(paths, step)).commits).toBeLessThan(0.2);
   });
 
+  /** Both begin in directories of their own. Then one goes on in `above`, and the other does `ofB`. */
+  const movingUp = (above: string, ofB: (host: PathHost) => Promise<unknown>) =>
+    costOf(['/jobs', '/jobs/*'], async (host, own, index) => {
+      if (index < 100) await host.make(`/jobs/${own}/${index}`);
+      else await (own === 'a' ? host.make(`${above}/${index}`) : ofB(host));
+    });
+
+  it.each(['/jobs', ''])(
+    'leave "%s/" to the other when one has finished below it',
+    async (above) => {
+      expect((await movingUp(above, async () => {})).commits).toBeLessThan(0.2);
+    },
+  );
+
+  it('keep a directory that is still read, though the other works above it', async () => {
+    let wasLost = false;
+    await movingUp('', async (host) => {
+      await host.stat('/jobs/b/0');
+      wasLost ||= host.mount.writeBehind.holdings.heldVolumes === 0;
+    });
+    expect(wasLost).toBe(false);
+  });
+
   it('stop asking for a file that both lock', async () => {
     expect((await costOf(['/*', '/all.lock'], underLock('/all.lock'))).returns).toBe(0);
   });

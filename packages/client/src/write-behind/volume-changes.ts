@@ -305,6 +305,7 @@ export class VolumeChanges {
             const found = await this.#hold.lookOutside(view, signal, lookHere);
             return turn === this.#hold.turn ? found : await this.#view(view, signal);
           }
+          this.#hold.seen(view);
           if (answer === undefined) await interruptible(this.refresh(), signal);
           else if (answer !== 'across') return answer;
         } catch (error) {
@@ -361,6 +362,11 @@ export class VolumeChanges {
     await this.#giveBack(directory === undefined ? undefined : [directory], mayWait);
   }
 
+  /** As {@link giveBack}, unless programs here use the directory. */
+  async giveBackIfIdle(directory: InodeNumber): Promise<void> {
+    if (!this.#hold.isInUse(directory)) await this.#giveBack([directory], true);
+  }
+
   #giveBack(directories: readonly InodeNumber[] | undefined, mayWait: boolean): Promise<void> {
     return this.#ending(mayWait, async () => {
       await this.#sendAll();
@@ -392,15 +398,12 @@ export class VolumeChanges {
   /** Others want to look at the volume: they may when this resolves, and what is cached here stays valid. See VolumeHold.share. */
   share(): Promise<boolean> {
     this.#hold.lookedAt();
-    this.#sharing ??= this.#share().finally(() => {
-      this.#sharing = undefined;
-    });
+    this.#sharing ??= this.end()
+      .then(() => this.#hold.share())
+      .finally(() => {
+        this.#sharing = undefined;
+      });
     return this.#sharing;
-  }
-
-  async #share(): Promise<boolean> {
-    await this.end();
-    return this.#hold.share();
   }
 
   /** What is known of the volume may be old: the shard moves bytes without telling. */

@@ -71,6 +71,8 @@ interface DirectoryUse {
   readonly grantedAtMs: number;
   /** When it was granted or last changed. */
   atMs: number;
+  /** When a look at it was last answered here. */
+  seenAtMs?: number;
   changes: number;
 }
 
@@ -277,16 +279,27 @@ export class VolumeHold {
   /** A change was done here, to be sent later. */
   served(operation: Operation): void {
     this.#changes += 1;
-    const use = this.#useFor(operation);
+    const use = this.#useAt(operation.op === 'rename' ? operation.newParent : placeOf(operation));
     if (use === undefined) return;
     use.atMs = performance.now();
     use.changes += 1;
   }
 
-  #useFor(operation: Operation): DirectoryUse | undefined {
+  /** A look was answered here. */
+  seen(view: View): void {
+    const use = this.#useAt('parent' in view ? view.parent : 'ino' in view ? view.ino : undefined);
+    if (use !== undefined) use.seenAtMs = performance.now();
+  }
+
+  /** Whether programs have just changed a held directory, or looked into it. */
+  isInUse(directory: InodeNumber): boolean {
+    const use = this.#directories.get(directory);
+    return use !== undefined && performance.now() - Math.max(use.atMs, use.seenAtMs ?? 0) < IDLE_MS;
+  }
+
+  #useAt(place: InodeNumber | undefined): DirectoryUse | undefined {
     // Finding its directory takes time.
     if (this.#directories.size <= 1) return this.#directories.values().next().value;
-    const place = operation.op === 'rename' ? operation.newParent : placeOf(operation);
     const directory = place && this.#known?.directoryWith(place);
     return directory && this.#directories.get(directory);
   }

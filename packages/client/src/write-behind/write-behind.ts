@@ -376,6 +376,11 @@ export class WriteBehind {
     await this.#of(address)?.giveBack(directory);
   }
 
+  /** See the notice 'recall-if-idle'. After an outage, the shard asks again. */
+  giveBackIfIdle(address: VolumeAddress, directory: InodeNumber): void {
+    this.#of(address)?.giveBackIfIdle(directory).catch(leaveRefusal);
+  }
+
   /** Where bytes are is asked of the shard anew. */
   async refresh(volume: VolumeNumber): Promise<void> {
     await this.#volumes.get(volume)?.refresh();

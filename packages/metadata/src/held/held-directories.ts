@@ -249,6 +249,13 @@ function holdsAt({ transaction }: InVolume, places: readonly HeldPlace[]): Direc
   });
 }
 
+/** What any session holds below a directory. */
+export function holdsBelow(context: InVolume, top: InodeNumber): readonly DirectoryHold[] {
+  const isBelow = ({ directory }: HeldPlace): boolean =>
+    top === ROOT_INODE || oneAround(context, directory, [top]) !== undefined;
+  return holdsAt(context, held(context).flatMap(placesOf).filter(isBelow));
+}
+
 /** Whether other sessions hold directories of the volume. */
 export function isHeldByOthers(context: Visitor): boolean {
   return held(context).some(({ holder }) => holder !== context.ordinal);

@@ -39,7 +39,9 @@ const NEVER = Number.NEGATIVE_INFINITY;
 /** When a session last did something to a volume. */
 interface Work {
   changedAtMs: number;
-  /** Of that change. */
+  /** How often changes were noted since it was last not at work. Each is noted twice. */
+  notes: number;
+  /** Of the last change. */
   place?: InodeNumber | undefined;
   /** Since then it has got a directory to itself, or has been busy in one. So its next changes will disturb nobody. */
   hasMovedOn?: boolean;
@@ -72,6 +74,7 @@ export class RecentWriters {
     const writers = this.#volumes.get(volume) ?? new Map<SessionId, Work>();
     const work = writers.get(session) ?? {
       changedAtMs: NEVER,
+      notes: 0,
       batchAtMs: NEVER,
       interruptedAtMs: NEVER,
     };
@@ -80,10 +83,16 @@ export class RecentWriters {
       work.batchAtMs = nowMs;
       if (operation.steps.length >= BUSY_STEPS) work.hasMovedOn = true;
     } else if (!letsOthersLook) {
+      work.notes = nowMs - work.changedAtMs < AT_WORK_MS ? work.notes + 1 : 1;
       work.changedAtMs = nowMs;
       work.place = placeOf(operation);
       work.hasMovedOn = false;
     } else if (nowMs - work.batchAtMs < AT_WORK_MS) work.interruptedAtMs = nowMs;
+  }
+
+  /** Whether a session has just had {@link BUSY_STEPS} changes committed one by one, without a break. */
+  isBusy({ volume, session }: Pick<Command, 'volume' | 'session'>): boolean {
+    return (this.#volumes.get(volume)?.get(session)?.notes ?? 0) >= 2 * BUSY_STEPS;
   }
 
   /** A session has got a directory to itself. */

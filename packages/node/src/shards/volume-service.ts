@@ -36,6 +36,7 @@ import { BaseCopier } from './base-copier.ts';
 import { DelegationRecalls, type Recallable } from './delegations.ts';
 import { withHints } from './hints.ts';
 import { Housekeeping } from './housekeeping.ts';
+import { recallIdleHolds } from './idle-holds.ts';
 import { LockWaits } from './lock-waits.ts';
 import { toldAsOutage } from './look-at-base.ts';
 import { RecentWriters } from './recent-writers.ts';
@@ -251,9 +252,13 @@ export class VolumeService {
       state: this.#shard.state,
       writers: this.#writers,
       lockWaits: this.#lockWaits,
+      leases: this.leases,
     };
-    if (operation.op === 'acquire-delegation' && operation.exclusive === true)
-      return withHints(sources, command, await this.#acquireAlone(command, { isWanted, signal }));
+    if (operation.op === 'acquire-delegation' && operation.exclusive === true) {
+      const acquired = await this.#acquireAlone(command, { isWanted, signal });
+      recallIdleHolds(sources, command, acquired);
+      return withHints(sources, command, acquired);
+    }
     const isToCache = operation.op === 'acquire-delegation' && operation.exclusive !== false;
     if (isToCache && (isWanted || this.#writers.isBesideAnother(command))) return NOT_GRANTED;
     const waitMs = operation.op === 'attach-volume' ? ATTACH_WAIT_MS : undefined;
