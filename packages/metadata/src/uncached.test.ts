@@ -184,6 +184,13 @@ describe('an uncached part', () => {
     expect(resume()).toBe('ok');
   });
 
+  it('uses up few inode numbers when a polled file is held again and again', () => {
+    stop(file);
+    const wish = { exclusive: true, around: file, orFile: true, shared: [file] };
+    shard.do({ op: 'acquire-delegation', ...wish });
+    expect(shard.create('next').ino - beside).toBe(1_025);
+  });
+
   it('is not in a volume for one host at a time, which could not hold all of it', () => {
     stop(top);
     shard.internal({ op: 'set-access', access: 'single', attached: [] });

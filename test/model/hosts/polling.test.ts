@@ -55,8 +55,4 @@ describe('beside a host that polls', () => {
     expect(commits).toBeLessThan(0.25);
     expect(uncachedReads).toBe(0);
   });
-
-  it('short holds of a directory do not cost readers their caches', async () => {
-    expect((await costOf(makesFiles, { isReading: true })).uncachedReads).toBe(0);
-  });
 });

@@ -37,6 +37,8 @@ export interface DirectoryHold {
 
 /** Numbers for inodes and contents that a session gets at a time; what it does not use of them is not used at all. */
 const NUMBERS = 16_384;
+/** The same at first in a place that others use too, which may be granted many times a second. */
+const SHARED_NUMBERS = 1_024;
 
 const REMOVES_NAME: ReadonlySet<Operation['op']> = new Set(['rename', 'rmdir', 'unlink']);
 
@@ -339,7 +341,8 @@ export function holdDirectory(
   if (isRecalled) checkCaches();
   const skipsLinks =
     !isRecalled && (ownHold(context)?.skipsLinks ?? (isNew && isDirectory(context, chosen)));
-  const numbers = { next: nextInode, end: nextInode + NUMBERS };
+  const count = isNew && wish.shared.includes(chosen) ? SHARED_NUMBERS : NUMBERS;
+  const numbers = { next: nextInode, end: nextInode + count };
   const bounds = Object.keys(share).length > 0 && { share };
   changeVolume(context, {
     // It had all of the volume, and does not know any more.
@@ -423,8 +426,6 @@ export function whereIs(context: Visitor, operation: Operation): Whereabouts {
   // A second name ends the hold of a file, so it is given back before.
   if (operation.op === 'link' && directories.includes(operation.ino)) return 'across';
   const { places, inodes } = about;
-  if (setsRightsOfPart(context, operation) && inodes.some((ino) => directories.includes(ino)))
-    return 'across';
   const first = [...inodes, ...places.map(({ parent }) => parent)];
   const isInside = insideOf(context);
   if (first.some(isInside))

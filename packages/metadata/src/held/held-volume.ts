@@ -36,7 +36,7 @@ import { isShareSpent } from './quota-shares.ts';
 /** Pieces whose chunks the shard has to count for unsent changes. So many block each peer for about 0.2 s. */
 const RECOUNTS_MAX = 8_192;
 /** Numbers for new inodes that are left when it is time for more: several changes may be under way. */
-const NUMBERS_MIN = 1_024;
+const NUMBERS_MIN = 128;
 
 /** Refusals that the shard may see otherwise: others release space and locks without telling. */
 const ASK_THE_SHARD: ReadonlySet<string> = new Set<ErrorCode>([

@@ -96,6 +96,12 @@ describe('what is to be uncached', () => {
     };
     expect(watched(() => {})).toEqual(PART);
     expect(watched(() => contention.held([VAR], nowMs))).toBeUndefined();
+    const besideReader = (heldMs: number) => (): void => {
+      for (let look = 0; look < 8; look++) contention.looked(B, at(true, 4));
+      nowMs += heldMs;
+      contention.held([VAR], nowMs);
+    };
+    expect([watched(besideReader(100)), watched(besideReader(600))]).toEqual([PART, undefined]);
     // More changes than looks.
     expect(watched(() => contention.changed(A, DIRECTORY, nowMs))).toBeUndefined();
   });
