@@ -174,6 +174,27 @@ describe('a volume that one host holds', () => {
     for (const log of logs) fs.closeSync(log);
   });
 
+  it('is left to it by a host whose task has finished', async () => {
+    const { here, there } = await held('finished');
+    const holds = (host: number) => cluster.peer(host).mountMetric('holdfast_mount_held_volumes');
+    const [withIt, withoutIt] = [await holds(0), await holds(1)];
+    let files = 0;
+    const workIn = (path: string): void => {
+      fs.mkdirSync(path, { recursive: true });
+      fs.writeFileSync(join(path, `f${files++}`), 'x');
+    };
+    await until('both hold a directory', async () => {
+      workIn(join(here, 'a'));
+      workIn(join(there, 'b'));
+      return (await holds(0)) === withIt && (await holds(1)) > withoutIt;
+    });
+    await until('the second host has made way', async () => {
+      workIn(here);
+      return (await holds(1)) === withoutIt;
+    });
+    expect(fs.readdirSync(there, { recursive: true })).toHaveLength(files + 3);
+  });
+
   it('has a synced write of 64 KiB on all three peers when its policy asks for that', async () => {
     const { here } = await held('strict', '--min-replicas', '3');
     const chunks = (): Promise<number> => cluster.metric('holdfast_chunks_stored');
