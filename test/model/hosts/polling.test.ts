@@ -14,8 +14,8 @@ const writesLog: Worker = async (host) => {
   return () => host.call((context) => host.files.write(log, 0, Buffer.from('line'), how, context));
 };
 
-/** One host works in `/work`, and the other looks at the log there four times a second. `isReading`: it also keeps reading `/code`. */
-async function costOf(worker: Worker, { isReading = false } = {}) {
+/** One host works in `/work`, and the other looks at `polled` four times a second. `isReading`: it also keeps reading `/code`. */
+async function costOf(worker: Worker, { isReading = false, polled = '/work/log' } = {}) {
   const cost = { commits: 0, uncachedReads: 0 };
   await withTwoHosts(async (a, b, shard) => {
     await a.make('/work', 'directory');
@@ -32,7 +32,7 @@ async function costOf(worker: Worker, { isReading = false } = {}) {
       };
       return Promise.all([
         every(2, () => step(steps++)),
-        every(250, () => b.stat('/work/log')),
+        every(250, () => b.stat(polled)),
         every(10, read),
       ]);
     };
@@ -48,6 +48,10 @@ async function costOf(worker: Worker, { isReading = false } = {}) {
 describe('beside a host that polls', () => {
   it('new files are sent in batches', async () => {
     expect((await costOf(makesFiles)).commits).toBeLessThan(0.25);
+  });
+
+  it('a worker is left alone when the looks are elsewhere', async () => {
+    expect((await costOf(writesLog, { polled: '/code' })).commits).toBeLessThan(0.02);
   });
 
   it('a log is sent in batches, and the rest of the volume stays cached', async () => {

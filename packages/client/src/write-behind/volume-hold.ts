@@ -95,6 +95,8 @@ export class VolumeHold {
   #wasWanted = false;
   /** Whether the hold had saved more than it cost when another host wanted it. */
   #hasPaid = false;
+  /** Whether the last hold ended early, paid or not. */
+  #wasCutShort = false;
   /** Milliseconds that the shard took for the last grant. */
   #grantMs = 0;
   /** How often other hosts have wanted the volume. */
@@ -324,7 +326,7 @@ export class VolumeHold {
     this.#wantedAfter(this.#changes, this.#heldAtMs);
     // The second short hold in a row: that host keeps reading, and can cache nothing until the changes here lie in a held part.
     const isShort = this.isWhole && performance.now() - this.#heldAtMs <= WORTH_IT_MS;
-    if (isShort && !this.#hasPaid && this.#pauseMs > PAUSE_MS_MIN) this.wanted(ROOT_INODE);
+    if (isShort && this.#wasCutShort) this.wanted(ROOT_INODE);
   }
 
   /** Tells the shard that others may look, after the hold has ended. True: it was wanted again meanwhile. Throws outages. */
@@ -449,7 +451,8 @@ export class VolumeHold {
     this.lose();
     const now = performance.now();
     const hasServed = !this.#wasWanted && this.#changes >= WORTH_IT_CHANGES;
-    const wasWorthIt = hasServed || this.#hasPaid || now - this.#heldAtMs > WORTH_IT_MS;
+    this.#wasCutShort = !hasServed && now - this.#heldAtMs <= WORTH_IT_MS;
+    const wasWorthIt = this.#hasPaid || !this.#wasCutShort;
     const longerMs = PAUSES_MS.find((ms) => ms > this.#pauseMs) ?? this.#pauseMs;
     this.#pauseMs = wasWorthIt ? PAUSE_MS_MIN : longerMs;
     this.#askAtMs = now + (this.#hasPaid ? this.#quickPauseMs : this.#pauseMs);
