@@ -13,3 +13,8 @@ it.each([
   const known = free.map((freeBytes) => ({ totalBytes: 100, freeBytes }));
   expect(spaceOfPeers(known, known.length).freeBytes).toBe(room);
 });
+
+it('does not take a peer that has not answered for full', () => {
+  const known = [0, 90].map((freeBytes) => ({ totalBytes: 100, freeBytes }));
+  expect(spaceOfPeers(known, 3).freeBytes).toBe(30);
+});

@@ -16,7 +16,8 @@ export function spaceOfPeers(known: readonly ClusterSpace[], up: number): Cluste
   const total = known.reduce((sum, { totalBytes }) => sum + totalBytes, 0);
   const free = known.reduce((sum, { freeBytes }) => sum + freeBytes, 0);
   // A write needs a second copy: the emptiest peer's room is of use only while others have some.
-  const most = known.length < 2 ? 0 : Math.max(...known.map(({ freeBytes }) => freeBytes));
+  const most =
+    known.length < Math.max(2, up) ? 0 : Math.max(...known.map(({ freeBytes }) => freeBytes));
   return {
     totalBytes: Math.floor(total / copies),
     freeBytes: Math.floor(Math.min(free / copies, free - most)),
