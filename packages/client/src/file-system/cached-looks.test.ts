@@ -206,7 +206,7 @@ describe('small files', () => {
   it('may have a MiB, and then come eight at a time', async () => {
     const nodes = await files(40);
     for (const node of nodes) await world.live.setAttributes(node, { size: 2 ** 20 }, CONTEXT);
-    expect(await waitsOf(nodes)).toBe(6);
+    expect(await waitsOf(nodes)).toBe(7);
   });
 
   it('are not read ahead when nobody here has looked at them: another host may hold them', async () => {

@@ -3,6 +3,8 @@ import type { Attributes, InodeNumber, NodeReference } from '@holdfast/protocol'
 
 /** Bytes of a file that is read ahead as a whole. */
 export const SMALL_FILE_BYTES_MAX = 2 ** 20;
+/** The same for a program that does not go from one file to the next: many guesses are wrong then. */
+const GUESSED_BYTES_MAX = 128 * 1024;
 /** Bytes of the files that are read ahead at a time. */
 const BYTES_MAX = 8 * 2 ** 20;
 /** Files that are read ahead at a time, in each direction. */
@@ -38,9 +40,14 @@ export class NextFiles {
 
   /** The small files that will probably be read after this one. None unless its neighbours were just read. */
   after(node: NodeReference): NodeReference[] {
+    const isInARow = [2, 3].every((back) => {
+      const before = this.#recent[(this.#reads - back) % RECENT_FILES];
+      return before?.volume === node.volume && Math.abs(node.ino - before.ino) <= NEAR_INODES;
+    });
+    const sizeMax = isInARow ? SMALL_FILE_BYTES_MAX : GUESSED_BYTES_MAX;
     let bytes = 0;
     return this.around(node).flatMap(({ ino, kind, size }) => {
-      if (kind !== 'file' || size === 0 || size > SMALL_FILE_BYTES_MAX) return [];
+      if (kind !== 'file' || size === 0 || size > sizeMax) return [];
       bytes += size;
       return bytes > BYTES_MAX ? [] : { volume: node.volume, ino };
     });
