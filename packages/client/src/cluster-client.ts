@@ -383,6 +383,8 @@ export class ClusterClient {
     }
     if (notice.notice === 'recall-if-idle')
       this.#writeBehind?.giveBackIfIdle({ shard, volume: notice.volume }, notice.directory);
+    if (notice.notice === 'recall-cache-if-idle')
+      this.#fileSystem?.recalled(notice.volume, undefined, { ifIdle: true });
     if (notice.notice === 'orphans') this.#fileSystem?.orphansAnnounced(notice.volume, notice.inos);
   }
 

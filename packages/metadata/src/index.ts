@@ -49,6 +49,7 @@ export {
 } from './partial-clones.ts';
 export {
   blockingHolds,
+  cachingSessions,
   changesUncached,
   filesChangedBy,
   nextInodeOf,

@@ -1,5 +1,11 @@
 /** Tells a leader where in a volume sessions are at work, and what of it is uncached. */
-import type { Command, InodeNumber, UncachedPart, VolumeNumber } from '@holdfast/protocol';
+import type {
+  Command,
+  InodeNumber,
+  SessionId,
+  UncachedPart,
+  VolumeNumber,
+} from '@holdfast/protocol';
 import type { InVolume } from './context.ts';
 import {
   type DirectoryHold,
@@ -8,6 +14,7 @@ import {
   isAllUncached,
 } from './held/held-directories.ts';
 import { volumeKey } from './keys.ts';
+import { delegationHolders } from './operations/volumes.ts';
 import { type ShardVolumeRecord, VOLUME } from './records.ts';
 import type { StateReader } from './state.ts';
 import { Transaction } from './transaction.ts';
@@ -81,6 +88,12 @@ export function blockingHolds(
   if (context === undefined) return [];
   const [top] = isDirectory(context, ino) ? [ino] : directoriesAbove(context, ino);
   return top === undefined || partWith(context, top) !== undefined ? [] : holdsBelow(context, top);
+}
+
+/** The sessions whose caches keep others from holding a volume. */
+export function cachingSessions(state: StateReader, home: VolumeNumber): readonly SessionId[] {
+  const context = inVolume(state, home);
+  return context === undefined ? [] : delegationHolders(context);
 }
 
 function positionIn(context: InVolume, ino: InodeNumber): Position {

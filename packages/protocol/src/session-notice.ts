@@ -23,6 +23,8 @@ export type SessionNotice =
       readonly volume: VolumeNumber;
       readonly directory: InodeNumber;
     }
+  /** Another session could hold the volume. As 'recall' of its delegation, unless that is in use; nobody waits for that. */
+  | { readonly notice: 'recall-cache-if-idle'; readonly volume: VolumeNumber }
   /**
    * Someone wants a lock that the session holds: once the locks of all files that were closed before have
    * been given up, and the volume's changes have been sent, answer with meta.answer and the question's number. Asked

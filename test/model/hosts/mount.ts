@@ -86,6 +86,8 @@ export class Mount {
           this.#cluster.recalled(notice.volume, notice.directory);
         if (notice.notice === 'recall-if-idle')
           this.writeBehind.giveBackIfIdle(ADDRESS, notice.directory);
+        if (notice.notice === 'recall-cache-if-idle')
+          this.#cluster.recalled(notice.volume, undefined, { ifIdle: true });
         if (notice.notice === 'orphans') this.#cluster.orphansAnnounced(notice.volume, notice.inos);
       },
       volumesOf: async () => [VOLUME],

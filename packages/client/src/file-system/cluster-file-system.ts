@@ -478,8 +478,8 @@ export class ClusterFileSystem implements FileSystem {
   }
 
   /** Another session wants a volume of which we hold a delegation, or a directory of it that we hold exclusively. */
-  recalled(volume: VolumeNumber, directory?: InodeNumber): void {
-    this.#metadata.recalled(volume, directory);
+  recalled(volume: VolumeNumber, directory?: InodeNumber, { ifIdle = false } = {}): void {
+    this.#metadata.recalled(volume, directory, { ifIdle });
   }
 
   /** What is open in a volume is void, and nothing learned of it holds: see {@link WhyVoid}. */

@@ -24,6 +24,8 @@ const OWN_DIRECTORY_COOL_MS = 100;
 const WORTH_IT_MS = 1_000;
 /** Milliseconds after which it has been held for long. */
 const CALM_MS = 30_000;
+/** Milliseconds without a request after which a volume is idle. Until then the kernel may have answered by itself. */
+const IDLE_MS = VALID_MS_MAX + 2_000;
 
 /** What one volume's delegation is to this client. */
 interface Hold {
@@ -32,6 +34,7 @@ interface Hold {
   askAtMs: number;
   coolMs: number;
   heldAtMs: number;
+  usedAtMs: number;
   /** Different for each time that it was asked for. */
   number: number;
   /** Of the session, when it was asked for. */
@@ -86,12 +89,18 @@ export class Delegations {
   /** Tells that the volume is in use, and what of it is held exclusively; asks for its delegation when that is worth a try. */
   used(volume: VolumeNumber, own: 'nothing' | 'directory' | 'all' = 'nothing'): void {
     const hold = this.#of(volume);
+    hold.usedAtMs = this.#options.nowMs();
     if (own === 'all') hold.isShared = false;
     if (hold.state === 'held' && this.#isDoubtful(volume, hold)) this.recalled(volume);
     const sooner = own === 'nothing' ? 0 : hold.coolMs - OWN_DIRECTORY_COOL_MS;
     if (hold.state !== 'none' || this.#options.nowMs() < hold.askAtMs - sooner) return;
     hold.state = 'acquiring';
     void this.#acquire(volume, hold);
+  }
+
+  /** Whether programs here may have used the volume just now. */
+  isInUse(volume: VolumeNumber): boolean {
+    return this.#options.nowMs() - this.#of(volume).usedAtMs < IDLE_MS;
   }
 
   /** To be taken before a question is sent: which hold, if any, its answer may be cached under. */
@@ -226,6 +235,7 @@ export class Delegations {
         askAtMs: 0,
         coolMs: COOL_MS_MIN,
         heldAtMs: 0,
+        usedAtMs: Number.NEGATIVE_INFINITY,
         number: 0,
         silences: 0,
         isShared: false,

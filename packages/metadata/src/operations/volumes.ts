@@ -147,6 +147,12 @@ export function exclusiveHolder(context: InVolume): SessionId | undefined {
   return holder === undefined ? undefined : sessionOf(context, holder);
 }
 
+/** The sessions that have a delegation of a volume. */
+export function delegationHolders(context: InVolume): readonly SessionId[] {
+  const open = volumeOf(context).holders.filter((ordinal) => isOpen(context, ordinal));
+  return open.map((ordinal) => sessionOf(context, ordinal));
+}
+
 function sessionOf({ transaction }: InVolume, ordinal: number): SessionId {
   const open = transaction.read(SESSION_ID, ordinalKey(ordinal));
   if (open === undefined) throw new HoldfastError('INTERNAL', 'an open session without an id');

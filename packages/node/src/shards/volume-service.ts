@@ -38,6 +38,7 @@ import { withHints } from './hints.ts';
 import { Housekeeping } from './housekeeping.ts';
 import { recallIdleHolds } from './idle-holds.ts';
 import { LockWaits } from './lock-waits.ts';
+import { LoneSessions } from './lone-sessions.ts';
 import { toldAsOutage } from './look-at-base.ts';
 import { RecentWriters } from './recent-writers.ts';
 import { isDelegated, type Refusal, refusalOf } from './refusals.ts';
@@ -65,6 +66,7 @@ export class VolumeService {
   readonly #recalls: DelegationRecalls;
   readonly #writers = new RecentWriters(() => this.#now());
   readonly #uncached: UncachedParts;
+  readonly #lone: LoneSessions;
   readonly #questions: SessionQuestions;
   readonly #replay: ReplayOptions;
   readonly #lockWaits: LockWaits;
@@ -103,6 +105,7 @@ export class VolumeService {
     });
     this.#recalls = new DelegationRecalls((session, what) => this.#recall(session, what));
     this.#uncached = new UncachedParts({ state, run: this.run.bind(this), nowMs: this.#now });
+    this.#lone = new LoneSessions(state, this.leases);
     this.#questions = new SessionQuestions((session, notice) =>
       this.leases.notify(session, notice),
     );
@@ -120,11 +123,7 @@ export class VolumeService {
     this.#inlineMover = this.#moverTo(options.inline);
     const look = toldAsOutage(options.lookAtBase);
     this.#base = { state, memory: new BaseMemory(), look };
-    this.#copier = new BaseCopier({
-      state,
-      look,
-      propose: (operation) => this.#propose(operation),
-    });
+    this.#copier = new BaseCopier({ state, look, propose: this.#propose.bind(this) });
     this.#stopListening = shard.onApplied((command, answer) => {
       this.leases.applied(command, answer);
       this.#inlineMover?.applied(command, answer);
@@ -263,6 +262,7 @@ export class VolumeService {
     if (isToCache && (isWanted || this.#writers.isBesideAnother(command))) return NOT_GRANTED;
     const waitMs = operation.op === 'attach-volume' ? ATTACH_WAIT_MS : undefined;
     if (isLeader) this.#uncached.changed(command);
+    if (isLeader) this.#lone.note(command, this.#now());
     const result = () => this.#execute(command, data, { signal, waitMs });
     // It disturbs nobody.
     if (isLeader && changesUncached(this.#shard.state, command)) return result();
