@@ -30,6 +30,11 @@ const look: Step = (host) => host.stat('/lock');
 const hasRead: Past = (_, b) => repeat(b, look, 3_000);
 const hasWorked: Past = (a, b) =>
   Promise.all([a, b].map((host, own) => repeat(host, () => makeIn(host, `/jobs/${own}`), 3_000)));
+const hasShared: Past = async (a, b) => {
+  const step: Step = (host) => makeIn(host, '/jobs').then(() => repeat(host, look, 100));
+  await Promise.all([a, b].map((host) => repeat(host, step, 15_000)));
+  expect((await a.stat('/jobs')).attributes.isUncached).toBe(true);
+};
 
 async function prepare(host: PathHost): Promise<void> {
   for (const name of ['jobs', 'jobs/0', 'jobs/1', ...Array(DIRECTORIES).keys()])
@@ -41,6 +46,7 @@ describe('a host that is left alone', () => {
   it.each<[string, Step, Past]>([
     ['only locks, after another has read', lock, hasRead],
     ['works in many directories, after another has worked', spread, hasWorked],
+    ['only locks, after both have changed one directory', lock, hasShared],
   ])('sends batches again when it %s', (_, step, past) =>
     withTwoHosts(async (a, b, shard) => {
       await prepare(a);

@@ -74,9 +74,9 @@ export class UncachedParts {
     if (operation.op === 'batch' && operation.steps.length >= BUSY_STEPS)
       this.#held(volume, operation.steps);
     const { state, nowMs } = this.#options;
-    // When each host holds what it works on, batches are all that the leader gets.
-    if (operation.op === 'batch' && uncachedPartsOf(state, volume).length > 0)
-      this.#reviewed(volume);
+    // When hosts hold or cache what they work on, batches and locks are all that the leader gets.
+    const isUse = operation.op === 'batch' || operation.op === 'set-lock';
+    if (isUse && uncachedPartsOf(state, volume).length > 0) this.#reviewed(volume);
     if (!mayBeSentLater(operation) || BESIDE_DELEGATION.has(operation.op)) return;
     const watched = this.#reviewed(volume);
     watched.changedAtMs = nowMs();
