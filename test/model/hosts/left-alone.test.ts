@@ -25,6 +25,10 @@ const lock: Step = async (host) => {
   await host.flock('/lock', 'unlock');
 };
 const spread: Step = (host, index) => makeIn(host, `/${index % DIRECTORIES}`);
+const replace: Step = async (host, index) => {
+  await host.make(`/${index % DIRECTORIES}/new`);
+  await host.move(`/${index % DIRECTORIES}/new`, `/${index % DIRECTORIES}/old`);
+};
 const look: Step = (host) => host.stat('/lock');
 
 const hasRead: Past = (_, b) => repeat(b, look, 3_000);
@@ -39,6 +43,7 @@ const hasShared: Past = async (a, b) => {
 async function prepare(host: PathHost): Promise<void> {
   for (const name of ['jobs', 'jobs/0', 'jobs/1', ...Array(DIRECTORIES).keys()])
     await host.make(`/${name}`, 'directory');
+  for (let index = 0; index < DIRECTORIES; index++) await host.make(`/${index}/old`);
   await host.make('/lock');
 }
 
@@ -47,6 +52,7 @@ describe('a host that is left alone', () => {
     ['only locks, after another has read', lock, hasRead],
     ['works in many directories, after another has worked', spread, hasWorked],
     ['only locks, after both have changed one directory', lock, hasShared],
+    ['replaces files, after another has worked', replace, hasWorked],
   ])('sends batches again when it %s', (_, step, past) =>
     withTwoHosts(async (a, b, shard) => {
       await prepare(a);
@@ -55,7 +61,9 @@ describe('a host that is left alone', () => {
       await repeat(a, step, 12_000);
       const before = shard.commits;
       const steps = await repeat(a, step, 3_000);
-      expect((shard.commits - before) / steps).toBeLessThan(0.3);
+      expect(a.mount.writeBehind.isWhole((await a.node('/')).volume)).toBe(true);
+      // The other host still releases removed files, in up to five commits for each batch.
+      expect((shard.commits - before) / steps).toBeLessThan(0.6);
     }),
   );
 

@@ -281,6 +281,8 @@ export class VolumeHold {
   /** A change was done here, to be sent later. */
   served(operation: Operation): void {
     this.#changes += 1;
+    // It may be for a file that another host has removed elsewhere.
+    if (operation.op === 'release-orphans') return;
     const use = this.#useAt(operation.op === 'rename' ? operation.newParent : placeOf(operation));
     if (use === undefined) return;
     use.atMs = performance.now();

@@ -38,7 +38,10 @@ export class LoneSessions {
 
   /** To be told of commands when they come. `nowMs` is of a clock that never goes back. */
   note({ volume, session, operation }: Command, nowMs: number): void {
-    if (session === INTERNAL_SESSION) return;
+    // Idle hosts send these too, for each file that another one removes.
+    const steps = operation.op === 'batch' ? operation.steps : [{ operation }];
+    const isRelease = steps.every((step) => step.operation.op === 'release-orphans');
+    if (isRelease || session === INTERNAL_SESSION) return;
     const last = this.#rows.get(volume);
     const row = last?.session === session ? last : { session, sinceMs: nowMs, commits: 0 };
     this.#rows.set(volume, row);
