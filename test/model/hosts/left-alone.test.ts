@@ -62,8 +62,8 @@ describe('a host that is left alone', () => {
       const before = shard.commits;
       const steps = await repeat(a, step, 3_000);
       expect(a.mount.writeBehind.isWhole((await a.node('/')).volume)).toBe(true);
-      // The other host still releases removed files, in up to five commits for each batch.
-      expect((shard.commits - before) / steps).toBeLessThan(0.6);
+      // The other host still releases removed files, in a commit for each batch.
+      expect((shard.commits - before) / steps).toBeLessThan(0.3);
     }),
   );
 

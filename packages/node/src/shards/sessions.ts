@@ -69,6 +69,8 @@ export const ANNOUNCE_MS = 30_000;
 export class SessionLeases {
   readonly #options: SessionLeasesOptions;
   readonly #leaseMs: number;
+  /** New orphans, gathered so that a batch costs each other host one notice and one commit. */
+  readonly #removed: { by: SessionId; volume: VolumeNumber; inos: InodeNumber[] }[] = [];
   readonly #returnMs: number;
   #leases = new Map<SessionId, Lease>();
   #loading: Promise<void> | undefined;
@@ -207,9 +209,18 @@ export class SessionLeases {
       this.#ended(operation.expired);
     }
     if (orphan === undefined) return;
-    // The session that removed the last name learns it from its answer.
-    for (const other of this.#leases.keys()) {
-      if (other !== session) this.notify(other, { notice: 'orphans', volume, inos: [orphan] });
+    const last = this.#removed.at(-1);
+    if (last === undefined) queueMicrotask(() => this.#announceRemoved());
+    if (last?.by === session && last.volume === volume && last.inos.length < LIMITS.batchStepsMax)
+      last.inos.push(orphan);
+    else this.#removed.push({ by: session, volume, inos: [orphan] });
+  }
+
+  #announceRemoved(): void {
+    for (const { by, volume, inos } of this.#removed.splice(0)) {
+      // The session that removed the last name learns it from its answer.
+      for (const other of this.#leases.keys())
+        if (other !== by) this.notify(other, { notice: 'orphans', volume, inos });
     }
   }
 
