@@ -8,18 +8,18 @@ const COUNTED_MS = 3_000;
 /** Makes what a worker does again and again. */
 type Worker = (host: PathHost) => Promise<(index: number) => Promise<unknown>>;
 
-const makesFiles: Worker = async (host) => (index) => host.make(`/work/${index}`);
+const makesFiles: Worker = async (host) => (index) => host.make(`/job/${index}`);
 const writesLog: Worker = async (host) => {
-  const [log, how] = [await host.node('/work/log'), { append: true, killPrivileges: false }];
+  const [log, how] = [await host.node('/job/log'), { append: true, killPrivileges: false }];
   return () => host.call((context) => host.files.write(log, 0, Buffer.from('line'), how, context));
 };
 
-/** One host works in `/work`, and the other looks at `polled` four times a second. `isReading`: it also keeps reading `/code`. */
-async function costOf(worker: Worker, { isReading = false, polled = '/work/log' } = {}) {
+/** One host works in `/job`, and the other looks at `polled` four times a second. `isReading`: it also keeps reading `/code`. */
+async function costOf(worker: Worker, { isReading = false, polled = '/job/log' } = {}) {
   const cost = { commits: 0, uncachedReads: 0 };
   await withTwoHosts(async (a, b, shard) => {
-    await a.make('/work', 'directory');
-    for (const path of ['/work/log', '/code']) await a.make(path);
+    await a.make('/job', 'directory');
+    for (const path of ['/job/log', '/code']) await a.make(path);
     const step = await worker(a);
     const read = async (): Promise<void> => {
       if (isReading && (await b.stat('/code')).validMs === 0) cost.uncachedReads += 1;
