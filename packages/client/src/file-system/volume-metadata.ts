@@ -404,7 +404,7 @@ export class VolumeMetadata {
 
   /** Another session wants a volume of which we hold a delegation, or a directory of it that we hold exclusively. */
   recalled(volume: VolumeNumber, directory?: InodeNumber, { ifIdle = false } = {}): void {
-    if (ifIdle && this.#delegations.isInUse(volume)) return;
+    if (ifIdle && !this.#delegations.findIdle(volume)) return;
     if (directory !== undefined) void this.#giveBack(volume, directory);
     else if (!this.#session.share(volume, () => this.recalled(volume)))
       this.#delegations.recalled(volume);

@@ -64,6 +64,18 @@ describe('delegations', () => {
     expect(delegations.validMs(VOLUME)).toBe(0);
   });
 
+  it('take longer to count as idle each time that they were missed', () => {
+    const { delegations, world } = bench();
+    const idleSeconds = [0, 1, 1, 1, 60].map((secondsUntilUse) => {
+      world.now += secondsUntilUse * 1000;
+      delegations.used(VOLUME);
+      const usedAtMs = world.now;
+      while (!delegations.findIdle(VOLUME)) world.now += 1000;
+      return (world.now - usedAtMs) / 1000;
+    });
+    expect(idleSeconds).toEqual([8, 64, 512, 512, 8]);
+  });
+
   it('are not trusted again after a silence in which the shard may have taken them back', async () => {
     const { delegations, world, events, settle, forgotten } = bench();
     delegations.used(VOLUME);

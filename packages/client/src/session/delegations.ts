@@ -25,7 +25,12 @@ const WORTH_IT_MS = 1_000;
 /** Milliseconds after which it has been held for long. */
 const CALM_MS = 30_000;
 /** Milliseconds without a request after which a volume is idle. Until then the kernel may have answered by itself. */
-const IDLE_MS = VALID_MS_MAX + 2_000;
+const IDLE_MS_MIN = VALID_MS_MAX + 2_000;
+/** Readers of mapped pages send no requests. So that time grows by this factor when an idle cache is missed, up to a limit. */
+const IDLE_GROWTH = 8;
+const IDLE_MS_MAX = 512_000;
+/** A cache was missed when the volume is used within so many milliseconds after it was dropped. */
+const MISSED_MS = 60_000;
 
 /** What one volume's delegation is to this client. */
 interface Hold {
@@ -35,6 +40,9 @@ interface Hold {
   coolMs: number;
   heldAtMs: number;
   usedAtMs: number;
+  idleMs: number;
+  /** When it was found idle, unless it has been used since. */
+  idleAtMs: number | undefined;
   /** Different for each time that it was asked for. */
   number: number;
   /** Of the session, when it was asked for. */
@@ -90,6 +98,11 @@ export class Delegations {
   used(volume: VolumeNumber, own: 'nothing' | 'directory' | 'all' = 'nothing'): void {
     const hold = this.#of(volume);
     hold.usedAtMs = this.#options.nowMs();
+    if (hold.idleAtMs !== undefined) {
+      const wasMissed = hold.usedAtMs - hold.idleAtMs < MISSED_MS;
+      hold.idleMs = wasMissed ? Math.min(IDLE_MS_MAX, hold.idleMs * IDLE_GROWTH) : IDLE_MS_MIN;
+      hold.idleAtMs = undefined;
+    }
     if (own === 'all') hold.isShared = false;
     if (hold.state === 'held' && this.#isDoubtful(volume, hold)) this.recalled(volume);
     const sooner = own === 'nothing' ? 0 : hold.coolMs - OWN_DIRECTORY_COOL_MS;
@@ -98,9 +111,13 @@ export class Delegations {
     void this.#acquire(volume, hold);
   }
 
-  /** Whether programs here may have used the volume just now. */
-  isInUse(volume: VolumeNumber): boolean {
-    return this.#options.nowMs() - this.#of(volume).usedAtMs < IDLE_MS;
+  /** Whether programs here seem to have stopped using the volume. If so, the caller has to drop its cache. */
+  findIdle(volume: VolumeNumber): boolean {
+    const hold = this.#of(volume);
+    const nowMs = this.#options.nowMs();
+    if (nowMs - hold.usedAtMs < hold.idleMs) return false;
+    hold.idleAtMs = nowMs;
+    return true;
   }
 
   /** To be taken before a question is sent: which hold, if any, its answer may be cached under. */
@@ -236,6 +253,8 @@ export class Delegations {
         coolMs: COOL_MS_MIN,
         heldAtMs: 0,
         usedAtMs: Number.NEGATIVE_INFINITY,
+        idleMs: IDLE_MS_MIN,
+        idleAtMs: undefined,
         number: 0,
         silences: 0,
         isShared: false,
