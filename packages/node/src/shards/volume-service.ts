@@ -36,9 +36,8 @@ import { BaseCopier } from './base-copier.ts';
 import { DelegationRecalls, type Recallable } from './delegations.ts';
 import { withHints } from './hints.ts';
 import { Housekeeping } from './housekeeping.ts';
-import { recallIdleHolds } from './idle-holds.ts';
+import { IdleRecalls } from './idle-recalls.ts';
 import { LockWaits } from './lock-waits.ts';
-import { LoneSessions } from './lone-sessions.ts';
 import { toldAsOutage } from './look-at-base.ts';
 import { RecentWriters } from './recent-writers.ts';
 import { isDelegated, type Refusal, refusalOf } from './refusals.ts';
@@ -66,7 +65,7 @@ export class VolumeService {
   readonly #recalls: DelegationRecalls;
   readonly #writers = new RecentWriters(() => this.#now());
   readonly #uncached: UncachedParts;
-  readonly #lone: LoneSessions;
+  readonly #idle: IdleRecalls;
   readonly #questions: SessionQuestions;
   readonly #replay: ReplayOptions;
   readonly #lockWaits: LockWaits;
@@ -105,7 +104,7 @@ export class VolumeService {
     });
     this.#recalls = new DelegationRecalls((session, what) => this.#recall(session, what));
     this.#uncached = new UncachedParts({ state, run: this.run.bind(this), nowMs: this.#now });
-    this.#lone = new LoneSessions(state, this.leases);
+    this.#idle = new IdleRecalls(state, this.leases, this.#writers);
     this.#questions = new SessionQuestions((session, notice) =>
       this.leases.notify(session, notice),
     );
@@ -255,14 +254,14 @@ export class VolumeService {
     };
     if (operation.op === 'acquire-delegation' && operation.exclusive === true) {
       const acquired = await this.#acquireAlone(command, { isWanted, signal });
-      recallIdleHolds(sources, command, acquired);
+      this.#idle.answered(command, acquired);
       return withHints(sources, command, acquired);
     }
     const isToCache = operation.op === 'acquire-delegation' && operation.exclusive !== false;
     if (isToCache && (isWanted || this.#writers.isBesideAnother(command))) return NOT_GRANTED;
     const waitMs = operation.op === 'attach-volume' ? ATTACH_WAIT_MS : undefined;
     if (isLeader) this.#uncached.changed(command);
-    if (isLeader) this.#lone.note(command, this.#now());
+    if (isLeader) this.#idle.note(command, this.#now());
     const result = () => this.#execute(command, data, { signal, waitMs });
     // It disturbs nobody.
     if (isLeader && changesUncached(this.#shard.state, command)) return result();
