@@ -54,11 +54,11 @@ describe('who reads on and on', () => {
   }
   const IN_A_ROW = Array.from({ length: 1000 }, (_, place) => place);
 
-  it('may be one of eight in a file, but not one of nine', () => {
+  it('may be one of 32 in a file, but not one of 33', () => {
     const inTurn = (count: number): number[] =>
       IN_A_ROW.map((read) => (1 + (read % count)) * 1000 + Math.floor(read / count));
-    expect(missesOf(inTurn(8))).toBe(2 * 8);
-    expect(missesOf(inTurn(9))).toBe(1000);
+    expect(missesOf(inTurn(32))).toBe(2 * 32);
+    expect(missesOf(inTurn(33))).toBe(1000);
   });
 
   it('may leave out a little, but not much', () => {

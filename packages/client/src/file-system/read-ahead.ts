@@ -12,7 +12,7 @@ const SKIPPED_READS_MAX = 3;
 /** Files whose last reads are remembered; the longest unused is dropped first. */
 const FILES_MAX = 1_024;
 /** Places of one file at which reading may go on: several threads each read a part, or several programs all of it. */
-const READERS_MAX = 8;
+const READERS_MAX = 32;
 
 /** One place at which a file was read. */
 interface Reader {
