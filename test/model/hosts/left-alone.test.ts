@@ -67,6 +67,15 @@ describe('a host that is left alone', () => {
     }),
   );
 
+  it('holds the volume again when it only locks an open file, after another has written', () =>
+    withTwoHosts(async (a, b) => {
+      await prepare(a);
+      const node = await a.node('/lock');
+      await b.make('/other');
+      await repeat(a, () => a.flock(node, 'write').then(() => a.flock(node, 'unlock')), 30_000);
+      expect(a.mount.writeBehind.isWhole(node.volume)).toBe(true);
+    }));
+
   it('takes no cache from one that still reads it', () =>
     withTwoHosts(async (a, b) => {
       await prepare(a);

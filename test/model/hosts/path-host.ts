@@ -74,8 +74,8 @@ export class PathHost {
     await this.call((context) => this.files.write(node, 0, Buffer.from(text), how, context));
   }
 
-  async flock(path: string, type: 'write' | 'unlock'): Promise<void> {
-    const node = await this.node(path);
+  async flock(file: string | NodeReference, type: 'write' | 'unlock'): Promise<void> {
+    const node = typeof file === 'string' ? await this.node(file) : file;
     const end = Number.MAX_SAFE_INTEGER;
     const lock = { family: 'flock', type, start: 0, end, owner: '1', pid: 1 } as const;
     await this.call((context) => this.files.setLock(node, lock, { wait: true }, context));

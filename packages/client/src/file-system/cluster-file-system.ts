@@ -81,6 +81,7 @@ export class ClusterFileSystem implements FileSystem {
       session: options.session,
       volumeOf: (node, context) => this.#metadata.volumeBeside(node, context),
       isHeld: (volume) => options.session.isBehind(volume),
+      use: (node, context) => this.#metadata.volume(node, context),
       confirm: (node) => this.lockWanted(node),
       change: (...how) => this.#change(...how),
     });

@@ -30,6 +30,10 @@ const CROWD = 32;
 const REFUSALS_MAX = 256;
 /** Milliseconds of nothing but refusals after which a program counts as a standby. */
 const STANDBY_MS = 5_000;
+/** Unlocks in the shard after which the volume's delegation is asked for. Seldom, since hosts that write have to recall it. */
+const BUSY_UNLOCKS = 128;
+/** Volumes for which these are counted. */
+const VOLUMES_MAX = 256;
 
 /** What {@link Locks} works with. */
 export interface LocksOptions {
@@ -40,6 +44,8 @@ export interface LocksOptions {
   readonly confirm: (node: NodeReference) => Promise<void>;
   /** The volume of a node. Throws ESTALE when it is gone. */
   readonly volumeOf: (node: NodeReference, context: RequestContext) => Promise<VolumeRecord>;
+  /** Asks for the delegation of a node's volume. Without one, a program that only locks would never get a hold. */
+  readonly use?: (node: NodeReference, context: RequestContext) => Promise<unknown>;
   /** Has the shard apply an operation, unless what was begun at `moment` is void by now. */
   readonly change: (
     node: NodeReference,
@@ -58,6 +64,7 @@ export class Locks {
   readonly #lines = new Map<string, Promise<unknown>>();
   /** Since when the locks of a file have been refused because of a lock for writing. */
   readonly #refused = new LRUCache<string, number>({ max: REFUSALS_MAX });
+  readonly #unlocks = new LRUCache<VolumeNumber, number>({ max: VOLUMES_MAX });
 
   constructor(options: LocksOptions) {
     this.#options = options;
@@ -93,6 +100,7 @@ export class Locks {
     const operation = { op: 'set-lock', ino: node.ino, lock } as const;
     if (lock.type === 'unlock') {
       await this.#change(node, operation, context);
+      if (!isHeld(node.volume) && this.#countUnlock(node)) await this.#options.use?.(node, context);
       return;
     }
     const { moment } = session;
@@ -118,6 +126,13 @@ export class Locks {
       return { isFree: isFree || session.moment !== moment };
     };
     await waitForLock(tryLock, look, context);
+  }
+
+  /** True once in BUSY_UNLOCKS times. */
+  #countUnlock({ volume }: NodeReference): boolean {
+    const count = (this.#unlocks.get(volume) ?? 0) + 1;
+    this.#unlocks.set(volume, count);
+    return count % BUSY_UNLOCKS === 0;
   }
 
   /**
