@@ -37,6 +37,19 @@ describe('a volume that one host holds', () => {
     return { here, there: join(cluster.peer(1).mountPath, name) };
   }
 
+  it('is given back by the next daemon, though no program has used that one', async () => {
+    const { here, there } = await held('idle');
+    const peer = cluster.peer(0);
+    await until('all is closed and sent', async () => {
+      const open = await peer.mountMetric('holdfast_mount_open_files');
+      return open + (await peer.mountMetric('holdfast_mount_unsent_changes')) === 0;
+    });
+    process.kill(await peer.mountDaemonPid(), 'SIGKILL');
+    await fs.promises.appendFile(join(there, 'first'), 'y');
+    expect(await peer.mountMetric('holdfast_mount_recalls_total')).toBeGreaterThan(0);
+    expect(fs.readFileSync(join(here, 'first'), 'utf8')).toBe('xy');
+  });
+
   it('counts in its space what was just written and removed', async () => {
     const { here } = await held('space');
     const files = (): number => fs.statfsSync(here).ffree;

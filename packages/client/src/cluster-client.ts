@@ -14,6 +14,7 @@ import {
   type SessionId,
   type SessionNotice,
   type ShardId,
+  SYSTEM_SHARD,
   type VolumeNumber,
 } from '@holdfast/protocol';
 import { BackupRuns } from './backup-jobs.ts';
@@ -201,6 +202,16 @@ export class ClusterClient {
   inBulk<T>(volume: VolumeNumber, work: () => Promise<T>): Promise<T> {
     this.fileSystem();
     return this.#writeBehind?.inBulk(volume, work) ?? work();
+  }
+
+  /**
+   * Has the shards hear from this process, so that they can recall what an earlier one held. Else other hosts would wait for
+   * that while this one is idle. To be called when its open files are known again. Throws outages.
+   */
+  async resumeSessions(): Promise<void> {
+    await this.cluster.ready();
+    const shards = this.cluster.map.shards.filter(({ shard }) => shard !== SYSTEM_SHARD);
+    await Promise.all(shards.map(({ shard }) => this.#session?.resume(shard)));
   }
 
   #beginSession(): Session {

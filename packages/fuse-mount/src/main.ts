@@ -88,7 +88,8 @@ function describe(fields: Readonly<Record<string, unknown>>): Record<string, unk
 async function run(options: DaemonOptions): Promise<number> {
   const { stateDirectory } = options;
   mkdirSync(stateDirectory, { recursive: true, mode: 0o700 });
-  if (loadInit(stateDirectory) === undefined) clearState(stateDirectory);
+  const isSuccessor = loadInit(stateDirectory) !== undefined;
+  if (!isSuccessor) clearState(stateDirectory);
   const journalDirectory = memoryDirectory(stateDirectory, 'session');
   mkdirSync(journalDirectory, { recursive: true, mode: 0o700 });
   flushCompileCache(); // for a quick start of the next daemon, should this one be killed
@@ -120,6 +121,12 @@ async function run(options: DaemonOptions): Promise<number> {
   if (fences !== undefined) fenceLostVolumes(fences, server, client);
   if (options.volumesPath !== undefined) showForContainers(options.volumesPath, options);
   voidVolumes.changed(); // those of an earlier daemon
+  if (isSuccessor)
+    client
+      .resumeSessions()
+      .catch((error: unknown) =>
+        log.warn({ event: 'sessions.not-resumed', ...describe({ error }) }),
+      );
   // Programs use the mount: it does not end for want of a port that somebody took while it restarted.
   const failed = (error: Error): void =>
     log.error({ event: 'metrics.failed', error: error.message });

@@ -323,6 +323,22 @@ export class Session {
     return undefined;
   }
 
+  /** Goes on with the session of an earlier process, if the shard has it. Begins none. An outage is left to the first use. */
+  async resume(shard: ShardId): Promise<void> {
+    const session = this.#with(shard);
+    const isUnused = (): boolean => session.opened === undefined && !session.hasEnded;
+    if (this.#closed || !isUnused()) return;
+    try {
+      const header = { shard, session: session.id, hasSuccessor: true };
+      await this.#options.cluster.callLeader(shard, 'meta.keepalive', header);
+      await this.#opened(shard);
+    } catch (error) {
+      if (!(error instanceof HoldfastError)) throw error;
+      // Or `close` would begin it, only to end it.
+      if (isUnused()) this.#sessions.delete(shard);
+    }
+  }
+
   async #open(session: ShardSession): Promise<void> {
     const { cluster, journal, host, boot, nowNs } = this.#options;
     const { shard, id } = session;
