@@ -23,7 +23,6 @@ const VOLUMES = ['v', 'w'] as const;
 
 interface Status {
   readonly health: string;
-  readonly shards: readonly { readonly leader: number; readonly members: readonly number[] }[];
   readonly backups: readonly {
     readonly volume: string;
     readonly isOverdue: boolean;
@@ -83,11 +82,7 @@ describe('backups on a schedule', () => {
     clock = new MovedClock();
     s3 = await startTestS3({ bucket: 'backups', ...KEYS });
     cluster = await startLocalCluster({ peers: 3, mounts: false });
-    // Before, one that dies may take the quorum with it.
-    await until('three members of each shard', async () => {
-      const { shards } = await ask<Status>('status');
-      return shards.every(({ members }) => members.length === 3);
-    });
+    await cluster.untilThreeMembers();
     workers = cluster.peers.map((peer) => new Worker(peer));
   });
   afterAll(async () => {
@@ -113,7 +108,7 @@ describe('backups on a schedule', () => {
     return (await Promise.all(VOLUMES.map(doneAt))).every((at) => at === due);
   };
   const running = async (): Promise<Map<string, string>> => {
-    const { backups } = await ask<Status>('status');
+    const { backups } = await alive().status();
     return new Map(
       backups.flatMap(({ volume, job }) =>
         job?.running === undefined ? [] : [[volume, job.running.host] as const],
@@ -148,7 +143,7 @@ describe('backups on a schedule', () => {
   const leader = async (): Promise<LocalPeer> => {
     let number = 0;
     await until('a leader of the system shard', async () => {
-      number = (await ask<Status>('status')).shards[0]?.leader ?? 0;
+      number = (await alive().status()).shards[0]?.leader ?? 0;
       return number > 0;
     });
     return cluster.peer(number - 1);

@@ -45,12 +45,7 @@ describe('a clone in another shard', { timeout: 300_000 }, () => {
 
   beforeAll(async () => {
     cluster = await startLocalCluster({ peers: 3 });
-    await until('three members of each shard', async () => {
-      const { shards } = JSON.parse(await holdfast('--json', 'status')) as {
-        shards: { members: unknown[] }[];
-      };
-      return shards.every(({ members }) => members.length === 3);
-    });
+    await cluster.untilThreeMembers();
     await holdfast('volume', 'create', 'v', '--shard', '1');
     await cluster.volume('v');
     await write('v', 'big', randomBytes(BIG_MIB * MiB));

@@ -45,11 +45,7 @@ describe('a host that is taken out for maintenance', () => {
 
   it('gives data and leadership away first, and is missed by nobody', async () => {
     const [first] = cluster.peers;
-    await until('three members of each shard', async () => {
-      const text = await cluster.peer(0).holdfast('--json', 'status');
-      const { shards } = JSON.parse(text) as { shards: { members: unknown[] }[] };
-      return shards.every(({ members }) => members.length === 3);
-    });
+    await cluster.untilThreeMembers();
     await expect(first?.holdfast('node', 'drain', 'h1')).rejects.toThrow(
       /only 2 of at least 3 peers.*add a peer first/,
     );

@@ -86,10 +86,7 @@ describe('commands whose leaders die in the middle', { timeout: 600_000 * ROUNDS
       AWS_SECRET_ACCESS_KEY: KEYS.secretAccessKey,
     };
     cluster = await startLocalCluster({ peers: 3 });
-    await until('three members of each shard', async () => {
-      const { shards } = await status();
-      return shards.every(({ members }) => members.length === 3);
-    });
+    await cluster.untilThreeMembers();
     const source = await cluster.volume('source');
     for (const name of ['one', 'two']) fs.writeFileSync(join(source, name), randomBytes(3 * MIB));
     for (let directory = 0; directory < 6; directory++) {
@@ -131,11 +128,6 @@ describe('commands whose leaders die in the middle', { timeout: 600_000 * ROUNDS
     fs.rmSync(scratch, { recursive: true, force: true });
   });
 
-  interface Status {
-    readonly shards: readonly { shard: number; leader: number; members: readonly number[] }[];
-  }
-  const status = async (peer = cluster.peer(0)): Promise<Status> =>
-    JSON.parse(await peer.holdfast('--json', 'status')) as Status;
   const repo = (name: string): string[] => [
     '--repo',
     `s3:http://127.0.0.1:${s3.port}/backups/${name}`,

@@ -27,12 +27,6 @@ const GIVEN_UP = 5;
 /** Milliseconds that freed chunks stay, and a little more. */
 const GRACE_MS = 70_000;
 
-interface Status {
-  readonly health: string;
-  readonly shards: readonly { readonly members: readonly number[] }[];
-  readonly partitions: { readonly moving: number };
-}
-
 describe('what volumes, snapshots and clones show', { timeout: 300_000 * ROUNDS }, () => {
   let clock: MovedClock;
   let cluster: LocalCluster;
@@ -66,8 +60,7 @@ describe('what volumes, snapshots and clones show', { timeout: 300_000 * ROUNDS 
 
   /** Every peer is up and has all that it should. */
   const allWell = async (): Promise<boolean> => {
-    const text = await cluster.peer(0).holdfast('--json', 'status');
-    const { health, shards, partitions } = JSON.parse(text) as Status;
+    const { health, shards, partitions } = await cluster.peer(0).status();
     const isComplete = shards.every(({ members }) => members.length === 3);
     return isComplete && health === 'ok' && partitions.moving === 0;
   };

@@ -208,11 +208,7 @@ describe('a peer whose disk is full', () => {
       return (await readiness()).includes('disk.failed');
     });
     await until('it to be emptied', async () => {
-      const text = await peer.holdfast('--json', 'status');
-      const { nodes, reasons } = JSON.parse(text) as {
-        nodes: { state: string }[];
-        reasons: { code: string }[];
-      };
+      const { nodes, reasons } = await peer.status();
       const isTold = reasons.some(({ code }) => code === 'disk.failed');
       return isTold && nodes[2]?.state === 'draining';
     });

@@ -1,6 +1,7 @@
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import type { ClusterStatus } from '../../packages/node/src/index.ts';
 import { freePorts } from '../../packages/rpc/src/testing/free-ports.ts';
 import {
   type LocalCluster,
@@ -9,31 +10,15 @@ import {
   until,
 } from '../demo/local-cluster.ts';
 
-interface Status {
-  readonly epoch: number;
-  readonly nodes: readonly {
-    number: number;
-    state: string;
-    grpcAddress: string;
-    discoveryAddress: string;
-    epoch?: number;
-  }[];
-  readonly shards: readonly { shard: number; leader: number; members: readonly number[] }[];
-}
-
-async function statusOn(peer: LocalPeer): Promise<Status> {
-  return JSON.parse(await peer.holdfast('--json', 'status')) as Status;
-}
-
 /** Resolves when the peer shows such a status; a peer that cannot answer yet is asked again. */
 async function untilStatus(
   peer: LocalPeer,
   what: string,
-  holds: (status: Status) => boolean,
+  holds: (status: ClusterStatus) => boolean,
 ): Promise<void> {
   await until(what, async () => {
     try {
-      return holds(await statusOn(peer));
+      return holds(await peer.status());
     } catch {
       return false;
     }
@@ -42,7 +27,7 @@ async function untilStatus(
 
 const membersAre =
   (...members: number[]) =>
-  (status: Status) =>
+  (status: ClusterStatus) =>
     status.shards.length > 0 &&
     status.shards.every(
       (shard) =>
@@ -51,11 +36,11 @@ const membersAre =
 
 const statesAre =
   (...states: string[]) =>
-  (status: Status) =>
+  (status: ClusterStatus) =>
     status.nodes.map((node) => node.state).join() === states.join();
 
 /** Everybody has said where to be found, and everybody has heard of it. */
-const isKnown = (status: Status): boolean =>
+const isKnown = (status: ClusterStatus): boolean =>
   status.nodes.every(({ discoveryAddress }) => discoveryAddress !== '') &&
   status.nodes.every(({ epoch }) => epoch === status.epoch);
 
@@ -106,7 +91,7 @@ describe('membership on real processes', () => {
       peer.startNode({ HOLDFAST_PORT: String(port) });
       ports.push(port);
     }
-    const isMoved = (status: Status): boolean =>
+    const isMoved = (status: ClusterStatus): boolean =>
       ports.every((port, index) => status.nodes[index]?.grpcAddress === `127.0.0.1:${port}`);
     for (const peer of cluster.peers) {
       await untilStatus(
@@ -127,7 +112,7 @@ describe('membership on real processes', () => {
     const seeds = ports.map((port) => `127.0.0.1:${port}`).join();
     for (const [at, peer] of cluster.peers.entries())
       peer.startNode({ HOLDFAST_PORT: String(ports[at]), HOLDFAST_SEEDS: seeds });
-    const isMoved = (status: Status): boolean =>
+    const isMoved = (status: ClusterStatus): boolean =>
       status.nodes.map(({ grpcAddress }) => grpcAddress).join() === seeds && isKnown(status);
     await untilStatus(first, 'the new addresses', isMoved);
     await mkdir(join(first.mountPath, 'moved'));

@@ -120,11 +120,7 @@ describe('a rollback', () => {
 
   it('is whole or not at all when the leader dies, and leaves nothing behind in the end', async () => {
     await cluster.volume('x');
-    await until('three members of each shard', async () => {
-      const text = await cluster.peer(1).holdfast('--json', 'status');
-      const { shards } = JSON.parse(text) as { shards: { members: unknown[] }[] };
-      return shards.every(({ members }) => members.length === 3);
-    });
+    await cluster.untilThreeMembers();
     const data = (letter: string): Buffer => Buffer.alloc(300_000, letter);
     await fs.writeFile(at(1, 'x', 'f'), data('a'));
     await holdfast('snapshot', 'create', 'x@s');

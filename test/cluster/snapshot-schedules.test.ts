@@ -22,7 +22,6 @@ interface Listed {
 }
 
 interface Status {
-  readonly shards: readonly { readonly leader: number; readonly members: readonly number[] }[];
   readonly schedules: readonly object[];
 }
 
@@ -32,11 +31,7 @@ describe('snapshots on a schedule', () => {
   beforeAll(async () => {
     clock = new MovedClock();
     cluster = await startLocalCluster({ peers: 3, mounts: false });
-    // Before, one that dies may take the quorum with it.
-    await until('three members of each shard', async () => {
-      const { shards } = await ask<Status>(cluster.peer(0), 'status');
-      return shards.every(({ members }) => members.length === 3);
-    });
+    await cluster.untilThreeMembers();
   });
   afterAll(async () => {
     await cluster?.close();
@@ -54,15 +49,7 @@ describe('snapshots on a schedule', () => {
     ask(peer, 'snapshot', 'ls', 'v', '--no-space');
   const nameOf = (timeMs: number): string =>
     `auto-${new Date(timeMs).toISOString().slice(0, 13)}-00Z`;
-  const leader = async (): Promise<LocalPeer> => {
-    let number = 0;
-    await until('a leader of the system shard', async () => {
-      const { shards } = await ask<Status>(cluster.peer(0), 'status');
-      number = shards[0]?.leader ?? 0;
-      return number > 0;
-    });
-    return cluster.peer(number - 1);
-  };
+  const leader = (): Promise<LocalPeer> => cluster.leaderOfShard(0);
   const isDone = async (peer: LocalPeer, dueMs: number): Promise<boolean> => {
     const { due } = await ask<{ due?: string }>(peer, 'snapshot', 'schedule', 'show', 'v');
     return due === new Date(dueMs).toISOString();

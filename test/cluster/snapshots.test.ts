@@ -46,11 +46,7 @@ describe('snapshots of a volume that three hosts use', { timeout: 300_000 }, () 
   let cluster: LocalCluster;
   beforeAll(async () => {
     cluster = await startLocalCluster({ peers: 3 });
-    await until('three members of each shard', async () => {
-      const text = await cluster.peer(0).holdfast('--json', 'status');
-      const { shards } = JSON.parse(text) as { shards: { members: unknown[] }[] };
-      return shards.every(({ members }) => members.length === 3);
-    });
+    await cluster.untilThreeMembers();
   });
   afterAll(async () => {
     await cluster?.close();

@@ -80,11 +80,7 @@ describe('a removed volume', () => {
       stdio: 'ignore',
     });
     await until('the driver', () => existsSync(socket));
-    await until('three members of each shard', async () => {
-      const text = await cluster.peer(0).holdfast('--json', 'status');
-      const { shards } = JSON.parse(text) as { shards: { members: unknown[] }[] };
-      return shards.every(({ members }) => members.length === 3);
-    });
+    await cluster.untilThreeMembers();
   });
   afterAll(async () => {
     driver?.kill('SIGTERM');

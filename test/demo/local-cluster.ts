@@ -13,7 +13,9 @@ import {
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
+import { callAdmin } from '../../packages/cli/src/admin.ts';
 import { mountsDirectory } from '../../packages/host/src/mounts/mount-target.ts';
+import type { ClusterStatus } from '../../packages/node/src/index.ts';
 import { freePorts, PORTS_PER_PEER } from '../../packages/rpc/src/testing/free-ports.ts';
 import { metricAt } from './metric.ts';
 
@@ -86,6 +88,11 @@ export class LocalPeer {
         cause: error,
       });
     }
+  }
+
+  /** What `holdfast --json status` prints, for a small part of the processor time. */
+  status(): Promise<ClusterStatus> {
+    return callAdmin({ dataDirectory: this.dataDirectory }, 'GET', '/v1/status');
   }
 
   /** Starts the storage peer, with variables of its own such as HOLDFAST_PORT. */
@@ -324,8 +331,7 @@ export class LocalCluster {
 
   /** Whether every peer is up and every copy in its place. */
   async settled(): Promise<boolean> {
-    const text = await this.peer(this.peers.length - 1).holdfast('--json', 'status');
-    const status = JSON.parse(text) as { health: string; partitions: { moving: number } };
+    const status = await this.peer(this.peers.length - 1).status();
     return status.health === 'ok' && status.partitions.moving === 0;
   }
 
@@ -336,6 +342,14 @@ export class LocalCluster {
     } catch (cause) {
       throw new Error(await this.peer(this.peers.length - 1).holdfast('status'), { cause });
     }
+  }
+
+  /** Resolves when each shard has three members. Before that, a peer that dies may take the quorum with it. */
+  untilThreeMembers(): Promise<void> {
+    return until('three members of each shard', async () => {
+      const { shards } = await this.peer(0).status();
+      return shards.every(({ members }) => members.length === 3);
+    });
   }
 
   /** Sum of a metric over all peers. */
@@ -355,11 +369,7 @@ export class LocalCluster {
   async leaderOfShard(shard: number): Promise<LocalPeer> {
     let found: LocalPeer | undefined;
     await until(`a leader of shard ${shard}`, async () => {
-      const text = await this.peer(0).holdfast('--json', 'status');
-      const { shards, nodes } = JSON.parse(text) as {
-        shards: { shard: number; leader: number }[];
-        nodes: { number: number; name: string }[];
-      };
+      const { shards, nodes } = await this.peer(0).status();
       const leader = shards.find((other) => other.shard === shard)?.leader;
       // A peer that joined again has another number, and its name.
       const name = nodes.find(({ number }) => number === leader)?.name;
@@ -429,8 +439,8 @@ export async function until(
     if (await holds()) return;
     const nowMs = performance.now();
     if (nowMs > deadline) throw new Error(`${what}: not within ${limitMs / 1000} s`);
-    // As long as the question took: those that start a command would keep a core busy.
-    const pauseMs = Math.min(Math.max(POLL_MS, nowMs - askedMs), POLL_MS_MAX);
+    // Several times as long as the question took, or asking would keep a core busy.
+    const pauseMs = Math.min(Math.max(POLL_MS, 8 * (nowMs - askedMs)), POLL_MS_MAX);
     await new Promise((resolve) => setTimeout(resolve, pauseMs));
   }
 }
