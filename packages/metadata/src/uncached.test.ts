@@ -1,4 +1,5 @@
 import {
+  ACL_XATTR,
   INTERNAL_SESSION,
   type InodeNumber,
   LIMITS,
@@ -131,6 +132,44 @@ describe('an uncached part', () => {
       shard.code({ op: 'set-attributes', ino, [field]: value });
     const same = (await shard.attributes(top))[field];
     expect([set(top, 7), set(top, same), set(file, 7)]).toEqual(['DELEGATED', 'ok', 'ok']);
+  });
+
+  describe.each([false, true])('that is a file (held: %s)', (isHeld) => {
+    function share(mode: number): void {
+      shard.do({ op: 'set-attributes', ino: file, mode });
+      stop(file);
+      otherCaches();
+      if (isHeld) expect(hold(file)).toMatchObject({ granted: true });
+    }
+
+    it('recalls for an ACL, which sets the mode, but for no other extended attribute', () => {
+      share(0o2766);
+      // u::rwx,g::rwx,o::rwx
+      const value = Buffer.from('0200000001000700ffffffff04000700ffffffff20000700ffffffff', 'hex');
+      const set = (name: string): string =>
+        shard.code({ op: 'set-xattr', ino: file, name, value, mode: 'set' });
+      expect([set(ACL_XATTR.access), set('user.a')]).toEqual(['DELEGATED', 'ok']);
+    });
+
+    it('recalls when chown to the same owner takes set-id bits away', async () => {
+      const { uid } = await shard.attributes(file);
+      share(0o4777);
+      expect(shard.code({ op: 'set-attributes', ino: file, uid })).toBe('DELEGATED');
+    });
+
+    it.each([
+      [0o4777, 'DELEGATED'],
+      [0o777, 'ok'],
+    ])('recalls for a write only if that takes set-id bits away (mode %i)', (mode, expected) => {
+      share(mode);
+      const by = { ino: file, killPrivileges: true };
+      const writes: Operation[] = [
+        { op: 'write-extents', ...by, extents: [inlineExtent(0, 'a')], append: false },
+        { op: 'set-attributes', ...by, size: 0 },
+        { op: 'fallocate', ...by, mode: 'allocate', keepSize: false, offset: 0, length: 1 },
+      ];
+      for (const write of writes) expect(shard.code(write)).toBe(expected);
+    });
   });
 
   it('keeps a file that has lost its name, but not one with two names', () => {

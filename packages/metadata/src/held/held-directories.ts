@@ -23,6 +23,7 @@ import { isOpen } from '../open-sessions.ts';
 import { isLeftToOthers } from '../orphan-inodes.ts';
 import { parentsOf } from '../parents.ts';
 import { INODE, type InodeRecord } from '../records.ts';
+import { changesRights } from '../rights.ts';
 import { SESSION_ID } from '../shard-records.ts';
 import { hasUncachedNames, isDirectory, partWith } from '../uncached.ts';
 import type { HeldDirectories } from './held-record.ts';
@@ -188,22 +189,20 @@ export function isAllUncached(context: Visitor, operation: Operation): boolean {
   );
 }
 
-/** While the kernel has a name cached, it judges chmod(2) and the like by the owner and mode that it knows, without asking. */
 function changesRightsOfCachedName(context: InVolume, operation: Operation): boolean {
-  if (operation.op !== 'set-attributes' || hasUncachedNames(context, operation.ino)) return false;
-  const record = recordOf(context, operation.ino);
-  return (['uid', 'gid', 'mode'] as const).some(
-    (field) => operation[field] !== undefined && operation[field] !== record?.[field],
+  return (
+    'ino' in operation &&
+    changesRights(context, operation) &&
+    !hasUncachedNames(context, operation.ino)
   );
 }
 
-/** Other hosts may have cached the name of an uncached file even while it is held: see {@link changesRightsOfCachedName}. */
+/** Other hosts may have cached the name of an uncached file even while it is held. */
 function setsRightsOfPart(context: InVolume, operation: Operation): boolean {
-  if (operation.op !== 'set-attributes') return false;
-  const { ino, uid, gid, mode } = operation;
   return (
-    (uid ?? gid ?? mode) !== undefined &&
-    volumeOf(context).uncached.some((part) => part.ino === ino)
+    'ino' in operation &&
+    volumeOf(context).uncached.some(({ ino }) => ino === operation.ino) &&
+    changesRights(context, operation)
   );
 }
 
