@@ -91,9 +91,10 @@ async function send(
   payload: string | undefined,
 ): Promise<{ status: number; text: string }> {
   const where = target.host ?? join(target.dataDirectory, 'admin.sock');
+  // No local connection is kept: it is cheap, and a kept one may be to a peer that has restarted since.
   const complete =
     target.host === undefined
-      ? { ...options, socketPath: where }
+      ? { ...options, socketPath: where, agent: false }
       : { ...options, ...(await remote(target.dataDirectory, target.host)) };
   // An import of node:http would load Node's WebSocket client too, which takes longer than most calls.
   const { request: start } = process.getBuiltinModule(
