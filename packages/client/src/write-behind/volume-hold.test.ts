@@ -65,6 +65,24 @@ it('asks again soon after a long hold, although one more directory was just gran
   expect(await pauseAfter(10)).toBe(250);
 });
 
+it.each([
+  { wanted: 2, which: 'busy', pauseMs: 20 },
+  { wanted: 3, which: 'unused', pauseMs: 250 },
+])('waits $pauseMs ms when the $which one of two directories is wanted', async (row) => {
+  const [busy, unused] = [2 as InodeNumber, 3 as InodeNumber];
+  directories = [busy];
+  await hold.acquire({ around: busy });
+  for (let change = 0; change < 16; change++)
+    hold.served({ op: 'set-attributes', ino: busy, mode: 0o700 });
+  directories = [busy, unused];
+  await hold.acquire({ around: unused });
+  vi.advanceTimersByTime(100);
+  hold.wanted(row.wanted as InodeNumber);
+  const wantedAtMs = performance.now();
+  while (!hold.isDue) vi.advanceTimersByTime(10);
+  expect(performance.now() - wantedAtMs).toBe(row.pauseMs);
+});
+
 it('leaves another host that has looked more time when the shard is slow', async () => {
   const pauses = [];
   for (answerMs of [0, 100, 5_000]) {
