@@ -316,12 +316,6 @@ export function mayBeSentLater(operation: Operation): boolean {
   return HELD_OPERATIONS.has(operation.op);
 }
 
-/** An inode that an operation is about, or the directory of its name. */
-export function placeOf(operation: Operation): InodeNumber | undefined {
-  if ('parent' in operation) return operation.parent;
-  return 'ino' in operation ? operation.ino : undefined;
-}
-
 /** An operation that {@link mayBeSentLater}, with the time at which it was done. */
 export interface BatchStep {
   readonly timeNs: bigint;
@@ -371,7 +365,7 @@ export interface OperationAnswer {
     /** Some answers may say `isUncached` while it lasts. */
     readonly hasUncached?: boolean;
   };
-  /** Added by the leader to a change of files: the {@link placeOf} of what other sessions have changed just now. */
+  /** Added by the leader to a change of files: the `placeOf` of what other sessions have changed just now. */
   readonly othersAt?: readonly InodeNumber[];
   /** Added by the leader to a batch: the tops of the volume's uncached parts. */
   readonly uncached?: readonly InodeNumber[];

@@ -3,7 +3,7 @@ import type { Attributes } from './attributes.ts';
 import type { ChunkId, InodeNumber } from './ids.ts';
 import type { KnownChunks } from './known-chunks.ts';
 import type { LockRequest, LockView } from './lock-request.ts';
-import type { Extent, Snapshot } from './operations.ts';
+import type { Extent, Operation, Snapshot } from './operations.ts';
 import type { BaseRecords, BaseView } from './remote-clones.ts';
 
 /** One name in a directory. A listing goes on after its `cookie`, which is above 0 and above those before it. */
@@ -205,4 +205,10 @@ export interface VolumeSpace {
   readonly quotaInodes: number;
   /** Parts that were cut off files still count against the quota, and are being freed. */
   readonly isShrinking?: true;
+}
+
+/** An inode that an operation or a look is about, or the directory of its name. */
+export function placeOf(what: Operation | View): InodeNumber | undefined {
+  if ('parent' in what) return what.parent;
+  return 'ino' in what ? what.ino : undefined;
 }

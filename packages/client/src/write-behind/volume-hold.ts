@@ -291,7 +291,7 @@ export class VolumeHold {
 
   /** A look was answered here. */
   seen(view: View): void {
-    const use = this.#useAt('parent' in view ? view.parent : 'ino' in view ? view.ino : undefined);
+    const use = this.#useAt(placeOf(view));
     if (use !== undefined) use.seenAtMs = performance.now();
   }
 

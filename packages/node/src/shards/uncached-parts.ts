@@ -58,7 +58,7 @@ export class UncachedParts {
 
   /** To be told of each look of a session. */
   looked(volume: VolumeNumber, session: SessionId, view: View): void {
-    const ino = 'parent' in view ? view.parent : 'ino' in view ? view.ino : undefined;
+    const ino = placeOf(view);
     if (ino === undefined || view.at !== undefined) return;
     const { state, nowMs } = this.#options;
     const isChanged = nowMs() - (this.#volumes.peek(volume)?.changedAtMs ?? -Infinity) < WINDOW_MS;
