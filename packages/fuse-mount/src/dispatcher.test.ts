@@ -1,4 +1,6 @@
-import { closeSync, readSync, writeSync } from 'node:fs';
+import { closeSync, mkdtempSync, readSync, rmSync, writeSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import {
   ERRNO,
   type FileSystem,
@@ -7,7 +9,7 @@ import {
   type RequestContext,
 } from '@holdfast/protocol';
 import koffi from 'koffi';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { PollReadiness, watch } from './device/readiness.ts';
 import { OPCODE } from './kernel/abi.ts';
 import { LOCK_IS_FLOCK, WRITE_FLAG } from './kernel/flags.ts';
@@ -134,18 +136,36 @@ describe.each([
     kernel.close();
   });
 
-  async function serve(fileSystem: FileSystem): Promise<void> {
+  function start(fileSystem: FileSystem, state: { stateDirectory?: string }): void {
     server = MountServer.start({
+      ...state,
       descriptor: kernel.daemonEnd,
       fileSystem,
       wishes: { clusterLocks: true },
       observer: { onProblem: (event) => problems.push(event) },
       readiness,
     });
+  }
+
+  async function serve(fileSystem: FileSystem, state = {}): Promise<void> {
+    start(fileSystem, state);
     kernel.send(request(OPCODE.init, 2n, initBody()));
     await expect.poll(() => kernel.receive().length).toBe(1);
     expect(kernel.answers.splice(0)).toMatchObject([{ unique: 2n, errno: 0 }]);
   }
+
+  it('are known not to come again after a restart, though no program sends a new one', async () => {
+    const stateDirectory = mkdtempSync(join(tmpdir(), 'holdfast-dispatcher-'));
+    onTestFinished(() => rmSync(stateDirectory, { recursive: true }));
+    const fileSystem = everyMethod(() => {});
+    await serve(fileSystem, { stateDirectory });
+    await server.stop();
+    const resumed = vi.fn();
+    start(Object.create(fileSystem, { resumed: { value: resumed } }) as FileSystem, {
+      stateDirectory,
+    });
+    await expect.poll(() => resumed).toHaveBeenCalledOnce();
+  });
 
   const silent: readonly number[] = [OPCODE.forget, OPCODE.batchForget, OPCODE.interrupt];
   const answered = [...Object.values(OPCODE), 47, 53, 99].filter(

@@ -339,9 +339,11 @@ export class MountServer {
     // It may have died between writing INIT's outcome down and answering.
     this.#channel.reply({ requestId, isResent: false }, encodeAgreement(agreement));
     if (hasResend(agreement)) this.#channel.notifyNow(encodeResend());
+    // An idle host sends no new request, and one number that stays taken would in time block its whole session.
+    void this.#channel.drained().then(() => this.#resumed());
   }
 
-  /** RESEND puts requests before all others: the first that is not sent again ends them. */
+  /** RESEND puts requests before all others: the first that is not sent again ends them, and so does an empty queue. */
   #resumed(): void {
     if (!this.#isResuming) return;
     this.#isResuming = false;
