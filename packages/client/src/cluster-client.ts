@@ -32,6 +32,7 @@ import { spaceOfPeers } from './file-system/space.ts';
 import type { ListAccess } from './file-system/volume-list.ts';
 import { Repositories } from './repositories.ts';
 import { FileJournal, MemoryJournal } from './session/journal.ts';
+import { keepTrying } from './session/resuming.ts';
 import { Session } from './session/session.ts';
 import { Snapshots } from './snapshots.ts';
 import { Volumes } from './volumes.ts';
@@ -206,10 +207,12 @@ export class ClusterClient {
 
   /**
    * Has the shards hear from this process, so that they can recall what an earlier one held. Else other hosts would wait for
-   * that while this one is idle. To be called when its open files are known again. Throws outages.
+   * that while this one is idle. To be called when its open files are known again. Waits out outages.
    */
   async resumeSessions(): Promise<void> {
-    await this.cluster.ready();
+    const isClosed = (): boolean => this.cluster.connections.isClosed;
+    await keepTrying(() => this.cluster.ready(), isClosed);
+    if (isClosed()) return;
     const shards = this.cluster.map.shards.filter(({ shard }) => shard !== SYSTEM_SHARD);
     await Promise.all(shards.map(({ shard }) => this.#session?.resume(shard)));
   }

@@ -70,6 +70,33 @@ describe('Session', () => {
     });
   });
 
+  it('is resumed after an outage, without a use', async () => {
+    await killed(begin(new FileJournal(directory))).execute(ADDRESS, create('f'), request(8));
+    const second = begin(new FileJournal(directory));
+    vi.spyOn(shard, 'callLeader').mockRejectedValueOnce(new HoldfastError('NO_QUORUM'));
+    await second.resume(SHARD);
+    expect(second.trustedUntilMs(SHARD)).toBeGreaterThan(0);
+  });
+
+  it('makes files void and begins anew when the one to be resumed has ended', async () => {
+    const first = killed(begin(new FileJournal(directory)));
+    await first.execute(ADDRESS, create('f'), request(8));
+    shard.expire(first.idWith(SHARD));
+    const ended = new HoldfastError('SESSION_EXPIRED', undefined, { detail: { hasEnded: true } });
+    vi.spyOn(shard, 'callLeader').mockRejectedValueOnce(ended);
+    await begin(new FileJournal(directory)).resume(SHARD);
+    expect(expired).toBe(1);
+    await expect.poll(() => shard.sessions.size).toBe(2);
+  });
+
+  it('is not begun by resuming it with a shard that never had it', async () => {
+    const session = begin(new MemoryJournal());
+    vi.spyOn(shard, 'callLeader').mockRejectedValueOnce(new HoldfastError('SESSION_EXPIRED'));
+    await session.resume(SHARD);
+    await session.close();
+    expect(shard.sessions.size).toBe(0);
+  });
+
   it('counts from above 0 when an earlier process ended before its first request', async () => {
     const id = killed(begin(new FileJournal(directory))).idWith(SHARD);
     const second = begin(new FileJournal(directory));

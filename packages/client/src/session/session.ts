@@ -22,6 +22,7 @@ import {
 } from '@holdfast/protocol';
 import { type RequestJournal, SEQUENCES_PER_REQUEST } from './journal.ts';
 import { RequestNumbers } from './request-numbers.ts';
+import { keepTrying, wasBegun } from './resuming.ts';
 import { Rollbacks } from './rollbacks.ts';
 import { type ShardLeaders, sendCommand } from './send-command.ts';
 import { newShardSession, type ShardSession } from './shard-session.ts';
@@ -323,20 +324,16 @@ export class Session {
     return undefined;
   }
 
-  /** Goes on with the session of an earlier process, if the shard has it. Begins none. An outage is left to the first use. */
-  async resume(shard: ShardId): Promise<void> {
-    const session = this.#with(shard);
-    const isUnused = (): boolean => session.opened === undefined && !session.hasEnded;
-    if (this.#closed || !isUnused()) return;
-    try {
-      const header = { shard, session: session.id, hasSuccessor: true };
-      await this.#options.cluster.callLeader(shard, 'meta.keepalive', header);
-      await this.#opened(shard);
-    } catch (error) {
-      if (!(error instanceof HoldfastError)) throw error;
+  /** Goes on with the session of an earlier process, or deals with its end. Begins none with an unused shard. Waits out outages. */
+  resume(shard: ShardId): Promise<void> {
+    const attempt = async (): Promise<void> => {
+      const session = this.#with(shard);
+      const isUsed = (): boolean => session.opened !== undefined || session.hasEnded;
+      if (isUsed() || (await wasBegun(this.#options.cluster, session))) await this.#opened(shard);
       // Or `close` would begin it, only to end it.
-      if (isUnused()) this.#sessions.delete(shard);
-    }
+      else if (!isUsed()) this.#sessions.delete(shard);
+    };
+    return keepTrying(attempt, () => this.#closed);
   }
 
   async #open(session: ShardSession): Promise<void> {
@@ -446,8 +443,8 @@ export class Session {
     this.#options.journal.succeed(shard, newSessionId());
     clearTimeout(session.timer);
     this.#sessions.delete(shard);
-    // By it the shard knows that this host lives, whose containers may be idle. After an outage, the next use begins it.
-    if (this.#options.journal.hasSuccessor) this.#opened(shard).catch(() => {});
+    // By it the shard knows that this host lives, whose containers may be idle.
+    if (this.#options.journal.hasSuccessor) this.resume(shard).catch(() => {});
   }
 
   /** {@link #ended} when nobody waits for it: an outage is left to the next sign of life, or use. */

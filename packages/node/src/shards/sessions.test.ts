@@ -185,7 +185,13 @@ describe('session leases', () => {
     await leases.heard(A, heard, ALONE);
     run('0'.repeat(16) as SessionId, { op: 'expire-session', expired: A });
     expect(heard.notices).toEqual([{ shard: 1, session: A, notice: { notice: 'expired' } }]);
-    await expect(leases.heard(A, heard, ALONE)).rejects.toMatchObject({ code: 'SESSION_EXPIRED' });
+    await expect(leases.heard(A, heard, ALONE)).rejects.toMatchObject({
+      code: 'SESSION_EXPIRED',
+      detail: { hasEnded: true },
+    });
+    await expect(leases.heard(B, heard, ALONE)).rejects.toMatchObject({
+      detail: { hasEnded: false },
+    });
     run(B, OPEN);
     run(B, { op: 'close-session' });
     expect(leases.count).toBe(0);

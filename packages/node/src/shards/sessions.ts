@@ -1,5 +1,5 @@
 /** Watches the leases of sessions, and ends those that fell silent. */
-import { openSessions, orphansToAnnounce, type StateSource } from '@holdfast/metadata';
+import { hasEnded, openSessions, orphansToAnnounce, type StateSource } from '@holdfast/metadata';
 import {
   type Command,
   HoldfastError,
@@ -124,7 +124,7 @@ export class SessionLeases {
   /**
    * A sign of life, to be answered only by a leader that has just been confirmed. Notices go to this
    * channel from now on. `hasSuccessor`: when its process ends, another one goes on with the session.
-   * Throws SESSION_EXPIRED, NOT_LEADER; NO_QUORUM while the session's end is being decided.
+   * Throws SESSION_EXPIRED (`hasEnded` in its detail, unless it is unknown), NOT_LEADER; NO_QUORUM while the session's end is being decided.
    */
   async heard(
     session: SessionId,
@@ -135,7 +135,10 @@ export class SessionLeases {
     await loading;
     if (loading === undefined || loading !== this.#loading) throw new HoldfastError('NOT_LEADER');
     const lease = this.#leases.get(session);
-    if (lease === undefined) throw new HoldfastError('SESSION_EXPIRED');
+    if (lease === undefined) {
+      const detail = { hasEnded: hasEnded(this.#options.state, session) };
+      throw new HoldfastError('SESSION_EXPIRED', undefined, { detail });
+    }
     lease.heardAt = this.#options.now();
     lease.hasSuccessor = hasSuccessor;
     lease.isAway = false;
