@@ -2,6 +2,7 @@ import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import * as fs from 'node:fs/promises';
+import { constants } from 'node:os';
 import { join } from 'node:path';
 import { DirectoryStore, initRepository, listSnapshots } from '@holdfast/backup';
 import { ClusterClient } from '@holdfast/client';
@@ -170,6 +171,25 @@ describe('a removed volume', () => {
       0,
       null,
     ]);
+  });
+
+  it('comes back without the open files of a host that was cut off meanwhile', async () => {
+    await fs.mkdir(at(1, 'cut'));
+    const file = await fs.open(at(1, 'cut', 'f'), 'w');
+    const { shard } = (await inspect('cut')) as VolumeRecord;
+    await cluster.peer(0).holdfast('volume', 'create', 'beside', '--shard', String(shard));
+    await cluster.peer(0).holdfast('volume', 'rm', 'cut', '--force');
+    const locked = await fs.open(at(1, 'beside', 'f'), 'w');
+    execFileSync('flock', ['0'], { stdio: [locked.fd] });
+    await locked.sync();
+    const daemon = await cluster.peer(1).mountDaemonPid();
+    // The lock is free when the session has ended.
+    const script = `kill -STOP ${daemon}; flock "$0" true; kill -CONT ${daemon}`;
+    await once(spawn('sh', ['-c', script, at(0, 'beside', 'f')]), 'exit');
+    await fs.readdir(at(1, 'beside')).catch(NOTHING); // its host hears of the session's end
+    await cluster.peer(0).holdfast('trash', 'restore', 'cut');
+    await expect(file.write('late')).rejects.toMatchObject({ errno: -constants.errno.ESTALE });
+    await Promise.allSettled([file.close(), locked.close()]);
   });
 
   it('is not found by its old name on a host that looked away until it came back under another', async () => {

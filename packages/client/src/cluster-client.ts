@@ -227,10 +227,7 @@ export class ClusterClient {
       boot: readFileSync('/proc/sys/kernel/random/boot_id', 'latin1').trim(),
       onNotice: (shard, notice) => this.#sessionNotice(shard, notice),
       onIntentPeers: (shard, peers) => this.#writeBehind?.intentsAreOn(shard, peers),
-      volumesOf: async (shard) => {
-        const volumes = await this.volumes.list();
-        return volumes.filter((volume) => volume.shard === shard).map(({ number }) => number);
-      },
+      volumesOf: (shard) => this.volumes.numbersIn(shard),
       onEnded: async (volumes) => this.#fileSystem?.sessionEnded(volumes),
       onRolledBack: async (volume) => this.#fileSystem?.voided(volume, 'rollback'),
       onTaken: (volume) => {

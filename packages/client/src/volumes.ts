@@ -54,6 +54,15 @@ export class Volumes {
     return [...new Map(ready.map((volume) => [volume.name, volume])).values()];
   }
 
+  /** All volumes of a shard, also those in the trash: they may come back to programs that still have files open. */
+  async numbersIn(shard: VolumeRecord['shard']): Promise<VolumeNumber[]> {
+    // Before and after, for one that goes in or comes out meanwhile.
+    const before = await this.trash();
+    await this.list();
+    const all = [...before, ...this.#byNumber.values(), ...(await this.trash())];
+    return [...new Set(all.filter((one) => one.shard === shard).map(({ number }) => number))];
+  }
+
   /** The volumes last heard of, without asking: for answers that must not wait. */
   known(): readonly VolumeRecord[] {
     return [...this.#byName.values()].filter((volume) => volume.state === 'ready');
