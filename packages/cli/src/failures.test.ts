@@ -5,7 +5,7 @@ import { asKnown, exitStatusOf, failureAsJson } from './failures.ts';
 describe('an error of the operating system', () => {
   it.each([
     ['ENOSPC', /make room/],
-    ['EROFS', /read-only/],
+    ['EROFS', /read-only.*name another place/],
     ['EACCES', /as root/],
   ])('%s keeps its code and tells the way out', (code, way) => {
     const cause = Object.assign(new Error(`${code}: mkdir '/x'`), { code });

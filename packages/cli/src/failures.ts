@@ -40,7 +40,7 @@ const BY_CODE: Partial<Record<ErrorCode, number>> = {
 const WAYS_OUT = {
   ENOSPC: 'make room on that disk',
   EDQUOT: 'make room, or raise the quota',
-  EROFS: 'that file system is mounted read-only: make it writable',
+  EROFS: 'that is a snapshot, or mounted read-only: name another place, or make the mount writable',
   EACCES: 'run it as root (sudo)',
   EPERM: 'run it as root (sudo)',
 } as const;
