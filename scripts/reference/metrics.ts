@@ -31,6 +31,7 @@ export function metricsPage(): string {
       dirtyBytes: 0,
       recalls: 0,
       uncachedAnswers: 0,
+      inFlight: [],
     })).registry,
   );
   const driver = metricFacts(new DriverMetrics(() => 0).registry);

@@ -1,7 +1,14 @@
 import { describe, expect, it } from 'vitest';
 import { activityLines } from './activity-lines.ts';
 
-const state = { seconds: 1, heldVolumes: 1, unsentChanges: 3, dirtyBytes: 2_048, recalls: 2 };
+const state = {
+  seconds: 1,
+  heldVolumes: 1,
+  unsentChanges: 3,
+  dirtyBytes: 2_048,
+  recalls: 2,
+  waiting: [],
+};
 
 describe('the activity of a mount', () => {
   it('is a line of its state, and one for each kind of request', () => {
@@ -11,6 +18,17 @@ describe('the activity of a mount', () => {
       '/mnt/cluster: 1 volume held exclusively, 3 changes not sent yet, 2 KiB dirty, 2 recalls',
       'REQUEST  PER SECOND  BYTES PER SECOND  MEAN    99 % WITHIN',
       'read     100         400 KiB           0.1 ms  0.1 ms',
+    ]);
+  });
+
+  it('names the requests that wait, and what they may wait for', () => {
+    const waiting = [
+      { operation: 'fsync', seconds: 12.5 },
+      { operation: 'setlkw', seconds: 3 },
+    ];
+    expect(activityLines('/mnt/cluster', { ...state, operations: [], waiting }).slice(1)).toEqual([
+      "fsync has waited for 12.5 s; see 'holdfast status'",
+      'setlkw has waited for 3 s; a program on this or another host may hold the lock',
     ]);
   });
 

@@ -22,9 +22,17 @@ export function activityLines(path: string, activity: MountActivity | null): str
     operation.p99MsMax === null ? 'longer' : `${figure(operation.p99MsMax)} ms`,
   ]);
   const head = `${path}: ${state.join(', ')}`;
-  if (rows.length === 0) return [head, 'no requests'];
+  const waits = activity.waiting.map(({ operation, seconds }) => {
+    const hint =
+      operation === 'setlkw'
+        ? 'a program on this or another host may hold the lock'
+        : "see 'holdfast status'";
+    return `${operation} has waited for ${figure(seconds)} s; ${hint}`;
+  });
+  if (rows.length === 0) return [head, ...(waits.length > 0 ? waits : ['no requests'])];
   return [
     head,
+    ...waits,
     ...table(['REQUEST', 'PER SECOND', 'BYTES PER SECOND', 'MEAN', '99 % WITHIN'], rows),
   ];
 }

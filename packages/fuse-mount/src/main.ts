@@ -104,7 +104,11 @@ async function run(options: DaemonOptions): Promise<number> {
     ...(options.operationWaitMs !== undefined && { operationWaitMs: options.operationWaitMs }),
   });
   watchCertificate(client, options);
-  const metrics = new MountMetrics(() => ({ openFiles: server.openFiles, ...client.holdings }));
+  const metrics = new MountMetrics(() => ({
+    openFiles: server.openFiles,
+    inFlight: server.inFlight,
+    ...client.holdings,
+  }));
   const fences =
     options.volumesPath === undefined ? undefined : new VolumeFences(options.volumesPath);
   const voidVolumes = new VoidVolumes(() => server.voidFiles, client, options);

@@ -15,6 +15,7 @@ const metricsOf = (openFiles: number): MountMetrics =>
       dirtyBytes: 0,
       recalls: 0,
       uncachedAnswers: 0,
+      inFlight: [],
     };
   });
 

@@ -9,9 +9,21 @@ const FACTS = {
   dirtyBytes: 4096,
   recalls: 5,
   uncachedAnswers: 6,
+  inFlight: [],
 };
 
 describe('MountMetrics', () => {
+  it('tells how long the oldest request of each kind has waited, until it is answered', async () => {
+    const aged = (op: string, ms: number) => ({ op, readAtMs: performance.now() - ms });
+    const inFlight = [aged('read', 7_000_000), aged('setlkw', 3_000_000), aged('read', 0)];
+    const { registry } = new MountMetrics(() => ({ ...FACTS, inFlight }));
+    const text = await registry.metrics();
+    expect(text).toMatch(/longest_wait_seconds\{op="read"\} 70\d\d/);
+    expect(text).toMatch(/longest_wait_seconds\{op="setlkw"\} 30\d\d/);
+    inFlight.length = 0;
+    expect(await registry.metrics()).not.toContain('longest_wait_seconds{');
+  });
+
   it('counts requests by operation and what failed in them, and shows what is counted elsewhere', async () => {
     const metrics = new MountMetrics(() => FACTS);
     metrics.onRequest('read', 0.001);

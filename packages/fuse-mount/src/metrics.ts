@@ -17,6 +17,23 @@ export interface MountFacts {
   readonly dirtyBytes: number;
   readonly recalls: number;
   readonly uncachedAnswers: number;
+  /** Requests without an answer, the oldest first; times are those of `performance.now()`. */
+  readonly inFlight: Iterable<{ readonly op: string; readonly readAtMs: number }>;
+}
+
+/** The histogram has a request only after its answer, so it does not show a program that is stuck. */
+function longestWaits(facts: () => MountFacts): Gauge<'op'> {
+  return new Gauge({
+    name: 'holdfast_mount_longest_wait_seconds',
+    help: 'Age of the oldest request that has no answer yet, by operation; setlkw waits for a lock.',
+    labelNames: ['op'] as const,
+    registers: [],
+    collect() {
+      this.reset();
+      for (const { op, readAtMs } of [...facts().inFlight].reverse())
+        this.set({ op }, (performance.now() - readAtMs) / 1000);
+    },
+  });
 }
 
 /** Metrics of one mount. */
@@ -66,6 +83,7 @@ export class MountMetrics implements MountObserver {
         },
       });
     };
+    this.registry.registerMetric(longestWaits(facts));
     gauge(
       'holdfast_mount_open_files',
       'Files that the kernel holds open.',

@@ -218,6 +218,11 @@ export class MountServer {
     while (this.isNotifying) await sleep(NOTIFYING_POLL_MS);
   }
 
+  /** The requests that have been read and not yet answered, the oldest first. */
+  get inFlight(): Iterable<PendingRequest> {
+    return this.#dispatcher.inFlight;
+  }
+
   /** Number of files that the kernel holds open. */
   get openFiles(): number {
     return this.#handles.size;

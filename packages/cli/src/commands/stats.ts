@@ -13,7 +13,8 @@ const ERASE_BELOW = '\u001b[J';
 
 const ABOUT = `
 [path] is a mount, or anything in it: the figures are those of the whole mount.
-Only what the kernel does not have in memory becomes a request. A volume is held exclusively while no other
+The table counts answered requests. Those that have waited for a second or more are named above it.
+Calls that the kernel answers by itself are not counted. A volume is held exclusively while no other
 host uses it. Its changes are then sent within a second, and count as "not sent yet" and "dirty" until then.
 That includes synced ones, which are already safe on the peers' disks. At a recall this host gives a volume
 back because another one uses it: many recalls make both hosts slow.

@@ -15,6 +15,8 @@ holdfast_mount_recalls_total ${recalls}
 holdfast_mount_held_volumes 1
 holdfast_mount_unsent_changes 3
 holdfast_mount_dirty_bytes 2048
+holdfast_mount_longest_wait_seconds{op="fsync"} 12.5
+holdfast_mount_longest_wait_seconds{op="read"} 0.01
 `);
 }
 
@@ -32,6 +34,7 @@ describe('the activity of a mount', () => {
           p99MsMax: 0.1,
         },
       ],
+      waiting: [{ operation: 'fsync', seconds: 12.5 }],
       heldVolumes: 1,
       unsentChanges: 3,
       dirtyBytes: 2_048,

@@ -18,6 +18,8 @@ export interface OperationActivity {
 export interface MountActivity {
   readonly seconds: number;
   readonly operations: readonly OperationActivity[];
+  /** The oldest unanswered request of each kind, if it has waited for a second or more. */
+  readonly waiting: readonly { readonly operation: string; readonly seconds: number }[];
   readonly heldVolumes: number;
   readonly unsentChanges: number;
   readonly dirtyBytes: number;
@@ -47,6 +49,10 @@ export function activityBetween(before: Reading, now: Reading, seconds: number):
   return {
     seconds,
     operations,
+    waiting: [...now].flatMap(([name, age]) => {
+      const operation = /^longest_wait_seconds\{op="(\w+)"\}$/.exec(name)?.[1];
+      return operation !== undefined && age >= 1 ? { operation, seconds: age } : [];
+    }),
     heldVolumes: now.get('held_volumes') ?? 0,
     unsentChanges: now.get('unsent_changes') ?? 0,
     dirtyBytes: now.get('dirty_bytes') ?? 0,
