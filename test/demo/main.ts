@@ -67,6 +67,7 @@ async function demo(cluster: LocalCluster, manifest: Manifest): Promise<void> {
   await appendLines(join(onFirst, 'while-down'), 20);
   say('writes go on with one peer down');
 
+  if (stopping) return;
   victim.startNode();
   await victim.ready();
   say(`peer ${victim.name} is back; waiting until it has caught up`);
@@ -104,8 +105,16 @@ async function stop(status: number): Promise<void> {
   process.exitCode = status;
 }
 
+// Not `once`: a signal to the process group comes again from the parent.
+const interrupted = new Promise<true>((resolve) => {
+  for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => resolve(true));
+});
+
 try {
-  await demo(cluster, manifest);
+  if (await Promise.race([demo(cluster, manifest), interrupted])) {
+    await stop(1);
+    process.exit(); // The demo may still be waiting for a peer.
+  }
   if (options.once) await stop(0);
   else {
     say(
@@ -115,7 +124,8 @@ try {
       `and: bin/holdfast --data ${cluster.peer(0).dataDirectory} status   (Ctrl-C ends it and cleans up)`,
     );
     say(`metrics: curl 127.0.0.1:${cluster.peer(0).port + 4}/metrics`);
-    for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => void stop(0));
+    await interrupted;
+    await stop(0);
   }
 } catch (error) {
   console.error(
