@@ -214,7 +214,7 @@ export class ClusterClient {
     await keepTrying(() => this.cluster.ready(), isClosed);
     if (isClosed()) return;
     const shards = this.cluster.map.shards.filter(({ shard }) => shard !== SYSTEM_SHARD);
-    await Promise.all(shards.map(({ shard }) => this.#session?.resume(shard)));
+    await Promise.all(shards.map(async ({ shard }) => this.#session?.resume(shard)));
   }
 
   #beginSession(): Session {

@@ -139,7 +139,7 @@ describe('an uncached part', () => {
       shard.do({ op: 'set-attributes', ino: file, mode });
       stop(file);
       otherCaches();
-      if (isHeld) expect(hold(file)).toMatchObject({ granted: true });
+      expect(isHeld ? hold(file) : { granted: false }).toMatchObject({ granted: isHeld });
     }
 
     it('recalls for an ACL, which sets the mode, but for no other extended attribute', () => {
