@@ -9,6 +9,7 @@ import {
   nodeKey,
   type Operation,
   type RequestContext,
+  ROOT_INODE,
   type ViewAnswers,
   type VolumeNumber,
   type VolumeRecord,
@@ -129,7 +130,9 @@ export class Locks {
   }
 
   /** True once in BUSY_UNLOCKS times. */
-  #countUnlock({ volume }: NodeReference): boolean {
+  #countUnlock({ volume, ino }: NodeReference): boolean {
+    // Backups lock the root, and must not take a volume with `access=single` for their host.
+    if (ino === ROOT_INODE) return false;
     const count = (this.#unlocks.get(volume) ?? 0) + 1;
     this.#unlocks.set(volume, count);
     return count % BUSY_UNLOCKS === 0;
