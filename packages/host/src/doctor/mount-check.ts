@@ -2,6 +2,7 @@
 import { execFile } from 'node:child_process';
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import { countText } from '@holdfast/protocol';
 import { keeperPid, type MountPoint } from '../mounts/mount-point.ts';
 import { isMounted } from '../mounts/mount-target.ts';
 import { type Finding, finding } from './finding.ts';
@@ -51,7 +52,7 @@ export async function checkMount(
 ): Promise<Finding[]> {
   const { path } = mount;
   if (!mounted) {
-    const wrong = `${path} is not mounted; start 'holdfast run', or 'holdfast mount ${path}' alone`;
+    const wrong = `${path} is not mounted; start 'holdfast run', or 'holdfast mount ${path}' alone; if it is mounted elsewhere, say where with --mount-path`;
     return [finding('mount', false, '', wrong)];
   }
   const answer = await probe(path);
@@ -82,7 +83,7 @@ function daemon(mount: MountPoint): Finding[] {
   if (restarts === 0 || !existsSync(file('daemon.pid')))
     return [finding('mount daemon', true, 'has not ended since the mount was made', '')];
   const ageMs = Date.now() - statSync(file('daemon.pid')).mtimeMs;
-  const story = `started again ${restarts} times, the last time ${Math.round(ageMs / 1000)} s ago`;
+  const story = `started again ${countText(restarts, 'time')}, the last time ${Math.round(ageMs / 1000)} s ago`;
   const wrong = `${story}; its log says why (journalctl, docker logs, or ${file('log')})`;
   return [finding('mount daemon', ageMs > SETTLED_MS, story, wrong)];
 }

@@ -179,7 +179,7 @@ function leaderless(shards: readonly ShardStatus[]): StatusReason[] {
     .map(({ shard, members }) => ({
       code: 'shard.leaderless',
       message: `shard ${shard} has no leader among its members ${members.join(', ')}`.trimEnd(),
-      fix: 'start the members that are down',
+      fix: 'start the members that do not run; without a majority they may still be listed as up',
     }));
 }
 
