@@ -160,7 +160,7 @@ describe.each([
     const fileSystem = everyMethod(() => {});
     await serve(fileSystem, { stateDirectory });
     await server.stop();
-    const resumed = vi.fn();
+    const resumed = vi.fn<() => void>();
     start(Object.create(fileSystem, { resumed: { value: resumed } }) as FileSystem, {
       stateDirectory,
     });
