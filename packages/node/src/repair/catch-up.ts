@@ -80,7 +80,7 @@ export class CatchUp {
           comparison.exhausted(holding, peer, holdings, digests);
       } catch (error) {
         if (!isOfPeer(error)) throw error;
-        digests.failed(peer);
+        digests.failed(peer, error.cause);
         isUnknown = true;
         log.debug({ event: 'repair.unreachable', peer, partition, error });
       }
@@ -182,6 +182,6 @@ class PeerFailure extends HoldfastError {
   }
 }
 
-function isOfPeer(error: unknown): boolean {
+function isOfPeer(error: unknown): error is PeerFailure {
   return error instanceof PeerFailure && codeOf(error.cause) !== 'SHUTTING_DOWN';
 }

@@ -231,8 +231,8 @@ export class HandOver {
       const lacking: ListedChunk[] = [];
       for await (const listed of missingFrom(theirs, ours)) lacking.push(listed);
       return lacking;
-    } catch {
-      peers.failed(replica);
+    } catch (error) {
+      peers.failed(replica, error);
       return undefined;
     }
   }

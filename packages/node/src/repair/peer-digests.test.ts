@@ -1,8 +1,33 @@
-import { HoldfastError } from '@holdfast/protocol';
+import { HoldfastError, type PeerNumber } from '@holdfast/protocol';
 import { expect, it, onTestFinished, vi } from 'vitest';
+import { REPAIR_LIMITS } from './limits.ts';
+import { PeerDigests } from './peer-digests.ts';
 import { TestChunkPeers } from './testing/chunk-cluster.ts';
 
 const WAIT = { timeout: 240_000, interval: 20 };
+
+it.each([
+  ['UNREACHABLE', REPAIR_LIMITS.retryMsMin],
+  ['DEADLINE', REPAIR_LIMITS.retryMsMax],
+] as const)(
+  'after eight calls fail with %s at once, leaves the peer alone for %i ms',
+  (code, ms) => {
+    const now = vi.spyOn(performance, 'now').mockReturnValue(0);
+    onTestFinished(() => now.mockRestore());
+    const error = new HoldfastError(code);
+    const digests = new PeerDigests(() => Promise.reject(error));
+    const peer = 2 as PeerNumber;
+    for (let call = 0; call < 8; call++) digests.failed(peer, error);
+    now.mockReturnValue(ms - 1);
+    expect(digests.isReachable(peer)).toBe(false);
+    now.mockReturnValue(ms);
+    expect(digests.isReachable(peer)).toBe(true);
+
+    digests.failed(peer, error);
+    now.mockReturnValue(ms + REPAIR_LIMITS.retryMsMin);
+    expect(digests.isReachable(peer)).toBe(false);
+  },
+);
 
 it('lists no partition in which peers differ only by chunks with few copies', async () => {
   const cluster = new TestChunkPeers();

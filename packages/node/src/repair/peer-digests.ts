@@ -1,6 +1,6 @@
 /** Remembers the digests that other peers sent. */
 import type { CopiesDigest, Digest, DigestAnswer, DigestRequest } from '@holdfast/chunk-store';
-import type { PartitionId, PeerNumber } from '@holdfast/protocol';
+import { codeOf, type PartitionId, type PeerNumber } from '@holdfast/protocol';
 import { pause } from '@holdfast/waiting';
 import { REPAIR_LIMITS } from './limits.ts';
 import type { PeerCall } from './peers.ts';
@@ -71,8 +71,8 @@ export class PeerDigests {
       this.#take(peer, header);
       this.#silent.delete(peer);
       this.#answered.add(peer);
-    } catch {
-      this.failed(peer);
+    } catch (error) {
+      this.failed(peer, error);
     }
   }
 
@@ -108,8 +108,12 @@ export class PeerDigests {
     return silence === undefined || performance.now() >= silence.until;
   }
 
-  /** A call did not get through: the peer is left alone for a while. */
-  failed(peer: PeerNumber): void {
+  /**
+   * A call did not get through: the peer is left alone for a while. Calls that break off together count once, as one
+   * lost connection ends them all. Each one that ran into its deadline counts: trying such a peer again is expensive.
+   */
+  failed(peer: PeerNumber, error: unknown): void {
+    if (!this.isReachable(peer) && codeOf(error) !== 'DEADLINE') return;
     const failures = (this.#silent.get(peer)?.failures ?? 0) + 1;
     const { retryMsMin, retryMsMax } = REPAIR_LIMITS;
     const waitMs = Math.min(retryMsMax, retryMsMin * 2 ** Math.min(failures - 1, 10));

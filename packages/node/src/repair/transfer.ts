@@ -183,7 +183,7 @@ export class ChunkTransfer {
 
   #noteFailure(peer: PeerNumber, error: unknown): void {
     const code = codeOf(error);
-    if (code === 'UNREACHABLE' || code === 'DEADLINE') this.#parts.peers.failed(peer);
+    if (code === 'UNREACHABLE' || code === 'DEADLINE') this.#parts.peers.failed(peer, error);
   }
 
   /** Waits while the store is overloaded: clients come first. */
