@@ -464,13 +464,9 @@ export function notReady(
       message: 'the leader of the system shard does not answer',
       fix: 'start peers until more than half run, or look at the firewall between them',
     });
-  for (const { shard, leader } of shardStatuses(parts)) {
-    if (leader === 0)
-      reasons.push({
-        code: 'shard.leaderless',
-        message: `shard ${shard} has no leader`,
-        fix: 'start the members that are down',
-      });
+  for (const status of shardStatuses(parts)) {
+    const { shard, leader } = status;
+    if (leader === 0) reasons.push(...leaderless([status]));
     else if (parts.host.behind(shard).includes(parts.self)) {
       reasons.push({
         code: 'shard.behind',
