@@ -17,6 +17,7 @@ import {
   SYSTEM_SHARD,
   type VolumeNumber,
 } from '@holdfast/protocol';
+import { keepTrying } from '@holdfast/waiting';
 import { BackupRuns } from './backup-jobs.ts';
 import { CertificateWatch } from './cluster/certificate-watch.ts';
 import { Cluster } from './cluster/cluster.ts';
@@ -32,7 +33,6 @@ import { spaceOfPeers } from './file-system/space.ts';
 import type { ListAccess } from './file-system/volume-list.ts';
 import { Repositories } from './repositories.ts';
 import { FileJournal, MemoryJournal } from './session/journal.ts';
-import { keepTrying } from './session/resuming.ts';
 import { Session } from './session/session.ts';
 import { Snapshots } from './snapshots.ts';
 import { Volumes } from './volumes.ts';

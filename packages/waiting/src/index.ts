@@ -2,6 +2,7 @@ export { BoundedWait } from './bounded-wait.ts';
 export { Budget, forEachOf, Pace } from './budget.ts';
 export { Deadlines } from './deadlines.ts';
 export { followLeader, type LeaderSearch } from './follow-leader.ts';
+export { keepTrying } from './keep-trying.ts';
 export { logOutput } from './log-output.ts';
 export { pause, withDeadline } from './pause.ts';
 export { Rounds } from './rounds.ts';

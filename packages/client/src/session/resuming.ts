@@ -1,26 +1,7 @@
-/** What a mount does for its sessions by itself, since no program may come to use them. */
+/** Finds out whether a mount daemon that starts anew has a session to resume. */
 import { HoldfastError } from '@holdfast/protocol';
 import type { ShardLeaders } from './send-command.ts';
 import type { ShardSession } from './shard-session.ts';
-
-/** Milliseconds between two tries. */
-const AGAIN_MS = 1_000;
-
-/** Tries until it works or `isClosed`. Its pauses keep no process alive. Throws only what is no HoldfastError. */
-export async function keepTrying(
-  attempt: () => Promise<unknown>,
-  isClosed: () => boolean,
-): Promise<void> {
-  while (!isClosed()) {
-    try {
-      await attempt();
-      return;
-    } catch (error) {
-      if (!(error instanceof HoldfastError)) throw error;
-    }
-    await new Promise((resolve) => setTimeout(resolve, AGAIN_MS).unref());
-  }
-}
 
 /** Whether a shard has this session, or has ended it or one before it. Begins none. Throws outages. */
 export async function wasBegun(

@@ -20,9 +20,10 @@ import {
   type ViewAnswers,
   type VolumeNumber,
 } from '@holdfast/protocol';
+import { keepTrying } from '@holdfast/waiting';
 import { type RequestJournal, SEQUENCES_PER_REQUEST } from './journal.ts';
 import { RequestNumbers } from './request-numbers.ts';
-import { keepTrying, wasBegun } from './resuming.ts';
+import { wasBegun } from './resuming.ts';
 import { Rollbacks } from './rollbacks.ts';
 import { type ShardLeaders, sendCommand } from './send-command.ts';
 import { newShardSession, type ShardSession } from './shard-session.ts';
