@@ -3,6 +3,7 @@ import { resolve } from 'node:path';
 import { dropCachedPages } from '@holdfast/durable/page-cache';
 import type { Figure } from '@holdfast/host/bench/figures';
 import {
+  filesThatFit,
   makeScratchDirectory,
   removeScratchDirectory,
 } from '@holdfast/host/bench/scratch-directory';
@@ -14,13 +15,14 @@ import { contextOf } from '../context.ts';
 import { table } from '../output.ts';
 import { parseCount, parseSize } from '../sizes.ts';
 
-/** How much is done, unless the time is over before. */
+/** How much is done, unless time or room run out before. */
 const FILE_BYTES = 256 * 2 ** 20;
 const SMALL_FILES = 5_000;
 const RANDOM_OPERATIONS = 2_000;
 /** Milliseconds for each part: some 20 s for all of them on a slow file system. */
 const PART_MS_MAX = 2_500;
 const FILE_BYTES_MIN = 2 ** 20;
+const SMALL_FILES_MIN = 20;
 
 const ABOUT = `
 Each part ends after ${PART_MS_MAX / 1_000} s, unless --size or --files says how much it has to do: all takes up to 20 s or so.
@@ -59,16 +61,18 @@ export function addBench(program: Command): void {
     .action(async (directory: string, options: BenchOptions, command: Command) => {
       const { output } = contextOf(command);
       const { size, files } = options;
-      const plan: Plan = {
-        fileBytes: size ?? FILE_BYTES,
-        randomOperations: RANDOM_OPERATIONS,
-        smallFiles: files ?? SMALL_FILES,
-        dropCaches,
-        signal: stopReason((name) => `stopped by ${name}; nothing is left behind`),
-      };
+      const least = { fileBytes: size ?? FILE_BYTES_MIN, smallFiles: files ?? SMALL_FILES_MIN };
+      const most = { fileBytes: size ?? FILE_BYTES, smallFiles: files ?? SMALL_FILES };
+      const signal = stopReason((name) => `stopped by ${name}; nothing is left behind`);
       const rows: Row[] = [];
-      const scratch = makeScratchDirectory(directory, plan);
+      const scratch = makeScratchDirectory(directory, least);
       try {
+        const plan: Plan = {
+          ...filesThatFit(scratch, least, most),
+          randomOperations: RANDOM_OPERATIONS,
+          dropCaches,
+          signal,
+        };
         for (const [name, workload] of Object.entries(FILE_WORKLOADS)) {
           output.progress(`${name.replace('-', ' ')} …`);
           const amount = { sequential: size, 'small-files': files }[name];

@@ -2,7 +2,7 @@ import { existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { makeScratchDirectory, removeScratchDirectory } from './scratch-directory.ts';
+import { filesThatFit, makeScratchDirectory, removeScratchDirectory } from './scratch-directory.ts';
 
 const FEW = { fileBytes: 1, smallFiles: 1 };
 
@@ -19,6 +19,16 @@ describe('the directory of a measurement', () => {
     writeFileSync(join(path, 'file'), '');
     removeScratchDirectory(path);
     expect(existsSync(path)).toBe(false);
+  });
+
+  it('gets smaller files where there is little room, except those whose size was given', () => {
+    const some = { fileBytes: 2 ** 20, smallFiles: 10 };
+    expect(filesThatFit(parent, FEW, some)).toEqual(some);
+    const much = { ...some, fileBytes: 2 ** 52 };
+    const fitted = filesThatFit(parent, some, much);
+    expect(fitted.fileBytes).toBeGreaterThan(some.fileBytes);
+    expect(existsSync(makeScratchDirectory(parent, fitted))).toBe(true);
+    expect(filesThatFit(parent, much, much)).toEqual(much);
   });
 
   it('is not made where there is no directory, or no room', () => {

@@ -10,14 +10,17 @@ const SMALL_FILE_BYTES = 4096;
 /** Bytes that stay free for whoever else writes there. */
 const SPARE_BYTES = 16 * 2 ** 20;
 
+/** What a measurement writes: one large file, and so many small ones. */
+export interface ScratchFiles {
+  readonly fileBytes: number;
+  readonly smallFiles: number;
+}
+
 /**
  * Makes a directory for a measurement in another one. Throws ENOENT and ENOTDIR when that is none, BAD_REQUEST
  * where only volumes can be made, and ENOSPC when the files would not fit.
  */
-export function makeScratchDirectory(
-  parent: string,
-  files: { readonly fileBytes: number; readonly smallFiles: number },
-): string {
+export function makeScratchDirectory(parent: string, files: ScratchFiles): string {
   const path = resolve(parent);
   if (!lookAt(path).isDirectory())
     throw new HoldfastError('ENOTDIR', `${path} is not a directory; name one`);
@@ -27,9 +30,8 @@ export function makeScratchDirectory(
       'BAD_REQUEST',
       `${path} has volumes and no files; name a volume, such as ${join(path, 'NAME')}`,
     );
-  const { bavail, bsize } = statfsSync(path);
-  const free = bavail * bsize;
-  const needed = files.fileBytes + files.smallFiles * SMALL_FILE_BYTES + SPARE_BYTES;
+  const free = freeBytes(path);
+  const needed = neededBytes(files);
   // First, so that a read-only place is not called full.
   const scratch = mkdtempSync(join(path, 'holdfast-bench-'));
   if (free >= needed) return scratch;
@@ -38,6 +40,27 @@ export function makeScratchDirectory(
     'ENOSPC',
     `${path} has ${bytesText(free)} free, and ${bytesText(needed)} are needed; make room, or give a smaller --size or --files`,
   );
+}
+
+/** `most`, halved until it takes at most half of the room in a directory, but not below `least`. */
+export function filesThatFit(path: string, least: ScratchFiles, most: ScratchFiles): ScratchFiles {
+  const room = freeBytes(path) / 2;
+  let files = most;
+  while (neededBytes(files) > Math.max(room, neededBytes(least)))
+    files = {
+      fileBytes: Math.max(least.fileBytes, Math.floor(files.fileBytes / 2)),
+      smallFiles: Math.max(least.smallFiles, Math.floor(files.smallFiles / 2)),
+    };
+  return files;
+}
+
+function neededBytes({ fileBytes, smallFiles }: ScratchFiles): number {
+  return fileBytes + smallFiles * SMALL_FILE_BYTES + SPARE_BYTES;
+}
+
+function freeBytes(path: string): number {
+  const { bavail, bsize } = statfsSync(path);
+  return bavail * bsize;
 }
 
 function lookAt(path: string): Stats {

@@ -56,9 +56,10 @@ function mountsAt(path: string | undefined): MountPoint[] {
     // What containers and the volume driver see has no daemon of its own.
     .filter((mount) => keeperPid(mount) !== undefined);
   if (mounts.length > 0) return mounts;
-  const where = path === undefined ? 'on this host' : `at ${path}`;
   throw new HoldfastError(
     'NOT_FOUND',
-    `nothing of Holdfast is mounted ${where}; see 'holdfast mount'`,
+    path === undefined
+      ? "nothing of Holdfast is mounted on this host; see 'holdfast mount'"
+      : `nothing of Holdfast is mounted at ${path}; give a path such as /mnt/cluster, or none for all mounts`,
   );
 }
