@@ -2,9 +2,13 @@ import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ClusterClient } from '@holdfast/client';
-import { HoldfastError } from '@holdfast/protocol';
+import { HoldfastError, ROOT_VOLUME } from '@holdfast/protocol';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { Session } from '../../packages/client/src/session/session.ts';
+import type { TreeSink } from '../../packages/tree/src/index.ts';
+import { fillOrGoOn } from '../../packages/volume-jobs/src/fill-volume.ts';
 import { receiveVolume } from '../../packages/volume-jobs/src/receive/receive-volume.ts';
+import { restoreOver } from '../../packages/volume-jobs/src/restore/restore-over.ts';
 import { takeOverVolume } from '../../packages/volume-jobs/src/restore/take-over.ts';
 import { restoreClaimed } from '../../packages/volume-jobs/src/restore/volume-restorer.ts';
 import { sendVolume } from '../../packages/volume-jobs/src/send-volume.ts';
@@ -36,6 +40,49 @@ beforeAll(async () => {
 afterAll(async () => {
   await client?.close();
   await cluster?.close();
+});
+
+/** Answers a step that ends the session with which something was last changed, as a long silence does. */
+function sessionEnder(): () => Promise<void> {
+  const execute = vi.spyOn(Session.prototype, 'execute');
+  onTestFinished(() => execute.mockRestore());
+  return async () => {
+    const session = execute.mock.contexts.at(-1) as Session;
+    const [{ shard }] = execute.mock.lastCall!;
+    const address = { shard, volume: ROOT_VOLUME };
+    await session.execute(address, { op: 'close-session' }, session.internalContext());
+    session.giveUp(shard);
+    await session.resume(shard);
+  };
+}
+
+describe('a restore whose session has ended', () => {
+  const report = { onWarning() {}, signal: new AbortController().signal };
+  type Write = (sink: TreeSink) => Promise<void>;
+  const restores = {
+    fresh: (name: string, write: Write) =>
+      fillOrGoOn(client, { name, policy: {}, stageId: 'a', isForNew: false }, report, write),
+    over: (volume: string, write: Write) =>
+      restoreOver(client, { volume, names: [], mayOverwrite: true, force: false }, report, write),
+  };
+
+  it.each(['fresh', 'over'] as const)('does not go on without its lock: %s', async (name) => {
+    await client.volumes.create(name, {});
+    const endSession = sessionEnder();
+    const restored = restores[name](name, async (sink) => {
+      await endSession();
+      const attributes = { mode: 0o755, uid: 0, gid: 0, mtimeNs: 0n, atimeNs: 0n };
+      const rest = { size: 0, rdev: 0n, target: '', xattrs: [] };
+      await (await sink.root()).directory({
+        name: 'late',
+        kind: 'directory',
+        ...attributes,
+        ...rest,
+      });
+    });
+    await expect(restored).rejects.toMatchObject({ code: 'SESSION_EXPIRED' });
+    expect((await readdir(at(name), { recursive: true })).join()).not.toContain('late');
+  });
 });
 
 // Never the calls that block here: the mount may need an answer of this process's client.
@@ -153,6 +200,18 @@ describe('a receive that does not end', () => {
     expect(await keptIn('cut', 'old')).toBe('mine');
   });
 
+  it('leaves the volume alone when its session has ended and a later receive is done', async () => {
+    await receive('overtaken', 'whole');
+    const endSession = sessionEnder();
+    before('new', async () => {
+      await endSession();
+      await holdfast('volume', 'receive', 'overtaken', '-i', join(cluster.root, 'change'));
+      await writeFile(at('overtaken', 'new'), 'mine');
+    });
+    await expect(receive('overtaken', 'change')).rejects.toMatchObject({ code: 'SESSION_EXPIRED' });
+    expect(await readFile(at('overtaken', 'new'), 'utf8')).toBe('mine');
+  });
+
   it('keeps no snapshot of a change that fails, when nobody else has written', async () => {
     await receive('alone', 'whole');
     vi.spyOn(client.fileSystem(), 'write').mockRejectedValue(new HoldfastError('ENOSPC', 'full'));
@@ -254,6 +313,16 @@ describe('work on a volume that is given up', () => {
     // Else a third try, after all was moved up, would take the content for somebody else's.
     expect(tries).toBe(2);
     expect(await readdir(at('unnoted'))).toEqual(['old']);
+  });
+
+  it('tries an import again when its session has ended', async () => {
+    const create = vi.spyOn(client.fileSystem(), 'create');
+    onTestFinished(() => create.mockRestore());
+    create.mockRejectedValueOnce(new HoldfastError('SESSION_EXPIRED'));
+    const { signal } = new AbortController();
+    const options = { localVolume: async () => local, report: () => {}, signal };
+    await takeOverVolume(client, { name: 'fenced', localVolume: 'old', policy: {} }, options);
+    expect(await readFile(at('fenced', 'old'), 'utf8')).toBe('old');
   });
 
   it('goes on with an import when only a sign of life gets no answer in time', async () => {

@@ -34,6 +34,7 @@ import type { ListAccess } from './file-system/volume-list.ts';
 import { Repositories } from './repositories.ts';
 import { FileJournal, MemoryJournal } from './session/journal.ts';
 import { Session } from './session/session.ts';
+import { SessionEnds } from './session/session-ends.ts';
 import { Snapshots } from './snapshots.ts';
 import { Volumes } from './volumes.ts';
 import { wallClockNs } from './wall-clock.ts';
@@ -115,6 +116,7 @@ export class ClusterClient {
   /** The voters of each shard, kept until the map changes: each `fsync` asks for them. */
   readonly #voters = new Map<ShardId, { map: ClusterMap; peers: readonly PeerNumber[] }>();
   #session: Session | undefined;
+  readonly #sessionEnds = new SessionEnds();
   #writeBehind: WriteBehind | undefined;
   #fileSystem: ClusterFileSystem | undefined;
   #browsable: FileSystem | undefined;
@@ -206,6 +208,14 @@ export class ClusterClient {
   }
 
   /**
+   * Aborts with `signal`, and with SESSION_EXPIRED when this client's locks in a volume have ended with its session.
+   * For work under a lock, which would else go on in the next session while somebody else has the lock.
+   */
+  untilSessionEnds(volume: VolumeNumber, signal: AbortSignal): AbortSignal {
+    return AbortSignal.any([signal, this.#sessionEnds.signalOf(volume)]);
+  }
+
+  /**
    * Has the shards hear from this process, so that they can recall what an earlier one held. Else other hosts would wait for
    * that while this one is idle. To be called when its open files are known again. Waits out outages.
    */
@@ -228,7 +238,10 @@ export class ClusterClient {
       onNotice: (shard, notice) => this.#sessionNotice(shard, notice),
       onIntentPeers: (shard, peers) => this.#writeBehind?.intentsAreOn(shard, peers),
       volumesOf: (shard) => this.volumes.numbersIn(shard),
-      onEnded: async (volumes) => this.#fileSystem?.sessionEnded(volumes),
+      onEnded: async (volumes) => {
+        this.#sessionEnds.ended(volumes);
+        await this.#fileSystem?.sessionEnded(volumes);
+      },
       onRolledBack: async (volume) => this.#fileSystem?.voided(volume, 'rollback'),
       onTaken: (volume) => {
         if (this.#fileSystem?.leaving.isOpen(volume) !== true) return;

@@ -154,14 +154,17 @@ export async function fillOrGoOn<T>(
   const begun = await findBegun(client, request);
   const made = begun === undefined ? await makeToFill(client, request) : undefined;
   let stage: VolumeStage | undefined;
+  let { signal } = report;
   try {
     const { fileSystem, root } = await placeToFill(client, name);
+    signal = client.untilSessionEnds(root.volume, signal);
+    const locked = { ...report, signal };
     stage = await whenFree(report, () =>
-      VolumeStage.resume(fileSystem, root, { id, ...sinkOptions(report) }),
+      VolumeStage.resume(fileSystem, root, { id, ...sinkOptions(locked) }),
     );
-    return stage === undefined ? undefined : await fillStage(stage, report, write);
+    return stage === undefined ? undefined : await fillStage(stage, locked, write);
   } catch (error) {
-    const reason = whyStopped(error, report.signal);
+    const reason = whyStopped(error, signal);
     if (stage !== undefined && isPassing(reason)) throw withWayOn(reason, name);
     await stage?.discard().catch(() => {}); // what cannot be removed now, the next one removes
     await removeMade(client, made ?? (isForNew ? begun : undefined));

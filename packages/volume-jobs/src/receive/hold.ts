@@ -53,10 +53,13 @@ export class ReceiveHold {
    * Shows the volume as it was before a receive. It goes back to the base where it can: going back to the
    * same snapshot again and again costs no depth. If others may have written to it, the state until now is kept as
    * a snapshot, with a warning. `own`: the inodes that the receive has written, where they are known.
-   * EINVAL, ENOSPC when it was rolled back too often.
+   * EINVAL, ENOSPC when it was rolled back too often; CONFLICT while another receive is at work.
    */
   async undo(mark: Snapshot, own?: ReadonlySet<number>): Promise<void> {
+    // The lock may have ended with the session. If a later receive has undone this one, the volume is not ours any more.
+    await lockForReceive(this.#client, this.#volume);
     const all = await this.#client.snapshots.list(this.#volume);
+    if (all.every(({ name }) => name !== mark.name)) return;
     const base = Number(FORM.exec(mark.name)?.[1]);
     const to = all.find(({ generation }) => generation === base) ?? mark;
     const kept = await this.goBack(to.name, true);
@@ -134,13 +137,8 @@ export function isReceiveMark({ name }: Snapshot): boolean {
   return FORM.test(name);
 }
 
-/** Runs a receive with nobody else at one into the same volume. CONFLICT. */
-export async function withReceiveHold<T>(
-  client: ClusterClient,
-  volume: VolumeRecord,
-  warn: Warn,
-  task: (hold: ReceiveHold) => Promise<T>,
-): Promise<T> {
+/** CONFLICT when another receive has the lock. */
+async function lockForReceive(client: ClusterClient, volume: VolumeRecord): Promise<void> {
   const fileSystem = client.fileSystem();
   const root = presentOf(volume);
   await setLock(fileSystem, root, { start: RECEIVES_AT, type: 'write' }).catch((error: unknown) => {
@@ -151,6 +149,18 @@ export async function withReceiveHold<T>(
       { cause: error },
     );
   });
+}
+
+/** Runs a receive with nobody else at one into the same volume. CONFLICT. */
+export async function withReceiveHold<T>(
+  client: ClusterClient,
+  volume: VolumeRecord,
+  warn: Warn,
+  task: (hold: ReceiveHold) => Promise<T>,
+): Promise<T> {
+  const fileSystem = client.fileSystem();
+  const root = presentOf(volume);
+  await lockForReceive(client, volume);
   try {
     return await task(new ReceiveHold(client, volume, warn));
   } finally {

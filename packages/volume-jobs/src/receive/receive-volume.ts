@@ -164,9 +164,10 @@ async function receiveFrom(
       `there is no volume '${name}', and the stream has only what changed since ${header.volume}@${header.base.name}: receive that one first, sent without --from`,
     );
   const volume = found ?? (await client.volumes.create(name, policyFor(header, request)));
+  const signal = client.untilSessionEnds(volume.number, report.signal);
   try {
     return await withReceiveHold(client, volume, report.onWarning, async (hold) => {
-      const receiving = { client, volume, incoming, request, report };
+      const receiving = { client, volume, incoming, request, report: { ...report, signal } };
       if (header.resume === undefined) await hold.recover();
       const there = await snapshotOf(receiving, header.snapshot.id);
       if (there !== undefined) return alreadyThere(receiving, there);
@@ -179,7 +180,7 @@ async function receiveFrom(
     // Refused when somebody has put something into it meanwhile: then it is not ours any more.
     if (found === undefined)
       await client.volumes.remove(volume, { force: false, forGood: true }).catch(() => {});
-    throw error;
+    throw whyStopped(error, signal);
   }
 }
 

@@ -14,6 +14,7 @@ import { attributeWarning } from '../attribute-warning.ts';
 import { DEAD_WAIT_MS } from '../fill-volume.ts';
 import { withQuotaAdvice } from '../quota-advice.ts';
 import { presentOf, setLock } from '../snapshot-hold.ts';
+import { whyStopped } from '../why-stopped.ts';
 
 /** Milliseconds between two looks whether who fills the volume has ended. */
 const PAUSE_MS = 1_000;
@@ -108,8 +109,9 @@ export async function restoreOver<T>(
     );
   const fileSystem = client.fileSystem();
   const root = presentOf(record);
+  const signal = client.untilSessionEnds(record.number, report.signal);
   const sink = new VolumeSink(fileSystem, root, {
-    signal: report.signal,
+    signal,
     onAttributeProblem: attributeWarning(report.onWarning),
   });
   if (!mayOverwrite) await refuseContent(sink, { volume, names });
@@ -117,7 +119,7 @@ export async function restoreOver<T>(
   try {
     return { result: await write(new PlaceInVolume(sink, names)), kept };
   } catch (error) {
-    throw withKept(withQuotaAdvice(error, volume), `${volume}@${kept}`);
+    throw withKept(withQuotaAdvice(whyStopped(error, signal), volume), `${volume}@${kept}`);
   } finally {
     await setLock(fileSystem, root, { start: RESTORES_AT, type: 'unlock' }).catch(() => {});
   }

@@ -16,6 +16,7 @@ import { type BackupContent, lookInto, restoreInto } from '../backup/backup-volu
 import { chooseBackup, chooseSource } from '../backup/choose-backup.ts';
 import { knownPlace, openAt } from '../backup/repository-place.ts';
 import { presentOf } from '../snapshot-hold.ts';
+import { whyStopped } from '../why-stopped.ts';
 import { copyDirectory } from './directory-copy.ts';
 import { policyOfThen } from './policy.ts';
 
@@ -44,11 +45,13 @@ export interface RestorerOptions {
   readonly signal: AbortSignal;
 }
 
-/** What passes by itself: the cluster or the store is away, somebody's lock or stage has to end first. */
+/** What passes by itself: the cluster or the store is or was away, somebody's lock or stage has to end first. */
 function isPassing(error: unknown): boolean {
   return (
     error instanceof HoldfastError &&
-    (error.kind === 'outage' || error.code === 'EBUSY' || isBeingFilled(error))
+    (error.kind === 'outage' ||
+      ['EBUSY', 'SESSION_EXPIRED'].includes(error.code) ||
+      isBeingFilled(error))
   );
 }
 
@@ -149,11 +152,13 @@ class Restorer {
   async #untilOver(open: OpenContent, signal: AbortSignal): Promise<Outcome> {
     for (let pauseMs = PAUSE_MS_MIN; ; pauseMs = Math.min(PAUSE_MS_MAX, pauseMs * 2)) {
       const movedAtMs = this.#movedAtMs;
+      const locked = this.#client.untilSessionEnds(this.#volume.number, signal);
       try {
-        await this.#fill(open, signal);
+        await this.#fill(open, locked);
         return 'done';
-      } catch (error) {
+      } catch (thrown) {
         if (signal.aborted) return 'left';
+        const error = whyStopped(thrown, locked);
         this.#trouble = describeFailure(error);
         this.#report('restore.trouble', { volume: this.#volume.name, reason: this.#trouble });
         if (!isPassing(error)) return 'failed';

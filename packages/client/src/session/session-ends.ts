@@ -1,0 +1,22 @@
+/** Tells work in a volume that the session in which it began has ended. */
+import { HoldfastError, type VolumeNumber } from '@holdfast/protocol';
+
+/** One signal for each volume that was asked for. */
+export class SessionEnds {
+  readonly #ends = new Map<VolumeNumber, AbortController>();
+
+  /** Aborts, with SESSION_EXPIRED, at the next end of the session with the volume's shard. */
+  signalOf(volume: VolumeNumber): AbortSignal {
+    const end = this.#ends.get(volume) ?? new AbortController();
+    this.#ends.set(volume, end);
+    return end.signal;
+  }
+
+  /** To be called before the next session begins. */
+  ended(volumes: readonly VolumeNumber[]): void {
+    for (const volume of volumes) {
+      this.#ends.get(volume)?.abort(new HoldfastError('SESSION_EXPIRED'));
+      this.#ends.delete(volume);
+    }
+  }
+}
