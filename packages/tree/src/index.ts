@@ -16,6 +16,7 @@ export type {
 export type { SourceEntry, SourceFile, TreeSource } from './source.ts';
 export { StageFiles } from './stage-files.ts';
 export { isReservedName } from './stage-names.ts';
+export { syncFileSystem } from './system-calls.ts';
 export { VolumeCopyPlace } from './volume-copy-place.ts';
 export { VolumeSink, type VolumeSinkOptions } from './volume-sink.ts';
 export { VolumeSource } from './volume-source.ts';

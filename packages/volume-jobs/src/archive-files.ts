@@ -1,6 +1,7 @@
 /** Opens archives: files and the standard streams. */
 import { createWriteStream } from 'node:fs';
 import { open, rename, rm, stat } from 'node:fs/promises';
+import { dirname } from 'node:path';
 import { addAbortSignal } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { HoldfastError } from '@holdfast/protocol';
@@ -33,10 +34,26 @@ export async function writeArchive(path: string, bytes: AsyncIterable<Uint8Array
     await file.sync();
     await file.close();
     await rename(part, path);
+    await syncName(path);
   } catch (error) {
     await file.close().catch(() => {});
     await rm(part, { force: true });
     throw asKnown(error, path);
+  }
+}
+
+/** Brings a file's name to disk, unless its directory may not be read, or cannot be synced. */
+async function syncName(path: string): Promise<void> {
+  try {
+    const directory = await open(dirname(path), 'r');
+    try {
+      await directory.sync();
+    } finally {
+      await directory.close();
+    }
+  } catch (error) {
+    const { code = '' } = error as NodeJS.ErrnoException;
+    if (!['EACCES', 'EINVAL', 'ENOTSUP'].includes(code)) throw error;
   }
 }
 

@@ -1,6 +1,6 @@
 /** Backs volumes up to a repository, and restores them. */
 import { createHash } from 'node:crypto';
-import { readdir } from 'node:fs/promises';
+import { open, readdir } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import {
   type BackupCounts,
@@ -27,6 +27,7 @@ import {
   ChangedSource,
   DirectorySink,
   DrySink,
+  syncFileSystem,
   type TreeSink,
   type TreeSource,
   VolumeSource,
@@ -339,7 +340,7 @@ export async function restoreIntoVolume(
   }
 }
 
-/** Restores into a directory of this host. CONFLICT when it is not empty, unless `overwrite` is said. */
+/** Restores into a directory of this host, and waits until it is on disk. CONFLICT when it is not empty, unless `overwrite` is said. */
 export async function restoreToDirectory(
   repository: Repository,
   request: RestoreRequest & { readonly directory: string },
@@ -359,7 +360,14 @@ export async function restoreToDirectory(
   try {
     const found = await lookInto(repository, request, report.signal);
     const isNewRoot = there === undefined;
-    return await restoreInto(repository, sink, { request, found, isNewRoot }, report);
+    const counts = await restoreInto(repository, sink, { request, found, isNewRoot }, report);
+    const handle = await open(directory, 'r');
+    try {
+      await syncFileSystem(handle.fd);
+    } finally {
+      await handle.close();
+    }
+    return counts;
   } catch (error) {
     throw whyStopped(error, report.signal);
   }

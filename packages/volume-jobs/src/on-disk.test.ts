@@ -1,0 +1,62 @@
+import { readdirSync } from 'node:fs';
+import { type FileHandle, mkdir, mkdtemp, open, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { Readable } from 'node:stream';
+import { backup, DirectoryStore, initRepository } from '@holdfast/backup';
+import { DirectorySource, syncFileSystem } from '@holdfast/tree';
+import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { writeArchive } from './archive-files.ts';
+import { restoreToDirectory } from './backup/backup-volume.ts';
+
+vi.mock(import('@holdfast/tree'), async (original) => ({
+  ...(await original()),
+  syncFileSystem: vi.fn<typeof syncFileSystem>(),
+}));
+
+let root: string;
+/** The names in the directory when it was synced. */
+let synced: string[];
+beforeEach(async () => {
+  root = await mkdtemp(join(tmpdir(), 'holdfast-on-disk-'));
+  synced = [];
+});
+afterEach(async () => {
+  vi.restoreAllMocks();
+  await rm(root, { recursive: true, force: true });
+});
+
+it('has the name of an archive on disk when it is written', async () => {
+  const handle = await open(root, 'r');
+  await handle.close();
+  const handles = Object.getPrototypeOf(handle) as FileHandle;
+  vi.spyOn(handles, 'sync').mockImplementation(async function (this: FileHandle) {
+    if ((await this.stat()).isDirectory()) synced = readdirSync(root);
+  });
+  await writeArchive(join(root, 'a.tar'), Readable.from([Buffer.of(1)]));
+  expect(synced).toEqual(['a.tar']);
+});
+
+it('has a directory on disk when it is restored', async () => {
+  const [from, directory] = [join(root, 'from'), join(root, 'to')];
+  await mkdir(from);
+  await writeFile(join(from, 'file'), 'content');
+  const store = new DirectoryStore(join(root, 'repository'));
+  const repository = await initRepository({
+    store,
+    password: 'secret',
+    cost: { N: 1024, r: 8, p: 1 },
+  });
+  const { snapshot } = await backup(repository, { source: new DirectorySource(from), path: '/v' });
+  vi.mocked(syncFileSystem).mockImplementation(async () => {
+    synced = readdirSync(directory);
+  });
+  const { signal } = new AbortController();
+  const report = { onExpected() {}, onProgress() {}, onWarning() {}, signal };
+  await restoreToDirectory(
+    repository,
+    { snapshot, directory, isExact: false, lockWaitMs: 0 },
+    report,
+  );
+  expect(synced).toEqual(['file']);
+});
