@@ -27,7 +27,7 @@ import { VolumeSource } from '@holdfast/tree';
 import { writeArchive } from './archive-files.ts';
 import { type SnapshotInUse, withSnapshot } from './snapshot-hold.ts';
 import { whyStopped } from './why-stopped.ts';
-import type { Done, ExpectedWork } from './work-done.ts';
+import { belowRoot, type Done, type ExpectedWork } from './work-done.ts';
 
 /** What a stream tells while it is on its way. */
 export interface StreamReport {
@@ -145,7 +145,7 @@ async function sendWhole(
   report: StreamReport,
 ): Promise<SentVolume> {
   const { snapshot } = sending.held;
-  report.onExpected({ bytes: snapshot.usedBytes, files: snapshot.usedInodes });
+  report.onExpected({ bytes: snapshot.usedBytes, files: belowRoot(snapshot.usedInodes) });
   const source = sourceOf(client, sending.held, report.signal);
   const whole = headerOf(client, sending);
   const position = positionOf(sending, whole.snapshot.id);

@@ -1,4 +1,7 @@
 /** Counts how much of a long command is done. */
+import type { BackupCounts, RestoreCounts } from '@holdfast/backup';
+
+/** What is done so far. Directories count as files, as they do in what a volume uses. */
 export interface Done {
   readonly files: number;
   readonly bytes: number;
@@ -8,4 +11,24 @@ export interface Done {
 export interface ExpectedWork {
   readonly files?: number;
   readonly bytes?: number;
+}
+
+/** A count of inodes without the root. */
+export function belowRoot(inodes: number): number {
+  return Math.max(0, inodes - 1);
+}
+
+/** How far a backup is. */
+export function backedUp({
+  files,
+  directories,
+  bytesDone,
+}: Pick<BackupCounts, 'files' | 'directories' | 'bytesDone'>): Done {
+  return { files: files + belowRoot(directories), bytes: bytesDone };
+}
+
+/** How far a restore is. */
+export function restoredSoFar(counts: RestoreCounts): Done {
+  const { files, skippedFiles, directories, others, bytesDone } = counts;
+  return { files: files + skippedFiles + directories + others, bytes: bytesDone };
 }

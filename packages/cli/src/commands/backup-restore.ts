@@ -20,6 +20,7 @@ import { previewRestore } from '@holdfast/volume-jobs/restore/preview';
 import { parseRestoreTarget, type RestoreTarget } from '@holdfast/volume-jobs/restore/restore-over';
 import { connectToCluster, ownClusterId } from '@holdfast/volume-jobs/this-host';
 import { timeText } from '@holdfast/volume-jobs/time-text';
+import { restoredSoFar } from '@holdfast/volume-jobs/work-done';
 import { type Command, Option } from 'commander';
 import { contextOf } from '../context.ts';
 import { withPlace } from '../place-options.ts';
@@ -233,8 +234,7 @@ async function restoreTo(
 export function restoring(report: SharedReport): WorkReport<RestoreCounts> {
   return {
     ...report,
-    onProgress: ({ files, skippedFiles, bytesDone }) =>
-      report.onDone({ files: files + skippedFiles, bytes: bytesDone }),
+    onProgress: (counts) => report.onDone(restoredSoFar(counts)),
   };
 }
 

@@ -19,6 +19,7 @@ import { openPlace, type PlaceOptions } from '@holdfast/volume-jobs/backup/repos
 import type { TakeSnapshot } from '@holdfast/volume-jobs/snapshot-hold';
 import { connectToCluster, ownClusterId } from '@holdfast/volume-jobs/this-host';
 import { timeText } from '@holdfast/volume-jobs/time-text';
+import { backedUp } from '@holdfast/volume-jobs/work-done';
 import type { Command } from 'commander';
 import { between, type CommandOptions, withCommands } from '../command-options.ts';
 import { contextOf } from '../context.ts';
@@ -113,7 +114,7 @@ function addCreate(backup: Command): void {
                   report.onNotice(
                     `${problem}; everything is read, and what is lost is sent again; then run 'holdfast backup verify --read-data'`,
                   ),
-                onProgress: ({ files, bytesDone }) => onProgress({ files, bytes: bytesDone }),
+                onProgress: (counts) => onProgress(backedUp(counts)),
               },
             );
             const tookMs = performance.now() - startedMs;

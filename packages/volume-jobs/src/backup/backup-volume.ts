@@ -45,7 +45,7 @@ import {
   type VolumeInBackup,
 } from '../volume-record.ts';
 import { whyStopped } from '../why-stopped.ts';
-import type { ExpectedWork } from '../work-done.ts';
+import { belowRoot, type ExpectedWork } from '../work-done.ts';
 import { changeSince } from './change.ts';
 
 /** What long work tells while it goes on. */
@@ -147,7 +147,7 @@ export async function backupVolume(
         const isUsable = base !== undefined && span.from < span.to;
         const change = isUsable ? await changeSince(client, record, span, signal) : undefined;
         if (change !== undefined) return new ChangedSource(whole, change);
-        onExpected({ bytes: usedBytes, files: usedInodes });
+        onExpected({ bytes: usedBytes, files: belowRoot(usedInodes) });
         return whole;
       };
       const result = await backup(repository, {
@@ -249,7 +249,7 @@ export async function restoreInto(
   const { usedBytes: bytes, usedInodes: files } = found.record ?? {};
   const isWhole = request.path === undefined && request.filter === undefined;
   if (isWhole && bytes !== undefined)
-    onExpected({ bytes, ...(files === undefined ? {} : { files }) });
+    onExpected({ bytes, ...(files === undefined ? {} : { files: belowRoot(files) }) });
   const { snapshot, lockWaitMs, overwrite, isExact, filter, skipsDamaged = false } = request;
   const onProblem = (entry: string, error: unknown): void => {
     if (!(error instanceof HoldfastError) || error.code !== 'CORRUPT') throw error;
