@@ -82,6 +82,8 @@ export interface ExecuteOptions {
 export class Session {
   /** Told when a request of the kernel has succeeded. It keeps its number until {@link answered}. */
   onExecuted: (request: number, answer: OperationAnswer) => void = () => {};
+  /** Told just before {@link SessionOptions.onTaken}. */
+  beforeTaken: (volume: VolumeNumber) => void = () => {};
   readonly #options: SessionOptions;
   readonly #sessions = new Map<ShardId, ShardSession>();
   readonly #voids = new Voids();
@@ -102,8 +104,9 @@ export class Session {
     this.#rollbacks = new Rollbacks({
       forget: async (volume, isTaken) => {
         this.#voids.voidVolume(volume, 'ROLLED_BACK');
-        if (isTaken) options.onTaken?.(volume);
-        else await options.onRolledBack(volume);
+        if (!isTaken) return options.onRolledBack(volume);
+        this.beforeTaken(volume);
+        options.onTaken?.(volume);
       },
       acknowledge: async (volume) => {
         const shard = this.#shards.get(volume) as ShardId;

@@ -17,7 +17,7 @@ import {
 } from '@holdfast/protocol';
 import { interruptible } from '@holdfast/waiting';
 import type { ExecuteOptions, VolumeAddress } from '../session/session.ts';
-import { giveUpLostNumbers, releaseLostLocks } from './after-refusal.ts';
+import { tellAfterRefusal } from './after-refusal.ts';
 import { touchesAny } from './awaited-locks.ts';
 import { ChangeGate } from './change-gate.ts';
 import type { ChangeLog } from './change-log.ts';
@@ -59,17 +59,7 @@ export class VolumeChanges {
       ...options,
       tell: (batch, context, how) => this.#tell(batch, context, how),
       beforeBatch: () => this.#writes.beforeBatch(),
-      onLost: (reason) => {
-        const steps = options.log.stepsOf(options.address.volume);
-        options.session.changesLost(options.address.volume);
-        options.onLost(reason);
-        this.lost();
-        if (options.isForBulkOnly === true) return;
-        // At once: a recall may be about to hand the volume on.
-        const numbers = giveUpLostNumbers(options);
-        // Alone, or it could end a lock that the same owner takes anew.
-        void this.#gate.alone(() => Promise.all([numbers, releaseLostLocks(steps, options)]));
-      },
+      onLost: (reason) => this.refused(reason),
     });
     // Of an earlier process: before anything else.
     if (this.#sender.hasUnsent) void this.#gate.alone(() => this.#sendAll());
@@ -413,6 +403,15 @@ export class VolumeChanges {
       await this.sync();
       this.#hold.forget();
     });
+  }
+
+  /** The shard does not take what is unsent, and the session goes on. */
+  refused(reason: unknown): void {
+    const steps = this.#options.log.stepsOf(this.address.volume);
+    this.#options.session.changesLost(this.address.volume);
+    this.#options.onLost(reason);
+    this.lost();
+    if (this.#options.isForBulkOnly !== true) tellAfterRefusal(steps, this.#gate, this.#options);
   }
 
   /** The session has ended, or the volume was rolled back: what was not sent is void. */

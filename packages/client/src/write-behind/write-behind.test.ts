@@ -47,10 +47,11 @@ function begin(
     volumesOf: async () => [ADDRESS.volume],
     onEnded: async () => {},
     onRolledBack: async () => {},
+    onTaken: (volume) => behind.lost(volume),
     nowNs: () => 1n,
   });
   let chunks = 0;
-  const behind = new WriteBehind({
+  const behind: WriteBehind = new WriteBehind({
     session,
     log: new ChangeLog(isForBulkOnly ? undefined : directory),
     isForBulkOnly,
@@ -100,6 +101,26 @@ it('goes on behind a request whose answer is slow to leave, and does not execute
   first.abandon();
   const next = begin(false, undefined, shard);
   expect(await next.execute(ADDRESS, create('slow'), request(2))).toEqual(answer);
+});
+
+it('leaves no lock behind when another host has taken the volume before its release was sent', async () => {
+  const shard = new SessionShard();
+  const behind = begin(false, undefined, shard);
+  await makeThreeFiles(behind);
+  const lock = { family: 'flock', type: 'write', start: 0, end: 1, owner: '1', pid: 1 } as const;
+  const set = (id: number, how: object) =>
+    behind.execute(
+      ADDRESS,
+      { op: 'set-lock', ino: ROOT_INODE, lock: { ...lock, ...how } },
+      request(id),
+    );
+  await set(8, {});
+  await behind.sync(ADDRESS.volume);
+  await set(10, { type: 'unlock' });
+  const header = { ok: false, code: 'ROLLED_BACK', detail: { isTaken: true } };
+  vi.spyOn(shard, 'callLeader').mockResolvedValueOnce({ header, retried: false });
+  await expect(behind.sync(ADDRESS.volume)).rejects.toMatchObject({ code: 'ROLLED_BACK' });
+  await set(12, { owner: '2' });
 });
 
 it('takes no hold before it has answered what an earlier process sent', async () => {

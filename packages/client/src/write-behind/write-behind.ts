@@ -94,6 +94,12 @@ export class WriteBehind {
     if (log !== undefined && options.isForBulkOnly !== true)
       this.#late = new LateAnswers(session, log);
     session.onExecuted = (request, answer) => this.#late?.executed(request, answer);
+    // Unlike a rollback or a session's end, this leaves the locks in the shard, also those whose release is unsent.
+    session.beforeTaken = (volume) => {
+      if (!this.hasUnsent(volume)) return;
+      const reason = new HoldfastError('ROLLED_BACK', 'the volume was given to another host');
+      this.#volumes.get(volume)?.refused(reason);
+    };
     for (const [shard, abandoned] of log?.abandoned ?? [])
       if (session.idWith(shard) === abandoned) session.giveUp(shard);
     // What an earlier process did not send goes first.
