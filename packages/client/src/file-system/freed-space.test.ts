@@ -49,3 +49,13 @@ it('waits for parts that were cut off, but not for ever', async () => {
   expect(await outcome({ usedBytes: 9 }, [9, 6, 2], 2)).toBe('done after 3 looks');
   expect(await outcome({ usedBytes: 9 }, [9], 999)).toBe('EDQUOT after 200 looks');
 });
+
+it('asks for the second try of a repeated request, which may have taken the room itself', async () => {
+  const attempt = async (index: number): Promise<string> => {
+    if (index === 1) return 'kept answer';
+    throw new HoldfastError('EDQUOT', undefined, { detail: { usedBytes: 9, fitsUpTo: 5 } });
+  };
+  const use = async () => ({ usedBytes: 9, usedInodes: 0, quotaBytes: 9 });
+  const [answer] = await Promise.all([withFreedSpace(attempt, use, true), vi.runAllTimersAsync()]);
+  expect(answer).toBe('kept answer');
+});

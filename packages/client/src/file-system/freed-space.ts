@@ -16,10 +16,12 @@ type Use = () => Promise<Omit<VolumeSpace, 'quotaInodes'>>;
 /**
  * Tries a change, and once more if it was refused by a quota (EDQUOT) for room that is then freed. `attempt` gets the number
  * of the try as ExecuteOptions.index, since the shard keeps the refusal. Throws what it and `use` do.
+ * `mayBeRepeated`: an earlier process may have made the second try, and taken the room with it. Only that try's answer tells.
  */
 export async function withFreedSpace<T>(
   attempt: (index: number) => Promise<T>,
   use: Use,
+  mayBeRepeated = false,
 ): Promise<T> {
   try {
     return await attempt(0);
@@ -34,6 +36,7 @@ export async function withFreedSpace<T>(
     if (isFree) return attempt(1);
     const usedBytes = error.detail?.['usedBytes'];
     if (typeof usedBytes === 'number' && (await usedAfterCuts(use)) < usedBytes) return attempt(1);
+    if (mayBeRepeated) return attempt(1);
     throw error;
   }
 }

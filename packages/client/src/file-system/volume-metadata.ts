@@ -43,10 +43,7 @@ const KERNEL_MS = 1_000;
 /** Milliseconds after an outage until a shard is told again that this process goes on with the session. */
 const RESUME_AGAIN_MS = 1_000;
 
-/**
- * Names and attributes of all volumes: from memory while a volume's delegation is held, else from
- * the shard that leads it, each time.
- */
+/** Names and attributes of all volumes: from memory while a volume's delegation is held, else from its shard each time. */
 export class VolumeMetadata {
   readonly #session: WriteBehind;
   readonly #volumes: Volumes;
@@ -339,7 +336,8 @@ export class VolumeMetadata {
 
   /** Runs a change, and once more when it needs the room of files that were just removed. */
   withRoom<T>(volume: VolumeRecord, attempt: (index: number) => Promise<T>): Promise<T> {
-    return withFreedSpace(attempt, () => this.#session.view(addressOf(volume), { view: 'space' }));
+    const use = () => this.#session.view(addressOf(volume), { view: 'space' });
+    return withFreedSpace(attempt, use, this.#session.hasRepeats);
   }
 
   /** To be taken before a question is sent; see {@link Delegations}. */
