@@ -8,6 +8,8 @@ import { HoldfastError } from '@holdfast/protocol';
 
 /** The standard stream in place of a file. */
 export const STANDARD_STREAM = '-';
+/** Bytes that gather while a write is under way, and go into the next one together. */
+const WRITE_BYTES = 4 * 2 ** 20;
 
 /**
  * Writes an archive. A file appears under its name when it is complete and on disk; what is not a
@@ -30,9 +32,7 @@ export async function writeArchive(path: string, bytes: AsyncIterable<Uint8Array
     throw new HoldfastError('BAD_REQUEST', `cannot write ${path}: ${textOf(cause)}`, { cause });
   });
   try {
-    for await (const chunk of bytes) await file.writeFile(chunk);
-    await file.sync();
-    await file.close();
+    await pipeline(bytes, file.createWriteStream({ flush: true, highWaterMark: WRITE_BYTES }));
     await rename(part, path);
     await syncName(path);
   } catch (error) {
