@@ -199,8 +199,9 @@ export class ClusterClient {
 
   /**
    * Does work whose changes of a volume return before they are committed, and are sent many together, as those of a mount are.
-   * Resolves when all are committed. After a failure any of them may be missing: it is for work that is thrown away then.
-   * One at a time for each volume. Throws what the work throws, outages, and SESSION_EXPIRED.
+   * Resolves when all are committed. After a failure they are missing from one point on (P2), provided that the work
+   * has no call under way when it ends. It never goes on after a rollback, or in another session, which would not have its locks.
+   * One at a time for each volume. Throws what the work throws, outages, ROLLED_BACK and SESSION_EXPIRED.
    */
   inBulk<T>(volume: VolumeNumber, work: () => Promise<T>): Promise<T> {
     this.fileSystem();

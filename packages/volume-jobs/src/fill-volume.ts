@@ -56,9 +56,7 @@ export async function fillVolume<T>(
       VolumeStage.begin(fileSystem, root, { id, ...sinkOptions(report) }),
     );
     try {
-      return await fillStage(stage, report, (sink) =>
-        client.inBulk(root.volume, () => write(sink)),
-      );
+      return await fillStage(client, stage, report, write);
     } catch (error) {
       isLeft = await stage.discard().then(
         () => false,
@@ -120,11 +118,12 @@ async function whenFree<T>({ signal }: FillReport, step: () => Promise<T>): Prom
 }
 
 async function fillStage<T>(
+  client: ClusterClient,
   stage: VolumeStage,
   { signal }: FillReport,
   write: (sink: TreeSink) => Promise<T>,
 ): Promise<T> {
-  const result = await write(stage.sink);
+  const result = await client.inBulk(stage.node.volume, () => write(stage.sink));
   signal.throwIfAborted();
   await stage.publish();
   return result;
@@ -162,7 +161,7 @@ export async function fillOrGoOn<T>(
     stage = await whenFree(report, () =>
       VolumeStage.resume(fileSystem, root, { id, ...sinkOptions(locked) }),
     );
-    return stage === undefined ? undefined : await fillStage(stage, locked, write);
+    return stage === undefined ? undefined : await fillStage(client, stage, locked, write);
   } catch (error) {
     const reason = whyStopped(error, signal);
     if (stage !== undefined && isPassing(reason)) throw withWayOn(reason, name);

@@ -7,6 +7,7 @@ import {
   HoldfastError,
   type NodeReference,
   parseWholeSnapshotName,
+  type VolumeNumber,
 } from '@holdfast/protocol';
 import {
   type AttributeProblem,
@@ -98,6 +99,8 @@ export interface CopyResult {
 /** A place that was made, and what the copy will be called by users. */
 interface Prepared {
   readonly place: CopyPlace;
+  /** Absent for a directory of the host. */
+  readonly inVolume?: VolumeNumber;
   readonly to: string;
 }
 
@@ -151,7 +154,7 @@ async function prepareInVolume(
     onAttributeProblem,
     signal,
   });
-  return { place, to: shown([...into, called]) };
+  return { place, inVolume: root.volume, to: shown([...into, called]) };
 }
 
 /** The directory at a path of a volume, without following links; `undefined` when there is none. */
@@ -206,12 +209,17 @@ export async function copyFromSnapshot(
         signal,
         onAttributeProblem: attributeWarning(onWarning),
       };
-      const { place, to: shown } = await (to.where === 'host'
+      const {
+        place,
+        inVolume,
+        to: shown,
+      } = await (to.where === 'host'
         ? prepareOnHost(to, options)
         : prepareInVolume(fileSystem, to, options));
       try {
         const request = { source, path, entry, name: place.name, signal, onProgress };
-        const counts = await copyEntry(place.sink, request);
+        const copy = (): Promise<CopyCounts> => copyEntry(place.sink, request);
+        const counts = await (inVolume === undefined ? copy() : client.inBulk(inVolume, copy));
         signal.throwIfAborted();
         await place.publish();
         return { to: shown, counts };

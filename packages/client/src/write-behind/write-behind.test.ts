@@ -237,6 +237,11 @@ it.each(['NO_QUORUM', 'ENOSPC'] as const)(
       await behind.execute(ADDRESS, create('next'), request(8));
     });
     await expect(work).rejects.toMatchObject({ code });
+    // Whoever goes on with the work takes a change as proof of those before it.
+    const listing = { view: 'read-directory', ino: ROOT_INODE, after: 0, count: 9 } as const;
+    expect(await behind.view(ADDRESS, listing)).toMatchObject({
+      entries: [{ name: 'sent at once' }],
+    });
   },
 );
 

@@ -68,6 +68,13 @@ export interface WriteBehindStatus {
   readonly dirtyBytes: number;
 }
 
+interface Bulk {
+  /** When the work began; see Session.moment. */
+  readonly moment: number;
+  /** Why something of it is lost. */
+  loss?: unknown;
+}
+
 /**
  * The way to all volumes: a {@link Session}, but that changes of a volume which nobody else uses are answered
  * here and sent later, as a local file system writes later. {@link sync} waits for them.
@@ -79,8 +86,8 @@ export class WriteBehind {
   readonly #heldBytes = new HeldBytes((volume) => this.refresh(volume));
   readonly #late: LateAnswers | undefined;
   readonly #intents = new Map<ShardId, IntentLog>();
-  /** Volumes that are being written {@link inBulk}, and why something of that is lost. */
-  readonly #bulks = new Map<VolumeNumber, { loss?: unknown }>();
+  /** Volumes that are being written {@link inBulk}. */
+  readonly #bulks = new Map<VolumeNumber, Bulk>();
   /** See {@link hasRepeats}. */
   readonly #repeats: Set<number>;
   /** See VolumeChangesOptions.beforeEnd. */
@@ -216,18 +223,19 @@ export class WriteBehind {
     const to = this.#of(address);
     if (to === undefined)
       return this.#options.session.execute(address, operation, context, options);
+    const bulk = this.#bulks.get(address.volume);
     // The numbers of its inodes may be those of others now.
-    if (this.#bulks.get(address.volume)?.loss !== undefined)
-      return Promise.reject(new HoldfastError('SESSION_EXPIRED'));
+    if (bulk?.loss !== undefined) return Promise.reject(new HoldfastError('SESSION_EXPIRED'));
+    const how = bulk && { ...options, moment: Math.min(bulk.moment, options.moment ?? Infinity) };
     if (to.isHeld) this.#heldBytes.count(address.volume, operation);
-    const done = to.execute(operation, context, options);
+    const done = to.execute(operation, context, how ?? options);
     if (!this.#isWaitedFor(address.volume)) return done;
     return done.then((answer) => to.sync().then(() => answer));
   }
 
   /** See ClusterClient.inBulk. */
   async inBulk<T>(volume: VolumeNumber, work: () => Promise<T>): Promise<T> {
-    const bulk: { loss?: unknown } = {};
+    const bulk: Bulk = { moment: this.moment };
     this.#bulks.set(volume, bulk);
     try {
       const result = await work();

@@ -32,7 +32,9 @@ export async function noteReceived(
   { id, position }: { readonly id: string; readonly position: StreamPosition },
 ): Promise<void> {
   const value = Buffer.from(resumeToken(id, position));
-  await client.fileSystem().setXattr(stage, ATTRIBUTE, value, { mode: 'set' }, asRoot());
+  const fileSystem = client.fileSystem();
+  await fileSystem.setXattr(stage, ATTRIBUTE, value, { mode: 'set' }, asRoot());
+  await fileSystem.sync(stage, { dataOnly: false }, asRoot());
 }
 
 /** The token of what a receive that did not end has left in a volume; undefined when there is none. */

@@ -294,16 +294,16 @@ async function receiveWhole(
       isKept = true;
     };
     const checkpoint = { bytes: STREAM_LIMITS.checkpointBytes, note };
-    const target = { root: node, attributesOfRoot: root, onAttributeProblem, signal };
-    await applyStream(
-      {
-        fileSystem,
-        ...target,
-        isResumed: left !== undefined,
-        ...(isResumable && { checkpoint }),
-      },
-      incoming.frames,
-    );
+    const target = {
+      fileSystem,
+      root: node,
+      attributesOfRoot: root,
+      onAttributeProblem,
+      signal,
+      isResumed: left !== undefined,
+      ...(isResumable && { checkpoint }),
+    };
+    await client.inBulk(volume.number, () => applyStream(target, incoming.frames));
     isPublished = true;
     await stage.publish();
     const snapshot = await complete(receiving, hold, mark);
@@ -374,7 +374,7 @@ async function receiveChange(
     const { signal } = receiving.report;
     const onAttributeProblem = attributeWarning(receiving.report.onWarning);
     const target = { fileSystem, root, hold: holdNode, onInode, onAttributeProblem, signal };
-    await applyStream(target, incoming.frames);
+    await receiving.client.inBulk(volume.number, () => applyStream(target, incoming.frames));
     const snapshot = await complete(receiving, hold, mark);
     return resultOf(receiving, snapshot, { wasThere: false, ...(kept && { kept }) });
   } catch (error) {

@@ -117,7 +117,8 @@ export async function restoreOver<T>(
   if (!mayOverwrite) await refuseContent(sink, { volume, names });
   const kept = await begin(client, { volume: record, fileSystem, root }, report.signal);
   try {
-    return { result: await write(new PlaceInVolume(sink, names)), kept };
+    const result = await client.inBulk(record.number, () => write(new PlaceInVolume(sink, names)));
+    return { result, kept };
   } catch (error) {
     throw withKept(withQuotaAdvice(whyStopped(error, signal), volume), `${volume}@${kept}`);
   } finally {

@@ -189,8 +189,7 @@ class Restorer {
     const stage = await this.#stage(fileSystem, root, { isComplete, isResumable, signal });
     if (stage === undefined) return;
     try {
-      const fill = (): Promise<unknown> => write(stage.sink, signal);
-      await (isResumable ? fill() : this.#client.inBulk(number, fill));
+      await this.#client.inBulk(number, () => write(stage.sink, signal));
     } catch (error) {
       const isUseless = !isResumable && !isPassing(error) && !signal.aborted;
       if (isUseless) await stage.discard().catch(() => {}); // else the next attempt removes it
