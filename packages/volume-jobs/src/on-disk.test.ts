@@ -1,11 +1,20 @@
 import { readdirSync } from 'node:fs';
-import { type FileHandle, mkdir, mkdtemp, open, rm, writeFile } from 'node:fs/promises';
+import {
+  chmod,
+  chown,
+  type FileHandle,
+  mkdir,
+  mkdtemp,
+  open,
+  rm,
+  writeFile,
+} from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { backup, DirectoryStore, initRepository } from '@holdfast/backup';
 import { DirectorySource, syncFileSystem } from '@holdfast/tree';
-import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { writeArchive } from './archive-files.ts';
 import { restoreToDirectory } from './backup/backup-volume.ts';
 
@@ -13,6 +22,8 @@ vi.mock(import('@holdfast/tree'), async (original) => ({
   ...(await original()),
   syncFileSystem: vi.fn<typeof syncFileSystem>(),
 }));
+
+const NOBODY = 65_534;
 
 let root: string;
 /** The names in the directory when it was synced. */
@@ -37,26 +48,38 @@ it('has the name of an archive on disk when it is written', async () => {
   expect(synced).toEqual(['a.tar']);
 });
 
-it('has a directory on disk when it is restored', async () => {
-  const [from, directory] = [join(root, 'from'), join(root, 'to')];
-  await mkdir(from);
-  await writeFile(join(from, 'file'), 'content');
-  const store = new DirectoryStore(join(root, 'repository'));
-  const repository = await initRepository({
-    store,
-    password: 'secret',
-    cost: { N: 1024, r: 8, p: 1 },
-  });
-  const { snapshot } = await backup(repository, { source: new DirectorySource(from), path: '/v' });
-  vi.mocked(syncFileSystem).mockImplementation(async () => {
-    synced = readdirSync(directory);
-  });
-  const { signal } = new AbortController();
-  const report = { onExpected() {}, onProgress() {}, onWarning() {}, signal };
-  await restoreToDirectory(
-    repository,
-    { snapshot, directory, isExact: false, lockWaitMs: 0 },
-    report,
-  );
-  expect(synced).toEqual(['file']);
-});
+it.each(['755', '311'])(
+  'has a directory on disk when it is restored with mode %s',
+  async (mode) => {
+    if (process.geteuid?.() === 0) {
+      await chown(root, NOBODY, 0);
+      process.seteuid?.(NOBODY);
+      onTestFinished(() => process.seteuid?.(0));
+    }
+    const [from, directory] = [join(root, 'from'), join(root, 'to')];
+    await mkdir(from);
+    await writeFile(join(from, 'file'), 'content');
+    const store = new DirectoryStore(join(root, 'repository'));
+    const repository = await initRepository({
+      store,
+      password: 'secret',
+      cost: { N: 1024, r: 8, p: 1 },
+    });
+    const source = new DirectorySource(from);
+    const entry = { ...(await source.root()), mode: Number.parseInt(mode, 8) };
+    vi.spyOn(source, 'root').mockResolvedValue(entry);
+    const { snapshot } = await backup(repository, { source, path: '/v' });
+    vi.mocked(syncFileSystem).mockImplementation(async () => {
+      await chmod(directory, 0o700);
+      synced = readdirSync(directory);
+    });
+    const { signal } = new AbortController();
+    const report = { onExpected() {}, onProgress() {}, onWarning() {}, signal };
+    await restoreToDirectory(
+      repository,
+      { snapshot, directory, isExact: false, lockWaitMs: 0 },
+      report,
+    );
+    expect(synced).toEqual(['file']);
+  },
+);

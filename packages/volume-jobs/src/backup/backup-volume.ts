@@ -1,6 +1,6 @@
 /** Backs volumes up to a repository, and restores them. */
 import { createHash } from 'node:crypto';
-import { open, readdir } from 'node:fs/promises';
+import { type FileHandle, open, readdir } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import {
   type BackupCounts,
@@ -356,19 +356,24 @@ export async function restoreToDirectory(
       'CONFLICT',
       `${directory} is not empty; --overwrite replaces what has the same names, and goes on with a restore that was interrupted`,
     );
-  const sink = new DirectorySink(directory, attributeWarning(report.onWarning));
+  let handle: FileHandle | undefined;
+  const sink: TreeSink = {
+    async root() {
+      const root = await new DirectorySink(directory, attributeWarning(report.onWarning)).root();
+      // Now: the mode that it gets in the end may forbid this.
+      handle ??= await open(directory, 'r');
+      return root;
+    },
+  };
   try {
     const found = await lookInto(repository, request, report.signal);
     const isNewRoot = there === undefined;
     const counts = await restoreInto(repository, sink, { request, found, isNewRoot }, report);
-    const handle = await open(directory, 'r');
-    try {
-      await syncFileSystem(handle.fd);
-    } finally {
-      await handle.close();
-    }
+    if (handle !== undefined) await syncFileSystem(handle.fd);
     return counts;
   } catch (error) {
     throw whyStopped(error, report.signal);
+  } finally {
+    await handle?.close();
   }
 }
