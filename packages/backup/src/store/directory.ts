@@ -8,6 +8,8 @@ import type { ByteRange } from '@holdfast/tree';
 import type { Store, StoredObject } from './store.ts';
 
 const SCRATCH = 'tmp';
+/** Objects whose removal is not synced: a pack that comes back is pruned again, a lock goes stale. */
+const MAY_COME_BACK = /^(data|locks)\//;
 
 function systemCodeOf(error: unknown): string | undefined {
   return (error as NodeJS.ErrnoException | undefined)?.code;
@@ -128,9 +130,12 @@ export class DirectoryStore implements Store {
 
   async delete(key: string): Promise<void> {
     try {
-      await rm(join(this.#root, key), { force: true });
+      const path = join(this.#root, key);
+      await rm(path, { force: true });
+      // A power cut must not bring back a backup or an index whose packs are removed next.
+      if (!MAY_COME_BACK.test(key)) await syncDirectory(dirname(path));
     } catch (error) {
-      throw refused(error, key);
+      if (systemCodeOf(error) !== 'ENOENT') throw refused(error, key);
     }
   }
 }
