@@ -477,7 +477,7 @@ export async function backup(
       (base) => writeBlobs(repository, options, base, signal),
     );
     await options.beforeSnapshot?.();
-    lock.assertHeld();
+    await lock.confirm();
     const facts: SnapshotFacts = {
       timeNs: options.timeNs ?? BigInt(own.nowMs()) * 1_000_000n,
       tree,

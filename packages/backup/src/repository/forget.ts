@@ -60,7 +60,7 @@ export async function forget(
       );
     const removed = decisions.flatMap(({ remove }) => remove);
     for (const { id } of options.dryRun === true ? [] : removed) {
-      held.assertHeld();
+      await held.confirm();
       await repository.store.delete(`snapshots/${id}`, both);
     }
     return { removed, kept: decisions.flatMap(({ keep }) => keep) };
@@ -77,7 +77,7 @@ async function forgetSnapshots(
   const lock = { exclusive: true, waitMs, ...(signal === undefined ? {} : { signal }) };
   await withLock(repository, lock, async (held, both) => {
     for (const id of ids) {
-      held.assertHeld();
+      await held.confirm();
       await repository.store.delete(`snapshots/${id}`, both);
     }
   });

@@ -95,7 +95,7 @@ export async function listLocks(
 
 /**
  * Removes locks that are stale; with `all` every one, for whoever knows that their holders are dead
- * (one who lives stops before its next step). The locks that were removed.
+ * (one who lives stops before it removes anything or completes a backup). The locks that were removed.
  */
 export async function removeLocks(
   repository: Repository,
@@ -196,12 +196,22 @@ export class RepositoryLock {
     return new RepositoryLock(repository, exclusive, id, sinceMs);
   }
 
-  /** SESSION_EXPIRED when others may take the lock for abandoned. Ask before each step that removes. */
+  /** SESSION_EXPIRED when others may take the lock for abandoned. */
   assertHeld(): void {
     const ageMs = this.#repository.surroundings.nowMs() - this.#confirmedMs;
     if (ageMs > LOCK_TIMES.trustMs) this.#lost.abort();
     if (this.#lost.signal.aborted || this.#stop.signal.aborted)
       throw new HoldfastError('SESSION_EXPIRED', 'the lock of the repository was lost');
+  }
+
+  /** Also SESSION_EXPIRED when somebody has removed the lock. Ask before each step that does harm without it. */
+  async confirm(): Promise<void> {
+    const id = this.#id;
+    if ((await this.#repository.store.size(`locks/${id}`)) === undefined) {
+      if (id !== this.#id) return this.confirm(); // refreshed meanwhile
+      this.#lost.abort();
+    }
+    this.assertHeld();
   }
 
   /** Writes the lock anew and removes the old file. */

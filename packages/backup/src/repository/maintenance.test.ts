@@ -10,7 +10,7 @@ import type { Store } from '../store/store.ts';
 import { quickSurroundings } from '../testing/quick-surroundings.ts';
 import { WatchedStore } from '../testing/watched-store.ts';
 import { forget } from './forget.ts';
-import { LOCK_TIMES, listLocks, RepositoryLock } from './locks.ts';
+import { LOCK_TIMES, listLocks, RepositoryLock, removeLocks } from './locks.ts';
 import { prune } from './prune.ts';
 import { initRepository, openRepository, Repository } from './repository.ts';
 import { listSnapshots } from './snapshots.ts';
@@ -219,6 +219,40 @@ describe('forget and prune', () => {
     await forget(repository, { policy: { keepLast: 1 } });
     await expect(prune(repository)).rejects.toMatchObject({ code: 'CORRUPT' });
     expect((await verify(repository)).problems.length).toBeGreaterThan(0);
+  });
+});
+
+describe('work that wakes up without its lock', () => {
+  it('makes no backup of data that was pruned meanwhile', async () => {
+    const beforeSnapshot = async (): Promise<void> => {
+      await removeLocks(repository, { all: true });
+      await prune(repository);
+    };
+    const source = new DirectorySource(join(root, 'source'));
+    await expect(backup(repository, { source, path: '/v', beforeSnapshot })).rejects.toThrow(
+      /lock/,
+    );
+    expect(await listSnapshots(repository)).toEqual([]);
+  });
+
+  it.each(['removed', 'stale'])('prunes no further: %s', async (how) => {
+    await history(2);
+    await forget(repository, { policy: { keepLast: 1 } });
+    let [isAsleep, nowMs] = [true, Date.now()];
+    const clock = quickSurroundings({ nowMs: () => nowMs });
+    const afterPut = async (key: string): Promise<void> => {
+      if (!isAsleep || !key.startsWith('index/')) return;
+      isAsleep = false;
+      if (how === 'stale') nowMs += 2 * LOCK_TIMES.staleMs;
+      await removeLocks(withStore(store, clock), { all: how === 'removed' });
+      await history(3);
+      await forget(repository, { policy: { keepLast: 1 } });
+      await prune(repository);
+    };
+    const woken = withStore(new WatchedStore(store, { afterPut }), clock);
+    const outcome = await prune(woken).catch((error: unknown) => error);
+    expect((await verify(repository)).problems).toEqual([]);
+    expect(outcome).toMatchObject({ code: 'SESSION_EXPIRED' });
   });
 });
 

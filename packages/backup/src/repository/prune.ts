@@ -144,6 +144,8 @@ export async function replaceIndexes(
   let group: IndexedPack[] = [];
   let blobs = 0;
   const write = async (): Promise<void> => {
+    // Another prune may have removed these packs since the lock was lost.
+    await lock.confirm();
     if (group.length > 0) written.add(await repository.save('index', indexDocument(group)));
     group = [];
     blobs = 0;
@@ -156,7 +158,7 @@ export async function replaceIndexes(
   await write();
   for (const id of old) {
     if (written.has(id)) continue;
-    lock.assertHeld();
+    await lock.confirm();
     await repository.store.delete(`index/${id}`);
   }
 }
@@ -203,7 +205,7 @@ async function pruneLocked(
   for (const id of gone) {
     // The same blobs in the same order under the same IV do not happen; but never remove what stays.
     if (staying.has(id)) continue;
-    lock.assertHeld();
+    await lock.confirm();
     await repository.store.delete(packKey(id), signal);
   }
   const after = copied.reduce((sum, { blobs }) => sum + packBytes(blobs), 0);

@@ -152,7 +152,7 @@ async function repairLocked(
     await replaceIndexes(repository, old, { packs: [...rest.byPack()], lock });
   }
   for (const { id } of damaged) {
-    lock.assertHeld();
+    await lock.confirm();
     await repository.store.delete(packKey(id), signal);
   }
   return {
