@@ -1,12 +1,12 @@
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { cp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ClusterClient } from '@holdfast/client';
 import { HoldfastError, ROOT_VOLUME } from '@holdfast/protocol';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { Session } from '../../packages/client/src/session/session.ts';
-import type { TreeSink } from '../../packages/tree/src/index.ts';
-import { fillOrGoOn } from '../../packages/volume-jobs/src/fill-volume.ts';
+import { copyTree, DirectorySource, type TreeSink } from '../../packages/tree/src/index.ts';
+import { fillOrGoOn, fillVolume } from '../../packages/volume-jobs/src/fill-volume.ts';
 import { receiveVolume } from '../../packages/volume-jobs/src/receive/receive-volume.ts';
 import { restoreOver } from '../../packages/volume-jobs/src/restore/restore-over.ts';
 import { takeOverVolume } from '../../packages/volume-jobs/src/restore/take-over.ts';
@@ -82,6 +82,67 @@ describe('a restore whose session has ended', () => {
     });
     await expect(restored).rejects.toMatchObject({ code: 'SESSION_EXPIRED' });
     expect((await readdir(at(name), { recursive: true })).join()).not.toContain('late');
+  });
+});
+
+describe('a hidden directory whose lock has ended with the session', () => {
+  const { signal } = new AbortController();
+  const report = { onExpected() {}, onProgress() {}, onWarning() {}, signal };
+  const write = (sink: TreeSink) => copyTree(sink, { source: new DirectorySource(local) });
+  afterEach(() => void vi.restoreAllMocks());
+
+  /** Just before the job publishes, the next one has begun to remove what it built. */
+  function loseFile(volume: string, file: string): void {
+    const endSession = sessionEnder();
+    const fileSystem = client.fileSystem();
+    vi.spyOn(fileSystem, 'rename').mockImplementationOnce(async (...args) => {
+      await endSession();
+      const hidden = (await readdir(at(volume))).find((name) => name.startsWith('.holdfast-'));
+      await rm(at(volume, hidden!, file));
+      return fileSystem.rename(...args);
+    });
+  }
+
+  it('is not published by an import', async () => {
+    await client.volumes.create('gutted', {});
+    loseFile('gutted', 'old');
+    const filled = fillVolume(client, { name: 'gutted', policy: {} }, report, write);
+    await expect(filled).rejects.toMatchObject({ code: 'SESSION_EXPIRED' });
+    expect(await readdir(at('gutted'))).toEqual([]);
+  });
+
+  it('does not replace anything as a copy', async () => {
+    await client.volumes.create('copied', {});
+    await cp(local, at('copied', 'd'), { recursive: true });
+    await client.snapshots.create('copied', 'a');
+    loseFile('copied', 'd/old');
+    const places = { from: parseCopySource('copied@a/d'), to: parseCopyDestination('copied:/') };
+    const copied = copyFromSnapshot(client, { ...places, overwrite: true }, report);
+    await expect(copied).rejects.toMatchObject({ code: 'SESSION_EXPIRED' });
+    expect(await readdir(at('copied'), { recursive: true })).toEqual(['d', 'd/old']);
+  });
+
+  it('is not removed any further when the next restore has gone on with it', async () => {
+    const next = await connect();
+    onTestFinished(() => next.close());
+    const nested = join(cluster.root, 'nested');
+    await cp(local, join(nested, 'd'), { recursive: true });
+    const fill = (sink: TreeSink) => copyTree(sink, { source: new DirectorySource(nested) });
+    const request = { name: 'resumed', policy: {}, stageId: 'a', isForNew: false };
+    const endSession = sessionEnder();
+    const failed = fillOrGoOn(client, request, report, async (sink) => {
+      await fill(sink);
+      const fileSystem = client.fileSystem();
+      await client.sync();
+      vi.spyOn(fileSystem, 'unlink').mockImplementationOnce(async (...args) => {
+        await endSession();
+        await fillOrGoOn(next, request, report, fill);
+        return fileSystem.unlink(...args);
+      });
+      throw new HoldfastError('ENOSPC', 'full');
+    });
+    await expect(failed).rejects.toThrow('full');
+    expect(await readdir(at('resumed'), { recursive: true })).toEqual(['d', 'd/old']);
   });
 });
 

@@ -212,8 +212,9 @@ export class ClusterClient {
    * Aborts with `signal`, and with SESSION_EXPIRED when this client's locks in a volume have ended with its session.
    * For work under a lock, which would else go on in the next session while somebody else has the lock.
    */
-  untilSessionEnds(volume: VolumeNumber, signal: AbortSignal): AbortSignal {
-    return AbortSignal.any([signal, this.#sessionEnds.signalOf(volume)]);
+  untilSessionEnds(volume: VolumeNumber, signal?: AbortSignal): AbortSignal {
+    const end = this.#sessionEnds.signalOf(volume);
+    return signal === undefined ? end : AbortSignal.any([signal, end]);
   }
 
   /**

@@ -6,6 +6,7 @@ import {
   type ListedEntry,
   type NodeReference,
   type RequestContext,
+  type VolumeNumber,
 } from '@holdfast/protocol';
 
 /** Names that are removed or moved at a time. */
@@ -13,18 +14,38 @@ const STEPS_MAX = 16;
 /** Of a complete stage: the root's time of access and of change, 8 bytes each, little-endian nanoseconds. */
 const TIMES = 'trusted.holdfast.root-times';
 
-/** Operations on directories of one volume, as root. `root`: where the stages lie. */
+/** Tells when locks are lost. From then on others may remove a stage, or go on with it. */
+export interface StageSessions {
+  /** Aborts at the next end of the session in a volume. */
+  untilSessionEnds(volume: VolumeNumber): AbortSignal;
+}
+
+/**
+ * Operations on directories of one volume, as root. `root`: where the stages lie. With `sessions`, changes fail
+ * with EINTR once the present session has ended.
+ */
 export class StageFiles {
   readonly fileSystem: FileSystem;
   readonly root: NodeReference;
+  readonly #sessions: StageSessions | undefined;
+  readonly #ended: AbortSignal | undefined;
 
-  constructor(fileSystem: FileSystem, root: NodeReference) {
+  constructor(fileSystem: FileSystem, root: NodeReference, sessions?: StageSessions) {
+    this.#sessions = sessions;
+    this.#ended = sessions?.untilSessionEnds(root.volume);
     this.fileSystem = fileSystem;
     this.root = root;
   }
 
   context(): RequestContext {
-    return { uid: 0, gid: 0, pid: 0, requestId: 0 };
+    return { uid: 0, gid: 0, pid: 0, requestId: 0, ...(this.#ended && { signal: this.#ended }) };
+  }
+
+  /** These operations with a stage's lock, which is taken again if it was lost. `undefined` when another has it now. */
+  async relocked(stage: NodeReference): Promise<StageFiles | undefined> {
+    if (this.#ended?.aborted !== true) return this;
+    const files = new StageFiles(this.fileSystem, this.root, this.#sessions);
+    return (await files.lock(stage)) ? files : undefined;
   }
 
   /** Entries of a directory, page by page. */

@@ -8,7 +8,7 @@ import {
   noPlace,
   PLACE_ATTEMPTS_MAX,
 } from './copy-place.ts';
-import { StageFiles } from './stage-files.ts';
+import { StageFiles, type StageSessions } from './stage-files.ts';
 import { COPY_ID_BYTES, copyName, isCopyName } from './stage-names.ts';
 import { VolumeSink, type VolumeSinkOptions } from './volume-sink.ts';
 
@@ -40,9 +40,9 @@ export class VolumeCopyPlace implements CopyPlace {
   static async begin(
     fileSystem: FileSystem,
     directory: NodeReference,
-    options: VolumeSinkOptions & { readonly target: CopyTarget },
+    options: VolumeSinkOptions & { readonly target: CopyTarget; readonly sessions?: StageSessions },
   ): Promise<VolumeCopyPlace> {
-    const files = new StageFiles(fileSystem, directory);
+    const files = new StageFiles(fileSystem, directory, options.sessions);
     checkTarget(options.target, await kindOf(files, options.target.name));
     await removeAbandoned(files);
     for (let attempt = 0; attempt < PLACE_ATTEMPTS_MAX; attempt++) {
@@ -69,7 +69,9 @@ export class VolumeCopyPlace implements CopyPlace {
   }
 
   async discard(): Promise<void> {
-    await this.#files.remove(this.#files.root, this.#stage);
+    // This needs no lock: nobody goes on with another's copy.
+    const { fileSystem, root } = this.#files;
+    await new StageFiles(fileSystem, root).remove(root, this.#stage);
   }
 }
 

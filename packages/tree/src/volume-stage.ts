@@ -11,9 +11,11 @@ import {
   STAGE_COMPLETE,
   STAGE_PREFIX,
 } from '@holdfast/protocol';
-import { StageFiles } from './stage-files.ts';
+import { StageFiles, type StageSessions } from './stage-files.ts';
 import { isStageName } from './stage-names.ts';
 import { VolumeSink, type VolumeSinkOptions } from './volume-sink.ts';
+
+type StageOptions = VolumeSinkOptions & { readonly id: string; readonly sessions?: StageSessions };
 
 /** A place to build the content of a volume in. */
 export class VolumeStage {
@@ -36,9 +38,9 @@ export class VolumeStage {
   static async begin(
     fileSystem: FileSystem,
     root: NodeReference,
-    { id, ...options }: VolumeSinkOptions & { id: string },
+    { id, ...options }: StageOptions,
   ): Promise<VolumeStage> {
-    const files = new StageFiles(fileSystem, root);
+    const files = new StageFiles(fileSystem, root, options.sessions);
     await recover(files);
     // Before anything is made: what is refused leaves no trace, not even in the root's times.
     refuseContent(await files.list(root));
@@ -67,9 +69,9 @@ export class VolumeStage {
   static async resume(
     fileSystem: FileSystem,
     root: NodeReference,
-    { id, ...options }: VolumeSinkOptions & { id: string },
+    { id, ...options }: StageOptions,
   ): Promise<VolumeStage | undefined> {
-    const files = new StageFiles(fileSystem, root);
+    const files = new StageFiles(fileSystem, root, options.sessions);
     const name = `${STAGE_PREFIX}${id}`;
     const there = await files.list(root);
     if (there.some((entry) => entry.name === `${name}${STAGE_COMPLETE}`)) {
@@ -115,7 +117,8 @@ export class VolumeStage {
       this.#files.context(),
     );
     await beforeMoving?.();
-    await this.#files.moveUp({ name, node: this.#stage.node });
+    // This needs no lock: whoever finds a complete stage moves it up too.
+    await new StageFiles(fileSystem, root).moveUp({ name, node: this.#stage.node });
   }
 
   /** The directory that is filled. */
@@ -123,11 +126,15 @@ export class VolumeStage {
     return this.#stage.node;
   }
 
-  /** Removes what was built so far. ENOENT once it is being moved up: the next attempt moves the rest. */
+  /**
+   * Removes what was built so far. ENOENT once it is being moved up: the next attempt moves the rest. CONFLICT when
+   * another process has taken it over.
+   */
   async discard(): Promise<void> {
-    const { fileSystem, root } = this.#files;
-    await fileSystem.lookup(root, this.#stage.name, this.#files.context());
-    await this.#files.remove(root, this.#stage);
+    const files = await this.#files.relocked(this.#stage.node);
+    if (files === undefined) throw beingFilled();
+    await files.fileSystem.lookup(files.root, this.#stage.name, files.context());
+    await files.remove(files.root, this.#stage);
   }
 
   async #checkAlone(): Promise<void> {

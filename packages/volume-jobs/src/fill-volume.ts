@@ -49,14 +49,17 @@ export async function fillVolume<T>(
   const { name } = request;
   const made = await makeToFill(client, request);
   let isLeft = false;
+  let { signal } = report;
   try {
     const { fileSystem, root } = await placeToFill(client, name);
+    signal = client.untilSessionEnds(root.volume, signal);
+    const locked = { ...report, signal };
     const id = randomBytes(6).toString('hex');
     const stage = await whenFree(report, () =>
-      VolumeStage.begin(fileSystem, root, { id, ...sinkOptions(report) }),
+      VolumeStage.begin(fileSystem, root, { id, sessions: client, ...sinkOptions(locked) }),
     );
     try {
-      return await fillStage(client, stage, report, write);
+      return await fillStage(client, stage, locked, write);
     } catch (error) {
       isLeft = await stage.discard().then(
         () => false,
@@ -71,7 +74,7 @@ export async function fillVolume<T>(
         'EINTR',
         `stopped; what was written to '${name}' could not be removed, and is hidden there: the next import removes it`,
       );
-    throw whyStopped(error, report.signal);
+    throw whyStopped(error, signal);
   }
 }
 
@@ -159,7 +162,7 @@ export async function fillOrGoOn<T>(
     signal = client.untilSessionEnds(root.volume, signal);
     const locked = { ...report, signal };
     stage = await whenFree(report, () =>
-      VolumeStage.resume(fileSystem, root, { id, ...sinkOptions(locked) }),
+      VolumeStage.resume(fileSystem, root, { id, sessions: client, ...sinkOptions(locked) }),
     );
     return stage === undefined ? undefined : await fillStage(client, stage, locked, write);
   } catch (error) {

@@ -101,6 +101,8 @@ interface Prepared {
   readonly place: CopyPlace;
   /** Absent for a directory of the host. */
   readonly inVolume?: VolumeNumber;
+  /** Also aborts when the place in a volume has lost its lock. */
+  readonly locked?: AbortSignal;
   readonly to: string;
 }
 
@@ -136,10 +138,11 @@ async function prepareOnHost(
 }
 
 async function prepareInVolume(
-  fileSystem: FileSystem,
+  client: ClusterClient,
   { volume, names, mustBeDirectory }: CopyDestination & { where: 'volume' },
   { name, isDirectory, overwrite, onAttributeProblem, signal }: PlaceOptions,
 ): Promise<Prepared> {
+  const fileSystem = client.fileSystem();
   const root = await rootOf(fileSystem, volume);
   const last = await directoryAt(fileSystem, root, names);
   const shown = (to: readonly string[]): string => `${volume}:/${to.join('/')}`;
@@ -149,12 +152,14 @@ async function prepareInVolume(
   if (directory === undefined) throw noDirectory(shown(above));
   const into = last === undefined ? above : names;
   const called = last === undefined ? (names.at(-1) ?? name) : name;
+  const locked = client.untilSessionEnds(root.volume, signal);
   const place = await VolumeCopyPlace.begin(fileSystem, directory, {
     target: { name: asBytes(called), overwrite, isDirectory },
     onAttributeProblem,
-    signal,
+    sessions: client,
+    signal: locked,
   });
-  return { place, inVolume: root.volume, to: shown([...into, called]) };
+  return { place, inVolume: root.volume, locked, to: shown([...into, called]) };
 }
 
 /** The directory at a path of a volume, without following links; `undefined` when there is none. */
@@ -212,10 +217,11 @@ export async function copyFromSnapshot(
       const {
         place,
         inVolume,
+        locked = signal,
         to: shown,
       } = await (to.where === 'host'
         ? prepareOnHost(to, options)
-        : prepareInVolume(fileSystem, to, options));
+        : prepareInVolume(client, to, options));
       try {
         const request = { source, path, entry, name: place.name, signal, onProgress };
         const copy = (): Promise<CopyCounts> => copyEntry(place.sink, request);
@@ -227,7 +233,7 @@ export async function copyFromSnapshot(
         await place.discard().catch(() => {
           leftBeside = shown;
         });
-        throw error;
+        throw whyStopped(error, locked);
       }
     });
   } catch (error) {

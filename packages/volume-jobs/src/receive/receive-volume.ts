@@ -283,7 +283,7 @@ async function receiveWhole(
     const onAttributeProblem = attributeWarning(report.onWarning);
     const isResumable = request.isResumable || isKept;
     const id = isResumable ? RECEIVE_STAGE : randomBytes(6).toString('hex');
-    const options = { id, signal, onAttributeProblem };
+    const options = { id, sessions: client, signal, onAttributeProblem };
     stage = isKept
       ? await VolumeStage.resume(fileSystem, root, options)
       : await VolumeStage.begin(fileSystem, root, options);

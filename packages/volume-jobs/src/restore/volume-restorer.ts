@@ -264,7 +264,7 @@ class Restorer {
     const onAttributeProblem = (entry: string, what: string, error: unknown): void =>
       this.#report('restore.attribute', { entry, what, reason: describeFailure(error) });
     try {
-      const options = { id: STAGE_ID, signal, onAttributeProblem };
+      const options = { id: STAGE_ID, sessions: this.#client, signal, onAttributeProblem };
       return isResumable
         ? await VolumeStage.resume(fileSystem, root, options)
         : await VolumeStage.begin(fileSystem, root, options);
