@@ -11,7 +11,7 @@ import type { BlobIndex } from './repository/blob-index.ts';
 import { BlobReader } from './repository/blob-reader.ts';
 import { Gate } from './repository/gate.ts';
 import { knownBlobs, type ReportDamage } from './repository/known-blobs.ts';
-import { withLock } from './repository/locks.ts';
+import { type RepositoryLock, withLock } from './repository/locks.ts';
 import { PackWriter, type WrittenCounts } from './repository/pack-writer.ts';
 import type { Repository } from './repository/repository.ts';
 import { listSnapshots } from './repository/snapshots.ts';
@@ -436,9 +436,9 @@ async function writeBlobs(
   repository: Repository,
   options: BackupOptions,
   { index, parent }: Base,
-  signal: AbortSignal,
+  { lock, signal }: { lock: RepositoryLock; signal: AbortSignal },
 ): Promise<Base & { tree: StorageId; counts: BackupCounts; written: WrittenCounts }> {
-  const writer = new PackWriter(repository, index, { signal });
+  const writer = new PackWriter(repository, index, { lock, signal });
   try {
     const { source: given } = options;
     const source = typeof given === 'function' ? await given(parent) : given;
@@ -474,7 +474,7 @@ export async function backup(
     const { index, parent, counts, tree, written } = await onWholeParent(
       repository,
       { index: known, parent: last, signal, onDamage: options.onDamage },
-      (base) => writeBlobs(repository, options, base, signal),
+      (base) => writeBlobs(repository, options, base, { lock, signal }),
     );
     await options.beforeSnapshot?.();
     await lock.confirm();

@@ -235,6 +235,19 @@ describe('work that wakes up without its lock', () => {
     expect(await listSnapshots(repository)).toEqual([]);
   });
 
+  it('lists no packs that were pruned meanwhile', async () => {
+    let pruned: Promise<unknown> | undefined;
+    const afterPut = async (key: string): Promise<void> => {
+      if (!key.startsWith('data/')) return;
+      pruned ??= removeLocks(repository, { all: true }).then(() => prune(repository));
+      await pruned;
+    };
+    const woken = withStore(new WatchedStore(store, { afterPut }));
+    const source = new DirectorySource(join(root, 'source'));
+    await expect(backup(woken, { source, path: '/v' })).rejects.toThrow(/lock/);
+    expect((await verify(repository)).problems).toEqual([]);
+  });
+
   it.each(['removed', 'stale'])('prunes no further: %s', async (how) => {
     await history(2);
     await forget(repository, { policy: { keepLast: 1 } });

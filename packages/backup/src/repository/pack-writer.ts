@@ -12,6 +12,7 @@ import { BACKUP_LIMITS } from '../limits.ts';
 import type { BlobIndex } from './blob-index.ts';
 import { Gate } from './gate.ts';
 import { packKey } from './load-index.ts';
+import type { RepositoryLock } from './locks.ts';
 import type { Repository } from './repository.ts';
 
 interface OpenPack {
@@ -38,6 +39,8 @@ export interface WrittenCounts {
 export interface PackWriterOptions {
   readonly packBytes?: number;
   readonly signal?: AbortSignal;
+  /** Confirmed before each index: without it, a prune may have removed the packs. */
+  readonly lock?: RepositoryLock;
 }
 
 /** One per backup or prune; the index handed in learns what is durable. */
@@ -47,6 +50,7 @@ export class PackWriter {
   readonly #index: BlobIndex;
   readonly #packBytes: number;
   readonly #signal: AbortSignal | undefined;
+  readonly #lock: RepositoryLock | undefined;
   readonly #open: Record<BlobType, OpenPack> = { data: emptyPack(), tree: emptyPack() };
   /** Blobs on their way, so that a second one of the same bytes is not written. */
   readonly #pending = new Set<string>();
@@ -62,6 +66,7 @@ export class PackWriter {
     this.#index = index;
     this.#packBytes = options.packBytes ?? BACKUP_LIMITS.packBytes;
     this.#signal = options.signal;
+    this.#lock = options.lock;
   }
 
   /** Adds a blob unless the repository has it; resolves with its id when the bytes may be reused. */
@@ -166,6 +171,7 @@ export class PackWriter {
     this.#unlisted = [];
     this.#indexing = this.#indexing
       .then(async () => {
+        await this.#lock?.confirm();
         const id = await this.#repository.save('index', indexDocument(packs), this.#signal);
         this.#index.files.add(id);
       })

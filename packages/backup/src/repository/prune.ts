@@ -117,11 +117,11 @@ function sealedBytes(blobs: readonly PackedBlob[]): number {
 async function copyOut(
   repository: Repository,
   index: BlobIndex,
-  { copy, signal }: { copy: readonly BlobPlace[]; signal: AbortSignal },
+  { copy, lock, signal }: { copy: readonly BlobPlace[]; lock: RepositoryLock; signal: AbortSignal },
 ): Promise<BlobIndex> {
   const fresh = new BlobIndex();
   const reader = new BlobReader(repository, index, signal);
-  const writer = new PackWriter(repository, fresh, { signal });
+  const writer = new PackWriter(repository, fresh, { lock, signal });
   try {
     await mapInParallel(copy, BACKUP_LIMITS.blobsInFlightMax, async ({ id, type }) => {
       await writer.addKnown(type, id, await reader.read(id, type));
@@ -197,7 +197,7 @@ async function pruneLocked(
   if (gone.length === 0 && spareIndexes < SPARE_INDEXES_MAX)
     return { ...counts, bytesFreed: 0, bytesUnused };
   await checkKeptCopies(repository, index, { plan, used, signal });
-  const fresh = await copyOut(repository, index, { copy: plan.copy, signal });
+  const fresh = await copyOut(repository, index, { copy: plan.copy, lock, signal });
   const copied = [...fresh.byPack()];
   const indexesNow = new Set([...oldIndexes, ...(await repository.ids('index', signal))]);
   await replaceIndexes(repository, [...indexesNow], { packs: [...plan.keep, ...copied], lock });

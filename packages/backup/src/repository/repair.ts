@@ -95,12 +95,17 @@ async function save(
   rest: BlobIndex,
   {
     damaged,
+    lock,
     signal,
-  }: { readonly damaged: readonly { id: StorageId; blobs: Blobs }[]; readonly signal: AbortSignal },
+  }: {
+    readonly damaged: readonly { id: StorageId; blobs: Blobs }[];
+    readonly lock: RepositoryLock;
+    readonly signal: AbortSignal;
+  },
 ): Promise<number> {
   // Also what other packs have: nobody may have read those copies.
   const fresh = new BlobIndex();
-  const writer = new PackWriter(repository, fresh, { signal });
+  const writer = new PackWriter(repository, fresh, { lock, signal });
   let saved = 0;
   try {
     // Each is read twice before it goes: the bytes may have gone wrong on their way here.
@@ -143,7 +148,7 @@ async function repairLocked(
     lost.set(id, 'wrong bytes');
   const damaged = [...index.byPack()].filter(({ id }) => lost.has(id) && stored.has(id));
   const rest = index.without(lost);
-  const blobsSaved = await save(repository, rest, { damaged, signal });
+  const blobsSaved = await save(repository, rest, { damaged, lock, signal });
   const missing = new Set<string>();
   for (const { pack, id, type } of lost.size === 0 ? [] : index.entries())
     if (lost.has(pack) && !rest.has(id, type)) missing.add(`${type}:${id}`);
