@@ -165,7 +165,7 @@ async function streaming<T>(
   const client = await connectToCluster(dataDirectory);
   try {
     return await run(client, {
-      signal: stopReason((signal) => `stopped by ${signal}; the volume is as it was before`),
+      signal: stopReason((signal) => `stopped by ${signal}`),
       onWarning: (path, text) => warnings.add(path, text),
       onExpected: (expected) => line.expect(expected),
       onDone: (done) => line.update(done),

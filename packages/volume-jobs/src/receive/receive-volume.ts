@@ -146,7 +146,7 @@ export async function receiveVolume(
   try {
     return await receiveFrom(client, incoming, { request, report });
   } catch (error) {
-    throw whyStopped(error, report.signal);
+    throw whyFailed(error, report.signal);
   }
 }
 
@@ -180,8 +180,14 @@ async function receiveFrom(
     // Refused when somebody has put something into it meanwhile: then it is not ours any more.
     if (found === undefined)
       await client.volumes.remove(volume, { force: false, forGood: true }).catch(() => {});
-    throw whyStopped(error, signal);
+    throw whyFailed(error, signal);
   }
+}
+
+/** As whyStopped, but never hides that the volume could not be put back. */
+function whyFailed(error: unknown, signal: AbortSignal): unknown {
+  const isHalfDone = error instanceof HoldfastError && error.detail['isHalfDone'] === true;
+  return isHalfDone ? error : whyStopped(error, signal);
 }
 
 function policyFor({ policy }: StreamHeader, request: ReceiveRequest): Partial<VolumePolicy> {
@@ -311,7 +317,7 @@ async function receiveWhole(
   } catch (error) {
     // Refused for what somebody has put beside it, nothing was moved up: that stays where it is.
     const isRefused = error instanceof HoldfastError && error.detail['notEmpty'] === true;
-    if (isPublished && !isRefused) throw await undone(error, hold, mark);
+    if (isPublished && !isRefused) throw await undone(whyStopped(error, signal), hold, mark);
     if (isKept) {
       const how = `'holdfast volume receive ${volume.name} --resume-token' prints what to send it with, to go on`;
       report.onWarning(volume.name, `what was received so far is kept; ${how}`);
@@ -340,7 +346,7 @@ async function undone(
     return new HoldfastError(
       error instanceof HoldfastError ? error.code : 'INTERNAL',
       `${why}; and the volume could not be put back (${whyNot}): what it shows is not whole; the next receive tries again, or receive the whole snapshot into a new volume`,
-      { cause: error },
+      { cause: error, detail: { isHalfDone: true } },
     );
   }
 }
@@ -351,6 +357,7 @@ async function receiveChange(
   { name, id }: { readonly name: string; readonly id: string },
 ): Promise<ReceivedVolume> {
   const { volume, incoming } = receiving;
+  const { signal, onWarning } = receiving.report;
   const base = await snapshotOf(receiving, id);
   if (base === undefined)
     throw new HoldfastError(
@@ -371,14 +378,18 @@ async function receiveChange(
     for (const node of [root, holdNode]) onInode(node);
     // From here on nobody else attaches it: who did before is seen now.
     await refuseInUse(receiving);
-    const { signal } = receiving.report;
-    const onAttributeProblem = attributeWarning(receiving.report.onWarning);
+    const onAttributeProblem = attributeWarning(onWarning);
     const target = { fileSystem, root, hold: holdNode, onInode, onAttributeProblem, signal };
     await receiving.client.inBulk(volume.number, () => applyStream(target, incoming.frames));
     const snapshot = await complete(receiving, hold, mark);
     return resultOf(receiving, snapshot, { wasThere: false, ...(kept && { kept }) });
   } catch (error) {
-    throw await undone(withQuotaAdvice(error, volume.name), hold, mark, own);
+    if (kept !== undefined)
+      onWarning(
+        volume.name,
+        `--force rolled it back to ${volume.name}@${base.name}; what it was before is kept as ${volume.name}@${kept}`,
+      );
+    throw await undone(withQuotaAdvice(whyStopped(error, signal), volume.name), hold, mark, own);
   }
 }
 
