@@ -199,9 +199,8 @@ export class RepositoryLock {
   /** SESSION_EXPIRED when others may take the lock for abandoned. */
   assertHeld(): void {
     const ageMs = this.#repository.surroundings.nowMs() - this.#confirmedMs;
-    if (ageMs > LOCK_TIMES.trustMs) this.#lost.abort();
-    if (this.#lost.signal.aborted || this.#stop.signal.aborted)
-      throw new HoldfastError('SESSION_EXPIRED', 'the lock of the repository was lost');
+    if (ageMs > LOCK_TIMES.trustMs) this.#lost.abort(lockLost());
+    if (this.#lost.signal.aborted || this.#stop.signal.aborted) throw lockLost();
   }
 
   /** Also SESSION_EXPIRED when somebody has removed the lock. Ask before each step that does harm without it. */
@@ -209,7 +208,7 @@ export class RepositoryLock {
     const id = this.#id;
     if ((await this.#repository.store.size(`locks/${id}`)) === undefined) {
       if (id !== this.#id) return this.confirm(); // refreshed meanwhile
-      this.#lost.abort();
+      this.#lost.abort(lockLost());
     }
     this.assertHeld();
   }
@@ -219,7 +218,7 @@ export class RepositoryLock {
     const { surroundings, store } = this.#repository;
     const ids = await this.#repository.ids('locks');
     if (!ids.includes(this.#id)) {
-      this.#lost.abort();
+      this.#lost.abort(lockLost());
       throw new HoldfastError('SESSION_EXPIRED', 'someone removed the lock of the repository');
     }
     const sinceMs = surroundings.nowMs();
@@ -255,6 +254,10 @@ export class RepositoryLock {
       }
     }
   }
+}
+
+function lockLost(): HoldfastError {
+  return new HoldfastError('SESSION_EXPIRED', 'the lock of the repository was lost');
 }
 
 /** Runs a task under a lock and gives it back whatever happens. */
