@@ -114,3 +114,13 @@ it('goes on with a restore that has lost a batch, and trusts no file without its
   await restore('resumed');
   expect(await contentsOf('resumed')).toEqual(NAMES);
 });
+
+it('names the snapshot to go back to when a restore over a volume is stopped', async () => {
+  await client.volumes.create('stopped', {});
+  const stop = new AbortController();
+  const onProgress = (): void => stop.abort(new HoldfastError('EINTR', 'stopped'));
+  const request = { ...backedUp, volume: 'stopped', names: [], force: false };
+  await expect(
+    restoreIntoVolume(client, repository, request, { ...report, onProgress, signal: stop.signal }),
+  ).rejects.toThrow(/^stopped; .* kept as stopped@before-restore-/);
+});

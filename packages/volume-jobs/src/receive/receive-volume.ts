@@ -146,7 +146,7 @@ export async function receiveVolume(
   try {
     return await receiveFrom(client, incoming, { request, report });
   } catch (error) {
-    throw whyFailed(error, report.signal);
+    throw whyStopped(error, report.signal);
   }
 }
 
@@ -180,14 +180,8 @@ async function receiveFrom(
     // Refused when somebody has put something into it meanwhile: then it is not ours any more.
     if (found === undefined)
       await client.volumes.remove(volume, { force: false, forGood: true }).catch(() => {});
-    throw whyFailed(error, signal);
+    throw whyStopped(error, signal);
   }
-}
-
-/** As whyStopped, but never hides that the volume could not be put back. */
-function whyFailed(error: unknown, signal: AbortSignal): unknown {
-  const isHalfDone = error instanceof HoldfastError && error.detail['isHalfDone'] === true;
-  return isHalfDone ? error : whyStopped(error, signal);
 }
 
 function policyFor({ policy }: StreamHeader, request: ReceiveRequest): Partial<VolumePolicy> {

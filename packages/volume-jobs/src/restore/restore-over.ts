@@ -173,7 +173,7 @@ function withKept(error: unknown, kept: string): unknown {
   const message = `${error.message}; what was there before is kept as ${kept}`;
   return new HoldfastError(error.code, message, {
     cause: error,
-    detail: { ...error.detail, kept },
+    detail: { ...error.detail, kept, isHalfDone: true },
   });
 }
 
