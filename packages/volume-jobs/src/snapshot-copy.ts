@@ -158,6 +158,8 @@ async function prepareInVolume(
     onAttributeProblem,
     sessions: client,
     signal: locked,
+  }).catch((error: unknown) => {
+    throw whyStopped(error, locked);
   });
   return { place, inVolume: root.volume, locked, to: shown([...into, called]) };
 }
