@@ -2,7 +2,7 @@ import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { cp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ClusterClient } from '@holdfast/client';
-import { HoldfastError, ROOT_VOLUME } from '@holdfast/protocol';
+import { HoldfastError } from '@holdfast/protocol';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { Session } from '../../packages/client/src/session/session.ts';
 import { copyTree, DirectorySource, type TreeSink } from '../../packages/tree/src/index.ts';
@@ -18,6 +18,7 @@ import {
   parseCopySource,
 } from '../../packages/volume-jobs/src/snapshot-copy.ts';
 import { type LocalCluster, startLocalCluster } from '../demo/local-cluster.ts';
+import { endSession } from './end-session.ts';
 
 let cluster: LocalCluster;
 let client: ClusterClient;
@@ -46,14 +47,7 @@ afterAll(async () => {
 function sessionEnder(): () => Promise<void> {
   const execute = vi.spyOn(Session.prototype, 'execute');
   onTestFinished(() => execute.mockRestore());
-  return async () => {
-    const session = execute.mock.contexts.at(-1) as Session;
-    const [{ shard }] = execute.mock.lastCall!;
-    const address = { shard, volume: ROOT_VOLUME };
-    await session.execute(address, { op: 'close-session' }, session.internalContext());
-    session.giveUp(shard);
-    await session.resume(shard);
-  };
+  return () => endSession(execute.mock.contexts.at(-1) as Session, execute.mock.lastCall![0].shard);
 }
 
 describe('a restore whose session has ended', () => {
@@ -68,9 +62,9 @@ describe('a restore whose session has ended', () => {
 
   it.each(['fresh', 'over'] as const)('does not go on without its lock: %s', async (name) => {
     await client.volumes.create(name, {});
-    const endSession = sessionEnder();
+    const loseSession = sessionEnder();
     const restored = restores[name](name, async (sink) => {
-      await endSession();
+      await loseSession();
       const attributes = { mode: 0o755, uid: 0, gid: 0, mtimeNs: 0n, atimeNs: 0n };
       const rest = { size: 0, rdev: 0n, target: '', xattrs: [] };
       await (await sink.root()).directory({
@@ -93,10 +87,10 @@ describe('a hidden directory whose lock has ended with the session', () => {
 
   /** Just before the job publishes, the next one has begun to remove what it built. */
   function loseFile(volume: string, file: string): void {
-    const endSession = sessionEnder();
+    const loseSession = sessionEnder();
     const fileSystem = client.fileSystem();
     vi.spyOn(fileSystem, 'rename').mockImplementationOnce(async (...args) => {
-      await endSession();
+      await loseSession();
       const hidden = (await readdir(at(volume))).find((name) => name.startsWith('.holdfast-'));
       await rm(at(volume, hidden!, file));
       return fileSystem.rename(...args);
@@ -129,13 +123,13 @@ describe('a hidden directory whose lock has ended with the session', () => {
     await cp(local, join(nested, 'd'), { recursive: true });
     const fill = (sink: TreeSink) => copyTree(sink, { source: new DirectorySource(nested) });
     const request = { name: 'resumed', policy: {}, stageId: 'a', isForNew: false };
-    const endSession = sessionEnder();
+    const loseSession = sessionEnder();
     const failed = fillOrGoOn(client, request, report, async (sink) => {
       await fill(sink);
       const fileSystem = client.fileSystem();
       await client.sync();
       vi.spyOn(fileSystem, 'unlink').mockImplementationOnce(async (...args) => {
-        await endSession();
+        await loseSession();
         await fillOrGoOn(next, request, report, fill);
         return fileSystem.unlink(...args);
       });
@@ -172,6 +166,9 @@ describe('a receive that does not end', () => {
     const to = (name: string) => ({ output: join(cluster.root, name), isCompressed: false });
     await sendVolume(client, { name: 'sent@a', ...to('whole') }, report);
     await sendVolume(client, { name: 'sent@b', from: 'a', ...to('change') }, report);
+    await writeFile(at('sent', 'new'), 'newer');
+    await client.snapshots.create('sent', 'c');
+    await sendVolume(client, { name: 'sent@c', from: 'a', ...to('later') }, report);
   });
   afterEach(() => {
     vi.restoreAllMocks();
@@ -263,14 +260,43 @@ describe('a receive that does not end', () => {
 
   it('leaves the volume alone when its session has ended and a later receive is done', async () => {
     await receive('overtaken', 'whole');
-    const endSession = sessionEnder();
+    const loseSession = sessionEnder();
     before('new', async () => {
-      await endSession();
+      await loseSession();
       await holdfast('volume', 'receive', 'overtaken', '-i', join(cluster.root, 'change'));
       await writeFile(at('overtaken', 'new'), 'mine');
     });
     await expect(receive('overtaken', 'change')).rejects.toMatchObject({ code: 'SESSION_EXPIRED' });
     expect(await readFile(at('overtaken', 'new'), 'utf8')).toBe('mine');
+  });
+
+  it.each([
+    ['before', ['a', 'c']],
+    ['after', ['a', 'b', 'c']],
+  ])('keeps no wrong snapshot when it is overtaken just %s it takes it', async (when, left) => {
+    await receive(when, 'whole');
+    const loseSession = sessionEnder();
+    const create = client.snapshots.create.bind(client.snapshots);
+    vi.spyOn(client.snapshots, 'create').mockImplementation(async (...call) => {
+      if (call[1] !== 'b') return create(...call);
+      const taken = when === 'after' ? await create(...call) : undefined;
+      await loseSession();
+      await holdfast('volume', 'receive', when, '--force', '-i', join(cluster.root, 'later'));
+      return taken ?? create(...call);
+    });
+    const [{ status }] = await Promise.allSettled([receive(when, 'change')]);
+    expect(status).toBe(left.includes('b') ? 'fulfilled' : 'rejected');
+    expect((await snapshots(when)).filter((name) => name.length === 1)).toEqual(left);
+    expect(await readFile(at(when, 'new'), 'utf8')).toBe('newer');
+  });
+
+  it('says what --force has kept, and that the volume could not be put back', async () => {
+    await receive('forced', 'whole');
+    await writeFile(at('forced', 'old'), 'mine');
+    const loseSession = sessionEnder();
+    before('new', () => loseSession().then(die));
+    await expect(receive('forced', 'change', true)).rejects.toThrow('could not be put back');
+    expect(await keptIn('forced', 'old')).toBe('mine');
   });
 
   it('keeps no snapshot of a change that fails, when nobody else has written', async () => {

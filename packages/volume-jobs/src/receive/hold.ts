@@ -44,6 +44,22 @@ export class ReceiveHold {
     return this.#client.snapshots.create(this.#volume, name, { origin, byFiller: true });
   }
 
+  /** Takes the snapshot of what was received. SESSION_EXPIRED when a later receive may have changed the volume first. */
+  async complete(mark: Snapshot, name: string, origin: string): Promise<Snapshot> {
+    const { snapshots } = this.#client;
+    const snapshot = await snapshots.create(this.#volume, name, { origin });
+    // Before a later receive changes anything, it removes this mark and uses up a generation for its own.
+    const isOvertaken =
+      snapshot.generation > mark.generation + 1 &&
+      (await snapshots.list(this.#volume)).every((one) => one.name !== mark.name);
+    if (isOvertaken) {
+      await snapshots.remove(this.#volume, name);
+      throw new HoldfastError('SESSION_EXPIRED');
+    }
+    await this.unmark(mark).catch(() => {}); // what cannot be removed now, the next one removes
+    return snapshot;
+  }
+
   /** The receive is done, or it never changed anything. */
   async unmark(mark: Snapshot): Promise<void> {
     await this.#client.snapshots.remove(this.#volume, mark.name);

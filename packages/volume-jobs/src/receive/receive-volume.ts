@@ -232,18 +232,6 @@ async function refuseName({ client, volume, incoming }: Receiving): Promise<void
   );
 }
 
-async function complete(
-  { client, volume, incoming }: Receiving,
-  hold: ReceiveHold,
-  mark: Snapshot,
-): Promise<Snapshot> {
-  const { header } = incoming;
-  const origin = header.snapshot.id;
-  const snapshot = await client.snapshots.create(volume, nameHere(header), { origin });
-  await hold.unmark(mark).catch(() => {}); // what cannot be removed now, the next one removes
-  return snapshot;
-}
-
 /** Goes on with what a receive of the same snapshot left. CONFLICT when that is not there, or not as far. */
 async function goOn(
   receiving: Receiving,
@@ -306,7 +294,7 @@ async function receiveWhole(
     await client.inBulk(volume.number, () => applyStream(target, incoming.frames));
     isPublished = true;
     await stage.publish();
-    const snapshot = await complete(receiving, hold, mark);
+    const snapshot = await hold.complete(mark, nameHere(incoming.header), origin);
     return resultOf(receiving, snapshot, { wasThere: false });
   } catch (error) {
     // Refused for what somebody has put beside it, nothing was moved up: that stays where it is.
@@ -375,7 +363,8 @@ async function receiveChange(
     const onAttributeProblem = attributeWarning(onWarning);
     const target = { fileSystem, root, hold: holdNode, onInode, onAttributeProblem, signal };
     await receiving.client.inBulk(volume.number, () => applyStream(target, incoming.frames));
-    const snapshot = await complete(receiving, hold, mark);
+    const { header } = incoming;
+    const snapshot = await hold.complete(mark, nameHere(header), header.snapshot.id);
     return resultOf(receiving, snapshot, { wasThere: false, ...(kept && { kept }) });
   } catch (error) {
     if (kept !== undefined)
