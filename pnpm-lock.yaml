@@ -594,6 +594,9 @@ importers:
       '@holdfast/client':
         specifier: workspace:*
         version: link:../client
+      '@holdfast/durable':
+        specifier: workspace:*
+        version: link:../durable
       '@holdfast/protocol':
         specifier: workspace:*
         version: link:../protocol

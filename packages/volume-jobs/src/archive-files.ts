@@ -4,6 +4,7 @@ import { open, rename, rm, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { addAbortSignal } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
+import { syncDirectory } from '@holdfast/durable/files';
 import { HoldfastError } from '@holdfast/protocol';
 
 /** The standard stream in place of a file. */
@@ -45,12 +46,7 @@ export async function writeArchive(path: string, bytes: AsyncIterable<Uint8Array
 /** Brings a file's name to disk, unless its directory may not be read, or cannot be synced. */
 async function syncName(path: string): Promise<void> {
   try {
-    const directory = await open(dirname(path), 'r');
-    try {
-      await directory.sync();
-    } finally {
-      await directory.close();
-    }
+    await syncDirectory(dirname(path));
   } catch (error) {
     const { code = '' } = error as NodeJS.ErrnoException;
     if (!['EACCES', 'EINVAL', 'ENOTSUP'].includes(code)) throw error;
