@@ -257,7 +257,10 @@ export class RepositoryLock {
 }
 
 function lockLost(): HoldfastError {
-  return new HoldfastError('SESSION_EXPIRED', 'the lock of the repository was lost');
+  return new HoldfastError(
+    'SESSION_EXPIRED',
+    'the lock of the repository was lost: somebody removed it, or it could not be renewed in time; run the command again',
+  );
 }
 
 /** Runs a task under a lock and gives it back whatever happens. */
