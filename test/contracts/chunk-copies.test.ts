@@ -172,6 +172,21 @@ describe('chunks of a client', () => {
     ).rejects.toMatchObject({ code: 'ENOSPC' });
   });
 
+  it('do not fill the last peer with room while they are refused, and are taken again when they fit', async () => {
+    await peers.close();
+    await start(0, 50_000, 50_000);
+    const writer = new ChunkWriter(connect());
+    for (let i = 0; i < 20; i++)
+      await expect(writer.write(randomBytes(60_000), THREE)).rejects.toMatchObject({
+        code: 'ENOSPC',
+      });
+    const { chunk } = await writer.write(randomBytes(10), THREE);
+    await heldBy(chunk, 3);
+    const { chunks } = await peers.peer(1).store.list('all', '', 100);
+    // Nobody knew before the first try.
+    expect(chunks.filter((one) => one.chunk !== chunk).length).toBeLessThanOrEqual(1);
+  });
+
   it('are placed by the newest map, whatever map the client had', async () => {
     const cluster = connect();
     await cluster.ready();

@@ -77,6 +77,8 @@ export class ChunkWriter {
   #unfinishedBytes = 0;
   /** Peers that said with their last copy that they have much room, and when. */
   readonly #ampleAtMs = new Map<PeerNumber, number>();
+  /** Peers that refused a copy for lack of room, and have taken none since. */
+  readonly #wereFull = new Set<PeerNumber>();
   readonly #overdue = new OverduePeers(() => this.#nowMs());
   /** The most durable copies that a chunk has needed. */
   #neededMax = 1;
@@ -287,7 +289,10 @@ export class ChunkWriter {
       );
     const prompt = this.#overdue.toSendTo(place.peers, needed);
     const peers = isEnough(prompt) ? prompt : place.peers;
-    for (const peer of peers) this.#overdue.copyBegan(peer);
+    // Copies of a refused chunk keep their room for a day. So when it depends on peers that were full, these are asked first.
+    const roomy = peers.filter((peer) => !this.#wereFull.has(peer));
+    const later = isEnough(roomy) ? [] : roomy;
+    const mayGoOn = Promise.withResolvers<boolean>();
     this.#neededMax = Math.max(this.#neededMax, needed);
     this.#unfinishedBytes += bytes.length;
     const checked = { body: bytes, checksums: blockChecksums(bytes) };
@@ -296,26 +301,31 @@ export class ChunkWriter {
     let left = peers;
     const failures: unknown[] = [];
     await new Promise<void>((resolve, reject) => {
-      const copies = peers.map((peer) =>
-        this.#copy(asked, checked, peer).then(
-          () => {
-            this.#overdue.copyEnded(peer, { isOverdue: false });
-            const wasEnough = isEnough(durable);
-            durable.push(peer);
-            if (!wasEnough && isEnough(durable)) resolve();
-          },
-          (error: unknown) => {
-            this.#ampleAtMs.delete(peer);
-            this.#overdue.copyEnded(peer, { isOverdue: codeOf(error) === 'DEADLINE' });
-            if (codeOf(error) === 'ENOSPC') full.add(peer);
-            if (codeOf(error) === 'STALE_MAP') void this.#cluster.refresh();
-            failures.push(error);
-            left = left.filter((other) => other !== peer);
-            if (!isEnough(left))
-              reject(tooFew(chunk, { durable: durable.length, needed }, failures));
-          },
-        ),
-      );
+      const copies = peers.map(async (peer) => {
+        if (later.includes(peer) && !(await mayGoOn.promise)) return;
+        this.#overdue.copyBegan(peer);
+        try {
+          await this.#copy(asked, checked, peer);
+          this.#overdue.copyEnded(peer, { isOverdue: false });
+          this.#wereFull.delete(peer);
+          durable.push(peer);
+          if (isEnough(durable)) resolve();
+          if (isEnough([...durable, ...later])) mayGoOn.resolve(true);
+        } catch (error) {
+          this.#ampleAtMs.delete(peer);
+          this.#overdue.copyEnded(peer, { isOverdue: codeOf(error) === 'DEADLINE' });
+          if (codeOf(error) === 'ENOSPC') {
+            full.add(peer);
+            this.#wereFull.add(peer);
+          }
+          if (codeOf(error) === 'STALE_MAP') void this.#cluster.refresh();
+          failures.push(error);
+          left = left.filter((other) => other !== peer);
+          if (isEnough(left)) return;
+          mayGoOn.resolve(false);
+          reject(tooFew(chunk, { durable: durable.length, needed }, failures));
+        }
+      });
       void Promise.all(copies).then(() => {
         this.#finished(bytes.length);
         if (failures.length === 0) onTaken?.();
