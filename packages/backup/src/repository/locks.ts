@@ -223,7 +223,15 @@ export class RepositoryLock {
     }
     const sinceMs = surroundings.nowMs();
     const old = this.#id;
-    this.#id = await this.#repository.save('locks', lockDocument(this.#exclusive, surroundings));
+    const fresh = await this.#repository.save('locks', lockDocument(this.#exclusive, surroundings));
+    try {
+      // Writing may take long. If the old file went meanwhile, a prune may have run between the two.
+      await this.confirm();
+    } catch (error) {
+      await store.delete(`locks/${fresh}`);
+      throw error;
+    }
+    this.#id = fresh;
     this.#confirmedMs = sinceMs;
     await store.delete(`locks/${old}`);
   }

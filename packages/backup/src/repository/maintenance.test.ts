@@ -248,6 +248,20 @@ describe('work that wakes up without its lock', () => {
     expect((await verify(repository)).problems).toEqual([]);
   });
 
+  it('does not get the lock back by a refresh that was under way', async () => {
+    let meanwhile = async (): Promise<unknown> => undefined;
+    const beforePut = async (): Promise<void> => {
+      await meanwhile();
+    };
+    const woken = withStore(new WatchedStore(store, { beforePut }));
+    const lock = await RepositoryLock.acquire(woken, { exclusive: false });
+    meanwhile = () => removeLocks(repository, { all: true }).then(() => prune(repository));
+    await expect(lock.refresh()).rejects.toMatchObject({ code: 'SESSION_EXPIRED' });
+    await expect(lock.confirm()).rejects.toMatchObject({ code: 'SESSION_EXPIRED' });
+    expect(await listLocks(repository)).toEqual([]);
+    await lock.release();
+  });
+
   it.each(['removed', 'stale'])('prunes no further: %s', async (how) => {
     await history(2);
     await forget(repository, { policy: { keepLast: 1 } });
