@@ -492,6 +492,7 @@ export async function backup(
       ...(options.programVersion === undefined ? {} : { programVersion: options.programVersion }),
     };
     const id = await repository.save('snapshots', snapshotDocument(facts), signal);
+    await lock.confirmBackup(id);
     return { snapshot: { ...facts, id }, counts, written, adoptedPacks };
   });
 }

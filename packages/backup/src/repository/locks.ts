@@ -213,6 +213,21 @@ export class RepositoryLock {
     this.assertHeld();
   }
 
+  /**
+   * As {@link confirm}, once the file of a backup is written: it may have arrived after a prune. It is not removed then,
+   * since it may as well be whole, and the only one that `forget` has kept meanwhile.
+   */
+  async confirmBackup(id: StorageId): Promise<void> {
+    await this.confirm().catch((cause: unknown) => {
+      if (!this.lost.aborted) throw cause;
+      throw new HoldfastError(
+        'SESSION_EXPIRED',
+        `the lock of the repository was lost while backup ${id.slice(0, 8)} was completed; run 'holdfast backup verify', and forget that backup if it lacks data`,
+        { cause },
+      );
+    });
+  }
+
   /** Writes the lock anew and removes the old file. */
   async refresh(): Promise<void> {
     const { surroundings, store } = this.#repository;

@@ -262,6 +262,17 @@ describe('work that wakes up without its lock', () => {
     await lock.release();
   });
 
+  it('reports no success for a backup whose last file arrived after a prune', async () => {
+    const beforePut = async (key: string): Promise<void> => {
+      if (!key.startsWith('snapshots/')) return;
+      await removeLocks(repository, { all: true });
+      await prune(repository);
+    };
+    const woken = withStore(new WatchedStore(store, { beforePut }));
+    const source = new DirectorySource(join(root, 'source'));
+    await expect(backup(woken, { source, path: '/v' })).rejects.toThrow(/lock.*backup verify/);
+  });
+
   it.each(['removed', 'stale'])('prunes no further: %s', async (how) => {
     await history(2);
     await forget(repository, { policy: { keepLast: 1 } });
