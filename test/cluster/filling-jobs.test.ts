@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
+import { link, mkdir, readdir, readFile, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { backup, DirectoryStore, initRepository, type Repository } from '@holdfast/backup';
 import { ClusterClient } from '@holdfast/client';
@@ -189,4 +189,19 @@ it('names the snapshot to go back to when a restore over a volume is stopped', a
   await expect(
     restoreIntoVolume(client, repository, request, { ...report, onProgress, signal: stop.signal }),
   ).rejects.toThrow(/^stopped; .* kept as stopped@before-restore-/);
+});
+
+it('links names that are restored into a directory to each other, not to files outside', async () => {
+  await client.volumes.create('linked', {});
+  await mkdir(at('linked', 'below'));
+  await writeFile(at('linked', 'a'), 'then');
+  await link(at('linked', 'a'), at('linked', 'below', 'b'));
+  const source = new DirectorySource(at('linked'));
+  const { snapshot } = await backup(repository, { source, path: '/linked' });
+  await writeFile(at('linked', 'a'), 'now');
+  const names = ['old', 'copy'];
+  const request = { ...one.backedUp, snapshot, volume: 'linked', names, force: false };
+  await restoreIntoVolume(client, repository, request, report);
+  expect(await readFile(at('linked', ...names, 'below', 'b'), 'utf8')).toBe('then');
+  expect(await stat(at('linked', ...names, 'a'))).toMatchObject({ nlink: 2 });
 });

@@ -197,7 +197,7 @@ class VolumeDirectory implements SinkDirectory {
     this.#checkName(entry.name);
     let target: NodeAnswer | undefined;
     let parent = this.#root;
-    for (const name of existing) {
+    for (const name of [...this.#writer.linksFrom, ...existing]) {
       target = await this.#writer.look(parent, name);
       if (target === undefined)
         throw new HoldfastError('NOT_FOUND', `no ${existing.join('/')} to link ${entry.name} to`);
@@ -286,6 +286,8 @@ export interface VolumeSinkOptions {
   readonly signal?: AbortSignal;
   /** Takes the attributes that are meant for the root; the root itself by default. */
   readonly attributesOfRoot?: NodeReference;
+  /** For a tree that is written below the root: the names that lead to it. The paths of hard links count from there. */
+  readonly linksFrom?: readonly string[];
 }
 
 /** A {@link TreeSink} over a directory of the namespace that exists. It writes as root and needs no mount. */
@@ -297,11 +299,16 @@ export class VolumeSink implements TreeSink {
   constructor(
     fileSystem: FileSystem,
     root: NodeReference,
-    { onAttributeProblem = () => {}, signal, attributesOfRoot = root }: VolumeSinkOptions = {},
+    {
+      onAttributeProblem = () => {},
+      signal,
+      attributesOfRoot = root,
+      linksFrom = [],
+    }: VolumeSinkOptions = {},
   ) {
     this.#root = root;
     this.#attributesTo = attributesOfRoot;
-    this.#writer = new VolumeWriter(fileSystem, { problem: onAttributeProblem, signal });
+    this.#writer = new VolumeWriter(fileSystem, { problem: onAttributeProblem, signal, linksFrom });
   }
 
   async root(): Promise<SinkDirectory> {

@@ -31,14 +31,21 @@ export function isBare({ acls = 0 }: Attributes): boolean {
 export class VolumeWriter {
   readonly fileSystem: FileSystem;
   readonly problem: AttributeProblem;
+  /** See VolumeSinkOptions.linksFrom. */
+  readonly linksFrom: readonly string[];
   readonly #signal: AbortSignal | undefined;
 
   constructor(
     fileSystem: FileSystem,
-    options: { problem: AttributeProblem; signal?: AbortSignal | undefined },
+    options: {
+      problem: AttributeProblem;
+      signal?: AbortSignal | undefined;
+      linksFrom?: readonly string[];
+    },
   ) {
     this.fileSystem = fileSystem;
     this.problem = options.problem;
+    this.linksFrom = options.linksFrom ?? [];
     this.#signal = options.signal;
   }
 

@@ -112,6 +112,7 @@ export async function restoreOver<T>(
   const signal = client.untilSessionEnds(record.number, report.signal);
   const sink = new VolumeSink(fileSystem, root, {
     signal,
+    linksFrom: names,
     onAttributeProblem: attributeWarning(report.onWarning),
   });
   if (!mayOverwrite) await refuseContent(sink, { volume, names });
