@@ -17,6 +17,7 @@ import { chooseBackup, chooseSource } from '../backup/choose-backup.ts';
 import { knownPlace, openAt } from '../backup/repository-place.ts';
 import { presentOf } from '../snapshot-hold.ts';
 import { whyStopped } from '../why-stopped.ts';
+import { belowRoot, restoredSoFar } from '../work-done.ts';
 import { copyDirectory } from './directory-copy.ts';
 import { policyOfThen } from './policy.ts';
 
@@ -296,9 +297,8 @@ class Restorer {
   #restored(counts: RestoreCounts, expected: BackupContent['record']): void {
     const { usedBytes, usedInodes } = expected ?? {};
     this.#moved({
-      files: counts.files + counts.skippedFiles,
-      bytes: counts.bytesDone,
-      ...(usedInodes === undefined ? {} : { filesExpected: usedInodes }),
+      ...restoredSoFar(counts),
+      ...(usedInodes === undefined ? {} : { filesExpected: belowRoot(usedInodes) }),
       ...(usedBytes === undefined ? {} : { bytesExpected: usedBytes }),
     });
   }
