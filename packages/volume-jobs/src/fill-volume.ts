@@ -14,6 +14,7 @@ import {
 } from '@holdfast/protocol';
 import { isBeingFilled, type TreeSink, type VolumeSinkOptions, VolumeStage } from '@holdfast/tree';
 import { attributeWarning } from './attribute-warning.ts';
+import { withFillAdvice } from './quota-advice.ts';
 import { rootOf } from './volume-root.ts';
 import { whyStopped } from './why-stopped.ts';
 
@@ -74,7 +75,7 @@ export async function fillVolume<T>(
         'EINTR',
         `stopped; what was written to '${name}' could not be removed, and is hidden there: the next import removes it`,
       );
-    throw whyStopped(error, signal);
+    throw withFillAdvice(whyStopped(error, signal), name);
   }
 }
 
@@ -170,7 +171,7 @@ export async function fillOrGoOn<T>(
     if (stage !== undefined && isPassing(reason)) throw withWayOn(reason, name);
     await stage?.discard().catch(() => {}); // what cannot be removed now, the next one removes
     await removeMade(client, made ?? (isForNew ? begun : undefined));
-    throw reason;
+    throw withFillAdvice(reason, name);
   }
 }
 

@@ -27,7 +27,7 @@ import {
 import { VolumeStage } from '@holdfast/tree';
 import { STANDARD_STREAM, standardInput } from '../archive-files.ts';
 import { attributeWarning } from '../attribute-warning.ts';
-import { withQuotaAdvice } from '../quota-advice.ts';
+import { withFillAdvice, withQuotaAdvice } from '../quota-advice.ts';
 import { identityOf, type StreamReport } from '../send-volume.ts';
 import { presentOf } from '../snapshot-hold.ts';
 import { policyElsewhere } from '../volume-record.ts';
@@ -307,7 +307,7 @@ async function receiveWhole(
     }
     await stage?.discard().catch(() => {}); // what cannot be removed now, the next one removes
     await hold.unmark(mark).catch(() => {});
-    throw error;
+    throw withFillAdvice(error, volume.name);
   }
 }
 
