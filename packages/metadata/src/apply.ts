@@ -12,6 +12,7 @@ import {
   type Operation,
   type OperationAnswer,
 } from '@holdfast/protocol';
+import { FREEING_REFUSALS, freeUnusedOf } from './content/unused-chunks.ts';
 import { type Context, volumeOf } from './context.ts';
 import { isAllUncached, isInOwnHold, whereIs } from './held/held-directories.ts';
 import { isHolderGone, skipLostNumbers } from './held/lost-numbers.ts';
@@ -43,7 +44,7 @@ export interface Outcome {
 
 /**
  * The only door to a change: applies one command of the shard's log and gives its result, the same
- * on every replica. All of its change is put into `state`, or, when it is refused, none. A command
+ * on every replica. All of its change is put into `state`, or, when it is refused, none (but see FREEING_REFUSALS). A command
  * that a session sends again gets its first answer. Throws only when the state itself is broken
  * (CORRUPT, NEWER_FORMAT, INTERNAL): then nothing was put, and this replica must stop.
  */
@@ -221,8 +222,10 @@ function run(
     isHolder,
     isDone: false,
   };
+  let isAdmitted = false;
   try {
     checkDoor(context, operation);
+    isAdmitted = true;
     const answer =
       operation.op === 'batch'
         ? performBatch(context, operation, steps)
@@ -234,6 +237,16 @@ function run(
     return { ok: true, answer };
   } catch (error) {
     const refusal = refusalOf(error);
+    if (
+      isAdmitted &&
+      !isHolder &&
+      operation.op === 'write-extents' &&
+      FREEING_REFUSALS.has(refusal.code)
+    ) {
+      const freeing = new Transaction(state);
+      freeUnusedOf({ ...context, transaction: freeing }, operation.extents);
+      freeing.commit(state);
+    }
     if (!(error instanceof CommittedRefusal)) return refusal;
     // A batch has no steps that are refused.
     if (isHolder) return { ok: false, code: 'CONFLICT', message: 'only the shard does this' };

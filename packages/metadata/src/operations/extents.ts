@@ -8,6 +8,7 @@ import {
 } from '@holdfast/protocol';
 import { ContentEditor } from '../content/content-editor.ts';
 import { SeenExtents } from '../content/seen-extents.ts';
+import { freeUnusedOf } from '../content/unused-chunks.ts';
 import type { Context } from '../context.ts';
 import { attributesOf, changeInode, fileOf, type Inode, withoutPrivileges } from '../inodes.ts';
 import type { InodeRecord } from '../records.ts';
@@ -43,6 +44,13 @@ function finished(
 
 /** write(2), with the bytes where the extents say. */
 export function writeExtents(context: Context, operation: Of<'write-extents'>): OperationAnswer {
+  const answer = placeExtents(context, operation);
+  // Another host may have cut the file short of these pages.
+  if (operation.keepSize === true) freeUnusedOf(context, operation.extents);
+  return answer;
+}
+
+function placeExtents(context: Context, operation: Of<'write-extents'>): OperationAnswer {
   const inode = fileOf(context, operation.ino);
   const { record } = inode;
   if (operation.extents.length === 0) return { attributes: attributesOf(inode) };
