@@ -187,6 +187,20 @@ describe('chunks of a client', () => {
     expect(chunks.filter((one) => one.chunk !== chunk).length).toBeLessThanOrEqual(1);
   });
 
+  it('do not fill the other peers while one that they need is away', async () => {
+    const cluster = connect({ operationWaitMs: 200 });
+    await cluster.ready();
+    const writer = new ChunkWriter(cluster);
+    await peers.peer(3).close();
+    for (let i = 0; i < 3; i++)
+      await expect(
+        writer.write(randomBytes(10), { ...THREE, minReplicas: 3 }),
+      ).rejects.toMatchObject({ code: 'NO_REPLICA' });
+    const { chunk } = await writer.write(randomBytes(10), THREE);
+    const { chunks } = await peers.peer(1).store.list('all', '', 100);
+    expect(chunks.filter((one) => one.chunk !== chunk).length).toBeLessThanOrEqual(1);
+  });
+
   it('are placed by the newest map, whatever map the client had', async () => {
     const cluster = connect();
     await cluster.ready();

@@ -200,7 +200,10 @@ it('gives a peer whose copy ran out of time one at a time, unless it is needed o
   second?.reject(new HoldfastError('DEADLINE'));
   const trial = await store();
   expect(await store()).toBeUndefined();
-  expect(await store(3)).toBeDefined();
+  // Where it is needed, it is asked before the others.
+  void writer.store(Buffer.from('bytes'), { replicas: 3, minReplicas: 3 });
+  await new Promise(setImmediate);
+  expect(answers.splice(0)).toHaveLength(1);
   trial?.resolve(answer);
   expect([await store(), await store()]).not.toContain(undefined);
 });

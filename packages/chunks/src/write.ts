@@ -77,8 +77,8 @@ export class ChunkWriter {
   #unfinishedBytes = 0;
   /** Peers that said with their last copy that they have much room, and when. */
   readonly #ampleAtMs = new Map<PeerNumber, number>();
-  /** Peers that refused a copy for lack of room, and have taken none since. */
-  readonly #wereFull = new Set<PeerNumber>();
+  /** Peers whose last copy failed: they were full, or away. */
+  readonly #failing = new Set<PeerNumber>();
   readonly #overdue = new OverduePeers(() => this.#nowMs());
   /** The most durable copies that a chunk has needed. */
   #neededMax = 1;
@@ -289,9 +289,9 @@ export class ChunkWriter {
       );
     const prompt = this.#overdue.toSendTo(place.peers, needed);
     const peers = isEnough(prompt) ? prompt : place.peers;
-    // Copies of a refused chunk keep their room for a day. So when it depends on peers that were full, these are asked first.
-    const roomy = peers.filter((peer) => !this.#wereFull.has(peer));
-    const later = isEnough(roomy) ? [] : roomy;
+    // Copies of a refused chunk keep their room for a day. So when it depends on failing peers, these are asked first.
+    const sound = peers.filter((peer) => !this.#failing.has(peer));
+    const later = isEnough(sound) ? [] : sound;
     const mayGoOn = Promise.withResolvers<boolean>();
     this.#neededMax = Math.max(this.#neededMax, needed);
     this.#unfinishedBytes += bytes.length;
@@ -307,17 +307,15 @@ export class ChunkWriter {
         try {
           await this.#copy(asked, checked, peer);
           this.#overdue.copyEnded(peer, { isOverdue: false });
-          this.#wereFull.delete(peer);
+          this.#failing.delete(peer);
           durable.push(peer);
           if (isEnough(durable)) resolve();
           if (isEnough([...durable, ...later])) mayGoOn.resolve(true);
         } catch (error) {
           this.#ampleAtMs.delete(peer);
           this.#overdue.copyEnded(peer, { isOverdue: codeOf(error) === 'DEADLINE' });
-          if (codeOf(error) === 'ENOSPC') {
-            full.add(peer);
-            this.#wereFull.add(peer);
-          }
+          this.#failing.add(peer);
+          if (codeOf(error) === 'ENOSPC') full.add(peer);
           if (codeOf(error) === 'STALE_MAP') void this.#cluster.refresh();
           failures.push(error);
           left = left.filter((other) => other !== peer);
