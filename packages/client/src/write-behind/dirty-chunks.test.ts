@@ -138,6 +138,15 @@ describe('dirty chunks', () => {
     expect(stored.get(chunk)).toBe('bytes');
   });
 
+  it('take no room for good when a killed process had not logged their write', async () => {
+    const { chunk } = await open().write(Buffer.from('bytes'), VOLUME);
+    const successor = open();
+    storing.get(chunk)?.resolve(idOf(99));
+    await successor.durable(naming(chunk));
+    expect(successor.dirtyBytes).toBe(0);
+    expect(readdirSync(directory)).toEqual([]);
+  });
+
   it('may end up under another id, which the shard is told', async () => {
     const dirty = open();
     const { chunk: first } = await dirty.write(Buffer.from('first'), VOLUME);

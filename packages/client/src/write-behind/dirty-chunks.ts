@@ -89,7 +89,10 @@ export class DirtyChunks implements ChunkSink, ChunkSource {
     this.#files = directory === undefined ? undefined : new ChunkFiles(directory);
     for (const { chunk, bytes, policy } of this.#files?.found(options.lengths) ?? []) {
       this.#dirtyBytes += bytes.length;
-      this.#add(chunk, bytes, policy, true);
+      const { stored } = this.#add(chunk, bytes, policy, true);
+      // No step names it, so nobody will say that it can be forgotten.
+      const drop = (): void => this.#drop(chunk);
+      if (!options.lengths.has(chunk)) stored.then(drop, drop);
     }
   }
 
