@@ -294,12 +294,12 @@ export class ClusterFileSystem implements FileSystem {
     options: WriteOptions,
     context: RequestContext,
   ): Promise<OperationAnswer> {
-    const { moment } = this.#session;
+    const { moment, hasRepeats } = this.#session;
     const volume = await this.#metadata.volume(node, context);
     return this.#metadata.withRoom(volume, (index) => {
-      const commit = (operation: Operation): Promise<OperationAnswer> =>
-        this.#metadata.execute(volume, operation, context, { moment, index, hold: options.hold });
-      return this.#data.write(volume, node, pieces, { commit, ...options }, context);
+      const commit = (operation: Operation, by: RequestContext): Promise<OperationAnswer> =>
+        this.#metadata.execute(volume, operation, by, { moment, index, hold: options.hold });
+      return this.#data.write(volume, node, pieces, { commit, hasRepeats, ...options }, context);
     });
   }
 

@@ -2,6 +2,7 @@
 import {
   type Attributes,
   type ChunkId,
+  type ErrorCode,
   type ExtentWrite,
   type FrozenBytes,
   fenceOf,
@@ -37,6 +38,13 @@ export interface ChunkSink {
 /** Times that bytes are written anew whose chunks were given up, and are not merely fenced. */
 const ANEW_MAX = 16;
 
+/** Refusals that a write of nothing would not foretell. */
+const OF_ONE_WRITE: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
+  'CHUNK_FREED',
+  'EAGAIN',
+  'EDQUOT',
+]);
+
 /**
  * Bytes of a write up to which it shares a chunk with the writes that are sent with it. A chunk costs each replica as
  * much as several hundred KiB of its bytes do, and most programs write 64 or 128 KiB at a time.
@@ -54,6 +62,13 @@ export interface WriteOptions {
   readonly keepSize?: boolean;
   /** See FileSystem.writeBack. */
   readonly hold?: number | undefined;
+}
+
+/** How the shard hears of a write. */
+interface Committing {
+  readonly commit: (operation: Operation, context: RequestContext) => Promise<OperationAnswer>;
+  /** An earlier process may have made this write. Only its own answer tells. */
+  readonly hasRepeats?: boolean;
 }
 
 /** What {@link FileData} works with. */
@@ -89,6 +104,8 @@ export class FileData {
   readonly #readers = new Readers();
   readonly #moved = new MovedBytes();
   readonly #nextFiles: NextFiles;
+  /** Volumes whose shard has not taken a write. Its chunks stay for a day, so the shard is asked before more are stored. */
+  readonly #refusing = new Set<VolumeNumber>();
   #filesAhead = 0;
 
   constructor(options: FileDataOptions) {
@@ -286,28 +303,30 @@ export class FileData {
     volume: VolumeRecord,
     node: NodeReference,
     pieces: readonly PlacedBytes[],
-    options: WriteOptions & { commit: (operation: Operation) => Promise<OperationAnswer> },
+    options: WriteOptions & Committing,
     context: RequestContext,
   ): Promise<OperationAnswer> {
     if (pieces.some(({ offset, bytes }) => offset + bytes.length > LIMITS.fileBytesMax))
       throw new HoldfastError('EFBIG');
     const { commit, append, killPrivileges, keepSize = false, mayKeep = false } = options;
+    const plain = { op: 'write-extents', ino: node.ino, append, killPrivileges } as const;
     for (let anew = 0; ; anew++) {
-      const extents =
-        this.#withoutChunks(volume, node, pieces, mayKeep) ??
-        (await Promise.all(pieces.map((piece) => this.#store(volume, piece, context)))).flat();
-      const plain = {
-        op: 'write-extents',
-        ino: node.ino,
-        extents,
-        append,
-        killPrivileges,
-      } as const;
-      const operation = keepSize ? { ...plain, keepSize } : plain;
+      let extents = this.#withoutChunks(volume, node, pieces, mayKeep);
+      if (extents === undefined && this.#refusing.has(node.volume) && options.hasRepeats !== true) {
+        // A write of nothing, as a request of its own.
+        await commit({ ...plain, extents: [] }, { ...context, requestId: 0 });
+        this.#refusing.delete(node.volume);
+      }
+      extents ??= (
+        await Promise.all(pieces.map((piece) => this.#store(volume, piece, context)))
+      ).flat();
+      const operation = keepSize ? { ...plain, extents, keepSize } : { ...plain, extents };
       try {
-        return await this.#extents.changing(node, () => commit(operation));
+        return await this.#extents.changing(node, () => commit(operation, context));
       } catch (error) {
-        if (!(error instanceof HoldfastError) || error.code !== 'CHUNK_FREED') throw error;
+        if (!(error instanceof HoldfastError)) throw error;
+        if (!OF_ONE_WRITE.has(error.code)) this.#refusing.add(node.volume);
+        if (error.code !== 'CHUNK_FREED') throw error;
         // It took long until now: peers may have deleted them, and nothing of this command was done.
         const before = fenceOf(error.detail);
         if (before === 0 && anew >= ANEW_MAX) throw error;
