@@ -282,3 +282,20 @@ it('asks for few whole windows of a database that is too large for the cache, bu
   for (let times = 0; times < 200; times++) await read(2_000);
   expect(questions).toBeLessThan(1_070);
 });
+
+it('stores no mapped pages for a hold that cannot take them, once a quota has refused some', async () => {
+  const write = vi.fn<FileDataOptions['sink']['write']>(async ({ length }) => ({
+    chunk: NEW,
+    chunkLength: length,
+  }));
+  const { data } = fileIn(OLD, { sink: { write, fenced: () => {} } });
+  const writeBack = (hold?: number) => {
+    const commit = () =>
+      Promise.reject(new HoldfastError(hold === undefined ? 'EDQUOT' : 'EAGAIN'));
+    const how = { append: false, killPrivileges: false, keepSize: true, hold, commit };
+    return data.write(VOLUME, NODE, [{ offset: 0, bytes: Buffer.alloc(2 ** 20) }], how, CONTEXT);
+  };
+  await expect(writeBack()).rejects.toMatchObject({ code: 'EDQUOT' });
+  await expect(writeBack(1)).rejects.toMatchObject({ code: 'EAGAIN' });
+  expect(write).toHaveBeenCalledTimes(1);
+});

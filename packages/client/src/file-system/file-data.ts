@@ -38,6 +38,9 @@ export interface ChunkSink {
 /** Times that bytes are written anew whose chunks were given up, and are not merely fenced. */
 const ANEW_MAX = 16;
 
+/** Milliseconds for which a quota that has refused mapped pages is expected to do so again. */
+const AT_QUOTA_MS = 600_000;
+
 /** Refusals that a write of nothing would not foretell. */
 const OF_ONE_WRITE: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'CHUNK_FREED',
@@ -106,6 +109,7 @@ export class FileData {
   readonly #nextFiles: NextFiles;
   /** Volumes whose shard has not taken a write. Its chunks stay for a day, so the shard is asked before more are stored. */
   readonly #refusing = new Set<VolumeNumber>();
+  readonly #atQuotaUntilMs = new Map<VolumeNumber, number>();
   #filesAhead = 0;
 
   constructor(options: FileDataOptions) {
@@ -312,6 +316,9 @@ export class FileData {
     const plain = { op: 'write-extents', ino: node.ino, append, killPrivileges } as const;
     for (let anew = 0; ; anew++) {
       let extents = this.#withoutChunks(volume, node, pieces, mayKeep);
+      // What a hold cannot take never reaches the shard, which would free its chunks.
+      if (extents === undefined && options.hold !== undefined && this.#isAtQuota(node.volume))
+        throw new HoldfastError('EAGAIN', 'the shard has to judge it');
       if (extents === undefined && this.#refusing.has(node.volume) && options.hasRepeats !== true) {
         // A write of nothing, as a request of its own.
         await commit({ ...plain, extents: [] }, { ...context, requestId: 0 });
@@ -326,6 +333,8 @@ export class FileData {
       } catch (error) {
         if (!(error instanceof HoldfastError)) throw error;
         if (!OF_ONE_WRITE.has(error.code)) this.#refusing.add(node.volume);
+        if (keepSize && error.code === 'EDQUOT')
+          this.#atQuotaUntilMs.set(node.volume, performance.now() + AT_QUOTA_MS);
         if (error.code !== 'CHUNK_FREED') throw error;
         // It took long until now: peers may have deleted them, and nothing of this command was done.
         const before = fenceOf(error.detail);
@@ -333,6 +342,10 @@ export class FileData {
         this.#sink.fenced(before);
       }
     }
+  }
+
+  #isAtQuota(volume: VolumeNumber): boolean {
+    return performance.now() < (this.#atQuotaUntilMs.get(volume) ?? 0);
   }
 
   /** The extents of one piece that gets no chunk of its own. */
