@@ -135,6 +135,20 @@ describe.each(Object.keys(PLACES))('a tree in a %s', (name) => {
     await top.finish();
   });
 
+  it('gives a file with a part name its own only when it is finished', async () => {
+    const top = await place.sink.root();
+    const options = { fresh: true, partName: 'part' };
+    for (const size of [1, 2]) {
+      const before = await top.look('one');
+      await (await top.file(entry('one', { size }), options))?.abandon();
+      expect(await top.look('one')).toEqual(before);
+      await (await top.file(entry('one', { size }), options))?.finish();
+      expect(await top.look('one')).toMatchObject({ size, mtimeNs: 7n });
+      expect(await top.names()).toEqual(['one']);
+    }
+    await top.finish();
+  });
+
   it('never follows a symbolic link', async () => {
     await mkdir(join(scratch, 'outside'));
     const top = await place.sink.root();

@@ -2,7 +2,7 @@
 import { HoldfastError } from '@holdfast/protocol';
 import { isSafeName, type SinkDirectory, type TreeSink } from '@holdfast/tree';
 import { FileFiller } from './file-filler.ts';
-import type { StorageId } from './format/ids.ts';
+import { type StorageId, storageIdOf } from './format/ids.ts';
 import type { BackupSnapshot } from './format/snapshot.ts';
 import type { TreeNode } from './format/tree.ts';
 import { BACKUP_LIMITS } from './limits.ts';
@@ -111,6 +111,8 @@ class RestoreRun {
   /** Inodes of the sink that were found with several names. */
   readonly #shared = new Set<bigint>();
   readonly #filler: FileFiller;
+  /** Whether a file may be kept though it differs. The next attempt would then keep half a file, too. */
+  readonly #mayKeep: boolean;
 
   constructor(
     repository: Repository,
@@ -118,6 +120,7 @@ class RestoreRun {
     parts: { index: BlobIndex; signal: AbortSignal },
   ) {
     this.#options = options;
+    this.#mayKeep = options.overwrite === 'never' || options.overwrite === 'if-newer';
     this.#signal = parts.signal;
     this.#reader = new BlobReader(repository, parts.index, parts.signal);
     this.#filler = new FileFiller(this.#reader, parts.signal);
@@ -189,8 +192,7 @@ class RestoreRun {
   /** Whether what is there stays; what stands in the way of the entry goes when it may. */
   async #isKept(into: SinkDirectory, node: TreeNode): Promise<boolean> {
     const { overwrite = 'if-changed', isExact = false } = this.#options;
-    const mayStay = overwrite === 'never' || overwrite === 'if-newer';
-    if (!mayStay && !isExact) return false;
+    if (!this.#mayKeep && !isExact) return false;
     const there = await into.look(node.name);
     if (there === undefined) return false;
     const areDirectories = there.kind === 'directory' && node.kind === 'directory';
@@ -269,6 +271,8 @@ class RestoreRun {
     return pending(
       this.#attempt(path, async () => {
         await first.done;
+        // In an earlier attempt this may have been the first name.
+        if (this.#mayKeep) await into.remove(partNameOf(node));
         await into.link(node, first.names);
       }),
     );
@@ -364,7 +368,13 @@ class RestoreRun {
   async #file(into: SinkDirectory, node: TreeNode): Promise<void> {
     this.#failed.signal.throwIfAborted();
     const compare = this.#options.overwrite === 'always';
-    const file = await into.file(node, { compare, trusts: (there) => this.#trusts(node, there) });
+    const partName = this.#mayKeep ? partNameOf(node) : undefined;
+    const file = await into.file(node, {
+      compare,
+      fresh: this.#mayKeep,
+      partName,
+      trusts: (there) => this.#trusts(node, there),
+    });
     if (file === undefined) {
       this.counts.skippedFiles++;
       this.counts.bytesDone += node.size;
@@ -387,13 +397,18 @@ class RestoreRun {
       await file.abandon();
       // Half a file under its name would be taken for the whole one.
       const isLeftOut = this.#options.onProblem !== undefined && isDamage(error);
-      if (isLeftOut && file.isNew) await into.remove(node.name);
+      if (isLeftOut && file.isNew) await into.remove(partName ?? node.name);
       throw error;
     }
     await file.finish();
     this.counts.files++;
     this.#options.onProgress?.(this.counts);
   }
+}
+
+/** The same in each attempt, so that the next one replaces what was left. */
+function partNameOf({ name }: TreeNode): string {
+  return `.holdfast-part-${storageIdOf(Buffer.from(name, 'latin1'))}`;
 }
 
 function isDamage(error: unknown): error is HoldfastError {

@@ -13,6 +13,7 @@ import {
   mkdir,
   open,
   readdir,
+  rename,
   rmdir,
   symlink,
   unlink,
@@ -161,17 +162,19 @@ class OpenFile implements SinkFile {
   readonly isNew: boolean;
   readonly #handle: FileHandle;
   readonly #path: string;
+  readonly #finalPath: string;
   readonly #entry: SinkEntry;
   readonly #attributes: Attributes;
 
   constructor(
     handle: FileHandle,
     isNew: boolean,
-    where: { path: string; entry: SinkEntry; attributes: Attributes },
+    where: { path: string; finalPath: string; entry: SinkEntry; attributes: Attributes },
   ) {
     this.#handle = handle;
     this.isNew = isNew;
     this.#path = where.path;
+    this.#finalPath = where.finalPath;
     this.#entry = where.entry;
     this.#attributes = where.attributes;
   }
@@ -210,6 +213,8 @@ class OpenFile implements SinkFile {
     } finally {
       await this.#handle.close();
     }
+    if (this.#path === this.#finalPath) return;
+    await guarded(this.#entry.name, () => rename(bytesOf(this.#path), bytesOf(this.#finalPath)));
   }
 
   async abandon(): Promise<void> {
@@ -259,7 +264,7 @@ class OpenDirectory implements SinkDirectory {
 
   file(
     entry: SinkEntry,
-    { fresh = false, compare = false, trusts = () => true }: FileOptions = {},
+    { fresh = false, compare = false, trusts = () => true, partName }: FileOptions = {},
   ): Promise<SinkFile | undefined> {
     return guarded(entry.name, async () => {
       const path = this.#at(entry.name);
@@ -274,11 +279,18 @@ class OpenDirectory implements SinkDirectory {
       }
       // A file with other names is never written in place: it would change under those names too.
       const isReusable = !fresh && found?.isFile() === true && Number(found.nlink) === 1;
-      if (!isReusable) await clear(path, entry.name);
+      const isAside = partName !== undefined && !isReusable && found?.isDirectory() !== true;
+      const written = isAside ? this.#at(partName) : path;
+      if (!isReusable) await clear(written, entry.name);
       const flags = O_RDWR | O_NOFOLLOW | (isReusable ? 0 : O_CREAT | O_EXCL);
-      const handle = await open(bytesOf(path), flags, 0o600);
+      const handle = await open(bytesOf(written), flags, 0o600);
       const attributes = this.#attributes;
-      return new OpenFile(handle, !isReusable, { path, entry, attributes });
+      return new OpenFile(handle, !isReusable, {
+        path: written,
+        finalPath: path,
+        entry,
+        attributes,
+      });
     });
   }
 

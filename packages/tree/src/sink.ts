@@ -28,6 +28,8 @@ export interface FileOptions {
   readonly fresh?: boolean;
   /** Reopens it whatever its size and time are: they are not trusted. */
   readonly compare?: boolean;
+  /** A file that is made has this name until it is finished. Only then does it replace what is there. */
+  readonly partName?: string | undefined;
   /** Asked once about a file that has the name. False has the effect of `compare`. */
   readonly trusts?: (there: Pick<Present, 'inode' | 'links'>) => boolean;
 }

@@ -25,6 +25,13 @@ import { isReservedName, isStageName } from './stage-names.ts';
 import { readInto } from './volume-read.ts';
 import { isBare, VolumeWriter } from './volume-writer.ts';
 
+interface Opening {
+  readonly isNew: boolean;
+  readonly entry: SinkEntry;
+  /** Where it is until it is finished, if not under its name. */
+  readonly part?: { readonly parent: NodeReference; readonly name: string };
+}
+
 class VolumeFile implements SinkFile {
   readonly isNew: boolean;
   readonly #writer: VolumeWriter;
@@ -32,17 +39,15 @@ class VolumeFile implements SinkFile {
   readonly #entry: SinkEntry;
   readonly #isBare: boolean;
   readonly #oldSize: number;
+  readonly #part: Opening['part'];
 
-  constructor(
-    writer: VolumeWriter,
-    { node, attributes }: NodeAnswer,
-    file: { isNew: boolean; entry: SinkEntry },
-  ) {
+  constructor(writer: VolumeWriter, { node, attributes }: NodeAnswer, file: Opening) {
     this.#writer = writer;
     this.#node = node;
     this.isNew = file.isNew;
     this.#isBare = file.isNew && isBare(attributes);
     this.#entry = file.entry;
+    this.#part = file.part;
     this.#oldSize = attributes.size;
   }
 
@@ -74,6 +79,9 @@ class VolumeFile implements SinkFile {
     } finally {
       await this.abandon();
     }
+    if (this.#part === undefined) return;
+    const to = { ...this.#part, name: this.#entry.name };
+    await this.#writer.fileSystem.rename(this.#part, to, 'replace', this.#writer.context());
   }
 
   async abandon(): Promise<void> {
@@ -142,8 +150,10 @@ class VolumeDirectory implements SinkDirectory {
 
   async file(
     entry: SinkEntry,
-    { fresh = false, compare = false, trusts = () => true }: FileOptions = {},
+    { fresh = false, compare = false, trusts = () => true, partName }: FileOptions = {},
   ): Promise<SinkFile | undefined> {
+    if (partName !== undefined && (await this.look(entry.name)) === undefined)
+      return this.#aside(entry, partName);
     const made = await this.#makeOrFind(entry);
     const { attributes, node } = made;
     if (!made.isNew && !fresh && attributes.kind === 'file') {
@@ -157,8 +167,17 @@ class VolumeDirectory implements SinkDirectory {
       if (attributes.nlink === 1) return this.#open(made, { isNew: false, entry });
     }
     if (made.isNew) return this.#open(made, { isNew: true, entry });
+    if (partName !== undefined && attributes.kind !== 'directory')
+      return this.#aside(entry, partName);
     await this.#clear(entry.name);
     return this.#open(await this.#make(entry, 0o600), { isNew: true, entry });
+  }
+
+  async #aside(entry: SinkEntry, name: string): Promise<VolumeFile> {
+    this.#checkName(entry.name);
+    await this.#clear(name);
+    const made = await this.#make({ ...entry, name }, 0o600);
+    return this.#open(made, { isNew: true, entry, part: { parent: this.#node, name } });
   }
 
   async look(name: string): Promise<Present | undefined> {
@@ -257,7 +276,7 @@ class VolumeDirectory implements SinkDirectory {
     return { ...found, isNew: false };
   }
 
-  async #open(answer: NodeAnswer, file: { isNew: boolean; entry: SinkEntry }): Promise<VolumeFile> {
+  async #open(answer: NodeAnswer, file: Opening): Promise<VolumeFile> {
     const options = { write: true, truncate: false };
     await this.#writer.fileSystem.open(answer.node, options, this.#writer.context());
     return new VolumeFile(this.#writer, answer, file);

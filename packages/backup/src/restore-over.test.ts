@@ -1,0 +1,58 @@
+import { mkdir, mkdtemp, readdir, readFile, rm, utimes, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { DirectorySink, DirectorySource } from '@holdfast/tree';
+import { afterEach, beforeEach, expect, it } from 'vitest';
+import { backup } from './backup.ts';
+import { initRepository, type Repository } from './repository/repository.ts';
+import { type RestoreOptions, restore } from './restore.ts';
+import { DirectoryStore } from './store/directory.ts';
+import { quickSurroundings } from './testing/quick-surroundings.ts';
+
+/** More than the longest blob. */
+const LARGE = Buffer.alloc(9 * 1024 * 1024, 'then');
+
+let root: string;
+let repository: Repository;
+const at = (path: string): string => join(root, path);
+
+beforeEach(async () => {
+  root = await mkdtemp(join(tmpdir(), 'holdfast-over-'));
+  for (const name of ['from', 'to']) await mkdir(at(name));
+  repository = await initRepository({
+    store: new DirectoryStore(at('repository')),
+    password: 'secret',
+    cost: { N: 1024, r: 8, p: 1 },
+    surroundings: quickSurroundings(),
+  });
+});
+afterEach(() => rm(root, { recursive: true, force: true }));
+
+async function backUp(rules: Partial<RestoreOptions> = {}): Promise<RestoreOptions> {
+  const source = new DirectorySource(at('from'));
+  const { snapshot } = await backup(repository, { source, path: '/v' });
+  return { snapshot, path: '/v', sink: new DirectorySink(at('to')), ...rules };
+}
+
+/** Ends a restore after its first blob, and does it again. */
+async function stopAndGoOn(options: RestoreOptions): Promise<void> {
+  const onProgress = (): void => {
+    throw new Error('stopped');
+  };
+  await expect(restore(repository, { ...options, onProgress })).rejects.toThrow('stopped');
+  await restore(repository, options);
+}
+
+it.each(['never', 'if-newer'] as const)(
+  '%s does not keep half a file of its own',
+  async (overwrite) => {
+    await writeFile(at('from/a'), LARGE);
+    if (overwrite === 'if-newer') {
+      await writeFile(at('to/a'), 'older');
+      await utimes(at('to/a'), 1, 1);
+    }
+    await stopAndGoOn(await backUp({ overwrite }));
+    expect(LARGE.equals(await readFile(at('to/a')))).toBe(true);
+    expect(await readdir(at('to'))).toEqual(['a']);
+  },
+);
