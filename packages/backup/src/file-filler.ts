@@ -80,6 +80,13 @@ export class FileFiller {
     await put({ offset, length: 0 });
   }
 
+  /** Reads all that {@link fill} would need, and changes nothing. CORRUPT. */
+  async rehearse(file: SinkFile, node: TreeNode): Promise<void> {
+    const skip = async (): Promise<void> => {};
+    const changes = { write: skip, punch: skip, finish: skip, abandon: skip };
+    await this.fill({ isNew: file.isNew, read: file.read.bind(file), ...changes }, node, () => {});
+  }
+
   /** The data of a blob at its place in the file. */
   async #runs(file: SinkFile, id: StorageId, place: ByteRange): Promise<Run[]> {
     if (this.#zeroIds.has(id)) return [];

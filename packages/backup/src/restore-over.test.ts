@@ -1,4 +1,4 @@
-import { mkdir, mkdtemp, readdir, readFile, rm, utimes, writeFile } from 'node:fs/promises';
+import { link, mkdir, mkdtemp, readdir, readFile, rm, utimes, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DirectorySink, DirectorySource } from '@holdfast/tree';
@@ -54,5 +54,26 @@ it.each(['never', 'if-newer'] as const)(
     await stopAndGoOn(await backUp({ overwrite }));
     expect(LARGE.equals(await readFile(at('to/a')))).toBe(true);
     expect(await readdir(at('to'))).toEqual(['a']);
+  },
+);
+
+it.each([1, 2])(
+  'leaves a file with %i names as it is when its backup is damaged',
+  async (names) => {
+    await writeFile(at('from/a'), LARGE);
+    await backUp();
+    const old = new Set<string>();
+    for await (const { key } of repository.store.list('data/')) old.add(key);
+    await writeFile(at('from/a'), crypto.getRandomValues(new Uint8Array(20_000)), { flag: 'a' });
+    const options = await backUp({ onProblem() {} });
+    for await (const { key, bytes } of repository.store.list('data/')) {
+      const hasTheEnd = !old.has(key) && bytes > 20_000;
+      if (hasTheEnd) await rm(at(`repository/${key}`));
+    }
+    await writeFile(at('to/a'), 'now');
+    if (names > 1) await link(at('to/a'), at('elsewhere'));
+    expect(await restore(repository, options)).toMatchObject({ problems: 1 });
+    expect(await readdir(at('to'))).toEqual(['a']);
+    expect((await readFile(at('to/a'), 'utf8')).slice(0, 9)).toBe('now');
   },
 );

@@ -368,7 +368,10 @@ class RestoreRun {
   async #file(into: SinkDirectory, node: TreeNode): Promise<void> {
     this.#failed.signal.throwIfAborted();
     const compare = this.#options.overwrite === 'always';
-    const partName = this.#mayKeep ? partNameOf(node) : undefined;
+    // What is there must stay whole if the file is left out.
+    const isAtRisk =
+      this.#options.onProblem !== undefined && (await into.look(node.name)) !== undefined;
+    const partName = this.#mayKeep || isAtRisk ? partNameOf(node) : undefined;
     const file = await into.file(node, {
       compare,
       fresh: this.#mayKeep,
@@ -388,6 +391,7 @@ class RestoreRun {
       return file.abandon();
     }
     try {
+      if (isAtRisk && !file.isNew) await this.#filler.rehearse(file, node);
       await this.#filler.fill(file, node, (bytesDone, bytesWritten) => {
         this.counts.bytesDone += bytesDone;
         this.counts.bytesWritten += bytesWritten;
