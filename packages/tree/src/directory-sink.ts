@@ -3,7 +3,7 @@
  * (`/proc/self/fd/N/name`, openat(2) in effect) and never follows a symbolic link. So nothing is written
  * outside of the directory, whatever names and links a hostile archive has, or another user makes there.
  */
-import { constants } from 'node:fs';
+import { type BigIntStats, constants } from 'node:fs';
 import {
   chmod,
   type FileHandle,
@@ -86,9 +86,10 @@ async function guarded<T>(name: string, step: () => Promise<T>): Promise<T> {
 }
 
 /** The kind of what has a name, if anything has. */
-async function existing(path: string): Promise<Awaited<ReturnType<typeof lstat>> | undefined> {
+async function existing(path: string): Promise<BigIntStats | undefined> {
   try {
-    return await lstat(bytesOf(path));
+    // Inode numbers may have more bits than a number tells apart.
+    return await lstat(bytesOf(path), { bigint: true });
   } catch (error) {
     if (systemCodeOf(error) === 'ENOENT') return undefined;
     throw error;
@@ -270,8 +271,7 @@ class OpenDirectory implements SinkDirectory {
       const path = this.#at(entry.name);
       const found = await existing(path);
       const isTrusted =
-        found?.isFile() === true &&
-        trusts({ inode: BigInt(found.ino), links: Number(found.nlink) });
+        found?.isFile() === true && trusts({ inode: found.ino, links: Number(found.nlink) });
       const mayPass = !fresh && !compare && isTrusted;
       if (mayPass && (await this.#isComplete(path, entry))) {
         await this.#attributes.set(path, entry, (mode) => chmodName(path, mode));
