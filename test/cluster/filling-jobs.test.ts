@@ -212,3 +212,19 @@ it('links names that are restored into a directory to each other, not to files o
   expect(await readFile(at('linked', ...names, 'below', 'b'), 'utf8')).toBe('then');
   expect(await stat(at('linked', ...names, 'a'))).toMatchObject({ nlink: 2 });
 });
+
+it('keeps a file of a private directory private in a directory that is made for it', async () => {
+  await client.volumes.create('private', {});
+  await mkdir(at('private', 'keys'), 0o710);
+  await writeFile(at('private', 'keys', 'key'), 'secret');
+  const source = new DirectorySource(at('private'));
+  const { snapshot } = await backup(repository, { source, path: '/private' });
+  const to = { volume: 'private', names: ['found'], force: false };
+  await restoreIntoVolume(
+    client,
+    repository,
+    { ...one.backedUp, snapshot, path: 'keys/key', ...to },
+    report,
+  );
+  expect((await stat(at('private', 'found'))).mode & 0o777).toBe(0o710);
+});

@@ -331,8 +331,8 @@ export async function restoreIntoVolume(
   const over = { volume, names, force, mayOverwrite: request.overwrite !== undefined };
   try {
     const found = await lookInto(repository, request, report.signal);
-    const { result, kept } = await restoreOver(client, over, report, (sink) =>
-      restoreInto(repository, sink, { request, found, canBeUndone: true }, report),
+    const { result, kept } = await restoreOver(client, over, report, (sink, isNewRoot) =>
+      restoreInto(repository, sink, { request, found, isNewRoot, canBeUndone: true }, report),
     );
     return { counts: result, kept };
   } catch (error) {

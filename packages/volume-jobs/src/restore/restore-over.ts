@@ -44,10 +44,10 @@ export function parseRestoreTarget(text: string): RestoreTarget {
 }
 
 /** A directory that is made on the way: what it is in the backup comes at the end, if it is in there. */
-function onTheWay(name: string): SinkEntry {
+function onTheWay(name: string, mode: number): SinkEntry {
   const now = BigInt(Date.now()) * 1_000_000n;
   const times = { mtimeNs: now, atimeNs: now };
-  const owner = { mode: 0o755, uid: 0, gid: 0 };
+  const owner = { mode, uid: 0, gid: 0 };
   const none = { size: 0, rdev: 0n, target: '', xattrs: [] };
   return { name, kind: 'directory', ...owner, ...times, ...none };
 }
@@ -64,8 +64,9 @@ export class PlaceInVolume implements TreeSink {
 
   async root(): Promise<SinkDirectory> {
     let at = await this.#volume.root();
-    for (const name of this.#names) {
-      const entry = onTheWay(name);
+    for (const [index, name] of this.#names.entries()) {
+      // The place itself is private until it gets the mode that the backup has.
+      const entry = onTheWay(name, index === this.#names.length - 1 ? 0o700 : 0o755);
       const found = await at.enter(name);
       const next = found ?? (await at.directory(entry));
       if (found === undefined) await next.finish(entry);
@@ -97,7 +98,7 @@ export async function restoreOver<T>(
     readonly onWarning: (path: string, text: string) => void;
     readonly signal: AbortSignal;
   },
-  write: (sink: TreeSink) => Promise<T>,
+  write: (sink: TreeSink, isNewRoot: boolean) => Promise<T>,
 ): Promise<{ readonly result: T; readonly kept: string }> {
   const record = await client.volumes.get(volume);
   if (record === undefined) throw new HoldfastError('NOT_FOUND', `there is no volume '${volume}'`);
@@ -118,7 +119,10 @@ export async function restoreOver<T>(
   if (!mayOverwrite) await refuseContent(sink, { volume, names });
   const kept = await begin(client, { volume: record, fileSystem, root }, report.signal);
   try {
-    const result = await client.inBulk(record.number, () => write(new PlaceInVolume(sink, names)));
+    const isNewRoot = (await directoryAt(sink, names)) === undefined;
+    const result = await client.inBulk(record.number, () =>
+      write(new PlaceInVolume(sink, names), isNewRoot),
+    );
     return { result, kept };
   } catch (error) {
     throw withKept(withQuotaAdvice(whyStopped(error, signal), volume), `${volume}@${kept}`);
@@ -178,12 +182,20 @@ function withKept(error: unknown, kept: string): unknown {
   });
 }
 
+async function directoryAt(
+  sink: TreeSink,
+  names: readonly string[],
+): Promise<SinkDirectory | undefined> {
+  let at: SinkDirectory | undefined = await sink.root();
+  for (const name of names) at = await at?.enter(name);
+  return at;
+}
+
 async function refuseContent(
   sink: TreeSink,
   { volume, names }: Pick<OverRequest, 'volume' | 'names'>,
 ): Promise<void> {
-  let at: SinkDirectory | undefined = await sink.root();
-  for (const name of names) at = await at?.enter(name);
+  const at = await directoryAt(sink, names);
   if (at === undefined || (await at.names()).length === 0) return;
   const path = Buffer.from(names.join('/'), 'latin1').toString('utf8');
   throw new HoldfastError(
