@@ -1,4 +1,14 @@
-import { link, mkdir, mkdtemp, readdir, readFile, rm, utimes, writeFile } from 'node:fs/promises';
+import {
+  link,
+  mkdir,
+  mkdtemp,
+  readdir,
+  readFile,
+  rm,
+  stat,
+  utimes,
+  writeFile,
+} from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DirectorySink, DirectorySource } from '@holdfast/tree';
@@ -8,6 +18,7 @@ import { initRepository, type Repository } from './repository/repository.ts';
 import { type RestoreOptions, restore } from './restore.ts';
 import { DirectoryStore } from './store/directory.ts';
 import { quickSurroundings } from './testing/quick-surroundings.ts';
+import { PathFilter } from './tree/patterns.ts';
 
 /** More than the longest blob. */
 const LARGE = Buffer.alloc(9 * 1024 * 1024, 'then');
@@ -77,3 +88,10 @@ it.each([1, 2])(
     expect((await readFile(at('to/a'), 'utf8')).slice(0, 9)).toBe('now');
   },
 );
+
+it('gives a directory that leads to what is included its mode, also after a stop', async () => {
+  await mkdir(at('from/way'), 0o750);
+  await writeFile(at('from/way/a'), 'a');
+  await stopAndGoOn(await backUp({ filter: new PathFilter({ include: ['a'] }) }));
+  expect((await stat(at('to/way'))).mode & 0o777).toBe(0o750);
+});

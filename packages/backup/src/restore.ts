@@ -319,7 +319,12 @@ class RestoreRun {
     // Read first: a directory of which the tree is lost is not made.
     const nodes = node.subtree === undefined ? [] : await this.#reader.readTree(node.subtree);
     // One that only leads to what is meant stays as it is, if it is there.
-    const there = meant === 'inside' ? await into.enter(node.name) : undefined;
+    // Below a new root, only an earlier attempt can have made it.
+    const mayStay = meant === 'inside' && this.#options.isNewRoot !== true;
+    const there = mayStay ? await into.enter(node.name) : undefined;
+    // The next attempt would leave it as it is, so it gets its owner and mode at once.
+    if (meant === 'inside' && there === undefined)
+      await (await into.directory(node)).finish({ ...node, mode: node.mode | 0o700 });
     const directory = there ?? (await into.directory(node));
     if (there === undefined) this.counts.directories++;
     const own = there === undefined ? node : undefined;
