@@ -30,6 +30,11 @@ describe('a pattern of paths', () => {
     ['a\\*', '/a*', true],
     ['a\\*', '/ab', false],
     ['a.b', '/aXb', false],
+    ['K?se', '/K\xc3\xa4se', true],
+    ['K?se', '/K\xe4se', true],
+    ['K[äö]se', '/K\xc3\xa4se', true],
+    ['[äö]*', '/\xc3\xbcber', false],
+    ['?-😀', '/\xf0\x9f\x98\x80-\xf0\x9f\x98\x80', true],
     ['Käse', `/${Buffer.from('Käse').toString('latin1')}`, true],
   ])('%s and %s: %s', (pattern, path, isMatch) => {
     expect(matches(pattern, path)).toBe(isMatch);

@@ -25,8 +25,7 @@ export class PathPattern {
 
   /** BAD_REQUEST when it is empty or a bracket is not closed. */
   static parse(text: string): PathPattern {
-    const bytes = Buffer.from(text, 'utf8').toString('latin1');
-    const parts = bytes.split('/').filter((part) => part !== '' && part !== '.');
+    const parts = text.split('/').filter((part) => part !== '' && part !== '.');
     if (parts.length === 0)
       throw new HoldfastError('BAD_REQUEST', `'${text}' is not a pattern: it matches nothing`);
     const components = parts.map((part) => (part === '**' ? null : componentOf(part, text)));
@@ -54,7 +53,9 @@ export class PathPattern {
       return { isMatch: false, mayHold: true };
     }
     if (component !== null)
-      return component.test(name) ? this.#from(below, rest) : { isMatch: false, mayHold: false };
+      return component.test(textOf(name))
+        ? this.#from(below, rest)
+        : { isMatch: false, mayHold: false };
     for (let taken = 0; taken <= names.length; taken++) {
       const left = names.slice(taken);
       if (rest.length === 0 || this.#from(left, rest).isMatch)
@@ -62,6 +63,11 @@ export class PathPattern {
     }
     return { isMatch: false, mayHold: true };
   }
+}
+
+/** `?` and `[…]` stand for a character, which may have several bytes. */
+function textOf(name: string): string {
+  return Buffer.from(name, 'latin1').toString('utf8');
 }
 
 /** One component: `*`, `?`, `[a-z]`, `[^a-z]`, and a backslash before what is meant as it is. */
@@ -79,11 +85,11 @@ function componentOf(part: string, whole: string): RegExp {
       at = end;
     } else {
       const literal = character === '\\' ? (part[++at] ?? '\\') : character;
-      source += literal.replace(/[\\^$.*+?()[\]{}|/-]/g, '\\$&');
+      source += literal.replace(/[\\^$.*+?()[\]{}|/]/g, '\\$&');
     }
   }
   try {
-    return new RegExp(`^${source}$`, 's');
+    return new RegExp(`^${source}$`, 'su');
   } catch (cause) {
     throw new HoldfastError('BAD_REQUEST', `'${whole}' is not a pattern`, { cause });
   }
