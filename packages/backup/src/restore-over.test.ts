@@ -11,7 +11,7 @@ import {
 } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { DirectorySink, DirectorySource } from '@holdfast/tree';
+import { DirectorySink, DirectorySource, DrySink } from '@holdfast/tree';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { backup } from './backup.ts';
 import { initRepository, type Repository } from './repository/repository.ts';
@@ -94,4 +94,12 @@ it('gives a directory that leads to what is included its mode, also after a stop
   await writeFile(at('from/way/a'), 'a');
   await stopAndGoOn(await backUp({ filter: new PathFilter({ include: ['a'] }) }));
   expect((await stat(at('to/way'))).mode & 0o777).toBe(0o750);
+});
+
+it('counts a directory in the way as removed in an exact dry run', async () => {
+  await writeFile(at('from/a'), 'a');
+  await mkdir(at('to/a'));
+  const sink = new DrySink(new DirectorySink(at('to')));
+  const options = await backUp({ sink, isExact: true, isDryRun: true });
+  expect(await restore(repository, options)).toMatchObject({ files: 1, removed: 1 });
 });

@@ -24,13 +24,14 @@ class DryFile implements SinkFile {
 class DryDirectory implements SinkDirectory {
   /** What is there; `undefined`: it would be made. */
   readonly #there: SinkDirectory | undefined;
+  readonly #removed = new Set<string>();
 
   constructor(there: SinkDirectory | undefined) {
     this.#there = there;
   }
 
   async directory({ name }: SinkEntry): Promise<SinkDirectory> {
-    const found = await this.#there?.look(name);
+    const found = await this.look(name);
     return new DryDirectory(
       found?.kind === 'directory' ? await this.#there?.enter(name, LOOK) : undefined,
     );
@@ -52,14 +53,16 @@ class DryDirectory implements SinkDirectory {
   }
 
   async look(name: string): Promise<Present | undefined> {
-    return this.#there?.look(name);
+    return this.#removed.has(name) ? undefined : this.#there?.look(name);
   }
 
   async names(): Promise<readonly string[]> {
     return (await this.#there?.names()) ?? [];
   }
 
-  async remove(): Promise<void> {}
+  async remove(name: string): Promise<void> {
+    this.#removed.add(name);
+  }
 
   async special({ name }: SinkEntry): Promise<void> {
     await this.#refuseDirectory(name);
@@ -75,7 +78,7 @@ class DryDirectory implements SinkDirectory {
 
   /** As the sinks themselves do: a directory in the way is not removed. */
   async #refuseDirectory(name: string): Promise<Present | undefined> {
-    const found = await this.#there?.look(name);
+    const found = await this.look(name);
     if (found?.kind !== 'directory') return found;
     throw new HoldfastError(
       'EEXIST',
