@@ -44,6 +44,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'archive',
     'backup',
     'client',
+    'durable',
     'protocol',
     'schedule',
     'transfer',
