@@ -44,8 +44,9 @@ export interface Outcome {
 
 /**
  * The only door to a change: applies one command of the shard's log and gives its result, the same
- * on every replica. All of its change is put into `state`, or, when it is refused, none (but see FREEING_REFUSALS). A command
- * that a session sends again gets its first answer. Throws only when the state itself is broken
+ * on every replica. All of its change is put into `state`, or, when it is refused, none. Only the chunks
+ * of a refused write may be freed ({@link FREEING_REFUSALS}).
+ * A command that a session sends again gets its first answer. Throws only when the state itself is broken
  * (CORRUPT, NEWER_FORMAT, INTERNAL): then nothing was put, and this replica must stop.
  */
 export function apply(state: StateWriter, command: Command): CommandResult {

@@ -41,7 +41,7 @@ const ANEW_MAX = 16;
 /** Milliseconds for which a quota that has refused mapped pages is expected to do so again. */
 const AT_QUOTA_MS = 600_000;
 
-/** Refusals that a write of nothing would not foretell. */
+/** Refusals that an empty write would not get, so asking with one first is of no use. */
 const OF_ONE_WRITE: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'CHUNK_FREED',
   'EAGAIN',
@@ -316,11 +316,11 @@ export class FileData {
     const plain = { op: 'write-extents', ino: node.ino, append, killPrivileges } as const;
     for (let anew = 0; ; anew++) {
       let extents = this.#withoutChunks(volume, node, pieces, mayKeep);
-      // What a hold cannot take never reaches the shard, which would free its chunks.
+      // If the hold refused these pages after they were stored, the shard would never hear of their chunks.
       if (extents === undefined && options.hold !== undefined && this.#isAtQuota(node.volume))
         throw new HoldfastError('EAGAIN', 'the shard has to judge it');
       if (extents === undefined && this.#refusing.has(node.volume) && options.hasRepeats !== true) {
-        // A write of nothing, as a request of its own.
+        // An empty write, as a request of its own.
         await commit({ ...plain, extents: [] }, { ...context, requestId: 0 });
         this.#refusing.delete(node.volume);
       }
