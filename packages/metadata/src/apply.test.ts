@@ -74,9 +74,12 @@ describe('apply', () => {
       put: (key: Uint8Array) => void puts.push(Buffer.from(key).toString('hex')),
       delete: (key: Uint8Array) => void puts.push(Buffer.from(key).toString('hex')),
     };
-    const late = chunkExtent(2 ** 53 - 1, 1, 2);
+    // Too long together, which shows only when the first extent is in place.
+    const late = { offset: 1, length: 2 ** 30, source: { kind: 'zero', allocated: false } };
     const refused = { ...fsync, extents: [chunkExtent(0, 1, 1), late] } as Operation;
-    expect(apply(watched, shard.command(refused))).toMatchObject({ code: 'EFBIG' });
+    expect(apply(watched, shard.command(refused))).toMatchObject({
+      message: 'the ranges of one command are at most 1 GiB',
+    });
     // Answer and session, of kinds 4 and 3 of the shard; the last answer is forgotten.
     expect(puts.every((key) => key.startsWith('00000003') || key.startsWith('00000004'))).toBe(
       true,

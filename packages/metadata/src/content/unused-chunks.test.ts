@@ -29,6 +29,13 @@ describe('the chunk of a write', () => {
     expect(await check(shard.state)).toEqual([]);
   });
 
+  it('is freed, and replaces nothing, when a later part of the write is refused', async () => {
+    const { shard, write, freed } = fullVolume();
+    expect(write([chunkExtent(0, 100, 2), chunkExtent(2 ** 53 - 1, 1, 3)])).toBe('EFBIG');
+    expect(await freed()).toEqual([chunkId(2), chunkId(3)]);
+    expect(await check(shard.state)).toEqual([]);
+  });
+
   it('stays when a file shows it', async () => {
     const { write, freed } = fullVolume();
     expect(write([chunkExtent(100, 100, 1)])).toBe('EDQUOT');
