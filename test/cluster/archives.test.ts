@@ -157,7 +157,7 @@ describe('volumes as archives', () => {
       [
         ['import', 'new', join(scratch, 'original.tar.zst'), '--size', '200K'],
         1,
-        /the volume is full/,
+        /volume 'new' is full; .* a larger --size/,
       ],
       [['import', 'copy', join(scratch, 'original.tar.zst')], 5, /not empty/],
     ];
