@@ -70,7 +70,7 @@ export interface WriteOptions {
 /** How the shard hears of a write. */
 interface Committing {
   readonly commit: (operation: Operation, context: RequestContext) => Promise<OperationAnswer>;
-  /** An earlier process may have made this write. Only its own answer tells. */
+  /** An earlier process may have made this write already, so a refused empty write must not stop it. */
   readonly hasRepeats?: boolean;
 }
 
