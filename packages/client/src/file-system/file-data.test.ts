@@ -283,6 +283,21 @@ it('asks for few whole windows of a database that is too large for the cache, bu
   expect(questions).toBeLessThan(1_070);
 });
 
+it('fetches no window for a few neighbouring pages of a held file, but one for a scan', async () => {
+  const source = { kind: 'zero', allocated: true } as const;
+  let windows = 0;
+  const view = async (_: unknown, { offset, length }: { offset: number; length: number }) => {
+    if (length === WINDOW_BYTES) windows += 1;
+    return { attributes: { size: WINDOW_BYTES }, extents: [{ offset, length, source }] };
+  };
+  const { data } = fileIn(OLD, { session: { view: view as never }, isHeld: () => true });
+  const read = (page: number) => data.read(VOLUME, NODE, page * 8192, 8192, CONTEXT);
+  for (let page = 1; page <= 8; page++) await read(page);
+  expect(windows).toBe(0);
+  for (let page = 9; page <= 64; page++) await read(page);
+  expect(windows).toBe(1);
+});
+
 it('stores no mapped pages for a hold that cannot take them, once a quota has refused some', async () => {
   const write = vi.fn<FileDataOptions['sink']['write']>(async ({ length }) => ({
     chunk: NEW,

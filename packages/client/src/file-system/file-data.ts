@@ -54,6 +54,12 @@ const OF_ONE_WRITE: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
  */
 const GATHERED_BYTES_MAX = 256 * 1024;
 
+/**
+ * Bytes of read-ahead from which the extents of a whole window are fetched. A database often reads a few neighbouring
+ * pages. Its windows have hundreds of extents, and its next write drops them.
+ */
+const WORTH_A_WINDOW_BYTES = 256 * 1024;
+
 /** Small files that may be on their way because a reader will probably want them. */
 const FILES_AHEAD_MAX = 64;
 
@@ -288,9 +294,12 @@ export class FileData {
     try {
       for (let at = from; at < to; at = windowEnd(at)) {
         const part = { from: at, to: Math.min(to, windowEnd(at)) };
-        const { size, extents } = this.#isCached(node)
-          ? (this.#extents.get(node, at) ?? (await this.#fetchWindow(volume, node, at, undefined)))
-          : await this.#ask(volume, node, part, undefined);
+        const known = this.#isCached(node) ? this.#extents.get(node, at) : undefined;
+        const { size, extents } =
+          known ??
+          (this.#isCached(node) && to - from >= WORTH_A_WINDOW_BYTES
+            ? await this.#fetchWindow(volume, node, at, undefined)
+            : await this.#ask(volume, node, part, undefined));
         if (at >= size) return;
         bringAhead(this.#source, extents, at, to);
       }
