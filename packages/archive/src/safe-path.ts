@@ -1,11 +1,11 @@
 /** Checks the paths in an archive, which may come from anybody. */
-import { HoldfastError, LIMITS } from '@holdfast/protocol';
+import { HoldfastError, LIMITS, nameText } from '@holdfast/protocol';
 import { isSafeName } from '@holdfast/tree';
 import { ARCHIVE_LIMITS } from './limits.ts';
 
 /** A name for people, whatever bytes it has; long ones are cut. */
 export function shown(name: string): string {
-  const text = Buffer.from(name, 'latin1').toString('utf8');
+  const text = nameText(name);
   return JSON.stringify(text.length > 200 ? `${text.slice(0, 200)}…` : text);
 }
 

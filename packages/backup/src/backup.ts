@@ -1,6 +1,6 @@
 /** Backs up a source tree: writes its data into packs and indexes, and then one snapshot file. */
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { HoldfastError } from '@holdfast/protocol';
+import { HoldfastError, nameText } from '@holdfast/protocol';
 import type { SourceEntry, TreeSource, Xattr } from '@holdfast/tree';
 import { Chunker, gearTable } from './format/chunker.ts';
 import { type StorageId, storageIdOf } from './format/ids.ts';
@@ -372,7 +372,7 @@ class BackupRun {
 const SOURCE_PROBLEMS: ReadonlySet<string> = new Set(['NOT_FOUND', 'FORBIDDEN', 'DISK_FAILED']);
 
 function tooLong(path: string): HoldfastError {
-  const name = JSON.stringify(Buffer.from(path, 'latin1').toString());
+  const name = JSON.stringify(nameText(path));
   const limit = `${BACKUP_LIMITS.fileBytesMax / 2 ** 40} TiB with its holes`;
   return new HoldfastError('TOO_LARGE', `${name} has more than ${limit}; shorten or remove it`);
 }

@@ -1,5 +1,5 @@
 /** Restores a snapshot, or a path of one, into a sink. */
-import { HoldfastError } from '@holdfast/protocol';
+import { HoldfastError, nameText } from '@holdfast/protocol';
 import { isSafeName, type SinkDirectory, type TreeSink } from '@holdfast/tree';
 import { FileFiller } from './file-filler.ts';
 import { type StorageId, storageIdOf } from './format/ids.ts';
@@ -428,7 +428,7 @@ function isDamage(error: unknown): error is HoldfastError {
 function atPath(error: unknown, path: readonly string[]): unknown {
   if (!isDamage(error)) return error;
   if (error.detail?.['path'] !== undefined) return error;
-  const text = Buffer.from(path.join('/'), 'latin1').toString('utf8');
+  const text = nameText(path.join('/'));
   return new HoldfastError('CORRUPT', `${JSON.stringify(text)}: ${error.message}`, {
     cause: error,
     detail: { path: text },

@@ -1,6 +1,6 @@
 /** Prints what `holdfast snapshot diff` found. */
 import type { NamedDifference } from '@holdfast/client';
-import type { Attributes } from '@holdfast/protocol';
+import { type Attributes, nameText } from '@holdfast/protocol';
 
 type Difference = NamedDifference;
 
@@ -51,7 +51,7 @@ function shown(difference: Difference): ShownDifference {
 
 function text(path: string | undefined): string {
   if (path === undefined) return '?'; // changed again while its name was looked for
-  return path === '' ? '.' : Buffer.from(path, 'latin1').toString('utf8');
+  return path === '' ? '.' : nameText(path);
 }
 
 /** A path that writes nothing to the terminal beyond its letters. */

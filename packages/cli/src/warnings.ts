@@ -1,4 +1,5 @@
 /** Prints the first warnings of a long command, and counts the rest. */
+import { nameText } from '@holdfast/protocol';
 import type { Output } from './output.ts';
 
 /** Warnings that are shown; the rest are counted. */
@@ -22,7 +23,7 @@ export class Warnings {
 
   /** `path`: one character a byte; it is shown without writing to the terminal beyond its letters. */
   add(path: string, text: string): void {
-    this.say(`${JSON.stringify(Buffer.from(path, 'latin1').toString('utf8'))} ${text}`);
+    this.say(`${JSON.stringify(nameText(path))} ${text}`);
   }
 
   /** One that is about no entry. */

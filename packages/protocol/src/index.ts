@@ -28,7 +28,7 @@ export * from './session-notice.ts';
 export * from './shortage.ts';
 export * from './single-host.ts';
 export * from './snapshot-names.ts';
-export { bytesText, countText, durationText } from './texts.ts';
+export { bytesText, countText, durationText, nameText } from './texts.ts';
 export * from './trash.ts';
 export * from './uncached.ts';
 export * from './versions.ts';

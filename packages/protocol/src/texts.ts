@@ -1,4 +1,4 @@
-/** Figures as people read them. */
+/** Figures and names as people read them. */
 
 const UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB'] as const;
 
@@ -22,4 +22,9 @@ export function durationText(ms: number): string {
   if (seconds < 3_600) return `${Math.floor(seconds / 60)} min`;
   if (seconds < 172_800) return `${Math.floor(seconds / 3_600)} h`;
   return `${Math.floor(seconds / 86_400)} days`;
+}
+
+/** A name or path that is held as latin1, one character a byte, as text. What is not UTF-8 becomes U+FFFD. */
+export function nameText(name: string): string {
+  return Buffer.from(name, 'latin1').toString('utf8');
 }

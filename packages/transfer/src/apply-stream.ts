@@ -6,6 +6,7 @@ import {
   LIMITS,
   type NodeAnswer,
   type NodeReference,
+  nameText,
   RECEIVING_NAME,
   ROOT_INODE,
 } from '@holdfast/protocol';
@@ -374,7 +375,7 @@ class Application {
 }
 
 function shown(name: string): string {
-  return JSON.stringify(Buffer.from(name, 'latin1').toString('utf8').slice(0, LIMITS.nameBytesMax));
+  return JSON.stringify(nameText(name).slice(0, LIMITS.nameBytesMax));
 }
 
 /**

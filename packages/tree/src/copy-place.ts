@@ -1,5 +1,5 @@
 /** The interface for copies that appear whole or not at all, in directories and volumes. */
-import { HoldfastError } from '@holdfast/protocol';
+import { HoldfastError, nameText } from '@holdfast/protocol';
 import type { TreeSink } from './sink.ts';
 
 /** What a copy will be called, in the directory that its place is made for. */
@@ -36,7 +36,7 @@ export function checkTarget(
   found: boolean | undefined,
 ): boolean {
   if (found === undefined) return false;
-  const shown = JSON.stringify(Buffer.from(name, 'latin1').toString('utf8'));
+  const shown = JSON.stringify(nameText(name));
   if (!overwrite) throw new HoldfastError('EEXIST', `${shown} exists already`);
   if (found && !isDirectory)
     throw new HoldfastError('EISDIR', `${shown} is a directory; a file cannot replace it`);

@@ -1,6 +1,6 @@
 /** Trees: one directory as a JSON blob, its nodes sorted by name. */
 import { isUtf8 } from 'node:buffer';
-import { type FileKind, HoldfastError } from '@holdfast/protocol';
+import { type FileKind, HoldfastError, nameText } from '@holdfast/protocol';
 import type { TreeEntry, Xattr } from '@holdfast/tree';
 import { isStorageId, type StorageId } from './ids.ts';
 import { bytesOf, countOf, fieldsOf, fromJson, listOf, textOf, toJson, wideOf } from './json.ts';
@@ -67,10 +67,6 @@ function posixMode(mode: number): number {
   );
 }
 
-function utf8Of(latin1: string): string {
-  return Buffer.from(latin1, 'latin1').toString('utf8');
-}
-
 function latin1Of(text: string): string {
   return Buffer.from(text, 'utf8').toString('latin1');
 }
@@ -105,7 +101,7 @@ function nodeDocument(node: TreeNode): unknown {
     ...(xattrs.length > 0
       ? {
           extended_attributes: xattrs.map(({ name, value }) => ({
-            name: utf8Of(name),
+            name: nameText(name),
             value: base64(value),
           })),
         }

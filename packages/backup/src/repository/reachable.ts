@@ -1,4 +1,5 @@
 /** Finds out which blobs the snapshots need. */
+import { nameText } from '@holdfast/protocol';
 import { isSafeName } from '@holdfast/tree';
 import type { StorageId } from '../format/ids.ts';
 import type { BackupSnapshot } from '../format/snapshot.ts';
@@ -26,8 +27,8 @@ interface Met {
   readonly where: string;
 }
 
-function nameText(name: string): string {
-  const text = JSON.stringify(Buffer.from(name, 'latin1').toString('utf8'));
+function escaped(name: string): string {
+  const text = JSON.stringify(nameText(name));
   return text.slice(1, -1);
 }
 
@@ -77,7 +78,7 @@ export async function reachableBlobs(
         return;
       }
       for (const node of nodes) {
-        const here = `${where}/${nameText(node.name)}`;
+        const here = `${where}/${escaped(node.name)}`;
         checkNode(here, node, report);
         const missing = node.content.filter((id) => !index.has(id, 'data'));
         if (missing.length > 0)

@@ -1,5 +1,5 @@
 /** Patterns of paths in restic's meaning (restic.readthedocs.io, "Excluding Files"; Go's path/filepath.Match). */
-import { HoldfastError } from '@holdfast/protocol';
+import { HoldfastError, nameText } from '@holdfast/protocol';
 
 /** A component of a pattern; `null`: `**`, any number of directories. */
 type Component = RegExp | null;
@@ -53,7 +53,8 @@ export class PathPattern {
       return { isMatch: false, mayHold: true };
     }
     if (component !== null)
-      return component.test(textOf(name))
+      // `?` and `[…]` stand for a character, which may have several bytes.
+      return component.test(nameText(name))
         ? this.#from(below, rest)
         : { isMatch: false, mayHold: false };
     for (let taken = 0; taken <= names.length; taken++) {
@@ -63,11 +64,6 @@ export class PathPattern {
     }
     return { isMatch: false, mayHold: true };
   }
-}
-
-/** `?` and `[…]` stand for a character, which may have several bytes. */
-function textOf(name: string): string {
-  return Buffer.from(name, 'latin1').toString('utf8');
 }
 
 /** One component: `*`, `?`, `[a-z]`, `[^a-z]`, and a backslash before what is meant as it is. */

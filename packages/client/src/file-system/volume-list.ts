@@ -6,6 +6,7 @@ import {
   type ListedEntry,
   type NodeAnswer,
   type NodeReference,
+  nameText,
   type RequestContext,
   ROOT_INODE,
   ROOT_VOLUME,
@@ -134,7 +135,7 @@ function isGone(error: unknown): boolean {
 /** A name as the kernel gave it (latin1, one character a byte) as text; ENAMETOOLONG. */
 function fileNameToText(name: string): string {
   if (name.length > LIMITS.volumeNameBytesMax) throw new HoldfastError('ENAMETOOLONG');
-  return Buffer.from(name, 'latin1').toString('utf8');
+  return nameText(name);
 }
 
 function textToFileName(text: string): string {

@@ -6,6 +6,7 @@ import {
   HoldfastError,
   isIncompleteError,
   type NodeReference,
+  nameText,
   RESTORES_AT,
   type VolumeRecord,
 } from '@holdfast/protocol';
@@ -197,7 +198,7 @@ async function refuseContent(
 ): Promise<void> {
   const at = await directoryAt(sink, names);
   if (at === undefined || (await at.names()).length === 0) return;
-  const path = Buffer.from(names.join('/'), 'latin1').toString('utf8');
+  const path = nameText(names.join('/'));
   throw new HoldfastError(
     'CONFLICT',
     `${volume}:/${path} is not empty; say with --overwrite what happens to its files (always, if-changed, if-newer, never)`,
