@@ -103,3 +103,12 @@ it('counts a directory in the way as removed in an exact dry run', async () => {
   const options = await backUp({ sink, isExact: true, isDryRun: true });
   expect(await restore(repository, options)).toMatchObject({ files: 1, removed: 1 });
 });
+
+it('names what is in the way in its own letters', async () => {
+  await writeFile(at('from/süß'), 'a');
+  await mkdir(at('to/süß'));
+  const options = await backUp();
+  for (const sink of [options.sink, new DrySink(options.sink)])
+    await expect(restore(repository, { ...options, sink })).rejects.toThrow('where süß belongs');
+  await expect(new DirectorySink(at('from/süß/below')).root()).rejects.toThrow('süß/below:');
+});

@@ -18,7 +18,7 @@ import {
   symlink,
   unlink,
 } from 'node:fs/promises';
-import { aclBitOf, type FileKind, HoldfastError } from '@holdfast/protocol';
+import { aclBitOf, type FileKind, HoldfastError, nameText } from '@holdfast/protocol';
 import type { ByteRange, Xattr } from './entry.ts';
 import { bytesOf, O_PATH } from './open-directory.ts';
 import type {
@@ -81,7 +81,7 @@ async function guarded<T>(name: string, step: () => Promise<T>): Promise<T> {
   try {
     return await step();
   } catch (error) {
-    throw failed(error, name);
+    throw failed(error, nameText(name));
   }
 }
 
@@ -103,7 +103,7 @@ async function clear(path: string, name: string): Promise<void> {
   if (found.isDirectory())
     throw new HoldfastError(
       'EEXIST',
-      `a directory stands where ${name} belongs; remove it or write elsewhere`,
+      `a directory stands where ${nameText(name)} belongs; remove it or write elsewhere`,
     );
   await unlink(bytesOf(path));
 }
@@ -147,7 +147,11 @@ class Attributes {
   #xattr(path: string, name: string, xattr: Xattr): void {
     const result = setXattr(path, xattr.name, xattr.value);
     if (result >= 0) return;
-    this.#problem(name, `xattr ${xattr.name}`, new HoldfastError('ENOTSUP', `errno ${-result}`));
+    this.#problem(
+      name,
+      `xattr ${nameText(xattr.name)}`,
+      new HoldfastError('ENOTSUP', `errno ${-result}`),
+    );
   }
 
   async #attempt(name: string, what: string, step: () => Promise<void>): Promise<void> {
@@ -424,7 +428,7 @@ export class DirectorySink implements TreeSink {
   }
 
   root(): Promise<SinkDirectory> {
-    return guarded(this.#root, async () => {
+    return guarded(Buffer.from(this.#root).toString('latin1'), async () => {
       await mkdir(this.#root, { recursive: true, mode: 0o700 });
       const handle = await open(this.#root, O_RDONLY | O_DIRECTORY);
       return new OpenDirectory(handle, this.#attributes);

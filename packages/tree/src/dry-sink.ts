@@ -1,5 +1,5 @@
 /** A sink that changes nothing, and answers as the real one would. */
-import { HoldfastError } from '@holdfast/protocol';
+import { HoldfastError, nameText } from '@holdfast/protocol';
 import type { FileOptions, Present, SinkDirectory, SinkEntry, SinkFile, TreeSink } from './sink.ts';
 
 const LOOK = { isLook: true } as const;
@@ -82,7 +82,7 @@ class DryDirectory implements SinkDirectory {
     if (found?.kind !== 'directory') return found;
     throw new HoldfastError(
       'EEXIST',
-      `a directory stands where ${name} belongs; remove it or write elsewhere`,
+      `a directory stands where ${nameText(name)} belongs; remove it or write elsewhere`,
     );
   }
 }

@@ -7,6 +7,7 @@ import {
   LIMITS,
   type NodeAnswer,
   type NodeReference,
+  nameText,
   SNAPSHOTS_NAME,
 } from '@holdfast/protocol';
 import type { ByteRange } from './entry.ts';
@@ -141,7 +142,7 @@ class VolumeDirectory implements SinkDirectory {
     const found = await this.#writer.look(this.#node, name);
     if (found === undefined) return undefined;
     if (found.attributes.kind !== 'directory')
-      throw new HoldfastError('ENOTDIR', `${name} is not a directory`);
+      throw new HoldfastError('ENOTDIR', `${nameText(name)} is not a directory`);
     return new VolumeDirectory(this.#writer, found.node, {
       root: this.#root,
       ...(isLook ? {} : { kept: found.attributes }),
@@ -219,7 +220,10 @@ class VolumeDirectory implements SinkDirectory {
     for (const name of [...this.#writer.linksFrom, ...existing]) {
       target = await this.#writer.look(parent, name);
       if (target === undefined)
-        throw new HoldfastError('NOT_FOUND', `no ${existing.join('/')} to link ${entry.name} to`);
+        throw new HoldfastError(
+          'NOT_FOUND',
+          `no ${nameText(existing.join('/'))} to link ${nameText(entry.name)} to`,
+        );
       parent = target.node;
     }
     if (target === undefined) throw new HoldfastError('INTERNAL', 'a link needs a name to link to');
@@ -251,7 +255,7 @@ class VolumeDirectory implements SinkDirectory {
       name === SNAPSHOTS_NAME ? 'where a volume shows its snapshots' : 'of work under way';
     throw new HoldfastError(
       'CONFLICT',
-      `'${name}' in the root of a volume is ${meaning}: leave it out of what is brought in (of a backup with --exclude /${name})`,
+      `'${nameText(name)}' in the root of a volume is ${meaning}: leave it out of what is brought in (of a backup with --exclude /${nameText(name)})`,
     );
   }
 
@@ -259,7 +263,7 @@ class VolumeDirectory implements SinkDirectory {
     const { kind, name, rdev, target, uid, gid } = entry;
     this.#checkName(name);
     if (rdev >= 2n ** 32n)
-      throw new HoldfastError('EINVAL', `${name}: a device number has 32 bits`);
+      throw new HoldfastError('EINVAL', `${nameText(name)}: a device number has 32 bits`);
     const options = { kind, mode, rdev: Number(rdev), target, exclusive: true };
     const { fileSystem } = this.#writer;
     return fileSystem.create(this.#node, name, options, this.#writer.context(uid, gid));
@@ -272,7 +276,8 @@ class VolumeDirectory implements SinkDirectory {
       if (codeOf(error) !== 'EEXIST') throw error;
     }
     const found = await this.#writer.look(this.#node, entry.name);
-    if (found === undefined) throw new HoldfastError('ENOENT', `${entry.name} was removed`);
+    if (found === undefined)
+      throw new HoldfastError('ENOENT', `${nameText(entry.name)} was removed`);
     return { ...found, isNew: false };
   }
 
@@ -291,7 +296,7 @@ class VolumeDirectory implements SinkDirectory {
       if (codeOf(error) !== 'EISDIR') throw error;
       throw new HoldfastError(
         'EEXIST',
-        `a directory stands where ${name} belongs; remove it or write elsewhere`,
+        `a directory stands where ${nameText(name)} belongs; remove it or write elsewhere`,
         { cause: error },
       );
     }

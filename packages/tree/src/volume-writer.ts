@@ -6,6 +6,7 @@ import {
   HoldfastError,
   type NodeAnswer,
   type NodeReference,
+  nameText,
   type RequestContext,
   storableTime,
 } from '@holdfast/protocol';
@@ -87,7 +88,7 @@ export class VolumeWriter {
         await this.fileSystem.setXattr(node, name, value, { mode: 'set' }, this.context());
       } catch (error) {
         if (!ATTRIBUTE_REFUSALS.has(codeOf(error) ?? '')) throw error;
-        this.problem(entry.name, `xattr ${name}`, error);
+        this.problem(entry.name, `xattr ${nameText(name)}`, error);
       }
     }
     const { mode, uid, gid } = entry;
