@@ -112,3 +112,15 @@ it('names what is in the way in its own letters', async () => {
     await expect(restore(repository, { ...options, sink })).rejects.toThrow('where süß belongs');
   await expect(new DirectorySink(at('from/süß/below')).root()).rejects.toThrow('süß/below:');
 });
+
+it.each([
+  ['if-changed', true],
+  ['never', false],
+] as const)('%s replaces a file on the way to what is included: %s', async (overwrite, does) => {
+  await mkdir(at('from/way'));
+  await writeFile(at('from/way/a'), 'a');
+  await writeFile(at('to/way'), 'a file');
+  const options = await backUp({ overwrite, filter: new PathFilter({ include: ['a'] }) });
+  expect(await restore(repository, options)).toMatchObject({ files: does ? 1 : 0 });
+  expect((await stat(at('to/way'))).isDirectory()).toBe(does);
+});

@@ -321,7 +321,8 @@ class RestoreRun {
     // One that only leads to what is meant stays as it is, if it is there.
     // Below a new root, only an earlier attempt can have made it.
     const mayStay = meant === 'inside' && this.#options.isNewRoot !== true;
-    const there = mayStay ? await into.enter(node.name) : undefined;
+    const stays = mayStay && (await into.look(node.name))?.kind === 'directory';
+    const there = stays ? await into.enter(node.name) : undefined;
     // The next attempt would leave it as it is, so it gets its owner and mode at once.
     if (meant === 'inside' && there === undefined)
       await (await into.directory(node)).finish({ ...node, mode: node.mode | 0o700 });
