@@ -1,7 +1,7 @@
 /** Finds out from /proc which volumes containers have mounted. */
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
-import { isShortage } from '@holdfast/protocol';
-import { type MountEntry, type MountRoot, parseMountinfo } from './mount-root.ts';
+import { isShortage, type MountEntry, parseMountinfo } from '@holdfast/protocol';
+import type { MountRoot } from './mount-root.ts';
 
 /**
  * Volumes that some mount namespace of this host has mounted by themselves, as containers do; only

@@ -4,6 +4,8 @@ import { constants } from 'node:os';
 import { dirname, join } from 'node:path';
 import {
   HoldfastError,
+  type MountEntry,
+  parseMountinfo,
   RECEIVING_NAME,
   STAGE_AMONG,
   STAGE_PREFIX,
@@ -23,31 +25,6 @@ const LOOK_MS = 1_000;
 /** Questions, and flushes, in flight: a mount that hangs must not take all threads of the process. */
 const QUESTIONS_MAX = 2;
 const FLUSHES_MAX = 1;
-/** One line of /proc/PID/mountinfo, proc(5). */
-export interface MountEntry {
-  /** major:minor */
-  readonly device: string;
-  /** The folder of the file system that is mounted. */
-  readonly root: string;
-  readonly mountPoint: string;
-  readonly type: string;
-}
-
-/** Parses a mountinfo file; blanks and the like are written there as \\040 (octal). */
-export function parseMountinfo(text: string): MountEntry[] {
-  const plain = (field: string): string => {
-    return field.replace(/\\([0-7]{3})/g, (_, octal: string) => {
-      return String.fromCharCode(Number.parseInt(octal, 8));
-    });
-  };
-  return text.split('\n').flatMap((line) => {
-    const [head = '', tail = ''] = line.split(' - ');
-    const [, , device, root, mountPoint] = head.split(' ');
-    const [type] = tail.split(' ');
-    if (device === undefined || root === undefined || mountPoint === undefined || !type) return [];
-    return [{ device, root: plain(root), mountPoint: plain(mountPoint), type }];
-  });
-}
 
 /** The place where the cluster's volumes are folders for containers: a mount of its own, or /mnt/cluster. */
 export class MountRoot {
