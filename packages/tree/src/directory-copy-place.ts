@@ -2,6 +2,7 @@
  * A copy into a directory of this host. Steps go through descriptors, as those of a DirectorySink do;
  * the place can be entered by its owner only until the copy is complete.
  */
+
 import { randomBytes } from 'node:crypto';
 import { constants } from 'node:fs';
 import {
@@ -11,11 +12,13 @@ import {
   open,
   opendir,
   readdir,
+  realpath,
   rename,
   rmdir,
   unlink,
 } from 'node:fs/promises';
-import { HoldfastError } from '@holdfast/protocol';
+import { join } from 'node:path';
+import { HoldfastError, nameText } from '@holdfast/protocol';
 import {
   type CopyPlace,
   type CopyTarget,
@@ -24,6 +27,7 @@ import {
   PLACE_ATTEMPTS_MAX,
 } from './copy-place.ts';
 import { DirectorySink } from './directory-sink.ts';
+import { refuseMounts, removeIfEmpty } from './mount-points.ts';
 import { bytesOf } from './open-directory.ts';
 import type { AttributeProblem } from './sink.ts';
 import { COPY_ID_BYTES, copyName, isCopyName } from './stage-names.ts';
@@ -63,6 +67,7 @@ async function openIfThere(directory: FileHandle, name: string): Promise<FileHan
 async function removeEntry(parent: FileHandle, name: string): Promise<void> {
   const path = bytesOf(at(parent, name));
   if ((await kindOf(parent, name)) !== true) return unlink(path);
+  if (await removeIfEmpty(at(parent, name))) return;
   const directory = await openDirectory(parent, name);
   try {
     for (const below of await readdir(at(directory, '.'), { encoding: 'latin1' }))
@@ -124,13 +129,14 @@ export class DirectoryCopyPlace implements CopyPlace {
 
   /**
    * Makes a place in a directory that exists, by absolute path. NOT_FOUND, FORBIDDEN, and before
-   * anything is made, for the target: EEXIST, EISDIR, ENOTDIR.
+   * anything is made, for the target: EEXIST, EISDIR, ENOTDIR, and EBUSY when it holds a mount.
    */
   static async begin(path: string, options: PlaceOptions): Promise<DirectoryCopyPlace> {
     return readable(path, async () => {
       const parent = await open(path, O_RDONLY | O_DIRECTORY);
       try {
         checkTarget(options.target, await kindOf(parent, options.target.name));
+        await refuseMounts(join(await realpath(path), nameText(options.target.name)));
         await removeAbandoned(parent);
         for (let attempt = 0; attempt < PLACE_ATTEMPTS_MAX; attempt++) {
           const stage = await tryToMake(parent);
@@ -225,7 +231,9 @@ async function removeAbandoned(parent: FileHandle): Promise<void> {
     try {
       if (handle !== undefined && lockAlone(handle.fd)) await removeEntry(parent, name);
     } catch (error) {
-      if (systemCodeOf(error) !== 'ENOENT') throw error; // somebody else has removed it
+      // Somebody else has removed it, or it stays for as long as something is mounted in it.
+      const code = systemCodeOf(error);
+      if (code !== 'ENOENT' && code !== 'EBUSY') throw error;
     } finally {
       await handle?.close();
     }

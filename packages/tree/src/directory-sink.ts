@@ -3,6 +3,7 @@
  * (`/proc/self/fd/N/name`, openat(2) in effect) and never follows a symbolic link. So nothing is written
  * outside of the directory, whatever names and links a hostile archive has, or another user makes there.
  */
+
 import { type BigIntStats, constants } from 'node:fs';
 import {
   chmod,
@@ -20,6 +21,7 @@ import {
 } from 'node:fs/promises';
 import { aclBitOf, type FileKind, HoldfastError, nameText } from '@holdfast/protocol';
 import type { ByteRange, Xattr } from './entry.ts';
+import { removeIfEmpty } from './mount-points.ts';
 import { bytesOf, O_PATH } from './open-directory.ts';
 import type {
   AttributeProblem,
@@ -321,6 +323,7 @@ class OpenDirectory implements SinkDirectory {
       const found = await existing(path);
       if (found === undefined) return;
       if (!found.isDirectory()) return unlink(bytesOf(path));
+      if (await removeIfEmpty(path)) return;
       // By descriptors all the way down: nobody can put a link in the way.
       const below = await this.#open(name);
       try {

@@ -70,7 +70,7 @@ export interface SinkDirectory {
   look(name: string): Promise<Present | undefined>;
   /** All names that are there, but for those of hidden directories in which something is built. */
   names(): Promise<readonly string[]>;
-  /** Removes what has a name, a directory with all below it; nothing is followed. Without effect when it is gone. */
+  /** Removes what has a name, a directory with all below it; nothing is followed. Without effect when it is gone. EBUSY at a mount point. */
   remove(name: string): Promise<void>;
   /** A symbolic link, fifo, socket or device. */
   special(entry: SinkEntry): Promise<void>;
