@@ -247,6 +247,16 @@ describe('a restore into what is there', () => {
     expect(fs.readFileSync(join(outside, 'precious'), 'utf8')).toBe('p');
   });
 
+  it('deletes neither its own repository in a volume, nor all volumes', async () => {
+    await done('volume', 'create', 'own');
+    const repo = ['--repo', at('own', 'r')];
+    await done('backup', 'repo', 'init', ...repo);
+    await done('backup', 'create', 'own', ...repo);
+    const over = ['backup', 'restore', 'latest', ...repo, '--overwrite', '--delete', '--to'];
+    expect((await here(...over, 'own')).stderr).toContain('would remove the repository');
+    expect((await here(...over, at(), '--dry-run')).stderr).toContain('would empty all volumes');
+  });
+
   it('says what to do when the volume is too small, and makes room with --delete', async () => {
     await done('volume', 'create', 'small', '--size', '3M');
     fs.mkdirSync(at('small', 'd'));

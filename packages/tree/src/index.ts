@@ -6,6 +6,7 @@ export { DirectorySink } from './directory-sink.ts';
 export { DirectorySource } from './directory-source.ts';
 export { DrySink } from './dry-sink.ts';
 export { type ByteRange, isSafeName, type TreeEntry, type Xattr } from './entry.ts';
+export { isWithin, ownMounts } from './mount-points.ts';
 export type {
   AttributeProblem,
   SinkDirectory,

@@ -14,9 +14,14 @@ import {
   type WorkReport,
 } from '@holdfast/volume-jobs/backup/backup-volume';
 import { chooseBackup } from '@holdfast/volume-jobs/backup/choose-backup';
-import { openPlace, type PlaceOptions } from '@holdfast/volume-jobs/backup/repository-place';
+import {
+  openPlace,
+  type PlaceOptions,
+  pathsOfPlace,
+} from '@holdfast/volume-jobs/backup/repository-place';
 import { policyLines } from '@holdfast/volume-jobs/restore/policy';
 import { previewRestore } from '@holdfast/volume-jobs/restore/preview';
+import { refuseHarm } from '@holdfast/volume-jobs/restore/refuse-harm';
 import { parseRestoreTarget, type RestoreTarget } from '@holdfast/volume-jobs/restore/restore-over';
 import { connectToCluster, ownClusterId } from '@holdfast/volume-jobs/this-host';
 import { timeText } from '@holdfast/volume-jobs/time-text';
@@ -109,10 +114,10 @@ async function restoreHere(
       'a restore works on this host and its cluster; leave out --host, or run it there',
     );
   checkFilter(options);
-  const { repository } = await openPlace(options, dataDirectory);
+  const { repository, place } = await openPlace(options, dataDirectory);
   const clusterId = await ownClusterId(dataDirectory);
   const snapshot = await chooseBackup(repository, id, { volume: options.volume, clusterId });
-  const work = { repository, snapshot, target, options };
+  const work = { repository, place, snapshot, target, options };
   const { counts, kept, policy } = await working(
     output,
     `restore to ${options.to}`,
@@ -174,11 +179,13 @@ interface Restored extends RestoredVolume {
 async function restoreTo(
   {
     repository,
+    place,
     snapshot,
     target,
     options,
   }: {
     readonly repository: Repository;
+    readonly place: string;
     readonly snapshot: BackupSnapshot;
     readonly target: RestoreTarget;
     readonly options: RestoreCommandOptions;
@@ -199,6 +206,8 @@ async function restoreTo(
       ? {}
       : { overwrite: overwrite === true ? 'if-changed' : overwrite }),
   } as const;
+  const needed = { ...pathsOfPlace(place, options), "Holdfast's data directory": dataDirectory };
+  await refuseHarm(repository, { request, target, needed }, report.signal);
   if (options.dryRun === true) {
     const of = { request, target, dataDirectory };
     return { counts: await previewRestore(repository, of, report) };

@@ -53,14 +53,30 @@ export function placeFromEnvironment(repo: string, env: Environment = process.en
   };
 }
 
+function namedFile(env: Environment): string | undefined {
+  return PASSWORD_FILES.map((name) => env[name]).find((file) => file);
+}
+
+/** The paths of this host without which a repository is lost, by what they are. */
+export function pathsOfPlace(
+  place: string,
+  { passwordFile }: Pick<PlaceOptions, 'passwordFile'>,
+): Record<string, string> {
+  const directory = place.replace(/^local:/, '');
+  const file = passwordFile ?? namedFile(process.env);
+  return {
+    ...(directory.startsWith('/') && { 'the repository': directory }),
+    ...(file !== undefined && { 'the password file': file }),
+  };
+}
+
 /** The password, from a file or the environment, never from the command line. BAD_CONFIG without one. */
 export async function passwordOf(
   { passwordFile }: Pick<PlaceOptions, 'passwordFile'>,
   env: Environment = process.env,
 ): Promise<string> {
-  const named = PASSWORD_FILES.map((name) => env[name]).find((file) => file);
   const given = PASSWORDS.map((name) => env[name]).find((password) => password);
-  const file = passwordFile ?? (given === undefined ? named : undefined);
+  const file = passwordFile ?? (given === undefined ? namedFile(env) : undefined);
   if (file === undefined && given === undefined)
     throw new HoldfastError(
       'BAD_CONFIG',
