@@ -2,7 +2,7 @@
 import { forEachOf } from '@holdfast/waiting';
 import type { ChangeGate } from './change-gate.ts';
 import type { LoggedStep } from './log-records.ts';
-import { releasesFor } from './net-effect.ts';
+import { releasesFor } from './net-locks.ts';
 import { isOutage, leaveRefusal } from './outcomes.ts';
 import type { VolumeChangesOptions } from './volume-changes-options.ts';
 

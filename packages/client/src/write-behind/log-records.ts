@@ -21,6 +21,9 @@ export interface LoggedStep extends BatchStep {
   readonly bytes: number;
 }
 
+/** A step, and what came of it. */
+export type AnsweredStep = Pick<LoggedStep, 'timeNs' | 'operation' | 'answer'>;
+
 /**
  * A record: its length in 4 bytes, little endian, then MessagePack. The page cache outlives a killed process;
  * the file need not outlive the host.

@@ -63,6 +63,28 @@ it.each<Operation>([
   expect(net(...operations)).toEqual(operations);
 });
 
+it('joins mapped pages that lie in the file, but not with other writes', () => {
+  const pages = (...extents: ExtentWrite[]) => ({ ...write(...extents), keepSize: true });
+  const [a, b] = [text(0, 'a'), text(1, 'b')];
+  const others = [write(a), pages(a), pages(text(2, 'c'))];
+  const answer = { attributes: { size: 2 } as Attributes };
+  const steps = [pages(a), pages(b), pages(a), ...others].map((operation) => ({
+    timeNs: 1n,
+    operation,
+    answer,
+  }));
+  expect(netEffect(steps).map(({ operation }) => operation)).toEqual([pages(b, a), ...others]);
+});
+
+it('sends one step for a range that is locked and unlocked again and again', () => {
+  const [stays, take, free] = [
+    lock('a', 'write', 9),
+    lock('a', 'write', 1),
+    lock('a', 'unlock', 1),
+  ];
+  expect(net(stays, take, free, take, free, take, free)).toEqual([stays, free]);
+});
+
 it('leaves out locks that were given up, and keeps those that are held', () => {
   const [take, free] = [lock('a', 'write'), lock('a', 'unlock')];
   const freePart = lock('a', 'unlock', 5);

@@ -2,18 +2,20 @@
  * Makes the steps of a batch fewer. A batch takes effect as a whole, so nobody sees what was there between two of its
  * steps, and each step that is left out is one that no replica has to apply.
  */
-import { type ExtentWrite, type InodeNumber, LIMITS, type Operation } from '@holdfast/protocol';
-import type { LoggedStep } from './log-records.ts';
+import {
+  type ExtentWrite,
+  type InodeNumber,
+  LIMITS,
+  type Operation,
+  type OperationAnswer,
+} from '@holdfast/protocol';
+import type { AnsweredStep } from './log-records.ts';
+import { withNetLocks } from './net-locks.ts';
 import { bytesOf, OF_LOCKS, type WriteExtents } from './steps.ts';
-
-/** A step, and what came of it. */
-export type AnsweredStep = Pick<LoggedStep, 'timeNs' | 'operation' | 'answer'>;
-
-type Release = Extract<Operation, { op: 'release-locks' }>;
 
 /** Steps after which programs see the same files, times and locks as after `steps`. */
 export function netEffect(steps: readonly AnsweredStep[]): readonly AnsweredStep[] {
-  return withWritesJoined(withoutReleasedLocks(withoutWritesToTemporaries(steps)));
+  return withWritesJoined(withNetLocks(withoutWritesToTemporaries(steps)));
 }
 
 /** Nobody can read a file any more that was made, removed and closed: such as the journal of each commit of SQLite. */
@@ -44,49 +46,8 @@ function withoutWritesToTemporaries(steps: readonly AnsweredStep[]): readonly An
 
 function mayEmpty(operation: Operation): boolean {
   if (operation.op === 'set-attributes') return operation.size !== undefined;
-  if (operation.op === 'write-extents') return !isPlainWrite(operation);
+  if (operation.op === 'write-extents') return operation.keepSize === true || !isAllData(operation);
   return operation.op === 'fallocate';
-}
-
-/** All that an owner did to its locks of a file, up to giving up all of them, becomes that alone. */
-function withoutReleasedLocks(steps: readonly AnsweredStep[]): readonly AnsweredStep[] {
-  const releasedAt = new Map<string, number>();
-  for (const [at, { operation }] of steps.entries())
-    if (releasesAll(operation)) releasedAt.set(keyOf(releaseFor(operation)), at);
-  if (releasedAt.size === 0) return steps;
-  const released = new Set<string>();
-  return steps.flatMap((step, at) => {
-    const operation = releaseFor(step.operation);
-    const key = keyOf(operation);
-    if (operation === undefined || at > (releasedAt.get(key) ?? -1)) return [step];
-    if (released.has(key)) return [];
-    released.add(key);
-    // In place of the first: other owners may take, in between, what this one had before the batch.
-    return [{ ...step, operation }];
-  });
-}
-
-/** What gives up all locks of each file and owner that the steps are about. */
-export function releasesFor(steps: readonly AnsweredStep[]): readonly Release[] {
-  const releases = steps.flatMap(({ operation }) => releaseFor(operation) ?? []);
-  return [...new Map(releases.map((release) => [keyOf(release), release])).values()];
-}
-
-function releasesAll(operation: Operation): boolean {
-  if (operation.op !== 'set-lock') return operation.op === 'release-locks';
-  const { type, start, end } = operation.lock;
-  return type === 'unlock' && start === 0 && end === Number.MAX_SAFE_INTEGER;
-}
-
-/** What gives up all locks of the file and the owner that a step is about; undefined: it is not about locks. */
-function releaseFor(operation: Operation): Release | undefined {
-  if (operation.op !== 'set-lock') return operation.op === 'release-locks' ? operation : undefined;
-  const { family, owner } = operation.lock;
-  return { op: 'release-locks', ino: operation.ino, family, owner };
-}
-
-function keyOf(release: Release | undefined): string {
-  return release === undefined ? '' : `${release.ino}/${release.family}/${release.owner}`;
 }
 
 /** Writes to one file between which nothing else was done to it. */
@@ -105,7 +66,7 @@ function withWritesJoined(steps: readonly AnsweredStep[]): readonly AnsweredStep
   const open = new Map<InodeNumber | undefined, Run>();
   for (const [at, step] of steps.entries()) {
     const { operation, answer } = step;
-    if (!isPlainWrite(operation)) {
+    if (operation.op !== 'write-extents' || !mayJoin(operation, answer)) {
       for (const ino of filesChangedBy(step)) open.delete(ino);
       continue;
     }
@@ -131,10 +92,15 @@ function withWritesJoined(steps: readonly AnsweredStep[]): readonly AnsweredStep
   return joined.filter((step) => step !== undefined);
 }
 
-/** Not pages of a mapping, which end where the file ends at their moment, and not holes. */
-function isPlainWrite(operation: Operation): operation is WriteExtents {
-  if (operation.op !== 'write-extents' || operation.keepSize === true) return false;
-  const { extents } = operation;
+/** Mapped pages behind the end of the file are not written, so their time must not become the file's. */
+function mayJoin(write: WriteExtents, { attributes }: OperationAnswer): boolean {
+  if (!isAllData(write)) return false;
+  if (write.keepSize !== true) return true;
+  const size = attributes?.size ?? 0;
+  return !write.append && write.extents.every(({ offset, length }) => offset + length <= size);
+}
+
+function isAllData({ extents }: WriteExtents): boolean {
   return extents.length > 0 && extents.every(({ source }) => source.kind !== 'zero');
 }
 
@@ -147,6 +113,7 @@ function filesChangedBy({ operation, answer }: AnsweredStep): readonly (InodeNum
 
 function fits({ last, bytes, extents }: Run, write: WriteExtents): boolean {
   return (
+    last.keepSize === write.keepSize &&
     last.killPrivileges === write.killPrivileges &&
     extents.length + write.extents.length <= LIMITS.writeExtentsMax &&
     bytes + bytesOf(write.extents) <= LIMITS.allocateBytesMax

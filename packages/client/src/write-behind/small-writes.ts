@@ -12,8 +12,8 @@ import {
   LIMITS,
 } from '@holdfast/protocol';
 import { INTENDED_BYTES_MAX } from './change-log.ts';
-import type { LoggedStep } from './log-records.ts';
-import { type AnsweredStep, netEffect } from './net-effect.ts';
+import type { AnsweredStep, LoggedStep } from './log-records.ts';
+import { netEffect } from './net-effect.ts';
 import { STEPS_OF_CHUNK_MAX } from './sequential-writes.ts';
 import { allocatedBy, bytesOf, chunkLengths, EXTENT_BYTES } from './steps.ts';
 

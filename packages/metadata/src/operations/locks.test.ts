@@ -97,7 +97,7 @@ describe('posix locks', () => {
     expect(shard.code(gone)).toBe('ESTALE');
   });
 
-  it('are bounded in number', () => {
+  it('are bounded in number, but not in the middle of a batch', () => {
     const { shard, ino, lock } = fileOf();
     const one = { holder: 1, owner: 'A', pid: 1, type: 'read' } as const;
     const locks = Array.from({ length: LIMITS.locksPerInodeMax }, (_, index) => ({
@@ -110,6 +110,12 @@ describe('posix locks', () => {
     expect(lock(posix('read', 1_000_000, END))).toBe('ENOLCK');
     expect(lock(posix('unlock', 0, 1))).toBe('ok');
     expect(lock(posix('read', 1_000_000, END))).toBe('ok');
+    shard.do({ op: 'acquire-delegation', exclusive: true });
+    const steps = [posix('unlock', 2_000_000, 2_000_001), posix('unlock', 2, 3)].map((one) => ({
+      timeNs: shard.nowNs,
+      operation: { op: 'set-lock', ino, lock: one } as const,
+    }));
+    expect(shard.code({ op: 'batch', steps, nextInode: ino + 1 })).toBe('ok');
   });
 
   it('are dropped with their owner, and that succeeds without any', () => {

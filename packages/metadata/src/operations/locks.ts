@@ -35,7 +35,8 @@ function locksOf(context: Context, ino: Of<'set-lock'>['ino']): LocksRecord {
 function putLocks(context: Context, ino: Of<'set-lock'>['ino'], record: LocksRecord): void {
   const key = locksKey(context.volume, ino);
   const count = record.posix.length + record.flock.length;
-  if (count > LIMITS.locksPerInodeMax) throw new HoldfastError('ENOLCK');
+  // A batch leaves out locks that were given up again. Without them, others may lie in more pieces until its end.
+  if (count > LIMITS.locksPerInodeMax && context.isDone !== true) throw new HoldfastError('ENOLCK');
   if (count === 0) context.transaction.remove(LOCKS, key);
   else context.transaction.write(LOCKS, key, record);
 }
