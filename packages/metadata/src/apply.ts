@@ -166,8 +166,8 @@ function applyOnce(state: StateWriter, command: Command, session: SessionRecord)
   const steps: AppliedStep[] = [];
   const result = run(state, command, session, steps);
   const book = new Transaction(state);
-  // A batch whose chunks were too old comes again with new ones. It keeps its number, by which intent logs know it.
-  const comesAgain = command.operation.op === 'batch' && !result.ok && fenceOf(result.detail) > 0;
+  // A write or batch whose chunks were too old comes again with new ones, under the same number.
+  const comesAgain = !result.ok && fenceOf(result.detail) > 0;
   if (isFinal(result) && !comesAgain) {
     kept.push(sequence);
     book.write(ANSWER, answerKey(command.session, sequence), { result });

@@ -83,10 +83,16 @@ describe('a fence', () => {
     const first = shard.run(done.operation, done);
     fence(100);
     expect(shard.run(done.operation, done)).toEqual(first);
-    const late = shard.command(writing(madeAt(6)), { answeredBelow: 0 });
-    const refused = shard.run(late.operation, late);
-    fence(200);
-    expect(shard.run(late.operation, late)).toEqual(refused);
+  });
+
+  it('lets a refused write come again under its number with a new chunk, once', async () => {
+    const { shard, writing, fence, look } = shardWithFile();
+    fence(100);
+    const { sequence } = shard.command(writing(madeAt(6)));
+    const send = (second: number) =>
+      shard.code(writing(madeAt(second)), { sequence, answeredBelow: 0 });
+    expect([6, 6, 100, 6, 101].map(send)).toEqual(['CHUNK_FREED', 'CHUNK_FREED', 'ok', 'ok', 'ok']);
+    expect((await look(madeAt(6), madeAt(100), madeAt(101))).known).toEqual([chunkId(madeAt(100))]);
   });
 
   it('is put up by the cluster only, for the whole shard, and is a second', async () => {
