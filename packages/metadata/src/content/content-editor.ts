@@ -98,7 +98,8 @@ export class ContentEditor {
   readonly #ino: InodeNumber;
   readonly #inode: InodeRecord;
   readonly #regions = new Map<number, OpenRegion>();
-  readonly #namedChunks = new Set<ChunkId>();
+  /** Each with its length. */
+  readonly #namedChunks = new Map<ChunkId, number>();
   #content: number;
   #regionEnd: number;
   #epoch: number;
@@ -301,8 +302,9 @@ export class ContentEditor {
 
   #name({ chunk, chunkLength }: ExtentSource & { kind: 'chunk' }): void {
     const { transaction, volume } = this.#context;
-    if (!this.#namedChunks.has(chunk)) registerChunk(transaction, { volume, chunk }, chunkLength);
-    this.#namedChunks.add(chunk);
+    if (this.#namedChunks.get(chunk) === chunkLength) return;
+    registerChunk(transaction, { volume, chunk }, chunkLength);
+    this.#namedChunks.set(chunk, chunkLength);
   }
 
   #placeInline(region: OpenRegion, at: number, bytes: Uint8Array): void {
@@ -427,7 +429,7 @@ export class ContentEditor {
     const { transaction, volume, nowNs } = this.#context;
     for (const [chunk, delta] of counts) countChunk(transaction, { volume, chunk }, delta);
     for (const chunk of counts.keys()) freeUnused(transaction, { volume, chunk }, nowNs);
-    for (const chunk of this.#namedChunks)
+    for (const chunk of this.#namedChunks.keys())
       if (!counts.has(chunk)) freeUnused(transaction, { volume, chunk }, nowNs);
   }
 

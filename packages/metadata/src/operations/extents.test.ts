@@ -215,6 +215,11 @@ describe('write-extents', () => {
     expect(shard.code(write(ino, [chunkExtent(0, 11, 1)]))).toBe('EINVAL');
   });
 
+  it('refuses a chunk that one command names with two lengths', () => {
+    const { shard, ino } = fileOf();
+    expect(shard.code(write(ino, [chunkExtent(0, 10, 1), chunkExtent(10, 11, 1)]))).toBe('EINVAL');
+  });
+
   it('publishes all ranges or none', async () => {
     const { shard, ino } = fileOf();
     const extents = [inlineExtent(0, 'abc'), inlineExtent(LIMITS.fileBytesMax, 'd')];
