@@ -298,19 +298,33 @@ it('fetches no window for a few neighbouring pages of a held file, but one for a
   expect(windows).toBe(1);
 });
 
-it('stores no mapped pages for a hold that cannot take them, once a quota has refused some', async () => {
-  const write = vi.fn<FileDataOptions['sink']['write']>(async ({ length }) => ({
-    chunk: NEW,
-    chunkLength: length,
-  }));
-  const { data } = fileIn(OLD, { sink: { write, fenced: () => {} } });
-  const writeBack = (hold?: number) => {
-    const commit = () =>
-      Promise.reject(new HoldfastError(hold === undefined ? 'EDQUOT' : 'EAGAIN'));
-    const how = { append: false, killPrivileges: false, keepSize: true, hold, commit };
-    return data.write(VOLUME, NODE, [{ offset: 0, bytes: Buffer.alloc(2 ** 20) }], how, CONTEXT);
-  };
-  await expect(writeBack()).rejects.toMatchObject({ code: 'EDQUOT' });
-  await expect(writeBack(1)).rejects.toMatchObject({ code: 'EAGAIN' });
-  expect(write).toHaveBeenCalledTimes(1);
-});
+it.each([
+  ['are not stored for a hold while they do not fit', { quotaBytes: 2 ** 21, allocated: false }, 0],
+  [
+    'are stored for a hold when there is room again',
+    { quotaBytes: 3 * 2 ** 20, allocated: false },
+    1,
+  ],
+  ['are stored for a hold when the quota is gone', { quotaBytes: 0, allocated: false }, 1],
+  ['are stored for a hold when they fill no hole', { quotaBytes: 100, allocated: true }, 1],
+])(
+  'after a quota has refused some, mapped pages %s',
+  async (_, { quotaBytes, allocated }, stored) => {
+    const extents = [{ offset: 0, length: 2 ** 20, source: { kind: 'zero', allocated } }];
+    const view = async () => ({ extents, quotaBytes, usedBytes: 2 ** 21 }) as never;
+    const write = vi.fn<FileDataOptions['sink']['write']>(async ({ length }) => ({
+      chunk: NEW,
+      chunkLength: length,
+    }));
+    const { data } = fileIn(OLD, { session: { view }, sink: { write, fenced: () => {} } });
+    const writeBack = (hold?: number) => {
+      const commit = () =>
+        Promise.reject(new HoldfastError(hold === undefined ? 'EDQUOT' : 'EAGAIN'));
+      const how = { append: false, killPrivileges: false, keepSize: true, hold, commit };
+      return data.write(VOLUME, NODE, [{ offset: 0, bytes: Buffer.alloc(2 ** 20) }], how, CONTEXT);
+    };
+    await expect(writeBack()).rejects.toMatchObject({ code: 'EDQUOT' });
+    await expect(writeBack(1)).rejects.toMatchObject({ code: 'EAGAIN' });
+    expect(write).toHaveBeenCalledTimes(1 + stored);
+  },
+);

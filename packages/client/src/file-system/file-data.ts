@@ -325,9 +325,8 @@ export class FileData {
     const plain = { op: 'write-extents', ino: node.ino, append, killPrivileges } as const;
     for (let anew = 0; ; anew++) {
       let extents = this.#withoutChunks(volume, node, pieces, mayKeep);
-      // If the hold refused these pages after they were stored, the shard would never hear of their chunks.
       if (extents === undefined && options.hold !== undefined && this.#isAtQuota(node.volume))
-        throw new HoldfastError('EAGAIN', 'the shard has to judge it');
+        await this.#checkRoom(volume, node, pieces, context);
       if (extents === undefined && this.#refusing.has(node.volume) && options.hasRepeats !== true) {
         // An empty write, as a request of its own.
         await commit({ ...plain, extents: [] }, { ...context, requestId: 0 });
@@ -355,6 +354,30 @@ export class FileData {
 
   #isAtQuota(volume: VolumeNumber): boolean {
     return performance.now() < (this.#atQuotaUntilMs.get(volume) ?? 0);
+  }
+
+  /**
+   * EAGAIN when pages fill more holes than the quota has room for. If a hold refused them after they were stored, the shard
+   * would never hear of their chunks. Pages that fit must pass: without a hold each changed place is written by itself.
+   */
+  async #checkRoom(
+    volume: VolumeRecord,
+    { ino }: NodeReference,
+    pieces: readonly PlacedBytes[],
+    { signal }: RequestContext,
+  ): Promise<void> {
+    const address = addressOf(volume);
+    let addedBytes = 0;
+    for (const { offset, bytes } of pieces) {
+      const view = { view: 'extents', ino, offset, length: bytes.length } as const;
+      const { extents } = await this.#session.view(address, view, signal);
+      for (const { source, length } of extents)
+        if (source.kind === 'zero' && !source.allocated) addedBytes += length;
+    }
+    if (addedBytes === 0) return;
+    const { usedBytes, quotaBytes } = await this.#session.view(address, { view: 'space' }, signal);
+    if (quotaBytes > 0 && usedBytes + addedBytes > quotaBytes)
+      throw new HoldfastError('EAGAIN', 'the shard has to judge it');
   }
 
   /** The extents of one piece that gets no chunk of its own. */
