@@ -2,7 +2,6 @@
 import {
   type Attributes,
   type ChunkId,
-  type ErrorCode,
   type ExtentWrite,
   type FrozenBytes,
   fenceOf,
@@ -22,6 +21,7 @@ import { ExtentCache, type ExtentWindow, WINDOW_BYTES } from './extent-cache.ts'
 import { hasOtherChunks, MovedBytes } from './moved-bytes.ts';
 import { NextFiles, SMALL_FILE_BYTES_MAX } from './next-files.ts';
 import { Readers, type Stretch } from './read-ahead.ts';
+import { RefusedWrites } from './refused-writes.ts';
 
 /** Stores bytes as one chunk: durable on enough replicas before a shard hears of it. */
 export interface ChunkSink {
@@ -37,16 +37,6 @@ export interface ChunkSink {
 
 /** Times that bytes are written anew whose chunks were given up, and are not merely fenced. */
 const ANEW_MAX = 16;
-
-/** Milliseconds for which a quota that has refused mapped pages is expected to do so again. */
-const AT_QUOTA_MS = 600_000;
-
-/** Refusals that an empty write would not get, so asking with one first is of no use. */
-const OF_ONE_WRITE: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
-  'CHUNK_FREED',
-  'EAGAIN',
-  'EDQUOT',
-]);
 
 /**
  * Bytes of a write up to which it shares a chunk with the writes that are sent with it. A chunk costs each replica as
@@ -113,13 +103,12 @@ export class FileData {
   readonly #readers = new Readers();
   readonly #moved = new MovedBytes();
   readonly #nextFiles: NextFiles;
-  /** Volumes whose shard has not taken a write. Its chunks stay for a day, so the shard is asked before more are stored. */
-  readonly #refusing = new Set<VolumeNumber>();
-  readonly #atQuotaUntilMs = new Map<VolumeNumber, number>();
+  readonly #refused: RefusedWrites;
   #filesAhead = 0;
 
   constructor(options: FileDataOptions) {
     this.#session = options.session;
+    this.#refused = new RefusedWrites(options.session);
     this.#sink = options.sink;
     this.#source = options.source;
     this.#isCached = options.isCached;
@@ -325,24 +314,23 @@ export class FileData {
     const plain = { op: 'write-extents', ino: node.ino, append, killPrivileges } as const;
     for (let anew = 0; ; anew++) {
       let extents = this.#withoutChunks(volume, node, pieces, mayKeep);
-      if (extents === undefined && options.hold !== undefined && this.#isAtQuota(node.volume))
-        await this.#checkRoom(volume, node, pieces, context);
-      if (extents === undefined && this.#refusing.has(node.volume) && options.hasRepeats !== true) {
-        // An empty write, as a request of its own.
-        await commit({ ...plain, extents: [] }, { ...context, requestId: 0 });
-        this.#refusing.delete(node.volume);
+      if (extents === undefined) {
+        if (options.hold !== undefined && this.#refused.isAtQuota(node.volume))
+          await this.#refused.checkRoom(addressOf(volume), node, pieces, context);
+        if (options.hasRepeats !== true && this.#refused.isRefusing(node.volume))
+          await this.#refused.checkShard(node.volume, () =>
+            commit({ ...plain, extents: [] }, { ...context, requestId: 0 }),
+          );
+        extents = (
+          await Promise.all(pieces.map((piece) => this.#store(volume, piece, context)))
+        ).flat();
       }
-      extents ??= (
-        await Promise.all(pieces.map((piece) => this.#store(volume, piece, context)))
-      ).flat();
       const operation = keepSize ? { ...plain, extents, keepSize } : { ...plain, extents };
       try {
         return await this.#extents.changing(node, () => commit(operation, context));
       } catch (error) {
         if (!(error instanceof HoldfastError)) throw error;
-        if (!OF_ONE_WRITE.has(error.code)) this.#refusing.add(node.volume);
-        if (keepSize && error.code === 'EDQUOT')
-          this.#atQuotaUntilMs.set(node.volume, performance.now() + AT_QUOTA_MS);
+        this.#refused.note(node.volume, error.code, { isMapped: keepSize });
         if (error.code !== 'CHUNK_FREED') throw error;
         // It took long until now: peers may have deleted them, and nothing of this command was done.
         const before = fenceOf(error.detail);
@@ -350,34 +338,6 @@ export class FileData {
         this.#sink.fenced(before);
       }
     }
-  }
-
-  #isAtQuota(volume: VolumeNumber): boolean {
-    return performance.now() < (this.#atQuotaUntilMs.get(volume) ?? 0);
-  }
-
-  /**
-   * EAGAIN when pages fill more holes than the quota has room for. If a hold refused them after they were stored, the shard
-   * would never hear of their chunks. Pages that fit must pass: without a hold each changed place is written by itself.
-   */
-  async #checkRoom(
-    volume: VolumeRecord,
-    { ino }: NodeReference,
-    pieces: readonly PlacedBytes[],
-    { signal }: RequestContext,
-  ): Promise<void> {
-    const address = addressOf(volume);
-    let addedBytes = 0;
-    for (const { offset, bytes } of pieces) {
-      const view = { view: 'extents', ino, offset, length: bytes.length } as const;
-      const { extents } = await this.#session.view(address, view, signal);
-      for (const { source, length } of extents)
-        if (source.kind === 'zero' && !source.allocated) addedBytes += length;
-    }
-    if (addedBytes === 0) return;
-    const { usedBytes, quotaBytes } = await this.#session.view(address, { view: 'space' }, signal);
-    if (quotaBytes > 0 && usedBytes + addedBytes > quotaBytes)
-      throw new HoldfastError('EAGAIN', 'the shard has to judge it');
   }
 
   /** The extents of one piece that gets no chunk of its own. */
