@@ -1,5 +1,5 @@
 /** Copies a file, or a directory with its content, from a source into a sink. */
-import { HoldfastError } from '@holdfast/protocol';
+import { HoldfastError, nameText } from '@holdfast/protocol';
 import type { SinkDirectory, SinkEntry, TreeSink } from './sink.ts';
 import type { SourceEntry, TreeSource } from './source.ts';
 
@@ -176,7 +176,7 @@ class Copy {
       const bytes = Buffer.allocUnsafe(Math.min(PIECE_BYTES, end - at));
       const count = await from.read(bytes, at);
       if (count < bytes.length)
-        throw new HoldfastError('CONFLICT', `${path} was cut off while it was read`);
+        throw new HoldfastError('CONFLICT', `${nameText(path)} was cut off while it was read`);
       await to.write(bytes, at);
       at += count;
       this.counts.bytes += count;

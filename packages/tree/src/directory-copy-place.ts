@@ -2,7 +2,6 @@
  * A copy into a directory of this host. Steps go through descriptors, as those of a DirectorySink do;
  * the place can be entered by its owner only until the copy is complete.
  */
-
 import { randomBytes } from 'node:crypto';
 import { constants } from 'node:fs';
 import {

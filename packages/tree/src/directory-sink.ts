@@ -3,7 +3,6 @@
  * (`/proc/self/fd/N/name`, openat(2) in effect) and never follows a symbolic link. So nothing is written
  * outside of the directory, whatever names and links a hostile archive has, or another user makes there.
  */
-
 import { type BigIntStats, constants } from 'node:fs';
 import {
   chmod,

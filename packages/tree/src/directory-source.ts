@@ -1,7 +1,7 @@
 /** A plain directory as a tree to read. */
 import { type BigIntStats, constants } from 'node:fs';
 import { type FileHandle, lstat, open, readdir, readlink } from 'node:fs/promises';
-import { type FileKind, HoldfastError } from '@holdfast/protocol';
+import { type FileKind, HoldfastError, nameText } from '@holdfast/protocol';
 import type { ByteRange, Xattr } from './entry.ts';
 import { bytesOf, withDirectory } from './open-directory.ts';
 import type { SourceEntry, SourceFile, TreeSource } from './source.ts';
@@ -24,10 +24,14 @@ function failed(error: unknown, path: string): HoldfastError {
   const code = (error as NodeJS.ErrnoException).code;
   const options = { cause: error, detail: { path } };
   if (code === 'ENOENT' || code === 'ENOTDIR' || code === 'ELOOP')
-    return new HoldfastError('NOT_FOUND', `${path} is gone`, options);
+    return new HoldfastError('NOT_FOUND', `${nameText(path)} is gone`, options);
   if (code === 'EACCES' || code === 'EPERM')
-    return new HoldfastError('FORBIDDEN', `may not read ${path}`, options);
-  return new HoldfastError('DISK_FAILED', `cannot read ${path}: ${String(error)}`, options);
+    return new HoldfastError('FORBIDDEN', `may not read ${nameText(path)}`, options);
+  return new HoldfastError(
+    'DISK_FAILED',
+    `cannot read ${nameText(path)}: ${String(error)}`,
+    options,
+  );
 }
 
 class DirectoryFile implements SourceFile {
@@ -119,7 +123,9 @@ export class DirectorySource implements TreeSource {
       const stats = await handle.stat({ bigint: true });
       if (stats.isFile() && stats.ino === entry.inode) return new DirectoryFile(handle, stats);
       await handle.close();
-      throw new HoldfastError('NOT_FOUND', `${path} was replaced meanwhile`, { detail: { path } });
+      throw new HoldfastError('NOT_FOUND', `${nameText(path)} was replaced meanwhile`, {
+        detail: { path },
+      });
     });
   }
 

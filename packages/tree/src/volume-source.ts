@@ -7,6 +7,7 @@ import {
   type InodeNumber,
   LIMITS,
   type NodeReference,
+  nameText,
   type RequestContext,
   type VolumeNumber,
 } from '@holdfast/protocol';
@@ -51,7 +52,10 @@ function entryOf(
 /** What is removed while it is read is NOT_FOUND, as the seam promises. */
 function failed(error: unknown, path: string): unknown {
   if (!['ENOENT', 'ESTALE'].includes(codeOf(error) ?? '')) return error;
-  return new HoldfastError('NOT_FOUND', `${path} is gone`, { cause: error, detail: { path } });
+  return new HoldfastError('NOT_FOUND', `${nameText(path)} is gone`, {
+    cause: error,
+    detail: { path },
+  });
 }
 
 class VolumeFile implements SourceFile {
@@ -160,7 +164,7 @@ export class VolumeSource implements TreeSource {
       found = await this.#listed({ name, ...answer });
     }
     if (found !== undefined && node.volume === this.#root.volume) return found;
-    throw new HoldfastError('NOT_FOUND', `${path} is gone`, { detail: { path } });
+    throw new HoldfastError('NOT_FOUND', `${nameText(path)} is gone`, { detail: { path } });
   }
 
   list(path: string, entry: SourceEntry): AsyncIterable<SourceEntry> {
