@@ -37,6 +37,31 @@ describe('a repository', () => {
     await expect(initRepository(options)).rejects.toMatchObject({ code: 'EEXIST' });
   });
 
+  it.each(['snapshots', 'index'] as const)(
+    'is not made over %s without a config',
+    async (folder) => {
+      const options = { store: new DirectoryStore(root), password: 'secret', cost: COST };
+      await (await initRepository(options)).save(folder, Buffer.from('{}'));
+      await options.store.delete('config');
+      await expect(initRepository(options)).rejects.toThrow('put a copy of it back');
+    },
+  );
+
+  it('opens beside the key that an interrupted init has left, whichever comes first', async () => {
+    const store = new DirectoryStore(root);
+    const options = { store, password: 'secret', cost: COST };
+    const configs = new Map<string, Uint8Array>();
+    while (configs.size < 2) {
+      configs.set((await initRepository(options)).config.id, await store.get('config'));
+      await store.delete('config');
+    }
+    for (const [id, bytes] of configs) {
+      await store.put('config', bytes);
+      expect((await openRepository(options)).config.id).toBe(id);
+      await store.delete('config');
+    }
+  });
+
   it('refuses an object that was changed', async () => {
     const store = new DirectoryStore(root);
     const made = await initRepository({ store, password: 'secret', cost: COST });

@@ -117,8 +117,8 @@ async function addSlot(
 }
 
 /**
- * Makes a new repository of version 2 with one password. EEXIST when there is one. The key slot is
- * written first: a crash before the config leaves a place where init works again.
+ * Makes a new repository of version 2 with one password. EEXIST when there is one, CORRUPT when one has
+ * lost its config. The key slot is written first: a crash before the config leaves a place where init works again.
  */
 export async function initRepository(
   options: RepositoryOptions & { readonly cost?: ScryptCost },
@@ -135,36 +135,18 @@ export async function initRepository(
   };
   const key = cipherKeyFrom(random(CIPHER_KEY_BYTES));
   const repository = new Repository({ store, config, key, surroundings });
+  // With a new key they would look damaged, and a repair would remove them.
+  for (const folder of ['snapshots', 'index'] as const)
+    if ((await repository.ids(folder)).length > 0)
+      throw new HoldfastError(
+        'CORRUPT',
+        'there are backups here, but the file config of their repository is missing; put a copy of it back, or name another place',
+      );
   const slot = await repository.addKey(password, cost);
   const outcome = await store.put('config', repository.seal(encodeConfig(config)));
   if (outcome === 'created') return repository;
   await store.delete(`keys/${slot}`);
   throw new HoldfastError('EEXIST', 'another process made the repository at the same time');
-}
-
-async function masterKey(store: Store, password: string, signal?: AbortSignal): Promise<CipherKey> {
-  let slots = 0;
-  let damage: unknown;
-  for await (const { key: name } of store.list('keys/', signal)) {
-    if (!isStorageId(name.slice('keys/'.length))) continue;
-    if (slots++ >= KEY_SLOTS_MAX) break;
-    try {
-      const key = await openSlot(decodeSlot(await store.get(name, undefined, signal)), password);
-      if (key !== undefined) return key;
-    } catch (error) {
-      // The next one may be the password's.
-      if (!(error instanceof HoldfastError) || error.code !== 'CORRUPT') throw error;
-      damage = new HoldfastError(
-        'CORRUPT',
-        `the key file ${name} is damaged (${error.message}), and no other fits the password; only a copy of it opens the repository`,
-        { cause: error },
-      );
-    }
-  }
-  if (slots === 0)
-    throw new HoldfastError('NOT_FOUND', 'there is no repository here; make one with init');
-  if (damage !== undefined) throw damage;
-  throw new HoldfastError('EACCES', 'the password fits none of the keys of the repository');
 }
 
 /** Opens what is there. NOT_FOUND without a repository, EACCES with a wrong password. */
@@ -173,17 +155,40 @@ export async function openRepository(
   signal?: AbortSignal,
 ): Promise<Repository> {
   const { store, password, surroundings = ownSurroundings() } = options;
-  const key = await masterKey(store, password, signal);
-  const bytes = await store.get('config', undefined, signal);
-  try {
-    const config = decodeConfig(unseal(key, bytes));
-    return new Repository({ store, config, key, surroundings });
-  } catch (error) {
-    if (!(error instanceof HoldfastError) || error.code !== 'CORRUPT') throw error;
-    throw new HoldfastError(
-      'CORRUPT',
-      `the file config of the repository is damaged (${error.message}); put a copy of it back`,
-      { cause: error },
-    );
+  let slots = 0;
+  let keyDamage: HoldfastError | undefined;
+  let configDamage: HoldfastError | undefined;
+  for await (const { key: name } of store.list('keys/', signal)) {
+    if (!isStorageId(name.slice('keys/'.length))) continue;
+    if (slots++ >= KEY_SLOTS_MAX) break;
+    let key: CipherKey | undefined;
+    try {
+      key = await openSlot(decodeSlot(await store.get(name, undefined, signal)), password);
+      if (key === undefined) continue;
+      const config = decodeConfig(unseal(key, await store.get('config', undefined, signal)));
+      return new Repository({ store, config, key, surroundings });
+    } catch (error) {
+      // The next one may fit: an interrupted init leaves a key that opens nothing.
+      if (!(error instanceof HoldfastError) || error.code !== 'CORRUPT') throw error;
+      if (key === undefined)
+        keyDamage = new HoldfastError(
+          'CORRUPT',
+          `the key file ${name} is damaged (${error.message}), and no other fits the password; only a copy of it opens the repository`,
+          { cause: error },
+        );
+      else
+        configDamage = new HoldfastError(
+          'CORRUPT',
+          `the file config of the repository is damaged (${error.message}); put a copy of it back`,
+          { cause: error },
+        );
+    }
   }
+  if (slots === 0)
+    throw new HoldfastError('NOT_FOUND', 'there is no repository here; make one with init');
+  throw (
+    configDamage ??
+    keyDamage ??
+    new HoldfastError('EACCES', 'the password fits none of the keys of the repository')
+  );
 }
