@@ -12,6 +12,7 @@ import { Gate } from './repository/gate.ts';
 import { loadIndexToRead } from './repository/load-index.ts';
 import { withLock } from './repository/locks.ts';
 import type { Repository } from './repository/repository.ts';
+import { meantOf } from './tree/meant.ts';
 import type { PathFilter } from './tree/patterns.ts';
 
 /** Counts while a restore runs and when it is done. */
@@ -213,13 +214,14 @@ class RestoreRun {
     names: readonly string[],
   ): Promise<void> {
     const started: Pending[] = [];
+    const choice = { filter: this.#options.filter, reader: this.#reader, signal: this.#signal };
     try {
       for (const node of nodes) {
         this.#signal.throwIfAborted();
         this.#failed.signal.throwIfAborted();
         const path = [...names, node.name];
         const step = await this.#attempt(path, async () => {
-          const meant = await this.#meant(node, path);
+          const meant = await meantOf(node, path, choice);
           return meant === 'none' ? undefined : this.#node(into, node, { path, meant });
         });
         if (step !== undefined) started.push(step);
@@ -230,22 +232,6 @@ class RestoreRun {
     await Promise.all(started.map(({ done }) => done));
     this.counts.bytesFetched = this.#reader.fetchedBytes;
     this.#options.onProgress?.(this.counts);
-  }
-
-  /** What of an entry is meant; a directory in which nothing is, is not. */
-  async #meant(node: TreeNode, path: readonly string[]): Promise<'whole' | 'inside' | 'none'> {
-    const verdict = this.#options.filter?.judge(path) ?? 'whole';
-    if (verdict !== 'inside') return verdict;
-    return (await this.#holdsMeant(node, path)) ? 'inside' : 'none';
-  }
-
-  async #holdsMeant({ kind, subtree }: TreeNode, path: readonly string[]): Promise<boolean> {
-    if (kind !== 'directory' || subtree === undefined) return false;
-    for (const child of await this.#reader.readTree(subtree)) {
-      this.#signal.throwIfAborted();
-      if ((await this.#meant(child, [...path, child.name])) !== 'none') return true;
-    }
-    return false;
   }
 
   /** Begins an entry; directories are walked here, so that the walk stays in order. */

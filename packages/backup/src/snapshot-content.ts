@@ -5,6 +5,8 @@ import type { TreeNode } from './format/tree.ts';
 import { BlobReader } from './repository/blob-reader.ts';
 import { loadIndexToRead } from './repository/load-index.ts';
 import type { Repository } from './repository/repository.ts';
+import { meantOf } from './tree/meant.ts';
+import type { PathFilter } from './tree/patterns.ts';
 
 /** The entries of one snapshot, read as they are asked for. */
 export class SnapshotContent {
@@ -37,6 +39,15 @@ export class SnapshotContent {
       tree = node?.subtree;
     }
     return node;
+  }
+
+  /** Whether a filter chooses an entry, or something below it. `names`: its path for the filter. */
+  async isMeant(
+    node: TreeNode,
+    names: readonly string[],
+    choice: { filter: PathFilter | undefined; signal: AbortSignal },
+  ): Promise<boolean> {
+    return (await meantOf(node, names, { ...choice, reader: this.#reader })) !== 'none';
   }
 
   /** All bytes of a small file; `undefined` when there is none. TOO_LARGE above `bytesMax`. */

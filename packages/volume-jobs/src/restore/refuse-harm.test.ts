@@ -22,9 +22,9 @@ const at = (path: string): string => join(root, path);
 
 beforeAll(async () => {
   root = await mkdtemp(join(tmpdir(), 'holdfast-harm-'));
-  for (const path of ['from', 'to/in', 'to2', 'mounts/a b'])
+  for (const path of ['from/out', 'to/in', 'to2/below', 'mounts/a b'])
     await mkdir(at(path), { recursive: true });
-  for (const path of ['from/süß', 'to/süß']) await writeFile(at(path), '');
+  for (const path of ['from/süß', 'from/out/a', 'to/süß']) await writeFile(at(path), '');
   await symlink(at('to/in'), at('link'));
   await symlink(at('to2'), at('to/out'));
   execFileSync('mount', ['--bind', at('to/in'), at('mounts/a b')]);
@@ -63,6 +63,8 @@ it.each([
   ['to', 'to', {}, 'would change it'],
   ['to', 'to/süß', {}, "--exclude '/süß'"],
   ['to', 'to/süß', { path: 'süß' }, 'would overwrite it'],
+  ['to', 'to/out', {}, "--exclude '/out'"],
+  ['to', 'to/out/below', { filter: new PathFilter({ include: ['a'] }) }, "--exclude '/out'"],
 ] as const)('refuses a restore to %s that needs %s, with %j', async (to, needed, rules, text) => {
   await expect(check(to, needed, rules)).rejects.toThrow(text);
 });
@@ -75,6 +77,8 @@ it.each([
   ['to', 'to/in', {}],
   ['to', 'to/süß', { overwrite: 'never' }],
   ['to', 'to/süß', { filter: new PathFilter({ exclude: ['/süß'] }) }],
+  ['to', 'to/süß', { filter: new PathFilter({ include: ['*.sql'] }) }],
+  ['to', 'to/out', { filter: new PathFilter({ include: ['*.sql'] }) }],
 ] as const)('allows a restore to %s that needs %s, with %j', async (to, needed, rules) => {
   await expect(check(to, needed, rules)).resolves.toBeUndefined();
 });

@@ -1,6 +1,6 @@
 /** Refuses a restore that would destroy more than the old content of its target. */
-import { realpath } from 'node:fs/promises';
-import { dirname, join, relative, resolve } from 'node:path';
+import { lstat, realpath } from 'node:fs/promises';
+import { basename, dirname, join, relative, resolve } from 'node:path';
 import { type Repository, SnapshotContent } from '@holdfast/backup';
 import { HoldfastError, type MountEntry, nameText } from '@holdfast/protocol';
 import { isWithin, ownMounts } from '@holdfast/tree';
@@ -51,10 +51,11 @@ export async function refuseHarm(
       refuse(
         `--delete would remove ${what} ${path}; move it out of the place that is restored to, or leave out --delete`,
       );
-    if (way !== undefined && (await isWritten(repository, request, way, signal)))
-      refuse(
-        `the restore would overwrite ${what} ${path}; move it away, or leave it out with --exclude '/${way}'`,
-      );
+    for (const at of [way, ...(await linksOnTheWay(path, to, mounts))])
+      if (at !== undefined && (await isWritten(repository, request, at, signal)))
+        refuse(
+          `the restore would overwrite ${what} ${path}; move it away, or leave it out with --exclude '/${at}'`,
+        );
   }
 }
 
@@ -106,6 +107,22 @@ async function leadsThrough(
   return false;
 }
 
+/** The symbolic links in a path that lie below a directory, as paths from there. */
+async function linksOnTheWay(
+  path: string,
+  directory: Spot,
+  mounts: readonly MountEntry[],
+): Promise<string[]> {
+  const links: string[] = [];
+  for (let at = resolve(path); at !== '/'; at = dirname(at)) {
+    if (!(await lstat(at).catch(() => undefined))?.isSymbolicLink()) continue;
+    const parent = await spotOf(dirname(at), mounts);
+    const way = parent && wayDown(directory, parent);
+    if (way !== undefined) links.push(join(way, basename(at)));
+  }
+  return links;
+}
+
 /** Whether the restore has something to put at a path below its target. */
 async function isWritten(
   repository: Repository,
@@ -118,6 +135,8 @@ async function isWritten(
   const { path } = await lookInto(repository, request, signal);
   const content = await SnapshotContent.open(repository, request.snapshot, signal);
   const top = await content.find(path);
-  if (top !== undefined && top.kind !== 'directory') return top.name === bytes;
-  return (await content.find(`${path}/${way}`)) !== undefined;
+  const isThatFile = top?.kind !== 'directory' && top?.name === bytes;
+  const node = isThatFile ? top : await content.find(`${path}/${way}`);
+  if (node === undefined) return false;
+  return content.isMeant(node, bytes.split('/'), { filter: request.filter, signal });
 }

@@ -1,0 +1,20 @@
+/** Applies a filter to the entries of a snapshot. */
+import type { TreeNode } from '../format/tree.ts';
+import type { BlobReader } from '../repository/blob-reader.ts';
+import type { PathFilter } from './patterns.ts';
+
+/** What of an entry is meant; a directory in which nothing is, is not. */
+export async function meantOf(
+  { kind, subtree }: TreeNode,
+  path: readonly string[],
+  choice: { filter: PathFilter | undefined; reader: BlobReader; signal: AbortSignal },
+): Promise<'whole' | 'inside' | 'none'> {
+  const verdict = choice.filter?.judge(path) ?? 'whole';
+  if (verdict !== 'inside') return verdict;
+  if (kind !== 'directory' || subtree === undefined) return 'none';
+  for (const child of await choice.reader.readTree(subtree)) {
+    choice.signal.throwIfAborted();
+    if ((await meantOf(child, [...path, child.name], choice)) !== 'none') return 'inside';
+  }
+  return 'none';
+}
