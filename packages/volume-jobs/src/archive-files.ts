@@ -1,6 +1,6 @@
 /** Opens archives: files and the standard streams. */
 import { createWriteStream } from 'node:fs';
-import { open, rename, rm, stat } from 'node:fs/promises';
+import { lstat, open, rename, rm, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { addAbortSignal } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
@@ -12,9 +12,14 @@ export const STANDARD_STREAM = '-';
 /** Bytes that gather while a write is under way, and go into the next one together. */
 const WRITE_BYTES = 4 * 2 ** 20;
 
+/** An output as the user named it, with the paths of standard output as {@link STANDARD_STREAM}. */
+export function outputOf(text: string): string {
+  return ['/dev/stdout', '/dev/fd/1', '/proc/self/fd/1'].includes(text) ? STANDARD_STREAM : text;
+}
+
 /**
  * Writes an archive. A file appears under its name when it is complete and on disk; what is not a
- * regular file (a tape, a fifo) is written to as it is.
+ * regular file (a tape, a fifo) is written to as it is. BAD_REQUEST for a symbolic link to a file or to nothing.
  */
 export async function writeArchive(path: string, bytes: AsyncIterable<Uint8Array>): Promise<void> {
   if (path === STANDARD_STREAM) {
@@ -28,11 +33,19 @@ export async function writeArchive(path: string, bytes: AsyncIterable<Uint8Array
   const there = await stat(path).catch(() => undefined);
   if (there?.isDirectory()) throw new HoldfastError('BAD_REQUEST', `${path} is a directory`);
   if (there !== undefined && !there.isFile()) return pipeline(bytes, createWriteStream(path));
+  // The rename would replace the link. To follow it would replace a file that nobody has named.
+  if ((await lstat(path).catch(() => undefined))?.isSymbolicLink())
+    throw new HoldfastError(
+      'BAD_REQUEST',
+      `${path} is a symbolic link; name the file itself, or remove the link`,
+    );
   const part = `${path}.part-${process.pid}`;
-  const file = await open(part, 'wx').catch((cause: unknown) => {
+  const file = await open(part, 'wx', (there?.mode ?? 0o666) & 0o666).catch((cause: unknown) => {
     throw new HoldfastError('BAD_REQUEST', `cannot write ${path}: ${textOf(cause)}`, { cause });
   });
   try {
+    // Not every user may, and not every file system can.
+    if (there !== undefined) await file.chown(there.uid, there.gid).catch(() => {});
     await pipeline(bytes, file.createWriteStream({ flush: true, highWaterMark: WRITE_BYTES }));
     await rename(part, path);
     await syncName(path);

@@ -3,7 +3,7 @@ import { ARCHIVE_FORMATS, type ArchiveFormat, formatOfName } from '@holdfast/arc
 import type { ClusterClient } from '@holdfast/client';
 import { stopReason } from '@holdfast/host/stop-signal';
 import { bytesText, countText, HoldfastError } from '@holdfast/protocol';
-import { checkReadable, STANDARD_STREAM } from '@holdfast/volume-jobs/archive-files';
+import { checkReadable, outputOf, STANDARD_STREAM } from '@holdfast/volume-jobs/archive-files';
 import type { TransferReport } from '@holdfast/volume-jobs/archive-volume';
 import { connectToCluster } from '@holdfast/volume-jobs/this-host';
 import { type Command, Option } from 'commander';
@@ -45,6 +45,7 @@ function addExport(volume: Command): void {
     .requiredOption(
       '-o, --output <file>',
       'the archive (.tar, .tar.gz, .tar.zst or .zip), - for standard output',
+      outputOf,
     )
     .addOption(formatOption('format of the archive, if the name of the file does not tell'))
     .action(async (name: string, options: ExportCommandOptions, command: Command) => {

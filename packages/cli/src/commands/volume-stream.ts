@@ -1,7 +1,7 @@
 import type { ClusterClient } from '@holdfast/client';
 import { stopReason } from '@holdfast/host/stop-signal';
 import { bytesText, countText, HoldfastError } from '@holdfast/protocol';
-import { checkReadable, STANDARD_STREAM } from '@holdfast/volume-jobs/archive-files';
+import { checkReadable, outputOf, STANDARD_STREAM } from '@holdfast/volume-jobs/archive-files';
 import type { ReceivedVolume, ReceiveReport } from '@holdfast/volume-jobs/receive/receive-volume';
 import type { SentVolume } from '@holdfast/volume-jobs/send-volume';
 import { connectToCluster } from '@holdfast/volume-jobs/this-host';
@@ -46,7 +46,7 @@ function addSend(volume: Command): void {
       '--resume <token>',
       "go on where an interrupted 'receive --resumable' stopped; 'receive --resume-token' prints the token",
     )
-    .option('-o, --output <file>', 'the stream, - for standard output', STANDARD_STREAM)
+    .option('-o, --output <file>', 'the stream, - for standard output', outputOf, STANDARD_STREAM)
     .option('--compress', 'compress the stream with zstd; the receiver notices it')
     .option('--limit-upload <size>', 'bytes a second of the stream at most, such as 10M', parseSize)
     .action(async (name: string, options: SendCommandOptions, command: Command) => {

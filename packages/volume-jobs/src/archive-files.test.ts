@@ -1,0 +1,34 @@
+import { chown, mkdtemp, readlink, rm, stat, symlink, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { Readable } from 'node:stream';
+import { afterEach, beforeEach, expect, it } from 'vitest';
+import { outputOf, STANDARD_STREAM, writeArchive } from './archive-files.ts';
+
+let root: string;
+const at = (path: string): string => join(root, path);
+const write = (path: string): Promise<void> =>
+  writeArchive(at(path), Readable.from([Buffer.of(1)]));
+
+beforeEach(async () => {
+  root = await mkdtemp(join(tmpdir(), 'holdfast-output-'));
+  await writeFile(at('old'), 'old', { mode: 0o600 });
+});
+afterEach(() => rm(root, { recursive: true }));
+
+it.each(['old', 'nothing'])('does not replace a symbolic link to %s', async (target) => {
+  await symlink(target, at('link'));
+  await expect(write('link')).rejects.toThrow('is a symbolic link');
+  expect(await readlink(at('link'))).toBe(target);
+});
+
+it('keeps a private file private, and with its owner', async () => {
+  if (process.geteuid?.() === 0) await chown(at('old'), 5, 6);
+  const { mode, uid, gid } = await stat(at('old'));
+  await write('old');
+  expect(await stat(at('old'))).toMatchObject({ mode, uid, gid, size: 1 });
+});
+
+it('takes /dev/stdout for standard output', () => {
+  expect(['/dev/stdout', 'stdout'].map(outputOf)).toEqual([STANDARD_STREAM, 'stdout']);
+});
