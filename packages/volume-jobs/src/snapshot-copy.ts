@@ -21,6 +21,7 @@ import {
 } from '@holdfast/tree';
 import { attributeWarning } from './attribute-warning.ts';
 import type { WorkReport } from './backup/backup-volume.ts';
+import { isLostWith } from './restore/refuse-harm.ts';
 import { withSnapshot } from './snapshot-hold.ts';
 import { rootOf } from './volume-root.ts';
 import { whyStopped } from './why-stopped.ts';
@@ -87,6 +88,8 @@ export interface SnapshotCopyRequest {
   readonly to: CopyDestination;
   /** Whether what has the name gives way. */
   readonly overwrite: boolean;
+  /** Of this host: it never gives way. */
+  readonly dataDirectory?: string;
 }
 
 /** What was copied. */
@@ -127,14 +130,21 @@ function noDirectory(shown: string): HoldfastError {
 async function prepareOnHost(
   { path, mustBeDirectory }: CopyDestination & { where: 'host' },
   { name, isDirectory, overwrite, onAttributeProblem }: PlaceOptions,
+  dataDirectory: string | undefined,
 ): Promise<Prepared> {
   const isInto = (await stat(path).catch(() => undefined))?.isDirectory() === true;
   if (!isInto && mustBeDirectory) throw noDirectory(path);
   const directory = isInto ? path : dirname(path);
   const called = isInto ? name : basename(path);
+  const to = resolve(directory, called);
+  if (overwrite && dataDirectory !== undefined && (await isLostWith(dataDirectory, to)))
+    throw new HoldfastError(
+      'CONFLICT',
+      `--overwrite would remove Holdfast's data directory ${dataDirectory}; copy to another place`,
+    );
   const target = { name: asBytes(called), overwrite, isDirectory };
   const place = await DirectoryCopyPlace.begin(directory, { target, onAttributeProblem });
-  return { place, to: resolve(directory, called) };
+  return { place, to };
 }
 
 async function prepareInVolume(
@@ -188,11 +198,11 @@ async function directoryAt(
 
 /**
  * Copies out of a snapshot, all or nothing: the copy has its name when it is complete. Into a
- * directory that exists it goes under its own name. NOT_FOUND, EEXIST, EISDIR, ENOTDIR.
+ * directory that exists it goes under its own name. NOT_FOUND, EEXIST, EISDIR, ENOTDIR, CONFLICT.
  */
 export async function copyFromSnapshot(
   client: ClusterClient,
-  { from, to, overwrite }: SnapshotCopyRequest,
+  { from, to, overwrite, dataDirectory }: SnapshotCopyRequest,
   { onExpected, onProgress, onWarning, signal }: WorkReport<CopyCounts>,
 ): Promise<CopyResult> {
   const volume = await client.volumes.get(from.volume);
@@ -222,7 +232,7 @@ export async function copyFromSnapshot(
         locked = signal,
         to: shown,
       } = await (to.where === 'host'
-        ? prepareOnHost(to, options)
+        ? prepareOnHost(to, options, dataDirectory)
         : prepareInVolume(client, to, options));
       try {
         const request = { source, path, entry, name: place.name, signal, onProgress };

@@ -40,7 +40,7 @@ export function addCopy(snapshot: Command): void {
           };
           const { to: shown, counts } = await copyFromSnapshot(
             client,
-            { from, to, overwrite },
+            { from, to, overwrite, dataDirectory },
             report,
           ).catch((error: unknown) => {
             throw explained(error);

@@ -59,6 +59,14 @@ export async function refuseHarm(
   }
 }
 
+/** Whether a path of this host is lost when a directory is removed. */
+export async function isLostWith(path: string, directory: string): Promise<boolean> {
+  const mounts = await ownMounts();
+  const [spot, removed] = [await spotOf(path, mounts), await spotOf(directory, mounts)];
+  if (spot === undefined || removed === undefined) return false;
+  return wayDown(removed, spot) !== undefined || leadsThrough(path, removed, mounts);
+}
+
 function refuse(why: string): never {
   throw new HoldfastError('CONFLICT', why);
 }
