@@ -283,6 +283,37 @@ it('asks for few whole windows of a database that is too large for the cache, bu
   expect(questions).toBeLessThan(1_070);
 });
 
+it.each([900_000, 2_000_000])(
+  'brings little ahead of files of %i bytes while only their headers are read',
+  async (size) => {
+    const source = { kind: 'chunk', chunk: OLD, chunkOffset: 0, chunkLength: size } as const;
+    const view = async () =>
+      ({ attributes: { size }, extents: [{ offset: 0, length: size, source }] }) as never;
+    let furthest = 0;
+    const { data } = fileIn(OLD, {
+      session: { view },
+      source: {
+        read: async (_chunk, _chunkLength, _offset, length) => [Buffer.alloc(length)],
+        ahead: (_chunk, _chunkLength, offset, length) => {
+          furthest = Math.max(furthest, offset + length);
+        },
+      },
+      cachedAttributes: ({ ino }) => ({ ino, kind: 'file', size }) as never,
+    });
+    let last = 1;
+    const furthestFor = async (files: number, length: number): Promise<number> => {
+      furthest = 0;
+      for (let file = 0; file < files; file++)
+        await data.read(VOLUME, { ...NODE, ino: ++last as InodeNumber }, 0, length, CONTEXT);
+      return furthest;
+    };
+    await furthestFor(8, 4096);
+    expect(await furthestFor(20, 4096)).toBe(132 * 1024);
+    await furthestFor(1, size + 1);
+    expect(await furthestFor(1, 4096)).toBeGreaterThan(512 * 1024);
+  },
+);
+
 it('fetches no window for a few neighbouring pages of a held file, but one for a scan', async () => {
   const source = { kind: 'zero', allocated: true } as const;
   let windows = 0;

@@ -20,7 +20,7 @@ import { bringAhead, bytesBetween, type ChunkSource } from './extent-bytes.ts';
 import { ExtentCache, type ExtentWindow, WINDOW_BYTES } from './extent-cache.ts';
 import { hasOtherChunks, MovedBytes } from './moved-bytes.ts';
 import { NextFiles, SMALL_FILE_BYTES_MAX } from './next-files.ts';
-import { Readers, type Stretch } from './read-ahead.ts';
+import { HEADER_BYTES, Readers, type Stretch } from './read-ahead.ts';
 import { RefusedWrites } from './refused-writes.ts';
 
 /** Stores bytes as one chunk: durable on enough replicas before a shard hears of it. */
@@ -48,7 +48,7 @@ const GATHERED_BYTES_MAX = 256 * 1024;
  * Bytes of read-ahead from which the extents of a whole window are fetched. A database often reads a few neighbouring
  * pages. Its windows have hundreds of extents, and its next write drops them.
  */
-const WORTH_A_WINDOW_BYTES = 256 * 1024;
+const WORTH_A_WINDOW_BYTES = HEADER_BYTES;
 
 /** Small files that may be on their way because a reader will probably want them. */
 const FILES_AHEAD_MAX = 64;
@@ -144,14 +144,16 @@ export class FileData {
     }
     if (offset === 0) this.#readNextFiles(volume, node);
     const pieces: Uint8Array[] = [];
-    for (let at = offset; at < offset + length; ) {
+    let at = offset;
+    while (at < offset + length) {
       const end = Math.min(offset + length, windowEnd(at));
       const part = await this.#readWindow(volume, node, at, end - at, context);
       pieces.push(...part);
-      if (lengthOf(part) < end - at) return pieces; // the end of the file
-      at = end;
+      at += lengthOf(part);
+      if (at < end) break; // the end of the file
     }
-    this.#readAhead(volume, node, offset, length);
+    this.#readers.reached(offset, at);
+    if (at === offset + length) this.#readAhead(volume, node, offset, length);
     return pieces;
   }
 
@@ -184,10 +186,11 @@ export class FileData {
     // A holder has the extents, but not the chunks. Its databases read their headers again and again.
     if (!this.#nextFiles.read(node) && this.#isHeld?.(node) === true) return;
     if (this.#extents.has(node)) return;
+    const to = this.#readers.wantOnlyHeaders ? HEADER_BYTES : SMALL_FILE_BYTES_MAX;
     for (const next of this.#nextFiles.after(node)) {
       if (this.#filesAhead >= FILES_AHEAD_MAX || this.#extents.has(next)) continue;
       this.#filesAhead += 1;
-      void this.#bringAhead(volume, next, { from: 0, to: SMALL_FILE_BYTES_MAX }).finally(() => {
+      void this.#bringAhead(volume, next, { from: 0, to }).finally(() => {
         this.#filesAhead -= 1;
       });
     }

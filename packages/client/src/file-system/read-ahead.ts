@@ -5,6 +5,10 @@ import { LRUCache } from 'lru-cache';
 /** Bytes that are brought ahead of a reader who has just begun at the front, and of one who goes on and on. */
 const AHEAD_BYTES_MIN = 512 * 1024;
 const AHEAD_BYTES_MAX = 8 * 2 ** 20;
+/** A program that reads no further than this may only want a file's header. */
+export const HEADER_BYTES = 128 * 1024;
+/** After so many files in a row of which no more was read, no more is brought ahead. */
+const HEADERS_MIN = 8;
 /** For a reader who goes on and on, what is brought ahead ends at a multiple of this. */
 const STEP_BYTES = 2 ** 20;
 /** A reader may leave out so many reads of what was brought ahead: a database skips the pages that it has. */
@@ -34,6 +38,17 @@ export interface Stretch {
 export class Readers {
   /** The readers of each file, the last one first. */
   readonly #files = new LRUCache<string, Reader[]>({ max: FILES_MAX });
+  #headersInARow = 0;
+
+  /** Whether only the headers of the last files were read, as by `file` or a scan of photos. */
+  get wantOnlyHeaders(): boolean {
+    return this.#headersInARow >= HEADERS_MIN;
+  }
+
+  /** Notes which bytes a read got, also one that met the end of its file. */
+  reached(from: number, to: number): void {
+    if (from <= HEADER_BYTES && to > HEADER_BYTES) this.#headersInARow = 0;
+  }
 
   /** Notes a read; answers what is to be brought ahead now, if anything: it may reach behind the end of file. */
   read(node: NodeReference, offset: number, length: number): Stretch | undefined {
@@ -47,12 +62,14 @@ export class Readers {
     if (readers.unshift(reader) > READERS_MAX) readers.pop();
     // Who comes back to the front may only want a header, as databases do again and again.
     if (known === undefined && !(isFirst && offset === 0)) return undefined;
+    if (offset === 0) this.#headersInARow += 1;
     reader.end = end;
     const from = Math.max(reader.ahead, end);
     // In large steps, so that a reader of many small pieces is looked after once in a while only.
     if (from - end > reader.span / 2) return undefined;
+    const atFront = this.wantOnlyHeaders ? HEADER_BYTES : AHEAD_BYTES_MIN;
     // In the middle of a file, a few neighbouring pages may be all that a database wants.
-    const least = offset === 0 ? AHEAD_BYTES_MIN : Math.min(AHEAD_BYTES_MIN, length);
+    const least = offset === 0 ? atFront : Math.min(AHEAD_BYTES_MIN, length);
     reader.span = Math.min(AHEAD_BYTES_MAX, Math.max(least, reader.span * 2));
     // End at a whole MiB, as most large chunks do: then the cache fetches each of them in one read.
     const step = reader.span > 2 * STEP_BYTES ? STEP_BYTES : 1;
