@@ -186,8 +186,9 @@ export class FileData {
     // A holder has the extents, but not the chunks. Its databases read their headers again and again.
     if (!this.#nextFiles.read(node) && this.#isHeld?.(node) === true) return;
     if (this.#extents.has(node)) return;
-    const to = this.#readers.wantOnlyHeaders ? HEADER_BYTES : SMALL_FILE_BYTES_MAX;
-    for (const next of this.#nextFiles.after(node)) {
+    const headerBytes = this.#readers.wantOnlyHeaders ? HEADER_BYTES : undefined;
+    const to = headerBytes ?? SMALL_FILE_BYTES_MAX;
+    for (const next of this.#nextFiles.after(node, headerBytes)) {
       if (this.#filesAhead >= FILES_AHEAD_MAX || this.#extents.has(next)) continue;
       this.#filesAhead += 1;
       void this.#bringAhead(volume, next, { from: 0, to }).finally(() => {

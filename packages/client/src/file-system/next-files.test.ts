@@ -15,3 +15,18 @@ it.each([
     expect(files.after(nodes.at(-1) as NodeReference).length > 0).toBe(isReadAhead);
   },
 );
+
+it('names large files only for a program that reads the headers of large ones', () => {
+  const files = new NextFiles(
+    ({ ino }) => ({ ino, kind: 'file', size: ino === 53 ? 100 : 1e9 }) as Attributes,
+  );
+  const after = (ino: number, headerBytes?: number): number[] => {
+    const node = { volume: 1, ino } as NodeReference;
+    files.read(node);
+    return files.after(node, headerBytes).map((next) => next.ino);
+  };
+  for (const ino of [50, 51]) after(ino);
+  expect(after(52)).toEqual([53]);
+  expect(after(52, 4096)).toEqual([53, 54, 55, 56]);
+  expect(after(53, 4096)).toEqual([]);
+});

@@ -38,17 +38,21 @@ export class NextFiles {
     return true;
   }
 
-  /** The small files that will probably be read after this one. None unless its neighbours were just read. */
-  after(node: NodeReference): NodeReference[] {
+  /**
+   * The small files that will probably be read after this one. None unless its neighbours were just read. With `headerBytes`,
+   * only so much of each is wanted: then large files may follow a large one.
+   */
+  after(node: NodeReference, headerBytes = Infinity): NodeReference[] {
     const isInARow = [2, 3].every((back) => {
       const before = this.#recent[(this.#reads - back) % RECENT_FILES];
       return before?.volume === node.volume && Math.abs(node.ino - before.ino) <= NEAR_INODES;
     });
     const sizeMax = isInARow ? SMALL_FILE_BYTES_MAX : GUESSED_BYTES_MAX;
+    const isAnySize = isInARow && (this.#cached(node)?.size ?? 0) > headerBytes;
     let bytes = 0;
     return this.around(node).flatMap(({ ino, kind, size }) => {
-      if (kind !== 'file' || size === 0 || size > sizeMax) return [];
-      bytes += size;
+      if (kind !== 'file' || size === 0 || (size > sizeMax && !isAnySize)) return [];
+      bytes += Math.min(size, headerBytes);
       return bytes > BYTES_MAX ? [] : { volume: node.volume, ino };
     });
   }
