@@ -115,6 +115,8 @@ describe('posix locks', () => {
       timeNs: shard.nowNs,
       operation: { op: 'set-lock', ino, lock: one } as const,
     }));
+    const tooMany = steps.slice(0, 1);
+    expect(shard.code({ op: 'batch', steps: tooMany, nextInode: ino + 1 })).toBe('ENOLCK');
     expect(shard.code({ op: 'batch', steps, nextInode: ino + 1 })).toBe('ok');
   });
 

@@ -35,10 +35,14 @@ function locksOf(context: Context, ino: Of<'set-lock'>['ino']): LocksRecord {
 function putLocks(context: Context, ino: Of<'set-lock'>['ino'], record: LocksRecord): void {
   const key = locksKey(context.volume, ino);
   const count = record.posix.length + record.flock.length;
-  // A batch leaves out locks that were given up again. Without them, others may lie in more pieces until its end.
-  if (count > LIMITS.locksPerInodeMax && context.isDone !== true) throw new HoldfastError('ENOLCK');
   if (count === 0) context.transaction.remove(LOCKS, key);
   else context.transaction.write(LOCKS, key, record);
+  if (count <= LIMITS.locksPerInodeMax) return;
+  // A batch leaves out locks that were given up again. Without them, others may lie in more pieces until its end.
+  context.transaction.judge(() => {
+    const { posix, flock } = context.transaction.read(LOCKS, key) ?? NO_LOCKS;
+    if (posix.length + flock.length > LIMITS.locksPerInodeMax) throw new HoldfastError('ENOLCK');
+  });
 }
 
 /** Deletes what ended sessions held. */
