@@ -64,6 +64,14 @@ it.each([{ uid: 2000 }, { isCapable: () => true }, { mayBeMapped: () => true }])
   },
 );
 
+it('tries again under the same id when the refusal is not kept', async () => {
+  const { rights, change } = begin({ isCapable: () => true });
+  const detail = { owner: 2000, group: 20, isKept: false };
+  const held = vi.fn<typeof change>(change);
+  held.mockRejectedValueOnce(new HoldfastError('EPERM', undefined, { detail }));
+  expect(await rights.remove(request(), [NODE], held)).toBe(2);
+});
+
 it('refuses the one who made a file, also after the kernel was told of its next owner', async () => {
   const { rights, change } = begin();
   rights.settled(ownedBy(1000), request());

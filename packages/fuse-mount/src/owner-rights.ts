@@ -113,13 +113,15 @@ export class OwnerRights {
       return await change(request, ifGroup);
     } catch (error) {
       if (!(error instanceof HoldfastError) || error.code !== 'EPERM') throw error;
-      const { owner, group } = error.detail;
+      const { owner, group, isKept } = error.detail;
       if (typeof owner !== 'number' || typeof group !== 'number') throw error;
       const caller = this.#callerOf(request.pid);
+      // The next daemon begins with the first id. It must find the refusal there, or the change.
+      const again = isKept === false ? request : request.secondStep();
       request.asOwner = undefined;
-      if (caller === undefined || caller.mayBeMapped()) return change(request.secondStep());
+      if (caller === undefined || caller.mayBeMapped()) return change(again);
       if (!caller.isCapable(capabilityFor(of), owner)) request.asOwner = caller.uid;
-      return change(request.secondStep(), groupNeeded(of, caller, { owner, group }));
+      return change(again, groupNeeded(of, caller, { owner, group }));
     }
   }
 

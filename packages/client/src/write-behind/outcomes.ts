@@ -8,11 +8,11 @@ import {
   type OperationAnswer,
 } from '@holdfast/protocol';
 
-/** The answer of a command. Throws what it was refused with. */
+/** The answer of a change under a hold. Throws its refusal, with `isKept: false`: the request's id is still unused. */
 export function answerOf(result: CommandResult): OperationAnswer {
   if (result.ok) return result.answer;
   const { code, message = code, detail } = result;
-  throw fromWireError({ code, message, ...(detail === undefined ? {} : { detail }) });
+  throw fromWireError({ code, message, detail: { ...detail, isKept: false } });
 }
 
 /** Whether something may be tried again later: a full disk is emptied, and peers come back. */
