@@ -314,6 +314,28 @@ it.each([900_000, 2_000_000])(
   },
 );
 
+it('reads ahead in the next large files, but not for a holder that goes through them again', async () => {
+  const attributes = { kind: 'file', size: WINDOW_BYTES };
+  const windowsOf = new Set<number>();
+  const view = async (_: unknown, { ino, length }: { ino: number; length: number }) => {
+    if (length === WINDOW_BYTES) windowsOf.add(ino);
+    return { attributes, extents: [{ offset: 0, length, source: { kind: 'zero' } }] };
+  };
+  const { read, data } = fileIn(OLD, {
+    session: { view: view as never },
+    isHeld: () => true,
+    cachedAttributes: ({ ino }) => ({ ino, ...attributes }) as never,
+  });
+  const round = async (): Promise<number> => {
+    data.forget(NODE.volume);
+    windowsOf.clear();
+    for (let ino = 100; ino < 150; ino++) await read({ ...NODE, ino: ino as InodeNumber });
+    return windowsOf.size;
+  };
+  expect(await round()).toBeGreaterThan(50);
+  expect(await round()).toBe(0);
+});
+
 it('fetches no window for a few neighbouring pages of a held file, but one for a scan', async () => {
   const source = { kind: 'zero', allocated: true } as const;
   let windows = 0;

@@ -50,7 +50,7 @@ const GATHERED_BYTES_MAX = 256 * 1024;
  */
 const WORTH_A_WINDOW_BYTES = HEADER_BYTES;
 
-/** Small files that may be on their way because a reader will probably want them. */
+/** Files that may be on their way because a reader will probably want them. */
 const FILES_AHEAD_MAX = 64;
 
 /** The options of FileSystem.write. `keepSize`: what lies behind the end of the file is left out. */
@@ -186,9 +186,10 @@ export class FileData {
     // A holder has the extents, but not the chunks. Its databases read their headers again and again.
     if (!this.#nextFiles.read(node) && this.#isHeld?.(node) === true) return;
     if (this.#extents.has(node)) return;
-    const headerBytes = this.#readers.wantOnlyHeaders ? HEADER_BYTES : undefined;
-    const to = headerBytes ?? SMALL_FILE_BYTES_MAX;
-    for (const next of this.#nextFiles.after(node, headerBytes)) {
+    const to = this.#readers.wantOnlyHeaders ? HEADER_BYTES : SMALL_FILE_BYTES_MAX;
+    // Large files that are read again and again may be databases, whose writes drop their windows.
+    const frontBytes = this.#readers.has(node) ? undefined : to;
+    for (const next of this.#nextFiles.after(node, frontBytes)) {
       if (this.#filesAhead >= FILES_AHEAD_MAX || this.#extents.has(next)) continue;
       this.#filesAhead += 1;
       void this.#bringAhead(volume, next, { from: 0, to }).finally(() => {

@@ -16,17 +16,14 @@ it.each([
   },
 );
 
-it('names large files only for a program that reads the headers of large ones', () => {
+it('names large files only for a program that reads large ones in a row', () => {
   const files = new NextFiles(
     ({ ino }) => ({ ino, kind: 'file', size: ino === 53 ? 100 : 1e9 }) as Attributes,
   );
-  const after = (ino: number, headerBytes?: number): number[] => {
+  const after = (ino: number): number[] => {
     const node = { volume: 1, ino } as NodeReference;
     files.read(node);
-    return files.after(node, headerBytes).map((next) => next.ino);
+    return files.after(node, 4096).map((next) => next.ino);
   };
-  for (const ino of [50, 51]) after(ino);
-  expect(after(52)).toEqual([53]);
-  expect(after(52, 4096)).toEqual([53, 54, 55, 56]);
-  expect(after(53, 4096)).toEqual([]);
+  expect([50, 51, 52, 53].map(after)).toEqual([[], [53], [53, 54, 55, 56], []]);
 });

@@ -1,9 +1,9 @@
-/** Notices programs that read small files one after the other, and tells which will come next. */
+/** Notices programs that read files one after the other, and tells which will come next. */
 import type { Attributes, InodeNumber, NodeReference } from '@holdfast/protocol';
 
-/** Bytes of a file that is read ahead as a whole. */
+/** Bytes of a file that is read ahead as a whole, and of the front of a larger one. */
 export const SMALL_FILE_BYTES_MAX = 2 ** 20;
-/** The same for a program that does not go from one file to the next: many guesses are wrong then. */
+/** The largest file for a program that does not go from one file to the next: many guesses are wrong then. */
 const GUESSED_BYTES_MAX = 128 * 1024;
 /** Bytes of the files that are read ahead at a time. */
 const BYTES_MAX = 8 * 2 ** 20;
@@ -39,20 +39,20 @@ export class NextFiles {
   }
 
   /**
-   * The small files that will probably be read after this one. None unless its neighbours were just read. With `headerBytes`,
-   * only so much of each is wanted: then large files may follow a large one.
+   * The files that will probably be read after this one. None unless its neighbours were just read. With `frontBytes`, only
+   * so much of each is wanted. Then large files are named too, if this one is longer than that.
    */
-  after(node: NodeReference, headerBytes = Infinity): NodeReference[] {
+  after(node: NodeReference, frontBytes = Infinity): NodeReference[] {
     const isInARow = [2, 3].every((back) => {
       const before = this.#recent[(this.#reads - back) % RECENT_FILES];
       return before?.volume === node.volume && Math.abs(node.ino - before.ino) <= NEAR_INODES;
     });
     const sizeMax = isInARow ? SMALL_FILE_BYTES_MAX : GUESSED_BYTES_MAX;
-    const isAnySize = isInARow && (this.#cached(node)?.size ?? 0) > headerBytes;
+    const isAnySize = isInARow && (this.#cached(node)?.size ?? 0) > frontBytes;
     let bytes = 0;
     return this.around(node).flatMap(({ ino, kind, size }) => {
       if (kind !== 'file' || size === 0 || (size > sizeMax && !isAnySize)) return [];
-      bytes += Math.min(size, headerBytes);
+      bytes += Math.min(size, frontBytes);
       return bytes > BYTES_MAX ? [] : { volume: node.volume, ino };
     });
   }

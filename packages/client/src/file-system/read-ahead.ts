@@ -1,5 +1,5 @@
 /** Notices programs that read a file from front to back, and reads ahead for them. */
-import type { NodeReference } from '@holdfast/protocol';
+import { type NodeReference, nodeKey } from '@holdfast/protocol';
 import { LRUCache } from 'lru-cache';
 
 /** Bytes that are brought ahead of a reader who has just begun at the front, and of one who goes on and on. */
@@ -7,7 +7,7 @@ const AHEAD_BYTES_MIN = 512 * 1024;
 const AHEAD_BYTES_MAX = 8 * 2 ** 20;
 /** A program that reads no further than this may only want a file's header. */
 export const HEADER_BYTES = 128 * 1024;
-/** After so many files in a row of which no more was read, no more is brought ahead. */
+/** After so many headers in a row, only the header of the next file is brought ahead. */
 const HEADERS_MIN = 8;
 /** For a reader who goes on and on, what is brought ahead ends at a multiple of this. */
 const STEP_BYTES = 2 ** 20;
@@ -45,6 +45,11 @@ export class Readers {
     return this.#headersInARow >= HEADERS_MIN;
   }
 
+  /** Whether a file is among the last ones that were read. */
+  has(node: NodeReference): boolean {
+    return this.#files.has(nodeKey(node));
+  }
+
   /** Notes which bytes a read got, also one that met the end of its file. */
   reached(from: number, to: number): void {
     if (from <= HEADER_BYTES && to > HEADER_BYTES) this.#headersInARow = 0;
@@ -52,7 +57,7 @@ export class Readers {
 
   /** Notes a read; answers what is to be brought ahead now, if anything: it may reach behind the end of file. */
   read(node: NodeReference, offset: number, length: number): Stretch | undefined {
-    const key = `${node.volume}/${node.ino}`;
+    const key = nodeKey(node);
     const end = offset + length;
     const readers = this.#files.get(key) ?? [];
     const isFirst = readers.length === 0;
