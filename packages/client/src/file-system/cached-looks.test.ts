@@ -183,12 +183,12 @@ describe('small files', () => {
   });
 
   /** How many of these reads had to ask the shard. */
-  async function waitsOf(nodes: readonly NodeReference[]): Promise<number> {
+  async function waitsOf(nodes: readonly NodeReference[], length = 1): Promise<number> {
     await list(99);
     let waits = 0;
     for (const node of nodes) {
       asked();
-      await world.live.read(node, 0, 1, CONTEXT);
+      await world.live.read(node, 0, length, CONTEXT);
       if (asked().length > 0) waits += 1;
     }
     return waits;
@@ -206,7 +206,7 @@ describe('small files', () => {
   it('may have a MiB, and then come eight at a time', async () => {
     const nodes = await files(40);
     for (const node of nodes) await world.live.setAttributes(node, { size: 2 ** 20 }, CONTEXT);
-    expect(await waitsOf(nodes)).toBe(7);
+    expect(await waitsOf(nodes, 2 ** 20)).toBe(7);
   });
 
   it('are not read ahead when nobody here has looked at them: another host may hold them', async () => {
