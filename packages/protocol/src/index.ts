@@ -13,7 +13,7 @@ export * from './ids.ts';
 export * from './job-runs.ts';
 export { LIMITS, storableTime } from './limits.ts';
 export type { AwaitedLock, LockRequest } from './lock-request.ts';
-export { type MountEntry, parseMountinfo } from './mountinfo.ts';
+export { FILE_SYSTEM_TYPE, type MountEntry, parseMountinfo } from './mountinfo.ts';
 export { nodeKey } from './node-key.ts';
 export * from './operations.ts';
 export { ownBytes } from './own-bytes.ts';

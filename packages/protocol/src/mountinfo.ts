@@ -1,5 +1,8 @@
 /** The kernel's table of mounts. */
 
+/** The type that the table shows for Holdfast's mounts. */
+export const FILE_SYSTEM_TYPE = 'fuse.holdfast';
+
 /** One line of /proc/PID/mountinfo, proc(5). */
 export interface MountEntry {
   /** major:minor */

@@ -1,6 +1,6 @@
 /** Finds out from /proc which volumes containers have mounted. */
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
-import { isShortage, type MountEntry, parseMountinfo } from '@holdfast/protocol';
+import { FILE_SYSTEM_TYPE, isShortage, type MountEntry, parseMountinfo } from '@holdfast/protocol';
 import type { MountRoot } from './mount-root.ts';
 
 /**
@@ -39,7 +39,7 @@ export interface ContainerMount {
 export function mountsOfContainers(): ContainerMount[] {
   const seen = new Set<string>();
   return processIds().flatMap((pid) => {
-    const entries = mountsOf(pid, seen).filter(({ type }) => type === 'fuse.holdfast');
+    const entries = mountsOf(pid, seen).filter(({ type }) => type === FILE_SYSTEM_TYPE);
     const id = entries.length === 0 ? undefined : containerOf(pid);
     if (id === undefined) return [];
     return entries.map(({ root, device, mountPoint }) => {

@@ -1,10 +1,7 @@
 /** Mounts and unmounts the FUSE device. */
 import { closeSync, openSync } from 'node:fs';
-import { HoldfastError } from '@holdfast/protocol';
+import { FILE_SYSTEM_TYPE, HoldfastError } from '@holdfast/protocol';
 import { MOUNT_FLAG, mount, UMOUNT_FLAG, umount } from './native.ts';
-
-/** File system type that /proc/mounts shows. */
-const FILE_SYSTEM_TYPE = 'fuse.holdfast';
 
 const EBUSY = 16;
 

@@ -1,10 +1,7 @@
 /** Checks and prepares the directory on which the volumes are mounted. */
 import { existsSync, mkdirSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join, relative, resolve } from 'node:path';
-import { HoldfastError } from '@holdfast/protocol';
-
-/** What /proc/mounts shows for a mount of ours. */
-const FILE_SYSTEM_TYPE = 'fuse.holdfast';
+import { FILE_SYSTEM_TYPE, HoldfastError } from '@holdfast/protocol';
 
 /** Where this host keeps what ends with it. */
 export function runtimeDirectory(): string {
