@@ -3,7 +3,7 @@ import type { TreeNode } from '../format/tree.ts';
 import type { BlobReader } from '../repository/blob-reader.ts';
 import type { PathFilter } from './patterns.ts';
 
-/** What of an entry is meant; a directory in which nothing is, is not. */
+/** How much of an entry the filter chooses: the whole entry, something inside this directory, or nothing. */
 export async function meantOf(
   { kind, subtree }: TreeNode,
   path: readonly string[],

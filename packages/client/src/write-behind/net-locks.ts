@@ -9,7 +9,7 @@ export function withNetLocks(steps: readonly AnsweredStep[]): readonly AnsweredS
   return withoutUnlockedRanges(withoutReleasedLocks(steps));
 }
 
-/** All that an owner did to its locks of a file, up to giving up all of them, becomes that alone. */
+/** When an owner gives up all its locks of a file, its earlier locks and unlocks there do not matter. Only that release is sent. */
 function withoutReleasedLocks(steps: readonly AnsweredStep[]): readonly AnsweredStep[] {
   const releasedAt = new Map<string, number>();
   for (const [at, { operation }] of steps.entries())
