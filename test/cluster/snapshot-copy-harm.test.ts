@@ -3,19 +3,17 @@ import { basename, dirname, join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { startLocalCluster } from '../demo/local-cluster.ts';
 
-it('does not replace the data directory with a copy of the same name', async () => {
+it('does not replace the data directory, or a part of it, with a copy', async () => {
   const cluster = await startLocalCluster({ peers: 1 });
   onTestFinished(() => cluster.close());
   const peer = cluster.peer(0);
-  const name = basename(peer.dataDirectory);
-  mkdirSync(join(peer.mountPath, 'v', name), { recursive: true });
+  const paths = [peer.dataDirectory, join(peer.dataDirectory, 'state')];
+  for (const path of paths)
+    mkdirSync(join(peer.mountPath, 'v', basename(path)), { recursive: true });
   await peer.holdfast('snapshot', 'create', 'v@s');
-  const copy = peer.holdfast(
-    'snapshot',
-    'cp',
-    `v@s/${name}`,
-    dirname(peer.dataDirectory),
-    '--overwrite',
-  );
-  await expect(copy).rejects.toThrow("would remove Holdfast's data directory");
+  for (const path of paths) {
+    const from = `v@s/${basename(path)}`;
+    const copy = peer.holdfast('snapshot', 'cp', from, dirname(path), '--overwrite');
+    await expect(copy).rejects.toThrow("would remove files of Holdfast's data directory");
+  }
 });

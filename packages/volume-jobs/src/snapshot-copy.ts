@@ -21,7 +21,7 @@ import {
 } from '@holdfast/tree';
 import { attributeWarning } from './attribute-warning.ts';
 import type { WorkReport } from './backup/backup-volume.ts';
-import { isLostWith } from './restore/refuse-harm.ts';
+import { isHarmedByRemoving } from './locations.ts';
 import { withSnapshot } from './snapshot-hold.ts';
 import { rootOf } from './volume-root.ts';
 import { whyStopped } from './why-stopped.ts';
@@ -137,10 +137,10 @@ async function prepareOnHost(
   const directory = isInto ? path : dirname(path);
   const called = isInto ? name : basename(path);
   const to = resolve(directory, called);
-  if (overwrite && dataDirectory !== undefined && (await isLostWith(dataDirectory, to)))
+  if (overwrite && dataDirectory !== undefined && (await isHarmedByRemoving(dataDirectory, to)))
     throw new HoldfastError(
       'CONFLICT',
-      `--overwrite would remove Holdfast's data directory ${dataDirectory}; copy to another place`,
+      `--overwrite would remove files of Holdfast's data directory ${dataDirectory}; copy to another place`,
     );
   const target = { name: asBytes(called), overwrite, isDirectory };
   const place = await DirectoryCopyPlace.begin(directory, { target, onAttributeProblem });
