@@ -273,7 +273,7 @@ export class ClusterClient {
       policyOf: (volume) => this.volumes.recentPolicy(volume) ?? this.volumes.policyOf(volume),
       lengths: log.chunkLengths,
     });
-    const chunks = { sink: contents, source: contents };
+    const chunks = { sink: contents, source: contents, cacheBytes };
     const session = new WriteBehind({
       session: this.#beginSession(),
       log,

@@ -1,3 +1,4 @@
+import { SegmentCache } from '@holdfast/chunks';
 import {
   type ChunkId,
   type Extent,
@@ -334,6 +335,28 @@ it('reads ahead in the next large files, but not for a holder that goes through 
   };
   expect(await round()).toBeGreaterThan(50);
   expect(await round()).toBe(0);
+});
+
+it.each([16, 32, 100])('fetches little twice of %i files that are read in turn', async (files) => {
+  const [size, cacheBytes, piece] = [24 * 2 ** 20, 128 * 2 ** 20, 128 * 1024];
+  const view = async (_: unknown, asked: { ino: number; offset: number; length: number }) => {
+    const { ino, offset, length } = asked;
+    const source = { kind: 'chunk', chunk: `${ino}`, chunkOffset: offset, chunkLength: size };
+    return { attributes: { size }, extents: [{ offset, length, source }] };
+  };
+  const zeros = new Uint8Array(2 ** 20);
+  let fetched = 0;
+  const read = async (_chunk: ChunkId, _offset: number, length: number) => {
+    fetched += length;
+    return zeros.subarray(0, length);
+  };
+  const source = new SegmentCache({ read }, cacheBytes);
+  const { data } = fileIn(OLD, { session: { view: view as never }, source, cacheBytes });
+  for (let at = 0; at < size; at += piece) {
+    for (let ino = 1; ino <= files; ino++)
+      await data.read(VOLUME, { ...NODE, ino: ino as InodeNumber }, at, piece, CONTEXT);
+  }
+  expect(fetched / (files * size)).toBeLessThan(1.05);
 });
 
 it('fetches no window for a few neighbouring pages of a held file, but one for a scan', async () => {

@@ -75,6 +75,8 @@ export interface FileDataOptions {
   readonly session: Pick<Session, 'view'>;
   readonly sink: ChunkSink;
   readonly source: ChunkSource;
+  /** Bytes that `source` keeps in memory. */
+  readonly cacheBytes?: number | undefined;
   /** Whether what was learned of a file may be cached now without asking. */
   readonly isCached: (node: NodeReference) => boolean;
   /** A file's attributes, when they are cached. Without it, no files are read ahead. */
@@ -100,7 +102,7 @@ export class FileData {
   readonly #isWrittenBehind: FileDataOptions['isWrittenBehind'];
   readonly #refresh: FileDataOptions['refresh'];
   readonly #extents = new ExtentCache();
-  readonly #readers = new Readers();
+  readonly #readers: Readers;
   readonly #moved = new MovedBytes();
   readonly #nextFiles: NextFiles;
   readonly #refused: RefusedWrites;
@@ -111,6 +113,7 @@ export class FileData {
     this.#refused = new RefusedWrites(options.session);
     this.#sink = options.sink;
     this.#source = options.source;
+    this.#readers = new Readers(options.cacheBytes);
     this.#isCached = options.isCached;
     this.#isHeld = options.isHeld;
     this.#isWrittenBehind = options.isWrittenBehind;

@@ -12,7 +12,7 @@ function node(ino: number): NodeReference {
 
 describe('who reads on and on', () => {
   it('has ever more brought ahead, up to a bound, and nothing twice', () => {
-    const readers = new Readers();
+    const readers = new Readers(64 * MIB);
     let ahead = 0;
     let steps = 0;
     const begins: number[] = [];

@@ -5,6 +5,10 @@ import { LRUCache } from 'lru-cache';
 /** Bytes that are brought ahead of a reader who has just begun at the front, and of one who goes on and on. */
 const AHEAD_BYTES_MIN = 512 * 1024;
 const AHEAD_BYTES_MAX = 8 * 2 ** 20;
+/** The part of the chunk cache that all readers together may be ahead. What they have just read stays there as long again. */
+const CACHE_PART = 1 / 4;
+/** Bytes that a reader may be ahead however many others there are. */
+const SHARE_BYTES_MIN = 128 * 1024;
 /** A program that reads no further than this may only want a file's header. */
 export const HEADER_BYTES = 128 * 1024;
 /** After so many headers in a row, only the header of the next file is brought ahead. */
@@ -26,6 +30,8 @@ interface Reader {
   ahead: number;
   /** Bytes to keep ahead; doubled while the reader goes on. */
   span: number;
+  /** When `span` was set: where this reader was, and how many bytes all had read. */
+  since: { readonly offset: number; readonly readBytes: number };
 }
 
 /** A stretch of a file, in bytes. */
@@ -38,7 +44,14 @@ export interface Stretch {
 export class Readers {
   /** The readers of each file, the last one first. */
   readonly #files = new LRUCache<string, Reader[]>({ max: FILES_MAX });
+  readonly #cacheBytes: number;
   #headersInARow = 0;
+  #readBytes = 0;
+
+  /** `cacheBytes`: the size of the cache into which bytes are brought. */
+  constructor(cacheBytes = Number.MAX_SAFE_INTEGER) {
+    this.#cacheBytes = cacheBytes;
+  }
 
   /** Whether only the headers of the last files were read, as by `file` or a scan of photos. */
   get wantOnlyHeaders(): boolean {
@@ -63,7 +76,9 @@ export class Readers {
     const isFirst = readers.length === 0;
     if (isFirst) this.#files.set(key, readers);
     const known = takeReader(readers, offset, length);
-    const reader = known ?? { end, ahead: end, span: 0 };
+    const now = { offset, readBytes: this.#readBytes };
+    const reader = known ?? { end, ahead: end, span: 0, since: now };
+    this.#readBytes += length;
     if (readers.unshift(reader) > READERS_MAX) readers.pop();
     // Who comes back to the front may only want a header, as databases do again and again.
     if (known === undefined && !(isFirst && offset === 0)) return undefined;
@@ -75,12 +90,27 @@ export class Readers {
     const atFront = this.wantOnlyHeaders ? HEADER_BYTES : AHEAD_BYTES_MIN;
     // In the middle of a file, a few neighbouring pages may be all that a database wants.
     const least = offset === 0 ? atFront : Math.min(AHEAD_BYTES_MIN, length);
-    reader.span = Math.min(AHEAD_BYTES_MAX, Math.max(least, reader.span * 2));
-    // End at a whole MiB, as most large chunks do: then the cache fetches each of them in one read.
-    const step = reader.span > 2 * STEP_BYTES ? STEP_BYTES : 1;
-    reader.ahead = Math.floor((end + reader.span) / step) * step;
-    return { from, to: reader.ahead };
+    const share = this.#shareOf(reader);
+    reader.span = Math.min(AHEAD_BYTES_MAX, share, Math.max(least, reader.span * 2));
+    reader.since = { offset: end, readBytes: this.#readBytes };
+    reader.ahead = Math.max(from, aheadOf(reader, share));
+    return reader.ahead > from ? { from, to: reader.ahead } : undefined;
   }
+
+  /** Bytes that a reader may be ahead, by its part in all that was read lately. More would be dropped before it gets there. */
+  #shareOf({ end, since }: Reader): number {
+    const part = (end - since.offset) / Math.max(1, this.#readBytes - since.readBytes);
+    return Math.max(SHARE_BYTES_MIN, Math.floor(part * this.#cacheBytes * CACHE_PART));
+  }
+}
+
+/** Up to where to bring bytes. Best a whole MiB, where most large chunks end: then the cache fetches each of them in one read. */
+function aheadOf({ end, span }: Reader, share: number): number {
+  const steps = (end + span) / STEP_BYTES;
+  if (span > 2 * STEP_BYTES) return Math.floor(steps) * STEP_BYTES;
+  // This span will stay short. Rounding down could leave nothing of it.
+  if (span === share && span >= STEP_BYTES) return Math.round(steps) * STEP_BYTES;
+  return end + span;
 }
 
 /** Finds the reader that this read continues, and removes it from the list. */

@@ -11,7 +11,8 @@ import { SnapshotTrees } from './snapshot-trees.ts';
 import { SnapshotViews } from './snapshot-views.ts';
 
 /** What {@link withSnapshots} works with. */
-export interface WithSnapshotsOptions extends Pick<FileDataOptions, 'sink' | 'source'> {
+export interface WithSnapshotsOptions
+  extends Pick<FileDataOptions, 'sink' | 'source' | 'cacheBytes'> {
   /** The present of the volumes. */
   readonly live: FileSystem;
   readonly session: Pick<Session, 'view'>;
@@ -23,13 +24,14 @@ export interface WithSnapshotsOptions extends Pick<FileDataOptions, 'sink' | 'so
 
 /** The namespace with `.snapshots` in the root of each volume. */
 export function withSnapshots(options: WithSnapshotsOptions): FileSystem {
-  const { live, session, volumes, numbers, sink, source, nowMs } = options;
+  const { live, session, volumes, numbers, sink, source, cacheBytes, nowMs } = options;
   const views = new SnapshotViews({ session, volumes, numbers, nowMs });
   const metadata = new SnapshotMetadata(views);
   const data = new FileData({
     session: views,
     sink,
     source,
+    cacheBytes,
     isCached: ({ volume }) => views.isTrusted(volume),
     cachedAttributes: (node) => metadata.known(node),
   });
