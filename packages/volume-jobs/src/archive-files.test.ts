@@ -1,3 +1,4 @@
+import { spawnSync } from 'node:child_process';
 import { chown, mkdtemp, readlink, rm, stat, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -31,4 +32,14 @@ it('keeps a private file private, and with its owner', async () => {
 
 it('takes /dev/stdout for standard output', () => {
   expect(['/dev/stdout', 'stdout'].map(outputOf)).toEqual([STANDARD_STREAM, 'stdout']);
+});
+
+it('fails when the file behind standard output takes only a part of the last write', () => {
+  const program = `import { writeArchive } from '${new URL('archive-files.ts', import.meta.url).href}';
+    await writeArchive('-', [Buffer.alloc(5000)]);`;
+  const shell = 'ulimit -f 1; exec "$0" -e "$1" > "$2"';
+  const { stderr } = spawnSync('sh', ['-c', shell, process.execPath, program, at('out')], {
+    env: {},
+  });
+  expect(String(stderr)).toContain('EFBIG');
 });

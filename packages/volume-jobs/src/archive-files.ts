@@ -1,5 +1,5 @@
 /** Opens archives: files and the standard streams. */
-import { createWriteStream } from 'node:fs';
+import { createWriteStream, fstatSync, writeFileSync } from 'node:fs';
 import { lstat, open, rename, rm, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { addAbortSignal } from 'node:stream';
@@ -28,7 +28,13 @@ export async function writeArchive(path: string, bytes: AsyncIterable<Uint8Array
         'BAD_REQUEST',
         'the output is not text for a terminal; redirect it, or name a file with -o',
       );
-    return pipeline(bytes, process.stdout, { end: false });
+    const { fd } = process.stdout;
+    const target = fstatSync(fd);
+    if (!target.isFile() && !target.isBlockDevice())
+      return pipeline(bytes, process.stdout, { end: false });
+    // process.stdout overlooks that a full disk took only a part of a write, and drops all for a block device.
+    for await (const part of bytes) writeFileSync(fd, part);
+    return;
   }
   const there = await stat(path).catch(() => undefined);
   if (there?.isDirectory()) throw new HoldfastError('BAD_REQUEST', `${path} is a directory`);
