@@ -32,6 +32,9 @@ it('copies a directory that nobody changes, and tells when somebody did', async 
     expect(readFileSync(join(quiet, 'a', 'log'), 'utf8')).toBe('one\n');
     const change = (): void => appendFileSync(join(from, 'a', 'log'), 'three\n');
     await expect(copy(busy, change)).rejects.toMatchObject({ code: 'CONFLICT' });
+    const notUtf8 = Buffer.concat([Buffer.from(join(from, 'caf')), Buffer.of(0xe9)]);
+    writeFileSync(notUtf8, 'one');
+    await expect(copy(busy, () => appendFileSync(notUtf8, 'two'))).rejects.toThrow('was changed');
   } finally {
     rmSync(root, { recursive: true });
   }

@@ -1,6 +1,5 @@
 /** Copies a directory of this host into a volume, with all that it has. */
 import { lstat, readdir } from 'node:fs/promises';
-import { join } from 'node:path';
 import { HoldfastError, type RestoreProgress } from '@holdfast/protocol';
 import { copyTree, DirectorySource, type TreeSink } from '@holdfast/tree';
 
@@ -16,12 +15,12 @@ interface Measure {
   readonly changedNs: bigint;
 }
 
-/** Ignores what is removed meanwhile: that shows in the directory, which has changed. */
-async function measured(directory: string): Promise<Measure> {
+/** Ignores what is removed meanwhile: that shows in the directory. Paths are bytes, since names need not be UTF-8. */
+async function measured(directory: Buffer): Promise<Measure> {
   let [files, bytes] = [0, 0];
   let { ctimeNs: changedNs } = await lstat(directory, { bigint: true });
-  for (const entry of await readdir(directory, { withFileTypes: true })) {
-    const path = join(directory, entry.name);
+  for (const entry of await readdir(directory, { withFileTypes: true, encoding: 'buffer' })) {
+    const path = Buffer.concat([directory, Buffer.from('/'), entry.name]);
     const found = entry.isDirectory()
       ? await measured(path).catch(() => NOTHING)
       : await ofOne(path);
@@ -34,7 +33,7 @@ async function measured(directory: string): Promise<Measure> {
 
 const NOTHING: Measure = { files: 0, bytes: 0, changedNs: 0n };
 
-async function ofOne(path: string): Promise<Measure> {
+async function ofOne(path: Buffer): Promise<Measure> {
   const found = await lstat(path, { bigint: true }).catch(() => undefined);
   if (found === undefined) return NOTHING;
   const { size, blocks, ctimeNs: changedNs } = found;
@@ -51,14 +50,14 @@ export async function copyDirectory(
     signal,
   }: { readonly onProgress: (progress: RestoreProgress) => void; readonly signal: AbortSignal },
 ): Promise<void> {
-  const expected = await measured(directory);
+  const expected = await measured(Buffer.from(directory));
   await copyTree(sink, {
     source: new DirectorySource(directory),
     signal,
     onProgress: ({ files, bytes }) =>
       onProgress({ files, bytes, filesExpected: expected.files, bytesExpected: expected.bytes }),
   });
-  if ((await measured(directory)).changedNs === expected.changedNs) return;
+  if ((await measured(Buffer.from(directory))).changedNs === expected.changedNs) return;
   const message = `${directory} was changed while it was copied; stop what writes to it, and try again`;
   throw new HoldfastError('CONFLICT', message);
 }
