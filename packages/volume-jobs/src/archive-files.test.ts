@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { chown, mkdtemp, readlink, rm, stat, symlink, writeFile } from 'node:fs/promises';
+import { chmod, chown, mkdtemp, readlink, rm, stat, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
@@ -42,4 +42,11 @@ it('fails when the file behind standard output takes only a part of the last wri
     env: {},
   });
   expect(String(stderr)).toContain('EFBIG');
+});
+
+it('gives the archive to nobody who has put a file of its name into a shared directory', async () => {
+  await chmod(root, 0o1777);
+  if (process.geteuid?.() === 0) await chown(at('old'), 5, 6);
+  await write('old');
+  expect((await stat(at('old'))).uid).toBe(process.geteuid?.());
 });

@@ -11,6 +11,8 @@ import { HoldfastError } from '@holdfast/protocol';
 export const STANDARD_STREAM = '-';
 /** Bytes that gather while a write is under way, and go into the next one together. */
 const WRITE_BYTES = 4 * 2 ** 20;
+/** S_ISVTX of inode(7). */
+const STICKY = 0o1000;
 
 /** An output as the user named it, with the paths of standard output as {@link STANDARD_STREAM}. */
 export function outputOf(text: string): string {
@@ -50,8 +52,10 @@ export async function writeArchive(path: string, bytes: AsyncIterable<Uint8Array
     throw new HoldfastError('BAD_REQUEST', `cannot write ${path}: ${textOf(cause)}`, { cause });
   });
   try {
+    // In a directory like /tmp anybody may have put a file there, to be given the archive.
+    const isShared = ((await stat(dirname(path))).mode & STICKY) !== 0;
     // Not every user may, and not every file system can.
-    if (there !== undefined) await file.chown(there.uid, there.gid).catch(() => {});
+    if (there !== undefined && !isShared) await file.chown(there.uid, there.gid).catch(() => {});
     await pipeline(bytes, file.createWriteStream({ flush: true, highWaterMark: WRITE_BYTES }));
     await rename(part, path);
     await syncName(path);
