@@ -10,7 +10,7 @@ import type { BlobIndex } from './repository/blob-index.ts';
 import { BlobReader } from './repository/blob-reader.ts';
 import { Gate } from './repository/gate.ts';
 import { loadIndexToRead } from './repository/load-index.ts';
-import { withLock } from './repository/locks.ts';
+import { withReadLock } from './repository/locks.ts';
 import type { Repository } from './repository/repository.ts';
 import { meantOf } from './tree/meant.ts';
 import type { PathFilter } from './tree/patterns.ts';
@@ -78,8 +78,6 @@ export interface RestoreOptions {
   readonly isNewRoot?: boolean;
   /** With a sink that writes nothing: counts what would be written, and fetches no content. */
   readonly isDryRun?: boolean;
-  /** Take no lock: for a store that can only be read. */
-  readonly withoutLock?: boolean;
   readonly lockWaitMs?: number;
   readonly signal?: AbortSignal;
   /** Told of entries that cannot be restored; without it the first one ends the restore. */
@@ -439,8 +437,5 @@ export async function restore(
     await run.root();
     return run.counts;
   };
-  const { signal, lockWaitMs: waitMs = 0 } = options;
-  if (options.withoutLock === true) return task(signal ?? new AbortController().signal);
-  const lock = { exclusive: false, waitMs, ...(signal ? { signal } : {}) };
-  return withLock(repository, lock, (_, held) => task(held));
+  return withReadLock(repository, options, task);
 }

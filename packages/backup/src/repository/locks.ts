@@ -3,7 +3,7 @@
  * A process refreshes its lock by writing a new file. A lock is stale, and is removed, when it was not
  * refreshed for 30 minutes, or when its process was on this host and is dead.
  */
-import { HoldfastError } from '@holdfast/protocol';
+import { codeOf, HoldfastError } from '@holdfast/protocol';
 import type { StorageId } from '../format/ids.ts';
 import { countOf, fieldsOf, textOf } from '../format/json.ts';
 import { timeOf, timeText } from '../format/time.ts';
@@ -296,6 +296,32 @@ export async function withLock<T>(
   try {
     const signals = options.signal === undefined ? [lock.lost] : [lock.lost, options.signal];
     return await task(lock, AbortSignal.any(signals));
+  } finally {
+    await lock.release();
+  }
+}
+
+/**
+ * Runs a task that only reads: under a shared lock, or without one where the store is full or may not be written to.
+ * A prune that begins then can make the task miss data, but never read wrong bytes.
+ */
+export async function withReadLock<T>(
+  repository: Repository,
+  {
+    signal = new AbortController().signal,
+    lockWaitMs: waitMs = 0,
+  }: { readonly signal?: AbortSignal; readonly lockWaitMs?: number },
+  task: (signal: AbortSignal) => Promise<T>,
+): Promise<T> {
+  let lock: RepositoryLock;
+  try {
+    lock = await RepositoryLock.acquire(repository, { exclusive: false, waitMs, signal });
+  } catch (error) {
+    if (codeOf(error) !== 'ENOSPC' && codeOf(error) !== 'FORBIDDEN') throw error;
+    return task(signal);
+  }
+  try {
+    return await task(AbortSignal.any([lock.lost, signal]));
   } finally {
     await lock.release();
   }

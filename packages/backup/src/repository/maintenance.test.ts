@@ -1,10 +1,12 @@
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { DirectorySource } from '@holdfast/tree';
+import { HoldfastError } from '@holdfast/protocol';
+import { DirectorySink, DirectorySource } from '@holdfast/tree';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { backup } from '../backup.ts';
 import type { BackupSnapshot } from '../format/snapshot.ts';
+import { restore } from '../restore.ts';
 import { DirectoryStore } from '../store/directory.ts';
 import type { Store } from '../store/store.ts';
 import { quickSurroundings } from '../testing/quick-surroundings.ts';
@@ -363,9 +365,7 @@ describe('verify', () => {
       wrong[10] = (wrong[10] ?? 0) ^ 1;
       await store.delete(key);
       await store.put(key, wrong);
-      const subsets = [1, 2, 3].map((n) =>
-        verify(withStore(store), { readData: { n, m: 3 }, withoutLock: true }),
-      );
+      const subsets = [1, 2, 3].map((n) => verify(withStore(store), { readData: { n, m: 3 } }));
       const problems = (await Promise.all(subsets)).flatMap((result) => result.problems);
       expect(problems.join()).toContain(key.slice(-64));
       await store.delete(key);
@@ -374,3 +374,25 @@ describe('verify', () => {
     expect(await verify(opened, { readData: 'all' })).toMatchObject({ problems: [] });
   });
 });
+
+/** The repository in a store that refuses to write below a folder. */
+function refusing(folder: string, code: 'ENOSPC' | 'FORBIDDEN'): Repository {
+  const beforePut = (key: string): void => {
+    if (key.startsWith(folder)) throw new HoldfastError(code, 'refused');
+  };
+  return withStore(new WatchedStore(store, { beforePut }));
+}
+
+it.each(['ENOSPC', 'FORBIDDEN'] as const)(
+  'reads a store that refuses locks with %s',
+  async (code) => {
+    const [snapshot] = (await history(1)) as [BackupSnapshot];
+    const stuck = refusing('', code);
+    const sink = new DirectorySink(await mkdtemp(join(root, 'target')));
+    expect(await restore(stuck, { snapshot, sink })).toMatchObject({ files: 3 });
+    expect((await verify(stuck)).problems).toEqual([]);
+    const lock = await RepositoryLock.acquire(repository, { exclusive: true });
+    await expect(verify(stuck)).rejects.toMatchObject({ code: 'EBUSY' });
+    await lock.release();
+  },
+);

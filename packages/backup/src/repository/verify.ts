@@ -5,7 +5,7 @@ import type { BlobIndex, BlobPlace } from './blob-index.ts';
 import { BlobReader, openBlob } from './blob-reader.ts';
 import { mapInParallel } from './gate.ts';
 import { listPacks, loadIndex, lostPacks, packKey, readPackHeader } from './load-index.ts';
-import { withLock } from './locks.ts';
+import { withReadLock } from './locks.ts';
 import { damagedSnapshots, type ReportProblem, reachableBlobs } from './reachable.ts';
 import type { Repository } from './repository.ts';
 import { listSnapshots } from './snapshots.ts';
@@ -26,7 +26,6 @@ export interface VerifyOptions {
   /** What there is to look at: told when all trees are. */
   readonly onExpected?: (expected: VerifyProgress) => void;
   readonly onProgress?: (done: VerifyProgress) => void;
-  readonly withoutLock?: boolean;
   readonly lockWaitMs?: number;
   readonly signal?: AbortSignal;
 }
@@ -146,8 +145,5 @@ export async function verify(
     const counts = { snapshots: snapshots.length, packs: stored.size, packsRead: turn.length };
     return { ...counts, bytesRead, problems };
   };
-  const { signal, lockWaitMs: waitMs = 0 } = options;
-  if (options.withoutLock === true) return task(signal ?? new AbortController().signal);
-  const lock = { exclusive: false, waitMs, ...(signal ? { signal } : {}) };
-  return withLock(repository, lock, (_, both) => task(both));
+  return withReadLock(repository, options, task);
 }
