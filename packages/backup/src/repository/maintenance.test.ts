@@ -396,3 +396,15 @@ it.each(['ENOSPC', 'FORBIDDEN'] as const)(
     await lock.release();
   },
 );
+
+it('prunes what needs no copying when the store is full, and fails when that is nothing', async () => {
+  const [first] = await history(2);
+  await store.delete(`snapshots/${first?.id}`);
+  const before = await storedBytes();
+  const full = refusing('data/', 'ENOSPC');
+  const { bytesFreed } = await prune(full);
+  expect(bytesFreed).toBeGreaterThan(0);
+  expect(await storedBytes()).toBe(before - bytesFreed);
+  await expect(prune(full)).rejects.toMatchObject({ code: 'ENOSPC' });
+  expect((await verify(repository, { readData: 'all' })).problems).toEqual([]);
+});

@@ -129,6 +129,9 @@ async function copyOut(
     await writer.finish();
   } catch (error) {
     await writer.abandon();
+    // Copies that no index lists count as the needless ones, so their room comes back.
+    if (codeOf(error) === 'ENOSPC')
+      await replaceIndexes(repository, [...fresh.files], { packs: [], lock });
     throw error;
   }
   return fresh;
@@ -188,7 +191,9 @@ async function pruneLocked(
   for (const pack of await unlistedPacks(repository, index, stored, signal)) index.add(pack);
   const plan = makePlan(index, used, stored.keys(), options.maxUnused ?? MAX_UNUSED);
   const gone = [...plan.remove, ...plan.rewrite];
-  const before = gone.reduce((sum, id) => sum + (stored.get(id) ?? 0), 0);
+  const bytesOf = (packs: readonly StorageId[]): number =>
+    packs.reduce((sum, id) => sum + (stored.get(id) ?? 0), 0);
+  const before = bytesOf(gone);
   const counts = { packsRemoved: plan.remove.length, packsRewritten: plan.rewrite.length };
   const { bytesUnused } = plan;
   if (options.dryRun === true)
@@ -197,7 +202,16 @@ async function pruneLocked(
   if (gone.length === 0 && spareIndexes < SPARE_INDEXES_MAX)
     return { ...counts, bytesFreed: 0, bytesUnused };
   await checkKeptCopies(repository, index, { plan, used, signal });
-  const fresh = await copyOut(repository, index, { copy: plan.copy, lock, signal });
+  let fresh: BlobIndex;
+  try {
+    fresh = await copyOut(repository, index, { copy: plan.copy, lock, signal });
+  } catch (error) {
+    if (codeOf(error) !== 'ENOSPC') throw error;
+    // No room for copies: remove the packs that need none. The copies that were made go too, and do not count.
+    const rest = await pruneLocked(repository, { maxUnused: 1 }, { lock, signal });
+    if (plan.remove.length === 0) throw error;
+    return { ...rest, packsRemoved: plan.remove.length, bytesFreed: bytesOf(plan.remove) };
+  }
   const copied = [...fresh.byPack()];
   const indexesNow = new Set([...oldIndexes, ...(await repository.ids('index', signal))]);
   await replaceIndexes(repository, [...indexesNow], { packs: [...plan.keep, ...copied], lock });
