@@ -197,8 +197,8 @@ export async function importFile(
   });
   try {
     const first = Buffer.alloc(MAGIC_BYTES);
-    const { bytesRead } = await file.read(first, 0, first.length, 0);
     const isFile = (await file.stat()).isFile();
+    const bytesRead = isFile ? (await file.read(first, 0, first.length, 0)).bytesRead : 0;
     const format =
       options.format ?? (isFile ? formatOfBytes(first.subarray(0, bytesRead)) : undefined);
     if (format === 'zip' && isFile) await run.zip(file.fd);

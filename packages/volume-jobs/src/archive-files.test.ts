@@ -3,8 +3,10 @@ import { chmod, chown, mkdtemp, readlink, rm, stat, symlink, writeFile } from 'n
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
+import { importFile } from '@holdfast/archive';
+import { DirectorySink } from '@holdfast/tree';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { outputOf, STANDARD_STREAM, writeArchive } from './archive-files.ts';
+import { checkReadable, outputOf, STANDARD_STREAM, writeArchive } from './archive-files.ts';
 
 let root: string;
 const at = (path: string): string => join(root, path);
@@ -49,4 +51,13 @@ it('gives the archive to nobody who has put a file of its name into a shared dir
   if (process.geteuid?.() === 0) await chown(at('old'), 5, 6);
   await write('old');
   expect((await stat(at('old'))).uid).toBe(process.geteuid?.());
+});
+
+it('imports from a fifo, which it opens only once', async () => {
+  spawnSync('mkfifo', [at('fifo')]);
+  await checkReadable(at('fifo'));
+  const sink = new DirectorySink(await mkdtemp(at('target')));
+  const { stdout: tar } = spawnSync('tar', ['-cf', '-', '-C', root, 'old']);
+  const [counts] = await Promise.all([importFile(at('fifo'), sink), writeFile(at('fifo'), tar)]);
+  expect(counts.bytes).toBe(3);
 });

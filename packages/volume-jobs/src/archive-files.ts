@@ -83,6 +83,8 @@ export function standardInput(signal: AbortSignal): AsyncIterable<Uint8Array> {
 
 /** Throws NOT_FOUND or BAD_REQUEST unless a file can be read; before anything else is begun. */
 export async function checkReadable(path: string): Promise<void> {
+  // To open and close a fifo would end the program that writes to it.
+  if ((await stat(path).catch(() => undefined))?.isFIFO()) return;
   const file = await open(path, 'r').catch((cause: NodeJS.ErrnoException) => {
     if (cause.code === 'ENOENT')
       throw new HoldfastError('NOT_FOUND', `there is no file ${path}`, { cause });
