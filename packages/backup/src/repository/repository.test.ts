@@ -44,8 +44,16 @@ describe('a repository', () => {
       await (await initRepository(options)).save(folder, Buffer.from('{}'));
       await options.store.delete('config');
       await expect(initRepository(options)).rejects.toThrow('put a copy of it back');
+      await expect(openRepository(options)).rejects.toThrow('put a copy of it back');
     },
   );
+
+  it('says so when it has lost its keys', async () => {
+    const options = { store: new DirectoryStore(root), password: 'secret', cost: COST };
+    await initRepository(options);
+    await rm(join(root, 'keys'), { recursive: true });
+    await expect(openRepository(options)).rejects.toThrow('put a copy of them back');
+  });
 
   it('opens beside the key that an interrupted init has left, whichever comes first', async () => {
     const store = new DirectoryStore(root);

@@ -1,5 +1,5 @@
 /** A repository that is open: its key, its config, and the encrypted objects outside packs. */
-import { HoldfastError } from '@holdfast/protocol';
+import { codeOf, HoldfastError } from '@holdfast/protocol';
 import {
   CIPHER_KEY_BYTES,
   type CipherKey,
@@ -116,6 +116,17 @@ async function addSlot(
   return id;
 }
 
+/** For a place without a config: CORRUPT when it has backups. */
+async function refuseLostConfig(store: Store): Promise<void> {
+  for (const folder of ['snapshots/', 'index/'])
+    for await (const { key } of store.list(folder))
+      if (isStorageId(key.slice(folder.length)))
+        throw new HoldfastError(
+          'CORRUPT',
+          'there are backups here, but the file config of their repository is missing; put a copy of it back, or name another place',
+        );
+}
+
 /**
  * Makes a new repository of version 2 with one password. EEXIST when there is one, CORRUPT when one has
  * lost its config. The key slot is written first: a crash before the config leaves a place where init works again.
@@ -136,12 +147,7 @@ export async function initRepository(
   const key = cipherKeyFrom(random(CIPHER_KEY_BYTES));
   const repository = new Repository({ store, config, key, surroundings });
   // With a new key they would look damaged, and a repair would remove them.
-  for (const folder of ['snapshots', 'index'] as const)
-    if ((await repository.ids(folder)).length > 0)
-      throw new HoldfastError(
-        'CORRUPT',
-        'there are backups here, but the file config of their repository is missing; put a copy of it back, or name another place',
-      );
+  await refuseLostConfig(store);
   const slot = await repository.addKey(password, cost);
   const outcome = await store.put('config', repository.seal(encodeConfig(config)));
   if (outcome === 'created') return repository;
@@ -168,6 +174,7 @@ export async function openRepository(
       const config = decodeConfig(unseal(key, await store.get('config', undefined, signal)));
       return new Repository({ store, config, key, surroundings });
     } catch (error) {
+      if (key !== undefined && codeOf(error) === 'NOT_FOUND') await refuseLostConfig(store);
       // The next one may fit: an interrupted init leaves a key that opens nothing.
       if (!(error instanceof HoldfastError) || error.code !== 'CORRUPT') throw error;
       if (key === undefined)
@@ -184,6 +191,11 @@ export async function openRepository(
         );
     }
   }
+  if (slots === 0 && (await store.size('config', signal)) !== undefined)
+    throw new HoldfastError(
+      'CORRUPT',
+      'the files in keys/ of the repository are missing; put a copy of them back',
+    );
   if (slots === 0)
     throw new HoldfastError('NOT_FOUND', 'there is no repository here; make one with init');
   throw (
