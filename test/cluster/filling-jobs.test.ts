@@ -119,6 +119,20 @@ it.each(Object.entries(JOBS))('%s sends its changes in batches', async (volume, 
   expect(await contentsOf(volume)).toEqual(NAMES);
 });
 
+it('says what to do when a forced receive rolls its own input away', async () => {
+  await makeSource('long', []);
+  await writeFile(at('long', 'file'), Buffer.alloc(3 * 2 ** 20, 'x'));
+  await client.snapshots.create('long', 'later');
+  await stream('inside', { name: 'long@full' });
+  const input = at('inside', 'stream');
+  const sent = { name: 'long@later', from: 'full', output: input, isCompressed: false };
+  await sendVolume(client, sent, report);
+  const how = { policy: {}, takesPolicy: false, isResumable: false, force: true };
+  await expect(receiveVolume(client, { volume: 'inside', input, ...how }, report)).rejects.toThrow(
+    'copy it out of the snapshot',
+  );
+});
+
 /**
  * Does work, and ends its session right after its `count`th command. Answers the code that it failed with, `done`, or
  * `undisturbed` when it had fewer commands.

@@ -1,6 +1,7 @@
 /** Receives streams of snapshots into volumes, without a mount. */
 import { randomBytes } from 'node:crypto';
 import { createReadStream } from 'node:fs';
+import { constants } from 'node:os';
 import { decompressed } from '@holdfast/archive';
 import type { ClusterClient } from '@holdfast/client';
 import {
@@ -107,12 +108,25 @@ async function* unpacked(bytes: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8
   yield* isPacked ? decompressed(all, 'zstd') : all;
 }
 
+async function* fileBytes(path: string, signal: AbortSignal): AsyncGenerator<Uint8Array> {
+  try {
+    yield* createReadStream(path, { signal });
+  } catch (cause) {
+    // Node.js has no name for this one.
+    if ((cause as NodeJS.ErrnoException).errno !== -constants.errno.ESTALE) throw cause;
+    throw new HoldfastError(
+      'ESTALE',
+      `${path} went away while it was read; if it lay in the volume that --force rolled back, copy it out of the snapshot that was kept ('holdfast snapshot cp'), and receive that copy`,
+      { cause },
+    );
+  }
+}
+
 async function open(
   input: string,
   { onDone, onExpected, signal }: ReceiveReport,
 ): Promise<Incoming> {
-  const bytes =
-    input === STANDARD_STREAM ? standardInput(signal) : createReadStream(input, { signal });
+  const bytes = input === STANDARD_STREAM ? standardInput(signal) : fileBytes(input, signal);
   const counts = noCounts();
   const frames = decodeStream(unpacked(bytes), counts);
   const first = await frames.next();
