@@ -37,15 +37,16 @@ afterEach(async () => {
   await rm(root, { recursive: true, force: true });
 });
 
-it('has the name of an archive on disk when it is written', async () => {
+it('has an archive on disk before it gets its name, and then the name', async () => {
   const handle = await open(root, 'r');
   await handle.close();
   const handles = Object.getPrototypeOf(handle) as FileHandle;
   vi.spyOn(handles, 'sync').mockImplementation(async function (this: FileHandle) {
-    if ((await this.stat()).isDirectory()) synced = readdirSync(root);
+    const stats = await this.stat();
+    synced.push(`${stats.isFile() ? `${stats.size} byte` : 'name'} of ${readdirSync(root).join()}`);
   });
   await writeArchive(join(root, 'a.tar'), Readable.from([Buffer.of(1)]));
-  expect(synced).toEqual(['a.tar']);
+  expect(synced).toEqual([`1 byte of a.tar.part-${process.pid}`, 'name of a.tar']);
 });
 
 it.each(['755', '311'])(
