@@ -39,8 +39,8 @@ export class NextFiles {
   }
 
   /**
-   * The files that will probably be read after this one. None unless its neighbours were just read. With `frontBytes`, only
-   * so much of each is wanted. Then large files are named too, if this one is longer than that.
+   * The files that will probably be read after this one. None unless its neighbours were just read.
+   * `frontBytes`: how much of each file the caller will fetch. If this file is longer, large files are named too, not only small ones.
    */
   after(node: NodeReference, frontBytes = Infinity): NodeReference[] {
     const isInARow = [2, 3].every((back) => {
