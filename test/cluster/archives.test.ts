@@ -203,7 +203,10 @@ describe('volumes as archives', () => {
     const said = child.stderr?.setEncoding('utf8').toArray();
     child.kill('SIGINT');
     expect(await once(child, 'exit')).toEqual([1, null]);
-    expect((await said)?.join('')).toBe('holdfast: stopped by SIGINT; nothing is left behind\n');
+    // A line of progress may come first.
+    expect((await said)?.join('')).toMatch(
+      /(^|\n)holdfast: stopped by SIGINT; nothing is left behind\n$/,
+    );
     expect(await volumes()).toEqual(before);
   });
 
