@@ -56,7 +56,13 @@ describe('what is to be uncached', () => {
       return DIRECTORY;
     };
     expect(inTurn(100, aboveHold, 500)).toBeUndefined();
-    expect(inTurn(100, aboveHold)).toEqual(PART);
+    expect(inTurn(100, aboveHold, 350)).toEqual(PART);
+  });
+
+  it('stays uncached for a whole window, also above a busy hold', () => {
+    contention.calmAmong([PART], nowMs);
+    contention.busyAt(at(true, 9, VAR), nowMs);
+    expect(contention.calmAmong([PART], nowMs + 1_000)).toEqual([]);
   });
 
   it('is only the file when they keep changing one, else its directory', () => {

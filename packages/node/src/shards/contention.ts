@@ -2,6 +2,7 @@
 import type { Position } from '@holdfast/metadata';
 import type { InodeNumber, SessionId, UncachedPart } from '@holdfast/protocol';
 import { LRUCache } from 'lru-cache';
+import { GOES_ON_MS } from './recent-writers.ts';
 
 /**
  * A turn is a change in a place that another session has used since the last turn. At most one is counted in so many
@@ -18,8 +19,11 @@ const TREE_TURNS_TO_STOP = 16;
 export const TREE_BRANCHES_MIN = 8;
 /** With fewer turns than this, a part is cached again. */
 const TURNS_TO_KEEP = 5;
-/** Above a busy hold, so many turns count as one: each path through an uncached directory costs a question to the leader. */
-const ABOVE_HOLD_FACTOR = 4;
+/**
+ * Above a busy hold, so many turns count as one: each path through an uncached directory costs a question to the leader. That
+ * pays when changes come within GOES_ON_MS of each other, since the holder then gets no delegation at all.
+ */
+const ABOVE_HOLD_FACTOR = WINDOW_MS / GOES_ON_MS / TURNS_TO_STOP;
 /** Changes of one session in a row that show it to be alone in a place: it should hold it. */
 export const IN_A_ROW_MAX = 128;
 /** A hold that ends within so many milliseconds leaves other hosts no time to cache anything. */
@@ -74,9 +78,9 @@ class Turns {
     return this.#atMs.length / (nowMs - this.busyBelowAtMs < WINDOW_MS ? ABOVE_HOLD_FACTOR : 1);
   }
 
-  /** Counts as contended for a whole window. */
+  /** Counts as contended for a whole window, also above a busy hold. */
   fill(nowMs: number): this {
-    this.#atMs = Array.from({ length: TURNS_TO_KEEP }, () => nowMs);
+    this.#atMs = Array.from({ length: Math.ceil(TURNS_TO_KEEP * ABOVE_HOLD_FACTOR) }, () => nowMs);
     return this;
   }
 
