@@ -19,6 +19,7 @@ export class PendingRequest implements RequestContext {
   readonly readAtMs: number;
   doneReading: Promise<void> | undefined;
   asOwner: number | undefined;
+  leavesHolds: boolean | undefined;
   #abort: AbortController | undefined;
   #second: SecondStep | undefined;
   #isInterrupted = false;

@@ -1,5 +1,6 @@
-import { LIMITS, type View, type ViewAnswers } from '@holdfast/protocol';
+import { type InodeNumber, LIMITS, type View, type ViewAnswers } from '@holdfast/protocol';
 import { type Context, volumeOf } from './context.ts';
+import { heldInodes } from './held/held-directories.ts';
 import { attributesOf, directoryOf } from './inodes.ts';
 import { inodeKey, type KeyRange, listingKey, parseKey } from './keys.ts';
 import { recordsAt } from './past-scan.ts';
@@ -40,6 +41,7 @@ export async function listEntries(
   const page = scanned.slice(0, wanted);
   const end = scanned.length <= wanted;
   if (at !== undefined) return { entries: entriesOf(now, page), end };
+  const held = view.leavesHolds === true ? heldInodes(now) : undefined;
   const keys = page.map(([key]) => key);
   const last = end ? directoryOf(now, ino).record.nextCookie : 0;
   for (let cookie = Math.max(nextCookie, after + 1); cookie < last; cookie++)
@@ -48,7 +50,7 @@ export async function listEntries(
     const entry = now.transaction.read(LISTING, key);
     return entry === undefined ? [] : [[key, entry]];
   });
-  const entries = entriesOf(now, present.slice(0, wanted));
+  const entries = entriesOf(now, present.slice(0, wanted), held);
   if (end && present.length <= wanted) return { entries, end };
   // All of the page was removed meanwhile. The kernel would take an empty one for the end.
   if (present.length === 0)
@@ -56,14 +58,19 @@ export async function listEntries(
   return { entries, end: false, nextCookie: directoryOf(now, ino).record.nextCookie };
 }
 
-function entriesOf(context: Context, page: readonly Placed[]): Listing['entries'] {
+function entriesOf(
+  context: Context,
+  page: readonly Placed[],
+  held?: ReadonlySet<InodeNumber>,
+): Listing['entries'] {
   const { transaction, volume } = context;
   const withCaching = withCachingOfMany(context);
   return page.flatMap(([key, { name, ino }]) => {
     const record = transaction.read(INODE, inodeKey(volume, ino));
     if (record === undefined) return [];
     const attributes = withCaching(attributesOf({ ino, record }), record.parent);
-    return [{ name, cookie: parseKey(key).number, attributes }];
+    const entry = { name, cookie: parseKey(key).number, attributes };
+    return [held?.has(ino) ? { ...entry, isHeld: true as const } : entry];
   });
 }
 

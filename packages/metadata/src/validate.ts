@@ -382,6 +382,7 @@ const VIEWS: {
     after: whole(Number.MAX_SAFE_INTEGER),
     count: whole(Number.MAX_SAFE_INTEGER, 1),
     isAhead: optional(flag),
+    leavesHolds: optional(flag),
   },
   'read-link': { ino },
   xattr: { ino, name },

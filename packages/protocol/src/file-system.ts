@@ -33,6 +33,8 @@ export interface RequestContext {
   readonly requestId: number;
   /** See OwnerOperation.asOwner. */
   readonly asOwner?: number | undefined;
+  /** For a listing: the caller can do without the attributes of held entries. See {@link ListedEntry.isHeld}. */
+  readonly leavesHolds?: boolean | undefined;
   /** Aborted when the kernel interrupts the request: the call then throws EINTR, unless it took effect already. */
   readonly signal?: AbortSignal;
   /**
@@ -65,6 +67,8 @@ export interface ListedEntry extends NodeAnswer {
   readonly name: string;
   /** Opaque, > 0; a later call goes on after it. */
   readonly cookie: number;
+  /** Only with {@link RequestContext.leavesHolds}: use its node and kind, and nothing else. A lookup tells the rest. */
+  readonly isHeld?: true | undefined;
 }
 
 export interface AttributeChange {

@@ -11,6 +11,8 @@ export interface DirectoryEntry {
   readonly name: string;
   readonly cookie: number;
   readonly attributes: Attributes;
+  /** Only with `leavesHolds`: a session holds the inode. Its number and kind are right; its other attributes may be old. */
+  readonly isHeld?: true;
 }
 
 /**
@@ -30,6 +32,8 @@ type LookAt =
       readonly count: number;
       /** No program has asked for it. Where another session would have to give something back, the page is empty and not the last. */
       readonly isAhead?: boolean;
+      /** Held entries are not recalled, but marked with `isHeld`. A hold of the directory itself is still recalled. */
+      readonly leavesHolds?: boolean;
     }
   | { readonly view: 'read-link'; readonly ino: InodeNumber }
   | { readonly view: 'xattr'; readonly ino: InodeNumber; readonly name: string }

@@ -315,7 +315,7 @@ export class Caller {
     }
     if (call.op === 'list') {
       const { entries } = await host.request((fileSystem, context) =>
-        fileSystem.readDirectory(parent, 0, 100, context),
+        fileSystem.readDirectory(parent, 0, 100, { ...context, leavesHolds: true }),
       );
       for (const { node, attributes } of entries) notes.found.set(node.ino, attributes.kind);
       const names = entries.map(({ name, node }) => `${name}=${node.ino}`);

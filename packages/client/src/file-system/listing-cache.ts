@@ -29,6 +29,15 @@ interface Entry {
   readonly name: string;
   readonly cookie: number;
   readonly ino: InodeNumber;
+  /** The entry as the shard told it, if it was held: its attributes are not cached then. */
+  readonly held?: DirectoryEntry | undefined;
+}
+
+/** `count` entries after a cookie. See the view 'read-directory' for `leavesHolds`. */
+export interface EntriesWanted {
+  readonly after: number;
+  readonly count: number;
+  readonly leavesHolds?: boolean;
 }
 
 /** Entries that follow the cookie `after`, without a gap. */
@@ -51,7 +60,7 @@ export class ListingCache {
   /** `count` entries after a cookie, fewer only at the end. Undefined when one of them, or its attributes, is not cached. */
   page(
     directory: CachedDirectory,
-    { after, count }: { readonly after: number; readonly count: number },
+    { after, count, leavesHolds }: EntriesWanted,
     attributesOf: (ino: InodeNumber) => Attributes | undefined,
   ): Page | undefined {
     const run = this.#runWith(directory, after);
@@ -60,10 +69,11 @@ export class ListingCache {
     const left = run.entries.length - first;
     if (left < count && !run.end) return undefined;
     const entries: DirectoryEntry[] = [];
-    for (const { name, cookie, ino } of run.entries.slice(first, first + count)) {
+    for (const { name, cookie, ino, held } of run.entries.slice(first, first + count)) {
       const attributes = attributesOf(ino);
-      if (attributes === undefined) return undefined;
-      entries.push({ name, cookie, attributes });
+      if (attributes !== undefined) entries.push({ name, cookie, attributes });
+      else if (held !== undefined && leavesHolds === true) entries.push(held);
+      else return undefined;
     }
     if (run.end && left <= count) return { entries, end: true };
     return { entries, end: false, nextCookie: run.nextCookie };
@@ -74,8 +84,11 @@ export class ListingCache {
     const empty: Run = { of: directory, after, entries: [], end: false, nextCookie: 0 };
     const run = this.#runWith(directory, after) ?? empty;
     const last = lastCookie(run);
-    for (const { name, cookie, attributes } of page.entries)
-      if (cookie > last) run.entries.push({ name, cookie, ino: attributes.ino });
+    for (const entry of page.entries) {
+      const { name, cookie, attributes, isHeld } = entry;
+      if (cookie > last)
+        run.entries.push({ name, cookie, ino: attributes.ino, held: isHeld && entry });
+    }
     const nextCookie = page.nextCookie ?? lastCookie(run) + 1;
     // A new object, or its size would not be counted again.
     this.#runs.set(keyOf(directory), { ...run, nextCookie, end: run.end || page.end });

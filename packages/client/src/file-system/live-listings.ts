@@ -1,13 +1,11 @@
 /** Listings of directories that may change, kept in step with the cached names and attributes of their volume. */
 import { type InodeNumber, LIMITS, type VolumeNumber } from '@holdfast/protocol';
-import { ListingCache, type Page } from './listing-cache.ts';
+import { type EntriesWanted, ListingCache, type Page } from './listing-cache.ts';
 import type { MetadataCache } from './metadata-cache.ts';
 
-/** `count` entries of a directory, after a cookie. */
-interface PageWanted {
+/** A page of a directory. */
+interface PageWanted extends EntriesWanted {
   readonly ino: InodeNumber;
-  readonly after: number;
-  readonly count: number;
 }
 
 /** Where the pages of one volume come from. */
@@ -30,7 +28,7 @@ export class LiveListings {
   async page(source: ListingSource, wanted: PageWanted): Promise<Page> {
     const known = this.known(source, wanted);
     if (known !== undefined) return known;
-    if (wanted.after === 0) await this.#mend(source, wanted.ino);
+    if (wanted.after === 0) await this.#mend(source, wanted);
     return this.known(source, wanted) ?? this.fetch(source, wanted);
   }
 
@@ -61,7 +59,8 @@ export class LiveListings {
    * Brings a whole listing up to date after this host's own changes. A name keeps its place until it is removed, and new ones come
    * last. So the cached names tell what is left, and only the end has to be asked for.
    */
-  async #mend(source: ListingSource, parent: InodeNumber): Promise<void> {
+  async #mend(source: ListingSource, wanted: PageWanted): Promise<void> {
+    const parent = wanted.ino;
     const cache = source.cache();
     const attributes = cache?.attributes(parent);
     if (cache === undefined || attributes === undefined) return;
@@ -75,7 +74,7 @@ export class LiveListings {
       if (ino !== 0) left.push({ name, cookie, ino });
     }
     const after = before.at(-1)?.cookie ?? 0;
-    const tail = await source.ask({ ino: parent, after, count: LIMITS.directoryEntriesMax });
+    const tail = await source.ask({ ...wanted, after, count: LIMITS.directoryEntriesMax });
     if (!tail.end || source.cache()?.attributes(parent) !== attributes) return;
     const madeAgain = new Set(tail.entries.map(({ name }) => name));
     this.#listings.setWhole(directory, [

@@ -177,9 +177,9 @@ export class MetadataCache {
       const page = await ask();
       // Each change of a name touches its directory.
       if (era !== this.#era || isTouched(parent) || !mayKeep()) return page;
-      for (const { name, attributes } of page.entries) {
+      for (const { name, attributes, isHeld } of page.entries) {
         const { ino, isUncached } = attributes;
-        if (isUncached === true || isTouched(ino)) continue;
+        if (isUncached === true || isHeld || isTouched(ino)) continue;
         this.#keepName({ parent, name }, ino);
         if (this.attributes(ino) === undefined) this.#keepInode(attributes);
       }

@@ -273,15 +273,13 @@ export class VolumeMetadata {
     const { number } = volume;
     const ticket = this.ticket(number);
     const count = Math.min(page.count, LIMITS.directoryEntriesMax);
-    const { entries, ...rest } = await this.#listings.page(this.#pagesOf(volume, context), {
-      ...page,
-      count,
-    });
+    const wanted = { ...page, count, leavesHolds: context.leavesHolds === true };
+    const { entries, ...rest } = await this.#listings.page(this.#pagesOf(volume, context), wanted);
     this.#details.foundIn(page.ino, entries);
     const cachedMs = this.#delegations.validMs(number, ticket);
-    const listed = entries.map((entry) => {
-      const { node, attributes, validMs } = this.#answerFor(number, entry.attributes, cachedMs);
-      return { node, attributes, validMs, name: entry.name, cookie: entry.cookie };
+    const listed = entries.map(({ name, cookie, attributes: told, isHeld }) => {
+      const { node, attributes, validMs } = this.#answerFor(number, told, isHeld ? 0 : cachedMs);
+      return { node, attributes, validMs, name, cookie, isHeld };
     });
     return { entries: listed, ...rest };
   }

@@ -54,6 +54,8 @@ async function list(
     1,
     Math.floor(body.length / (plus ? PLUS_ENTRY_BYTES : PLAIN_ENTRY_BYTES)),
   );
+  // The program may only want names. If it wants more, the kernel looks the entry up.
+  request.leavesHolds = true;
   const [parent, page] = await Promise.all([
     body.offset < OFFSET_PARENT ? fileSystem.parentOf(request.node, request) : undefined,
     fileSystem.readDirectory(request.node, cookieOf(body.offset), count, request),
@@ -63,8 +65,9 @@ async function list(
   if (!addDots(listing, { offset: body.offset, self: request.node, parent }))
     return listing.finish();
   for (const entry of entries) {
-    if (!listing.add(kept(entry, state), handles.generation(entry.node))) break;
-    if (!plus) continue;
+    const told = entry.isHeld ? entry : kept(entry, state);
+    if (!listing.add(told, handles.generation(entry.node))) break;
+    if (!plus || entry.isHeld) continue;
     state.movedDirectories.told({ parent: request.node, name: entry.name }, entry);
     invalidator.nameAnswered(request, entry.name, entry);
   }

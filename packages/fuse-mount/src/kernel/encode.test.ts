@@ -192,6 +192,12 @@ describe('Listing', () => {
     );
   });
 
+  it('gives the kernel only the name of a held entry', () => {
+    const listing = new Listing(160, { plus: true });
+    listing.add({ ...entry, isHeld: true }, 0);
+    expect(body(listing.finish())).toBe(`${'00'.repeat(128)}${dirent}61ff630000000000`);
+  });
+
   it('hands cookies to the kernel and back, also the largest', () => {
     for (const cookie of [1, 2 ** 32 - 2, Number.MAX_SAFE_INTEGER]) {
       const listing = new Listing(64, { plus: false });

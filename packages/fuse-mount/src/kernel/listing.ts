@@ -61,7 +61,8 @@ export class Listing {
   add(entry: ListedEntry, generation: number): boolean {
     const at = this.#reserve(entry.name.length);
     if (at === undefined) return false;
-    if (this.#isPlus) writeEntry(this.#reply, at - ENTRY_BYTES, entry, generation);
+    // With node id 0, as for the dots, the kernel takes only the name.
+    if (this.#isPlus && !entry.isHeld) writeEntry(this.#reply, at - ENTRY_BYTES, entry, generation);
     const offset = BigInt(entry.cookie) + OFFSET_PARENT;
     this.#writeDirent(at, {
       name: entry.name,

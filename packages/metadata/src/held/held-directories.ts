@@ -294,13 +294,22 @@ export function holdsToAsk(context: Visitor, wanted: View): readonly DirectoryHo
   const places = held(context).flatMap(placesOf).filter(isOfOthers(context));
   if (places.length === 0) return [];
   const seen = seenBy(context, wanted)?.map((ino) => holdWith(context, ino, places)?.directory);
-  // A listing has the attributes of all that it names.
-  const listed = wanted.view === 'read-directory' ? wanted.ino : undefined;
+  const listed = listedWithAttributes(wanted);
   const isSeen = ({ directory }: HeldPlace): boolean =>
     seen === undefined ||
     seen.includes(directory) ||
     (listed !== undefined && recordOf(context, directory)?.parent === listed);
   return holdsAt(context, places.filter(isSeen));
+}
+
+/** The directory of a listing that needs the attributes of all its entries. */
+function listedWithAttributes(wanted: View): InodeNumber | undefined {
+  return wanted.view === 'read-directory' && wanted.leavesHolds !== true ? wanted.ino : undefined;
+}
+
+/** The directories and single files that any session holds, without what lies below them. */
+export function heldInodes(context: InVolume): ReadonlySet<InodeNumber> {
+  return new Set(held(context).flatMap(({ directories }) => directories));
 }
 
 /** The inodes that a look tells of; undefined: of any. */
@@ -451,8 +460,8 @@ export function whereIsSeen(context: Visitor, wanted: View): Whereabouts {
   const record = recordOf(context, wanted.ino);
   // What has no parent or no name may have been inside until a change that is not sent yet.
   if (record === undefined || record.parent === 0 || record.nlink === 0) return 'across';
-  // A listing has the attributes of all that it names.
-  const own = wanted.view === 'read-directory' ? (ownHold(context)?.directories ?? []) : [];
+  if (listedWithAttributes(wanted) === undefined) return 'outside';
+  const own = ownHold(context)?.directories ?? [];
   return own.some((one) => recordOf(context, one)?.parent === wanted.ino) ? 'across' : 'outside';
 }
 
