@@ -1,0 +1,66 @@
+import { describe, expect, it } from 'vitest';
+import { type PathHost, withTwoHosts } from './path-host.ts';
+import { pause } from './virtual-time.ts';
+
+const SETTLING_MS = 12_000;
+const COUNTED_MS = 3_000;
+
+let files = 0;
+
+/** For some time a host makes files in `/jobs/a`, while `beside` is done four times a second. */
+async function work(host: PathHost, ms: number, beside: () => Promise<unknown>): Promise<void> {
+  const endMs = performance.now() + ms;
+  const every = async (pauseMs: number, act: () => Promise<unknown>): Promise<void> => {
+    while (performance.now() < endMs) await Promise.all([act(), pause(pauseMs)]);
+  };
+  const jobs = await host.node('/jobs');
+  const step = async (): Promise<void> => {
+    // As the kernel does, to check the permissions on the way.
+    await host.call((context) => host.files.getAttributes(jobs, context));
+    await host.make(`/jobs/a/${files++}`);
+  };
+  await Promise.all([every(4, step), every(250, beside)]);
+}
+
+async function settle(host: PathHost, beside: () => Promise<unknown>): Promise<void> {
+  for (const path of ['/jobs', '/jobs/a']) await host.make(path, 'directory');
+  await work(host, SETTLING_MS, beside);
+}
+
+async function jobsOn(host: PathHost, leavesHolds = true) {
+  const node = await host.node('/jobs');
+  const page = await host.call((by) =>
+    host.files.readDirectory(node, 0, 9, { ...by, leavesHolds }),
+  );
+  return page.entries;
+}
+
+describe('the directory above a hold', () => {
+  it('is listed without ending the hold, and a lookup then tells the present', () =>
+    withTwoHosts(async (a, b) => {
+      await settle(a, () => jobsOn(b));
+      const { returns } = a;
+      await work(a, COUNTED_MS, () => jobsOn(b));
+      expect(await jobsOn(b)).toMatchObject([{ name: 'a', isHeld: true, validMs: 0 }]);
+      expect(a.returns).toBe(returns);
+      await a.make('/jobs/a/last', 'directory');
+      expect((await b.stat('/jobs/a')).attributes.nlink).toBe(3);
+    }));
+
+  it('is listed with present attributes for a caller that needs them', () =>
+    withTwoHosts(async (a, b) => {
+      await settle(a, () => jobsOn(b));
+      await a.make('/jobs/a/last', 'directory');
+      expect(await jobsOn(b, false)).toMatchObject([{ attributes: { nlink: 3 } }]);
+    }));
+
+  it('may be changed all the time, and the holder still caches the rest', () =>
+    withTwoHosts(async (a, b) => {
+      const change = () => b.make(`/jobs/${files++}`);
+      await settle(a, change);
+      await work(a, COUNTED_MS, async () => {
+        await change();
+        expect((await a.stat('/')).validMs).toBeGreaterThan(0);
+      });
+    }));
+});
