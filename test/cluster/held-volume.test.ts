@@ -180,6 +180,12 @@ describe('a volume that one host holds', () => {
     });
     append();
     const top = join(cluster.peer(0).mountPath, 'logs');
+    const listed = fs.readdirSync(top);
+    const stillHeld = await holds();
+    append();
+    expect(listed).toEqual(['h2', 'h3']);
+    expect(stillHeld).toEqual(before.map((count) => count + 1));
+    expect(fs.statSync(join(top, 'h2')).size).toBe(written.length);
     expect(fs.readFileSync(join(top, 'h2'), 'utf8')).toBe(written);
     fs.renameSync(join(top, 'h3'), join(top, 'h3.1'));
     append();
