@@ -7,8 +7,13 @@ const COUNTED_MS = 3_000;
 
 let files = 0;
 
-/** For some time a host makes files in `/jobs/a`, while `beside` is done four times a second. */
-async function work(host: PathHost, ms: number, beside: () => Promise<unknown>): Promise<void> {
+/** For some time a host makes files in the directories of its tasks, while `beside` is done four times a second. */
+async function work(
+  host: PathHost,
+  ms: number,
+  beside: () => Promise<unknown>,
+  tasks = ['/jobs/a'],
+): Promise<void> {
   const endMs = performance.now() + ms;
   const every = async (pauseMs: number, act: () => Promise<unknown>): Promise<void> => {
     while (performance.now() < endMs) await Promise.all([act(), pause(pauseMs)]);
@@ -17,7 +22,7 @@ async function work(host: PathHost, ms: number, beside: () => Promise<unknown>):
   const step = async (): Promise<void> => {
     // As the kernel does, to check the permissions on the way.
     await host.call((context) => host.files.getAttributes(jobs, context));
-    await host.make(`/jobs/a/${files++}`);
+    for (const task of tasks) await host.make(`${task}/${files++}`);
   };
   await Promise.all([every(4, step), every(250, beside)]);
 }
@@ -52,6 +57,22 @@ describe('the directory above a hold', () => {
       await settle(a, () => jobsOn(b));
       await a.make('/jobs/a/last', 'directory');
       expect(await jobsOn(b, false)).toMatchObject([{ attributes: { nlink: 3 } }]);
+    }));
+
+  it('has all its holds recalled together when a second listed one is looked up', () =>
+    withTwoHosts(async (a, b) => {
+      const tasks = ['/jobs/a', '/jobs/b', '/jobs/c'];
+      for (const path of ['/jobs', ...tasks]) await a.make(path, 'directory');
+      const held = async () => (await jobsOn(b)).filter(({ isHeld }) => isHeld).length;
+      await work(a, SETTLING_MS, held, tasks);
+      expect(await held()).toBe(3);
+      await b.stat('/jobs/a');
+      expect(await held()).toBe(2);
+      await work(a, COUNTED_MS, held, tasks);
+      expect(await held()).toBe(3);
+      await b.stat('/jobs/a');
+      await b.stat('/jobs/b');
+      expect(await held()).toBe(0);
     }));
 
   it('may be changed all the time, and the holder still caches the rest', () =>

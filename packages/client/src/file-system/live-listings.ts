@@ -1,11 +1,15 @@
 /** Listings of directories that may change, kept in step with the cached names and attributes of their volume. */
 import { type InodeNumber, LIMITS, type VolumeNumber } from '@holdfast/protocol';
+import { HeldEntries } from './held-entries.ts';
+import { ListAhead } from './list-ahead.ts';
 import { type EntriesWanted, ListingCache, type Page } from './listing-cache.ts';
 import type { MetadataCache } from './metadata-cache.ts';
+import type { Name } from './write-set.ts';
 
 /** A page of a directory. */
 interface PageWanted extends EntriesWanted {
   readonly ino: InodeNumber;
+  readonly isAhead?: boolean;
 }
 
 /** Where the pages of one volume come from. */
@@ -13,6 +17,8 @@ export interface ListingSource {
   readonly volume: VolumeNumber;
   /** Undefined while it may not be counted on. */
   readonly cache: () => MetadataCache | undefined;
+  /** Whether this session holds an inode. */
+  readonly isOwn: (ino: InodeNumber) => boolean;
   /** Asks the shard, through {@link MetadataCache.list}. */
   readonly ask: (wanted: PageWanted) => Promise<Page>;
 }
@@ -23,13 +29,28 @@ const MENDED_ENTRIES_MAX = 8_192;
 /** The listings of all volumes of a mount. */
 export class LiveListings {
   readonly #listings = new ListingCache();
+  readonly #ahead = new ListAhead();
+  readonly #held = new HeldEntries();
 
   /** A page, from memory if possible. */
   async page(source: ListingSource, wanted: PageWanted): Promise<Page> {
-    const known = this.known(source, wanted);
-    if (known !== undefined) return known;
-    if (wanted.after === 0) await this.#mend(source, wanted);
-    return this.known(source, wanted) ?? this.fetch(source, wanted);
+    let page = this.known(source, wanted);
+    if (page === undefined && wanted.after === 0) await this.#mend(source, wanted);
+    page ??= this.known(source, wanted) ?? (await this.#fetch(source, wanted));
+    this.#held.listed(source.volume, wanted.ino, wanted, page);
+    return page;
+  }
+
+  /** A name is about to be looked up in the shard. Lists its directory first, when that will save further lookups. */
+  async missed(source: ListingSource, name: Name): Promise<void> {
+    const ino = name.parent;
+    const again = this.#held.missed(source.volume, name, source.isOwn);
+    if (again !== undefined) await this.#fetch(source, { ...again, ino, leavesHolds: false });
+    const directory = source.cache()?.attributes(ino);
+    if (directory === undefined) return;
+    await this.#ahead.missed(directory, (page) =>
+      this.#fetch(source, { ...page, ino, isAhead: true }),
+    );
   }
 
   /** A page, only from memory. */
@@ -43,7 +64,7 @@ export class LiveListings {
   }
 
   /** Asks for a page, and keeps it unless the directory has changed meanwhile. */
-  async fetch(source: ListingSource, wanted: PageWanted): Promise<Page> {
+  async #fetch(source: ListingSource, wanted: PageWanted): Promise<Page> {
     const attributes = source.cache()?.attributes(wanted.ino);
     const page = await source.ask(wanted);
     const cache = source.cache();

@@ -156,6 +156,7 @@ class Run {
   readonly metadataCache = new MetadataCache();
   readonly #listings = new LiveListings();
   readonly #source: ListingSource = {
+    isOwn: () => false,
     volume: VOLUME,
     cache: () => this.metadataCache,
     ask: ({ ino, after }) => {

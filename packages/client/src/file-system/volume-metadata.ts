@@ -30,7 +30,6 @@ import { DetailCache, type DetailView } from './detail-cache.ts';
 import { addressOf } from './file-data.ts';
 import { withFreedSpace } from './freed-space.ts';
 import type { Invalidations } from './invalidations.ts';
-import { ListAhead } from './list-ahead.ts';
 import { type ListingSource, LiveListings } from './live-listings.ts';
 import type { MetadataCache } from './metadata-cache.ts';
 import { MetadataCaches } from './metadata-caches.ts';
@@ -52,7 +51,6 @@ export class VolumeMetadata {
   readonly #metadataCache = new MetadataCaches();
   readonly #details = new DetailCache(({ volume, ino }) => this.known(volume, ino));
   readonly #listings = new LiveListings();
-  readonly #listAhead = new ListAhead();
   readonly #accessTimes: AccessTimes;
   readonly #removing = new Set<VolumeNumber>();
   readonly #reopened = new Set<VolumeNumber>();
@@ -161,7 +159,7 @@ export class VolumeMetadata {
     const { number } = volume;
     let cached = this.#held(number)?.inodeAt(name);
     if (cached === undefined && !this.#session.holds({ volume: number, ino: name.parent })) {
-      await this.#missed(volume, name.parent, context);
+      await this.#listings.missed(this.#pagesOf(volume, context), name);
       cached = this.#held(number)?.inodeAt(name);
     }
     const ticket = this.ticket(number);
@@ -182,14 +180,6 @@ export class VolumeMetadata {
     const found = known ?? (await this.#metadataCache.of(number).lookUp(name, ask, mayKeep));
     if (found === undefined) throw this.#noSuchName(number, ofAbsence);
     return this.answer(number, found, ticket);
-  }
-
-  async #missed(volume: VolumeRecord, ino: InodeNumber, context: RequestContext): Promise<void> {
-    const directory = this.known(volume.number, ino);
-    if (directory === undefined) return;
-    await this.#listAhead.missed(directory, (page) =>
-      this.#listings.fetch(this.#pagesOf(volume, context, { isAhead: true }), { ino, ...page }),
-    );
   }
 
   #noSuchName(volume: VolumeNumber, ticket: number): HoldfastError {
@@ -284,14 +274,10 @@ export class VolumeMetadata {
     return { entries: listed, ...rest };
   }
 
-  #pagesOf(
-    volume: VolumeRecord,
-    context: RequestContext,
-    how: { isAhead?: true } = {},
-  ): ListingSource {
+  #pagesOf(volume: VolumeRecord, context: RequestContext): ListingSource {
     const { number } = volume;
     const ask: ListingSource['ask'] = (wanted) => {
-      const view = { view: 'read-directory', ...wanted, ...how } as const;
+      const view = { view: 'read-directory', ...wanted } as const;
       return this.#metadataCache
         .of(number)
         .list(
@@ -300,7 +286,8 @@ export class VolumeMetadata {
           this.#mayKeep(number, this.#ticketIn(number, view.ino)),
         );
     };
-    return { volume: number, cache: () => this.#held(number), ask };
+    const isOwn = (ino: InodeNumber): boolean => this.#session.holds({ volume: number, ino });
+    return { volume: number, cache: () => this.#held(number), isOwn, ask };
   }
 
   /** Something of an inode that its attributes do not tell. Throws the view's refusals. */
