@@ -1,14 +1,15 @@
 // oxlint-disable vitest/no-standalone-expect -- the body of a test lives in this class
 /** Runs steps on the model and on the state machine and compares whatever can be seen. */
 import { type FreedChunk, freedChunks } from '@holdfast/metadata';
-import type {
-  Attributes,
-  CommandResult,
-  InodeNumber,
-  LockRequest,
-  Operation,
-  OperationAnswer,
-  ShardId,
+import {
+  type Attributes,
+  type CommandResult,
+  fenceOf,
+  type InodeNumber,
+  type LockRequest,
+  type Operation,
+  type OperationAnswer,
+  type ShardId,
 } from '@holdfast/protocol';
 import { expect } from 'vitest';
 import { type Sent, sendWithChunks } from './courier.ts';
@@ -316,6 +317,11 @@ export class Comparison {
     );
     const again = open[index % Math.max(1, open.length)];
     if (again === undefined || (!again.result.ok && again.result.code === 'DELEGATED')) return;
+    // This refusal is not kept, so that the write can come again with new chunks. With the old ones it must fail again.
+    if (!again.result.ok && fenceOf(again.result.detail) > 0) {
+      expect(await this.real.repeat(again.command)).toMatchObject({ ok: false });
+      return;
+    }
     const before = this.real.fingerprint();
     expect(await this.real.repeat(again.command)).toEqual(again.result);
     expect(this.real.fingerprint()).toBe(before);
