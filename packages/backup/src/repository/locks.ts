@@ -251,6 +251,15 @@ export class RepositoryLock {
     await store.delete(`locks/${old}`);
   }
 
+  /** Runs a task and then gives the lock back. The task's signal aborts with `signal`, or when the lock is lost. */
+  async during<T>(task: (signal: AbortSignal) => Promise<T>, signal?: AbortSignal): Promise<T> {
+    try {
+      return await task(signal === undefined ? this.lost : AbortSignal.any([this.lost, signal]));
+    } finally {
+      await this.release();
+    }
+  }
+
   /** Gives the lock back. */
   async release(): Promise<void> {
     this.#stop.abort();
@@ -293,12 +302,7 @@ export async function withLock<T>(
   task: (lock: RepositoryLock, signal: AbortSignal) => Promise<T>,
 ): Promise<T> {
   const lock = await RepositoryLock.acquire(repository, options);
-  try {
-    const signals = options.signal === undefined ? [lock.lost] : [lock.lost, options.signal];
-    return await task(lock, AbortSignal.any(signals));
-  } finally {
-    await lock.release();
-  }
+  return lock.during((signal) => task(lock, signal), options.signal);
 }
 
 /**
@@ -320,9 +324,5 @@ export async function withReadLock<T>(
     if (codeOf(error) !== 'ENOSPC' && codeOf(error) !== 'FORBIDDEN') throw error;
     return task(signal);
   }
-  try {
-    return await task(AbortSignal.any([lock.lost, signal]));
-  } finally {
-    await lock.release();
-  }
+  return lock.during(task, signal);
 }

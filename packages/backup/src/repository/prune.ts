@@ -129,7 +129,7 @@ async function copyOut(
     await writer.finish();
   } catch (error) {
     await writer.abandon();
-    // Copies that no index lists count as the needless ones, so their room comes back.
+    // Remove the indexes of the new packs. The next prune then deletes these packs and keeps the old ones.
     if (codeOf(error) === 'ENOSPC')
       await replaceIndexes(repository, [...fresh.files], { packs: [], lock });
     throw error;
@@ -207,7 +207,8 @@ async function pruneLocked(
     fresh = await copyOut(repository, index, { copy: plan.copy, lock, signal });
   } catch (error) {
     if (codeOf(error) !== 'ENOSPC') throw error;
-    // No room for copies: remove the packs that need none. The copies that were made go too, and do not count.
+    // The store is too full to rewrite packs, so only delete those that are wholly unused.
+    // That also deletes the copies just made; they are not reported as freed.
     const rest = await pruneLocked(repository, { maxUnused: 1 }, { lock, signal });
     if (plan.remove.length === 0) throw error;
     return { ...rest, packsRemoved: plan.remove.length, bytesFreed: bytesOf(plan.remove) };
