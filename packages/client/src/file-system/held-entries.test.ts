@@ -1,0 +1,39 @@
+import { type Attributes, ROOT_INODE, type VolumeNumber } from '@holdfast/protocol';
+import { beforeEach, expect, it, vi } from 'vitest';
+import { HeldEntries } from './held-entries.ts';
+
+const VOLUME = 1 as VolumeNumber;
+const WANTED = { after: 0, count: 9 };
+let held: HeldEntries;
+
+beforeEach(() => {
+  vi.useFakeTimers({ toFake: ['performance'] });
+  held = new HeldEntries();
+  const entries = [...'abc'].map((name, cookie) => ({
+    name,
+    cookie,
+    attributes: { ino: cookie + 2 } as Attributes,
+    isHeld: true as const,
+  }));
+  held.listed(VOLUME, ROOT_INODE, WANTED, { entries, end: true });
+  return () => void vi.useRealTimers();
+});
+
+/** Looks up names of one letter. Returns those that have the page listed again. */
+const relisting = (names: string, { isOwn = false } = {}): string[] =>
+  [...names].filter(
+    (name) => held.missed(VOLUME, { parent: ROOT_INODE, name }, () => isOwn) === WANTED,
+  );
+
+it('lists the page again once, at the second held name', () => {
+  expect(relisting('aaxbc')).toEqual(['b']);
+});
+
+it('does not for what this host holds itself', () => {
+  expect(relisting('abc', { isOwn: true })).toEqual([]);
+});
+
+it('does not long after the listing', () => {
+  vi.advanceTimersByTime(5_001);
+  expect(relisting('abc')).toEqual([]);
+});
