@@ -52,6 +52,7 @@ export {
   cachingSessions,
   changesUncached,
   filesChangedBy,
+  inodeNamed,
   nextInodeOf,
   type Position,
   positionOf,

@@ -7,6 +7,7 @@ import type {
   VolumeNumber,
 } from '@holdfast/protocol';
 import type { InVolume } from './context.ts';
+import { findEntry, type Place } from './dentries.ts';
 import {
   type DirectoryHold,
   holdsBelow,
@@ -65,6 +66,16 @@ export function positionOf(
 ): Position | undefined {
   const context = inVolume(state, home);
   return context && positionIn(context, ino);
+}
+
+/** What a name stands for. Undefined: nothing, or as with {@link positionOf}. */
+export function inodeNamed(
+  state: StateReader,
+  home: VolumeNumber,
+  place: Place,
+): InodeNumber | undefined {
+  const context = inVolume(state, home);
+  return context && findEntry(context, place)?.ino;
 }
 
 /** The files that a command would now change, rename or remove. */

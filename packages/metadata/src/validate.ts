@@ -355,7 +355,8 @@ const OPERATIONS: {
   'acquire-delegation': {
     exclusive: optional(flag),
     around: optional(ino),
-    orFile: optional(flag),
+    isBusy: optional(flag),
+    steady: optional(list(ino, LIMITS.heldDirectoriesMax)),
     shared: optional(list(ino, LIMITS.heldDirectoriesMax)),
   },
   batch,

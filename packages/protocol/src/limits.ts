@@ -75,8 +75,12 @@ export const LIMITS = {
   socketPathBytesMax: 107,
   /** Sessions that hold a delegation of one volume: a change by anyone has all of them recalled. */
   delegationHoldersMax: 64,
-  /** Directories of one volume that a session holds by themselves: all are in one record. */
-  heldDirectoriesMax: 16,
+  /** Directories of one volume that a session holds by themselves. */
+  heldDirectoriesMax: 256,
+  /** So many it gets for a single change in each. It gets more only where it keeps making changes. */
+  heldOnTrialMax: 16,
+  /** When all sessions together hold so many, each gets only heldOnTrialMax: all are in one record. */
+  heldInVolumeMax: 1024,
   /** Files, directories and trees of one volume that no host caches: all are in one record. */
   uncachedPartsMax: 32,
   /** Ended sessions that a shard remembers, so that a late command cannot revive one. */

@@ -242,8 +242,13 @@ export type Operation =
       readonly around?: InodeNumber;
       /** With `around`: directories and files that others are known to use, heldDirectoriesMax at most. One beside or below them is preferred. */
       readonly shared?: readonly InodeNumber[];
-      /** With `around`: that file by itself is held where its directory is not to be had, or is used by others. */
-      readonly orFile?: boolean;
+      /**
+       * With `around`: many more changes are expected there. So it may exceed heldOnTrialMax, and a file is held by itself where
+       * its directory is not to be had, or is used by others.
+       */
+      readonly isBusy?: boolean;
+      /** With `around`: further places that count as busy, heldDirectoriesMax at most. Those that are `shared` are left out. */
+      readonly steady?: readonly InodeNumber[];
     }
   /**
    * What the session did to a volume that it holds exclusively, in order: all of it takes effect, or none. It
@@ -367,6 +372,8 @@ export interface OperationAnswer {
   };
   /** Added by the leader to a change of files: the `placeOf` of what other sessions have changed just now. */
   readonly othersAt?: readonly InodeNumber[];
+  /** Likewise: places of this change, or directories above them, that the session keeps changing while no other uses them. */
+  readonly steady?: readonly InodeNumber[];
   /** Added by the leader to a batch: the tops of the volume's uncached parts. */
   readonly uncached?: readonly InodeNumber[];
   /** leave-volume: see there. */

@@ -26,6 +26,9 @@ const SHARED_CALLS = 120;
 const SHARED_PAUSE_MS = 120;
 /** Calls on files of a host that has moved in. */
 const FILE_CALLS = 150;
+/** Directories of a host with several tasks, and how often it goes through all of them. */
+const TASKS = 4;
+const TASK_ROUNDS = 30;
 
 /** What {@link Caller} works with. */
 export interface CallerOptions {
@@ -82,6 +85,22 @@ export class Caller {
       );
     }
     if (withFiles && !Number.isNaN(parent)) await this.#useFiles(all, parent);
+  }
+
+  /** Works in several directories beside those of other hosts, and now and then has all of them recalled. */
+  async runTasks(host: number): Promise<void> {
+    const { random } = this.#options;
+    const own: number[] = [];
+    for (let task = 0; task < TASKS; task += 1) {
+      const place = { parent: 1, name: `${host}-${task}` };
+      const made = Number(await this.#names({ op: 'create', ...place, kind: 'directory' }));
+      if (!Number.isNaN(made)) own.push(made);
+    }
+    for (let round = 0; round < TASK_ROUNDS; round += 1) {
+      await pause(random.around(WORK_PAUSE_MS));
+      for (const parent of own) await this.#useFileIn(parent);
+      if (random.chance(0.05)) await this.#overlook(1);
+    }
   }
 
   /** Works mostly in its own directory, sometimes in one below that, and seldom in that of another host. */

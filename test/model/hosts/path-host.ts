@@ -66,6 +66,8 @@ export class PathHost {
 
   async move(from: string, to: string): Promise<void> {
     const [source, target] = [await this.place(from), await this.place(to)];
+    // As the kernel does. Without knowing what it replaces, a mount has to drop its whole cache.
+    await Promise.allSettled([this.stat(from), this.stat(to)]);
     await this.call((context) => this.files.rename(source, target, 'replace', context));
   }
 

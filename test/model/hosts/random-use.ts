@@ -35,6 +35,8 @@ export interface Faults {
   readonly isShared?: boolean;
   /** At first each host links, removes and writes open files in a directory of its own. */
   readonly withFiles?: boolean;
+  /** At first each host works in several directories. The leader recalls them all once in so many milliseconds. */
+  readonly recallEveryMs?: number;
   /** What all hosts do wrong. */
   readonly mistake?: Mistake;
 }
@@ -127,6 +129,7 @@ class World {
       this.#every(faults.killEveryMs, async () => this.#random.pick(this.#hosts).restart()),
       this.#every(faults.cutEveryMs, () => this.#cutOne()),
       this.#every(faults.uncacheEveryMs, () => this.#uncache()),
+      this.#every(faults.recallEveryMs ?? 0, () => this.#shard.recallAll()),
       this.#every(faults.turnMs, async () => {
         this.#host = (this.#host + 1) % HOSTS;
       }),
@@ -134,6 +137,8 @@ class World {
     const tasks = this.#callers.slice(0, HOSTS);
     const lot = this.#random.unit();
     if (faults.isShared === true) await Promise.all(tasks.map((caller) => caller.share()));
+    else if (faults.recallEveryMs !== undefined)
+      await Promise.all(tasks.map((caller, host) => caller.runTasks(host)));
     else if (lot < 0.4 || faults.withFiles === true)
       await Promise.all(tasks.map((caller, host) => caller.moveIn(host, faults)));
     else if (lot < 0.7) await Promise.all(tasks.map((caller, host) => caller.keepLog(host)));

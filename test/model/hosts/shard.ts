@@ -114,6 +114,11 @@ export class TestShard {
     }
   }
 
+  /** Ends all holds, as a snapshot does. */
+  recallAll(): Promise<void> {
+    return this.run({ op: 'set-quota', quotaBytes: 0, quotaInodes: 0 });
+  }
+
   /** Another peer leads from now on, or none does. */
   lead(peer: PeerNumber | 0): void {
     const before = this.#leader;

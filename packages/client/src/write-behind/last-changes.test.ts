@@ -1,5 +1,5 @@
-import type { Attributes, InodeNumber, Operation } from '@holdfast/protocol';
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { type Attributes, type InodeNumber, LIMITS, type Operation } from '@holdfast/protocol';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { LastChanges } from './last-changes.ts';
 
 const [DIRECTORY, FILE] = [2, 3] as [InodeNumber, InodeNumber];
@@ -64,42 +64,17 @@ it('wishes for a place in an uncached part only when it keeps to that place', ()
   expect(unlinkIn(2)).toEqual({ around: 2, isBusy: true });
 });
 
-describe('an idle hold', () => {
-  const IDLE = 9 as InodeNumber;
-  beforeEach(() => {
-    vi.useFakeTimers({ toFake: ['performance'] });
-  });
-  afterEach(() => {
-    vi.useRealTimers();
-  });
-
-  /** Changes DIRECTORY, with so many changes of other places in between that it is never busy. */
-  function work(changes: LastChanges, times: number, pauseMs: number): void {
-    for (let i = 0; i < times; i++) {
-      vi.advanceTimersByTime(pauseMs);
-      changes.add({ op: 'unlink', parent: DIRECTORY, name: 'a' });
-      for (let other = 0; other < 10; other++)
-        changes.add({ op: 'set-attributes', ino: (100 + 10 * i + other) as InodeNumber });
-    }
-  }
-
-  it('makes room for a steady place, but not again and again', () => {
-    const changes = new LastChanges();
-    work(changes, 8, 500);
-    expect(changes.displace(() => IDLE)).toBe(IDLE);
-    expect(changes.takeWish()).toEqual({ around: DIRECTORY });
-    work(changes, 8, 500);
-    expect(changes.displace(() => IDLE)).toBeUndefined();
-    work(changes, 12, 500);
-    expect(changes.displace(() => IDLE)).toBe(IDLE);
-  });
-
-  it.each([
-    ['few changes', 7, 1_000],
-    ['a short job', 20, 50],
-  ])('makes no room for a place with %s', (_, times, pauseMs) => {
-    const changes = new LastChanges();
-    work(changes, times, pauseMs);
-    expect(changes.displace(() => IDLE)).toBeUndefined();
-  });
+it('wishes for steady places until they are granted or old, and for no more than a shard takes', () => {
+  vi.useFakeTimers({ toFake: ['performance'] });
+  onTestFinished(() => void vi.useRealTimers());
+  const changes = new LastChanges();
+  changes.add({ op: 'set-attributes', ino: FILE }, { steady: [DIRECTORY] });
+  expect(changes.takeWish()).toEqual({ around: FILE, steady: [DIRECTORY] });
+  expect(changes.takeWish()?.steady).toEqual([DIRECTORY]);
+  changes.granted();
+  expect(changes.takeWish()).toBeUndefined();
+  changes.addSteady(Array.from({ length: 1000 }, (_, index) => (index + 2) as InodeNumber));
+  expect(changes.takeWish()?.steady).toHaveLength(LIMITS.heldDirectoriesMax);
+  vi.advanceTimersByTime(2_001);
+  expect(changes.takeWish()).toBeUndefined();
 });

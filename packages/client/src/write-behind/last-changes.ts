@@ -1,11 +1,12 @@
 /** Tells from the changes that the shard had to do itself what would be worth holding. */
 import {
   type InodeNumber,
+  LIMITS,
   type Operation,
   type OperationAnswer,
   placeOf,
+  ROOT_INODE,
 } from '@holdfast/protocol';
-import { SteadyPlaces } from './steady-places.ts';
 import { OF_LOCKS } from './steps.ts';
 
 /** Changes that are remembered. */
@@ -14,6 +15,8 @@ const CHANGES_KEPT = 32;
 const BUSY_CHANGES = 8;
 /** After so many closes of locked files with nothing in between, many more are expected. */
 const RELEASES_IN_A_ROW = 128;
+/** Milliseconds after which a steady place is forgotten, unless it is named again. */
+const STEADY_KEPT_MS = 2_000;
 
 /** What to ask for. */
 export interface Wish {
@@ -21,16 +24,17 @@ export interface Wish {
   readonly around: InodeNumber;
   /** Many more changes are expected there: it is worth holding even as a single file, or in place of an idle hold. */
   readonly isBusy?: boolean;
+  /** See 'acquire-delegation'. */
+  readonly steady?: readonly InodeNumber[];
 }
 
 /** Knows the place of the last change, and whether this host keeps coming back to it. */
 export class LastChanges {
   readonly #places: InodeNumber[] = [];
-  readonly #steady = new SteadyPlaces();
+  /** When each was last named, the oldest first. */
+  readonly #steady = new Map<InodeNumber, number>();
   #wish: Wish | undefined;
   #releases = 0;
-  /** What room was made for. It comes first, or any passing change would take the room. */
-  #favoured: Wish | undefined;
   /** The two directories of the last move, and how many changes came after it. */
   #move: { readonly ends: readonly InodeNumber[]; age: number } | undefined;
   /** The last link. With an unlink of the same file after it, it is a move. */
@@ -39,7 +43,7 @@ export class LastChanges {
   /** The shard has done it. `withLocks`: a write lock counts as a change too. */
   add(
     operation: Operation,
-    { attributes, directories = [] }: OperationAnswer = {},
+    { attributes, directories = [], steady = [] }: OperationAnswer = {},
     { withLocks = false } = {},
   ): void {
     // A program that makes a directory mostly works in it next.
@@ -56,7 +60,7 @@ export class LastChanges {
     const isUncached = (directories[0] ?? attributes)?.isUncached === true;
     if (this.#isBusy(around)) this.#wish = { around, isBusy: true };
     else if (!isLock) this.#wish = isUncached ? undefined : { around };
-    if (!isLock && !isUncached) this.#steady.add(around);
+    this.addSteady(steady);
     const isShared = directories.some((directory) => directory.isUncached);
     if (operation.op === 'link') this.#link = isShared ? undefined : operation;
     const to = this.#movedTo(operation, attributes?.ino) ?? around;
@@ -73,27 +77,37 @@ export class LastChanges {
     return this.#places.filter((other) => other === place).length >= BUSY_CHANGES;
   }
 
-  /**
-   * The hold to give back so that the next wish has room, if a place is worth that. `surplus`: see VolumeHold.surplus.
-   * A steady place displaces only a hold that was idle all the while: places that take turns must not displace each other.
-   */
-  displace(surplus: (sinceMs?: number) => InodeNumber | undefined): InodeNumber | undefined {
-    if (this.#wish?.isBusy === true) return surplus();
-    const steady = this.#steady.last;
-    const idle = steady && surplus(steady.sinceMs);
-    if (steady === undefined || idle === undefined) return undefined;
-    this.#favoured = { around: steady.around };
-    return idle;
+  /** Tasks on this host keep changing these places. They are asked for with the next wish. */
+  addSteady(places: readonly InodeNumber[]): void {
+    const now = performance.now();
+    for (const place of places) {
+      this.#steady.delete(place);
+      this.#steady.set(place, now);
+    }
+    for (const oldest of this.#steady.keys()) {
+      if (this.#steady.size <= LIMITS.heldDirectoriesMax) break;
+      this.#steady.delete(oldest);
+    }
+  }
+
+  /** See Wish.isBusy. */
+  get isBusy(): boolean {
+    return this.#wish?.isBusy === true;
   }
 
   /** What is worth asking for, if anything; once for each change. */
   takeWish(): Wish | undefined {
-    const wish = this.#favoured ?? this.#wish;
-    if (this.#favoured !== undefined) this.#steady.madeRoomFor(this.#favoured.around);
-    this.#steady.forgetLast();
-    this.#favoured = undefined;
+    const wish = this.#wish;
     this.#wish = undefined;
-    return wish;
+    const sinceMs = performance.now() - STEADY_KEPT_MS;
+    const steady = [...this.#steady].flatMap(([place, atMs]) => (atMs > sinceMs ? place : []));
+    // Around the root there is nothing to hold.
+    return steady.length === 0 ? wish : { around: ROOT_INODE, ...wish, steady };
+  }
+
+  /** The wish was granted, as far as it could be. After a refusal its steady places are asked for again. */
+  granted(): void {
+    this.#steady.clear();
   }
 
   /** Both directories of a recent move, once. If only one of them were held, the next such move would end all holds. */

@@ -21,13 +21,13 @@ it('takes a directory for shared that others want soon, for some seconds', () =>
 
 it('names no more of them than a shard takes', () => {
   const shared = new SharedDirectories(() => 0);
-  for (let ino = 2; ino < 100; ino++) {
+  for (let ino = 2; ino < 1000; ino++) {
     shared.held([ino as InodeNumber]);
     shared.recalled(ino as InodeNumber);
   }
   expect(shared.all).toHaveLength(LIMITS.heldDirectoriesMax);
-  expect(shared.all).toContain(99);
-  shared.othersAt([100 as InodeNumber]);
+  expect(shared.all).toContain(999);
+  shared.othersAt([1000 as InodeNumber]);
   expect(shared.all).toHaveLength(LIMITS.heldDirectoriesMax);
-  expect(shared.all).toContain(100);
+  expect(shared.all).toContain(1000);
 });

@@ -21,6 +21,7 @@ import { tellAfterRefusal } from './after-refusal.ts';
 import { touchesAny } from './awaited-locks.ts';
 import { ChangeGate } from './change-gate.ts';
 import type { ChangeLog } from './change-log.ts';
+import { DirectoryReturns } from './directory-returns.ts';
 import { LastChanges } from './last-changes.ts';
 import { answerOf, isConflict, leaveRefusal } from './outcomes.ts';
 import { sendAll } from './send-all.ts';
@@ -46,6 +47,7 @@ export class VolumeChanges {
   /** The locks that programs here wait for. */
   readonly #lockWaits: AwaitedLock[] = [];
   readonly #lastChanges = new LastChanges();
+  readonly #returns: DirectoryReturns;
   /** Others want to look: the right to write behind is being given back. */
   #sharing: Promise<boolean> | undefined;
   /** Calls that are about to end the hold, or a part of it. */
@@ -54,6 +56,11 @@ export class VolumeChanges {
   constructor(options: VolumeChangesOptions) {
     this.#options = options;
     this.#hold = new VolumeHold(options);
+    this.#returns = new DirectoryReturns({
+      hold: this.#hold,
+      lastChanges: this.#lastChanges,
+      afterSending: (act) => this.#afterSending(true, act),
+    });
     this.#writes = new SequentialWrites(options);
     this.#sender = new VolumeSender({
       ...options,
@@ -348,29 +355,27 @@ export class VolumeChanges {
 
   /** Others want a directory that is held by itself; without one: all of these. Throws outages. */
   async giveBack(directory?: InodeNumber, { mayWait } = WAITING): Promise<void> {
-    if (directory !== undefined) this.#hold.wanted(directory);
-    await this.#giveBack(directory === undefined ? undefined : [directory], mayWait);
+    if (directory === undefined) return this.#afterSending(mayWait, () => this.#hold.giveBack());
+    this.#hold.wanted(directory);
+    await this.#returns.add(directory);
   }
 
   /** As {@link giveBack}, unless programs here use the directory. */
   async giveBackIfIdle(directory: InodeNumber): Promise<void> {
-    if (!this.#hold.isInUse(directory)) await this.#giveBack([directory], true);
+    if (!this.#hold.isInUse(directory)) await this.#returns.add(directory);
   }
 
-  #giveBack(directories: readonly InodeNumber[] | undefined, mayWait: boolean): Promise<void> {
+  #afterSending(mayWait: boolean, giveBack: () => Promise<void>): Promise<void> {
     return this.#ending(mayWait, async () => {
       await this.#sendAll();
-      await this.#hold.giveBack(directories);
+      await giveBack();
     });
   }
 
   #makeWayFor(operation: Operation): Promise<void> {
     const isOfNames = 'parent' in operation;
     if (!this.isBehind || !isOfNames) return this.giveBack(undefined, endingFor(operation));
-    return this.#ending(true, async () => {
-      await this.#sendAll();
-      await this.#hold.makeWayFor(operation);
-    });
+    return this.#afterSending(true, () => this.#hold.makeWayFor(operation));
   }
 
   /** Runs what may end the hold, after the last changes that were put off because of it. */
@@ -475,16 +480,12 @@ export class VolumeChanges {
     if (this.#options.hasRepeats?.() === true || this.#hold.hasMadeWayFor(operation)) return;
     // The word that others may look could arrive later, and end what was granted.
     if (this.#sharing !== undefined || !session.hasAmpleRoom(address.shard)) return;
-    const surplus = this.#lastChanges.displace((sinceMs) => this.#hold.surplus(sinceMs));
-    if (surplus !== undefined) {
-      if (this.#endings === 0) this.#giveBack([surplus], true).catch(leaveRefusal);
+    const surplus = this.#hold.surplus(this.#lastChanges);
+    if (surplus.length > 0) {
+      if (this.#endings === 0) this.#returns.add(...surplus).catch(leaveRefusal);
       return;
     }
-    const acquire = async (): Promise<void> => {
-      const wish = this.#lastChanges.takeWish();
-      await this.sync();
-      if (await this.#hold.acquire(wish)) await this.#hold.acquireToo(this.#lastChanges.takeMove());
-    };
+    const acquire = () => this.sync().then(() => this.#hold.acquireFor(this.#lastChanges));
     this.#gate.inQuiet(acquire, QUIET_MS_MAX).catch(leaveRefusal);
   }
 

@@ -14,7 +14,7 @@ import {
 import { cachedBytesDropped } from '@holdfast/wire';
 import type { Session, VolumeAddress } from '../session/session.ts';
 import { AwaitedLocks } from './awaited-locks.ts';
-import type { Wish } from './last-changes.ts';
+import type { LastChanges, Wish } from './last-changes.ts';
 import { leaveRefusal } from './outcomes.ts';
 import { SharedDirectories } from './shared-directories.ts';
 
@@ -48,6 +48,8 @@ const WORTH_IT_CHANGES = 16;
 
 /** Milliseconds without a change after which a held directory may have to make room for another. */
 const IDLE_MS = 2_000;
+/** The same in favour of a place that is not busy. Slow tasks must not displace each other in turn. */
+const LONG_IDLE_MS = 10_000;
 
 /** Milliseconds without a delegation after which others seem to use the volume too: who is alone has one sooner. */
 const BESIDE_OTHERS_MS = 1_000;
@@ -165,8 +167,15 @@ export class VolumeHold {
     return turn !== this.#turn;
   }
 
-  /** Asks for more directories beside those that are held, until one is shared or refused. Throws as {@link acquire}. */
-  async acquireToo(directories: readonly InodeNumber[]): Promise<void> {
+  /** Asks for all that the last changes make worth holding. Throws as {@link acquire}. */
+  async acquireFor(changes: LastChanges): Promise<void> {
+    if (!(await this.acquire(changes.takeWish()))) return;
+    changes.granted();
+    await this.#acquireToo(changes.takeMove());
+  }
+
+  /** Asks for more directories beside those that are held, until one is shared or refused. */
+  async #acquireToo(directories: readonly InodeNumber[]): Promise<void> {
     for (const around of directories) {
       if (this.#directories.size === 0 || this.#shared.all.includes(around)) return;
       if (this.#directories.has(around)) continue;
@@ -177,13 +186,14 @@ export class VolumeHold {
   }
 
   /**
-   * The directory to give back so that another has room. Never one that is in use, or was changed since `idleSinceMs`: each new
-   * hold costs the other hosts their caches.
+   * The directories to give back so that others have room. Never one that is in use: each new hold costs the other hosts their caches.
    */
-  surplus(idleSinceMs = Number.POSITIVE_INFINITY): InodeNumber | undefined {
-    if (this.#directories.size < LIMITS.heldDirectoriesMax) return undefined;
-    const sinceMs = Math.min(idleSinceMs, performance.now() - IDLE_MS);
-    return this.#directories.entries().find(([, { atMs }]) => atMs < sinceMs)?.[0];
+  surplus({ isBusy }: Pick<Wish, 'isBusy'>): readonly InodeNumber[] {
+    const count = this.#directories.size + 1 - LIMITS.heldOnTrialMax;
+    if (count <= 0) return [];
+    const sinceMs = performance.now() - (isBusy ? IDLE_MS : LONG_IDLE_MS);
+    const idle = [...this.#directories].filter(([, { atMs }]) => atMs < sinceMs);
+    return idle.slice(0, count).map(([directory]) => directory);
   }
 
   async #ask(
@@ -192,7 +202,7 @@ export class VolumeHold {
   ): Promise<void> {
     const { session, address, isCached } = this.#options;
     const ask = async (
-      where: Pick<Acquisition, 'around' | 'shared' | 'orFile'>,
+      where: Pick<Acquisition, 'around' | 'shared' | 'isBusy' | 'steady'>,
     ): Promise<Granted | undefined> => {
       const operation = { op: 'acquire-delegation', exclusive: true, ...where } as const;
       const context = session.internalContext();
@@ -205,8 +215,7 @@ export class VolumeHold {
     try {
       const shared = this.#shared.all;
       const whole = async () => (mayBeWhole && isCached() ? ask({}) : undefined);
-      const part = async () =>
-        wish && ask({ around: wish.around, shared, ...(wish.isBusy && { orFile: true }) });
+      const part = async () => wish && ask({ ...wish, shared });
       granted =
         shared.length > 0
           ? ((await part()) ?? (await whole()))
@@ -362,27 +371,31 @@ export class VolumeHold {
   }
 
   /**
-   * Gives a directory back, or all of them. Throws outages: then nothing is counted on any more, and whoever wants a
+   * Gives some directories back, or all of them. Throws outages: then nothing is counted on any more, and whoever wants a
    * directory asks again.
    */
   async giveBack(
     directories: readonly InodeNumber[] = [...this.#directories.keys()],
   ): Promise<void> {
     const { session, address } = this.#options;
-    for (const directory of directories) {
-      this.#turn += 1;
-      const operation: Operation = { op: 'return-delegation', directory };
-      try {
-        await session.execute(address, operation, session.internalContext());
-      } catch (error) {
-        this.end();
-        throw error;
-      }
-      this.#turn += 1;
-      if (this.#directories.delete(directory) && this.#directories.size === 0) this.end();
-      // Not before: the shard would have told that it is still held.
-      this.forget();
+    if (directories.length === 0) return;
+    this.#turn += 1;
+    // All have to be over before anything is asked for again: a late one would end that new hold.
+    const outcomes = await Promise.allSettled(
+      directories.map((directory) =>
+        session.execute(address, { op: 'return-delegation', directory }, session.internalContext()),
+      ),
+    );
+    const failure = outcomes.find((outcome) => outcome.status === 'rejected');
+    if (failure !== undefined) {
+      this.end();
+      throw failure.reason;
     }
+    this.#turn += 1;
+    for (const directory of directories)
+      if (this.#directories.delete(directory) && this.#directories.size === 0) this.end();
+    // Not before: the shard would have told that they are still held.
+    this.forget();
   }
 
   /**

@@ -25,10 +25,9 @@ import { parentsOf } from '../parents.ts';
 import { INODE, type InodeRecord } from '../records.ts';
 import { changesRights } from '../rights.ts';
 import { SESSION_ID } from '../shard-records.ts';
-import { hasUncachedNames, isDirectory, partWith } from '../uncached.ts';
+import { hasUncachedNames, partWith } from '../uncached.ts';
 import type { HeldDirectories } from './held-record.ts';
 import { ownHold, type Visitor } from './own-hold.ts';
-import { newShare } from './quota-shares.ts';
 
 /** A directory and the session that holds it. */
 export interface DirectoryHold {
@@ -36,24 +35,19 @@ export interface DirectoryHold {
   readonly directory: InodeNumber;
 }
 
-/** Numbers for inodes and contents that a session gets at a time; what it does not use of them is not used at all. */
-const NUMBERS = 16_384;
-/** The same at first in a place that others use too, which may be granted many times a second. */
-const SHARED_NUMBERS = 1_024;
-
 const REMOVES_NAME: ReadonlySet<Operation['op']> = new Set(['rename', 'rmdir', 'unlink']);
 
 /** What open sessions hold of a volume. */
-function held(context: InVolume): readonly HeldDirectories[] {
+export function openHolds(context: InVolume): readonly HeldDirectories[] {
   const { heldDirectories } = volumeOf(context);
   return heldDirectories.filter(({ holder }) => isOpen(context, holder));
 }
 
 /** An inode and the directories in which it lies, the nearest first, without the root. */
-function* wayUp(context: InVolume, ino: InodeNumber): Generator<InodeNumber> {
+export function* wayUp(context: InVolume, ino: InodeNumber): Generator<InodeNumber> {
   let at = ino;
   for (let depth = 0; at !== ROOT_INODE && depth <= LIMITS.directoryDepthMax; depth++) {
-    const inode = recordOf(context, at);
+    const inode = inodeRecordOf(context, at);
     if (inode === undefined || inode.parent === 0) return;
     if (inode.nlink === 0 && inode.kind === 'directory') return;
     yield at;
@@ -77,9 +71,9 @@ function oneAround(
 function holdWith(
   { transaction, volume }: InVolume,
   ino: InodeNumber,
-  holds: readonly HeldPlace[],
+  holds: readonly HeldDirectories[],
 ): HeldPlace | undefined {
-  const { parents = [] } = recordOf({ transaction, volume }, ino) ?? {};
+  const { parents = [] } = inodeRecordOf({ transaction, volume }, ino) ?? {};
   const hold = holdAround({ transaction, volume }, parents.length > 0 ? parents : [ino], holds);
   if (hold === undefined) return undefined;
   return isLeftToOthers({ transaction, volume, ordinal: hold.holder }, ino) ? undefined : hold;
@@ -89,24 +83,36 @@ function holdWith(
 function holdAround(
   context: InVolume,
   inodes: readonly InodeNumber[],
-  holds: readonly HeldPlace[],
+  holds: readonly HeldDirectories[],
 ): HeldPlace | undefined {
-  const directories = holds.map(({ directory }) => directory);
-  const [first, ...others] = inodes.map((ino) => {
-    const around = oneAround(context, ino, directories);
-    return holds.find(({ directory }) => directory === around);
-  });
+  const [first, ...others] = inodes.map((ino) => nearestHold(context, ino, holds));
   if (others.length > 0 && first?.skipsLinks === true) return undefined;
   return others.every((hold) => hold?.holder === first?.holder) ? first : undefined;
 }
 
+function nearestHold(
+  context: InVolume,
+  ino: InodeNumber,
+  holds: readonly HeldDirectories[],
+): HeldPlace | undefined {
+  for (const directory of wayUp(context, ino)) {
+    const hold = holds.find(({ directories }) => directories.includes(directory));
+    if (hold !== undefined) return { holder: hold.holder, directory, skipsLinks: hold.skipsLinks };
+  }
+  return undefined;
+}
+
 /** Whether a file with names in these directories is held. Ended sessions count too: a holder cannot know which have ended. */
 export function areHeldTogether(context: InVolume, directories: readonly InodeNumber[]): boolean {
-  const holds = volumeOf(context).heldDirectories.flatMap(placesOf);
+  const holds = volumeOf(context).heldDirectories;
   return holds.length > 0 && holdAround(context, directories, holds) !== undefined;
 }
 
-function recordOf({ transaction, volume }: InVolume, ino: InodeNumber): InodeRecord | undefined {
+/** Undefined: there is no such inode. */
+export function inodeRecordOf(
+  { transaction, volume }: InVolume,
+  ino: InodeNumber,
+): InodeRecord | undefined {
   return transaction.read(INODE, inodeKey(volume, ino));
 }
 
@@ -160,17 +166,17 @@ export function inodesChangedBy(context: InVolume, operation: Operation): readon
  * way, when some of it lies in what others hold.
  */
 export function isInOwnHold(context: Visitor, operation: Operation): boolean {
-  const holds = held(context).flatMap(placesOf);
+  const holds = openHolds(context);
   if (holds.length === 0) return false;
   const about = aboutOf(operation);
   if (about === undefined) {
-    refuse(context, holds.filter(isOfOthers(context)));
+    checkHeldDirectories(context);
     return false;
   }
   const around = [...inodesOf(context, about)].map((ino) => holdWith(context, ino, holds));
-  const touched = holds.filter((hold) => around.includes(hold));
+  const touched = around.filter((hold) => hold !== undefined);
   const moved = movedBy(context, operation, holds);
-  refuse(context, [...new Set([...touched, ...moved])].filter(isOfOthers(context)));
+  refuse(context, [...touched, ...moved].filter(isOfOthers(context)));
   // Who moves or removes one gives it back before, or has forgotten that it holds it. It must not come to lie in another.
   for (const { holder, directory } of moved) returnDirectories(context, holder, directory);
   return around.every((hold) => hold !== undefined) && !setsRightsOfPart(context, operation);
@@ -210,17 +216,22 @@ function setsRightsOfPart(context: InVolume, operation: Operation): boolean {
 function movedBy(
   context: InVolume,
   operation: Operation,
-  holds: readonly HeldPlace[],
+  holds: readonly HeldDirectories[],
 ): readonly HeldPlace[] {
-  if (operation.op === 'link') return holds.filter(({ directory }) => directory === operation.ino);
+  if (operation.op === 'link')
+    return placesAmong(holds, (directory) => directory === operation.ino);
   if (!REMOVES_NAME.has(operation.op)) return [];
   const named = (aboutOf(operation)?.places ?? []).flatMap(
     (place) => findEntry(context, place)?.ino ?? [],
   );
-  const directories = named.filter((ino) => recordOf(context, ino)?.kind === 'directory');
+  // No hold lies in another one, so most changes need not go through all of them.
+  const mayBeAbove = (ino: InodeNumber): boolean =>
+    inodeRecordOf(context, ino)?.kind === 'directory' &&
+    nearestHold(context, ino, holds) === undefined;
+  const directories = named.filter(mayBeAbove);
   const isAround = (directory: InodeNumber): boolean =>
     directories.length > 0 && oneAround(context, directory, directories) !== undefined;
-  return holds.filter(({ directory }) => named.includes(directory) || isAround(directory));
+  return placesAmong(holds, (directory) => named.includes(directory) || isAround(directory));
 }
 
 interface HeldPlace {
@@ -229,13 +240,18 @@ interface HeldPlace {
   readonly skipsLinks: true | undefined;
 }
 
-function placesOf({ holder, directories, skipsLinks }: HeldDirectories): readonly HeldPlace[] {
-  return directories.map((directory) => ({ holder, directory, skipsLinks }));
+function placesAmong(
+  holds: readonly HeldDirectories[],
+  isWanted: (directory: InodeNumber) => boolean = () => true,
+): readonly HeldPlace[] {
+  return holds.flatMap(({ holder, directories, skipsLinks }) =>
+    directories.filter(isWanted).map((directory) => ({ holder, directory, skipsLinks })),
+  );
 }
 
 const isOfOthers =
   ({ ordinal }: Pick<Context, 'ordinal'>) =>
-  ({ holder }: HeldPlace): boolean =>
+  ({ holder }: Pick<HeldPlace, 'holder'>): boolean =>
     holder !== ordinal;
 
 function refuse(context: InVolume, places: readonly HeldPlace[]): void {
@@ -244,7 +260,8 @@ function refuse(context: InVolume, places: readonly HeldPlace[]): void {
 }
 
 function holdsAt({ transaction }: InVolume, places: readonly HeldPlace[]): DirectoryHold[] {
-  return places.flatMap(({ holder, directory }) => {
+  const holders = new Map(places.map(({ directory, holder }) => [directory, holder]));
+  return [...holders].flatMap(([directory, holder]) => {
     const session = transaction.read(SESSION_ID, ordinalKey(holder))?.session;
     return session === undefined ? [] : [{ session, directory }];
   });
@@ -252,54 +269,52 @@ function holdsAt({ transaction }: InVolume, places: readonly HeldPlace[]): Direc
 
 /** What any session holds below a directory. */
 export function holdsBelow(context: InVolume, top: InodeNumber): readonly DirectoryHold[] {
-  const isBelow = ({ directory }: HeldPlace): boolean =>
+  const isBelow = (directory: InodeNumber): boolean =>
     top === ROOT_INODE || oneAround(context, directory, [top]) !== undefined;
-  return holdsAt(context, held(context).flatMap(placesOf).filter(isBelow));
+  return holdsAt(context, placesAmong(openHolds(context), isBelow));
 }
 
 /** Whether other sessions hold directories of the volume. */
 export function isHeldByOthers(context: Visitor): boolean {
-  return held(context).some(({ holder }) => holder !== context.ordinal);
+  return openHolds(context).some(({ holder }) => holder !== context.ordinal);
 }
 
 /** Refuses with DELEGATED while others hold any directory of the volume. */
 export function checkHeldDirectories(context: Visitor): void {
-  refuse(context, held(context).flatMap(placesOf).filter(isOfOthers(context)));
+  refuse(context, placesAmong(openHolds(context).filter(isOfOthers(context))));
 }
 
 /** The same for those of the session itself, too. */
 export function checkNothingHeld(context: InVolume): void {
-  refuse(context, held(context).flatMap(placesOf));
+  refuse(context, placesAmong(openHolds(context)));
 }
 
 /** The same for what any session holds in a part of the volume. */
 export function checkHeldIn(context: InVolume, part: UncachedPart): void {
-  const isIn = ({ directory }: HeldPlace): boolean =>
+  const isIn = (directory: InodeNumber): boolean =>
     partWith(context, directory, [part]) !== undefined;
-  refuse(context, held(context).flatMap(placesOf).filter(isIn));
+  refuse(context, placesAmong(openHolds(context), isIn));
 }
 
 /** The same for one inode that is held by itself. */
 export function checkNotHeld(context: InVolume, ino: InodeNumber): void {
   refuse(
     context,
-    held(context)
-      .flatMap(placesOf)
-      .filter(({ directory }) => directory === ino),
+    placesAmong(openHolds(context), (directory) => directory === ino),
   );
 }
 
 /** What has to be given back before another session may see what a look asks for. */
 export function holdsToAsk(context: Visitor, wanted: View): readonly DirectoryHold[] {
-  const places = held(context).flatMap(placesOf).filter(isOfOthers(context));
-  if (places.length === 0) return [];
-  const seen = seenBy(context, wanted)?.map((ino) => holdWith(context, ino, places)?.directory);
+  const holds = openHolds(context).filter(isOfOthers(context));
+  if (holds.length === 0) return [];
+  const seen = seenBy(context, wanted)?.map((ino) => holdWith(context, ino, holds)?.directory);
   const listed = listedWithAttributes(wanted);
-  const isSeen = ({ directory }: HeldPlace): boolean =>
+  const isSeen = (directory: InodeNumber): boolean =>
     seen === undefined ||
     seen.includes(directory) ||
-    (listed !== undefined && recordOf(context, directory)?.parent === listed);
-  return holdsAt(context, places.filter(isSeen));
+    (listed !== undefined && inodeRecordOf(context, directory)?.parent === listed);
+  return holdsAt(context, placesAmong(holds, isSeen));
 }
 
 /** The directory of a listing that needs the attributes of all its entries. */
@@ -309,7 +324,7 @@ function listedWithAttributes(wanted: View): InodeNumber | undefined {
 
 /** The directories and single files that any session holds, without what lies below them. */
 export function heldInodes(context: InVolume): ReadonlySet<InodeNumber> {
-  return new Set(held(context).flatMap(({ directories }) => directories));
+  return new Set(openHolds(context).flatMap(({ directories }) => directories));
 }
 
 /** The inodes that a look tells of; undefined: of any. */
@@ -321,85 +336,8 @@ function seenBy(context: Visitor, wanted: View): readonly InodeNumber[] | undefi
   return 'ino' in wanted ? [wanted.ino] : undefined;
 }
 
-/**
- * Gives a session a directory in which an inode lies, or new numbers and a new share when it has one. Answers
- * all that it holds then; undefined: nothing has changed. DELEGATED while others may have cached what they saw in it.
- */
-export function holdDirectory(
-  context: Context,
-  wish: HoldWish,
-  checkCaches: () => void,
-): readonly InodeNumber[] | undefined {
-  const { ordinal } = context;
-  const { isSingle, nextInode } = volumeOf(context);
-  const share = newShare(context, ordinal);
-  if (share === undefined || isSingle) return undefined;
-  // What sessions do not use of their numbers must not cost the volume all that it has.
-  if (nextInode > LIMITS.inodesMax / 2) return undefined;
-  const chosen = choose(context, wish);
-  if (chosen === undefined) return undefined;
-  const others = held(context).filter(({ holder }) => holder !== ordinal);
-  const before = ownHold(context)?.directories ?? [];
-  const isNew = !before.includes(chosen);
-  const beside = before.filter((one) => oneAround(context, one, [chosen]) === undefined);
-  const own = new Set([...beside, chosen]);
-  if (own.size > LIMITS.heldDirectoriesMax || others.length >= LIMITS.delegationHoldersMax)
-    return undefined;
-  const isRecalled = isNew && partWith(context, chosen) === undefined;
-  if (isRecalled) checkCaches();
-  const skipsLinks =
-    !isRecalled && (ownHold(context)?.skipsLinks ?? (isNew && isDirectory(context, chosen)));
-  const count = isNew && wish.shared.includes(chosen) ? SHARED_NUMBERS : NUMBERS;
-  const numbers = { next: nextInode, end: nextInode + count };
-  const bounds = Object.keys(share).length > 0 && { share };
-  changeVolume(context, {
-    // It had all of the volume, and does not know any more.
-    isExclusive: false,
-    nextInode: numbers.end,
-    heldDirectories: [
-      ...others,
-      {
-        holder: ordinal,
-        directories: [...own],
-        ...numbers,
-        ...bounds,
-        ...(skipsLinks && { skipsLinks }),
-      },
-    ],
-  });
-  return [...own];
-}
-
-/** What a session says when it asks for a directory: see 'acquire-delegation'. */
-interface HoldWish {
-  readonly around: InodeNumber;
-  readonly shared: readonly InodeNumber[];
-  readonly orFile: boolean;
-}
-
-/**
- * Goes up from an inode as far as it can without taking in a directory that others hold or use. If they use even the inode's
- * own directory, it is that one all the same, or with `orFile` the file. It never takes in an uncached directory.
- */
-function choose(context: Visitor, { around, shared, orFile }: HoldWish): InodeNumber | undefined {
-  // A removed file is not held by itself: it could be gone before it is given back.
-  const way = [...wayUp(context, around)].filter((ino) => recordOf(context, ino)?.nlink !== 0);
-  const holds = held(context).flatMap(placesOf);
-  const inside = holds.find(({ directory }) => way.includes(directory));
-  if (inside !== undefined) return inside.holder === context.ordinal ? inside.directory : undefined;
-  const ofOthers = holds.filter(isOfOthers(context)).map(({ directory }) => directory);
-  const uncached = volumeOf(context).uncached.map(({ ino }) => ino);
-  const aboveOthers = withAllAround(context, [...ofOthers, ...uncached]);
-  // Nobody caches anything of it but its name, so this hold costs other hosts nothing.
-  if (uncached.includes(around) && !isDirectory(context, around)) aboveOthers.delete(around);
-  const aboveShared = withAllAround(context, shared);
-  const free = way.filter(
-    (ino) => !aboveOthers.has(ino) && (orFile || recordOf(context, ino)?.kind === 'directory'),
-  );
-  return free.findLast((ino) => !aboveShared.has(ino)) ?? free[0];
-}
-
-function withAllAround(context: InVolume, inodes: readonly InodeNumber[]): Set<InodeNumber> {
+/** Some inodes, and all directories in which they lie, without the root. */
+export function withAllAround(context: InVolume, inodes: readonly InodeNumber[]): Set<InodeNumber> {
   return new Set(inodes.flatMap((ino) => [...wayUp(context, ino)]));
 }
 
@@ -457,12 +395,14 @@ export function whereIsSeen(context: Visitor, wanted: View): Whereabouts {
   if (wanted.view === 'lookup' && !isInside(wanted.parent)) return 'outside';
   if (seenBy(context, wanted)?.every(isInside) === true) return 'inside';
   if (!('ino' in wanted)) return 'across';
-  const record = recordOf(context, wanted.ino);
+  const record = inodeRecordOf(context, wanted.ino);
   // What has no parent or no name may have been inside until a change that is not sent yet.
   if (record === undefined || record.parent === 0 || record.nlink === 0) return 'across';
   if (listedWithAttributes(wanted) === undefined) return 'outside';
   const own = ownHold(context)?.directories ?? [];
-  return own.some((one) => recordOf(context, one)?.parent === wanted.ino) ? 'across' : 'outside';
+  return own.some((one) => inodeRecordOf(context, one)?.parent === wanted.ino)
+    ? 'across'
+    : 'outside';
 }
 
 /** Which of the directories that a session holds an operation changes, moves or removes. */
@@ -490,6 +430,6 @@ export function ownDirectoryWith(context: Visitor, ino: InodeNumber): InodeNumbe
 
 function insideOf(context: Visitor): (ino: InodeNumber) => boolean {
   const own = ownHold(context);
-  const holds = own === undefined ? [] : placesOf(own);
+  const holds = own === undefined ? [] : [own];
   return (ino) => holdWith(context, ino, holds) !== undefined;
 }

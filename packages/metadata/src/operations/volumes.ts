@@ -11,9 +11,9 @@ import {
   type SessionId,
 } from '@holdfast/protocol';
 import { type Context, changeVolume, type InVolume, volumeOf } from '../context.ts';
+import { holdDirectories } from '../held/grants.ts';
 import {
   checkHeldDirectories,
-  holdDirectory,
   isHeldByOthers,
   returnDirectories,
 } from '../held/held-directories.ts';
@@ -162,7 +162,7 @@ function sessionOf({ transaction }: InVolume, ordinal: number): SessionId {
 /** Takes a delegation of the volume, beside those that others hold, or alone. */
 export function acquireDelegation(
   context: Context,
-  { exclusive, around, shared = [], orFile = false }: Of<'acquire-delegation'>,
+  { exclusive, around, shared = [], isBusy = false, steady = [] }: Of<'acquire-delegation'>,
 ): OperationAnswer {
   const { ordinal } = context;
   if (ordinal === 0) throw new HoldfastError('FORBIDDEN', 'only a session holds a delegation');
@@ -178,8 +178,8 @@ export function acquireDelegation(
         changeVolume(context, { holders: [ordinal], isExclusive: true, heldDirectories: [] });
       return { delegation: { granted } };
     }
-    const wish = { around, shared, orFile };
-    const directories = holdDirectory(context, wish, () => checkDelegation(context));
+    const wish = { around, shared, isBusy, steady };
+    const directories = holdDirectories(context, wish, () => checkDelegation(context));
     return { delegation: directories ? { granted: true, directories } : { granted: false } };
   }
   const delegation = { granted: true, ...(uncached.length > 0 && { hasUncached: true }) };

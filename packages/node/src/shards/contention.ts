@@ -35,6 +35,12 @@ const SURPLUS_MAX = 256;
 /** Places that are watched; the longest unused is dropped first. */
 const PLACES_MAX = 1_024;
 
+interface Change {
+  readonly session: SessionId;
+  /** It lies in a steady place (steady-places.ts). That is no turn: a hold will serve it better. */
+  readonly isSteady: boolean;
+}
+
 /** What has lately happened in one place. */
 class Turns {
   #atMs: number[] = [];
@@ -58,11 +64,11 @@ class Turns {
     this.#inARow = 0;
   }
 
-  changed(session: SessionId, nowMs: number): void {
+  changed({ session, isSteady }: Change, nowMs: number): void {
     this.used(session);
     this.#inARow += 1;
     if (this.#inARow >= IN_A_ROW_MAX) this.reset();
-    if (!this.#isShared || nowMs - (this.#atMs.at(-1) ?? -TURN_MS) < TURN_MS) return;
+    if (isSteady || !this.#isShared || nowMs - (this.#atMs.at(-1) ?? -TURN_MS) < TURN_MS) return;
     this.#isShared = false;
     this.#atMs.push(nowMs);
   }
@@ -109,11 +115,17 @@ export class Contention {
   }
 
   /** A session has the leader change an inode, or a name in it. Returns what should not be cached any more. */
-  changed(session: SessionId, position: Position, nowMs: number): UncachedPart | undefined {
+  changed(
+    session: SessionId,
+    position: Position,
+    nowMs: number,
+    { isSteady = false } = {},
+  ): UncachedPart | undefined {
+    const change = { session, isSteady };
     this.#surplus = Math.max(-SURPLUS_MAX, this.#surplus - 1);
     if (position.part !== undefined) {
       const turns = this.#parts.get(position.part.ino);
-      turns?.changed(session, nowMs);
+      turns?.changed(change, nowMs);
       if (turns !== undefined && position.part.ino === position.ino && !position.isDirectory)
         [turns.directory] = position.above;
       return undefined;
@@ -122,11 +134,11 @@ export class Contention {
       if (turns.directory === placesOf(position).at(-1)) turns.changedBeside(nowMs);
     const [own = 0, ofParent = 0] = placesOf(position).map((ino) => {
       const turns = this.#of(String(ino));
-      turns.changed(session, nowMs);
+      turns.changed(change, nowMs);
       turns.last = { atMs: nowMs, looks: this.#looks };
       return turns.count(nowMs);
     });
-    const tree = this.#changedBelow(session, position, nowMs);
+    const tree = this.#changedBelow(change, position, nowMs);
     if (tree !== undefined) return tree;
     if (this.#surplus < 0 || Math.max(own, ofParent) < TURNS_TO_STOP) return undefined;
     // The directory starts anew too: these turns may all have been of one busy file.
@@ -136,12 +148,12 @@ export class Contention {
   }
 
   /** The lowest directory below which hosts change many others, as in a cache. Never the root: that would leave nothing. */
-  #changedBelow(session: SessionId, position: Position, nowMs: number): UncachedPart | undefined {
+  #changedBelow(change: Change, position: Position, nowMs: number): UncachedPart | undefined {
     const way = position.isDirectory ? [position.ino, ...position.above] : position.above;
     let branch = way[0] as InodeNumber;
     for (const ino of way.slice(1, -1)) {
       const turns = this.#of(`below ${ino}`);
-      turns.changed(session, nowMs);
+      turns.changed(change, nowMs);
       const { branches } = turns;
       branches.delete(branch);
       branches.set(branch, nowMs);

@@ -1,6 +1,6 @@
 /** Adds to an answer what the session should know of others. Nothing that is promised rests on it. */
 import { delegationsOf, type StateReader, uncachedPartsOf } from '@holdfast/metadata';
-import type { Command, CommandResult } from '@holdfast/protocol';
+import type { Command, CommandResult, InodeNumber } from '@holdfast/protocol';
 import type { LockWaits } from './lock-waits.ts';
 import type { RecentWriters } from './recent-writers.ts';
 
@@ -8,6 +8,14 @@ interface HintSources {
   readonly state: StateReader;
   readonly writers: RecentWriters;
   readonly lockWaits: LockWaits;
+}
+
+/** Adds `steady` to a result. */
+export function withSteady(
+  steady: readonly InodeNumber[],
+): (result: CommandResult) => CommandResult {
+  return (result) =>
+    result.ok && steady.length > 0 ? { ok: true, answer: { ...result.answer, steady } } : result;
 }
 
 /** The result with `delegation.isShared`, `delegation.awaited`, `othersAt` or `uncached`, where they apply. */

@@ -1,6 +1,7 @@
 /** Has hosts stop caching what they keep taking from each other, and cache it again when that is over. */
 import {
   filesChangedBy,
+  inodeNamed,
   nextInodeOf,
   positionOf,
   type StateReader,
@@ -25,6 +26,7 @@ import { LRUCache } from 'lru-cache';
 import { Contention, IN_A_ROW_MAX, WINDOW_MS } from './contention.ts';
 import { OldFiles } from './old-files.ts';
 import { BUSY_STEPS } from './recent-writers.ts';
+import { SteadyPlaces } from './steady-places.ts';
 
 /** Volumes that are watched; the longest unused is dropped first. */
 const VOLUMES_MAX = 256;
@@ -40,6 +42,7 @@ export interface UncachedPartsOptions {
 
 interface Watched {
   readonly contention: Contention;
+  readonly steady: SteadyPlaces;
   /** Of each uncached directory in which something was changed. */
   readonly oldFiles: Map<InodeNumber, OldFiles>;
   changedAtMs: number;
@@ -65,11 +68,14 @@ export class UncachedParts {
     if (!isChanged && uncachedPartsOf(state, volume).length === 0) return;
     const position = positionOf(state, volume, ino);
     const watched = this.#reviewed(volume);
-    if (position !== undefined) watched.contention.looked(session, position);
+    if (position === undefined) return;
+    watched.contention.looked(session, position);
+    const found = view.view === 'lookup' ? inodeNamed(state, volume, view) : undefined;
+    watched.steady.looked(session, [found ?? ino, ino, ...position.above]);
   }
 
-  /** To be told of each command when it comes. */
-  changed(command: Command): void {
+  /** To be told of each command when it comes. Returns its steady places, which should be held instead. */
+  changed(command: Command): readonly InodeNumber[] {
     const { volume, session, operation } = command;
     if (operation.op === 'batch' && operation.steps.length >= BUSY_STEPS)
       this.#held(volume, operation.steps);
@@ -77,18 +83,22 @@ export class UncachedParts {
     // When hosts hold or cache what they work on, batches and locks are all that the leader gets.
     const isUse = operation.op === 'batch' || operation.op === 'set-lock';
     if (isUse && uncachedPartsOf(state, volume).length > 0) this.#reviewed(volume);
-    if (!mayBeSentLater(operation) || BESIDE_DELEGATION.has(operation.op)) return;
+    if (!mayBeSentLater(operation) || BESIDE_DELEGATION.has(operation.op)) return [];
     const watched = this.#reviewed(volume);
     watched.changedAtMs = nowMs();
     this.#changedFiles(command, watched);
-    for (const ino of placesOf(operation)) {
+    return placesOf(operation).flatMap((ino) => {
       const position = positionOf(state, volume, ino);
-      const part = position && watched.contention.changed(session, position, nowMs());
+      if (position === undefined) return [];
+      const steady = watched.steady.changed(session, position, nowMs());
+      const isSteady = steady !== undefined;
+      const part = watched.contention.changed(session, position, nowMs(), { isSteady });
       if (part !== undefined && uncachedPartsOf(state, volume).length < LIMITS.uncachedPartsMax)
         this.#run(volume, watched, { op: 'stop-caching', ...part });
-      if (position?.isDirectory === true && position.part !== undefined)
+      if (position.isDirectory && position.part !== undefined)
         this.#cacheOldFiles(volume, watched, position.part);
-    }
+      return steady ?? [];
+    });
   }
 
   /** A change of a cached file in an uncached directory recalls all delegations. So that is the moment to uncache the others too. */
@@ -145,6 +155,7 @@ export class UncachedParts {
     if (watched === undefined) {
       watched = {
         contention: new Contention(),
+        steady: new SteadyPlaces(),
         oldFiles: new Map(),
         changedAtMs: -Infinity,
         isBusy: false,

@@ -34,7 +34,7 @@ import { InlineMover } from '../inline/inline-mover.ts';
 import type { InlineDestination } from '../inline/options.ts';
 import { BaseCopier } from './base-copier.ts';
 import { DelegationRecalls, type Recallable } from './delegations.ts';
-import { withHints } from './hints.ts';
+import { withHints, withSteady } from './hints.ts';
 import { Housekeeping } from './housekeeping.ts';
 import { IdleRecalls } from './idle-recalls.ts';
 import { LockWaits } from './lock-waits.ts';
@@ -260,9 +260,9 @@ export class VolumeService {
     const isToCache = operation.op === 'acquire-delegation' && operation.exclusive !== false;
     if (isToCache && (isWanted || this.#writers.isBesideAnother(command))) return NOT_GRANTED;
     const waitMs = operation.op === 'attach-volume' ? ATTACH_WAIT_MS : undefined;
-    if (isLeader) this.#uncached.changed(command);
+    const steady = isLeader ? this.#uncached.changed(command) : [];
     if (isLeader) this.#idle.note(command, this.#now());
-    const result = () => this.#execute(command, data, { signal, waitMs });
+    const result = () => this.#execute(command, data, { signal, waitMs }).then(withSteady(steady));
     // It disturbs nobody.
     if (isLeader && changesUncached(this.#shard.state, command)) return result();
     this.#writers.note(command);

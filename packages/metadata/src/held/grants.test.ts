@@ -1,0 +1,73 @@
+import {
+  INTERNAL_SESSION,
+  type InodeNumber,
+  LIMITS,
+  type Operation,
+  ROOT_INODE,
+} from '@holdfast/protocol';
+import { beforeEach, expect, it } from 'vitest';
+import { TestShard } from '../test-shard.ts';
+
+type Wish = Partial<Extract<Operation, { op: 'acquire-delegation' }>>;
+
+let shard: TestShard;
+let made = 0;
+beforeEach(() => {
+  shard = new TestShard();
+});
+
+const directories = (length: number): InodeNumber[] =>
+  Array.from({ length }, () => shard.mkdir(`d${made++}`));
+const wishFor = (wish: Wish): Operation => ({
+  op: 'acquire-delegation',
+  exclusive: true,
+  around: ROOT_INODE,
+  ...wish,
+});
+const hold = (wish: Wish, session = shard.session) =>
+  shard.do(wishFor(wish), { session }).delegation?.directories;
+
+it('grants few directories on trial, and more for busy and steady places', () => {
+  const around = shard.mkdir('one-more');
+  for (const one of directories(LIMITS.heldOnTrialMax))
+    expect(hold({ around: one })).toContain(one);
+  expect(hold({ around })).toBeUndefined();
+  expect(hold({ around, isBusy: true })).toContain(around);
+  expect(hold({ steady: directories(LIMITS.heldDirectoriesMax) })).toHaveLength(
+    LIMITS.heldDirectoriesMax,
+  );
+  // New numbers come however much is held.
+  expect(hold({ around })).toHaveLength(LIMITS.heldDirectoriesMax);
+});
+
+it('grants only as many as on trial when the volume has too many holds', () => {
+  for (let host = 0; host < LIMITS.heldInVolumeMax / LIMITS.heldDirectoriesMax; host++)
+    hold({ steady: directories(LIMITS.heldDirectoriesMax) }, shard.open(host + 2));
+  expect(hold({ steady: directories(20) })).toHaveLength(LIMITS.heldOnTrialMax);
+});
+
+it('leaves out steady places that others hold or use, or that are gone', () => {
+  const [jobs, used] = [shard.mkdir('jobs'), shard.mkdir('used')];
+  const [theirs, mine] = [shard.mkdir('theirs', jobs), shard.mkdir('mine', jobs)];
+  const inTheirs = shard.mkdir('below', theirs);
+  hold({ around: theirs, shared: [jobs] }, shard.open(2));
+  const steady = [jobs, theirs, inTheirs, used, 999 as InodeNumber];
+  expect(hold({ steady, shared: [used] })).toBeUndefined();
+  expect(hold({ steady: [...steady, mine], shared: [used] })).toEqual([mine]);
+});
+
+it('never grants one directory inside another', () => {
+  const jobs = shard.mkdir('jobs');
+  const steady = [shard.mkdir('a', jobs), shard.mkdir('b', jobs)];
+  expect(hold({ steady, shared: [jobs] })).toEqual(steady);
+  expect(hold({ around: jobs, steady, shared: [jobs] })).toEqual([jobs]);
+});
+
+it('has caches recalled when any one of the new directories may be cached', () => {
+  const [tree, cached] = [shard.mkdir('tree'), shard.mkdir('cached')];
+  const around = shard.mkdir('uncached', tree);
+  shard.do({ op: 'stop-caching', ino: tree, isTree: true }, { session: INTERNAL_SESSION });
+  shard.do({ op: 'acquire-delegation' }, { session: shard.open(2) });
+  expect(shard.code(wishFor({ around, steady: [cached] }))).toBe('DELEGATED');
+  expect(hold({ around })).toEqual([around]);
+});

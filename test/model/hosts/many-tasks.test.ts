@@ -1,0 +1,71 @@
+import { describe, expect, it } from 'vitest';
+import { type PathHost, withTwoHosts } from './path-host.ts';
+import type { TestShard } from './shard.ts';
+import { pause } from './virtual-time.ts';
+
+/** On each host: more than it gets directories on trial. */
+const TASKS = 20;
+const STEP_MS = 200;
+const SETTLING_STEPS = 25;
+
+type Step = (host: PathHost, own: string, index: number) => Promise<void>;
+/** Has all tasks do so many steps, and tells the commits for one step of one task. */
+type Work = (steps: number) => Promise<number>;
+
+const makesFiles: Step = (host, own, index) =>
+  index === 0 ? host.make(own, 'directory') : host.make(`${own}/${index}`);
+const writesLog: Step = (host, own, index) =>
+  index === 0 ? host.make(own) : host.write(own, 'line');
+
+function withTasks(
+  step: Step,
+  play: (work: Work, shard: TestShard, a: PathHost) => Promise<void>,
+): Promise<void> {
+  return withTwoHosts(async (a, b, shard) => {
+    await a.make('/jobs', 'directory');
+    const tasks = Object.entries({ a, b }).flatMap(([name, host]) =>
+      Array.from({ length: TASKS }, (_, task) => ({ host, own: `/jobs/${name}${task}`, done: 0 })),
+    );
+    const work: Work = async (steps) => {
+      const { commits } = shard;
+      await Promise.all(
+        tasks.map(async (task, number) => {
+          await pause((number % TASKS) * (STEP_MS / TASKS));
+          for (let left = steps; left > 0; left--)
+            await Promise.all([step(task.host, task.own, task.done++), pause(STEP_MS)]);
+        }),
+      );
+      return (shard.commits - commits) / (steps * tasks.length);
+    };
+    await play(work, shard, a);
+  });
+}
+
+describe('many tasks on each host', () => {
+  it.each([
+    ['a directory', makesFiles],
+    ['a log beside those of the others', writesLog],
+  ])('send their changes in batches when each has %s', (_, step) =>
+    withTasks(step, async (work) => {
+      await work(SETTLING_STEPS);
+      expect(await work(5)).toBeLessThan(0.1);
+    }),
+  );
+
+  it('give their directories back together, and get them again together', () =>
+    withTasks(makesFiles, async (work, shard, a) => {
+      await work(SETTLING_STEPS);
+      const { returns } = a;
+      await shard.recallAll();
+      expect(a.returns - returns).toBeLessThan(4);
+      expect(await work(5)).toBeLessThan(0.25);
+    }));
+
+  it('get their directories in a tree that has become uncached, which is then cached again', () =>
+    withTasks(makesFiles, async (work, shard, a) => {
+      await shard.run({ op: 'stop-caching', ino: (await a.node('/jobs')).ino, isTree: true });
+      await work(3 * SETTLING_STEPS);
+      expect(await work(5)).toBeLessThan(0.1);
+      expect((await a.stat('/jobs')).attributes.isUncached).toBeUndefined();
+    }));
+});
