@@ -1,5 +1,7 @@
 /** Prints results for people or for programs. */
+import { writeFileSync } from 'node:fs';
 import { styleText } from 'node:util';
+import { isOutputOnDisk } from '@holdfast/volume-jobs/archive-files';
 import { EXIT } from './failures.ts';
 
 /** Prints for people or for programs, by the global option --json. */
@@ -27,7 +29,12 @@ export class Output {
   write(text: string): void {
     if (!this.#isWatching) process.stdout.on('error', (error) => this.#failed(error));
     this.#isWatching = true;
-    process.stdout.write(text);
+    try {
+      if (isOutputOnDisk()) writeFileSync(process.stdout.fd, text);
+      else process.stdout.write(text);
+    } catch (error) {
+      this.#failed(error as NodeJS.ErrnoException);
+    }
   }
 
   #failed({ code }: NodeJS.ErrnoException): void {

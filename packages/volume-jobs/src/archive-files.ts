@@ -20,6 +20,15 @@ export function outputOf(text: string): string {
 }
 
 /**
+ * Whether standard output must be written by its descriptor: process.stdout overlooks that a full disk took only a part
+ * of a write, and drops all for a block device.
+ */
+export function isOutputOnDisk(): boolean {
+  const target = fstatSync(process.stdout.fd);
+  return target.isFile() || target.isBlockDevice();
+}
+
+/**
  * Writes an archive. A file appears under its name when it is complete and on disk; what is not a
  * regular file (a tape, a fifo) is written to as it is. BAD_REQUEST for a symbolic link to a file or to nothing.
  */
@@ -30,12 +39,8 @@ export async function writeArchive(path: string, bytes: AsyncIterable<Uint8Array
         'BAD_REQUEST',
         'the output is not text for a terminal; redirect it, or name a file with -o',
       );
-    const { fd } = process.stdout;
-    const target = fstatSync(fd);
-    if (!target.isFile() && !target.isBlockDevice())
-      return pipeline(bytes, process.stdout, { end: false });
-    // process.stdout overlooks that a full disk took only a part of a write, and drops all for a block device.
-    for await (const part of bytes) writeFileSync(fd, part);
+    if (!isOutputOnDisk()) return pipeline(bytes, process.stdout, { end: false });
+    for await (const part of bytes) writeFileSync(process.stdout.fd, part);
     return;
   }
   const there = await stat(path).catch(() => undefined);
