@@ -155,6 +155,22 @@ describe('a volume that goes to another cluster', () => {
     await same('v');
   });
 
+  it('is not rolled back by force for a file that is cut off, or lies in the volume', async () => {
+    await receive('own', 'a');
+    const force = (input: string): Promise<Ended> => {
+      fs.copyFileSync(file('ab'), at(there, 'own', 'ab'));
+      const line = `cd "$2" && "$0" --data "$1" volume receive own --force ${input}`;
+      return runProgram('sh', ['-c', line, LAUNCHER, there.peer(0).dataDirectory, at(there)]);
+    };
+    for (const input of ['-i own/ab', '<own/ab'])
+      expect((await force(input)).stderr).toContain("lies in volume 'own'");
+    expect((await force(`-i '${file('ab.cut')}'`)).stderr).toContain('cut off');
+    expect(await snapshots(there, 'own')).toEqual(['a']);
+    await run(there, 'snapshot', 'create', 'own@kept');
+    expect(await force('-i own/.snapshots/kept/ab')).toMatchObject({ status: 0 });
+    await same('v', 'own');
+  });
+
   it('is recovered by the next receive when one was killed in the middle', async () => {
     await run(here, 'volume', 'create', 'killed');
     for (let each = 0; each < 20; each++)

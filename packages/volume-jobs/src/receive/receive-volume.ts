@@ -1,8 +1,5 @@
 /** Receives streams of snapshots into volumes, without a mount. */
 import { randomBytes } from 'node:crypto';
-import { createReadStream } from 'node:fs';
-import { constants } from 'node:os';
-import { decompressed } from '@holdfast/archive';
 import type { ClusterClient } from '@holdfast/client';
 import {
   BACKUP_SNAPSHOTS,
@@ -16,7 +13,6 @@ import {
 import { scheduledTime } from '@holdfast/schedule';
 import {
   applyStream,
-  decodeStream,
   type Frame,
   makeHold,
   noCounts,
@@ -26,7 +22,6 @@ import {
   type StreamPosition,
 } from '@holdfast/transfer';
 import { VolumeStage } from '@holdfast/tree';
-import { STANDARD_STREAM, standardInput } from '../archive-files.ts';
 import { attributeWarning } from '../attribute-warning.ts';
 import { withFillAdvice, withQuotaAdvice } from '../quota-advice.ts';
 import { identityOf, type StreamReport } from '../send-volume.ts';
@@ -34,6 +29,7 @@ import { presentOf } from '../snapshot-hold.ts';
 import { policyElsewhere } from '../volume-record.ts';
 import { whyStopped } from '../why-stopped.ts';
 import { isRealChange, isReceiveMark, type ReceiveHold, withReceiveHold } from './hold.ts';
+import { framesOf, refuseDamagedFile, refuseInputIn } from './input.ts';
 import { goesOnFrom, noteReceived, RECEIVE_STAGE, receivedSoFar } from './progress.ts';
 
 /** What a receive tells while it goes on. */
@@ -88,47 +84,13 @@ interface Receiving {
 
 /** Inodes that a receive remembers as written by itself; further ones count as somebody else's. */
 const OWN_INODES_MAX = 1_000_000;
-const ZSTD_MAGIC = Buffer.of(0x28, 0xb5, 0x2f, 0xfd);
-
-/** The bytes of a stream, unpacked where they are packed. */
-async function* unpacked(bytes: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
-  const chunks = bytes[Symbol.asyncIterator]();
-  let head = Buffer.alloc(0);
-  while (head.length < ZSTD_MAGIC.length) {
-    const next = await chunks.next();
-    if (next.done === true) break;
-    head = Buffer.concat([head, next.value]);
-  }
-  const all = (async function* () {
-    yield head;
-    for (let next = await chunks.next(); next.done !== true; next = await chunks.next())
-      yield next.value;
-  })();
-  const isPacked = head.subarray(0, ZSTD_MAGIC.length).equals(ZSTD_MAGIC);
-  yield* isPacked ? decompressed(all, 'zstd') : all;
-}
-
-async function* fileBytes(path: string, signal: AbortSignal): AsyncGenerator<Uint8Array> {
-  try {
-    yield* createReadStream(path, { signal });
-  } catch (cause) {
-    // Node.js has no name for this one.
-    if ((cause as NodeJS.ErrnoException).errno !== -constants.errno.ESTALE) throw cause;
-    throw new HoldfastError(
-      'ESTALE',
-      `${path} went away while it was read; if it lay in the volume that --force rolled back, copy it out of the snapshot that was kept ('holdfast snapshot cp'), and receive that copy`,
-      { cause },
-    );
-  }
-}
 
 async function open(
   input: string,
   { onDone, onExpected, signal }: ReceiveReport,
 ): Promise<Incoming> {
-  const bytes = input === STANDARD_STREAM ? standardInput(signal) : fileBytes(input, signal);
   const counts = noCounts();
-  const frames = decodeStream(unpacked(bytes), counts);
+  const frames = framesOf(input, counts, signal);
   const first = await frames.next();
   if (first.done === true || first.value.frame !== 'begin')
     throw new HoldfastError('CORRUPT', 'the stream is damaged: it has no first frame');
@@ -156,6 +118,7 @@ export async function receiveVolume(
   request: ReceiveRequest,
   report: ReceiveReport,
 ): Promise<ReceivedVolume> {
+  if (request.force) await refuseInputIn(request.volume, request.input);
   const incoming = await open(request.input, report);
   try {
     return await receiveFrom(client, incoming, { request, report });
@@ -421,6 +384,7 @@ async function markAtBase(
         'CONFLICT',
         `volume '${volume.name}' was changed since ${volume.name}@${base.name}, which the stream is based on; --force rolls it back to that first, and keeps what it is now as a snapshot ('holdfast snapshot diff ${volume.name}@${base.name}' shows the change)`,
       );
+    await refuseDamagedFile(request.input, report.signal);
     const { name: kept } = await hold.goBack(base.name, true);
     await hold.unmark(mark);
     return { mark: await hold.mark(base, origin), kept };
