@@ -206,8 +206,8 @@ async function restoreTo(
       ? {}
       : { overwrite: overwrite === true ? 'if-changed' : overwrite }),
   } as const;
-  const needed = { ...pathsOfPlace(place, options), "Holdfast's data directory": dataDirectory };
-  await refuseHarm(repository, { request, target, needed }, report.signal);
+  const needed = pathsOfPlace(place, options);
+  await refuseHarm(repository, { request, target, needed, dataDirectory }, report.signal);
   if (options.dryRun === true) {
     const of = { request, target, dataDirectory };
     return { counts: await previewRestore(repository, of, report) };

@@ -22,7 +22,7 @@ const at = (path: string): string => join(root, path);
 
 beforeAll(async () => {
   root = await mkdtemp(join(tmpdir(), 'holdfast-harm-'));
-  for (const path of ['from/out', 'to/in', 'to2/below', 'mounts/a b'])
+  for (const path of ['from/out', 'to/in', 'to2/below', 'mounts/a b', 'data/identity'])
     await mkdir(at(path), { recursive: true });
   for (const path of ['from/süß', 'from/out/a', 'to/süß']) await writeFile(at(path), '');
   await symlink(at('to/in'), at('link'));
@@ -50,7 +50,8 @@ function check(to: string, needed: string, rules: Partial<RestoreRequest>): Prom
   } as const;
   const target = { where: 'host', directory: at(to) } as const;
   const { signal } = new AbortController();
-  return refuseHarm(repository, { request, target, needed: { it: at(needed) } }, signal);
+  const planned = { request, target, needed: { it: at(needed) }, dataDirectory: at('data') };
+  return refuseHarm(repository, planned, signal);
 }
 
 it.each([
@@ -60,6 +61,7 @@ it.each([
   ['to', 'to/out', { isExact: true }, 'would remove it'],
   ['to', 'mounts/a b', { isExact: true }, 'would remove it'],
   ['to/in', 'to', { isExact: true }, 'would change it'],
+  ['data/identity', 'to', {}, "would change Holdfast's data directory"],
   ['to', 'to', {}, 'would change it'],
   ['to', 'to/süß', {}, "--exclude '/süß'"],
   ['to', 'to/süß', { path: 'süß' }, 'would overwrite it'],
@@ -75,6 +77,7 @@ it.each([
   ['mounts/a b', 'mounts', { isExact: true }],
   ['mounts', 'to2', {}],
   ['to', 'to/in', {}],
+  ['to/in', 'to', {}],
   ['to', 'to/süß', { overwrite: 'never' }],
   ['to', 'to/süß', { filter: new PathFilter({ exclude: ['/süß'] }) }],
   ['to', 'to/süß', { filter: new PathFilter({ include: ['*.sql'] }) }],

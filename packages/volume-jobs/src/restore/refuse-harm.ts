@@ -19,12 +19,14 @@ export interface PlannedRestore {
   readonly target: RestoreTarget;
   /** Paths of this host that must stay as they are, by what they are. */
   readonly needed: Readonly<Record<string, string>>;
+  /** Of this host. It is needed too, and so is every directory in it. */
+  readonly dataDirectory: string;
 }
 
 /** CONFLICT when a restore would remove or overwrite what is needed, or remove files in another mount. */
 export async function refuseHarm(
   repository: Repository,
-  { request, target, needed }: PlannedRestore,
+  { request, target, needed, dataDirectory }: PlannedRestore,
   signal: AbortSignal,
 ): Promise<void> {
   const { overwrite = 'never', isExact } = request;
@@ -36,11 +38,13 @@ export async function refuseHarm(
       : { address: join(CLUSTER_ADDRESS, target.volume, ...target.names.map(nameText)) };
   if (to === undefined) return;
   if (isExact) refuseOtherMounts(to, mounts);
-  for (const [what, path] of Object.entries(needed)) {
+  const all = { ...needed, "Holdfast's data directory": dataDirectory };
+  for (const [what, path] of Object.entries(all)) {
     const location = await locationOf(path, mounts);
     if (location === undefined) continue;
     const way = wayDown(to, location);
-    if (way === '' || (isExact && isWithin(to.address, location.address)))
+    const isInside = isWithin(to.address, location.address);
+    if (way === '' || (isInside && (isExact || path === dataDirectory)))
       refuse(`the restore would change ${what} ${path}; restore to a place outside of it`);
     const passed = await namesPassed(path, to, mounts);
     if (isExact && (way !== undefined || passed.length > 0))
