@@ -3,7 +3,7 @@ import { basename, dirname, join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { startLocalCluster } from '../demo/local-cluster.ts';
 
-it('does not replace the data directory, or a part of it, with a copy', async () => {
+it('copies neither over the data directory or a part of it, nor beside the volumes', async () => {
   const cluster = await startLocalCluster({ peers: 1 });
   onTestFinished(() => cluster.close());
   const peer = cluster.peer(0);
@@ -16,4 +16,6 @@ it('does not replace the data directory, or a part of it, with a copy', async ()
     const copy = peer.holdfast('snapshot', 'cp', from, dirname(path), '--overwrite');
     await expect(copy).rejects.toThrow("would remove files of Holdfast's data directory");
   }
+  const beside = peer.holdfast('snapshot', 'cp', 'v@s', peer.mountPath);
+  await expect(beside).rejects.toThrow('holds only volumes');
 });

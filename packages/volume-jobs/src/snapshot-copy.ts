@@ -16,12 +16,13 @@ import {
   copyEntry,
   DirectoryCopyPlace,
   isSafeName,
+  ownMounts,
   VolumeCopyPlace,
   VolumeSource,
 } from '@holdfast/tree';
 import { attributeWarning } from './attribute-warning.ts';
 import type { WorkReport } from './backup/backup-volume.ts';
-import { isHarmedByRemoving } from './locations.ts';
+import { CLUSTER_ADDRESS, isHarmedByRemoving, locationOf } from './locations.ts';
 import { withSnapshot } from './snapshot-hold.ts';
 import { rootOf } from './volume-root.ts';
 import { whyStopped } from './why-stopped.ts';
@@ -137,6 +138,11 @@ async function prepareOnHost(
   const directory = isInto ? path : dirname(path);
   const called = isInto ? name : basename(path);
   const to = resolve(directory, called);
+  if ((await locationOf(directory, await ownMounts()))?.address === CLUSTER_ADDRESS)
+    throw new HoldfastError(
+      'BAD_REQUEST',
+      `${directory} holds only volumes; copy into one of them, or make one of a snapshot with 'holdfast volume create NAME --from VOLUME@SNAPSHOT'`,
+    );
   if (overwrite && dataDirectory !== undefined && (await isHarmedByRemoving(dataDirectory, to)))
     throw new HoldfastError(
       'CONFLICT',
