@@ -10,6 +10,7 @@ import { ClusterClient } from '@holdfast/client';
 import { HoldfastError, type VolumeRecord } from '@holdfast/protocol';
 import { DirectorySource } from '@holdfast/tree';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { StageFiles } from '../../packages/tree/src/stage-files.ts';
 import { restoreClaimed } from '../../packages/volume-jobs/src/restore/volume-restorer.ts';
 import {
   type LocalCluster,
@@ -205,6 +206,28 @@ describe('a volume from a backup', () => {
       state: 'done',
       backupId: expect.any(String),
     });
+  });
+
+  it('needs its backup no more when only moving the files up is left', async () => {
+    const client = await ClusterClient.connect({ dataDirectory: cluster.peer(0).dataDirectory });
+    onTestFinished(async () => {
+      s3.behaviour.fault = () => undefined;
+      await client.close();
+    });
+    const { signal } = new AbortController();
+    const fill = async (): Promise<string> => {
+      const source = { repository: 'r', volume: 'v', backup: 'latest' };
+      await client.volumes.createRestored('moving', { source, withPolicy: false });
+      return restoreClaimed(client, 'moving', { report() {}, localVolume: async () => '', signal });
+    };
+    const moveUp = vi.spyOn(StageFiles.prototype, 'moveUp');
+    onTestFinished(() => moveUp.mockRestore());
+    moveUp.mockRejectedValueOnce(new Error('killed'));
+    expect(await fill()).toBe('failed');
+    s3.behaviour.fault = () => ({ what: 'status', status: 403, code: 'AccessDenied' });
+    expect(await fill()).toBe('done');
+    const moved = new DirectorySource(join(cluster.peer(0).mountPath, 'moving'));
+    expect(await seeTree(moved)).toEqual(original);
   });
 
   it('is filled behind Docker, and by another host when the first one dies', async () => {

@@ -56,12 +56,8 @@ function isPassing(error: unknown): boolean {
   );
 }
 
-/** Where a volume's content comes from, opened. */
-interface OpenSource {
-  /** Whether what an earlier attempt has written can be used. */
-  readonly isResumable: boolean;
-  write(sink: TreeSink, signal: AbortSignal): Promise<unknown>;
-}
+/** Writes a volume's content, from a source that is open. */
+type WriteContent = (sink: TreeSink, signal: AbortSignal) => Promise<void>;
 
 /** Finds the directory of a local Docker volume of this host that nobody writes to. Throws why there is none. */
 export type FindLocalVolume = (name: string) => Promise<string>;
@@ -90,7 +86,7 @@ type OpenContent = (
   restorer: Restorer,
   restore: VolumeRestore,
   signal: AbortSignal,
-) => Promise<OpenSource>;
+) => Promise<WriteContent>;
 
 /** Opens what a volume is filled with, for a host that may read it. NOT_FOUND, FORBIDDEN. */
 async function opener(
@@ -186,10 +182,14 @@ class Restorer {
     // The last try may have ended before it could note that.
     if (isMoving) await noteComplete();
     const isComplete = isMoving || restore.isComplete === true;
-    const { isResumable, write } = await open(this, restore, signal);
+    // A local volume may have been in use since an earlier attempt.
+    const isResumable = restore.source.host === undefined;
+    // A backup that has all arrived may have been forgotten since.
+    const opened = isComplete && isResumable ? undefined : await open(this, restore, signal);
     const stage = await this.#stage(fileSystem, root, { isComplete, isResumable, signal });
     if (stage === undefined) return;
     try {
+      const write = opened ?? (await open(this, restore, signal));
       await this.#client.inBulk(number, () => write(stage.sink, signal));
     } catch (error) {
       const isUseless = !isResumable && !isPassing(error) && !signal.aborted;
@@ -205,22 +205,21 @@ class Restorer {
     access: RepositoryAccess,
     restore: VolumeRestore,
     signal: AbortSignal,
-  ): Promise<OpenSource> {
+  ): Promise<WriteContent> {
     const repository = await openAt(knownPlace(access));
     const request = await this.#request(repository, restore, signal);
     const found = await lookInto(repository, request, signal);
-    const write = async (sink: TreeSink): Promise<void> => {
+    return async (sink: TreeSink): Promise<void> => {
       await this.#givePolicy(found);
       const onProgress = (counts: RestoreCounts): void => this.#restored(counts, found.record);
       const report = { onExpected: () => {}, onWarning: () => {}, onProgress, signal };
       await restoreInto(repository, sink, { request, found }, report);
     };
-    return { isResumable: true, write };
   }
 
-  async openLocal(find: FindLocalVolume, { source }: VolumeRestore): Promise<OpenSource> {
+  async openLocal(find: FindLocalVolume, { source }: VolumeRestore): Promise<WriteContent> {
     const directory = await find(source.volume);
-    const write = async (sink: TreeSink, signal: AbortSignal): Promise<void> => {
+    return async (sink: TreeSink, signal: AbortSignal): Promise<void> => {
       await copyDirectory(directory, sink, {
         onProgress: (progress) => this.#moved(progress),
         signal,
@@ -228,8 +227,6 @@ class Restorer {
       // A container that was started meanwhile would go on writing to the old volume.
       await find(source.volume);
     };
-    // It may have been in use since an earlier attempt.
-    return { isResumable: false, write };
   }
 
   async #request(repository: Repository, { source, backupId }: VolumeRestore, signal: AbortSignal) {
