@@ -88,12 +88,24 @@ export class ChunkReader {
     const failures: HoldfastError[] = [];
     let asked = 0;
     let timer: NodeJS.Timeout | undefined;
+    /** Since when each peer is waited for, in the order in which they were asked. */
+    const awaited = new Map<PeerNumber, number>();
     const askNext = (): void => {
       clearTimeout(timer);
       const peer = peers[asked];
       if (peer === undefined) return;
       asked++;
-      this.#readFrom(peer, range, signal).then(finish, (error: unknown) => {
+      awaited.set(peer, performance.now());
+      const answered = (bytes: Uint8Array): void => {
+        for (const [earlier, sinceMs] of awaited) {
+          if (earlier === peer) break;
+          this.#load.overtaken(earlier, performance.now() - sinceMs);
+        }
+        awaited.clear();
+        finish(bytes);
+      };
+      this.#readFrom(peer, range, signal).then(answered, (error: unknown) => {
+        awaited.delete(peer);
         failures.push(asFailure(error));
         if (failures.length === peers.length || signal.aborted) finish(failures);
         else if (failures.length === asked) askNext();

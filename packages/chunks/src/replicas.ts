@@ -7,9 +7,23 @@ import {
   placementOf,
 } from '@holdfast/protocol';
 
-/** Calls in flight to each peer, so that readers spread over the less busy replicas. */
+/** A peer that was waited for in vain is asked last for so many times as long: trying it again then costs little of a reader's time. */
+const SLOW_TIMES = 20;
+const SLOW_MS_MAX = 10_000;
+
+/** Calls in flight to each peer, and who was slow, so that readers spread over the less busy replicas. */
 export class PeerLoad {
   readonly #inFlight = new Map<PeerNumber, number>();
+  readonly #slowUntilMs = new Map<PeerNumber, number>();
+
+  /** A peer that was asked later has answered first. */
+  overtaken(peer: PeerNumber, waitedMs: number): void {
+    this.#slowUntilMs.set(peer, performance.now() + Math.min(SLOW_MS_MAX, SLOW_TIMES * waitedMs));
+  }
+
+  isSlow(peer: PeerNumber): boolean {
+    return performance.now() < (this.#slowUntilMs.get(peer) ?? 0);
+  }
 
   of(peer: PeerNumber): number {
     return this.#inFlight.get(peer) ?? 0;
@@ -29,7 +43,7 @@ export class PeerLoad {
 /**
  * The peers that may hold a chunk, best first: this host's own peer, then peers that are up, the
  * least busy first, then those of the table before (they hold what the new ones have not fetched
- * yet), last the ones that are down.
+ * yet), then slow ones, last the ones that are down.
  */
 export function readOrder(
   map: ClusterMap,
@@ -43,7 +57,8 @@ export function readOrder(
     return state === 'up' || state === 'draining';
   };
   const rank = (peer: PeerNumber): number => {
-    if (!isUp(peer)) return 3;
+    if (!isUp(peer)) return 4;
+    if (load.isSlow(peer)) return 3;
     if (peer === own) return 0;
     return placement.replicas.includes(peer) ? 1 : 2;
   };
