@@ -55,3 +55,15 @@ it('does not take a replica for slow that lacked a chunk', async () => {
     [1, 3],
   ]);
 });
+
+it.each([
+  [1, [1, 1, 1]],
+  [2, [1, 2, 1]],
+  [3, [1, 2, 3]],
+  [0, [1, 2, 3]],
+])('spreads reads of chunks with %i copies over the peers %j', async (copies, peers) => {
+  const { world, read } = threeReplicas();
+  world.copies = copies;
+  await read();
+  expect(await read(3)).toEqual(peers);
+});

@@ -24,6 +24,8 @@ export class ChunkReader {
   readonly #load = new PeerLoad();
   readonly #copies: CopyOnThisHost;
   #usualMs = 20;
+  /** Copies of the last chunk that a peer sent: the next one is probably of the same volume. */
+  #lastCopies = 0;
 
   constructor(cluster: ChunkCluster, memoryFor?: MemoryFor) {
     this.#cluster = cluster;
@@ -45,7 +47,7 @@ export class ChunkReader {
     let refused = false;
     for (;;) {
       const { map, identity } = this.#cluster;
-      const peers = readOrder(map, chunk, identity.number, this.#load);
+      const peers = readOrder(map, chunk, identity.number, this.#load, this.#lastCopies);
       const outcome = await this.#race({ chunk, offset, length }, peers, signal);
       if (outcome instanceof Uint8Array) return outcome;
       // Every replica has answered, and none has the bytes: only a newer map could know better.
@@ -131,8 +133,11 @@ export class ChunkReader {
     }
     const start = performance.now();
     const header = { chunk, offset, length };
-    const { body } = await this.#load.during(peer, () =>
-      connection.call('chunk.read', header, { signal, deadlineMs: READ_MS_MAX }),
+    const { body, header: told } = await this.#load.during(peer, () =>
+      connection.call<{ copies: number }>('chunk.read', header, {
+        signal,
+        deadlineMs: READ_MS_MAX,
+      }),
     );
     if (body.length !== length) {
       throw new HoldfastError(
@@ -141,6 +146,7 @@ export class ChunkReader {
       );
     }
     this.#usualMs += SMOOTHING * (performance.now() - start - this.#usualMs);
+    this.#lastCopies = told.copies;
     return body;
   }
 

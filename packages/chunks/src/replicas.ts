@@ -43,15 +43,18 @@ export class PeerLoad {
 /**
  * The peers that may hold a chunk, best first: this host's own peer, then peers that are up, the
  * least busy first, then those of the table before (they hold what the new ones have not fetched
- * yet), then slow ones, last the ones that are down.
+ * yet), then slow ones, last the ones that are down. `copies`: how many the chunk probably has, 0 for all.
+ * The replicas behind that many are not asked just because they are less busy.
  */
 export function readOrder(
   map: ClusterMap,
   chunk: ChunkId,
   own: PeerNumber | undefined,
   load: PeerLoad,
+  copies: number,
 ): PeerNumber[] {
   const placement = placementOf(map, partitionOf(chunk));
+  const likely = copies === 0 ? placement.replicas : placement.replicas.slice(0, copies);
   const isUp = (peer: PeerNumber): boolean => {
     const state = map.peers.find((record) => record.number === peer)?.state;
     return state === 'up' || state === 'draining';
@@ -60,7 +63,7 @@ export function readOrder(
     if (!isUp(peer)) return 4;
     if (load.isSlow(peer)) return 3;
     if (peer === own) return 0;
-    return placement.replicas.includes(peer) ? 1 : 2;
+    return likely.includes(peer) ? 1 : 2;
   };
   const candidates = [...new Set([...placement.replicas, ...(placement.previous ?? [])])];
   return candidates.sort((a, b) => rank(a) - rank(b) || load.of(a) - load.of(b));
