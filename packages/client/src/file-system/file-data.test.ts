@@ -75,6 +75,31 @@ describe('small files that this host holds', () => {
   });
 });
 
+describe('a large file that is read from front to back', () => {
+  it('has its extents here before its chunks are due, with no more questions', async () => {
+    const size = 16 * WINDOW_BYTES;
+    const source = { kind: 'chunk', chunk: OLD, chunkOffset: 0, chunkLength: size } as const;
+    const answer = { attributes: { size }, extents: [{ offset: 0, length: size, source }] };
+    const view = vi.fn<() => Promise<never>>(
+      () => new Promise((tell) => setImmediate(tell, answer as never)),
+    );
+    const ahead = vi.fn<() => void>();
+    const { data } = fileIn(OLD, {
+      session: { view },
+      source: { read: async (_id, _all, _offset, length) => [Buffer.alloc(length)], ahead },
+    });
+    let late = 0;
+    for (let at = 0; at < size; at += 2 ** 20) {
+      await data.read(VOLUME, NODE, at, 2 ** 20, CONTEXT);
+      ahead.mockClear();
+      await new Promise(setImmediate);
+      if (at >= size / 4) late += ahead.mock.calls.length;
+    }
+    expect(late).toBe(0);
+    expect(view.mock.calls.length).toBeLessThanOrEqual(18);
+  });
+});
+
 describe('reading while other hosts change the volume', () => {
   /** What a shard answers about a file that is one chunk. */
   function fileOf(chunk: typeof OLD, size: number): never {

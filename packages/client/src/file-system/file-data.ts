@@ -181,7 +181,25 @@ export class FileData {
 
   #readAhead(volume: VolumeRecord, node: NodeReference, offset: number, length: number): void {
     const ahead = this.#readers.read(node, offset, length);
-    if (ahead !== undefined) void this.#bringAhead(volume, node, ahead);
+    if (ahead === undefined) return;
+    void this.#bringAhead(volume, node, ahead);
+    // A holder gets its extents many at a time, and its writes drop the windows.
+    if (ahead.to - ahead.from >= WINDOW_BYTES && this.#isCached(node) && !this.#isHeld?.(node))
+      this.#fetchWindowsAhead(volume, node, ahead, this.#extents.get(node, offset)?.size ?? 0);
+  }
+
+  /** Fetches the windows of a stretch and of the next one together, so that chunks do not wait for a round trip to the shard. */
+  #fetchWindowsAhead(
+    volume: VolumeRecord,
+    node: NodeReference,
+    { from, to }: Stretch,
+    size: number,
+  ): void {
+    const end = Math.min(size, to + (to - from));
+    for (let at = windowEnd(from); at < end; at += WINDOW_BYTES) {
+      if (this.#extents.get(node, at) === undefined)
+        this.#fetchWindow(volume, node, at, undefined).catch(leaveToReader);
+    }
   }
 
   /** Questions that are sent together cost much less than one after the other: they share a message, and the leader's call to its quorum. */
@@ -301,7 +319,7 @@ export class FileData {
         bringAhead(this.#source, extents, at, to);
       }
     } catch (error) {
-      if (!(error instanceof HoldfastError)) throw error;
+      leaveToReader(error);
     }
   }
 
@@ -397,6 +415,11 @@ export class FileData {
       source: { kind: 'chunk', chunk, chunkOffset: 0, chunkLength },
     };
   }
+}
+
+/** Nobody waits for what is fetched ahead. Throws only bugs. */
+function leaveToReader(error: unknown): void {
+  if (!(error instanceof HoldfastError)) throw error;
 }
 
 /** Extents that have their bytes in them. */
