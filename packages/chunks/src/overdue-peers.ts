@@ -1,14 +1,18 @@
 /** Remembers the peers whose copies run out of time. A peer whose disk hangs stays up in the map. */
-import type { PeerNumber } from '@holdfast/protocol';
+import { LIMITS, type PeerNumber } from '@holdfast/protocol';
 
 /** Milliseconds for which such a peer is avoided: for as long as it has been overdue, within these bounds. */
 const AVOIDED_MS_MIN = 60_000;
 const AVOIDED_MS_MAX = 600_000;
+/** Bytes that may be under way to a peer that answers again, and for how many milliseconds after it was overdue. */
+const DOUBTED_BYTES_MAX = LIMITS.unfinishedBytesMax / 2;
+const DOUBTED_MS = 600_000;
 
 /** What one writer has seen of its copies. */
 export class OverduePeers {
   readonly #nowMs: () => number;
   readonly #overdue = new Map<PeerNumber, { readonly firstMs: number; readonly lastMs: number }>();
+  readonly #lastOverdueMs = new Map<PeerNumber, number>();
   readonly #underWay = new Map<PeerNumber, number>();
 
   /** `nowMs`: milliseconds of a clock that may jump. */
@@ -16,14 +20,15 @@ export class OverduePeers {
     this.#nowMs = nowMs;
   }
 
-  copyBegan(peer: PeerNumber): void {
-    this.#underWay.set(peer, this.#copiesTo(peer) + 1);
+  copyBegan(peer: PeerNumber, bytes: number): void {
+    this.#underWay.set(peer, this.#bytesTo(peer) + bytes);
   }
 
-  copyEnded(peer: PeerNumber, { isOverdue }: { readonly isOverdue: boolean }): void {
-    this.#underWay.set(peer, this.#copiesTo(peer) - 1);
+  copyEnded(peer: PeerNumber, bytes: number, { isOverdue }: { readonly isOverdue: boolean }): void {
+    this.#underWay.set(peer, this.#bytesTo(peer) - bytes);
     const lastMs = this.#nowMs();
     const firstMs = this.#overdue.get(peer)?.firstMs ?? lastMs;
+    if (isOverdue) this.#lastOverdueMs.set(peer, lastMs);
     if (isOverdue) this.#overdue.set(peer, { firstMs, lastMs });
     else this.#overdue.delete(peer);
   }
@@ -42,11 +47,18 @@ export class OverduePeers {
    * writes until they time out. So it gets one at a time, unless it is needed; repair brings it the others.
    */
   toSendTo(peers: readonly PeerNumber[], needed: number): readonly PeerNumber[] {
-    const others = peers.filter((peer) => !this.#overdue.has(peer) || this.#copiesTo(peer) === 0);
+    const others = peers.filter((peer) => this.#takesMore(peer));
     return others.length >= needed ? others : peers;
   }
 
-  #copiesTo(peer: PeerNumber): number {
+  /** A slow disk stores a single copy in time too. So that answer does not give it the right to hold up all writes again. */
+  #takesMore(peer: PeerNumber): boolean {
+    if (this.#overdue.has(peer)) return this.#bytesTo(peer) === 0;
+    const agoMs = Math.abs(this.#nowMs() - (this.#lastOverdueMs.get(peer) ?? Infinity));
+    return agoMs >= DOUBTED_MS || this.#bytesTo(peer) < DOUBTED_BYTES_MAX;
+  }
+
+  #bytesTo(peer: PeerNumber): number {
     return this.#underWay.get(peer) ?? 0;
   }
 }

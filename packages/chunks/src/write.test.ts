@@ -208,6 +208,29 @@ it('gives a peer whose copy ran out of time one at a time, unless it is needed o
   expect([await store(), await store()]).not.toContain(undefined);
 });
 
+it.each([
+  [1, 20],
+  [10, 16],
+])(
+  '%i minutes after a slow peer was overdue, stores %i of 20 large chunks without it',
+  async (minutes, expected) => {
+    const answer: Answer = { header: {}, body: new Uint8Array() };
+    const { cluster, answers } = threePeers();
+    let [nowMs, stored] = [0, 0];
+    const writer = new ChunkWriter(cluster, () => nowMs);
+    const bytes = Buffer.alloc(4 * 2 ** 20);
+    for (let turn = 0; turn < 22; turn++) {
+      if (turn === 2) [nowMs, stored] = [minutes * 60_000, 0];
+      void writer.store(bytes, { replicas: 3, minReplicas: 2 }).then(() => stored++);
+      await new Promise(setImmediate);
+      if (turn === 0) answers[2]?.reject(new HoldfastError('DEADLINE'));
+      for (const { resolve } of answers.splice(0).slice(0, turn === 1 ? 3 : 2)) resolve(answer);
+      await new Promise(setImmediate);
+    }
+    expect(stored).toBe(expected);
+  },
+);
+
 it.each([1, 2])(
   'keeps chunks of %i copies away from a peer whose disk hangs, and tries it again later',
   async (replicas) => {
