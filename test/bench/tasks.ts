@@ -18,13 +18,15 @@ const PAGE = Buffer.alloc(4096, 'y');
 const SETTLE_MS = 12_000;
 const MEASURE_MS = 12_000;
 
-/** One task alone, then four at once. */
+/** One task alone, then four at once, then more on each host than it gets holds on trial. */
 export async function measureTasks(
   cluster: LocalCluster,
   name: string,
 ): Promise<readonly TasksRow[]> {
   await cluster.volume(name);
-  return [await measure(cluster, name, 1), await measure(cluster, name, 4)];
+  const rows = [];
+  for (const tasks of [1, 4, 72]) rows.push(await measure(cluster, name, tasks));
+  return rows;
 }
 
 async function measure(cluster: LocalCluster, name: string, tasks: number): Promise<TasksRow> {
