@@ -1,5 +1,6 @@
 /** Remembers the peers whose copies run out of time. A peer whose disk hangs stays up in the map. */
 import { LIMITS, type PeerNumber } from '@holdfast/protocol';
+import type { WriteQuorum } from './write-quorum.ts';
 
 /** Milliseconds for which such a peer is avoided: for as long as it has been overdue, within these bounds. */
 const AVOIDED_MS_MIN = 60_000;
@@ -46,14 +47,20 @@ export class OverduePeers {
    * Those of a chunk's peers that get a copy now. Copies for an overdue one would fill LIMITS.unfinishedBytesMax, and stop all
    * writes until they time out. So it gets one at a time, unless it is needed; repair brings it the others.
    */
-  toSendTo(peers: readonly PeerNumber[], needed: number): readonly PeerNumber[] {
-    const others = peers.filter((peer) => this.#takesMore(peer));
-    return others.length >= needed ? others : peers;
+  toSendTo(
+    peers: readonly PeerNumber[],
+    isEnough: WriteQuorum['isEnough'],
+    failing: ReadonlySet<PeerNumber>,
+  ): readonly PeerNumber[] {
+    const answering = peers.filter((peer) => !this.#overdue.has(peer) || this.#bytesTo(peer) === 0);
+    const prompt = answering.filter((peer) => this.#takesMore(peer));
+    // A peer that is only doubted is a better hope than one whose last copy failed.
+    if (isEnough(prompt.filter((peer) => !failing.has(peer)))) return prompt;
+    return isEnough(answering) ? answering : peers;
   }
 
   /** A slow disk stores a single copy in time too. So that answer does not give it the right to hold up all writes again. */
   #takesMore(peer: PeerNumber): boolean {
-    if (this.#overdue.has(peer)) return this.#bytesTo(peer) === 0;
     const agoMs = Math.abs(this.#nowMs() - (this.#lastOverdueMs.get(peer) ?? Infinity));
     return agoMs >= DOUBTED_MS || this.#bytesTo(peer) < DOUBTED_BYTES_MAX;
   }

@@ -231,6 +231,55 @@ it.each([
   },
 );
 
+/** Peer 3 was overdue, and has answered since. `store` begins large chunks; peer 1 takes its copies at once. */
+async function afterSlowThird() {
+  const answer: Answer = { header: {}, body: new Uint8Array() };
+  const clock = { nowMs: 0 };
+  const copies: PromiseWithResolvers<Answer>[][] = [[], [], [], []];
+  const to = (peer: PeerNumber) => {
+    const copy = Promise.withResolvers<Answer>();
+    copies[peer]?.push(copy);
+    if (peer === 1) copy.resolve(answer);
+    return { call: () => copy.promise } as ChunkConnection;
+  };
+  const cluster = { ...threePeers().cluster, connections: { to } };
+  const writer = new ChunkWriter(cluster, () => clock.nowMs);
+  const bytes = Buffer.alloc(4 * 2 ** 20);
+  const store = async (chunks: number, minReplicas = 1): Promise<void> => {
+    for (let i = 0; i < chunks; i++) void writer.store(bytes, { replicas: 3, minReplicas });
+    await new Promise(setImmediate);
+  };
+  /** Ends the copies that are under way to a peer, and counts them. */
+  const end = async (peer: number, code?: 'DEADLINE' | 'UNREACHABLE'): Promise<number> => {
+    const ended = copies[peer]?.splice(0) ?? [];
+    for (const { resolve, reject } of ended) {
+      if (code === undefined) resolve(answer);
+      else reject(new HoldfastError(code));
+    }
+    await new Promise(setImmediate);
+    return ended.length;
+  };
+  for (const code of ['DEADLINE', undefined] as const) {
+    await store(1);
+    await Promise.all([end(2), end(3, code)]);
+  }
+  return { clock, store, end };
+}
+
+it.each([
+  ['DEADLINE', 1],
+  ['UNREACHABLE', 12],
+] as const)(
+  'relies on a peer that was slow once when another fails with %s',
+  async (code, tries) => {
+    const { store, end } = await afterSlowThird();
+    await store(1);
+    await Promise.all([end(2, code), end(3)]);
+    await store(12, 2);
+    expect([await end(3), await end(2)]).toEqual([12, tries]);
+  },
+);
+
 it.each([1, 2])(
   'keeps chunks of %i copies away from a peer whose disk hangs, and tries it again later',
   async (replicas) => {

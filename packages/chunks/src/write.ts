@@ -287,8 +287,7 @@ export class ChunkWriter {
         'NO_REPLICA',
         `${needed} copies are needed, and too few peers take data; start or replace the others, or lower min-replicas`,
       );
-    const prompt = this.#overdue.toSendTo(place.peers, needed);
-    const peers = isEnough(prompt) ? prompt : place.peers;
+    const peers = this.#overdue.toSendTo(place.peers, isEnough, this.#failing);
     // Copies of a refused chunk keep their room for a day. So when it depends on failing peers, these are asked first.
     const sound = peers.filter((peer) => !this.#failing.has(peer));
     const later = isEnough(sound) ? [] : sound;
