@@ -8,6 +8,16 @@ const AVOIDED_MS_MAX = 600_000;
 /** Bytes that may be under way to a peer that answers again, and for how many milliseconds after it was overdue. */
 const DOUBTED_BYTES_MAX = LIMITS.unfinishedBytesMax / 2;
 const DOUBTED_MS = 600_000;
+/** Storing that many bytes within so many milliseconds ends the doubt: twice as many would be in time too. */
+const KEEPS_UP_MS = 4_000;
+
+interface BegunCopy {
+  readonly peer: PeerNumber;
+  readonly bytes: number;
+  /** Under way to the peer when it began, with its own. */
+  readonly queuedBytes: number;
+  readonly beganMs: number;
+}
 
 /** What one writer has seen of its copies. */
 export class OverduePeers {
@@ -21,13 +31,21 @@ export class OverduePeers {
     this.#nowMs = nowMs;
   }
 
-  copyBegan(peer: PeerNumber, bytes: number): void {
-    this.#underWay.set(peer, this.#bytesTo(peer) + bytes);
+  copyBegan(peer: PeerNumber, bytes: number): BegunCopy {
+    const queuedBytes = this.#bytesTo(peer) + bytes;
+    this.#underWay.set(peer, queuedBytes);
+    return { peer, bytes, queuedBytes, beganMs: this.#nowMs() };
   }
 
-  copyEnded(peer: PeerNumber, bytes: number, { isOverdue }: { readonly isOverdue: boolean }): void {
+  copyEnded(
+    { peer, bytes, queuedBytes, beganMs }: BegunCopy,
+    how: 'stored' | 'overdue' | 'failed',
+  ): void {
     this.#underWay.set(peer, this.#bytesTo(peer) - bytes);
     const lastMs = this.#nowMs();
+    const keepsUp = queuedBytes >= DOUBTED_BYTES_MAX && Math.abs(lastMs - beganMs) <= KEEPS_UP_MS;
+    if (how === 'stored' && keepsUp) this.#lastOverdueMs.delete(peer);
+    const isOverdue = how === 'overdue';
     const firstMs = this.#overdue.get(peer)?.firstMs ?? lastMs;
     if (isOverdue) this.#lastOverdueMs.set(peer, lastMs);
     if (isOverdue) this.#overdue.set(peer, { firstMs, lastMs });

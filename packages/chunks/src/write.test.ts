@@ -280,6 +280,22 @@ it.each([
   },
 );
 
+it.each([
+  [12, 2_000, undefined],
+  [8, 6_000, undefined],
+  [8, 2_000, 'UNREACHABLE'],
+] as const)(
+  'gives %i of 12 copies to a peer that was slow, and ended 32 MiB in %i ms (failure: %s)',
+  async (expected, tookMs, code) => {
+    const { clock, store, end } = await afterSlowThird();
+    await store(8);
+    clock.nowMs += tookMs;
+    await Promise.all([end(2), end(3, code)]);
+    await store(12);
+    expect(await end(3)).toBe(expected);
+  },
+);
+
 it.each([1, 2])(
   'keeps chunks of %i copies away from a peer whose disk hangs, and tries it again later',
   async (replicas) => {

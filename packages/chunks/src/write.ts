@@ -302,17 +302,17 @@ export class ChunkWriter {
     await new Promise<void>((resolve, reject) => {
       const copies = peers.map(async (peer) => {
         if (later.includes(peer) && !(await mayGoOn.promise)) return;
-        this.#overdue.copyBegan(peer, bytes.length);
+        const copy = this.#overdue.copyBegan(peer, bytes.length);
         try {
           await this.#copy(asked, checked, peer);
-          this.#overdue.copyEnded(peer, bytes.length, { isOverdue: false });
+          this.#overdue.copyEnded(copy, 'stored');
           this.#failing.delete(peer);
           durable.push(peer);
           if (isEnough(durable)) resolve();
           if (isEnough([...durable, ...later])) mayGoOn.resolve(true);
         } catch (error) {
           this.#ampleAtMs.delete(peer);
-          this.#overdue.copyEnded(peer, bytes.length, { isOverdue: codeOf(error) === 'DEADLINE' });
+          this.#overdue.copyEnded(copy, codeOf(error) === 'DEADLINE' ? 'overdue' : 'failed');
           this.#failing.add(peer);
           if (codeOf(error) === 'ENOSPC') full.add(peer);
           if (codeOf(error) === 'STALE_MAP') void this.#cluster.refresh();
