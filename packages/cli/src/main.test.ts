@@ -78,6 +78,17 @@ describe('the command line', () => {
     });
   });
 
+  it.each(['--version', 'status --help'])(
+    'says in one sentence that %s met a full disk',
+    (words) => {
+      const args = ['-c', `"$0" "$1" ${words} >/dev/full`, process.execPath, MAIN];
+      expect(spawnSync('sh', args, { encoding: 'utf8' })).toMatchObject({
+        status: 1,
+        stderr: 'holdfast: the command has run, but its output could not be written (ENOSPC)\n',
+      });
+    },
+  );
+
   it('prints help and version where results go, and help in place of a missing command where errors go', () => {
     expect(holdfast('volume', '--help')).toMatchObject({
       status: 0,

@@ -23,7 +23,7 @@ try {
 } catch (error) {
   if (error instanceof CommanderError && isHelp(error)) {
     // Printed already: asked for it is an answer, in place of a command that is missing it is not.
-    process.exitCode = error.exitCode === 0 ? EXIT.ok : EXIT.usage;
+    if (error.exitCode !== 0) process.exitCode = EXIT.usage;
   } else {
     const known = error instanceof CommanderError ? usageError(error) : asKnown(error);
     console.error(json ? failureAsJson(known) : `holdfast: ${describeFailure(known)}`);

@@ -1,6 +1,7 @@
 /** The tree of commands. Only the command that is asked for is loaded. */
 import { Command, Option } from 'commander';
 import { refuseMissingValues } from './missing-values.ts';
+import { Output } from './output.ts';
 
 /** The command of that name below another one; throws commander's error with the nearest name if there is none. */
 function commandBelow(command: Command, name: string): Command {
@@ -77,8 +78,9 @@ const VERSION = '0.1.0';
 /** The tree of commands, to be run with parseAsync: all, or those that a line of these words needs. */
 export async function makeProgram(words: readonly string[] = []): Promise<Command> {
   const program = new Command('holdfast');
+  const output = new Output(false);
   // What a user got wrong on the command line is thrown as well, and printed like every other error.
-  program.configureOutput({ outputError: () => {} });
+  program.configureOutput({ outputError: () => {}, writeOut: (text) => output.write(text) });
   program
     .description('A file system for Docker hosts: all of them see the same files.')
     .version(VERSION, '-V, --version', 'print the version')
