@@ -9,7 +9,7 @@ let held: HeldEntries;
 beforeEach(() => {
   vi.useFakeTimers({ toFake: ['performance'] });
   held = new HeldEntries();
-  const entries = [...'abc'].map((name, cookie) => ({
+  const entries = ['a', 'b', 'c'].map((name, cookie) => ({
     name,
     cookie,
     attributes: { ino: cookie + 2 } as Attributes,
@@ -21,7 +21,7 @@ beforeEach(() => {
 
 /** Looks up names of one letter. Returns those that have the page listed again. */
 const relisting = (names: string, { isOwn = false } = {}): string[] =>
-  [...names].filter(
+  Array.from(names).filter(
     (name) => held.missed(VOLUME, { parent: ROOT_INODE, name }, () => isOwn) === WANTED,
   );
 
