@@ -26,7 +26,10 @@ own_folder() {
   mkdir -p "$disk/folders$1" "$1"
   mount --bind "$disk/folders$1" "$1"
 }
+[ -d "$disk/layers/etc" ] && is_new=no || is_new=yes
 own_layer /etc
+# The machine itself may be a member of a cluster. This hides its files only in the host's layer.
+[ "$is_new" = no ] || rm -rf /etc/holdfast
 own_layer /var/lib
 own_layer /mnt
 own_layer /opt
