@@ -61,6 +61,8 @@ class LogInMemory
 export class PeersIntents {
   readonly #logs: readonly IntentLogs[];
   readonly #areLost: boolean;
+  /** How often a leader has begun to read a log. */
+  reads = 0;
 
   /** `areLost`: something is wrong, and whoever wants to read them finds nothing. */
   constructor(peers: number, random: Random, { areLost }: { readonly areLost: boolean }) {
@@ -83,6 +85,7 @@ export class PeersIntents {
     id: IntentLogId,
     from: number,
   ): Promise<readonly TakenIntent[]> => {
+    if (from === 1) this.reads += 1;
     await pause(1);
     const taken = await (this.#logs[peer - 1] as IntentLogs).take(id, from);
     return this.#areLost ? [] : taken;

@@ -1,3 +1,4 @@
+import type { PeerNumber } from '@holdfast/protocol';
 import { describe, expect, it } from 'vitest';
 import { type PathHost, withTwoHosts } from './path-host.ts';
 import type { TestShard } from './shard.ts';
@@ -59,6 +60,25 @@ describe('many tasks on each host', () => {
       await shard.recallAll();
       expect(a.returns - returns).toBeLessThan(4);
       expect(await work(5)).toBeLessThan(0.25);
+    }));
+
+  it('lose all their directories by one replay when their mount daemon does not come back', () =>
+    withTasks(makesFiles, async (work, shard, a) => {
+      await work(SETTLING_STEPS);
+      for (let round = 0; round < 10; round++) {
+        await a.write('/jobs/a0/1', 'synced');
+        const node = await a.node('/jobs/a0/1');
+        await a.call((context) => a.files.sync(node, { dataOnly: false }, context));
+      }
+      const { leases } = shard.service(1 as PeerNumber);
+      const { sessionId } = a.mount;
+      a.mount.wire.cut();
+      const channel = { notify() {} };
+      await leases.heard(sessionId, channel, { hasSuccessor: true });
+      leases.left(channel, { isHostAlive: true });
+      await shard.recallAll();
+      expect(shard.intents.reads).toBe(1);
+      a.mount.wire.mend();
     }));
 
   it('get their directories in a tree that has become uncached, which is then cached again', () =>

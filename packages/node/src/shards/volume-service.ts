@@ -3,7 +3,6 @@ import type { LeaderChange, ShardCallOptions } from '@holdfast/consensus';
 import {
   BaseMemory,
   changesUncached,
-  exclusiveHolderOf,
   holdsInTheWay,
   intentLogsOf,
   lockHolders,
@@ -41,11 +40,12 @@ import { LockWaits } from './lock-waits.ts';
 import { toldAsOutage } from './look-at-base.ts';
 import { RecentWriters } from './recent-writers.ts';
 import { isDelegated, type Refusal, refusalOf } from './refusals.ts';
-import { expireSilent, type ReplayOptions, replayIntents } from './replay-intents.ts';
+import { expireSilent, type ReplayOptions } from './replay-intents.ts';
 import { SessionQuestions } from './session-questions.ts';
 import { type SessionChannel, SessionLeases, SWEEP_MS } from './sessions.ts';
 import type { VolumeShard } from './shard.ts';
 import { waitUntilLeft } from './single-host.ts';
+import { TakeBacks } from './take-backs.ts';
 import { takesRoom } from './takes-room.ts';
 import { UncachedParts } from './uncached-parts.ts';
 import type { VolumeServiceOptions } from './volume-service-options.ts';
@@ -67,7 +67,7 @@ export class VolumeService {
   readonly #uncached: UncachedParts;
   readonly #idle: IdleRecalls;
   readonly #questions: SessionQuestions;
-  readonly #replay: ReplayOptions;
+  readonly #takeBacks: TakeBacks;
   readonly #lockWaits: LockWaits;
   readonly #housekeeping: Housekeeping;
   readonly #inlineMover: InlineMover | undefined;
@@ -87,7 +87,7 @@ export class VolumeService {
     this.#nowNs = options.nowNs ?? (() => BigInt(Date.now()) * 1_000_000n);
     const { state } = shard;
     const { deleteChunks, leaseMs, collectGraceMs } = options;
-    this.#replay = {
+    const replay: ReplayOptions = {
       shard: shard.shard,
       state,
       take: options.takeIntents,
@@ -99,9 +99,10 @@ export class VolumeService {
       state,
       now: this.#now,
       note: (of, isAway) => this.#propose({ op: 'note-absence', of, isAway }),
-      expire: (session) => expireSilent(session, this.#replay),
+      expire: (session) => expireSilent(session, replay),
       ...(leaseMs !== undefined && { leaseMs }),
     });
+    this.#takeBacks = new TakeBacks(replay, this.leases);
     this.#recalls = new DelegationRecalls((session, what) => this.#recall(session, what));
     this.#uncached = new UncachedParts({ state, run: this.run.bind(this), nowMs: this.#now });
     this.#idle = new IdleRecalls(state, this.leases, this.#writers);
@@ -410,19 +411,7 @@ export class VolumeService {
       this.leases.notify(session, { notice: 'recall', ...what });
       return;
     }
-    this.#takeBack(session, what).catch(() => {});
-  }
-
-  /** Ends what a session holds whose process has ended, and whose successor has yet to be heard. */
-  async #takeBack(session: SessionId, { volume, directory }: Recallable): Promise<void> {
-    // The successor could still tell what was done.
-    const isWriter =
-      directory !== undefined || exclusiveHolderOf(this.#shard.state, volume) === session;
-    if (isWriter && !this.leases.isVacant(session, LIMITS.exclusiveReturnMs)) return;
-    const wanted = { volume, isVacant: () => this.leases.isVacant(session) };
-    if (isWriter && (await replayIntents(session, this.#replay, wanted)) > 0) return;
-    const operation = { op: 'return-delegation', of: session } as const;
-    await this.#propose(directory === undefined ? operation : { ...operation, directory }, volume);
+    this.#takeBacks.take(session, what).catch(() => {});
   }
 
   /** A session's answer to a notice that has a question. */
