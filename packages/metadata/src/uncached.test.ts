@@ -36,7 +36,7 @@ const stop = (ino: InodeNumber, isTree = false): string =>
 const otherCaches = (): unknown =>
   shard.do({ op: 'acquire-delegation' }, { session: other }).delegation;
 const hold = (around: InodeNumber): unknown =>
-  shard.do({ op: 'acquire-delegation', exclusive: true, around, isBusy: true }).delegation;
+  shard.do({ op: 'acquire-delegation', exclusive: true, around, orFile: true }).delegation;
 const touch = (ino: InodeNumber): string => shard.code({ op: 'set-attributes', ino, mtime: 'now' });
 const parts = (): unknown => uncachedPartsOf(shard.state, shard.volume).map(({ ino }) => ino);
 
@@ -225,7 +225,7 @@ describe('an uncached part', () => {
 
   it('uses up few inode numbers when a polled file is held again and again', () => {
     stop(file);
-    const wish = { exclusive: true, around: file, isBusy: true, shared: [file] };
+    const wish = { exclusive: true, around: file, orFile: true, shared: [file] };
     shard.do({ op: 'acquire-delegation', ...wish });
     expect(shard.create('next').ino - beside).toBe(1_025);
   });

@@ -355,7 +355,7 @@ const OPERATIONS: {
   'acquire-delegation': {
     exclusive: optional(flag),
     around: optional(ino),
-    isBusy: optional(flag),
+    orFile: optional(flag),
     steady: optional(list(ino, LIMITS.heldDirectoriesMax)),
     shared: optional(list(ino, LIMITS.heldDirectoriesMax)),
   },
@@ -364,6 +364,7 @@ const OPERATIONS: {
     isLost: optional(flag),
     of: optional(session),
     directory: optional(ino),
+    also: optional(list(ino, LIMITS.heldDirectoriesMax)),
     intents: optional(turn),
   },
   reclaim: { keys: list(bytes(KEY_BYTES_MAX), KEYS_MAX) },

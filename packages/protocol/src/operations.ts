@@ -242,12 +242,9 @@ export type Operation =
       readonly around?: InodeNumber;
       /** With `around`: directories and files that others are known to use, heldDirectoriesMax at most. One beside or below them is preferred. */
       readonly shared?: readonly InodeNumber[];
-      /**
-       * With `around`: many more changes are expected there. So it may exceed heldOnTrialMax, and a file is held by itself where
-       * its directory is not to be had, or is used by others.
-       */
-      readonly isBusy?: boolean;
-      /** With `around`: further places that count as busy, heldDirectoriesMax at most. Those that are `shared` are left out. */
+      /** With `around`: that file by itself is held where its directory is not to be had, or is used by others. */
+      readonly orFile?: boolean;
+      /** With `around`: further directories and files, heldDirectoriesMax at most. They may exceed heldOnTrialMax. `shared` ones are left out. */
       readonly steady?: readonly InodeNumber[];
     }
   /**
@@ -269,6 +266,8 @@ export type Operation =
       readonly of?: SessionId;
       readonly intents?: number;
       readonly directory?: InodeNumber;
+      /** With `directory`: further ones, heldDirectoriesMax at most. */
+      readonly also?: readonly InodeNumber[];
       /** Only an exclusive hold of the volume, whose unsent changes are lost: their inode numbers are skipped. */
       readonly isLost?: boolean;
     }

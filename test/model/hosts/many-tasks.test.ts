@@ -56,9 +56,10 @@ describe('many tasks on each host', () => {
   it('give their directories back together, and get them again together', () =>
     withTasks(makesFiles, async (work, shard, a) => {
       await work(SETTLING_STEPS);
-      const { returns } = a;
+      const [{ returns }, { commits }] = [a, shard];
       await shard.recallAll();
       expect(a.returns - returns).toBeLessThan(4);
+      expect(shard.commits - commits).toBeLessThan(TASKS);
       expect(await work(5)).toBeLessThan(0.25);
     }));
 

@@ -16,6 +16,7 @@ import {
   type VolumeRecord,
 } from '@holdfast/protocol';
 import type { Session, VolumeAddress } from '../session/session.ts';
+import { leaveRefusal } from '../write-behind/outcomes.ts';
 import { bringAhead, bytesBetween, type ChunkSource } from './extent-bytes.ts';
 import { ExtentCache, type ExtentWindow, WINDOW_BYTES } from './extent-cache.ts';
 import { hasOtherChunks, MovedBytes } from './moved-bytes.ts';
@@ -198,7 +199,7 @@ export class FileData {
     const end = Math.min(size, to + (to - from));
     for (let at = windowEnd(from); at < end; at += WINDOW_BYTES) {
       if (this.#extents.get(node, at) === undefined)
-        this.#fetchWindow(volume, node, at, undefined).catch(leaveToReader);
+        this.#fetchWindow(volume, node, at, undefined).catch(leaveRefusal);
     }
   }
 
@@ -319,7 +320,7 @@ export class FileData {
         bringAhead(this.#source, extents, at, to);
       }
     } catch (error) {
-      leaveToReader(error);
+      leaveRefusal(error);
     }
   }
 
@@ -415,11 +416,6 @@ export class FileData {
       source: { kind: 'chunk', chunk, chunkOffset: 0, chunkLength },
     };
   }
-}
-
-/** Nobody waits for what is fetched ahead. Throws only bugs. */
-function leaveToReader(error: unknown): void {
-  if (!(error instanceof HoldfastError)) throw error;
 }
 
 /** Extents that have their bytes in them. */

@@ -1,5 +1,5 @@
 /** Gives held directories back together when they are wanted at about the same time, as for a snapshot. */
-import type { InodeNumber } from '@holdfast/protocol';
+import { type InodeNumber, LIMITS } from '@holdfast/protocol';
 import type { LastChanges } from './last-changes.ts';
 import type { VolumeHold } from './volume-hold.ts';
 
@@ -27,7 +27,12 @@ export class DirectoryReturns {
 
   /** Resolves when the directories have been given back. Throws outages. */
   add(...directories: readonly InodeNumber[]): Promise<void> {
-    this.#open ??= { directories: new Set() };
+    // Late recalls may name directories that are not held any more.
+    if (
+      this.#open === undefined ||
+      this.#open.directories.size + directories.length > LIMITS.heldDirectoriesMax
+    )
+      this.#open = { directories: new Set() };
     const group = this.#open;
     for (const directory of directories) group.directories.add(directory);
     group.done ??= this.#options

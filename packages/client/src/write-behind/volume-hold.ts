@@ -65,7 +65,7 @@ export interface VolumeHoldOptions {
 /** A look at an inode. */
 export type AttributesView = Extract<View, { view: 'attributes' }>;
 
-type Acquisition = Extract<Operation, { op: 'acquire-delegation' }>;
+type Places = Omit<Extract<Operation, { op: 'acquire-delegation' }>, 'op' | 'exclusive'>;
 type Granted = NonNullable<OperationAnswer['delegation']>;
 
 /** How a held directory has been used. */
@@ -201,9 +201,7 @@ export class VolumeHold {
     { mayBeWhole }: { readonly mayBeWhole: boolean },
   ): Promise<void> {
     const { session, address, isCached } = this.#options;
-    const ask = async (
-      where: Pick<Acquisition, 'around' | 'shared' | 'isBusy' | 'steady'>,
-    ): Promise<Granted | undefined> => {
+    const ask = async (where: Places): Promise<Granted | undefined> => {
       const operation = { op: 'acquire-delegation', exclusive: true, ...where } as const;
       const context = session.internalContext();
       const { delegation } = await session.execute(address, operation, context);
@@ -215,7 +213,7 @@ export class VolumeHold {
     try {
       const shared = this.#shared.all;
       const whole = async () => (mayBeWhole && isCached() ? ask({}) : undefined);
-      const part = async () => wish && ask({ ...wish, shared });
+      const part = async () => wish && ask({ ...placesIn(wish), shared });
       granted =
         shared.length > 0
           ? ((await part()) ?? (await whole()))
@@ -378,18 +376,19 @@ export class VolumeHold {
     directories: readonly InodeNumber[] = [...this.#directories.keys()],
   ): Promise<void> {
     const { session, address } = this.#options;
-    if (directories.length === 0) return;
+    const [first, ...also] = directories;
+    if (first === undefined) return;
     this.#turn += 1;
-    // All have to be over before anything is asked for again: a late one would end that new hold.
-    const outcomes = await Promise.allSettled(
-      directories.map((directory) =>
-        session.execute(address, { op: 'return-delegation', directory }, session.internalContext()),
-      ),
-    );
-    const failure = outcomes.find((outcome) => outcome.status === 'rejected');
-    if (failure !== undefined) {
+    const operation = {
+      op: 'return-delegation',
+      directory: first,
+      ...(also.length > 0 && { also }),
+    } as const;
+    try {
+      await session.execute(address, operation, session.internalContext());
+    } catch (error) {
       this.end();
-      throw failure.reason;
+      throw error;
     }
     this.#turn += 1;
     for (const directory of directories)
@@ -479,4 +478,10 @@ export class VolumeHold {
     this.#known = undefined;
     this.#directories.clear();
   }
+}
+
+/** A wish as the shard takes it. A busy place counts as steady, so it is not only held on trial. */
+function placesIn({ around, isBusy, steady = [] }: Wish): Places {
+  if (isBusy !== true) return { around, ...(steady.length > 0 && { steady }) };
+  return { around, orFile: true, steady: [around, ...steady].slice(0, LIMITS.heldDirectoriesMax) };
 }

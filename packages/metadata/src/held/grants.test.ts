@@ -27,12 +27,12 @@ const wishFor = (wish: Wish): Operation => ({
 const hold = (wish: Wish, session = shard.session) =>
   shard.do(wishFor(wish), { session }).delegation?.directories;
 
-it('grants few directories on trial, and more for busy and steady places', () => {
+it('grants few directories on trial, and more for steady places', () => {
   const around = shard.mkdir('one-more');
   for (const one of directories(LIMITS.heldOnTrialMax))
     expect(hold({ around: one })).toContain(one);
   expect(hold({ around })).toBeUndefined();
-  expect(hold({ around, isBusy: true })).toContain(around);
+  expect(hold({ steady: [around] })).toContain(around);
   expect(hold({ steady: directories(LIMITS.heldDirectoriesMax) })).toHaveLength(
     LIMITS.heldDirectoriesMax,
   );
@@ -54,6 +54,15 @@ it('leaves out steady places that others hold or use, or that are gone', () => {
   const steady = [jobs, theirs, inTheirs, used, 999 as InodeNumber];
   expect(hold({ steady, shared: [used] })).toBeUndefined();
   expect(hold({ steady: [...steady, mine], shared: [used] })).toEqual([mine]);
+});
+
+it('grants steady files, and not the directory that they share with others', () => {
+  const logs = shard.mkdir('logs');
+  const [around, second] = [
+    shard.create('a', { parent: logs }).ino,
+    shard.create('b', { parent: logs }).ino,
+  ];
+  expect(hold({ around, steady: [around, second], shared: [logs] })).toEqual([around, second]);
 });
 
 it('never grants one directory inside another', () => {

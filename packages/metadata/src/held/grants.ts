@@ -15,7 +15,7 @@ const SHARED_NUMBERS = 1_024;
 interface HoldWish {
   readonly around: InodeNumber;
   readonly shared: readonly InodeNumber[];
-  readonly isBusy: boolean;
+  readonly orFile: boolean;
   readonly steady: readonly InodeNumber[];
 }
 
@@ -38,8 +38,9 @@ export function holdDirectories(
   if (others.length >= LIMITS.delegationHoldersMax) return undefined;
   const ofOthers = others.flatMap((hold) => hold.directories);
   const choice = new Choice(context, ofOthers, wish.shared);
-  const hasAround = choice.addAround(wish);
+  // First, or a steady log would bring the directory that it shares with the logs of others.
   for (const place of wish.steady) choice.addSteady(place);
+  const hasAround = choice.addAround(wish);
   const { directories } = choice;
   const before = ownHold(context);
   const added = directories.filter((one) => before?.directories.includes(one) !== true);
@@ -73,8 +74,8 @@ class Choice {
   readonly #aboveShared: ReadonlySet<InodeNumber>;
   /** Each with its way up. */
   readonly #own: Map<InodeNumber, readonly InodeNumber[]>;
-  /** How many the session may hold, with busy and steady places. */
-  readonly #busyMax: number;
+  /** How many the session may hold, with steady places. */
+  readonly #steadyMax: number;
 
   constructor(context: Context, ofOthers: readonly InodeNumber[], shared: readonly InodeNumber[]) {
     this.#context = context;
@@ -85,27 +86,26 @@ class Choice {
     const { directories = [] } = ownHold(context) ?? {};
     this.#own = new Map(directories.map((one) => [one, [...wayUp(context, one)]]));
     const left = Math.max(LIMITS.heldOnTrialMax, LIMITS.heldInVolumeMax - ofOthers.length);
-    this.#busyMax = Math.min(LIMITS.heldDirectoriesMax, left);
+    this.#steadyMax = Math.min(LIMITS.heldDirectoriesMax, left);
   }
 
   get directories(): readonly InodeNumber[] {
     return [...this.#own.keys()];
   }
 
-  /** If others use even the inode's own directory, it is that one all the same, or a busy file by itself. False: refused. */
-  addAround({ around, isBusy }: HoldWish): boolean {
+  /** If others use even the inode's own directory, it is that one all the same, or with `orFile` the file. False: refused. */
+  addAround({ around, orFile }: HoldWish): boolean {
     const way = this.#wayUp(around);
     if (way.some((ino) => this.#own.has(ino))) return true;
-    const free = this.#freeOn(way).filter((ino) => isBusy || isDirectory(this.#context, ino));
-    const countMax = isBusy ? this.#busyMax : LIMITS.heldOnTrialMax;
-    return this.#add(this.#highestUnshared(free) ?? free[0], countMax);
+    const free = this.#freeOn(way).filter((ino) => orFile || isDirectory(this.#context, ino));
+    return this.#add(this.#highestUnshared(free) ?? free[0], LIMITS.heldOnTrialMax);
   }
 
   /** Never takes what others are known to use. */
   addSteady(place: InodeNumber): void {
     const way = this.#wayUp(place);
     if (way.some((ino) => this.#own.has(ino))) return;
-    this.#add(this.#highestUnshared(this.#freeOn(way)), this.#busyMax);
+    this.#add(this.#highestUnshared(this.#freeOn(way)), this.#steadyMax);
   }
 
   /** A removed file is not held by itself: it could be gone before it is given back. */

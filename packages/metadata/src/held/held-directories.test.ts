@@ -179,7 +179,7 @@ describe('a directory that one session holds', () => {
   it('is never a removed file', () => {
     const { ino } = shard.create('temporary');
     shard.do({ op: 'unlink', parent: ROOT_INODE, name: 'temporary' });
-    const wish = { op: 'acquire-delegation', exclusive: true, around: ino, isBusy: true } as const;
+    const wish = { op: 'acquire-delegation', exclusive: true, around: ino, orFile: true } as const;
     expect(shard.do(wish).delegation).toEqual({ granted: false });
   });
 
@@ -348,7 +348,7 @@ describe('a directory that one session holds', () => {
     const place = () => ({ parent: theirs, name: 'log' });
     const chmod = (): Operation => ({ op: 'set-attributes', ino: log, mode: 0o600 });
     const holdFile = (around: InodeNumber, session = shard.session): unknown =>
-      shard.do({ ...acquire(around), shared: [theirs], isBusy: true } as Operation, { session })
+      shard.do({ ...acquire(around), shared: [theirs], orFile: true } as Operation, { session })
         .delegation;
     const changesOfItsName = (): Operation[] => [
       { op: 'rename', ...place(), newParent: mine, newName: 'moved', flag: 'replace' },

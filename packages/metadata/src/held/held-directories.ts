@@ -178,7 +178,7 @@ export function isInOwnHold(context: Visitor, operation: Operation): boolean {
   const moved = movedBy(context, operation, holds);
   refuse(context, [...touched, ...moved].filter(isOfOthers(context)));
   // Who moves or removes one gives it back before, or has forgotten that it holds it. It must not come to lie in another.
-  for (const { holder, directory } of moved) returnDirectories(context, holder, directory);
+  for (const { holder, directory } of moved) returnDirectories(context, holder, [directory]);
   return around.every((hold) => hold !== undefined) && !setsRightsOfPart(context, operation);
 }
 
@@ -341,18 +341,18 @@ export function withAllAround(context: InVolume, inodes: readonly InodeNumber[])
   return new Set(inodes.flatMap((ino) => [...wayUp(context, ino)]));
 }
 
-/** A session gives back a directory, or all. Without effect when it does not hold it. */
+/** A session gives back some directories, or all. Without effect for those that it does not hold. */
 export function returnDirectories(
   context: InVolume,
   holder: number,
-  directory?: InodeNumber,
+  some?: readonly InodeNumber[],
 ): void {
   const { heldDirectories } = volumeOf(context);
   if (!heldDirectories.some((one) => one.holder === holder)) return;
   const left = heldDirectories.flatMap((one) => {
     if (one.holder !== holder) return [one];
     const directories = one.directories.filter(
-      (other) => directory !== undefined && other !== directory,
+      (other) => some !== undefined && !some.includes(other),
     );
     return directories.length === 0 ? [] : [{ ...one, directories }];
   });

@@ -162,7 +162,7 @@ function sessionOf({ transaction }: InVolume, ordinal: number): SessionId {
 /** Takes a delegation of the volume, beside those that others hold, or alone. */
 export function acquireDelegation(
   context: Context,
-  { exclusive, around, shared = [], isBusy = false, steady = [] }: Of<'acquire-delegation'>,
+  { exclusive, around, shared = [], orFile = false, steady = [] }: Of<'acquire-delegation'>,
 ): OperationAnswer {
   const { ordinal } = context;
   if (ordinal === 0) throw new HoldfastError('FORBIDDEN', 'only a session holds a delegation');
@@ -178,7 +178,7 @@ export function acquireDelegation(
         changeVolume(context, { holders: [ordinal], isExclusive: true, heldDirectories: [] });
       return { delegation: { granted } };
     }
-    const wish = { around, shared, isBusy, steady };
+    const wish = { around, shared, orFile, steady };
     const directories = holdDirectories(context, wish, () => checkDelegation(context));
     return { delegation: directories ? { granted: true, directories } : { granted: false } };
   }
@@ -195,7 +195,7 @@ export function acquireDelegation(
 /** Gives a session's delegation back, the sender's own by default; without effect when it holds none. */
 export function returnDelegation(
   context: Context,
-  { of, directory, intents = 0, isLost = false }: Omit<Of<'return-delegation'>, 'op'>,
+  { of, directory, also = [], intents = 0, isLost = false }: Omit<Of<'return-delegation'>, 'op'>,
 ): OperationAnswer {
   if (of !== undefined && context.session !== INTERNAL_SESSION)
     throw new HoldfastError('FORBIDDEN', 'only the leader of the shard does this');
@@ -206,7 +206,7 @@ export function returnDelegation(
   const holder =
     of === undefined ? context.ordinal : transaction.read(SESSION, sessionKey(of))?.ordinal;
   if (holder !== undefined && directory !== undefined) {
-    returnDirectories(context, holder, directory);
+    returnDirectories(context, holder, [directory, ...also]);
     return {};
   }
   if (holder !== undefined && intents > 0) returnDirectories(context, holder);

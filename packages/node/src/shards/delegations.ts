@@ -119,8 +119,9 @@ export class DelegationRecalls {
     if (this.#recalls.size === 0) return;
     const { op } = operation;
     if (op === 'return-delegation') {
-      const { of = session, directory } = operation;
-      this.#returned(this.#recalls.get(keyOf({ volume, directory })), of);
+      const { of = session, directory, also = [] } = operation;
+      for (const one of [directory, ...also])
+        this.#returned(this.#recalls.get(keyOf({ volume, directory: one })), of);
     }
     // Who only wants to look may go on when it is shared; others ask for it again.
     if (op === 'leave-volume' || (op === 'acquire-delegation' && operation.exclusive === false))
