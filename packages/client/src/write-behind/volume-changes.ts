@@ -470,23 +470,24 @@ export class VolumeChanges {
 
   /** The volume is being changed: holding it exclusively would be worth it, or that part of it. */
   #wish(operation: Operation, answer: OperationAnswer): void {
-    const { session, address } = this.#options;
     const place = placeOf(operation);
     // Beside a hold, each lock in the shard costs a batch too.
     const withLocks = this.isHeld && place !== undefined && !this.#hold.wasShared(place);
     this.#lastChanges.add(operation, answer, { withLocks });
     this.#hold.othersAt(answer.othersAt ?? []);
-    if (place === undefined || this.#gate.isClosed || !this.#hold.isDue) return;
-    if (this.#options.hasRepeats?.() === true || this.#hold.hasMadeWayFor(operation)) return;
+    if (place !== undefined && !this.#hold.hasMadeWayFor(operation)) this.#askIfDue();
+  }
+
+  #askIfDue(): void {
+    const { session, address, hasRepeats } = this.#options;
+    if (this.#gate.isClosed || !this.#hold.isDue || hasRepeats?.() === true) return;
     // The word that others may look could arrive later, and end what was granted.
     if (this.#sharing !== undefined || !session.hasAmpleRoom(address.shard)) return;
     const surplus = this.#hold.surplus(this.#lastChanges);
-    if (surplus.length > 0) {
-      if (this.#endings === 0) this.#returns.add(...surplus).catch(leaveRefusal);
-      return;
-    }
     const acquire = () => this.sync().then(() => this.#hold.acquireFor(this.#lastChanges));
-    this.#gate.inQuiet(acquire, QUIET_MS_MAX).catch(leaveRefusal);
+    if (surplus.length === 0) this.#gate.inQuiet(acquire, QUIET_MS_MAX).catch(leaveRefusal);
+    else if (this.#endings === 0)
+      this.#returns.add(...surplus).then(() => this.#askIfDue(), leaveRefusal);
   }
 
   #sendAll(): Promise<void> {

@@ -58,6 +58,11 @@ describe('a directory that one session holds', () => {
     expect(await execute(create(mine, 'a'))).toBeUndefined();
   });
 
+  it('stays held when its name is made again, as by mkdir -p', async () => {
+    expect(await execute(create(ROOT_INODE, 'mine'))).toBe('outside');
+    expect(shard.code(create(ROOT_INODE, 'mine'))).toBe('EEXIST');
+  });
+
   it('is changed without the shard, which comes to the same later', async () => {
     const made = await execute(create(mine, 'a'));
     // Others make files meanwhile: the numbers do not get mixed up.

@@ -376,6 +376,8 @@ export function whereIs(context: Visitor, operation: Operation): Whereabouts {
   const isInside = insideOf(context);
   if (first.some(isInside))
     return [...inodesOf(context, about)].every(isInside) ? 'inside' : 'across';
+  // If its name leads to a hold, it is only refused. Finding that out would take the record of each held directory.
+  if (operation.op === 'create' && operation.exclusive) return 'outside';
   // Other hosts change names above what is held, so these may be out of date here. Those that lead to it cannot be: it is
   // recalled before one of them changes.
   const above = withAllAround(context, directories).add(ROOT_INODE);
