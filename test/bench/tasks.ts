@@ -18,15 +18,13 @@ const PAGE = Buffer.alloc(4096, 'y');
 const SETTLE_MS = 12_000;
 const MEASURE_MS = 12_000;
 
-/** One task alone, then four at once, then more on each host than it gets holds on trial. */
+/** One task alone, then four at once. */
 export async function measureTasks(
   cluster: LocalCluster,
   name: string,
 ): Promise<readonly TasksRow[]> {
   await cluster.volume(name);
-  const rows = [];
-  for (const tasks of [1, 4, 72]) rows.push(await measure(cluster, name, tasks));
-  return rows;
+  return [await measure(cluster, name, 1), await measure(cluster, name, 4)];
 }
 
 async function measure(cluster: LocalCluster, name: string, tasks: number): Promise<TasksRow> {
