@@ -119,7 +119,7 @@ it.each(Object.entries(JOBS))('%s sends its changes in batches', async (volume, 
   expect(await contentsOf(volume)).toEqual(NAMES);
 });
 
-it('says what to do when a forced receive rolls its own input away', async () => {
+it('says what to do when a forced receive would roll its own input away', async () => {
   await makeSource('long', []);
   await writeFile(at('long', 'file'), Buffer.alloc(3 * 2 ** 20, 'x'));
   await client.snapshots.create('long', 'later');
@@ -129,7 +129,7 @@ it('says what to do when a forced receive rolls its own input away', async () =>
   await sendVolume(client, sent, report);
   const how = { policy: {}, takesPolicy: false, isResumable: false, force: true };
   await expect(receiveVolume(client, { volume: 'inside', input, ...how }, report)).rejects.toThrow(
-    'copy it out of the snapshot',
+    'move it out of the volume first',
   );
 });
 
