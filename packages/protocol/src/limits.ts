@@ -77,7 +77,7 @@ export const LIMITS = {
   delegationHoldersMax: 64,
   /** Directories of one volume that a session holds by themselves. */
   heldDirectoriesMax: 256,
-  /** So many it gets for a single change in each. It gets more only where it keeps making changes. */
+  /** Up to this many, one change in a directory is enough to get it. More are only for places that the session keeps changing. */
   heldOnTrialMax: 16,
   /** When all sessions together hold so many, each gets only heldOnTrialMax: all are in one record. */
   heldInVolumeMax: 1024,

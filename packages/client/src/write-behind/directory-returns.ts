@@ -27,7 +27,7 @@ export class DirectoryReturns {
 
   /** Resolves when the directories have been given back. Throws outages. */
   add(...directories: readonly InodeNumber[]): Promise<void> {
-    // Late recalls may name directories that are not held any more.
+    // Late recalls name directories that are not held any more, so a group could outgrow one command.
     if (
       this.#open === undefined ||
       this.#open.directories.size + directories.length > LIMITS.heldDirectoriesMax
@@ -47,7 +47,7 @@ export class DirectoryReturns {
     const directories = [...group.directories];
     const inUse = directories.filter((directory) => hold.isInUse(directory));
     await hold.giveBack(directories);
-    // Their tasks go on, so all are asked for again at once. A single one may rather have been handed to another host.
+    // Their tasks go on, so all are asked for again at once. Not a single one: another host may have taken over its work.
     if (inUse.length > 1) lastChanges.addSteady(inUse);
   }
 
