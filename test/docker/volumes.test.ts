@@ -55,6 +55,10 @@ describe('Docker volumes on three hosts', () => {
     return listed.status === 0;
   }
 
+  /** When the cluster takes over 1.5 s, as on a busy machine, Docker gets the last known list. */
+  const volumesOn = async (number: number): Promise<string[]> =>
+    (await host(number).docker(['volume', 'ls', '-q'])).stdout.split('\n');
+
   const inContainer = (
     target: Host,
     command: string,
@@ -108,9 +112,7 @@ describe('Docker volumes on three hosts', () => {
     await host(1).docker(['volume', 'create', '-d', 'holdfast', '-o', 'size=1G', 'data']);
     await inContainer(host(1), 'echo hello >/data/greeting');
     for (const number of [2, 3]) {
-      expect((await host(number).docker(['volume', 'ls', '-q'])).stdout.split('\n')).toContain(
-        'data',
-      );
+      await expect.poll(() => volumesOn(number)).toContain('data');
       expect((await inContainer(host(number), 'cat /data/greeting')).stdout).toBe('hello\n');
     }
     const df = await inContainer(host(3), "df -P /data | tail -1 | awk '{print $2}'");
@@ -159,8 +161,7 @@ describe('Docker volumes on three hosts', () => {
 
   it('gives a removed volume back to containers, with its data', async () => {
     await host(2).docker(['volume', 'rm', 'data']);
-    const listed = await host(3).docker(['volume', 'ls', '-q']);
-    expect(listed.stdout.split('\n')).not.toContain('data');
+    await expect.poll(() => volumesOn(3)).not.toContain('data');
     await compose(host(1), ['exec', '-T', 'holdfast', 'holdfast', 'trash', 'restore', 'data']);
     expect((await inContainer(host(3), 'cat /data/greeting')).stdout).toBe('later\n');
   });
@@ -274,7 +275,7 @@ describe('Docker volumes on three hosts', () => {
     expect(refused.stderr).toMatch(/h1/);
     await host(1).docker(['rm', '-f', 'user']);
     await host(2).docker(['volume', 'rm', 'busy']);
-    expect((await host(3).docker(['volume', 'ls', '-q'])).stdout.split('\n')).not.toContain('busy');
+    await expect.poll(() => volumesOn(3)).not.toContain('busy');
   });
 
   it('fills an empty volume from the image, and takes and gives files by docker cp', async () => {

@@ -1,6 +1,6 @@
 /** Remembers the volumes, so that Docker gets an answer while the cluster cannot be reached. */
 import { HoldfastError } from '@holdfast/protocol';
-import { Rounds } from '@holdfast/waiting';
+import { interruptible, Rounds } from '@holdfast/waiting';
 import { z } from 'zod';
 import type { VolumeBackend, VolumeInfo } from './backend.ts';
 import type { DriverLog } from './log.ts';
@@ -44,13 +44,12 @@ export class Catalogue {
   readonly #known: Map<string, VolumeInfo>;
   readonly #log: DriverLog;
   readonly #quorum: QuorumWatch;
-  readonly #rounds = new Rounds(async () => {
-    await this.#look();
-    return REFRESH_MS;
+  readonly #rounds = new Rounds(async (stopped) => {
+    await this.#look(stopped);
+    return this.#isAway ? LOOK_AGAIN_MS : REFRESH_MS;
   });
   /** The cluster did not answer the last time: known volumes are answered at once. */
   #isAway = false;
-  #lookAgainAt = 0;
 
   /** Keeps a copy at each of `paths`, and begins with the first that can be read. */
   constructor(
@@ -75,7 +74,7 @@ export class Catalogue {
     this.#rounds.start();
   }
 
-  /** Resolves when the look under way has ended. */
+  /** Gives up the look under way. */
   async close(): Promise<void> {
     await this.#rounds.stop();
   }
@@ -122,17 +121,17 @@ export class Catalogue {
     recall: () => T,
   ): Promise<Answer<T>> {
     const known = recall();
-    if (this.#isAway && known !== undefined) {
-      void this.#look();
-      return { value: known, isFresh: false };
-    }
+    if (this.#isAway && known !== undefined) return { value: known, isFresh: false };
     try {
       const value = await this.#quorum.ask(what, known === undefined ? UNKNOWN_MS : KNOWN_MS, ask);
       this.#isAway = false;
       this.#save();
       return { value, isFresh: true };
     } catch (error) {
-      if (error instanceof HoldfastError && error.kind === 'outage') this.#isAway = true;
+      if (error instanceof HoldfastError && error.kind === 'outage') {
+        this.#isAway = true;
+        this.#rounds.wake();
+      }
       // Whatever went wrong, it was not the answer "does not exist".
       const value = recall();
       if (value === undefined) throw error;
@@ -141,17 +140,15 @@ export class Catalogue {
   }
 
   /** Looks whether the cluster is back. */
-  async #look(): Promise<void> {
-    if (performance.now() < this.#lookAgainAt) return;
-    this.#lookAgainAt = Number.POSITIVE_INFINITY;
+  async #look(stopped: AbortSignal): Promise<void> {
     try {
-      await this.#quorum.ask('the list of volumes', LOOK_MS, (signal) => this.#askForAll(signal));
+      await this.#quorum.ask('the list of volumes', LOOK_MS, (signal) =>
+        interruptible(this.#askForAll(signal), stopped),
+      );
       this.#isAway = false;
       this.#save();
     } catch {
-      // The next question has it tried again.
-    } finally {
-      this.#lookAgainAt = performance.now() + LOOK_AGAIN_MS;
+      // The next round tries again.
     }
   }
 
