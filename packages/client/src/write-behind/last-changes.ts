@@ -7,6 +7,7 @@ import {
   placeOf,
   ROOT_INODE,
 } from '@holdfast/protocol';
+import { LRUCache } from 'lru-cache';
 import { OF_LOCKS } from './steps.ts';
 
 /** Changes that are remembered. */
@@ -31,8 +32,8 @@ export interface Wish {
 /** Knows the place of the last change, and whether this host keeps coming back to it. */
 export class LastChanges {
   readonly #places: InodeNumber[] = [];
-  /** When each was last named, the oldest first. */
-  readonly #steady = new Map<InodeNumber, number>();
+  /** When each was last named. */
+  readonly #steady = new LRUCache<InodeNumber, number>({ max: LIMITS.heldDirectoriesMax });
   #wish: Wish | undefined;
   #releases = 0;
   /** The two directories of the last move, and how many changes came after it. */
@@ -80,14 +81,7 @@ export class LastChanges {
   /** Tasks on this host keep changing these places. They are asked for with the next wish. */
   addSteady(places: readonly InodeNumber[]): void {
     const now = performance.now();
-    for (const place of places) {
-      this.#steady.delete(place);
-      this.#steady.set(place, now);
-    }
-    for (const oldest of this.#steady.keys()) {
-      if (this.#steady.size <= LIMITS.heldDirectoriesMax) break;
-      this.#steady.delete(oldest);
-    }
+    for (const place of places) this.#steady.set(place, now);
   }
 
   /** See Wish.isBusy. */
@@ -100,7 +94,9 @@ export class LastChanges {
     const wish = this.#wish;
     this.#wish = undefined;
     const sinceMs = performance.now() - STEADY_KEPT_MS;
-    const steady = [...this.#steady].flatMap(([place, atMs]) => (atMs > sinceMs ? place : []));
+    const steady = [...this.#steady]
+      .reverse()
+      .flatMap(([place, atMs]) => (atMs > sinceMs ? place : []));
     // Around the root there is nothing to hold.
     return steady.length === 0 ? wish : { around: ROOT_INODE, ...wish, steady };
   }
