@@ -66,13 +66,30 @@ describe('the directory above a hold', () => {
       const held = async () => (await jobsOn(b)).filter(({ isHeld }) => isHeld).length;
       await work(a, SETTLING_MS, held, tasks);
       expect(await held()).toBe(3);
-      await b.stat('/jobs/a');
+      await b.stat('/jobs/c');
       expect(await held()).toBe(2);
       await work(a, COUNTED_MS, held, tasks);
       expect(await held()).toBe(3);
-      await b.stat('/jobs/a');
+      await b.stat('/jobs/c');
       await b.stat('/jobs/b');
       expect(await held()).toBe(0);
+    }));
+
+  it('stays cached while `ls -l` goes through it, although the holder works on', () =>
+    withTwoHosts(async (a, b) => {
+      const tasks = ['/jobs/a', '/jobs/b', '/jobs/c'];
+      for (const path of ['/jobs', ...tasks]) await a.make(path, 'directory');
+      await work(a, SETTLING_MS, () => jobsOn(b), tasks);
+      for (const nlink of [3, 4]) {
+        await a.make(`/jobs/c/sub${nlink}`, 'directory');
+        const working = work(a, COUNTED_MS, () => b.stat('/jobs'), tasks);
+        expect(await jobsOn(b)).toMatchObject(tasks.map(() => ({ isHeld: true })));
+        const { recalls } = b;
+        for (const task of tasks) await b.stat(task).then(() => pause(40));
+        expect((await b.stat('/jobs/c')).attributes.nlink).toBe(nlink);
+        expect(b.recalls).toBe(recalls);
+        await working;
+      }
     }));
 
   it('may be changed all the time, and the holder still caches the rest', () =>

@@ -6,9 +6,7 @@ const VOLUME = 1 as VolumeNumber;
 const WANTED = { after: 0, count: 9 };
 let held: HeldEntries;
 
-beforeEach(() => {
-  vi.useFakeTimers({ toFake: ['performance'] });
-  held = new HeldEntries();
+function list(): void {
   const entries = ['a', 'b', 'c'].map((name, cookie) => ({
     name,
     cookie,
@@ -16,17 +14,32 @@ beforeEach(() => {
     isHeld: true as const,
   }));
   held.listed(VOLUME, ROOT_INODE, WANTED, { entries, end: true });
+}
+
+beforeEach(() => {
+  vi.useFakeTimers({ toFake: ['performance'] });
+  held = new HeldEntries();
+  list();
   return () => void vi.useRealTimers();
 });
 
 /** Looks up names of one letter. Returns those that have the page listed again. */
 const relisting = (names: string, { isOwn = false } = {}): string[] =>
-  Array.from(names).filter(
-    (name) => held.missed(VOLUME, { parent: ROOT_INODE, name }, () => isOwn) === WANTED,
-  );
+  Array.from(names).filter((name) => {
+    held.lookedUp(VOLUME, { parent: ROOT_INODE, name });
+    return held.missed(VOLUME, { parent: ROOT_INODE, name }, () => isOwn) === WANTED;
+  });
 
 it('lists the page again once, at the second held name', () => {
-  expect(relisting('aaxbc')).toEqual(['b']);
+  expect(relisting('ccxba')).toEqual(['b']);
+});
+
+it('does at the first name of the page, unless that was the only one looked up last time', () => {
+  const rounds = ['abc', 'a', 'ax', 'abc', 'abc'].map((names) => {
+    list();
+    return relisting(names).join('');
+  });
+  expect(rounds).toEqual(['a', 'a', '', 'b', 'a']);
 });
 
 it('does not for what this host holds itself', () => {

@@ -14,12 +14,17 @@ const LOOKUPS_MIN = 2;
 interface PageSeen {
   readonly wanted: EntriesWanted;
   readonly atMs: number;
+  /** Its held entries, in the order of the listing. */
+  readonly held: readonly InodeNumber[];
   lookups: number;
+  isListedAgain: boolean;
 }
 
 /** Each lookup waits for a recall of its own. A listing with all attributes has them recalled side by side. */
 export class HeldEntries {
   readonly #names = new LRUCache<string, { ino: InodeNumber; page: PageSeen }>({ max: NAMES_MAX });
+  /** Directories that were listed again at their first held name, while no other one has been looked up since. */
+  readonly #guesses = new LRUCache<string, InodeNumber>({ max: NAMES_MAX });
 
   /** A program has got a page of a directory. */
   listed(
@@ -28,9 +33,18 @@ export class HeldEntries {
     wanted: EntriesWanted,
     { entries }: Page,
   ): void {
-    const page = { wanted, atMs: performance.now(), lookups: 0 };
+    const held = entries.filter(({ isHeld }) => isHeld).map(({ attributes }) => attributes.ino);
+    const page = { wanted, atMs: performance.now(), held, lookups: 0, isListedAgain: false };
     for (const { name, attributes, isHeld } of entries)
       if (isHeld) this.#names.set(keyOf(volume, { parent, name }), { ino: attributes.ino, page });
+  }
+
+  /** A name is looked up, whether it is cached or not. */
+  lookedUp(volume: VolumeNumber, name: Name): void {
+    if (this.#guesses.size === 0) return;
+    const ino = this.#names.peek(keyOf(volume, name))?.ino;
+    const directory = `${volume}/${name.parent}`;
+    if (ino !== undefined && ino !== this.#guesses.peek(directory)) this.#guesses.delete(directory);
   }
 
   /** A name is not cached. Returns the page to list again, at most once for each listing. What `isOwn` needs no recall. */
@@ -44,8 +58,15 @@ export class HeldEntries {
     if (found === undefined) return undefined;
     this.#names.delete(key);
     const { ino, page } = found;
-    if (isOwn(ino) || performance.now() - page.atMs > FOLLOWS_MS) return undefined;
-    return ++page.lookups === LOOKUPS_MIN ? page.wanted : undefined;
+    if (page.isListedAgain || isOwn(ino) || performance.now() - page.atMs > FOLLOWS_MS)
+      return undefined;
+    const ofOthers = page.held.filter((one) => !isOwn(one));
+    const directory = `${volume}/${name.parent}`;
+    // Waiting for a second lookup is surer. But by then the first one's holder has mostly recalled this host's cache.
+    const isGuessed = ofOthers.length > 1 && ofOthers[0] === ino && !this.#guesses.has(directory);
+    if (isGuessed) this.#guesses.set(directory, ino);
+    page.isListedAgain = isGuessed || ++page.lookups === LOOKUPS_MIN;
+    return page.isListedAgain ? page.wanted : undefined;
   }
 }
 

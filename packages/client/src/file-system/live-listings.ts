@@ -17,6 +17,8 @@ export interface ListingSource {
   readonly volume: VolumeNumber;
   /** Undefined while it may not be counted on. */
   readonly cache: () => MetadataCache | undefined;
+  /** See Delegations.keep. */
+  readonly keepCache: (work: Promise<unknown>, afterMs: number) => void;
   /** Whether this session holds an inode. */
   readonly isOwn: (ino: InodeNumber) => boolean;
   /** Asks the shard, through {@link MetadataCache.list}. */
@@ -25,6 +27,8 @@ export interface ListingSource {
 
 /** Entries up to which a listing is mended. Going through more would cost more than asking for the first page, which may be all that is wanted. */
 const MENDED_ENTRIES_MAX = 8_192;
+/** Milliseconds that a program gets to go through a page whose holds were recalled for it. */
+const USE_MS = 200;
 
 /** The listings of all volumes of a mount. */
 export class LiveListings {
@@ -41,11 +45,21 @@ export class LiveListings {
     return page;
   }
 
+  /** See HeldEntries.lookedUp. */
+  lookedUp(volume: VolumeNumber, name: Name): void {
+    this.#held.lookedUp(volume, name);
+  }
+
   /** A name is about to be looked up in the shard. Lists its directory first, when that will save further lookups. */
   async missed(source: ListingSource, name: Name): Promise<void> {
     const ino = name.parent;
     const again = this.#held.missed(source.volume, name, source.isOwn);
-    if (again !== undefined) await this.#fetch(source, { ...again, ino, leavesHolds: false });
+    if (again !== undefined) {
+      const fetched = this.#fetch(source, { ...again, ino, leavesHolds: false });
+      // The holders go on at once, and would recall the cache before the program has seen any of it.
+      source.keepCache(fetched, USE_MS);
+      await fetched;
+    }
     const directory = source.cache()?.attributes(ino);
     if (directory === undefined) return;
     await this.#ahead.missed(directory, (page) =>

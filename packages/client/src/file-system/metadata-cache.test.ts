@@ -157,6 +157,7 @@ class Run {
   readonly #listings = new LiveListings();
   readonly #source: ListingSource = {
     isOwn: () => false,
+    keepCache() {},
     volume: VOLUME,
     cache: () => this.metadataCache,
     ask: ({ ino, after }) => {

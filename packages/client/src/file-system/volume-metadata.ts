@@ -157,6 +157,7 @@ export class VolumeMetadata {
   /** What a name stands for. ENOENT as FileSystem.lookup says. */
   async lookUp(volume: VolumeRecord, name: Name, context: RequestContext): Promise<NodeAnswer> {
     const { number } = volume;
+    this.#listings.lookedUp(number, name);
     let cached = this.#held(number)?.inodeAt(name);
     if (cached === undefined && !this.#session.holds({ volume: number, ino: name.parent })) {
       await this.#listings.missed(this.#pagesOf(volume, context), name);
@@ -287,7 +288,9 @@ export class VolumeMetadata {
         );
     };
     const isOwn = (ino: InodeNumber): boolean => this.#session.holds({ volume: number, ino });
-    return { volume: number, cache: () => this.#held(number), isOwn, ask };
+    const keepCache: ListingSource['keepCache'] = (work, afterMs) =>
+      void this.#delegations.keep(number, work, afterMs);
+    return { volume: number, cache: () => this.#held(number), keepCache, isOwn, ask };
   }
 
   /** Something of an inode that its attributes do not tell. Throws the view's refusals. */

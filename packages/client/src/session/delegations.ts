@@ -31,6 +31,8 @@ const IDLE_GROWTH = 8;
 const IDLE_MS_MAX = 512_000;
 /** A cache was missed when the volume is used within so many milliseconds after it was dropped. */
 const MISSED_MS = 60_000;
+/** Milliseconds for which a recall is put off at most. Programs on other hosts wait meanwhile. */
+const KEPT_MS_MAX = 1_000;
 
 /** What one volume's delegation is to this client. */
 interface Hold {
@@ -53,6 +55,8 @@ interface Hold {
   hasUncached: boolean;
   /** A recall has come since it was last given back. The shard may be waiting anew, so it is given back once more. */
   isWanted: boolean;
+  /** Set while recalls are put off: see {@link Delegations.keep}. */
+  stopKeeping: (() => void) | undefined;
 }
 
 /** What {@link Delegations} works with. */
@@ -171,12 +175,32 @@ export class Delegations {
     return this.#options.forget(volume, Math.max(VALID_MS_MIN, this.#longestMs(hold), inheritedMs));
   }
 
-  /** Another session is about to change the volume. */
-  recalled(volume: VolumeNumber): void {
+  /**
+   * Puts off recalls while `work` is under way, and for `afterMs` more if it succeeds. No recall waits longer than KEPT_MS_MAX.
+   * This is as safe as a recall that arrives late.
+   */
+  async keep(volume: VolumeNumber, work: Promise<unknown>, afterMs: number): Promise<void> {
+    const hold = this.#of(volume);
+    if (hold.state !== 'held' || hold.stopKeeping !== undefined) return;
+    const { promise, resolve } = Promise.withResolvers<void>();
+    hold.stopKeeping = resolve;
+    work.then(() => setTimeout(resolve, afterMs).unref(), resolve);
+    await promise;
+    hold.stopKeeping = undefined;
+    if (hold.isWanted && !this.#isStopped) this.recalled(volume, { hasServed: true });
+  }
+
+  /** Another session is about to change the volume. `hasServed`: the delegation was worth having, however short. */
+  recalled(volume: VolumeNumber, { hasServed = false } = {}): void {
     const hold = this.#of(volume);
     hold.isWanted = true;
     if (hold.state === 'returning') return;
-    const wasWorthIt = hold.state === 'held' && this.#options.nowMs() - hold.heldAtMs > WORTH_IT_MS;
+    if (hold.stopKeeping !== undefined) {
+      setTimeout(hold.stopKeeping, KEPT_MS_MAX).unref();
+      return;
+    }
+    const hasLasted = hold.state === 'held' && this.#options.nowMs() - hold.heldAtMs > WORTH_IT_MS;
+    const wasWorthIt = hasServed || hasLasted;
     hold.state = 'returning';
     hold.coolMs = wasWorthIt ? COOL_MS_MIN : Math.min(COOL_MS_MAX, hold.coolMs * 2);
     void this.#giveBack(volume, hold);
@@ -260,6 +284,7 @@ export class Delegations {
         isShared: false,
         hasUncached: false,
         isWanted: false,
+        stopKeeping: undefined,
       };
       this.#holds.set(volume, hold);
     }
