@@ -125,7 +125,7 @@ export interface VolumeRestore {
   /** Whether the volume gets the policy that it had, but for what is asked for. */
   readonly withPolicy: boolean;
   readonly asked: Partial<VolumePolicy>;
-  /** 64 hexadecimal digits: the backup that `source` meant when the first one began. */
+  /** 64 hexadecimal digits: the backup that `source` meant when the first one began. Of a local volume: a stamp of the state that was copied. */
   readonly backupId?: string;
   readonly claim?: RestoreClaim;
   readonly progress?: RestoreProgress;

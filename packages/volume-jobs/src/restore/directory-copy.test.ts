@@ -22,7 +22,7 @@ it('copies a directory that nobody changes, and tells when somebody did', async 
   for (const directory of [join(from, 'a'), quiet, busy]) mkdirSync(directory, { recursive: true });
   writeFileSync(join(from, 'a', 'log'), 'one\n');
   writeFileSync(join(from, 'b'), 'two\n');
-  const copy = (to: string, onProgress = (): void => {}): Promise<void> =>
+  const copy = (to: string, onProgress = (): void => {}): Promise<string> =>
     copyDirectory(from, new DirectorySink(to), {
       onProgress,
       signal: new AbortController().signal,

@@ -1,4 +1,5 @@
 /** Copies a directory of this host into a volume, with all that it has. */
+import { hash } from 'node:crypto';
 import { lstat, readdir } from 'node:fs/promises';
 import { HoldfastError, type RestoreProgress } from '@holdfast/protocol';
 import { copyTree, DirectorySource, type TreeSink } from '@holdfast/tree';
@@ -11,7 +12,7 @@ interface Measure {
   readonly files: number;
   /** On the disk. */
   readonly bytes: number;
-  /** When anything of it changed last, nanoseconds since the epoch (st_ctime, which no program can set). */
+  /** The sum of all st_ctime, which no program can set. Unlike the latest one, it also changes after the clock was set back. */
   readonly changedNs: bigint;
 }
 
@@ -26,7 +27,7 @@ async function measured(directory: Buffer): Promise<Measure> {
       : await ofOne(path);
     files += found.files;
     bytes += found.bytes;
-    if (found.changedNs > changedNs) changedNs = found.changedNs;
+    changedNs += found.changedNs;
   }
   return { files, bytes, changedNs };
 }
@@ -41,7 +42,19 @@ async function ofOne(path: Buffer): Promise<Measure> {
   return { files: 1, bytes: Math.min(Number(size), Number(blocks) * BLOCK_BYTES), changedNs };
 }
 
-/** Copies it. The sink reports attributes that it cannot keep. Throws CONFLICT when anything changed meanwhile. */
+function stampOf({ changedNs }: Measure): string {
+  return hash('sha256', String(changedNs));
+}
+
+/** 64 hexadecimal digits that stay the same until anything in the directory changes. Reads no file's content. */
+export async function directoryStamp(directory: string): Promise<string> {
+  return stampOf(await measured(Buffer.from(directory)));
+}
+
+/**
+ * Copies it, and answers the {@link directoryStamp} of what was copied. The sink reports attributes that it cannot keep.
+ * Throws CONFLICT when anything changed meanwhile.
+ */
 export async function copyDirectory(
   directory: string,
   sink: TreeSink,
@@ -49,7 +62,7 @@ export async function copyDirectory(
     onProgress,
     signal,
   }: { readonly onProgress: (progress: RestoreProgress) => void; readonly signal: AbortSignal },
-): Promise<void> {
+): Promise<string> {
   const expected = await measured(Buffer.from(directory));
   await copyTree(sink, {
     source: new DirectorySource(directory),
@@ -57,7 +70,8 @@ export async function copyDirectory(
     onProgress: ({ files, bytes }) =>
       onProgress({ files, bytes, filesExpected: expected.files, bytesExpected: expected.bytes }),
   });
-  if ((await measured(Buffer.from(directory))).changedNs === expected.changedNs) return;
+  const stamp = stampOf(expected);
+  if ((await directoryStamp(directory)) === stamp) return stamp;
   const message = `${directory} was changed while it was copied; stop what writes to it, and try again`;
   throw new HoldfastError('CONFLICT', message);
 }

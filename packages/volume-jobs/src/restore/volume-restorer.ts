@@ -18,7 +18,7 @@ import { knownPlace, openAt } from '../backup/repository-place.ts';
 import { presentOf } from '../snapshot-hold.ts';
 import { whyStopped } from '../why-stopped.ts';
 import { belowRoot, restoredSoFar } from '../work-done.ts';
-import { copyDirectory } from './directory-copy.ts';
+import { copyDirectory, directoryStamp } from './directory-copy.ts';
 import { policyOfThen } from './policy.ts';
 
 /** Milliseconds between two signs of life. */
@@ -185,7 +185,8 @@ class Restorer {
     // A local volume may have been in use since an earlier attempt.
     const isResumable = restore.source.host === undefined;
     // A backup that has all arrived may have been forgotten since.
-    const opened = isComplete && isResumable ? undefined : await open(this, restore, signal);
+    const opened =
+      isComplete && isResumable ? undefined : await open(this, { ...restore, isComplete }, signal);
     const stage = await this.#stage(fileSystem, root, { isComplete, isResumable, signal });
     if (stage === undefined) return;
     try {
@@ -217,15 +218,24 @@ class Restorer {
     };
   }
 
-  async openLocal(find: FindLocalVolume, { source }: VolumeRestore): Promise<WriteContent> {
+  async openLocal(find: FindLocalVolume, restore: VolumeRestore): Promise<WriteContent> {
+    const { source, isComplete, backupId } = restore;
     const directory = await find(source.volume);
+    // Not copied again: what was moved up cannot be told from files that somebody has put there.
+    if (isComplete === true && backupId !== (await directoryStamp(directory)))
+      throw new HoldfastError(
+        'CONFLICT',
+        `local volume '${source.volume}' ${backupId === undefined ? 'may have' : 'has'} changed since an interrupted import copied it: remove '${this.#volume.name}' if it is still there, and import again`,
+      );
     return async (sink: TreeSink, signal: AbortSignal): Promise<void> => {
-      await copyDirectory(directory, sink, {
+      const stamp = await copyDirectory(directory, sink, {
         onProgress: (progress) => this.#moved(progress),
         signal,
       });
       // A container that was started meanwhile would go on writing to the old volume.
       await find(source.volume);
+      const note = { by: this.#by, backupId: stamp };
+      await this.#client.volumes.noteRestore(this.#volume.number, note, signal);
     };
   }
 
