@@ -1,6 +1,12 @@
 /** Walks a tree in the order that archives have: a directory before its content, names by their bytes. */
 import { HoldfastError } from '@holdfast/protocol';
-import type { SourceEntry, SourceFile, TreeSource, Xattr } from '@holdfast/tree';
+import {
+  type SourceEntry,
+  type SourceFile,
+  type TreeSource,
+  WalkListings,
+  type Xattr,
+} from '@holdfast/tree';
 import type { ArchiveWarning } from './entry.ts';
 import { ARCHIVE_LIMITS } from './limits.ts';
 
@@ -113,6 +119,7 @@ export interface WalkOptions {
 
 class Walk {
   readonly #source: TreeSource;
+  readonly #listings: WalkListings;
   readonly #warn: ArchiveWarning;
   readonly #names = new FirstNames();
   readonly #hardLinks: boolean;
@@ -120,72 +127,25 @@ class Walk {
 
   constructor(source: TreeSource, { warn, hardLinks, holes }: WalkOptions) {
     this.#source = source;
+    this.#listings = new WalkListings(source, byName);
     this.#warn = warn;
     this.#hardLinks = hardLinks;
     this.#holes = holes;
   }
 
-  /**
-   * Everything below a directory. The directories on the way are a list: generators that delegate to
-   * each other would take as much of the stack at every entry as the tree is deep.
-   */
-  async *below(path: string, entry: SourceEntry): AsyncGenerator<Walked> {
-    const way = [this.#entries(path, entry)];
-    try {
-      for (let last = way.at(-1); last !== undefined; last = way.at(-1)) {
-        const { done, value } = await last.next();
-        if (done === true) {
-          way.pop();
-          continue;
-        }
-        yield value;
-        if (value.entry.kind === 'directory') way.push(this.#entries(value.path, value.entry));
-      }
-    } finally {
-      for (const open of way.reverse()) await open.return(undefined);
-    }
-  }
-
-  /** What is in one directory. */
-  async *#entries(path: string, entry: SourceEntry): AsyncGenerator<Walked, undefined> {
-    const children: SourceEntry[] = [];
-    try {
-      for await (const child of this.#source.list(path, entry)) children.push(child);
-    } catch (error) {
-      if (!isGone(error)) throw error;
-      this.#warn(path, 'was removed meanwhile');
-      return;
-    }
-    children.sort((a, b) => (a.name < b.name ? -1 : a.name > b.name ? 1 : 0));
-    yield* this.#prepared(path, children);
-  }
-
-  /**
-   * Entries with what they need, prepared ahead of their turn. Never past a directory: a name below
-   * it comes before those behind it, and may be the first of a file with several.
-   */
-  async *#prepared(
-    path: string,
-    children: readonly SourceEntry[],
-  ): AsyncGenerator<Walked, undefined> {
+  /** Everything below the root, prepared ahead of its turn. */
+  async *below(root: SourceEntry): AsyncGenerator<Walked> {
+    const coming = this.#begun(root);
     const ahead: Promise<Walked | undefined>[] = [];
-    let next = 0;
-    let isBlocked = false;
     try {
-      while (next < children.length || ahead.length > 0) {
-        while (!isBlocked && next < children.length && ahead.length < ARCHIVE_LIMITS.aheadEntries) {
-          const child = children[next]!;
-          next += 1;
-          isBlocked = child.kind === 'directory';
-          const preparing = this.#prepare(
-            path === '' ? child.name : `${path}/${child.name}`,
-            child,
-          );
-          preparing.catch(() => {});
-          ahead.push(preparing);
+      for (;;) {
+        while (ahead.length < ARCHIVE_LIMITS.aheadEntries) {
+          const next = await coming.next();
+          if (next.done === true) break;
+          ahead.push(next.value.preparing);
         }
+        if (ahead.length === 0) return;
         let walked = await ahead.shift();
-        if (ahead.length === 0) isBlocked = false;
         if (walked?.sameAs !== undefined && this.#names.isLost(walked.sameAs))
           walked = await this.#prepare(walked.path, walked.entry);
         if (walked !== undefined) yield* once(walked);
@@ -193,6 +153,42 @@ class Walk {
     } finally {
       for (const rest of await Promise.allSettled(ahead))
         if (rest.status === 'fulfilled') await rest.value?.file?.close();
+    }
+  }
+
+  /**
+   * Begins to prepare each entry, in the order of the archive: that decides which name of a file is its first.
+   * The directories on the way are a list: generators that delegate to each other would take as much of
+   * the stack at every entry as the tree is deep.
+   */
+  async *#begun(root: SourceEntry): AsyncGenerator<{ preparing: Promise<Walked | undefined> }> {
+    const way = [this.#entries('', root)];
+    for (let last = way.at(-1); last !== undefined; last = way.at(-1)) {
+      const next = await last.next();
+      if (next.done === true) {
+        way.pop();
+        continue;
+      }
+      const { path, entry } = next.value;
+      const preparing = this.#prepare(path, entry);
+      preparing.catch(() => {});
+      yield { preparing };
+      if (entry.kind === 'directory' && (await preparing) !== undefined)
+        way.push(this.#entries(path, entry));
+    }
+  }
+
+  /** What is in one directory. */
+  async *#entries(
+    path: string,
+    entry: SourceEntry,
+  ): AsyncGenerator<Pick<Walked, 'path' | 'entry'>> {
+    try {
+      for await (const child of this.#listings.list(path, entry))
+        yield { path: path === '' ? child.name : `${path}/${child.name}`, entry: child };
+    } catch (error) {
+      if (!isGone(error)) throw error;
+      this.#warn(path, 'was removed meanwhile');
     }
   }
 
@@ -219,6 +215,12 @@ class Walk {
   }
 }
 
+async function* byName(listing: AsyncIterable<SourceEntry>): AsyncGenerator<SourceEntry> {
+  const entries: SourceEntry[] = [];
+  for await (const entry of listing) entries.push(entry);
+  yield* entries.sort((a, b) => (a.name < b.name ? -1 : a.name > b.name ? 1 : 0));
+}
+
 async function* once(walked: Walked): AsyncGenerator<Walked> {
   try {
     yield walked;
@@ -231,11 +233,11 @@ function isGone(error: unknown): boolean {
   return error instanceof HoldfastError && error.code === 'NOT_FOUND';
 }
 
-/** Walks a tree, its root first. Memory: the entries of the directories on the way. */
+/** Walks a tree, its root first. Memory: the entries of the directories on the way, and what is read ahead. */
 export async function* walk(source: TreeSource, options: WalkOptions): AsyncGenerator<Walked> {
   const root = await source.root();
   yield { path: '', entry: root, xattrs: await source.xattrs('', root) };
-  yield* new Walk(source, options).below('', root);
+  yield* new Walk(source, options).below(root);
 }
 
 /** Bytes of a range of a file; what has vanished from its end since reads as zeros, and is told. */

@@ -1,7 +1,7 @@
 /** Backs up a source tree: writes its data into packs and indexes, and then one snapshot file. */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { HoldfastError, nameText } from '@holdfast/protocol';
-import type { SourceEntry, TreeSource, Xattr } from '@holdfast/tree';
+import { type SourceEntry, type TreeSource, WalkListings, type Xattr } from '@holdfast/tree';
 import { Chunker, gearTable } from './format/chunker.ts';
 import { type StorageId, storageIdOf } from './format/ids.ts';
 import { type BackupSnapshot, type SnapshotFacts, snapshotDocument } from './format/snapshot.ts';
@@ -107,6 +107,7 @@ class BackupRun {
   };
   readonly #options: BackupOptions;
   readonly #source: TreeSource;
+  readonly #listings: WalkListings;
   readonly #index: BlobIndex;
   readonly #reader: BlobReader;
   readonly #writer: PackWriter;
@@ -127,6 +128,7 @@ class BackupRun {
     this.#writer = parts.writer;
     this.#signal = parts.signal;
     this.#reader = new BlobReader(repository, parts.index, parts.signal);
+    this.#listings = new WalkListings(this.#source);
     const { chunkBytesMin: min, chunkBytesAverage: average, chunkBytesMax: max } = BACKUP_LIMITS;
     const gear = gearTable(repository.config.chunkerPolynomial);
     this.#chunker = new Chunker(gear, { min, average, max });
@@ -207,7 +209,7 @@ class BackupRun {
     );
     const children: Pending<TreeNode | undefined>[] = [];
     await this.#attempt(path, async () => {
-      for await (const child of this.#source.list(path, entry)) {
+      for await (const child of this.#listings.list(path, entry)) {
         this.#signal.throwIfAborted();
         const childPath = path === '' ? child.name : `${path}/${child.name}`;
         const node = await this.#attempt(childPath, () =>

@@ -1,7 +1,6 @@
 /** Makes a stream of a whole snapshot. */
 import { ROOT_INODE } from '@holdfast/protocol';
-import type { SourceEntry, VolumeSource } from '@holdfast/tree';
-import { ahead } from './ahead.ts';
+import { ahead, type SourceEntry, type VolumeSource, WalkListings } from '@holdfast/tree';
 import { contentFrames, type PreparedContent, prepareContent } from './content.ts';
 import type { Frame } from './frames.ts';
 import type { StreamHeader, StreamPosition } from './header.ts';
@@ -26,10 +25,11 @@ interface Step {
 
 async function* steps(source: VolumeSource, signal?: AbortSignal): AsyncGenerator<Step> {
   const root = await source.root();
+  const listings = new WalkListings(source);
   const below = (path: string, entry: SourceEntry) => ({
     path,
     entry,
-    children: source.list(path, entry)[Symbol.asyncIterator](),
+    children: listings.list(path, entry),
   });
   const stack = [below('', root)];
   /** Names that are still to come of files that have several. */

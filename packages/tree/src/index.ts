@@ -1,3 +1,4 @@
+export { ahead } from './ahead.ts';
 export { ChangedSource, type TreeChange } from './changed-source.ts';
 export type { CopyPlace, CopyTarget } from './copy-place.ts';
 export { type CopyCounts, copyEntry, copyTree } from './copy-tree.ts';
@@ -23,3 +24,4 @@ export { VolumeSink, type VolumeSinkOptions } from './volume-sink.ts';
 export { VolumeSource } from './volume-source.ts';
 export { isBeingFilled, VolumeStage } from './volume-stage.ts';
 export { isBare, VolumeWriter } from './volume-writer.ts';
+export { WalkListings } from './walk-listings.ts';
