@@ -1,5 +1,5 @@
 /** Refuses a restore that would destroy more than the old content of its target. */
-import { join, resolve } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import { type Repository, SnapshotContent } from '@holdfast/backup';
 import { HoldfastError, type MountEntry, nameText } from '@holdfast/protocol';
 import { isWithin, ownMounts } from '@holdfast/tree';
@@ -23,15 +23,16 @@ export interface PlannedRestore {
   readonly dataDirectory: string;
 }
 
-/** CONFLICT when a restore would remove or overwrite what is needed, or remove files in another mount. */
+/** CONFLICT when a restore would remove, overwrite or make its directory in what is needed, or remove files in another mount. */
 export async function refuseHarm(
   repository: Repository,
   { request, target, needed, dataDirectory }: PlannedRestore,
   signal: AbortSignal,
 ): Promise<void> {
   const { overwrite = 'never', isExact } = request;
-  if (overwrite === 'never' && !isExact) return;
   const mounts = await ownMounts();
+  if (target.where === 'host') await refuseNewInside(resolve(target.directory), needed, mounts);
+  if (overwrite === 'never' && !isExact) return;
   const to =
     target.where === 'host'
       ? await locationOf(resolve(target.directory), mounts)
@@ -62,6 +63,24 @@ export async function refuseHarm(
 
 function refuse(why: string): never {
   throw new HoldfastError('CONFLICT', why);
+}
+
+/** A directory that does not exist yet lies where the nearest one above it does. */
+async function refuseNewInside(
+  directory: string,
+  needed: PlannedRestore['needed'],
+  mounts: readonly MountEntry[],
+): Promise<void> {
+  if (directory === '/' || (await locationOf(directory, mounts)) !== undefined) return;
+  const parent = await locationOf(dirname(directory), mounts);
+  if (parent === undefined) return refuseNewInside(dirname(directory), needed, mounts);
+  for (const [what, path] of Object.entries(needed)) {
+    const location = await locationOf(path, mounts);
+    if (location !== undefined && isWithin(parent.address, location.address))
+      refuse(
+        `the restore would make a directory in ${what} ${path}; restore to a place outside of it`,
+      );
+  }
 }
 
 function refuseOtherMounts({ path, address }: FileLocation, mounts: readonly MountEntry[]): void {
