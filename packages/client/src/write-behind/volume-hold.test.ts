@@ -1,5 +1,7 @@
+import type { HeldVolume } from '@holdfast/metadata';
 import {
   type InodeNumber,
+  LIMITS,
   type Operation,
   ROOT_INODE,
   type SessionId,
@@ -13,12 +15,14 @@ let hold: VolumeHold;
 let granted: boolean;
 let answerMs: number;
 let isCached: boolean;
+let outage: Error | undefined;
 let asked: Operation[];
 let directories: InodeNumber[] | undefined;
 beforeEach(() => {
   granted = true;
   answerMs = 0;
   isCached = true;
+  outage = undefined;
   asked = [];
   directories = undefined;
   vi.useFakeTimers({ toFake: ['performance'] });
@@ -27,6 +31,7 @@ beforeEach(() => {
     isCached: () => isCached,
     session: {
       execute: async (_, operation) => {
+        if (outage !== undefined) throw outage;
         asked.push(operation);
         vi.advanceTimersByTime(answerMs);
         return { delegation: { granted, ...(directories && { directories }) } };
@@ -192,4 +197,44 @@ it('asks for a part beside a host that keeps reading, and for all beside one tha
   expect(asked.filter((one) => 'around' in one)).toEqual([]);
   await pauseAfter(10);
   expect(asked.at(-1)).toMatchObject({ around: 2, shared: [ROOT_INODE] });
+});
+
+/** Holds the directories 2, 3 and so on, so many more than are granted on trial. */
+async function holdBeyondTrial(more: number): Promise<void> {
+  const length = LIMITS.heldOnTrialMax + more;
+  directories = Array.from({ length }, (_, index) => (2 + index) as InodeNumber);
+  await hold.acquire({ around: 2 as InodeNumber });
+  // There is no shard to ask for their records.
+  vi.spyOn(hold.known as HeldVolume, 'directoryWith').mockImplementation((ino) => ino);
+}
+
+it.each([
+  { more: -2, isBusy: true, idleMs: 10_001, surplus: [] },
+  { more: -1, isBusy: true, idleMs: 10_001, surplus: [] },
+  { more: 0, isBusy: true, idleMs: 1_999, surplus: [] },
+  { more: 0, isBusy: true, idleMs: 2_001, surplus: [2] },
+  { more: 2, isBusy: false, idleMs: 9_999, surplus: [] },
+  { more: 2, isBusy: false, idleMs: 10_001, surplus: [2, 3, 4] },
+])('gives up idle directories until one more fits on trial: %o', async (row) => {
+  await holdBeyondTrial(row.more);
+  vi.advanceTimersByTime(row.idleMs);
+  expect(hold.surplus(row)).toEqual(row.surplus);
+});
+
+it('gives its surplus back in one command, and keeps what was changed', async () => {
+  await holdBeyondTrial(1);
+  vi.advanceTimersByTime(2_001);
+  await holdBeyondTrial(2);
+  hold.served({ op: 'unlink', parent: 3 as InodeNumber, name: 'a' });
+  await hold.giveBack(hold.surplus({ isBusy: true }));
+  expect(asked.at(-1)).toEqual({ op: 'return-delegation', directory: 2, also: [4, 5] });
+  expect(hold.surplus({ isBusy: true })).toEqual([]);
+  expect(hold.isInUse(3 as InodeNumber)).toBe(true);
+});
+
+it('counts on no directory when giving some back fails', async () => {
+  await holdBeyondTrial(0);
+  outage = new Error('no leader');
+  await expect(hold.giveBack([2 as InodeNumber])).rejects.toBe(outage);
+  expect(hold.known).toBeUndefined();
 });
