@@ -1,4 +1,9 @@
-import { type Attributes, ROOT_INODE, type VolumeNumber } from '@holdfast/protocol';
+import {
+  type Attributes,
+  type InodeNumber,
+  ROOT_INODE,
+  type VolumeNumber,
+} from '@holdfast/protocol';
 import { beforeEach, expect, it, vi } from 'vitest';
 import { HeldEntries } from './held-entries.ts';
 
@@ -7,11 +12,11 @@ const WANTED = { after: 0, count: 9 };
 let held: HeldEntries;
 
 function list(): void {
-  const entries = ['a', 'b', 'c'].map((name, cookie) => ({
+  const entries = ['a', 'b', 'c', 'x'].map((name, cookie) => ({
     name,
     cookie,
     attributes: { ino: cookie + 2 } as Attributes,
-    isHeld: true as const,
+    ...(name !== 'x' && { isHeld: true as const }),
   }));
   held.listed(VOLUME, ROOT_INODE, WANTED, { entries, end: true });
 }
@@ -49,4 +54,10 @@ it('does not for what this host holds itself', () => {
 it('does not long after the listing', () => {
   vi.advanceTimersByTime(5_001);
   expect(relisting('abc')).toEqual([]);
+});
+
+it('does not count the same name in another directory or volume', () => {
+  held.missed(VOLUME, { parent: 9 as InodeNumber, name: 'a' }, () => false);
+  held.missed(2 as VolumeNumber, { parent: ROOT_INODE, name: 'a' }, () => false);
+  expect(relisting('bc')).toEqual(['c']);
 });

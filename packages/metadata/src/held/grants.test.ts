@@ -80,3 +80,29 @@ it('has caches recalled when any one of the new directories may be cached', () =
   expect(shard.code(wishFor({ around, steady: [cached] }))).toBe('DELEGATED');
   expect(hold({ around })).toEqual([around]);
 });
+
+it('leaves out a steady place in a directory that the session holds', () => {
+  const jobs = shard.mkdir('jobs');
+  const steady = [shard.mkdir('a', jobs)];
+  hold({ around: jobs });
+  expect(hold({ steady, shared: [jobs] })).toBeUndefined();
+});
+
+it('grants a directory in place of those below it, however many are held', () => {
+  const jobs = shard.mkdir('jobs');
+  const beside = directories(LIMITS.heldOnTrialMax);
+  hold({ steady: [...beside, shard.mkdir('a', jobs)], shared: [jobs] });
+  expect(hold({ around: jobs })).toEqual([...beside, jobs]);
+});
+
+it('leaves out a steady file that was removed', () => {
+  const { ino } = shard.create('log');
+  shard.do({ op: 'unlink', parent: ROOT_INODE, name: 'log' });
+  expect(hold({ steady: [ino] })).toBeUndefined();
+});
+
+it('sets many inode numbers aside when only one of the new directories is shared', () => {
+  const [around, own] = [shard.mkdir('shared'), shard.mkdir('own')];
+  hold({ around, steady: [own], shared: [around] });
+  expect(shard.create('next').ino - own).toBeGreaterThan(16_384);
+});

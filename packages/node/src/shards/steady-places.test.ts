@@ -41,3 +41,13 @@ it.each<[string, () => unknown]>([
   disturb();
   expect(work(7, 100)).toBeUndefined();
 });
+
+it('finds the directory of a slow task steady', () => {
+  expect(work(8, 7_000)).toBe(DIRECTORY);
+});
+
+it('names a steady file rather than its directory', () => {
+  const log = { ino: 3 as InodeNumber, above: [DIRECTORY, ROOT_INODE] };
+  const told = Array.from({ length: 8 }, (_, change) => places.changed(A, log, 100 * change));
+  expect(told.at(-1)).toBe(log.ino);
+});
