@@ -238,3 +238,12 @@ it('counts on no directory when giving some back fails', async () => {
   await expect(hold.giveBack([2 as InodeNumber])).rejects.toBe(outage);
   expect(hold.known).toBeUndefined();
 });
+
+it('keeps a directory while programs look into it', async () => {
+  await holdBeyondTrial(1);
+  vi.advanceTimersByTime(2_001);
+  hold.seen({ view: 'attributes', ino: 2 as InodeNumber });
+  expect(hold.surplus({ isBusy: true })).toEqual([3, 4]);
+  vi.advanceTimersByTime(2_001);
+  expect(hold.surplus({ isBusy: true })).toEqual([2, 3]);
+});

@@ -192,7 +192,9 @@ export class VolumeHold {
     const count = this.#directories.size + 1 - LIMITS.heldOnTrialMax;
     if (count <= 0) return [];
     const sinceMs = performance.now() - (isBusy ? IDLE_MS : LONG_IDLE_MS);
-    const idle = [...this.#directories].filter(([, { atMs }]) => atMs < sinceMs);
+    const idle = [...this.#directories].filter(
+      ([one, { atMs }]) => atMs < sinceMs && !this.isInUse(one),
+    );
     return idle.slice(0, count).map(([directory]) => directory);
   }
 
