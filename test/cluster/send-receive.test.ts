@@ -138,7 +138,11 @@ describe('a volume that goes to another cluster', () => {
     await run(there, 'volume', 'create', 'v');
     fs.writeFileSync(at(there, 'v', 'mine'), 'mine');
     expect((await refused('v', 'ab')).stderr).toContain('no snapshot that was received from v@a');
-    expect((await refused('v', 'a')).stderr).toContain('the volume is not empty');
+    expect((await refused('v', 'a')).stderr).toMatch(/is not empty.*send with --from/);
+    fs.writeFileSync(file('empty'), '');
+    expect((await refused('v', 'empty')).stderr).toContain('the input is empty');
+    const nowhere = await attempt(here, 'volume', 'send', 'v@a', '-o', file('no/x'));
+    expect(nowhere.stderr).toContain('there is no directory');
     fs.rmSync(at(there, 'v', 'mine'));
     await receive('v', 'a');
     for (let times = 0; times < 2; times++)

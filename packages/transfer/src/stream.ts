@@ -148,7 +148,12 @@ class Order {
 
 async function checkFront(portions: Portions): Promise<Buffer> {
   const front = await portions.take(FRONT_BYTES);
-  if (!front.subarray(0, MAGIC.length).equals(MAGIC.subarray(0, front.length)) || !front.length)
+  if (front.length === 0)
+    throw new HoldfastError(
+      'BAD_REQUEST',
+      "the input is empty; see what 'holdfast volume send' said",
+    );
+  if (!front.subarray(0, MAGIC.length).equals(MAGIC.subarray(0, front.length)))
     throw new HoldfastError(
       'BAD_REQUEST',
       "this is not a stream of 'holdfast volume send'; archives are read by 'holdfast volume import'",

@@ -53,9 +53,13 @@ export async function writeArchive(path: string, bytes: AsyncIterable<Uint8Array
       `${path} is a symbolic link; name the file itself, or remove the link`,
     );
   const part = `${path}.part-${process.pid}`;
-  const file = await open(part, 'wx', (there?.mode ?? 0o666) & 0o666).catch((cause: unknown) => {
-    throw new HoldfastError('BAD_REQUEST', `cannot write ${path}: ${textOf(cause)}`, { cause });
-  });
+  const file = await open(part, 'wx', (there?.mode ?? 0o666) & 0o666).catch(
+    (cause: NodeJS.ErrnoException) => {
+      const why =
+        cause.code === 'ENOENT' ? `there is no directory ${dirname(path)}` : cause.message;
+      throw new HoldfastError('BAD_REQUEST', `cannot write ${path}: ${why}`, { cause });
+    },
+  );
   try {
     // In a directory like /tmp anybody may have put a file there, to be given the archive.
     const isShared = ((await stat(dirname(path))).mode & STICKY) !== 0;

@@ -255,6 +255,6 @@ function restoreLine(
   const { files, skippedFiles, removed, bytesWritten } = counts;
   const [would, stayed] = dryRun ? ['would be restored', 'would stay'] : ['is restored', 'stayed'];
   const there = skippedFiles === 0 ? '' : `, ${skippedFiles} ${stayed} as they were`;
-  const gone = removed === 0 ? '' : `, ${removed} names removed`;
+  const gone = removed === 0 ? '' : `, ${countText(removed, 'name')} removed`;
   return `backup ${snapshot.id.slice(0, ID_SHOWN)} ${would} to ${to}: ${countText(files, 'file')}${there}${gone}, ${bytesText(bytesWritten)}`;
 }

@@ -16,8 +16,8 @@ const ABOUT = `
 The table counts answered requests. Those that have waited for a second or more are named above it.
 Calls that the kernel answers by itself are not counted. A volume is held exclusively while no other
 host uses it. Its changes are then sent within a second, and count as "not sent yet" and "dirty" until then.
-That includes synced ones, which are already safe on the peers' disks. At a recall this host gives a volume
-back because another one uses it: many recalls make both hosts slow.
+Synced changes count too: the peers have logged them safely, but not applied them yet. At a recall this host
+gives a volume back because another one uses it: many recalls make both hosts slow.
 
 Examples:
   holdfast stats                       all mounts of this host, until Ctrl-C

@@ -284,7 +284,12 @@ async function receiveWhole(
     }
     await stage?.discard().catch(() => {}); // what cannot be removed now, the next one removes
     await hold.unmark(mark).catch(() => {});
-    throw withFillAdvice(error, volume.name);
+    if (!isRefused) throw withFillAdvice(error, volume.name);
+    throw new HoldfastError(
+      'CONFLICT',
+      `the volume is not empty, and the stream has a whole snapshot: to update a copy, send with --from and the last snapshot that it received ('holdfast snapshot ls ${volume.name}'); otherwise receive into a new volume`,
+      { cause: error, detail: error.detail },
+    );
   }
 }
 
