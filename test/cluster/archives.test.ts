@@ -12,9 +12,11 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { zstdDecompressSync } from 'node:zlib';
+import { ClusterClient } from '@holdfast/client';
 import { DirectorySource } from '@holdfast/tree';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { MountRoot } from '../../packages/volume-driver/src/mount-root.ts';
+import { exportVolume } from '../../packages/volume-jobs/src/archive-volume.ts';
 import { type LocalCluster, startLocalCluster } from '../demo/local-cluster.ts';
 import { makeSampleTree } from '../trees/sample-tree.ts';
 import { seeTree } from '../trees/whole-tree.ts';
@@ -69,6 +71,28 @@ describe('volumes as archives', () => {
     expect(await seeTree(new DirectorySource(mounted('copy')))).toEqual(
       await seeTree(new DirectorySource(mounted('original'))),
     );
+  });
+
+  it('fail to go out when their snapshot is removed meanwhile', async () => {
+    await done('volume', 'create', 'shrinking');
+    for (let at = 0; at < 100; at++) mkdirSync(join(mounted('shrinking'), String(at)));
+    await done('snapshot', 'create', 'shrinking@s');
+    const client = await ClusterClient.connect({ dataDirectory: cluster.peer(0).dataDirectory });
+    onTestFinished(() => client.close());
+    const fileSystem = client.fileSystem();
+    const list = fileSystem.readDirectory.bind(fileSystem);
+    vi.spyOn(fileSystem, 'readDirectory').mockImplementation(async (...call) => {
+      const page = await list(...call);
+      if (page.entries.length === 100) await done('snapshot', 'rm', 'shrinking@s');
+      return page;
+    });
+    const output = join(scratch, 'earlier.tar');
+    writeFileSync(output, 'an earlier archive');
+    const report = { onProgress() {}, onWarning() {}, signal: new AbortController().signal };
+    const exported = exportVolume(client, { name: 'shrinking@s', output, format: 'tar' }, report);
+    await expect(exported).rejects.toThrow('was removed during the export');
+    expect(readFileSync(output, 'utf8')).toBe('an earlier archive');
+    await done('volume', 'rm', '--force', 'shrinking');
   });
 
   it('go out as zip that unzip finds right', async () => {
