@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process';
 import {
   appendFileSync,
   mkdirSync,
@@ -9,8 +10,8 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DirectorySink } from '@holdfast/tree';
-import { expect, it } from 'vitest';
-import { copyDirectory } from './directory-copy.ts';
+import { expect, it, onTestFinished } from 'vitest';
+import { copyDirectory, directoryStamp } from './directory-copy.ts';
 
 it('copies a directory that nobody changes, and tells when somebody did', async () => {
   const root = mkdtempSync(join(tmpdir(), 'holdfast-copy-'));
@@ -38,4 +39,15 @@ it('copies a directory that nobody changes, and tells when somebody did', async 
   } finally {
     rmSync(root, { recursive: true });
   }
+});
+
+it('has another stamp after a change that lies deeper than a path can be long', async () => {
+  const root = mkdtempSync(join(tmpdir(), 'holdfast-copy-'));
+  onTestFinished(() => void execFileSync('rm', ['-r', root]));
+  const down = 'for _ in {1..20}; do mkdir -p "$0" && cd "$0"; done; touch "$1"';
+  const stampWith = (file: string): Promise<string> => {
+    execFileSync('bash', ['-ec', down, 'd'.repeat(255), file], { cwd: root });
+    return directoryStamp(root);
+  };
+  expect(await stampWith('one')).not.toBe(await stampWith('two'));
 });

@@ -2,7 +2,7 @@
 import { hash } from 'node:crypto';
 import { lstat, readdir } from 'node:fs/promises';
 import { HoldfastError, type RestoreProgress } from '@holdfast/protocol';
-import { copyTree, DirectorySource, type TreeSink } from '@holdfast/tree';
+import { bytesOf, copyTree, DirectorySource, type TreeSink, withDirectory } from '@holdfast/tree';
 
 /** Bytes of a block in st_blocks. */
 const BLOCK_BYTES = 512;
@@ -16,15 +16,17 @@ interface Measure {
   readonly changedNs: bigint;
 }
 
-/** Ignores what is removed meanwhile: that shows in the directory. Paths are bytes, since names need not be UTF-8. */
-async function measured(directory: Buffer): Promise<Measure> {
+/** Ignores what is removed meanwhile: that shows in the directory. Paths are latin1, since names need not be UTF-8. */
+async function measured(directory: string): Promise<Measure> {
   let [files, bytes] = [0, 0];
-  let { ctimeNs: changedNs } = await lstat(directory, { bigint: true });
-  for (const entry of await readdir(directory, { withFileTypes: true, encoding: 'buffer' })) {
-    const path = Buffer.concat([directory, Buffer.from('/'), entry.name]);
+  const itself = bytesOf(`${directory}/.`);
+  let { ctimeNs: changedNs } = await lstat(itself, { bigint: true });
+  for (const entry of await readdir(itself, { withFileTypes: true, encoding: 'buffer' })) {
+    const name = entry.name.toString('latin1');
+    // By its descriptor: the whole path may be longer than the kernel takes.
     const found = entry.isDirectory()
-      ? await measured(path).catch(() => NOTHING)
-      : await ofOne(path);
+      ? await withDirectory(directory, name, measured).catch(() => NOTHING)
+      : await ofOne(bytesOf(`${directory}/${name}`));
     files += found.files;
     bytes += found.bytes;
     changedNs += found.changedNs;
@@ -48,7 +50,7 @@ function stampOf({ changedNs }: Measure): string {
 
 /** 64 hexadecimal digits that stay the same until anything in the directory changes. Reads no file's content. */
 export async function directoryStamp(directory: string): Promise<string> {
-  return stampOf(await measured(Buffer.from(directory)));
+  return stampOf(await measured(Buffer.from(directory).toString('latin1')));
 }
 
 /**
@@ -63,7 +65,7 @@ export async function copyDirectory(
     signal,
   }: { readonly onProgress: (progress: RestoreProgress) => void; readonly signal: AbortSignal },
 ): Promise<string> {
-  const expected = await measured(Buffer.from(directory));
+  const expected = await measured(Buffer.from(directory).toString('latin1'));
   await copyTree(sink, {
     source: new DirectorySource(directory),
     signal,
