@@ -7,6 +7,7 @@ import {
   readdirSync,
   readFileSync,
   rmSync,
+  symlinkSync,
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -73,27 +74,33 @@ describe('volumes as archives', () => {
     );
   });
 
-  it('fail to go out when their snapshot is removed meanwhile', async () => {
-    await done('volume', 'create', 'shrinking');
-    for (let at = 0; at < 100; at++) mkdirSync(join(mounted('shrinking'), String(at)));
-    await done('snapshot', 'create', 'shrinking@s');
-    const client = await ClusterClient.connect({ dataDirectory: cluster.peer(0).dataDirectory });
-    onTestFinished(() => client.close());
-    const fileSystem = client.fileSystem();
-    const list = fileSystem.readDirectory.bind(fileSystem);
-    vi.spyOn(fileSystem, 'readDirectory').mockImplementation(async (...call) => {
-      const page = await list(...call);
-      if (page.entries.length === 100) await done('snapshot', 'rm', 'shrinking@s');
-      return page;
-    });
-    const output = join(scratch, 'earlier.tar');
-    writeFileSync(output, 'an earlier archive');
-    const report = { onProgress() {}, onWarning() {}, signal: new AbortController().signal };
-    const exported = exportVolume(client, { name: 'shrinking@s', output, format: 'tar' }, report);
-    await expect(exported).rejects.toThrow('was removed during the export');
-    expect(readFileSync(output, 'utf8')).toBe('an earlier archive');
-    await done('volume', 'rm', '--force', 'shrinking');
-  });
+  it.each([
+    ['directories', (path: string) => mkdirSync(path)],
+    ['symlinks', (path: string) => symlinkSync('target', path)],
+  ])(
+    'fail to go out when their snapshot is removed before its %s are read',
+    async (volume, make) => {
+      await done('volume', 'create', volume);
+      for (let at = 0; at < 100; at++) make(join(mounted(volume), String(at)));
+      await done('snapshot', 'create', `${volume}@s`);
+      const client = await ClusterClient.connect({ dataDirectory: cluster.peer(0).dataDirectory });
+      onTestFinished(() => client.close());
+      const fileSystem = client.fileSystem();
+      const list = fileSystem.readDirectory.bind(fileSystem);
+      vi.spyOn(fileSystem, 'readDirectory').mockImplementation(async (...call) => {
+        const page = await list(...call);
+        if (page.entries.length === 100) await done('snapshot', 'rm', `${volume}@s`);
+        return page;
+      });
+      const output = join(scratch, 'earlier.tar');
+      writeFileSync(output, 'an earlier archive');
+      const report = { onProgress() {}, onWarning() {}, signal: new AbortController().signal };
+      const exported = exportVolume(client, { name: `${volume}@s`, output, format: 'tar' }, report);
+      await expect(exported).rejects.toThrow('was removed while it was being read');
+      expect(readFileSync(output, 'utf8')).toBe('an earlier archive');
+      await done('volume', 'rm', '--force', volume);
+    },
+  );
 
   it('go out as zip that unzip finds right', async () => {
     const file = join(scratch, 'original.zip');

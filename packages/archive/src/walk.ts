@@ -10,9 +10,6 @@ import {
 import type { ArchiveWarning } from './entry.ts';
 import { ARCHIVE_LIMITS } from './limits.ts';
 
-/** What is told of an entry that is left out because it is gone. */
-export const REMOVED_WARNING = 'was removed meanwhile';
-
 /** An entry of a walk. */
 export interface Walked {
   /** Names from the root, joined by '/'; '' is the root. */
@@ -191,7 +188,7 @@ class Walk {
         yield { path: path === '' ? child.name : `${path}/${child.name}`, entry: child };
     } catch (error) {
       if (!isGone(error)) throw error;
-      this.#warn(path, REMOVED_WARNING);
+      this.#warn(path, 'was removed meanwhile');
     }
   }
 
@@ -212,7 +209,7 @@ class Walk {
     } catch (error) {
       if (!isGone(error)) throw error;
       this.#names.lose(entry, path);
-      this.#warn(path, REMOVED_WARNING);
+      this.#warn(path, 'was removed meanwhile');
       return undefined;
     }
   }

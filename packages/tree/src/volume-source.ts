@@ -49,9 +49,13 @@ function entryOf(
   };
 }
 
+function isGone(error: unknown): boolean {
+  return ['ENOENT', 'ESTALE'].includes(codeOf(error) ?? '');
+}
+
 /** What is removed while it is read is NOT_FOUND, as the seam promises. */
 function failed(error: unknown, path: string): unknown {
-  if (!['ENOENT', 'ESTALE'].includes(codeOf(error) ?? '')) return error;
+  if (!isGone(error)) return error;
   return new HoldfastError('NOT_FOUND', `${nameText(path)} is gone`, {
     cause: error,
     detail: { path },
@@ -110,25 +114,34 @@ class VolumeFile implements SourceFile {
   }
 }
 
+interface VolumeSourceOptions {
+  readonly signal?: AbortSignal;
+  /**
+   * What its entries show as their device, the number of the root's volume by default. A snapshot has
+   * another number each time; shown under its volume's, its files are the same as before.
+   */
+  readonly device?: VolumeNumber;
+  /** Nothing goes from a snapshot unless all of it does. That throws ESTALE, since readers may skip what is NOT_FOUND. */
+  readonly isSnapshot?: boolean;
+}
+
 /** A {@link TreeSource} over a directory of the namespace. It reads as root and needs no mount. */
 export class VolumeSource implements TreeSource {
   readonly #fileSystem: FileSystem;
   readonly #root: NodeReference;
   readonly #context: RequestContext;
   readonly #device: VolumeNumber;
+  readonly #isSnapshot: boolean;
 
-  /**
-   * `device`: what its entries show as their device, the number of the root's volume by default. A
-   * snapshot has another number each time; shown under its volume's, its files are the same as before.
-   */
   constructor(
     fileSystem: FileSystem,
     root: NodeReference,
-    { signal, device = root.volume }: { signal?: AbortSignal; device?: VolumeNumber } = {},
+    { signal, device = root.volume, isSnapshot = false }: VolumeSourceOptions = {},
   ) {
     this.#fileSystem = fileSystem;
     this.#root = root;
     this.#device = device;
+    this.#isSnapshot = isSnapshot;
     const asked = { uid: 0, gid: 0, pid: 0, requestId: 0 };
     this.#context = signal === undefined ? asked : { ...asked, signal };
   }
@@ -156,10 +169,11 @@ export class VolumeSource implements TreeSource {
     let [name, node]: [string, NodeReference] = ['', this.#root];
     let found: SourceEntry | undefined;
     for (name of path.split('/')) {
-      const parent = node;
-      const answer = await this.#attempt(path, () =>
-        this.#fileSystem.lookup(parent, name, this.#context),
-      );
+      const answer = await this.#fileSystem
+        .lookup(node, name, this.#context)
+        .catch((error: unknown) => {
+          throw failed(error, path);
+        });
       node = answer.node;
       found = await this.#listed({ name, ...answer });
     }
@@ -203,7 +217,7 @@ export class VolumeSource implements TreeSource {
       try {
         values.push({ name, value: await this.#fileSystem.getXattr(node, name, this.#context) });
       } catch (error) {
-        if (codeOf(error) !== 'ENODATA') throw failed(error, path);
+        if (codeOf(error) !== 'ENODATA') throw this.#failed(error, path);
       }
     }
     return values;
@@ -241,8 +255,8 @@ export class VolumeSource implements TreeSource {
       const target = await this.#fileSystem.readLink(node, this.#context);
       return entryOf(name, node, attributes, { device, target });
     } catch (error) {
-      if (['ENOENT', 'ESTALE'].includes(codeOf(error) ?? '')) return undefined;
-      throw error;
+      if (isGone(error) && !this.#isSnapshot) return undefined;
+      throw this.#failed(error, name);
     }
   }
 
@@ -250,7 +264,13 @@ export class VolumeSource implements TreeSource {
     try {
       return await step();
     } catch (error) {
-      throw failed(error, path);
+      throw this.#failed(error, path);
     }
+  }
+
+  #failed(error: unknown, path: string): unknown {
+    if (!this.#isSnapshot || !isGone(error)) return failed(error, path);
+    const message = 'the snapshot or its volume was removed while it was being read';
+    return new HoldfastError('ESTALE', message, { cause: error });
   }
 }

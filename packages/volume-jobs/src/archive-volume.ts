@@ -6,7 +6,6 @@ import {
   type ImportLimits,
   importFile,
   importTree,
-  REMOVED_WARNING,
 } from '@holdfast/archive';
 import type { ClusterClient } from '@holdfast/client';
 import { HoldfastError, parseSnapshotName, type VolumePolicy } from '@holdfast/protocol';
@@ -46,19 +45,10 @@ export async function exportVolume(
   if (volume === undefined)
     throw new HoldfastError('NOT_FOUND', `there is no volume '${wanted.volume}'`);
   const of = { volume, ...(wanted.name === undefined ? {} : { name: wanted.name }) };
-  // Nothing goes from a snapshot unless all of it does.
-  const warn = (path: string, text: string): void => {
-    if (text === REMOVED_WARNING)
-      throw new HoldfastError(
-        'NOT_FOUND',
-        `volume '${volume.name}' or its snapshot was removed during the export`,
-      );
-    onWarning(path, text);
-  };
   try {
     return await withSnapshot(client, of, async ({ root }) => {
-      const source = new VolumeSource(client.fileSystem(), root, { signal });
-      const { bytes, counts } = exportTree(source, { format, onProgress, onWarning: warn, signal });
+      const source = new VolumeSource(client.fileSystem(), root, { signal, isSnapshot: true });
+      const { bytes, counts } = exportTree(source, { format, onProgress, onWarning, signal });
       await writeArchive(output, bytes);
       return counts;
     });

@@ -136,7 +136,7 @@ function headerOf(client: ClusterClient, { volume, held }: Sending): StreamHeade
 }
 
 function sourceOf(client: ClusterClient, { root }: SnapshotInUse, signal: AbortSignal) {
-  return new VolumeSource(client.fileSystem(), root, { signal });
+  return new VolumeSource(client.fileSystem(), root, { signal, isSnapshot: true });
 }
 
 async function sendWhole(

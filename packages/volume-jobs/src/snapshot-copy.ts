@@ -218,7 +218,7 @@ export async function copyFromSnapshot(
   let leftBeside: string | undefined;
   try {
     return await withSnapshot(client, { volume, name: from.snapshot }, async (held) => {
-      const source = new VolumeSource(fileSystem, held.root, { signal });
+      const source = new VolumeSource(fileSystem, held.root, { signal, isSnapshot: true });
       const path = asBytes(from.names.join('/'));
       const entry = await source.find(path).catch((error: unknown) => {
         throw missingIn(error, from);

@@ -140,7 +140,11 @@ export async function backupVolume(
   try {
     return await withBackupSnapshot(client, of, async ({ snapshot, root, holdBase }) => {
       const { usedBytes, usedInodes } = snapshot;
-      const whole = new VolumeSource(client.fileSystem(), root, { signal, device: record.number });
+      const whole = new VolumeSource(client.fileSystem(), root, {
+        signal,
+        device: record.number,
+        isSnapshot: true,
+      });
       const source = async (parent: BackupSnapshot | undefined): Promise<TreeSource> => {
         const base = await holdBase(baseOf(parent, record));
         const span = { from: base?.generation ?? 0, to: snapshot.generation };
