@@ -287,7 +287,7 @@ async function receiveWhole(
     if (!isRefused) throw withFillAdvice(error, volume.name);
     throw new HoldfastError(
       'CONFLICT',
-      `the volume is not empty, and the stream has a whole snapshot: to update a copy, send with --from and the last snapshot that it received ('holdfast snapshot ls ${volume.name}'); otherwise receive into a new volume`,
+      `the volume is not empty, and the stream has a whole snapshot: to update a copy, send with --from and the last snapshot that it received ('holdfast snapshot ls ${volume.name}'); otherwise receive into a new volume, or empty it first`,
       { cause: error, detail: error.detail },
     );
   }
