@@ -121,7 +121,7 @@ interface VolumeSourceOptions {
    * another number each time; shown under its volume's, its files are the same as before.
    */
   readonly device?: VolumeNumber;
-  /** Nothing goes from a snapshot unless all of it does. That throws ESTALE, since readers may skip what is NOT_FOUND. */
+  /** A missing entry then means that the snapshot was removed. That throws ESTALE, because readers may skip NOT_FOUND. */
   readonly isSnapshot?: boolean;
 }
 

@@ -23,7 +23,7 @@ interface PageSeen {
 /** Each lookup waits for a recall of its own. A listing with all attributes has them recalled side by side. */
 export class HeldEntries {
   readonly #names = new LRUCache<string, { ino: InodeNumber; page: PageSeen }>({ max: NAMES_MAX });
-  /** Directories that were listed again at their first held name, while no other one has been looked up since. */
+  /** Directories that were listed again after only one lookup. A lookup of another held name shows that this was right, and removes them. */
   readonly #guesses = new LRUCache<string, InodeNumber>({ max: NAMES_MAX });
 
   /** A program has got a page of a directory. */
