@@ -9,7 +9,6 @@ import {
   type FileSystem,
   HoldfastError,
   membersOf,
-  type NodeReference,
   type PeerNumber,
   type SessionId,
   type SessionNotice,
@@ -31,6 +30,7 @@ import { SnapshotNumbers } from './file-system/snapshots/snapshot-numbers.ts';
 import { withSnapshots } from './file-system/snapshots/with-snapshots.ts';
 import { spaceOfPeers } from './file-system/space.ts';
 import type { ListAccess } from './file-system/volume-list.ts';
+import { answerLeader } from './leader-questions.ts';
 import { Repositories } from './repositories.ts';
 import { FileJournal, MemoryJournal } from './session/journal.ts';
 import { Session } from './session/session.ts';
@@ -370,36 +370,8 @@ export class ClusterClient {
     if (method !== 'session.notice') return;
     const told = header as { shard: ShardId; session: SessionId; notice: SessionNotice };
     this.#session?.notice(told);
-    const { shard, session, notice } = told;
-    if (notice.notice === 'confirm-locks' || notice.notice === 'volume-wanted')
-      void this.#answer({ shard, session, notice });
-  }
-
-  /** An outage on the way is left to the next question: the shard asks again. */
-  async #answer(asked: {
-    readonly shard: ShardId;
-    readonly session: SessionId;
-    readonly notice: Extract<SessionNotice, { notice: 'confirm-locks' | 'volume-wanted' }>;
-  }): Promise<void> {
-    const { shard, session, notice } = asked;
-    const { question } = notice;
-    try {
-      const isUsed =
-        notice.notice === 'volume-wanted'
-          ? notice.isAttached || (await this.#fileSystem?.leaving.leave(notice.volume)) === true
-          : await this.#confirmLocks(notice);
-      const answer = { shard, session, question, isUsed };
-      await this.cluster.callLeader(shard, 'meta.answer', answer);
-    } catch (error) {
-      if (!(error instanceof HoldfastError)) throw error;
-    }
-  }
-
-  /** The locks of all files that were closed before are given up. */
-  async #confirmLocks({ volume, ino }: NodeReference): Promise<false> {
-    await this.#fileSystem?.lockWanted({ volume, ino });
-    await this.#writeBehind?.sync(volume);
-    return false;
+    const parts = { fileSystem: this.#fileSystem, writeBehind: this.#writeBehind };
+    void answerLeader(told, { cluster: this.cluster, ...parts });
   }
 
   #sessionNotice(shard: ShardId, notice: SessionNotice): void {

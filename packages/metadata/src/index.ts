@@ -53,6 +53,7 @@ export {
   changesUncached,
   filesChangedBy,
   inodeNamed,
+  lastChangeAround,
   nextInodeOf,
   type Position,
   positionOf,

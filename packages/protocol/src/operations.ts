@@ -366,8 +366,10 @@ export interface OperationAnswer {
     readonly isShared?: boolean;
     /** Added by the leader: locks in what is now held exclusively, for which other sessions wait. */
     readonly awaited?: readonly AwaitedLock[];
-    /** Some answers may say `isUncached` while it lasts. */
+    /** The volume has uncached parts, so some answers may say `isUncached` while it lasts. */
     readonly hasUncached?: boolean;
+    /** Other sessions hold directories. Answers about these may say `isUncached` too. */
+    readonly isBesideHolds?: boolean;
   };
   /** Added by the leader to a change of files: the `placeOf` of what other sessions have changed just now. */
   readonly othersAt?: readonly InodeNumber[];

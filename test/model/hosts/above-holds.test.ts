@@ -4,6 +4,8 @@ import { pause } from './virtual-time.ts';
 
 const SETTLING_MS = 12_000;
 const COUNTED_MS = 3_000;
+/** More than are left to peeks. */
+const TASKS = Array.from('abcdefghi', (name) => `/jobs/${name}`);
 
 let files = 0;
 
@@ -24,7 +26,7 @@ async function work(
     await host.call((context) => host.files.getAttributes(jobs, context));
     for (const task of tasks) await host.make(`${task}/${files++}`);
   };
-  await Promise.all([every(4, step), every(250, beside)]);
+  await Promise.all([every(4 * tasks.length, step), every(250, beside)]);
 }
 
 async function settle(host: PathHost, beside: () => Promise<unknown>): Promise<void> {
@@ -61,15 +63,14 @@ describe('the directory above a hold', () => {
 
   it('has all its holds recalled together when a second listed one is looked up', () =>
     withTwoHosts(async (a, b) => {
-      const tasks = ['/jobs/a', '/jobs/b', '/jobs/c'];
-      for (const path of ['/jobs', ...tasks]) await a.make(path, 'directory');
+      for (const path of ['/jobs', ...TASKS]) await a.make(path, 'directory');
       const held = async () => (await jobsOn(b)).filter(({ isHeld }) => isHeld).length;
-      await work(a, SETTLING_MS, held, tasks);
-      expect(await held()).toBe(3);
+      await work(a, SETTLING_MS, held, TASKS);
+      expect(await held()).toBe(9);
       await b.stat('/jobs/c');
-      expect(await held()).toBe(2);
-      await work(a, COUNTED_MS, held, tasks);
-      expect(await held()).toBe(3);
+      expect(await held()).toBe(9);
+      await work(a, COUNTED_MS, held, TASKS);
+      expect(await held()).toBe(9);
       await b.stat('/jobs/c');
       await b.stat('/jobs/b');
       expect(await held()).toBe(0);
@@ -77,15 +78,14 @@ describe('the directory above a hold', () => {
 
   it('stays cached while `ls -l` goes through it, although the holder works on', () =>
     withTwoHosts(async (a, b) => {
-      const tasks = ['/jobs/a', '/jobs/b', '/jobs/c'];
-      for (const path of ['/jobs', ...tasks]) await a.make(path, 'directory');
-      await work(a, SETTLING_MS, () => jobsOn(b), tasks);
+      for (const path of ['/jobs', ...TASKS]) await a.make(path, 'directory');
+      await work(a, SETTLING_MS, () => jobsOn(b), TASKS);
       for (const nlink of [3, 4]) {
         await a.make(`/jobs/c/sub${nlink}`, 'directory');
-        const working = work(a, COUNTED_MS, () => b.stat('/jobs'), tasks);
-        expect(await jobsOn(b)).toMatchObject(tasks.map(() => ({ isHeld: true })));
+        const working = work(a, COUNTED_MS, () => b.stat('/jobs'), TASKS);
+        expect(await jobsOn(b)).toMatchObject(TASKS.map(() => ({ isHeld: true })));
         const { recalls } = b;
-        for (const task of tasks) await b.stat(task).then(() => pause(40));
+        for (const task of TASKS) await b.stat(task).then(() => pause(12));
         expect((await b.stat('/jobs/c')).attributes.nlink).toBe(nlink);
         expect(b.recalls).toBe(recalls);
         await working;

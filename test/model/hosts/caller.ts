@@ -26,6 +26,8 @@ const SHARED_CALLS = 120;
 const SHARED_PAUSE_MS = 120;
 /** Calls on files of a host that has moved in. */
 const FILE_CALLS = 150;
+/** Milliseconds between them when some are looks at another host's files: long enough for these to stay peeks. */
+const PEEK_PAUSE_MS = 40;
 /** Directories of a host with several tasks, and how often it goes through all of them. */
 const TASKS = 4;
 const TASK_ROUNDS = 30;
@@ -101,6 +103,32 @@ export class Caller {
       for (const parent of own) await this.#useFileIn(parent);
       if (random.chance(0.05)) await this.#overlook(1);
     }
+  }
+
+  /** Changes files in its host's directory all the time, and keeps looking at those of the next host. After {@link moveIn}. */
+  async workAndPeek(host: number): Promise<void> {
+    const { random } = this.#options;
+    const find = async (parent: number, name: string): Promise<number> =>
+      Number(await this.#names({ op: 'lookup', parent, name }));
+    const all = await find(1, 'a');
+    if (Number.isNaN(all)) return;
+    const own = await find(all, NAMES[host] as string);
+    const other = await find(all, NAMES[(host + 1) % NAMES.length] as string);
+    for (let call = 0; call < FILE_CALLS && !Number.isNaN(own + other); call += 1) {
+      await pause(random.around(PEEK_PAUSE_MS));
+      const lot = random.unit();
+      if (lot < 0.7) await this.#useFileIn(own);
+      else if (lot < 0.75) await this.#list(other);
+      else await this.#readOne({ parent: other, name: random.pick(NAMES) });
+    }
+  }
+
+  async #readOne(place: Place): Promise<void> {
+    await this.close();
+    await this.#openOne(place);
+    const [file] = this.#open;
+    if (file !== undefined) await this.#lookAtFile(file);
+    await this.close();
   }
 
   /** Works mostly in its own directory, sometimes in one below that, and seldom in that of another host. */

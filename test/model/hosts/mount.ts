@@ -1,15 +1,15 @@
 /** The mount daemon of one host: the client as it is, over the network of a test. */
-import {
-  type Command,
-  type FileSystem,
-  HoldfastError,
-  type InodeNumber,
-  type NodeReference,
-  type SessionId,
-  type VolumeRecord,
+import type {
+  Command,
+  FileSystem,
+  InodeNumber,
+  NodeReference,
+  SessionId,
+  VolumeRecord,
 } from '@holdfast/protocol';
 import { ClusterFileSystem } from '../../../packages/client/src/file-system/cluster-file-system.ts';
 import { FileData } from '../../../packages/client/src/file-system/file-data.ts';
+import { answerLeader } from '../../../packages/client/src/leader-questions.ts';
 import { FileJournal } from '../../../packages/client/src/session/journal.ts';
 import { Session } from '../../../packages/client/src/session/session.ts';
 import { wallClockNs } from '../../../packages/client/src/wall-clock.ts';
@@ -139,15 +139,8 @@ export class Mount {
 
   #notice(header: SessionNoticeHeader): void {
     this.#session.notice(header);
-    const { shard, session, notice } = header;
-    if (notice.notice !== 'confirm-locks') return;
-    const answer = { shard, session, question: notice.question, isUsed: false };
-    void this.writeBehind
-      .sync(VOLUME)
-      .then(() => this.wire.callLeader(shard, 'meta.answer', answer))
-      .catch((error: unknown) => {
-        if (!(error instanceof HoldfastError)) throw error;
-      });
+    const parts = { fileSystem: this.#cluster, writeBehind: this.writeBehind };
+    void answerLeader(header, { cluster: this.wire as never, ...parts });
   }
 
   get sessionId(): SessionId {

@@ -11,8 +11,8 @@ const VOLUME = 1 as VolumeNumber;
 const WANTED = { after: 0, count: 9 };
 let held: HeldEntries;
 
-function list(): void {
-  const entries = ['a', 'b', 'c', 'x'].map((name, cookie) => ({
+function list(names = 'abcdefghix'): void {
+  const entries = Array.from(names, (name, cookie) => ({
     name,
     cookie,
     attributes: { ino: cookie + 2 } as Attributes,
@@ -45,6 +45,11 @@ it('does at the first name of the page, unless that was the only one looked up l
     return relisting(names).join('');
   });
   expect(rounds).toEqual(['a', 'a', '', 'b', 'a']);
+});
+
+it('does not for a few, into which it can peek', () => {
+  list('abcdefgh');
+  expect(relisting('abc')).toEqual([]);
 });
 
 it('does not for what this host holds itself', () => {

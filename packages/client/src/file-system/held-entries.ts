@@ -10,6 +10,8 @@ const NAMES_MAX = 1_024;
 const FOLLOWS_MS = 5_000;
 /** Lookups in one page after which the others are expected too. */
 const LOOKUPS_MIN = 2;
+/** Up to so many held entries of a page are left to peeks, which end no hold. For more, that would take too long. */
+const PEEKED_MAX = 8;
 
 interface PageSeen {
   readonly wanted: EntriesWanted;
@@ -20,7 +22,7 @@ interface PageSeen {
   isListedAgain: boolean;
 }
 
-/** Each lookup waits for a recall of its own. A listing with all attributes has them recalled side by side. */
+/** Each lookup waits for a peek or a recall of its own. A listing with all attributes has them recalled side by side. */
 export class HeldEntries {
   readonly #names = new LRUCache<string, { ino: InodeNumber; page: PageSeen }>({ max: NAMES_MAX });
   /** Directories that were listed again after only one lookup. A lookup of another held name shows that this was right, and removes them. */
@@ -61,9 +63,10 @@ export class HeldEntries {
     if (page.isListedAgain || isOwn(ino) || performance.now() - page.atMs > FOLLOWS_MS)
       return undefined;
     const ofOthers = page.held.filter((one) => !isOwn(one));
+    if (ofOthers.length <= PEEKED_MAX) return undefined;
     const directory = `${volume}/${name.parent}`;
     // Waiting for a second lookup is surer. But by then the first one's holder has mostly recalled this host's cache.
-    const isGuessed = ofOthers.length > 1 && ofOthers[0] === ino && !this.#guesses.has(directory);
+    const isGuessed = ofOthers[0] === ino && !this.#guesses.has(directory);
     if (isGuessed) this.#guesses.set(directory, ino);
     page.isListedAgain = isGuessed || ++page.lookups === LOOKUPS_MIN;
     return page.isListedAgain ? page.wanted : undefined;

@@ -364,10 +364,12 @@ export class VolumeMetadata {
     return this.#delegations.validMs(volume) > 0;
   }
 
-  /** Whether what is learned of an inode may be cached now. Beside uncached parts, only its attributes can tell. */
+  /** Whether what is learned of an inode may be cached now. Where something is uncached, mostly only its attributes can tell. */
   isCached({ volume, ino }: NodeReference): boolean {
     if (!this.#delegations.hasUncached(volume)) return this.hasDelegation(volume);
-    return this.known(volume, ino) !== undefined;
+    if (this.known(volume, ino) !== undefined) return true;
+    if (this.#delegations.hasUncachedParts(volume)) return false;
+    return this.hasDelegation(volume) && this.#session.holdOf({ volume, ino }) !== undefined;
   }
 
   /** Whether an inode was last found to be uncached, under a delegation that still counts. */

@@ -53,6 +53,8 @@ interface Hold {
   isShared: boolean;
   /** Parts of the volume may not be cached all the same. */
   hasUncached: boolean;
+  /** Nor may the directories that other sessions hold. */
+  isBesideHolds: boolean;
   /** A recall has come since it was last given back. The shard may be waiting anew, so it is given back once more. */
   isWanted: boolean;
   /** Set while recalls are put off: see {@link Delegations.keep}. */
@@ -145,6 +147,11 @@ export class Delegations {
 
   /** Whether answers may say `isUncached` under the present delegation. */
   hasUncached(volume: VolumeNumber): boolean {
+    return this.hasUncachedParts(volume) || this.#holds.get(volume)?.isBesideHolds === true;
+  }
+
+  /** Whether that goes for more than what other sessions hold. */
+  hasUncachedParts(volume: VolumeNumber): boolean {
     return this.#holds.get(volume)?.hasUncached === true;
   }
 
@@ -244,6 +251,7 @@ export class Delegations {
       hold.heldAtMs = now;
       hold.isShared = delegation?.isShared === true;
       if (hold.state === 'held') hold.hasUncached = delegation?.hasUncached === true;
+      hold.isBesideHolds = delegation?.isBesideHolds === true;
       hold.askAtMs = now + hold.coolMs;
     } catch (error) {
       if (isAwaited()) hold.state = 'none';
@@ -283,6 +291,7 @@ export class Delegations {
         silences: 0,
         isShared: false,
         hasUncached: false,
+        isBesideHolds: false,
         isWanted: false,
         stopKeeping: undefined,
       };

@@ -11,7 +11,7 @@ import {
 } from '@holdfast/protocol';
 import type { AnsweredStep } from './log-records.ts';
 import { withNetLocks } from './net-locks.ts';
-import { bytesOf, OF_LOCKS, type WriteExtents } from './steps.ts';
+import { bytesOf, filesOfStep, type WriteExtents } from './steps.ts';
 
 /** Steps after which programs see the same files, times and locks as after `steps`. */
 export function netEffect(steps: readonly AnsweredStep[]): readonly AnsweredStep[] {
@@ -67,7 +67,7 @@ function withWritesJoined(steps: readonly AnsweredStep[]): readonly AnsweredStep
   for (const [at, step] of steps.entries()) {
     const { operation, answer } = step;
     if (operation.op !== 'write-extents' || !mayJoin(operation, answer)) {
-      for (const ino of filesChangedBy(step)) open.delete(ino);
+      for (const ino of filesOfStep(step)) open.delete(ino);
       continue;
     }
     let run = open.get(operation.ino);
@@ -102,13 +102,6 @@ function mayJoin(write: WriteExtents, { attributes }: OperationAnswer): boolean 
 
 function isAllData({ extents }: WriteExtents): boolean {
   return extents.length > 0 && extents.every(({ source }) => source.kind !== 'zero');
-}
-
-function filesChangedBy({ operation, answer }: AnsweredStep): readonly (InodeNumber | undefined)[] {
-  if (OF_LOCKS.has(operation.op)) return [];
-  if (operation.op === 'release-orphans') return operation.inos;
-  if (operation.op === 'note-accesses') return operation.accesses.map(({ ino }) => ino);
-  return 'ino' in operation ? [operation.ino] : [answer.attributes?.ino, answer.replaced?.ino];
 }
 
 function fits({ last, bytes, extents }: Run, write: WriteExtents): boolean {

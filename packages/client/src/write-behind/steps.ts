@@ -3,11 +3,13 @@ import {
   type BatchStep,
   type ChunkId,
   type ExtentWrite,
+  type InodeNumber,
   LIMITS,
   mayBeSentLater,
   type Operation,
   type OperationName,
 } from '@holdfast/protocol';
+import type { AnsweredStep } from './log-records.ts';
 
 /** Bytes above which an operation is not sent with others: with its answer it must fit into a batch. */
 const STEP_BYTES_MAX = 260 * 1024;
@@ -38,6 +40,25 @@ export const OF_LOCKS: ReadonlySet<OperationName> = new Set<OperationName>([
   'set-lock',
   'release-locks',
 ]);
+
+/** The inodes that a step changes, without the directories of its names. */
+export function filesOfStep({
+  operation,
+  answer,
+}: AnsweredStep): readonly (InodeNumber | undefined)[] {
+  if (OF_LOCKS.has(operation.op)) return [];
+  if (operation.op === 'release-orphans') return operation.inos;
+  if (operation.op === 'note-accesses') return operation.accesses.map(({ ino }) => ino);
+  return 'ino' in operation ? [operation.ino] : [answer.attributes?.ino, answer.replaced?.ino];
+}
+
+/** Whether a step changes an inode, one of its names, or a name in it. Locks do not count. */
+export function changesInode(step: AnsweredStep, ino: InodeNumber): boolean {
+  const { operation } = step;
+  if ('parent' in operation && operation.parent === ino) return true;
+  if ('newParent' in operation && operation.newParent === ino) return true;
+  return filesOfStep(step).includes(ino);
+}
 
 /** Bytes of a file that extents fill. */
 export function bytesOf(extents: readonly ExtentWrite[]): number {

@@ -20,7 +20,6 @@ import type { ExecuteOptions, VolumeAddress } from '../session/session.ts';
 import { tellAfterRefusal } from './after-refusal.ts';
 import { touchesAny } from './awaited-locks.ts';
 import { ChangeGate } from './change-gate.ts';
-import type { ChangeLog } from './change-log.ts';
 import { DirectoryReturns } from './directory-returns.ts';
 import { LastChanges } from './last-changes.ts';
 import { answerOf, isConflict, leaveRefusal } from './outcomes.ts';
@@ -30,6 +29,7 @@ import { SequentialWrites } from './sequential-writes.ts';
 import { endingFor, isStep } from './steps.ts';
 import type { VolumeChangesOptions } from './volume-changes-options.ts';
 import { type AttributesView, VolumeHold } from './volume-hold.ts';
+import { VolumePeeks } from './volume-peeks.ts';
 import { VolumeSender } from './volume-sender.ts';
 
 const WAITING = { mayWait: true };
@@ -48,6 +48,7 @@ export class VolumeChanges {
   readonly #lockWaits: AwaitedLock[] = [];
   readonly #lastChanges = new LastChanges();
   readonly #returns: DirectoryReturns;
+  readonly peeks: VolumePeeks;
   /** Others want to look: the right to write behind is being given back. */
   #sharing: Promise<boolean> | undefined;
   /** Calls that are about to end the hold, or a part of it. */
@@ -68,6 +69,7 @@ export class VolumeChanges {
       beforeBatch: () => this.#writes.beforeBatch(),
       onLost: (reason) => this.refused(reason),
     });
+    this.peeks = new VolumePeeks(options, this.#hold, this.#sender);
     // Of an earlier process: before anything else.
     if (this.#sender.hasUnsent) void this.#gate.alone(() => this.#sendAll());
   }
@@ -134,6 +136,8 @@ export class VolumeChanges {
     const { lostFiles } = this.#sender;
     if (lostFiles.mayRefuse(operation))
       await lostFiles.refuseNewName(operation, (view) => this.#view(view, context.signal));
+    const pause = this.peeks.pauseFor(operation);
+    if (pause !== undefined) await this.#before(operation, context, pause);
     if (this.#hold.known !== undefined) await this.#room(operation, context);
     if (this.#writes.needsChunk(operation) && this.isBehind)
       await this.#writes.begin(operation.ino, context.signal);
@@ -182,7 +186,9 @@ export class VolumeChanges {
       done: (answer: OperationAnswer, nextInode: number) => {
         if (answer.created === false) return;
         const request = Math.max(0, requestId);
-        isSafe = this.#note({ timeNs, operation: logged, answer, request, nextInode });
+        isSafe = this.#sender.add({ timeNs, operation: logged, answer, request, nextInode });
+        this.#hold.served(logged);
+        if (touchesAny(logged, this.#lockWaits)) this.#sender.sendUnasked();
         this.#writes.done(operation, logged, answer);
       },
     };
@@ -199,14 +205,6 @@ export class VolumeChanges {
     } finally {
       if (isRefused) contents.forget(operation);
     }
-  }
-
-  /** See ChangeLog.append. */
-  #note(step: Parameters<ChangeLog['append']>[1]): boolean {
-    const isSafe = this.#sender.add(step);
-    this.#hold.served(step.operation);
-    if (touchesAny(step.operation, this.#lockWaits)) this.#sender.sendUnasked();
-    return isSafe;
   }
 
   /** Has the shard do it. */

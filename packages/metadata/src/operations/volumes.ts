@@ -182,7 +182,11 @@ export function acquireDelegation(
     const directories = holdDirectories(context, wish, () => checkDelegation(context));
     return { delegation: directories ? { granted: true, directories } : { granted: false } };
   }
-  const delegation = { granted: true, ...(uncached.length > 0 && { hasUncached: true }) };
+  const delegation = {
+    granted: true,
+    ...(uncached.length > 0 && { hasUncached: true }),
+    ...(isHeldByOthers(context) && { isBesideHolds: true }),
+  };
   if (held.includes(ordinal)) {
     if (isExclusive && exclusive === false) changeVolume(context, { isExclusive: false });
     return { delegation };

@@ -9,6 +9,7 @@ import {
   type PartialClonesParts,
   planAdoption,
   repeatedBatch,
+  type ViewRequest,
   viewWithBase,
   writerToAsk,
 } from '@holdfast/metadata';
@@ -38,6 +39,7 @@ import { Housekeeping } from './housekeeping.ts';
 import { IdleRecalls } from './idle-recalls.ts';
 import { LockWaits } from './lock-waits.ts';
 import { toldAsOutage } from './look-at-base.ts';
+import { Peeks } from './peeks.ts';
 import { RecentWriters } from './recent-writers.ts';
 import { isDelegated, type Refusal, refusalOf } from './refusals.ts';
 import { expireSilent, type ReplayOptions } from './replay-intents.ts';
@@ -50,13 +52,6 @@ import { takesRoom } from './takes-room.ts';
 import { UncachedParts } from './uncached-parts.ts';
 import type { VolumeServiceOptions } from './volume-service-options.ts';
 
-/** A look as it comes over the wire. */
-export interface ViewCall {
-  readonly session: SessionId;
-  readonly volume: VolumeNumber;
-  readonly view: View;
-}
-
 /** What the leader of one volume shard does for its clients, and for the shard itself. */
 export class VolumeService {
   readonly #shard: VolumeShard;
@@ -67,6 +62,7 @@ export class VolumeService {
   readonly #uncached: UncachedParts;
   readonly #idle: IdleRecalls;
   readonly #questions: SessionQuestions;
+  readonly #peeks: Peeks;
   readonly #takeBacks: TakeBacks;
   readonly #lockWaits: LockWaits;
   readonly #housekeeping: Housekeeping;
@@ -124,6 +120,14 @@ export class VolumeService {
     const look = toldAsOutage(options.lookAtBase);
     this.#base = { state, memory: new BaseMemory(), look };
     this.#copier = new BaseCopier({ state, look, propose: this.#propose.bind(this) });
+    this.#peeks = new Peeks({
+      base: this.#base,
+      leases: this.leases,
+      questions: this.#questions,
+      readBarrier: () => options.host.readBarrier(this.#id),
+      nowMs: this.#now,
+      nowNs: this.#nowNs,
+    });
     this.#stopListening = shard.onApplied((command, answer) => {
       this.leases.applied(command, answer);
       this.#inlineMover?.applied(command, answer);
@@ -342,8 +346,11 @@ export class VolumeService {
   }
 
   /** A linearizable look, unless it says how old its answer may be. Throws the view's refusals, NOT_LEADER, NO_QUORUM, OVERLOADED. */
-  async view(call: ViewCall, signal?: AbortSignal): Promise<ViewAnswers[View['view']]> {
+  async view(call: ViewRequest, signal?: AbortSignal): Promise<ViewAnswers[View['view']]> {
     const { volume, session, view } = call;
+    const isLeader = this.#options.host.isLeader(this.#id);
+    const peeked = isLeader ? await this.#peeks.answer(call) : undefined;
+    if (peeked !== undefined) return peeked;
     let writers: readonly SessionId[] = [];
     const answer = await this.#retryAfterRecall({ volume, signal }, async () => {
       if (!this.#isNewEnoughFor(view))
@@ -381,12 +388,12 @@ export class VolumeService {
   }
 
   /** Whether a look makes a session confirm its lock. It sends all its changes for that, so it may keep what it holds. */
-  #willConfirm(writer: SessionId, call: ViewCall): boolean {
+  #willConfirm(writer: SessionId, call: ViewRequest): boolean {
     const isConfirmed = call.view.view === 'test-lock' && call.view.confirmed === true;
     return isConfirmed && !this.leases.isSilent(writer) && this.#lockHolders(call).includes(writer);
   }
 
-  #lockHolders({ volume, session, view }: ViewCall): SessionId[] {
+  #lockHolders({ volume, session, view }: ViewRequest): SessionId[] {
     if (view.view !== 'test-lock') return [];
     return lockHolders(this.#shard.state, { volume, session, view }).map(
       (holder) => holder.session,
