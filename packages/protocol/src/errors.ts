@@ -292,6 +292,11 @@ export function codeOf(error: unknown): string | undefined {
   return error instanceof HoldfastError ? error.code : undefined;
 }
 
+/** Whether a call of the file system failed because its name, inode, snapshot or volume is not there. */
+export function isGoneError(error: unknown): boolean {
+  return ['ENOENT', 'ESTALE'].includes(codeOf(error) ?? '');
+}
+
 /** The errno number (positive) that the kernel is to see for an error; EIO for foreign errors. */
 export function errnoOf(error: unknown): number {
   const name = error instanceof HoldfastError ? ERROR_TABLE[error.code].errno : 'EIO';

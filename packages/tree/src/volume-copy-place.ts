@@ -1,6 +1,12 @@
 /** Makes copies in a directory of a volume. */
 import { randomBytes } from 'node:crypto';
-import { codeOf, type FileSystem, type ListedEntry, type NodeReference } from '@holdfast/protocol';
+import {
+  codeOf,
+  type FileSystem,
+  isGoneError,
+  type ListedEntry,
+  type NodeReference,
+} from '@holdfast/protocol';
 import {
   type CopyPlace,
   type CopyTarget,
@@ -11,10 +17,6 @@ import {
 import { StageFiles, type StageSessions } from './stage-files.ts';
 import { COPY_ID_BYTES, copyName, isCopyName } from './stage-names.ts';
 import { VolumeSink, type VolumeSinkOptions } from './volume-sink.ts';
-
-function isGone(error: unknown): boolean {
-  return ['ENOENT', 'ESTALE'].includes(codeOf(error) ?? '');
-}
 
 /** A {@link CopyPlace} in a volume. Whether its maker lives is told by a lock that ends with the session. */
 export class VolumeCopyPlace implements CopyPlace {
@@ -94,7 +96,7 @@ async function tryToMake(files: StageFiles): Promise<ListedEntry | undefined> {
   try {
     if (!(await files.lock(answer.node))) return undefined;
   } catch (error) {
-    if (isGone(error)) return undefined;
+    if (isGoneError(error)) return undefined;
     throw error;
   }
   if ((await kindOf(files, name)) === undefined) return undefined;
@@ -110,7 +112,7 @@ async function removeAbandoned(files: StageFiles): Promise<void> {
     try {
       if (await files.lock(entry.node)) await files.remove(files.root, entry);
     } catch (error) {
-      if (!isGone(error)) throw error; // somebody else has removed it
+      if (!isGoneError(error)) throw error; // somebody else has removed it
     }
   }
 }

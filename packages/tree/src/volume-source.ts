@@ -5,6 +5,7 @@ import {
   type FileSystem,
   HoldfastError,
   type InodeNumber,
+  isGoneError,
   LIMITS,
   type NodeReference,
   nameText,
@@ -49,13 +50,9 @@ function entryOf(
   };
 }
 
-function isGone(error: unknown): boolean {
-  return ['ENOENT', 'ESTALE'].includes(codeOf(error) ?? '');
-}
-
 /** What is removed while it is read is NOT_FOUND, as the seam promises. */
 function failed(error: unknown, path: string): unknown {
-  if (!isGone(error)) return error;
+  if (!isGoneError(error)) return error;
   return new HoldfastError('NOT_FOUND', `${nameText(path)} is gone`, {
     cause: error,
     detail: { path },
@@ -255,7 +252,7 @@ export class VolumeSource implements TreeSource {
       const target = await this.#fileSystem.readLink(node, this.#context);
       return entryOf(name, node, attributes, { device, target });
     } catch (error) {
-      if (isGone(error) && !this.#isSnapshot) return undefined;
+      if (isGoneError(error) && !this.#isSnapshot) return undefined;
       throw this.#failed(error, name);
     }
   }
@@ -269,7 +266,7 @@ export class VolumeSource implements TreeSource {
   }
 
   #failed(error: unknown, path: string): unknown {
-    if (!this.#isSnapshot || !isGone(error)) return failed(error, path);
+    if (!this.#isSnapshot || !isGoneError(error)) return failed(error, path);
     const message = 'the snapshot or its volume was removed while it was being read';
     return new HoldfastError('ESTALE', message, { cause: error });
   }

@@ -2,6 +2,7 @@
 import {
   type Attributes,
   HoldfastError,
+  isGoneError,
   LIMITS,
   type ListedEntry,
   type NodeAnswer,
@@ -72,7 +73,7 @@ export class VolumeList {
     try {
       return await this.#lookAtRoot(volume, context);
     } catch (error) {
-      if (!isGone(error)) throw error;
+      if (!isGoneError(error)) throw error;
       // Remembered, but removed or renamed meanwhile; perhaps another one has the name.
       this.#volumes.forget(volume);
       return this.#lookAtRoot(
@@ -122,14 +123,10 @@ export class VolumeList {
       const answer = await this.#lookAtRoot(volume, context);
       return { ...answer, name: textToFileName(volume.name), cookie: volume.number };
     } catch (error) {
-      if (isGone(error)) return undefined; // removed between the list and the look
+      if (isGoneError(error)) return undefined; // removed between the list and the look
       throw error;
     }
   }
-}
-
-function isGone(error: unknown): boolean {
-  return error instanceof HoldfastError && (error.code === 'ENOENT' || error.code === 'ESTALE');
 }
 
 /** A name as the kernel gave it (latin1, one character a byte) as text; ENAMETOOLONG. */
