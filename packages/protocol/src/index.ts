@@ -29,7 +29,7 @@ export * from './session-notice.ts';
 export * from './shortage.ts';
 export * from './single-host.ts';
 export * from './snapshot-names.ts';
-export { bytesText, countText, durationText, nameText } from './texts.ts';
+export { bytesText, countText, durationText, nameBytes, nameText } from './texts.ts';
 export * from './trash.ts';
 export * from './uncached.ts';
 export * from './versions.ts';

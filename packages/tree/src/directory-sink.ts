@@ -18,7 +18,7 @@ import {
   symlink,
   unlink,
 } from 'node:fs/promises';
-import { aclBitOf, type FileKind, HoldfastError, nameText } from '@holdfast/protocol';
+import { aclBitOf, type FileKind, HoldfastError, nameBytes, nameText } from '@holdfast/protocol';
 import type { ByteRange, Xattr } from './entry.ts';
 import { removeIfEmpty } from './mount-points.ts';
 import { bytesOf, O_PATH } from './open-directory.ts';
@@ -430,7 +430,7 @@ export class DirectorySink implements TreeSink {
   }
 
   root(): Promise<SinkDirectory> {
-    return guarded(Buffer.from(this.#root).toString('latin1'), async () => {
+    return guarded(nameBytes(this.#root), async () => {
       await mkdir(this.#root, { recursive: true, mode: 0o700 });
       const handle = await open(this.#root, O_RDONLY | O_DIRECTORY);
       return new OpenDirectory(handle, this.#attributes);

@@ -1,7 +1,7 @@
 /** A plain directory as a tree to read. */
 import { type BigIntStats, constants } from 'node:fs';
 import { type FileHandle, lstat, open, readdir, readlink } from 'node:fs/promises';
-import { type FileKind, HoldfastError, nameText } from '@holdfast/protocol';
+import { type FileKind, HoldfastError, nameBytes, nameText } from '@holdfast/protocol';
 import type { ByteRange, Xattr } from './entry.ts';
 import { bytesOf, withDirectory } from './open-directory.ts';
 import type { SourceEntry, SourceFile, TreeSource } from './source.ts';
@@ -83,7 +83,7 @@ export class DirectorySource implements TreeSource {
 
   /** `root`: absolute path. */
   constructor(root: string) {
-    this.#root = Buffer.from(root).toString('latin1');
+    this.#root = nameBytes(root);
   }
 
   root(): Promise<SourceEntry> {

@@ -6,6 +6,7 @@ import {
   type FileSystem,
   HoldfastError,
   type NodeReference,
+  nameBytes,
   parseWholeSnapshotName,
   type VolumeNumber,
 } from '@holdfast/protocol';
@@ -119,11 +120,6 @@ interface PlaceOptions {
   readonly signal: AbortSignal;
 }
 
-/** Names of the namespace are latin1 text, one character a byte. */
-function asBytes(text: string): string {
-  return Buffer.from(text, 'utf8').toString('latin1');
-}
-
 function noDirectory(shown: string): HoldfastError {
   return new HoldfastError('NOT_FOUND', `there is no directory ${shown}`);
 }
@@ -148,7 +144,7 @@ async function prepareOnHost(
       'CONFLICT',
       `--overwrite would remove files of Holdfast's data directory ${dataDirectory}; copy to another place`,
     );
-  const target = { name: asBytes(called), overwrite, isDirectory };
+  const target = { name: nameBytes(called), overwrite, isDirectory };
   const place = await DirectoryCopyPlace.begin(directory, { target, onAttributeProblem });
   return { place, to };
 }
@@ -170,7 +166,7 @@ async function prepareInVolume(
   const called = last === undefined ? (names.at(-1) ?? name) : name;
   const locked = client.untilSessionEnds(root.volume, signal);
   const place = await VolumeCopyPlace.begin(fileSystem, directory, {
-    target: { name: asBytes(called), overwrite, isDirectory },
+    target: { name: nameBytes(called), overwrite, isDirectory },
     onAttributeProblem,
     sessions: client,
     signal: locked,
@@ -190,7 +186,7 @@ async function directoryAt(
   let node = root;
   for (const name of names) {
     try {
-      const found = await fileSystem.lookup(node, asBytes(name), context);
+      const found = await fileSystem.lookup(node, nameBytes(name), context);
       if (found.attributes.kind !== 'directory') return undefined;
       node = found.node;
     } catch (error) {
@@ -219,7 +215,7 @@ export async function copyFromSnapshot(
   try {
     return await withSnapshot(client, { volume, name: from.snapshot }, async (held) => {
       const source = new VolumeSource(fileSystem, held.root, { signal, isSnapshot: true });
-      const path = asBytes(from.names.join('/'));
+      const path = nameBytes(from.names.join('/'));
       const entry = await source.find(path).catch((error: unknown) => {
         throw missingIn(error, from);
       });

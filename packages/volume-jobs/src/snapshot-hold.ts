@@ -13,6 +13,7 @@ import {
   HoldfastError,
   type LockRequest,
   type NodeReference,
+  nameBytes,
   RECEIVING_NAME,
   ROOT_INODE,
   SNAPSHOT_HOLDS_AT,
@@ -110,7 +111,7 @@ export async function snapshotRoot(
   { volume }: NodeReference,
   name: string,
 ): Promise<NodeReference> {
-  const text = Buffer.from(name, 'utf8').toString('latin1');
+  const text = nameBytes(name);
   return (await fileSystem.lookup({ volume, ino: SNAPSHOTS_INODE }, text, asRoot())).node;
 }
 

@@ -7,6 +7,7 @@ import {
   type ListedEntry,
   type NodeAnswer,
   type NodeReference,
+  nameBytes,
   nameText,
   type RequestContext,
   ROOT_INODE,
@@ -121,7 +122,7 @@ export class VolumeList {
   async #entry(volume: VolumeRecord, context: RequestContext): Promise<ListedEntry | undefined> {
     try {
       const answer = await this.#lookAtRoot(volume, context);
-      return { ...answer, name: textToFileName(volume.name), cookie: volume.number };
+      return { ...answer, name: nameBytes(volume.name), cookie: volume.number };
     } catch (error) {
       if (isGoneError(error)) return undefined; // removed between the list and the look
       throw error;
@@ -133,10 +134,6 @@ export class VolumeList {
 function fileNameToText(name: string): string {
   if (name.length > LIMITS.volumeNameBytesMax) throw new HoldfastError('ENAMETOOLONG');
   return nameText(name);
-}
-
-function textToFileName(text: string): string {
-  return Buffer.from(text, 'utf8').toString('latin1');
 }
 
 /** Nothing is moved or linked from one volume to another. Throws EXDEV. */

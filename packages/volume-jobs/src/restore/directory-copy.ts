@@ -1,7 +1,7 @@
 /** Copies a directory of this host into a volume, with all that it has. */
 import { hash } from 'node:crypto';
 import { lstat, readdir } from 'node:fs/promises';
-import { HoldfastError, type RestoreProgress } from '@holdfast/protocol';
+import { HoldfastError, nameBytes, type RestoreProgress } from '@holdfast/protocol';
 import { bytesOf, copyTree, DirectorySource, type TreeSink, withDirectory } from '@holdfast/tree';
 
 /** Bytes of a block in st_blocks. */
@@ -50,7 +50,7 @@ function stampOf({ changedNs }: Measure): string {
 
 /** 64 hexadecimal digits that stay the same until anything in the directory changes. Reads no file's content. */
 export async function directoryStamp(directory: string): Promise<string> {
-  return stampOf(await measured(Buffer.from(directory).toString('latin1')));
+  return stampOf(await measured(nameBytes(directory)));
 }
 
 /**
@@ -65,7 +65,7 @@ export async function copyDirectory(
     signal,
   }: { readonly onProgress: (progress: RestoreProgress) => void; readonly signal: AbortSignal },
 ): Promise<string> {
-  const expected = await measured(Buffer.from(directory).toString('latin1'));
+  const expected = await measured(nameBytes(directory));
   await copyTree(sink, {
     source: new DirectorySource(directory),
     signal,

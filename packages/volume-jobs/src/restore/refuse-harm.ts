@@ -1,7 +1,7 @@
 /** Refuses a restore that would destroy more than the old content of its target. */
 import { dirname, join, resolve } from 'node:path';
 import { type Repository, SnapshotContent } from '@holdfast/backup';
-import { HoldfastError, type MountEntry, nameText } from '@holdfast/protocol';
+import { HoldfastError, type MountEntry, nameBytes, nameText } from '@holdfast/protocol';
 import { isWithin, ownMounts } from '@holdfast/tree';
 import { lookInto, type RestoreRequest } from '../backup/backup-volume.ts';
 import {
@@ -101,7 +101,7 @@ async function isWritten(
   way: string,
   signal: AbortSignal,
 ): Promise<boolean> {
-  const bytes = Buffer.from(way).toString('latin1');
+  const bytes = nameBytes(way);
   if (request.filter?.judge(bytes.split('/')) === 'none') return false;
   const { path } = await lookInto(repository, request, signal);
   const content = await SnapshotContent.open(repository, request.snapshot, signal);

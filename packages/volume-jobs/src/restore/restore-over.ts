@@ -6,6 +6,7 @@ import {
   HoldfastError,
   isIncompleteError,
   type NodeReference,
+  nameBytes,
   nameText,
   RESTORES_AT,
   type VolumeRecord,
@@ -35,7 +36,7 @@ export function parseRestoreTarget(text: string): RestoreTarget {
     const names = path.split('/').filter((name) => name !== '' && name !== '.');
     if (names.includes('..'))
       throw new HoldfastError('BAD_REQUEST', `a path in a volume has no '..': '${path}'`);
-    const latin1 = names.map((name) => Buffer.from(name, 'utf8').toString('latin1'));
+    const latin1 = names.map(nameBytes);
     return { where: 'volume', volume, names: latin1 };
   }
   const isDirectory = text.includes('/') || /^\.{1,2}$/.test(text);
