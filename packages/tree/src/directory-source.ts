@@ -19,11 +19,16 @@ const KINDS: Readonly<Record<number, FileKind>> = {
   [constants.S_IFBLK]: 'block',
 };
 
+/** Whether a system call failed because a part of its path was removed, or replaced by something else. */
+export function isPathGone(error: unknown): boolean {
+  return ['ENOENT', 'ENOTDIR', 'ELOOP'].includes((error as NodeJS.ErrnoException).code ?? '');
+}
+
 function failed(error: unknown, path: string): HoldfastError {
   if (error instanceof HoldfastError) return error;
   const code = (error as NodeJS.ErrnoException).code;
   const options = { cause: error, detail: { path } };
-  if (code === 'ENOENT' || code === 'ENOTDIR' || code === 'ELOOP')
+  if (isPathGone(error))
     return new HoldfastError('NOT_FOUND', `${nameText(path)} is gone`, options);
   if (code === 'EACCES' || code === 'EPERM')
     return new HoldfastError('FORBIDDEN', `may not read ${nameText(path)}`, options);

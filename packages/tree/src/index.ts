@@ -4,7 +4,7 @@ export type { CopyPlace, CopyTarget } from './copy-place.ts';
 export { type CopyCounts, copyEntry, copyTree } from './copy-tree.ts';
 export { DirectoryCopyPlace } from './directory-copy-place.ts';
 export { DirectorySink } from './directory-sink.ts';
-export { DirectorySource } from './directory-source.ts';
+export { DirectorySource, isPathGone } from './directory-source.ts';
 export { DrySink } from './dry-sink.ts';
 export { type ByteRange, isSafeName, type TreeEntry, type Xattr } from './entry.ts';
 export { isWithin, ownMounts } from './mount-points.ts';

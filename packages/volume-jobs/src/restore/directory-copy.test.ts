@@ -7,11 +7,14 @@ import {
   rmSync,
   writeFileSync,
 } from 'node:fs';
+import { lstat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DirectorySink } from '@holdfast/tree';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { copyDirectory, directoryStamp } from './directory-copy.ts';
+
+vi.mock('node:fs/promises', { spy: true });
 
 it('copies a directory that nobody changes, and tells when somebody did', async () => {
   const root = mkdtempSync(join(tmpdir(), 'holdfast-copy-'));
@@ -50,4 +53,20 @@ it('has another stamp after a change that lies deeper than a path can be long', 
     return directoryStamp(root);
   };
   expect(await stampWith('one')).not.toBe(await stampWith('two'));
+});
+
+it.each([
+  ['file', (path: string) => writeFileSync(path, '')],
+  ['directory', (path: string) => mkdirSync(path)],
+])('leaves a %s out of the stamp only when it was removed', async (name, make) => {
+  const root = mkdtempSync(join(tmpdir(), 'holdfast-copy-'));
+  onTestFinished(() => rmSync(root, { recursive: true }));
+  make(join(root, name));
+  const ofRoot = await lstat(root, { bigint: true });
+  const stampWith = (code: string): Promise<string> => {
+    vi.mocked(lstat).mockResolvedValueOnce(ofRoot).mockRejectedValueOnce({ code });
+    return directoryStamp(root);
+  };
+  expect(await stampWith('ENOENT')).toHaveLength(64);
+  await expect(stampWith('EIO')).rejects.toMatchObject({ code: 'EIO' });
 });

@@ -2,7 +2,14 @@
 import { hash } from 'node:crypto';
 import { lstat, readdir } from 'node:fs/promises';
 import { HoldfastError, nameBytes, type RestoreProgress } from '@holdfast/protocol';
-import { bytesOf, copyTree, DirectorySource, type TreeSink, withDirectory } from '@holdfast/tree';
+import {
+  bytesOf,
+  copyTree,
+  DirectorySource,
+  isPathGone,
+  type TreeSink,
+  withDirectory,
+} from '@holdfast/tree';
 
 /** Bytes of a block in st_blocks. */
 const BLOCK_BYTES = 512;
@@ -24,9 +31,13 @@ async function measured(directory: string): Promise<Measure> {
   for (const entry of await readdir(itself, { withFileTypes: true, encoding: 'buffer' })) {
     const name = entry.name.toString('latin1');
     // By its descriptor: the whole path may be longer than the kernel takes.
-    const found = entry.isDirectory()
-      ? await withDirectory(directory, name, measured).catch(() => NOTHING)
-      : await ofOne(bytesOf(`${directory}/${name}`));
+    const measuring = entry.isDirectory()
+      ? withDirectory(directory, name, measured)
+      : ofOne(bytesOf(`${directory}/${name}`));
+    const found = await measuring.catch((error: unknown) => {
+      if (isPathGone(error)) return NOTHING;
+      throw error;
+    });
     files += found.files;
     bytes += found.bytes;
     changedNs += found.changedNs;
@@ -37,8 +48,7 @@ async function measured(directory: string): Promise<Measure> {
 const NOTHING: Measure = { files: 0, bytes: 0, changedNs: 0n };
 
 async function ofOne(path: Buffer): Promise<Measure> {
-  const found = await lstat(path, { bigint: true }).catch(() => undefined);
-  if (found === undefined) return NOTHING;
+  const found = await lstat(path, { bigint: true });
   const { size, blocks, ctimeNs: changedNs } = found;
   if (!found.isFile()) return { ...NOTHING, changedNs };
   return { files: 1, bytes: Math.min(Number(size), Number(blocks) * BLOCK_BYTES), changedNs };
