@@ -76,8 +76,8 @@ describe.each(['before', 'after'] as const)('an import that ends %s it moves its
 
   it('fails when an earlier version has not noted what it copied', async () => {
     const note = client.volumes.noteRestore.bind(client.volumes);
-    vi.spyOn(client.volumes, 'noteRestore').mockImplementation((volume, { backupId: _, ...told }) =>
-      note(volume, told),
+    vi.spyOn(client.volumes, 'noteRestore').mockImplementation(
+      (volume, { sourceStamp: _, ...told }) => note(volume, told),
     );
     await expect(takeOver(await interrupted('unknown'))).rejects.toThrow('may have changed since');
   });

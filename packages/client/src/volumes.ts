@@ -140,6 +140,7 @@ export class Volumes {
     note: {
       readonly by: string;
       readonly backupId?: string;
+      readonly sourceStamp?: string;
       readonly progress?: RestoreProgress;
       readonly isComplete?: boolean;
       readonly trouble?: string;

@@ -125,8 +125,10 @@ export interface VolumeRestore {
   /** Whether the volume gets the policy that it had, but for what is asked for. */
   readonly withPolicy: boolean;
   readonly asked: Partial<VolumePolicy>;
-  /** 64 hexadecimal digits: the backup that `source` meant when the first one began. Of a local volume: a stamp of the state that was copied. */
+  /** 64 hexadecimal digits: the backup that `source` meant when the first one began. */
   readonly backupId?: string;
+  /** 64 hexadecimal digits that stand for the state in which a local volume was copied. */
+  readonly sourceStamp?: string;
   readonly claim?: RestoreClaim;
   readonly progress?: RestoreProgress;
   /** All of it is there, and is only to be moved to its place. */

@@ -221,6 +221,7 @@ export type RegistryChange =
       readonly by: string;
       readonly until: string;
       readonly backupId?: string;
+      readonly sourceStamp?: string;
       readonly progress?: RestoreProgress;
       readonly isComplete?: boolean;
       /** Why it does not go on for now; '': it does again. */

@@ -109,15 +109,16 @@ describe('a volume that is made from a backup', () => {
     expect(bench.claim('y')).toMatchObject(refused('CONFLICT', /being restored by a/));
     expect(bench.claim('x')).toMatchObject({ ok: true });
     const backupId = 'cd'.repeat(32);
+    const sourceStamp = 'ef'.repeat(32);
     const progress = { files: 1, bytes: 50, bytesExpected: 200 };
     const note = { op: 'note-restore', volume: V, by: 'x', until: LATER } as const;
-    bench.do({ ...note, backupId, progress });
+    bench.do({ ...note, backupId, sourceStamp, progress });
     bench.time = LATER;
     bench.do(note); // late, but nobody else has it
     expect(bench.claim('y', '2026-01-01T00:00:30.000Z')).toMatchObject({ ok: true });
     expect(bench.try(note)).toMatchObject(refused('CONFLICT', /another process/));
     expect(bench.end('x', 'done')).toMatchObject(refused('CONFLICT'));
-    expect(bench.restore).toMatchObject({ backupId, progress, claim: { by: 'y' } });
+    expect(bench.restore).toMatchObject({ backupId, sourceStamp, progress, claim: { by: 'y' } });
     bench.end('y', 'left', 'stopped');
     expect(bench.restore).toMatchObject({ state: 'restoring', trouble: 'stopped', backupId });
     expect(bench.restore?.claim).toBeUndefined();
@@ -129,6 +130,7 @@ describe('a volume that is made from a backup', () => {
     expect(bench.try(note)).toMatchObject(refused('CONFLICT'));
     bench.claim('x');
     expect(bench.try({ ...note, backupId: 'latest' })).toMatchObject(refused('BAD_REQUEST'));
+    expect(bench.try({ ...note, sourceStamp: 'new' })).toMatchObject(refused('BAD_REQUEST'));
     const progress = { files: -1, bytes: 0 };
     expect(bench.try({ ...note, progress })).toMatchObject(refused('BAD_REQUEST', /files/));
     bench.do({ ...note, trouble: 'x'.repeat(9_999) });

@@ -106,7 +106,7 @@ export function noteRestore(
   const held = heldBy(records, change);
   if ('refusal' in held) return held.refusal;
   const { volume, restore, claim } = held;
-  const { until, backupId, progress, isComplete, trouble } = change;
+  const { until, backupId, sourceStamp, progress, isComplete, trouble } = change;
   const wrong = checkNote(change);
   if (wrong !== undefined) return refuse('BAD_REQUEST', wrong);
   const { trouble: before, ...rest } = restore;
@@ -115,6 +115,7 @@ export function noteRestore(
     ...rest,
     claim: { ...claim, until },
     ...(backupId !== undefined && { backupId }),
+    ...(sourceStamp !== undefined && { sourceStamp }),
     ...(progress !== undefined && { progress }),
     ...(isComplete !== undefined && { isComplete }),
     ...(told !== '' && { trouble: told.slice(0, RESTORE_TROUBLE_MAX) }),
@@ -176,9 +177,15 @@ function heldBy(
   return { volume, restore, claim };
 }
 
-function checkNote({ backupId, progress }: ChangeOf<'note-restore'>): string | undefined {
-  if (backupId !== undefined && !/^[0-9a-f]{64}$/.test(backupId))
-    return 'the id of a backup has 64 hexadecimal digits';
+function checkNote({
+  backupId,
+  sourceStamp,
+  progress,
+}: ChangeOf<'note-restore'>): string | undefined {
+  const isHash = (text: string | undefined): boolean =>
+    text === undefined || /^[0-9a-f]{64}$/.test(text);
+  if (!isHash(sourceStamp)) return 'the stamp of a local volume has 64 hexadecimal digits';
+  if (!isHash(backupId)) return 'the id of a backup has 64 hexadecimal digits';
   const isCount = (value: number | undefined): boolean =>
     value === undefined || (Number.isSafeInteger(value) && value >= 0);
   const counts: (keyof RestoreProgress)[] = ['files', 'bytes', 'filesExpected', 'bytesExpected'];

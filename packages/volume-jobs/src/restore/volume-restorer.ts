@@ -219,13 +219,13 @@ class Restorer {
   }
 
   async openLocal(find: FindLocalVolume, restore: VolumeRestore): Promise<WriteContent> {
-    const { source, isComplete, backupId } = restore;
+    const { source, isComplete, sourceStamp } = restore;
     const directory = await find(source.volume);
     // Not copied again: what was moved up cannot be told from files that somebody has put there.
-    if (isComplete === true && backupId !== (await directoryStamp(directory)))
+    if (isComplete === true && sourceStamp !== (await directoryStamp(directory)))
       throw new HoldfastError(
         'CONFLICT',
-        `local volume '${source.volume}' ${backupId === undefined ? 'may have' : 'has'} changed since an interrupted import copied it: remove '${this.#volume.name}' if it is still there, and import again`,
+        `local volume '${source.volume}' ${sourceStamp === undefined ? 'may have' : 'has'} changed since an interrupted import copied it: remove '${this.#volume.name}' if it is still there, and import again`,
       );
     return async (sink: TreeSink, signal: AbortSignal): Promise<void> => {
       const stamp = await copyDirectory(directory, sink, {
@@ -234,7 +234,7 @@ class Restorer {
       });
       // A container that was started meanwhile would go on writing to the old volume.
       await find(source.volume);
-      const note = { by: this.#by, backupId: stamp };
+      const note = { by: this.#by, sourceStamp: stamp };
       await this.#client.volumes.noteRestore(this.#volume.number, note, signal);
     };
   }

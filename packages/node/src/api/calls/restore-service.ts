@@ -25,6 +25,7 @@ const HELD = z.object({ volume: z.number(), by: z.string().min(1).max(64) });
 const CLAIM = HELD.extend({ host: z.string() });
 const NOTE = HELD.extend({
   backupId: z.string().optional(),
+  sourceStamp: z.string().optional(),
   progress: z
     .strictObject({
       files: z.number(),

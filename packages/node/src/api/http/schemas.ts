@@ -334,6 +334,7 @@ const RESTORE = z.object({
   withPolicy: z.boolean(),
   asked: ASKED_POLICY,
   backupId: z.string().optional(),
+  sourceStamp: z.string().optional(),
   claim: z
     .object({ by: z.string(), host: z.string(), until: z.string() })
     .optional()
