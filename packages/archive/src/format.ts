@@ -1,5 +1,5 @@
 /** Finds out the format of an archive: by its name, by an option, or by its first bytes. */
-import { HoldfastError } from '@holdfast/protocol';
+import { HoldfastError, SEND_STREAM_MAGIC } from '@holdfast/protocol';
 import type { Compression } from './compression.ts';
 import { BLOCK, isHeader } from './tar/header.ts';
 
@@ -40,7 +40,17 @@ const OTHERS: readonly (readonly [string, string, string])[] = [
 /** Bytes from the start that {@link formatOfBytes} wants. */
 export const MAGIC_BYTES = BLOCK;
 
-/** The format that the first bytes tell. CORRUPT when they are of no archive that is known. */
+/** BAD_REQUEST when the first bytes are those of a stream of `holdfast volume send`. */
+export function refuseSendStream(first: Buffer): void {
+  // A tar archive begins with a name, which may be any.
+  if (!first.toString('latin1').startsWith(SEND_STREAM_MAGIC) || isHeader(first)) return;
+  throw new HoldfastError(
+    'BAD_REQUEST',
+    "this is a stream of 'holdfast volume send', not an archive; read it with 'holdfast volume receive'",
+  );
+}
+
+/** The format that the first bytes tell. CORRUPT when they are of no archive that is known; see also {@link refuseSendStream}. */
 export function formatOfBytes(first: Buffer): ArchiveFormat {
   const hex = first.toString('hex', 0, 6);
   if (hex.startsWith('1f8b')) return 'tar.gz';
@@ -49,6 +59,7 @@ export function formatOfBytes(first: Buffer): ArchiveFormat {
   if (isHeader(first)) return 'tar';
   // An empty archive: nothing but its end mark.
   if (first.length === BLOCK && first.every((byte) => byte === 0)) return 'tar';
+  refuseSendStream(first);
   const other = OTHERS.find(([magic]) => hex.startsWith(magic));
   if (other !== undefined)
     throw new HoldfastError(

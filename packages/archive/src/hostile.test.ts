@@ -247,6 +247,13 @@ describe('a hostile tar archive', () => {
     expect(await importInto(tar())).toEqual([]);
   });
 
+  it('is told apart from a stream of a send, packed or not', async () => {
+    const stream = Buffer.from('HFSEND\x01\0');
+    for (const bytes of [stream, zstdCompressSync(stream)])
+      await expect(importInto(bytes)).rejects.toThrow('holdfast volume receive');
+    expect(await importInto(tar(file('HFSEND')))).toEqual(['HFSEND']);
+  });
+
   it('may hold a name twice: the last one counts', async () => {
     const first = { name: 'a', content: 'one' };
     await importInto(tar(first, link('b', 'x'), { name: 'a', content: 'two' }, file('b')));

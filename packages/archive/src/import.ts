@@ -8,7 +8,13 @@ import { ByteReader } from './byte-reader.ts';
 import { decompressed } from './compression.ts';
 import type { ArchivedEntry, ArchiveWarning } from './entry.ts';
 import { type ArchiveCounts, noCounts } from './export.ts';
-import { type ArchiveFormat, compressionOf, formatOfBytes, MAGIC_BYTES } from './format.ts';
+import {
+  type ArchiveFormat,
+  compressionOf,
+  formatOfBytes,
+  MAGIC_BYTES,
+  refuseSendStream,
+} from './format.ts';
 import { ARCHIVE_LIMITS } from './limits.ts';
 import { TarReader } from './tar/reader.ts';
 import { TreeBuilder } from './tree-builder.ts';
@@ -71,6 +77,7 @@ class Import {
     const reader = new ByteReader(this.#countUnpacked(plain));
     const warn = this.#options.onWarning ?? (() => {});
     try {
+      refuseSendStream(await reader.peek(MAGIC_BYTES));
       await this.#build(new TarReader(reader, warn).entries(), { isZip: false });
     } finally {
       await reader.close();

@@ -25,6 +25,7 @@ export { parseDuration, parseSize } from './quantities.ts';
 export * from './remote-clones.ts';
 export * from './repositories.ts';
 export * from './restores.ts';
+export { SEND_STREAM_MAGIC } from './send-stream.ts';
 export * from './session-notice.ts';
 export * from './shortage.ts';
 export * from './single-host.ts';

@@ -5,7 +5,7 @@
  */
 import { createHash } from 'node:crypto';
 import { crc32 } from 'node:zlib';
-import { HoldfastError } from '@holdfast/protocol';
+import { HoldfastError, SEND_STREAM_MAGIC } from '@holdfast/protocol';
 import { damaged } from './fields.ts';
 import {
   bytesMaxOf,
@@ -19,7 +19,7 @@ import {
 } from './frames.ts';
 import type { StreamHeader } from './header.ts';
 
-const MAGIC = Buffer.from('HFSEND');
+const MAGIC = Buffer.from(SEND_STREAM_MAGIC);
 /** Of a stream that begins at its beginning, and of one that goes on. */
 const [WHOLE, RESUMED] = [1, 2];
 const FRONT_BYTES = MAGIC.length + 2;
