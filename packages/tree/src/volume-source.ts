@@ -59,18 +59,24 @@ function failed(error: unknown, path: string): unknown {
   });
 }
 
+/** Runs a step, and throws what its failure means for the source. */
+type Attempt = <T>(step: () => Promise<T>) => Promise<T>;
+
 class VolumeFile implements SourceFile {
   readonly size: number;
   readonly #fileSystem: FileSystem;
   readonly #node: NodeReference;
   readonly #context: RequestContext;
   readonly #isSparse: boolean;
+  readonly #attempt: Attempt;
 
   constructor(
     fileSystem: FileSystem,
     file: { node: NodeReference; attributes: Attributes },
     context: RequestContext,
+    attempt: Attempt,
   ) {
+    this.#attempt = attempt;
     this.#fileSystem = fileSystem;
     this.#node = file.node;
     this.#context = context;
@@ -80,7 +86,7 @@ class VolumeFile implements SourceFile {
 
   async read(into: Uint8Array, offset: number): Promise<number> {
     const file = { fileSystem: this.#fileSystem, node: this.#node, context: () => this.#context };
-    return readInto(file, into, offset);
+    return this.#attempt(() => readInto(file, into, offset));
   }
 
   async dataRanges(
@@ -91,7 +97,9 @@ class VolumeFile implements SourceFile {
     const end = Math.min(this.size, offset + length);
     for (let at = offset; at < end; ) {
       const rest = { offset: at, length: end - at };
-      const page = await this.#fileSystem.dataRanges(this.#node, rest, this.#context);
+      const page = await this.#attempt(() =>
+        this.#fileSystem.dataRanges(this.#node, rest, this.#context),
+      );
       for (const range of page.ranges) {
         const last = ranges.at(-1);
         if (last === undefined || last.offset + last.length < range.offset) ranges.push(range);
@@ -169,7 +177,8 @@ export class VolumeSource implements TreeSource {
       const answer = await this.#fileSystem
         .lookup(node, name, this.#context)
         .catch((error: unknown) => {
-          throw failed(error, path);
+          // ENOENT: the path may never have been there.
+          throw codeOf(error) === 'ENOENT' ? failed(error, path) : this.#failed(error, path);
         });
       node = answer.node;
       found = await this.#listed({ name, ...answer });
@@ -226,7 +235,9 @@ export class VolumeSource implements TreeSource {
       await this.#fileSystem.open(node, { write: false, truncate: false }, this.#context);
       try {
         const { attributes } = await this.#fileSystem.getAttributes(node, this.#context);
-        return new VolumeFile(this.#fileSystem, { node, attributes }, this.#context);
+        return new VolumeFile(this.#fileSystem, { node, attributes }, this.#context, (step) =>
+          this.#attempt(path, step),
+        );
       } catch (error) {
         await this.#fileSystem.release(node, { write: false });
         throw error;
@@ -267,7 +278,8 @@ export class VolumeSource implements TreeSource {
 
   #failed(error: unknown, path: string): unknown {
     if (!this.#isSnapshot || !isGoneError(error)) return failed(error, path);
-    const message = 'the snapshot or its volume was removed while it was being read';
+    const message =
+      "the snapshot or its volume was removed while it was being read; try again with one that 'holdfast snapshot ls' shows";
     return new HoldfastError('ESTALE', message, { cause: error });
   }
 }

@@ -1,0 +1,97 @@
+/** Jobs whose snapshot or volume is changed by somebody else while they work. */
+import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { initRepository } from '@holdfast/backup';
+import { ClusterClient } from '@holdfast/client';
+import { VolumeSource } from '@holdfast/tree';
+import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
+import { MemoryStore } from '../../packages/backup/src/testing/memory-store.ts';
+import { CONTEXT, FILE } from '../../packages/client/src/file-system/snapshots/test-world.ts';
+import { TestCluster } from '../../packages/node/src/testing/peers.ts';
+import { backupVolume } from '../../packages/volume-jobs/src/backup/backup-volume.ts';
+import { sendVolume } from '../../packages/volume-jobs/src/send-volume.ts';
+import {
+  copyFromSnapshot,
+  parseCopyDestination,
+  parseCopySource,
+} from '../../packages/volume-jobs/src/snapshot-copy.ts';
+import { presentOf } from '../../packages/volume-jobs/src/snapshot-hold.ts';
+
+const { signal } = new AbortController();
+const REPORT = { onExpected() {}, onProgress() {}, onDone() {}, onWarning() {}, signal };
+const DIRECTORY = { ...FILE, kind: 'directory' } as const;
+
+let cluster: TestCluster;
+let client: ClusterClient;
+let admin: ClusterClient;
+let scratch: string;
+
+beforeAll(async () => {
+  cluster = await TestCluster.begin();
+});
+afterAll(() => cluster.close());
+
+// The snapshot v@s has the file d/f.
+beforeEach(async () => {
+  scratch = mkdtempSync(join(tmpdir(), 'holdfast-jobs-'));
+  client = await ClusterClient.connect({ dataDirectory: cluster.data('n1') });
+  admin = await ClusterClient.connect({ dataDirectory: cluster.data('n1') });
+  const fileSystem = admin.fileSystem();
+  const root = presentOf(await admin.volumes.create('v'));
+  const directory = await fileSystem.create(root, 'd', DIRECTORY, CONTEXT);
+  const { node } = await fileSystem.create(directory.node, 'f', FILE, CONTEXT);
+  await fileSystem.write(node, 0, Buffer.of(1), { append: false, killPrivileges: false }, CONTEXT);
+  await admin.snapshots.create('v', 's');
+  return async () => {
+    await client.close();
+    for (const volume of await admin.volumes.list())
+      await admin.volumes.remove(volume, { force: true });
+    await admin.close();
+    rmSync(scratch, { recursive: true });
+  };
+});
+
+/** Lets something happen just before the next call of a method. */
+function before<Name extends string>(
+  owner: Record<NoInfer<Name>, (...call: never[]) => unknown>,
+  name: Name,
+  happen: () => Promise<unknown>,
+): void {
+  const method = owner[name];
+  owner[name] = async function (this: unknown, ...call) {
+    owner[name] = method;
+    await happen();
+    return method.apply(this, call);
+  };
+}
+
+const JOBS = {
+  async backup() {
+    const cost = { N: 1024, r: 8, p: 1 };
+    const repository = await initRepository({ store: new MemoryStore(), password: 'secret', cost });
+    const request = { volume: 'v', name: 's', tags: [], isForced: false, lockWaitMs: 0 };
+    await backupVolume(client, repository, request, REPORT);
+  },
+  async send() {
+    const output = join(scratch, 'stream');
+    await sendVolume(client, { name: 'v@s', output, isCompressed: false }, REPORT);
+  },
+  async copy(place = scratch) {
+    const [from, to] = [parseCopySource('v@s/d'), parseCopyDestination(place)];
+    await copyFromSnapshot(client, { from, to, overwrite: false }, REPORT);
+  },
+};
+
+it.each([
+  ['backup', 'xattrs'],
+  ['backup', 'open'],
+  ['send', 'xattrs'],
+  ['copy', 'xattrs'],
+  ['copy', 'find'],
+] as const)('a %s fails when its snapshot is removed before a call of %s', async (job, call) => {
+  const remove = () => admin.snapshots.remove('v', 's');
+  before(VolumeSource.prototype, call, remove);
+  await expect(JOBS[job]()).rejects.toThrow(/was removed while.*holdfast snapshot ls/);
+  expect(readdirSync(scratch)).toEqual([]);
+});
