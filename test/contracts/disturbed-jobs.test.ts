@@ -95,3 +95,11 @@ it.each([
   await expect(JOBS[job]()).rejects.toThrow(/was removed while.*holdfast snapshot ls/);
   expect(readdirSync(scratch)).toEqual([]);
 });
+
+it('a send fails when another snapshot gets the name as it begins', async () => {
+  before(client.fileSystem(), 'lookup', async () => {
+    await admin.snapshots.remove('v', 's');
+    await admin.snapshots.create('v', 's');
+  });
+  await expect(JOBS.send()).rejects.toThrow('another one has its name');
+});

@@ -153,8 +153,16 @@ async function withNamed<T>(
 ): Promise<T> {
   const present = presentOf(named.volume);
   const snapshot = await findNamed(client, named);
-  const run = async (): Promise<T> =>
-    task({ snapshot, root: await rootAt(client, present, named.name) });
+  const run = async (): Promise<T> => {
+    const root = await rootAt(client, present, named.name);
+    // The root was found by the name alone.
+    if ((await findNamed(client, named)).generation === snapshot.generation)
+      return task({ snapshot, root });
+    throw new HoldfastError(
+      'NOT_FOUND',
+      `snapshot '${named.name}' was removed meanwhile, and another one has its name now; try again to use that one`,
+    );
+  };
   // Nobody else removes what a user made.
   if (scheduledTime(named.name) === undefined) return run();
   const start = SNAPSHOT_HOLDS_AT + snapshot.generation;
