@@ -10,6 +10,8 @@ import { MemoryStore } from '../../packages/backup/src/testing/memory-store.ts';
 import { CONTEXT, FILE } from '../../packages/client/src/file-system/snapshots/test-world.ts';
 import { TestCluster } from '../../packages/node/src/testing/peers.ts';
 import { backupVolume } from '../../packages/volume-jobs/src/backup/backup-volume.ts';
+import { ReceiveHold } from '../../packages/volume-jobs/src/receive/hold.ts';
+import { receiveVolume } from '../../packages/volume-jobs/src/receive/receive-volume.ts';
 import { sendVolume } from '../../packages/volume-jobs/src/send-volume.ts';
 import {
   copyFromSnapshot,
@@ -102,4 +104,17 @@ it('a send fails when another snapshot gets the name as it begins', async () => 
     await admin.snapshots.create('v', 's');
   });
   await expect(JOBS.send()).rejects.toThrow('another one has its name');
+});
+
+it('a receive fails when the volume is rolled back just before its snapshot', async () => {
+  await JOBS.send();
+  await admin.snapshots.create(await admin.volumes.create('w'), 'empty');
+  const how = { policy: {}, takesPolicy: true, isResumable: false, force: false };
+  const receive = () =>
+    receiveVolume(client, { volume: 'w', input: join(scratch, 'stream'), ...how }, REPORT);
+  before(ReceiveHold.prototype, 'complete', () =>
+    admin.snapshots.rollBack('w', 'empty', { force: false }),
+  );
+  await expect(receive()).rejects.toThrow(/was rolled back.*receive the stream again$/);
+  expect(await receive()).toMatchObject({ wasThere: false });
 });

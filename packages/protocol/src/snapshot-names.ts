@@ -32,6 +32,9 @@ export const BACKUP_SNAPSHOTS = 'holdfast-backup-';
 /** What the name of a snapshot begins with to which a volume goes back that was receiving and did not end. */
 export const RECEIVE_SNAPSHOTS = 'holdfast-receive-';
 
+/** What the name of a snapshot begins with that keeps what a volume was until a rollback. */
+export const ROLLBACK_SNAPSHOTS = 'before-rollback-';
+
 /** Name of the directory of snapshots, in the root of every volume. */
 export const SNAPSHOTS_NAME = '.snapshots';
 

@@ -7,6 +7,7 @@ import {
   type LockRequest,
   type MeantVolume,
   nameAndNumber,
+  ROLLBACK_SNAPSHOTS,
   ROOT_INODE,
   replacedText,
   SNAPSHOT_HOLDS_AT,
@@ -231,7 +232,7 @@ export class VolumeSnapshots {
     }: Pick<SnapshotWishes, 'timeNs' | 'byFiller'> & { readonly force: boolean },
   ): Promise<Snapshot> {
     const record = await this.#volume(volume);
-    const keep = `before-rollback-${nameOf(timeNs)}`;
+    const keep = `${ROLLBACK_SNAPSHOTS}${nameOf(timeNs)}`;
     const done = await this.#find(record, keep);
     if (done?.timeNs === timeNs) return done; // by an earlier try, whose answer was lost
     const { generation } = await this.#getWhole(record, name);

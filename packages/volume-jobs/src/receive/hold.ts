@@ -15,6 +15,7 @@ import {
   type InodeDifference,
   RECEIVE_SNAPSHOTS,
   RECEIVES_AT,
+  ROLLBACK_SNAPSHOTS,
   type Snapshot,
   STAGE_COMPLETE,
   STAGE_PREFIX,
@@ -44,20 +45,38 @@ export class ReceiveHold {
     return this.#client.snapshots.create(this.#volume, name, { origin, byFiller: true });
   }
 
-  /** Takes the snapshot of what was received. SESSION_EXPIRED when a later receive may have changed the volume first. */
+  /**
+   * Takes the snapshot of what was received. SESSION_EXPIRED when a later receive may have changed the volume first,
+   * ROLLED_BACK when a rollback has.
+   */
   async complete(mark: Snapshot, name: string, origin: string): Promise<Snapshot> {
     const { snapshots } = this.#client;
     const snapshot = await snapshots.create(this.#volume, name, { origin });
-    // Before a later receive changes anything, it removes this mark and uses up a generation for its own.
-    const isOvertaken =
-      snapshot.generation > mark.generation + 1 &&
-      (await snapshots.list(this.#volume)).every((one) => one.name !== mark.name);
-    if (isOvertaken) {
+    const disturbance = await this.#disturbance(mark, snapshot);
+    if (disturbance !== undefined) {
       await snapshots.remove(this.#volume, name);
-      throw new HoldfastError('SESSION_EXPIRED');
+      throw disturbance;
     }
     await this.unmark(mark).catch(() => {}); // what cannot be removed now, the next one removes
     return snapshot;
+  }
+
+  /** Why a snapshot may show something else than what was received since the mark. */
+  async #disturbance(mark: Snapshot, taken: Snapshot): Promise<HoldfastError | undefined> {
+    // A later receive and a rollback both use up a generation.
+    if (taken.generation === mark.generation + 1) return undefined;
+    const all = await this.#client.snapshots.list(this.#volume);
+    // Before a later receive changes anything, it removes this mark.
+    if (all.every(({ name }) => name !== mark.name)) return new HoldfastError('SESSION_EXPIRED');
+    const between = all.filter(
+      ({ generation }) => generation > mark.generation && generation < taken.generation,
+    );
+    if (!between.some(({ name }) => name.startsWith(ROLLBACK_SNAPSHOTS))) return undefined;
+    await this.#hearOfRollback();
+    return new HoldfastError(
+      'ROLLED_BACK',
+      `volume '${this.#volume.name}' was rolled back during the receive; receive the stream again`,
+    );
   }
 
   /** The receive is done, or it never changed anything. */
@@ -131,10 +150,14 @@ export class ReceiveHold {
       force,
       byFiller: true,
     });
-    const context = { uid: 0, gid: 0, pid: 0, requestId: 0 };
-    // The session hears of the rollback by a look, and may change the volume from then on.
-    await this.#client.fileSystem().getAttributes(presentOf(this.#volume), context);
+    await this.#hearOfRollback();
     return kept;
+  }
+
+  /** The session hears of a rollback by a look, and may change the volume from then on. */
+  async #hearOfRollback(): Promise<void> {
+    const context = { uid: 0, gid: 0, pid: 0, requestId: 0 };
+    await this.#client.fileSystem().getAttributes(presentOf(this.#volume), context);
   }
 
   /** Puts the volume back, or ends what is done, where an earlier receive was killed. */
