@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { initRepository } from '@holdfast/backup';
 import { ClusterClient } from '@holdfast/client';
-import { VolumeSource } from '@holdfast/tree';
+import { VolumeCopyPlace, VolumeSource } from '@holdfast/tree';
 import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
 import { MemoryStore } from '../../packages/backup/src/testing/memory-store.ts';
 import { CONTEXT, FILE } from '../../packages/client/src/file-system/snapshots/test-world.ts';
@@ -117,4 +117,14 @@ it('a receive fails when the volume is rolled back just before its snapshot', as
   );
   await expect(receive()).rejects.toThrow(/was rolled back.*receive the stream again$/);
   expect(await receive()).toMatchObject({ wasThere: false });
+});
+
+it('a copy does not get its name after a rollback to when it was half done', async () => {
+  const root = presentOf(await admin.volumes.create('w'));
+  before(client.fileSystem(), 'read', () => admin.snapshots.create('w', 'half'));
+  before(VolumeCopyPlace.prototype, 'publish', () =>
+    admin.snapshots.rollBack('w', 'half', { force: false }),
+  );
+  await expect(JOBS.copy('w:/')).rejects.toMatchObject({ code: 'ROLLED_BACK' });
+  expect((await admin.fileSystem().readDirectory(root, 0, 10, CONTEXT)).entries).toEqual([]);
 });

@@ -238,10 +238,14 @@ export async function copyFromSnapshot(
         : prepareInVolume(client, to, options));
       try {
         const request = { source, path, entry, name: place.name, signal, onProgress };
-        const copy = (): Promise<CopyCounts> => copyEntry(place.sink, request);
+        const copy = async (): Promise<CopyCounts> => {
+          const copied = await copyEntry(place.sink, request);
+          signal.throwIfAborted();
+          // Within the bulk, which ends at a rollback: that may bring back a copy that was half done.
+          await place.publish();
+          return copied;
+        };
         const counts = await (inVolume === undefined ? copy() : client.inBulk(inVolume, copy));
-        signal.throwIfAborted();
-        await place.publish();
         return { to: shown, counts };
       } catch (error) {
         await place.discard().catch(() => {
