@@ -1,6 +1,6 @@
 /** Backs up a source tree: writes its data into packs and indexes, and then one snapshot file. */
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { HoldfastError, nameText } from '@holdfast/protocol';
+import { HoldfastError, nameBytes, nameText } from '@holdfast/protocol';
 import { type SourceEntry, type TreeSource, WalkListings, type Xattr } from '@holdfast/tree';
 import { Chunker, gearTable } from './format/chunker.ts';
 import { type StorageId, storageIdOf } from './format/ids.ts';
@@ -380,7 +380,7 @@ function tooLong(path: string): HoldfastError {
 }
 
 function namesOf(path: string): string[] {
-  const names = Buffer.from(path).toString('latin1').split('/');
+  const names = nameBytes(path).split('/');
   return names.filter((name) => name !== '' && name !== '.');
 }
 

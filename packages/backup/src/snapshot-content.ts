@@ -1,5 +1,5 @@
 /** Looks into a snapshot without restoring it. */
-import { HoldfastError } from '@holdfast/protocol';
+import { HoldfastError, nameBytes } from '@holdfast/protocol';
 import type { BackupSnapshot } from './format/snapshot.ts';
 import type { TreeNode } from './format/tree.ts';
 import { BlobReader } from './repository/blob-reader.ts';
@@ -30,7 +30,7 @@ export class SnapshotContent {
 
   /** What lies at a path below the snapshot's root, `/folder/name`; `undefined` when nothing does. */
   async find(path: string): Promise<TreeNode | undefined> {
-    const names = Buffer.from(path).toString('latin1').split('/');
+    const names = nameBytes(path).split('/');
     let node: TreeNode | undefined;
     let tree: TreeNode['subtree'] = this.#snapshot.tree;
     for (const name of names.filter((part) => part !== '')) {

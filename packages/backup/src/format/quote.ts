@@ -3,7 +3,7 @@
  * UTF-8 survive JSON. Here a name is latin1 text: one character a byte of the file system.
  */
 import { isUtf8 } from 'node:buffer';
-import { HoldfastError } from '@holdfast/protocol';
+import { HoldfastError, nameBytes } from '@holdfast/protocol';
 
 const SIMPLE: Readonly<Record<string, number>> = {
   a: 7,
@@ -51,7 +51,7 @@ function escapedBytes(match: RegExpExecArray): Buffer {
 
 /** The reverse of {@link quoteName}, and of what restic writes; latin1. CORRUPT when malformed. */
 export function unquoteName(text: string): string {
-  if (!text.includes('\\')) return Buffer.from(text, 'utf8').toString('latin1');
+  if (!text.includes('\\')) return nameBytes(text);
   const parts: Buffer[] = [];
   for (let at = 0; at < text.length; ) {
     const backslash = text.indexOf('\\', at);

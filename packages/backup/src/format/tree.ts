@@ -1,6 +1,6 @@
 /** Trees: one directory as a JSON blob, its nodes sorted by name. */
 import { isUtf8 } from 'node:buffer';
-import { type FileKind, HoldfastError, nameText } from '@holdfast/protocol';
+import { type FileKind, HoldfastError, nameBytes, nameText } from '@holdfast/protocol';
 import type { TreeEntry, Xattr } from '@holdfast/tree';
 import { isStorageId, type StorageId } from './ids.ts';
 import { bytesOf, countOf, fieldsOf, fromJson, listOf, textOf, toJson, wideOf } from './json.ts';
@@ -67,10 +67,6 @@ function posixMode(mode: number): number {
   );
 }
 
-function latin1Of(text: string): string {
-  return Buffer.from(text, 'utf8').toString('latin1');
-}
-
 function base64(bytes: Uint8Array): string {
   return Buffer.from(bytes).toString('base64');
 }
@@ -127,14 +123,14 @@ function idOf(value: unknown): StorageId {
 function targetOf(fields: Record<string, unknown>): string {
   const raw = fields['linktarget_raw'];
   if (raw !== undefined && raw !== null) return bytesOf(raw, 'a link target').toString('latin1');
-  return latin1Of(textOf(fields['linktarget'] ?? '', 'a link target'));
+  return nameBytes(textOf(fields['linktarget'] ?? '', 'a link target'));
 }
 
 function xattrsOf(value: unknown): Xattr[] {
   return listOf(value, 'extended attributes').map((item) => {
     const fields = fieldsOf(item, 'an extended attribute');
     return {
-      name: latin1Of(textOf(fields['name'], 'an extended attribute')),
+      name: nameBytes(textOf(fields['name'], 'an extended attribute')),
       value: bytesOf(fields['value'], 'an extended attribute'),
     };
   });
