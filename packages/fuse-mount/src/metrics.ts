@@ -111,7 +111,7 @@ export class MountMetrics implements MountObserver {
     );
     counter(
       'holdfast_mount_uncached_answers_total',
-      'Answers about files and directories that no host caches, because several hosts keep changing them.',
+      'Answers about files and directories that this host may not cache, because other hosts keep changing them.',
       () => facts().uncachedAnswers,
     );
     counter(

@@ -333,7 +333,7 @@ export type Invalidation =
   | { readonly what: 'entry'; readonly parent: NodeReference; readonly name: string }
   /** Everything the kernel knows of one volume. */
   | { readonly what: 'volume'; readonly volume: VolumeNumber }
-  /** A hold in the volume ends when the listener resolves, which may still write until then. It must not reject. */
+  /** A hold in the volume ends, or another host peeks into it, when the listener resolves. It may still write until then, and must not reject. */
   | { readonly what: 'hold'; readonly volume: VolumeNumber }
   /** A recall waits no longer for that: others may change the volume when the listener resolves. If it rejects, the recall comes again. */
   | { readonly what: 'overdue'; readonly volume: VolumeNumber; readonly freeze: FreezeBytes }

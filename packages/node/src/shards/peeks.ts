@@ -1,6 +1,6 @@
 /**
  * Answers a look into what another session holds, without ending that hold: the holder only sends its changes first.
- * Nothing of such an answer may be cached. See docs/decisions/0010-directories-of-their-own.md.
+ * Nothing of such an answer may be cached. See docs/decisions/0024-peeks.md.
  */
 import {
   type DirectoryHold,
