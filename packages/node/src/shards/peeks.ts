@@ -87,8 +87,9 @@ export class Peeks {
       const isReplaced = ino !== this.#onlyInode(call);
       if (isReplaced && !(await this.#catchUp(call, hold))) return undefined;
       // Another session may hold it by now, and has not been asked.
-      if (this.#onlyHold(call)?.session !== hold.session) return undefined;
-      return asUncached(await viewWithBase(base, call));
+      const present = this.#onlyHold(call);
+      if (present?.session !== hold.session) return undefined;
+      return asUncached(await viewWithBase(base, call), present);
     });
   }
 
@@ -134,11 +135,13 @@ export class Peeks {
   }
 }
 
-function asUncached(answer: Answer): Answer {
-  const marked = <T extends { readonly attributes: Attributes }>(one: T): T => ({
-    ...one,
-    attributes: { ...one.attributes, isUncached: true },
-  });
+function asUncached(answer: Answer, { directory }: DirectoryHold): Answer {
+  const marked = <T extends { readonly attributes: Attributes }>(one: T): T => {
+    const { isNameCached: _, ...withoutName } = one.attributes;
+    // The holder changes all names without a recall, except that of the hold itself.
+    const attributes = one.attributes.ino === directory ? one.attributes : withoutName;
+    return { ...one, attributes: { ...attributes, isUncached: true } };
+  };
   if ('entries' in answer) return { ...answer, entries: answer.entries.map(marked) };
   return 'attributes' in answer ? marked(answer) : answer;
 }
