@@ -24,7 +24,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { Acknowledger } from '../applications/processes.ts';
 import { type LocalCluster, startLocalCluster } from '../demo/local-cluster.ts';
 import { waitFor } from '../lab/processes.ts';
@@ -162,6 +162,36 @@ describe('one truth on every host', () => {
     writeFileSync(at(0, 'code'), 'newer');
     expect(statSync(at(1, 'code')).size).toBe(5);
     await reader.holdfast('volume', 'rm', 'site', '--force');
+  });
+
+  it('shows each change in a busy directory to another host while it stays held', async () => {
+    const [holder, reader] = [cluster.peer(0), cluster.peer(1)];
+    const here = join(await cluster.volume('busy'), 'task');
+    const there = join(reader.mountPath, 'busy', 'task');
+    for (const directory of [here, `${there}-2`]) mkdirSync(directory);
+    onTestFinished(async () => void (await holder.holdfast('volume', 'rm', 'busy', '--force')));
+    const peeks = () => reader.mountMetric('holdfast_mount_uncached_answers_total');
+    const recalls = () => holder.mountMetric('holdfast_mount_recalls_total');
+    let round = 0;
+    // Few looks at a time: many in a row end the hold.
+    const looks = [
+      (path: string) => existsSync(join(path, `${round}`)),
+      (path: string) => readFileSync(join(path, 'state'), 'utf8'),
+      (path: string) => statSync(join(path, 'state')).size,
+    ];
+    for (const look of looks) {
+      const isSeenByPeeks = async (): Promise<boolean> => {
+        round += 1;
+        for (let i = 0; i < 10; i++)
+          for (const path of [here, `${there}-2`]) writeFileSync(join(path, 'state'), 'old');
+        const before = { peeks: await peeks(), recalls: await recalls() };
+        expect(look(there)).toBe(look(here));
+        for (const name of [`${round}`, 'state']) writeFileSync(join(here, name), 'newer');
+        expect(look(there)).toBe(look(here));
+        return (await peeks()) > before.peeks && (await recalls()) === before.recalls;
+      };
+      await waitFor('looks that end no hold', isSeenByPeeks, 120_000);
+    }
   });
 
   it('lets exactly one of three hosts create, link or make the same name', async () => {
