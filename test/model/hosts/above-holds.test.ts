@@ -76,6 +76,22 @@ describe('the directory above a hold', () => {
       expect(await held()).toBe(0);
     }));
 
+  it('has a few holds recalled together too, but only while the host gets no peeks', () =>
+    withTwoHosts(async (a, b) => {
+      const tasks = TASKS.slice(0, 3);
+      for (const path of ['/jobs', ...tasks]) await a.make(path, 'directory');
+      await work(a, SETTLING_MS, () => jobsOn(b), tasks);
+      for (let look = 0; look < 30; look++) await b.stat('/jobs/a');
+      const held = async () => (await jobsOn(b)).filter(({ isHeld }) => isHeld).length;
+      for (const left of [0, 3]) {
+        // These changes keep the other host from holding all of /jobs.
+        await work(a, 7_000, () => b.make(`/jobs/${files++}`), tasks);
+        expect(await held()).toBe(3);
+        for (const task of ['/jobs/a', '/jobs/b']) await b.stat(task);
+        expect(await held()).toBe(left);
+      }
+    }));
+
   it('stays cached while `ls -l` goes through it, although the holder works on', () =>
     withTwoHosts(async (a, b) => {
       for (const path of ['/jobs', ...TASKS]) await a.make(path, 'directory');

@@ -18,6 +18,8 @@ interface PageSeen {
   readonly atMs: number;
   /** Its held entries, in the order of the listing. */
   readonly held: readonly InodeNumber[];
+  /** Up to so many of them are looked up one by one. */
+  readonly singlyMax: number;
   lookups: number;
   isListedAgain: boolean;
 }
@@ -33,10 +35,12 @@ export class HeldEntries {
     volume: VolumeNumber,
     parent: InodeNumber,
     wanted: EntriesWanted,
-    { entries }: Page,
+    { entries, refusesPeeks }: Page,
   ): void {
     const held = entries.filter(({ isHeld }) => isHeld).map(({ attributes }) => attributes.ino);
-    const page = { wanted, atMs: performance.now(), held, lookups: 0, isListedAgain: false };
+    const singlyMax = refusesPeeks ? 1 : PEEKED_MAX;
+    const atMs = performance.now();
+    const page = { wanted, atMs, held, singlyMax, lookups: 0, isListedAgain: false };
     for (const { name, attributes, isHeld } of entries)
       if (isHeld) this.#names.set(keyOf(volume, { parent, name }), { ino: attributes.ino, page });
   }
@@ -63,7 +67,7 @@ export class HeldEntries {
     if (page.isListedAgain || isOwn(ino) || performance.now() - page.atMs > FOLLOWS_MS)
       return undefined;
     const ofOthers = page.held.filter((one) => !isOwn(one));
-    if (ofOthers.length <= PEEKED_MAX) return undefined;
+    if (ofOthers.length <= page.singlyMax) return undefined;
     const directory = `${volume}/${name.parent}`;
     // Waiting for a second lookup is surer. But by then the first one's holder has mostly recalled this host's cache.
     const isGuessed = ofOthers[0] === ino && !this.#guesses.has(directory);

@@ -58,11 +58,18 @@ export class PeekBudget {
     }
   }
 
-  /** A session gets no peeks into a volume for some seconds. */
+  /** A session gets no peeks into a volume for some seconds. What it recalls meanwhile does not add to them. */
   bar(looker: Looker): void {
+    if (this.isBarred(looker)) return;
     const burst = this.#burstOf(looker);
     burst.isSpent = true;
     burst.endsAtMs = this.#nowMs() + BARRED_MS;
+  }
+
+  /** Whether a session gets no peeks into a volume now. */
+  isBarred({ session, volume }: Looker): boolean {
+    const burst = this.#bursts.peek(`${volume}/${session}`);
+    return burst?.isSpent === true && this.#nowMs() < burst.endsAtMs;
   }
 
   #burstOf({ session, volume }: Looker): Burst {
