@@ -32,7 +32,7 @@ beforeEach(() => {
 const relisting = (names: string, { isOwn = false } = {}): string[] =>
   Array.from(names).filter((name) => {
     held.lookedUp(VOLUME, { parent: ROOT_INODE, name });
-    return held.missed(VOLUME, { parent: ROOT_INODE, name }, () => isOwn) === WANTED;
+    return held.missed(VOLUME, { parent: ROOT_INODE, name }, () => isOwn)?.ino === ROOT_INODE;
   });
 
 it('lists the page again once, at the second held name', () => {
@@ -50,6 +50,16 @@ it('does at the first name of the page, unless that was the only one looked up l
 it('does not for a few, into which it can peek', () => {
   list('abcdefgh');
   expect(relisting('abc')).toEqual([]);
+});
+
+it('does for a few, once, when a program goes through the files of one', () => {
+  list('abc');
+  relisting('a');
+  const pages = Array.from('ppppqrst', (name) =>
+    held.missed(VOLUME, { parent: 2 as InodeNumber, name }, () => false),
+  );
+  expect(pages.filter(Boolean)).toHaveLength(1);
+  expect(pages.at(-2)).toEqual({ ...WANTED, ino: ROOT_INODE });
 });
 
 it('does not for what this host holds itself', () => {

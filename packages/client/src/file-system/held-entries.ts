@@ -12,9 +12,13 @@ const FOLLOWS_MS = 5_000;
 const LOOKUPS_MIN = 2;
 /** Up to so many held entries of a page are left to peeks, which end no hold. For more, that would take too long. */
 const PEEKED_MAX = 8;
+/** Different names looked up in one held entry that show a walk through the tree, as by `du`. It would soon run out of peeks. */
+const WALKED_NAMES = 4;
+
+type PageWanted = EntriesWanted & { readonly ino: InodeNumber };
 
 interface PageSeen {
-  readonly wanted: EntriesWanted;
+  readonly wanted: PageWanted;
   readonly atMs: number;
   /** Its held entries, in the order of the listing. */
   readonly held: readonly InodeNumber[];
@@ -29,6 +33,10 @@ export class HeldEntries {
   readonly #names = new LRUCache<string, { ino: InodeNumber; page: PageSeen }>({ max: NAMES_MAX });
   /** Directories that were listed again after only one lookup. A lookup of another held name shows that this was right, and removes them. */
   readonly #guesses = new LRUCache<string, InodeNumber>({ max: NAMES_MAX });
+  /** Held entries that were left to peeks, with the names that were looked up in them since. */
+  readonly #peeked = new LRUCache<string, { page: PageSeen; names: Set<string> }>({
+    max: NAMES_MAX,
+  });
 
   /** A program has got a page of a directory. */
   listed(
@@ -40,7 +48,14 @@ export class HeldEntries {
     const held = entries.filter(({ isHeld }) => isHeld).map(({ attributes }) => attributes.ino);
     const singlyMax = refusesPeeks ? 1 : PEEKED_MAX;
     const atMs = performance.now();
-    const page = { wanted, atMs, held, singlyMax, lookups: 0, isListedAgain: false };
+    const page = {
+      wanted: { ...wanted, ino: parent },
+      atMs,
+      held,
+      singlyMax,
+      lookups: 0,
+      isListedAgain: false,
+    };
     for (const { name, attributes, isHeld } of entries)
       if (isHeld) this.#names.set(keyOf(volume, { parent, name }), { ino: attributes.ino, page });
   }
@@ -58,21 +73,33 @@ export class HeldEntries {
     volume: VolumeNumber,
     name: Name,
     isOwn: (ino: InodeNumber) => boolean,
-  ): EntriesWanted | undefined {
+  ): PageWanted | undefined {
     const key = keyOf(volume, name);
     const found = this.#names.get(key);
-    if (found === undefined) return undefined;
+    if (found === undefined) return this.#missedBelow(volume, name);
     this.#names.delete(key);
     const { ino, page } = found;
     if (page.isListedAgain || isOwn(ino) || performance.now() - page.atMs > FOLLOWS_MS)
       return undefined;
     const ofOthers = page.held.filter((one) => !isOwn(one));
-    if (ofOthers.length <= page.singlyMax) return undefined;
+    if (ofOthers.length <= page.singlyMax) {
+      if (ofOthers.length > 1) this.#peeked.set(`${volume}/${ino}`, { page, names: new Set() });
+      return undefined;
+    }
     const directory = `${volume}/${name.parent}`;
     // Waiting for a second lookup is surer. But by then the first one's holder has mostly recalled this host's cache.
     const isGuessed = ofOthers[0] === ino && !this.#guesses.has(directory);
     if (isGuessed) this.#guesses.set(directory, ino);
     page.isListedAgain = isGuessed || ++page.lookups === LOOKUPS_MIN;
+    return page.isListedAgain ? page.wanted : undefined;
+  }
+
+  #missedBelow(volume: VolumeNumber, { parent, name }: Name): PageWanted | undefined {
+    const found = this.#peeked.get(`${volume}/${parent}`);
+    if (found === undefined) return undefined;
+    const { page, names } = found;
+    if (page.isListedAgain || performance.now() - page.atMs > FOLLOWS_MS) return undefined;
+    page.isListedAgain = names.add(name).size === WALKED_NAMES;
     return page.isListedAgain ? page.wanted : undefined;
   }
 }

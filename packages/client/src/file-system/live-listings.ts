@@ -55,7 +55,7 @@ export class LiveListings {
     const ino = name.parent;
     const again = this.#held.missed(source.volume, name, source.isOwn);
     if (again !== undefined) {
-      const fetched = this.#fetch(source, { ...again, ino, leavesHolds: false });
+      const fetched = this.#fetch(source, { ...again, leavesHolds: false });
       // The holders go on at once, and would recall the cache before the program has seen any of it.
       source.keepCache(fetched, USE_MS);
       await fetched;
