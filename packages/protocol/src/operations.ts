@@ -366,10 +366,10 @@ export interface OperationAnswer {
     readonly isShared?: boolean;
     /** Added by the leader: locks in what is now held exclusively, for which other sessions wait. */
     readonly awaited?: readonly AwaitedLock[];
-    /** The volume has uncached parts, so some answers may say `isUncached` while it lasts. */
+    /** Some answers may say `isUncached` while it lasts. */
     readonly hasUncached?: boolean;
-    /** Other sessions hold directories. Answers about these may say `isUncached` too. */
-    readonly isBesideHolds?: boolean;
+    /** With `hasUncached`: only peeks into the holds of other sessions do. The volume has no uncached parts. */
+    readonly isOnlyForPeeks?: boolean;
   };
   /** Added by the leader to a change of files: the `placeOf` of what other sessions have changed just now. */
   readonly othersAt?: readonly InodeNumber[];

@@ -240,6 +240,18 @@ describe('such a look recalls, so that its answer can be cached,', () => {
       expect((await b.stat('/a/log')).validMs).toBeGreaterThan(0);
     }));
 
+  it('when there are many between two changes', () =>
+    withHolds(async (a, b) => {
+      const poll = async (): Promise<void> => {
+        for (let look = 0; look < 5; look++) await b.stat('/a/log');
+        await pause(STEP_MS);
+      };
+      for (let round = 0; round < 6; round++) await a.make(`/a/more${round}`).then(poll);
+      expect(await isHeld(a)).toBe(true);
+      for (let round = 0; round < 4; round++) await poll();
+      expect(await isHeld(a)).toBe(false);
+    }));
+
   it('when the holder does not answer', () =>
     withHolds(async (a, b) => {
       await a.write('/a/log', 'unsent');

@@ -15,7 +15,11 @@ const PEEKED_MAX = 8;
 /** Different names looked up in one held entry that show a walk through the tree, as by `du`. It would soon run out of peeks. */
 const WALKED_NAMES = 4;
 
-type PageWanted = EntriesWanted & { readonly ino: InodeNumber };
+/** A page of a directory. */
+export interface PageWanted extends EntriesWanted {
+  readonly ino: InodeNumber;
+  readonly isAhead?: boolean;
+}
 
 interface PageSeen {
   readonly wanted: PageWanted;

@@ -1,16 +1,10 @@
 /** Listings of directories that may change, kept in step with the cached names and attributes of their volume. */
 import { type InodeNumber, LIMITS, type VolumeNumber } from '@holdfast/protocol';
-import { HeldEntries } from './held-entries.ts';
+import { HeldEntries, type PageWanted } from './held-entries.ts';
 import { ListAhead } from './list-ahead.ts';
-import { type EntriesWanted, ListingCache, type Page } from './listing-cache.ts';
+import { ListingCache, type Page } from './listing-cache.ts';
 import type { MetadataCache } from './metadata-cache.ts';
 import type { Name } from './write-set.ts';
-
-/** A page of a directory. */
-interface PageWanted extends EntriesWanted {
-  readonly ino: InodeNumber;
-  readonly isAhead?: boolean;
-}
 
 /** Where the pages of one volume come from. */
 export interface ListingSource {

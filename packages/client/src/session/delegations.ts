@@ -51,10 +51,8 @@ interface Hold {
   silences: number;
   /** Another session had one first, and may still have it. */
   isShared: boolean;
-  /** Parts of the volume may not be cached all the same. */
-  hasUncached: boolean;
-  /** Nor may the directories that other sessions hold. */
-  isBesideHolds: boolean;
+  /** What may not be cached all the same. With 'parts', peeks may not be either. */
+  uncached: 'nothing' | 'peeks' | 'parts';
   /** A recall has come since it was last given back. The shard may be waiting anew, so it is given back once more. */
   isWanted: boolean;
   /** Set while recalls are put off: see {@link Delegations.keep}. */
@@ -147,19 +145,19 @@ export class Delegations {
 
   /** Whether answers may say `isUncached` under the present delegation. */
   hasUncached(volume: VolumeNumber): boolean {
-    return this.hasUncachedParts(volume) || this.#holds.get(volume)?.isBesideHolds === true;
+    return (this.#holds.get(volume)?.uncached ?? 'nothing') !== 'nothing';
   }
 
   /** Whether that goes for more than what other sessions hold. */
   hasUncachedParts(volume: VolumeNumber): boolean {
-    return this.#holds.get(volume)?.hasUncached === true;
+    return this.#holds.get(volume)?.uncached === 'parts';
   }
 
   /** An answer has said `isUncached`. If that is news, the recalls that made the pause long are over. */
   foundUncached(volume: VolumeNumber): void {
     const hold = this.#of(volume);
-    if (hold.hasUncached || hold.state !== 'none') return;
-    hold.hasUncached = true;
+    if (hold.uncached === 'parts' || hold.state !== 'none') return;
+    hold.uncached = 'parts';
     hold.coolMs = COOL_MS_MIN;
     hold.askAtMs = 0;
   }
@@ -250,8 +248,8 @@ export class Delegations {
       hold.state = delegation?.granted === true ? 'held' : 'none';
       hold.heldAtMs = now;
       hold.isShared = delegation?.isShared === true;
-      if (hold.state === 'held') hold.hasUncached = delegation?.hasUncached === true;
-      hold.isBesideHolds = delegation?.isBesideHolds === true;
+      const uncached = delegation?.isOnlyForPeeks ? 'peeks' : 'parts';
+      if (hold.state === 'held') hold.uncached = delegation?.hasUncached ? uncached : 'nothing';
       hold.askAtMs = now + hold.coolMs;
     } catch (error) {
       if (isAwaited()) hold.state = 'none';
@@ -290,8 +288,7 @@ export class Delegations {
         number: 0,
         silences: 0,
         isShared: false,
-        hasUncached: false,
-        isBesideHolds: false,
+        uncached: 'nothing',
         isWanted: false,
         stopKeeping: undefined,
       };

@@ -75,6 +75,8 @@ interface DirectoryUse {
   atMs: number;
   /** When a look at it was last answered here. */
   seenAtMs?: number;
+  /** Since its last change. */
+  peeks: number;
   changes: number;
 }
 
@@ -232,7 +234,7 @@ export class VolumeHold {
     for (const directory of granted.directories ?? [])
       this.#directories.set(
         directory,
-        before.get(directory) ?? { grantedAtMs: now, atMs: now, changes: 0 },
+        before.get(directory) ?? { grantedAtMs: now, atMs: now, changes: 0, peeks: 0 },
       );
     // A hold of the whole volume is always new: the time of the last grant must not count for it.
     if (granted.directories === undefined) this.#shared.held([]);
@@ -296,6 +298,13 @@ export class VolumeHold {
     if (use === undefined) return;
     use.atMs = performance.now();
     use.changes += 1;
+    use.peeks = 0;
+  }
+
+  /** Counts a peek into a held directory. Returns how many there were since its last change. */
+  peeked(directory: InodeNumber): number {
+    const use = this.#directories.get(directory);
+    return use === undefined ? 0 : ++use.peeks;
   }
 
   /** A look was answered here. */

@@ -6,6 +6,9 @@ import type { VolumeChangesOptions } from './volume-changes-options.ts';
 import type { VolumeHold } from './volume-hold.ts';
 import type { VolumeSender } from './volume-sender.ts';
 
+/** Peeks between two changes of a directory. With more, the readers gain more from a cache than the task does from its hold. */
+const PEEKS_MAX = 48;
+
 /** What the leader asks before a peek. */
 export type PeekNotice = Extract<SessionNotice, { notice: 'peek' }>;
 
@@ -22,9 +25,9 @@ export class VolumePeeks {
     this.#sender = sender;
   }
 
-  /** Sends what the other host has to see. False: the directory is not in use here. Throws as VolumeSender.sync. */
+  /** Sends what the other host has to see. False: the directory is used too little here. Throws as VolumeSender.sync. */
   async allow({ volume, directory, ino }: PeekNotice): Promise<boolean> {
-    if (!this.#hold.isInUse(directory)) return false;
+    if (!this.#hold.isInUse(directory) || this.#hold.peeked(directory) > PEEKS_MAX) return false;
     // A peek has to show all that a recall would.
     await this.#options.beforeEnd?.();
     const steps = this.#options.log.stepsOf(volume);

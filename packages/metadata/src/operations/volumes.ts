@@ -182,10 +182,11 @@ export function acquireDelegation(
     const directories = holdDirectories(context, wish, () => checkDelegation(context));
     return { delegation: directories ? { granted: true, directories } : { granted: false } };
   }
+  const isOnlyForPeeks = uncached.length === 0 && isHeldByOthers(context);
   const delegation = {
     granted: true,
     ...(uncached.length > 0 && { hasUncached: true }),
-    ...(isHeldByOthers(context) && { isBesideHolds: true }),
+    ...(isOnlyForPeeks && { hasUncached: true, isOnlyForPeeks }),
   };
   if (held.includes(ordinal)) {
     if (isExclusive && exclusive === false) changeVolume(context, { isExclusive: false });

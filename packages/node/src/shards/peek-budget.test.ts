@@ -6,7 +6,10 @@ import { PeekBudget } from './peek-budget.ts';
 function newTries() {
   let nowMs = 0;
   const budget = new PeekBudget(() => nowMs);
-  return async (count: number, { gapMs = 0, directories = 1, session = 'a' } = {}) => {
+  return async (
+    count: number,
+    { gapMs = 0, directories = 1, session = 'a', isRefused = false } = {},
+  ) => {
     const looker = { session: session as SessionId, volume: 1 as VolumeNumber };
     let allowed = 0;
     for (let index = 0; index < count; index++) {
@@ -14,6 +17,7 @@ function newTries() {
       await budget.spend(looker, (index % directories) as InodeNumber, async () => {
         nowMs += 10;
         allowed += 1;
+        return isRefused ? undefined : {};
       });
     }
     return allowed;
@@ -29,6 +33,10 @@ it('stops a host that goes through a directory for 10 s, and no other', async ()
   expect(await tries(100)).toBe(24);
   expect(await tries(1, { session: 'b' })).toBe(1);
   expect(await tries(10, { gapMs: 1_000 })).toBe(1);
+});
+
+it('stops a host whose peek the holder has refused', async () => {
+  expect(await newTries()(5, { gapMs: 1_000, isRefused: true })).toBe(1);
 });
 
 it('stops a host that goes through many directories after 1.5 s', async () => {

@@ -35,7 +35,7 @@ export class PeekBudget {
     this.#nowMs = nowMs;
   }
 
-  /** Runs a peek into a held directory. Undefined: the session has had too many. */
+  /** Runs a peek into a held directory. Undefined: the session has had too many, or the peek failed, which bars it too. */
   async spend<T>(
     looker: Looker,
     directory: InodeNumber,
@@ -51,7 +51,9 @@ export class PeekBudget {
     }
     burst.underWay += 1;
     try {
-      return await peek();
+      const answer = await peek();
+      if (answer === undefined) this.bar(looker);
+      return answer;
     } finally {
       burst.underWay -= 1;
       burst.endsAtMs = Math.max(burst.endsAtMs, this.#nowMs() + BREAK_MS);
@@ -67,17 +69,21 @@ export class PeekBudget {
   }
 
   /** Whether a session gets no peeks into a volume now. */
-  isBarred({ session, volume }: Looker): boolean {
-    const burst = this.#bursts.peek(`${volume}/${session}`);
+  isBarred(looker: Looker): boolean {
+    const burst = this.#bursts.peek(keyOf(looker));
     return burst?.isSpent === true && this.#nowMs() < burst.endsAtMs;
   }
 
-  #burstOf({ session, volume }: Looker): Burst {
-    const [key, nowMs] = [`${volume}/${session}`, this.#nowMs()];
+  #burstOf(looker: Looker): Burst {
+    const [key, nowMs] = [keyOf(looker), this.#nowMs()];
     const last = this.#bursts.get(key);
     if (last !== undefined && (last.underWay > 0 || nowMs < last.endsAtMs)) return last;
     const next = { sinceMs: nowMs, peeks: new Map(), underWay: 0, endsAtMs: 0, isSpent: false };
     this.#bursts.set(key, next);
     return next;
   }
+}
+
+function keyOf({ session, volume }: Looker): string {
+  return `${volume}/${session}`;
 }
