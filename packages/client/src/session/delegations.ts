@@ -51,7 +51,7 @@ interface Hold {
   silences: number;
   /** Another session had one first, and may still have it. */
   isShared: boolean;
-  /** What may not be cached all the same. With 'parts', peeks may not be either. */
+  /** Which answers may not be cached under it: none, those of peeks, or also those about uncached parts. */
   uncached: 'nothing' | 'peeks' | 'parts';
   /** A recall has come since it was last given back. The shard may be waiting anew, so it is given back once more. */
   isWanted: boolean;
@@ -148,7 +148,7 @@ export class Delegations {
     return (this.#holds.get(volume)?.uncached ?? 'nothing') !== 'nothing';
   }
 
-  /** Whether that goes for more than what other sessions hold. */
+  /** Whether the volume may have uncached parts under the present delegation. */
   hasUncachedParts(volume: VolumeNumber): boolean {
     return this.#holds.get(volume)?.uncached === 'parts';
   }
