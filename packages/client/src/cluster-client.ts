@@ -305,6 +305,7 @@ export class ClusterClient {
         isCached: (node) => this.#fileSystem?.isCached(node) === true,
         refresh,
         cachedAttributes: ({ volume, ino }) => this.#fileSystem?.caching.known(volume, ino),
+        onAttributes: (volume, attributes) => this.#fileSystem?.caching.told(volume, attributes),
         isHeld: (node) => session.holds(node),
         isWrittenBehind: (volume, node) => {
           const policy =

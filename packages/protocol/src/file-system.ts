@@ -35,6 +35,8 @@ export interface RequestContext {
   readonly asOwner?: number | undefined;
   /** For a listing: the caller can do without the attributes of held entries. See {@link ListedEntry.isHeld}. */
   readonly leavesHolds?: boolean | undefined;
+  /** For a read: the kernel keeps the bytes in its pages, as for a mapping. */
+  readonly isForCache?: boolean | undefined;
   /** Aborted when the kernel interrupts the request: the call then throws EINTR, unless it took effect already. */
   readonly signal?: AbortSignal;
   /**

@@ -97,6 +97,16 @@ describe('a look into the directory of a busy task', () => {
       expect(shard.commits).toBe(commits);
     }));
 
+  it('makes the next change in that directory wait for further looks', () =>
+    withHolds(async (a, b) => {
+      const log = await b.node('/a/log');
+      await pause(STEP_MS);
+      await b.read(log);
+      const written = a.write('/a/log', 'later');
+      expect([await b.read(log), await b.read(log)]).toEqual(['', '']);
+      await written;
+    }));
+
   it('goes through a directory that does not change', () =>
     withHolds(async (a, b) => {
       await b.stat('/a/old');
@@ -218,6 +228,26 @@ describe('such a look recalls, so that its answer can be cached,', () => {
   it('when it is for a file beside which nothing changes', () =>
     withHolds(async (_, b) => {
       expect((await b.stat('/a/old/file')).validMs).toBeGreaterThan(0);
+    }));
+
+  it('when it is for the pages of a mapping, which the next change then drops', () =>
+    withHolds(async (a, b) => {
+      await a.write('/a/log', 'old');
+      const log = await b.node('/a/log');
+      await b.call((by) => b.files.read(log, 0, 4096, { ...by, isForCache: true }));
+      const { recalls } = b;
+      await a.write('/a/log', 'new');
+      expect(b.recalls).toBeGreaterThan(recalls);
+    }));
+
+  it('when the task has stopped, also for a file that is only read', () =>
+    withHolds(async (_, b) => {
+      const log = await b.node('/a/log');
+      await b.read(log);
+      expect(b.files.isCached(log)).toBe(false);
+      await pause(2_500);
+      for (let read = 0; read < 2; read++) await b.read(log);
+      expect(b.files.isCached(log)).toBe(true);
     }));
 
   it('when the task has stopped', () =>

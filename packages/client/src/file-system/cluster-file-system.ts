@@ -37,6 +37,8 @@ import { isRoot, type ListAccess, ROOT_NODE, refuseAcross, VolumeList } from './
 import { VolumeMetadata } from './volume-metadata.ts';
 import { contentsChangedBy } from './write-set.ts';
 
+type Caching = 'hasDelegation' | 'known' | 'stop' | 'told' | 'uncachedAnswers';
+
 /** What {@link ClusterFileSystem} works with. */
 export interface ClusterFileSystemOptions {
   readonly session: WriteBehind;
@@ -409,7 +411,7 @@ export class ClusterFileSystem implements FileSystem {
   }
 
   /** What may be cached, for who works beside the file system or watches it. */
-  get caching(): Pick<VolumeMetadata, 'hasDelegation' | 'known' | 'stop' | 'uncachedAnswers'> {
+  get caching(): Pick<VolumeMetadata, Caching> {
     return this.#metadata;
   }
 

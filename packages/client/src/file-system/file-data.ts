@@ -82,6 +82,8 @@ export interface FileDataOptions {
   readonly isCached: (node: NodeReference) => boolean;
   /** A file's attributes, when they are cached. Without it, no files are read ahead. */
   readonly cachedAttributes?: (node: NodeReference) => Attributes | undefined;
+  /** Told the attributes that come with extents. */
+  readonly onAttributes?: (volume: VolumeNumber, attributes: Attributes) => void;
   /** Whether `session` answers questions about a file by itself, without the shard. */
   readonly isHeld?: (node: NodeReference) => boolean;
   /** Whether what is written to a file now is sent later, and the peers have room for it. */
@@ -99,6 +101,7 @@ export class FileData {
   readonly #sink: ChunkSink;
   readonly #source: ChunkSource;
   readonly #isCached: (node: NodeReference) => boolean;
+  readonly #onAttributes: FileDataOptions['onAttributes'];
   readonly #isHeld: FileDataOptions['isHeld'];
   readonly #isWrittenBehind: FileDataOptions['isWrittenBehind'];
   readonly #refresh: FileDataOptions['refresh'];
@@ -116,6 +119,7 @@ export class FileData {
     this.#source = options.source;
     this.#readers = new Readers(options.cacheBytes);
     this.#isCached = options.isCached;
+    this.#onAttributes = options.onAttributes;
     this.#isHeld = options.isHeld;
     this.#isWrittenBehind = options.isWrittenBehind;
     this.#refresh = options.refresh;
@@ -168,7 +172,7 @@ export class FileData {
     offset: number,
     length: number,
   ): Promise<FrozenBytes> {
-    return this.#ask(volume, node, { from: offset, to: offset + length }, undefined);
+    return this.#ask(volume, node, { from: offset, to: offset + length });
   }
 
   /** See ReadFrozen. */
@@ -199,7 +203,7 @@ export class FileData {
     const end = Math.min(size, to + (to - from));
     for (let at = windowEnd(from); at < end; at += WINDOW_BYTES) {
       if (this.#extents.get(node, at) === undefined)
-        this.#fetchWindow(volume, node, at, undefined).catch(leaveRefusal);
+        this.#fetchWindow(volume, node, at).catch(leaveRefusal);
     }
   }
 
@@ -229,7 +233,7 @@ export class FileData {
     context: RequestContext,
   ): Promise<readonly Uint8Array[]> {
     const wanted = { from: offset, to: offset + length };
-    const found = await this.#ask(volume, node, wanted, context.signal);
+    const found = await this.#ask(volume, node, wanted, context);
     return this.#bytesOf(volume, node, found, wanted, context);
   }
 
@@ -245,7 +249,7 @@ export class FileData {
     // A database reads a page and writes another, and each write would cost a whole window.
     if (known === undefined && (this.#isHeld?.(node) === true || this.#extents.skipsWindow(node)))
       return this.#readOnce(volume, node, offset, length, context);
-    const found = known ?? (await this.#fetchWindow(volume, node, offset, context.signal));
+    const found = known ?? (await this.#fetchWindow(volume, node, offset, context));
     return this.#bytesOf(volume, node, found, { from: offset, to: offset + length }, context);
   }
 
@@ -268,7 +272,7 @@ export class FileData {
     return this.#moved.read(read(found), async () => {
       await this.#refresh?.(node.volume);
       this.#extents.outdate(node);
-      const now = await this.#ask(volume, node, wanted, context.signal);
+      const now = await this.#ask(volume, node, wanted, context);
       // Files are repacked many at a time, and each would have to find that out by itself.
       if (hasOtherChunks(now.extents, found.extents)) this.#extents.forget(node.volume);
       return read(now);
@@ -279,22 +283,27 @@ export class FileData {
     volume: VolumeRecord,
     node: NodeReference,
     offset: number,
-    signal: AbortSignal | undefined,
+    context?: RequestContext,
   ): Promise<ExtentWindow> {
     const whole = { from: windowEnd(offset) - WINDOW_BYTES, to: windowEnd(offset) };
+    const ask = () => this.#ask(volume, node, whole, context);
     // A recall may have come since the read began.
-    if (!this.#isCached(node)) return this.#ask(volume, node, whole, signal);
-    return this.#extents.fetch(node, offset, () => this.#ask(volume, node, whole, signal), signal);
+    return this.#isCached(node) ? this.#extents.fetch(node, offset, ask, context?.signal) : ask();
   }
 
   async #ask(
     volume: VolumeRecord,
     { ino }: NodeReference,
     { from, to }: Stretch,
-    signal: AbortSignal | undefined,
+    context?: RequestContext,
   ): Promise<ExtentWindow> {
     const view = { view: 'extents', ino, offset: from, length: to - from } as const;
-    const { extents, attributes } = await this.#session.view(addressOf(volume), view, signal);
+    const { extents, attributes } = await this.#session.view(
+      addressOf(volume),
+      context?.isForCache ? { ...view, isForCache: true } : view,
+      context?.signal,
+    );
+    this.#onAttributes?.(volume.number, attributes);
     return { size: attributes.size, extents };
   }
 
@@ -314,8 +323,8 @@ export class FileData {
         const { size, extents } =
           known ??
           (this.#isCached(node) && to - from >= WORTH_A_WINDOW_BYTES
-            ? await this.#fetchWindow(volume, node, at, undefined)
-            : await this.#ask(volume, node, part, undefined));
+            ? await this.#fetchWindow(volume, node, at)
+            : await this.#ask(volume, node, part));
         if (at >= size) return;
         bringAhead(this.#source, extents, at, to);
       }

@@ -64,7 +64,7 @@ export class VolumeMetadata {
     this.#session = session;
     this.#volumes = volumes;
     this.#invalidations = invalidations;
-    session.beforeHoldEnds = (volume) => invalidations.tell({ what: 'hold', volume });
+    session.beforeOthersLook = (volume) => invalidations.tell({ what: 'hold', volume });
     this.#delegations = new Delegations({
       acquire: (volume) => this.#delegation(volume, { op: 'acquire-delegation' }),
       giveBack: (volume) => this.#delegation(volume, { op: 'return-delegation' }),
@@ -348,10 +348,15 @@ export class VolumeMetadata {
       this.uncachedAnswers += 1;
       this.#delegations.foundUncached(volume);
     }
-    if (this.#delegations.hasUncached(volume)) this.#held(volume)?.told(attributes);
+    this.told(volume, attributes);
     const validMs = attributes.isUncached && !attributes.isNameCached ? 0 : cachedMs;
     const node = { volume, ino: attributes.ino };
     return { node, attributes: this.#accessTimes.shown(volume, attributes), validMs };
+  }
+
+  /** See MetadataCache.told. That is how a file that is only read is found to be cached again. */
+  told(volume: VolumeNumber, attributes: Attributes): void {
+    if (this.#delegations.hasUncached(volume)) this.#held(volume)?.told(attributes);
   }
 
   /** Whether only this session changes the volume of a file that is being opened. */

@@ -30,7 +30,7 @@ export function isStep(operation: Operation): boolean {
   return bytes <= STEP_BYTES_MAX;
 }
 
-/** A change of contents that ends a hold must not wait for `beforeEnd`: the write-back of mapped pages may be waiting for it. */
+/** A change of contents that ends a hold must not wait for `beforeOthersLook`: the write-back of mapped pages may be waiting for it. */
 export function endingFor({ op }: Operation): { readonly mayWait: boolean } {
   return { mayWait: op !== 'write-extents' && op !== 'fallocate' && op !== 'set-attributes' };
 }

@@ -38,7 +38,7 @@ export interface VolumeChangesOptions {
   /** What programs were told of is lost: all that is open in the volume becomes void. */
   readonly onLost: (reason: unknown) => void;
   /** Called before a hold ends and before a peek, while changes are still taken. Never rejects. */
-  readonly beforeEnd?: (() => Promise<void>) | undefined;
+  readonly beforeOthersLook?: (() => Promise<void>) | undefined;
   /** See WriteBehind.hasRepeats. */
   readonly hasRepeats?: () => boolean;
   /** A batch that meets an outage is lost, and not tried again: its work is thrown away then. */

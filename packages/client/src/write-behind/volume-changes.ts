@@ -93,7 +93,7 @@ export class VolumeChanges {
     return this.#hold.known !== undefined && this.#isTrusted;
   }
 
-  /** Whether `beforeEnd` will be called before a held inode leaves the hold, unless it gets or loses a name first. */
+  /** Whether `beforeOthersLook` will be called before a held inode leaves the hold, unless it gets or loses a name first. */
   announcesEndOf(ino: InodeNumber): boolean {
     return (
       this.#endings === 0 && (this.#hold.isWhole || this.#hold.known?.hasOneName(ino) === true)
@@ -380,7 +380,7 @@ export class VolumeChanges {
   async #ending(mayWait: boolean, end: () => Promise<void>): Promise<void> {
     this.#endings += 1;
     try {
-      const lastChanges = this.#options.beforeEnd?.();
+      const lastChanges = this.#options.beforeOthersLook?.();
       if (mayWait && lastChanges !== undefined) await lastChanges;
       await this.#gate.alone(end);
     } finally {

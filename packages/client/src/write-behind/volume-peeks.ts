@@ -29,7 +29,7 @@ export class VolumePeeks {
   async allow({ volume, directory, ino }: PeekNotice): Promise<boolean> {
     if (!this.#hold.isInUse(directory) || this.#hold.peeked(directory) > PEEKS_MAX) return false;
     // A peek has to show all that a recall would.
-    await this.#options.beforeEnd?.();
+    await this.#options.beforeOthersLook?.();
     const steps = this.#options.log.stepsOf(volume);
     const isUnsent = ino === undefined || steps.some((step) => changesInode(step, ino));
     await this.#pauses.during(directory, isUnsent ? this.#sender.sync() : undefined);

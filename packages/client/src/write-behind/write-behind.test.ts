@@ -148,7 +148,7 @@ it('asks the shard at an fsync, even when that is the first use of the volume', 
 it('lets no change of contents wait for the last changes of a hold that it ends', async () => {
   const behind = begin(false);
   await makeThreeFiles(behind);
-  behind.beforeHoldEnds = () => new Promise(() => {});
+  behind.beforeOthersLook = () => new Promise(() => {});
   const room = vi.spyOn(Session.prototype, 'hasAmpleRoom').mockReturnValue(false);
   onTestFinished(() => room.mockRestore());
   await behind.execute(ADDRESS, { op: 'set-attributes', ino: 2 as never, size: 1 }, request(8));
@@ -173,7 +173,7 @@ it.each(['volume', 'directory'])(
     const behind = begin(false);
     await makeThreeFiles(behind);
     const seen: unknown[] = [];
-    behind.beforeHoldEnds = async (volume) => {
+    behind.beforeOthersLook = async (volume) => {
       await behind.execute(ADDRESS, create('last'), request(8));
       expect(behind.holdOf({ volume, ino: ROOT_INODE })).toBeDefined();
       seen.push(behind.holdOf({ volume, ino: ROOT_INODE }, true), behind.holdings.unsentChanges);

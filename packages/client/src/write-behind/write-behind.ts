@@ -94,8 +94,8 @@ export class WriteBehind {
   readonly #bulks = new Map<VolumeNumber, Bulk>();
   /** See {@link hasRepeats}. */
   readonly #repeats: Set<number>;
-  /** See VolumeChangesOptions.beforeEnd. */
-  beforeHoldEnds: (volume: VolumeNumber) => Promise<void> = async () => {};
+  /** See VolumeChangesOptions.beforeOthersLook. */
+  beforeOthersLook: (volume: VolumeNumber) => Promise<void> = async () => {};
 
   constructor(options: WriteBehindOptions) {
     this.#options = options;
@@ -134,7 +134,7 @@ export class WriteBehind {
         isCached: () => isCached(volume),
         isForBulkOnly,
         hasRepeats: () => this.hasRepeats,
-        beforeEnd: () => this.beforeHoldEnds(volume),
+        beforeOthersLook: () => this.beforeOthersLook(volume),
         onLost: (reason) => {
           this.#loseBulk(volume, reason);
           onLost(volume, reason);

@@ -82,6 +82,7 @@ export const FILE_HANDLERS: HandlerTable<Files> = {
     if (!isForCache) state.slowDrops.called(request.node);
     // Of pages that may be mapped, the bytes are kept to compare with.
     if (!isForCache) request.doneReading = request.answered();
+    request.isForCache = isForCache;
     const read = () => fileSystem.read(request.node, offset, room, request);
     const data = isForCache ? mappedPages.pageIn(request.node, offset, read) : read();
     const reply = { data: await data };

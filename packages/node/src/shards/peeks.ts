@@ -73,6 +73,8 @@ export class Peeks {
     const { base, leases } = this.#options;
     const { session, view } = call;
     if (session === INTERNAL_SESSION || !MAY_PEEK.has(view.view)) return undefined;
+    // Only after a recall does the next change drop the pages of a mapping.
+    if (view.view === 'extents' && view.isForCache) return undefined;
     if (view.view === 'read-directory' && view.leavesHolds !== true) {
       // It is asked for in order to be cached. Who has many holds recalled for that is about to go through all of them.
       if (!view.isAhead && holdsInTheWay(base.state, call).length > 1) this.#budget.bar(call);
