@@ -119,8 +119,6 @@ export interface ViewAnswers {
     readonly end: boolean;
     /** See ListedPage. */
     readonly nextCookie?: number;
-    /** The session gets no peeks at present: each look at a held entry would recall it. */
-    readonly refusesPeeks?: true;
   };
   'read-link': { readonly target: string };
   xattr: { readonly value: Uint8Array };

@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { type PathHost, withTwoHosts } from './path-host.ts';
 import { pause } from './virtual-time.ts';
 
@@ -90,6 +90,20 @@ describe('the directory above a hold', () => {
         for (const task of ['/jobs/a', '/jobs/b']) await b.stat(task);
         expect(await held()).toBe(left);
       }
+    }));
+
+  it('has them recalled together as soon as the holder refuses a peek', () =>
+    withTwoHosts(async (a, b) => {
+      const tasks = TASKS.slice(0, 3);
+      for (const path of ['/jobs', ...tasks]) await a.make(path, 'directory');
+      await work(a, SETTLING_MS, () => jobsOn(b), tasks);
+      const working = work(a, COUNTED_MS, () => b.stat('/jobs'), tasks);
+      expect(await jobsOn(b)).toMatchObject(tasks.map(() => ({ isHeld: true })));
+      vi.spyOn(a.mount.writeBehind, 'allowPeek').mockResolvedValue(false);
+      await b.stat('/jobs/a');
+      await pause(100);
+      for (const { validMs } of await jobsOn(b)) expect(validMs).toBeGreaterThan(0);
+      await working;
     }));
 
   it('stays cached while `ls -l` goes through it, although the holder works on', () =>

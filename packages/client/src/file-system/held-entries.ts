@@ -27,7 +27,7 @@ interface PageSeen {
   /** Its held entries, in the order of the listing. */
   readonly held: readonly InodeNumber[];
   /** Up to so many of them are looked up one by one. */
-  readonly singlyMax: number;
+  singlyMax: number;
   lookups: number;
   isListedAgain: boolean;
 }
@@ -47,16 +47,15 @@ export class HeldEntries {
     volume: VolumeNumber,
     parent: InodeNumber,
     wanted: EntriesWanted,
-    { entries, refusesPeeks }: Page,
+    { entries }: Page,
   ): void {
     const held = entries.filter(({ isHeld }) => isHeld).map(({ attributes }) => attributes.ino);
-    const singlyMax = refusesPeeks ? 1 : PEEKED_MAX;
     const atMs = performance.now();
     const page = {
       wanted: { ...wanted, ino: parent },
       atMs,
       held,
-      singlyMax,
+      singlyMax: PEEKED_MAX,
       lookups: 0,
       isListedAgain: false,
     };
@@ -87,7 +86,10 @@ export class HeldEntries {
       return undefined;
     const ofOthers = page.held.filter((one) => !isOwn(one));
     if (ofOthers.length <= page.singlyMax) {
-      if (ofOthers.length > 1) this.#peeked.set(`${volume}/${ino}`, { page, names: new Set() });
+      if (ofOthers.length <= 1) return undefined;
+      this.#names.set(key, found);
+      if (this.#peeked.get(`${volume}/${ino}`)?.page !== page)
+        this.#peeked.set(`${volume}/${ino}`, { page, names: new Set() });
       return undefined;
     }
     const directory = `${volume}/${name.parent}`;
@@ -96,6 +98,17 @@ export class HeldEntries {
     if (isGuessed) this.#guesses.set(directory, ino);
     page.isListedAgain = isGuessed || ++page.lookups === LOOKUPS_MIN;
     return page.isListedAgain ? page.wanted : undefined;
+  }
+
+  /** After {@link missed}: whether the name is one of several that are left to peeks. */
+  isLeftToPeeks(volume: VolumeNumber, name: Name): boolean {
+    return this.#names.size > 0 && this.#names.has(keyOf(volume, name));
+  }
+
+  /** The lookup of such a name was no peek. Those of the others would not be either. */
+  wasRecalled(volume: VolumeNumber, name: Name): void {
+    const page = this.#names.peek(keyOf(volume, name))?.page;
+    if (page !== undefined) page.singlyMax = 1;
   }
 
   #missedBelow(volume: VolumeNumber, { parent, name }: Name): PageWanted | undefined {

@@ -1,5 +1,5 @@
 /** Listings of directories that may change, kept in step with the cached names and attributes of their volume. */
-import { type InodeNumber, LIMITS, type VolumeNumber } from '@holdfast/protocol';
+import { type Attributes, type InodeNumber, LIMITS, type VolumeNumber } from '@holdfast/protocol';
 import { HeldEntries, type PageWanted } from './held-entries.ts';
 import { ListAhead } from './list-ahead.ts';
 import { ListingCache, type Page } from './listing-cache.ts';
@@ -23,6 +23,8 @@ export interface ListingSource {
 const MENDED_ENTRIES_MAX = 8_192;
 /** Milliseconds that a program gets to go through a page whose holds were recalled for it. */
 const USE_MS = 200;
+/** Milliseconds after the lookup of a held entry in which the next one is expected. */
+const NEXT_LOOKUP_MS = 50;
 
 /** The listings of all volumes of a mount. */
 export class LiveListings {
@@ -47,18 +49,35 @@ export class LiveListings {
   /** A name is about to be looked up in the shard. Lists its directory first, when that will save further lookups. */
   async missed(source: ListingSource, name: Name): Promise<void> {
     const ino = name.parent;
-    const again = this.#held.missed(source.volume, name, source.isOwn);
-    if (again !== undefined) {
-      const fetched = this.#fetch(source, { ...again, leavesHolds: false });
-      // The holders go on at once, and would recall the cache before the program has seen any of it.
-      source.keepCache(fetched, USE_MS);
-      await fetched;
-    }
+    await this.#recallTogether(source, name);
     const directory = source.cache()?.attributes(ino);
     if (directory === undefined) return;
     await this.#ahead.missed(directory, (page) =>
       this.#fetch(source, { ...page, ino, isAhead: true }),
     );
+  }
+
+  /** Waits for the lookup that follows {@link missed}. If it was meant to be a peek and was not, the other holds are recalled together. */
+  async follow(
+    source: ListingSource,
+    name: Name,
+    lookup: Promise<Attributes | undefined>,
+  ): Promise<void> {
+    if (!this.#held.isLeftToPeeks(source.volume, name)) return;
+    source.keepCache(lookup, NEXT_LOOKUP_MS);
+    const found = await lookup;
+    if (found === undefined || found.isUncached) return;
+    this.#held.wasRecalled(source.volume, name);
+    await this.#recallTogether(source, name);
+  }
+
+  async #recallTogether(source: ListingSource, name: Name): Promise<void> {
+    const again = this.#held.missed(source.volume, name, source.isOwn);
+    if (again === undefined) return;
+    const fetched = this.#fetch(source, { ...again, leavesHolds: false });
+    // The holders go on at once, and would recall the cache before the program has seen any of it.
+    source.keepCache(fetched, USE_MS);
+    await fetched;
   }
 
   /** A page, only from memory. */

@@ -178,7 +178,11 @@ export class VolumeMetadata {
     const ofAbsence = this.#ticketIn(number, name.parent);
     const mayKeep = (found: Attributes | undefined): boolean =>
       this.#delegations.validMs(number, found === undefined ? ofAbsence : ticket) > 0;
-    const found = known ?? (await this.#metadataCache.of(number).lookUp(name, ask, mayKeep));
+    if (known !== undefined) return this.answer(number, known, ticket);
+    const lookup = this.#metadataCache.of(number).lookUp(name, ask, mayKeep);
+    if (cached === undefined)
+      await this.#listings.follow(this.#pagesOf(volume, context), name, lookup);
+    const found = await lookup;
     if (found === undefined) throw this.#noSuchName(number, ofAbsence);
     return this.answer(number, found, ticket);
   }
@@ -289,7 +293,7 @@ export class VolumeMetadata {
     };
     const isOwn = (ino: InodeNumber): boolean => this.#session.holds({ volume: number, ino });
     const keepCache: ListingSource['keepCache'] = (work, afterMs) =>
-      void this.#delegations.keep(number, work, afterMs);
+      this.#delegations.keep(number, work, afterMs);
     return { volume: number, cache: () => this.#held(number), keepCache, isOwn, ask };
   }
 

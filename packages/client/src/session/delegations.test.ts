@@ -255,7 +255,9 @@ describe('a delegation that is kept', () => {
     const { delegations, events, settle, forgotten, world } = bench();
     delegations.used(VOLUME);
     await settle();
-    void delegations.keep(VOLUME, work(), 200);
+    // Other work that ends sooner makes no difference.
+    delegations.keep(VOLUME, Promise.resolve(), ms / 2);
+    delegations.keep(VOLUME, work(), 200);
     delegations.recalled(VOLUME);
     if (ms > 0) await vi.advanceTimersByTimeAsync(ms - 1);
     expect(delegations.validMs(VOLUME)).toBeGreaterThan(0);

@@ -34,6 +34,12 @@ const MISSED_MS = 60_000;
 /** Milliseconds for which a recall is put off at most. Programs on other hosts wait meanwhile. */
 const KEPT_MS_MAX = 1_000;
 
+interface Keeping {
+  /** Pieces of work for which it is kept. */
+  works: number;
+  readonly stop: () => void;
+}
+
 /** What one volume's delegation is to this client. */
 interface Hold {
   state: 'none' | 'acquiring' | 'held' | 'returning';
@@ -56,7 +62,7 @@ interface Hold {
   /** A recall has come since it was last given back. The shard may be waiting anew, so it is given back once more. */
   isWanted: boolean;
   /** Set while recalls are put off: see {@link Delegations.keep}. */
-  stopKeeping: (() => void) | undefined;
+  keeping: Keeping | undefined;
 }
 
 /** What {@link Delegations} works with. */
@@ -184,15 +190,21 @@ export class Delegations {
    * Puts off recalls while `work` is under way, and for `afterMs` more if it succeeds. No recall waits longer than KEPT_MS_MAX.
    * This is as safe as a recall that arrives late.
    */
-  async keep(volume: VolumeNumber, work: Promise<unknown>, afterMs: number): Promise<void> {
+  keep(volume: VolumeNumber, work: Promise<unknown>, afterMs: number): void {
     const hold = this.#of(volume);
-    if (hold.state !== 'held' || hold.stopKeeping !== undefined) return;
-    const { promise, resolve } = Promise.withResolvers<void>();
-    hold.stopKeeping = resolve;
-    work.then(() => setTimeout(resolve, afterMs).unref(), resolve);
-    await promise;
-    hold.stopKeeping = undefined;
-    if (hold.isWanted && !this.#isStopped) this.recalled(volume, { hasServed: true });
+    if (hold.state !== 'held') return;
+    const stop = (): void => {
+      if (hold.keeping !== keeping) return;
+      hold.keeping = undefined;
+      if (hold.isWanted && !this.#isStopped) this.recalled(volume, { hasServed: true });
+    };
+    const keeping: Keeping = hold.keeping ?? { works: 0, stop };
+    hold.keeping = keeping;
+    keeping.works += 1;
+    const end = (): void => {
+      if (--keeping.works === 0) stop();
+    };
+    work.then(() => setTimeout(end, afterMs).unref(), end);
   }
 
   /** Another session is about to change the volume. `hasServed`: the delegation was worth having, however short. */
@@ -200,8 +212,8 @@ export class Delegations {
     const hold = this.#of(volume);
     hold.isWanted = true;
     if (hold.state === 'returning') return;
-    if (hold.stopKeeping !== undefined) {
-      setTimeout(hold.stopKeeping, KEPT_MS_MAX).unref();
+    if (hold.keeping !== undefined) {
+      setTimeout(hold.keeping.stop, KEPT_MS_MAX).unref();
       return;
     }
     const hasLasted = hold.state === 'held' && this.#options.nowMs() - hold.heldAtMs > WORTH_IT_MS;
@@ -290,7 +302,7 @@ export class Delegations {
         isShared: false,
         uncached: 'nothing',
         isWanted: false,
-        stopKeeping: undefined,
+        keeping: undefined,
       };
       this.#holds.set(volume, hold);
     }

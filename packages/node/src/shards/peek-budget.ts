@@ -62,28 +62,18 @@ export class PeekBudget {
 
   /** A session gets no peeks into a volume for some seconds. What it recalls meanwhile does not add to them. */
   bar(looker: Looker): void {
-    if (this.isBarred(looker)) return;
     const burst = this.#burstOf(looker);
+    if (burst.isSpent) return;
     burst.isSpent = true;
     burst.endsAtMs = this.#nowMs() + BARRED_MS;
   }
 
-  /** Whether a session gets no peeks into a volume now. */
-  isBarred(looker: Looker): boolean {
-    const burst = this.#bursts.peek(keyOf(looker));
-    return burst?.isSpent === true && this.#nowMs() < burst.endsAtMs;
-  }
-
-  #burstOf(looker: Looker): Burst {
-    const [key, nowMs] = [keyOf(looker), this.#nowMs()];
+  #burstOf({ session, volume }: Looker): Burst {
+    const [key, nowMs] = [`${volume}/${session}`, this.#nowMs()];
     const last = this.#bursts.get(key);
     if (last !== undefined && (last.underWay > 0 || nowMs < last.endsAtMs)) return last;
     const next = { sinceMs: nowMs, peeks: new Map(), underWay: 0, endsAtMs: 0, isSpent: false };
     this.#bursts.set(key, next);
     return next;
   }
-}
-
-function keyOf({ session, volume }: Looker): string {
-  return `${volume}/${session}`;
 }

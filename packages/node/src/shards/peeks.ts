@@ -95,11 +95,6 @@ export class Peeks {
     });
   }
 
-  /** See PeekBudget.isBarred. */
-  isBarred(call: ViewRequest): boolean {
-    return this.#budget.isBarred(call);
-  }
-
   #onlyHold(call: ViewRequest): DirectoryHold | undefined {
     const holds = holdsInTheWay(this.#options.base.state, call);
     return holds.length === 1 ? holds[0] : undefined;

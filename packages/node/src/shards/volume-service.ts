@@ -372,8 +372,6 @@ export class VolumeService {
         throw error;
       }
     });
-    if (view.view === 'read-directory' && this.#peeks.isBarred(call))
-      return { ...answer, refusesPeeks: true };
     if (view.view === 'records') return { ...answer, applied: this.#shard.applied };
     if (view.view === 'wait-for-lock' && 'isFree' in answer && !answer.isFree) {
       return this.#lockWaits.wait({ volume, session, view }, signal);
