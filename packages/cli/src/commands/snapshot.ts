@@ -11,6 +11,13 @@ import { addCopy } from './snapshot-copy.ts';
 import { addRollback } from './snapshot-rollback.ts';
 import { addSchedule } from './snapshot-schedule.ts';
 
+const ABOUT_LIST = `
+VOLUME is what the volume used when the snapshot was taken. OWN is what removing only this snapshot would give back.
+With ">=" that may still grow, while earlier deletions are being cleaned up.`;
+
+const ABOUT_DIFF = `
+Each line begins with + (created), - (removed), M (changed contents or attributes) or R (renamed).`;
+
 /** `holdfast snapshot …` */
 export function addSnapshot(program: Command): void {
   const snapshot = program
@@ -51,6 +58,7 @@ function addList(snapshot: Command): void {
       '--no-space',
       'do not show the space that removing each would give back, which takes time to add up',
     )
+    .addHelpText('after', ABOUT_LIST)
     .action(async (volume: string, options: { space: boolean }, command: Command) => {
       const { admin, output } = contextOf(command);
       const found = await listSnapshots(admin, volume, {
@@ -85,6 +93,7 @@ function addDiff(snapshot: Command): void {
   snapshot
     .command('diff <volume@older> [volume@newer]')
     .description('show what changed between two snapshots, or since one')
+    .addHelpText('after', ABOUT_DIFF)
     .action(
       async (first: string, second: string | undefined, _options: unknown, command: Command) => {
         const { dataDirectory, output } = contextOf(command);
