@@ -4,7 +4,7 @@ import {
   type NodeReference,
   type VolumeNumber,
 } from '@holdfast/protocol';
-import { describe, expect, it, vi } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { FilesInUse, FOUND_MS, RELEASES_MAX } from './files-in-use.ts';
 
 const V = 7 as VolumeNumber;
@@ -197,5 +197,28 @@ describe('many files that lose their last names at once', () => {
     expect(releases.slice(RELEASES_MAX)).toEqual([]);
     await files.closed({ volume: V, ino });
     expect(releases.slice(RELEASES_MAX)).toEqual([[ino]]);
+  });
+});
+
+describe('a removed file that the kernel has found and never forgets', () => {
+  it.each([
+    { when: 'timers fire early', foundMs: 0, removedMs: 0, pace: 0.999 },
+    { when: 'it is removed just before a turn', foundMs: 0, removedMs: FOUND_MS - 100, pace: 1 },
+    { when: 'a turn comes late', foundMs: 0, removedMs: 2 * FOUND_MS - 100, pace: 1 },
+    { when: 'it is found at a late turn', foundMs: 2 * FOUND_MS - 1, removedMs: 0, pace: 1 },
+  ])('stays for one or two periods when $when', async ({ foundMs, removedMs, pace }) => {
+    vi.useFakeTimers();
+    onTestFinished(() => void vi.useRealTimers());
+    const { files, released, find, clock } = bench();
+    clock.ms = foundMs;
+    await find(F);
+    clock.ms += removedMs;
+    files.orphaned(V, [F.ino]);
+    while (released.length === 0 && clock.ms < 9 * FOUND_MS) {
+      clock.ms += pace;
+      vi.advanceTimersByTime(1);
+    }
+    expect(clock.ms - foundMs).toBeGreaterThanOrEqual(FOUND_MS);
+    expect(clock.ms - foundMs).toBeLessThan(2 * FOUND_MS + 10);
   });
 });

@@ -225,11 +225,12 @@ export class FilesInUse {
 
   /** Of what was found and never forgotten nobody tells that it is not needed any more. */
   #lookAgainLater(): void {
+    const untilTurnMs = Math.max(1, this.#turnedAtMs + FOUND_MS - this.#options.nowMs());
     this.#timer ??= setTimeout(() => {
       this.#timer = undefined;
       this.#turn();
       void this.#releaseUnused([...this.#orphans.keys()]);
-    }, FOUND_MS).unref();
+    }, untilTurnMs).unref();
   }
 
   #timesFound(key: string): number {
@@ -242,6 +243,7 @@ export class FilesInUse {
     if (passedMs < FOUND_MS) return;
     this.#foundBefore = passedMs < 2 * FOUND_MS ? this.#found : new Map();
     this.#found = new Map();
-    this.#turnedAtMs = nowMs;
+    // A late turn must not put off the next one.
+    this.#turnedAtMs = nowMs - (passedMs % FOUND_MS);
   }
 }
