@@ -40,12 +40,16 @@ interface Recall {
 export class DelegationRecalls {
   readonly #recall: (session: SessionId, what: Recallable) => void;
   readonly #recalls = new Map<string, Recall>();
-  /** How often all were told to look again. */
   #releases = 0;
 
   /** `recall` asks a session for something, and is called again while it has not come back. */
   constructor(recall: (session: SessionId, what: Recallable) => void) {
     this.#recall = recall;
+  }
+
+  /** How often all were told to look again. */
+  get releases(): number {
+    return this.#releases;
   }
 
   /** Resolves when it may be back from its holders, or after `waitMs`, or when the signal says so. */
@@ -116,8 +120,11 @@ export class DelegationRecalls {
 
   /** Keeps up with what was applied. */
   applied({ operation, volume, session }: Command): void {
-    if (this.#recalls.size === 0) return;
     const { op } = operation;
+    // Also when nobody waits yet: a refusal that names this session may be on its way.
+    if (op === 'close-session' || op === 'expire-session' || op === 'replay-intents')
+      this.release();
+    if (this.#recalls.size === 0) return;
     if (op === 'return-delegation') {
       const { of = session, directory, also = [] } = operation;
       for (const one of [directory, ...also])
@@ -129,8 +136,6 @@ export class DelegationRecalls {
     const isGone = op === 'destroy-volume' || op === 'trash-volume';
     for (const recall of this.#recalls.values())
       if (isGone && recall.what.volume === volume) this.#end(recall);
-    if (op === 'close-session' || op === 'expire-session' || op === 'replay-intents')
-      this.release();
   }
 
   #returned(recall: Recall | undefined, holder: SessionId): void {

@@ -1,5 +1,12 @@
-import { codeOf, type KnownRecords, type PeerNumber, ROOT_INODE } from '@holdfast/protocol';
+import {
+  codeOf,
+  type KnownRecords,
+  type PeerNumber,
+  ROOT_INODE,
+  ROOT_VOLUME,
+} from '@holdfast/protocol';
 import { afterEach, expect, it, vi } from 'vitest';
+import { DelegationRecalls } from './delegations.ts';
 import { SHARD, start, stop, VOLUME, VolumeSession } from './testing/volume-peers.ts';
 
 afterEach(stop);
@@ -33,6 +40,25 @@ it('sends a question for records that waits for a recall to the next leader', as
   const outcome = service.view({ session: earlier.id, volume: VOLUME, view }).catch(codeOf);
   await driver.transfer(SHARD, ((number % 3) + 1) as PeerNumber);
   expect(await outcome).toBe('NOT_LEADER');
+});
+
+it('does not wait for a session that has ended right after it was in the way', async () => {
+  const on = await start(1, { recallWaitMs: 10_000 });
+  const silent = await new VolumeSession(on, 'a').open();
+  const writer = await new VolumeSession(on, 'b').open();
+  await silent.execute({ op: 'acquire-delegation' });
+  const { number, driver } = await on.cluster.leader(SHARD);
+  const service = on.shards.get(number)!.service(SHARD);
+  const propose = driver.propose.bind(driver);
+  vi.spyOn(driver, 'propose').mockImplementation(async (...call) => {
+    const result = await propose(...call);
+    if ((result as { code?: string }).code === 'DELEGATED')
+      await service.run(ROOT_VOLUME, { op: 'expire-session', expired: silent.id });
+    return result;
+  });
+  const waits = vi.spyOn(DelegationRecalls.prototype, 'wait');
+  expect(await writer.create('x')).toMatchObject({ ok: true });
+  expect(waits).not.toHaveBeenCalled();
 });
 
 it('has the holder of a volume confirm its lock, and recalls nothing for that', async () => {

@@ -454,16 +454,20 @@ export class VolumeService {
   ): Promise<T> {
     const deadline = this.#now() + waitMs;
     for (;;) {
+      const { releases } = this.#recalls;
       try {
         return await action();
       } catch (error) {
         const leftMs = deadline - this.#now();
         if (!isDelegated(error) || leftMs <= 0 || signal?.aborted === true) throw error;
+        // Who was in the way may have ended since, and would never answer.
+        if (releases !== this.#recalls.releases) continue;
         const { sessions = [], usedBy, holds = [] } = error.detail as Partial<Refusal>;
         const how = { waitMs: leftMs, signal };
         if (usedBy !== undefined)
           await waitUntilLeft(this.#questions, { volume, refusal: error, ...how });
         else if (sessions.length > 0) await this.#recalls.wait({ volume }, sessions, how);
+        if (releases !== this.#recalls.releases) continue;
         await this.#recalls.waitForDirectories(volume, holds, how);
       }
     }
