@@ -8,7 +8,7 @@ import {
   type ShardId,
   type VolumeNumber,
 } from '@holdfast/protocol';
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { FileJournal, MemoryJournal, type RequestJournal } from './journal.ts';
 import { Session } from './session.ts';
 import { ADDRESS, create, request, SessionShard, SHARD } from './test-shard.ts';
@@ -59,6 +59,20 @@ describe('Session', () => {
     sessions.splice(sessions.indexOf(session), 1);
     return session;
   }
+
+  it('gives the next sign of life at once when the last one has taken seconds', async () => {
+    vi.useFakeTimers();
+    onTestFinished(() => void vi.useRealTimers());
+    await begin(new MemoryJournal()).execute(ADDRESS, create('a'), request(8));
+    const late = Promise.withResolvers<never>();
+    const calls = vi.spyOn(shard, 'callLeader').mockReturnValueOnce(late.promise);
+    await vi.advanceTimersByTimeAsync(7_000);
+    late.reject(new HoldfastError('EINTR'));
+    await vi.advanceTimersByTimeAsync(10);
+    expect(calls).toHaveBeenCalledTimes(2);
+    await vi.advanceTimersByTimeAsync(1_000);
+    expect(calls).toHaveBeenCalledTimes(3);
+  });
 
   it('answers a request that an earlier process had executed, with the answer of then', async () => {
     const first = killed(begin(new FileJournal(directory)));

@@ -374,11 +374,14 @@ export class Session {
     this.#schedule(session);
   }
 
-  #schedule(session: ShardSession): void {
+  /** No pause follows a slow sign of life: the lease may be nearly over, as after this process stood still. */
+  #schedule(session: ShardSession, tookMs = 0): void {
     if (this.#closed || this.#sessions.get(session.shard) !== session) return;
+    const pauseMs = Math.max(0, LIMITS.sessionKeepaliveMs - Math.floor(tookMs));
     session.timer = setTimeout(() => {
-      void this.#keepalive(session).finally(() => this.#schedule(session));
-    }, LIMITS.sessionKeepaliveMs);
+      const at = performance.now();
+      void this.#keepalive(session).finally(() => this.#schedule(session, performance.now() - at));
+    }, pauseMs);
     session.timer.unref();
   }
 
