@@ -65,6 +65,8 @@ export interface DriverOptions {
   readonly onSlowDisk?: (shard: ShardId, to: PeerNumber) => void;
   /** The whole state of a shard begins to come in. */
   readonly onState?: (shard: ShardId, from: PeerNumber) => void;
+  /** The timer of the ticks has fired, however late. */
+  readonly onTick?: () => void;
   /** Milliseconds of one tick. 100. */
   readonly tickMs?: number;
   /** Ticks between heartbeats, which are most of what an idle peer does. 2. */
@@ -126,6 +128,7 @@ export class ConsensusDriver implements ShardHost {
       random: Math.random,
       onSlowDisk: () => {},
       onState: () => {},
+      onTick: () => {},
       tickMs: 100,
       heartbeatTicks: 2,
       electionTicks: 10,
@@ -151,7 +154,8 @@ export class ConsensusDriver implements ShardHost {
   }
 
   #tick(): void {
-    const { clock, tickMs, leaseReads } = this.#options;
+    const { clock, tickMs, leaseReads, onTick } = this.#options;
+    onTick();
     const due = Math.floor((clock.now() - this.#lastTick) / tickMs);
     this.#lastTick += due * tickMs;
     // A lease must see all the time that has passed; an election timeout rather not.

@@ -331,6 +331,7 @@ async function openConsensus(
     spoolDirectory,
     onFatal,
     observer: consensusMetrics,
+    onTick: () => holder.leadership?.standstills.tick(),
     onSlowDisk: (shard, to) => holder.leadership?.leavesSlowDisk(shard, to),
     onState: (shard, from) => log.info({ event: 'shard.receives-state', shard, from }),
     isLeaving: (shard) => holder.leadership?.isLeaving(shard) ?? false,

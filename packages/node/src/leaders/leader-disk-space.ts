@@ -9,7 +9,7 @@ export interface LeaderRoom {
   readonly isFull: boolean;
   /** Of the fuller disk, beside the reserve. */
   readonly freeBytes: number;
-  /** It has lately given a shard away because it writes too slowly. */
+  /** It has lately stood still, or given a shard away because it writes too slowly. */
   readonly isSlow?: boolean;
   /** The shards that it could not serve at once: see ShardHost.mayLead. */
   readonly unready?: readonly ShardId[];

@@ -67,7 +67,7 @@ describe('a leader', () => {
 
 describe('a leader of two shards', () => {
   type Act = 'handOver' | 'spread' | 'drain' | 'leaveFullDisk';
-  type Voter = 'ready' | 'behind' | 'checking' | 'silent' | 'failing';
+  type Voter = 'ready' | 'behind' | 'checking' | 'silent' | 'failing' | 'slow';
 
   /** The peers to which peer 0 tries to hand SHARD. */
   async function triesOf(act: Act, voters: readonly Voter[]): Promise<number[]> {
@@ -88,7 +88,12 @@ describe('a leader of two shards', () => {
       const unready = voters[peer - 1] === 'checking' ? [SHARD] : [];
       return voters[peer - 1] === 'silent'
         ? undefined
-        : { isFull: false, freeBytes: FREE_BYTES.roomy, unready };
+        : {
+            isFull: false,
+            freeBytes: FREE_BYTES.roomy,
+            unready,
+            isSlow: voters[peer - 1] === 'slow',
+          };
     };
     const roomHere = async () => ({ isFull: true });
     const options = {
@@ -114,6 +119,7 @@ describe('a leader of two shards', () => {
     ['handOver', ['failing', 'ready'], [1, 2]],
     ['handOver', ['silent', 'silent'], [1]],
     ['spread', ['ready', 'ready'], [1]],
+    ['spread', ['slow', 'ready'], [2]],
     ['spread', ['checking', 'ready'], []],
     ['spread', ['ready', 'behind'], []],
     ['leaveFullDisk', ['checking', 'ready'], [2]],

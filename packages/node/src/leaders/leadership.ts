@@ -5,6 +5,7 @@ import type { PeerNumber, ShardId } from '@holdfast/protocol';
 import type { Log } from '../process/log.ts';
 import { BEHIND_ROOM_BYTES } from '../shards/disk-room.ts';
 import type { LeaderRoom } from './leader-disk-space.ts';
+import { Standstills } from './standstills.ts';
 
 /** Bytes free, beside the reserve, on a peer that is given a shard for balance: below, chunks may soon take the rest. */
 const AMPLE_BYTES = 64 * 2 ** 20;
@@ -35,6 +36,7 @@ export interface LeadershipOptions {
 
 /** Hands over what this peer leads. */
 export class Leadership {
+  readonly standstills: Standstills;
   readonly #options: LeadershipOptions;
   /** Shards led here though the disk is full, since no other voter has room. */
   readonly #stuck = new Set<ShardId>();
@@ -44,13 +46,14 @@ export class Leadership {
   readonly #short = new Map<PeerNumber, LeaderRoom>();
   #slowUntilMs = 0;
 
-  constructor(options: LeadershipOptions) {
+  constructor(options: LeadershipOptions, standstills = new Standstills()) {
+    this.standstills = standstills;
     this.#options = options;
   }
 
   /** See LeaderRoom.isSlow. */
   get isSlow(): boolean {
-    return performance.now() < this.#slowUntilMs;
+    return performance.now() < this.#slowUntilMs || this.standstills.isUnsteady;
   }
 
   /** See DriverOptions.onSlowDisk. */
@@ -87,25 +90,46 @@ export class Leadership {
 
   /**
    * Hands one shard over when another of its voters leads at least two fewer, and has room; all of them while this
-   * peer is emptied. Room for writing behind comes before balance.
+   * peer is emptied, or keeps stopping. Room for writing behind comes before balance.
    */
   async spread(): Promise<void> {
     if (this.#options.isDraining()) return this.handOver({ mayWait: true });
     const led = this.#led();
     if (led.length === 0) return;
+    if (this.standstills.keepsStopping) return this.#leaveStoppingPeer(led);
     const isShort = (await this.#options.roomHere()).freeBytes < BEHIND_ROOM_BYTES;
     for (const shard of led) {
       if (isShort && (await this.#leaveShortDisk(shard))) return;
-      const to = this.#others(shard).find(
+      const idle = this.#others(shard).filter(
         (member) => this.#leads(member) + 2 <= led.length && (isShort || !this.#short.has(member)),
       );
-      if (to === undefined || this.#hasMemberBehind(shard)) continue;
-      const room = await this.#options.roomAt(to);
-      if (!this.#isReady(shard, to, room) || room?.isFull === true || rankOf(room) > 0) continue;
+      if (idle.length === 0 || this.#hasMemberBehind(shard)) continue;
+      const rooms = await this.#roomsOf(new Set(idle));
+      const to = idle.find((peer) => rooms.get(peer)?.isSlow !== true);
+      if (to === undefined) continue;
+      const room = rooms.get(to);
+      if (!this.#isFit(shard, to, room)) continue;
       if (!isShort && !hasSpare(room)) continue;
       await this.#transfer(shard, to);
       return;
     }
+  }
+
+  /** Stops that are shorter than the election timeout bring on no election. */
+  async #leaveStoppingPeer(led: readonly ShardId[]): Promise<void> {
+    for (const shard of led) {
+      if (this.#hasMemberBehind(shard)) continue;
+      const others = this.#others(shard);
+      const rooms = await this.#roomsOf(new Set(others));
+      const to = others.find((peer) => this.#isFit(shard, peer, rooms.get(peer)));
+      if (to === undefined) continue;
+      this.#options.log.warn({ event: 'shard.leaves-stopping-peer', shard, to });
+      await this.#transfer(shard, to);
+    }
+  }
+
+  #isFit(shard: ShardId, peer: PeerNumber, room: LeaderRoom | undefined): boolean {
+    return this.#isReady(shard, peer, room) && room?.isFull !== true && rankOf(room) === 0;
   }
 
   /** Mounts send each change at once to a leader with little room. False: no quorum has more, or none of it is ready. */
