@@ -2,7 +2,6 @@ import { type ChildProcess, execFileSync, spawn, spawnSync } from 'node:child_pr
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import * as fs from 'node:fs';
-import { release } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
@@ -12,14 +11,11 @@ import { daemonPid, keeperPid, mountPoint } from '../../packages/host/src/mounts
 import { syncFileSystem } from '../../packages/tree/src/system-calls.ts';
 import { Acknowledger, command } from '../applications/processes.ts';
 import { type LocalCluster, startLocalCluster, until } from '../demo/local-cluster.ts';
+import { isLinuxFrom } from '../posix/support/linux-version.ts';
 import { hangUp, startWholeHost, type WholeHost } from './whole-host.ts';
 
 const DAEMON = fileURLToPath(new URL('../../packages/fuse-mount/src/main.ts', import.meta.url));
 const MOUNT_OPTIONS = 'fd=3,rootmode=40000,user_id=0,group_id=0,default_permissions,allow_other';
-
-function isLinuxFrom(version: string): boolean {
-  return release().localeCompare(version, 'en', { numeric: true }) >= 0;
-}
 
 /**
  * The mount of a host, without a keeper. Before Linux 7.4 it is made on a block device that nobody reads: those

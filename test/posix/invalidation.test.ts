@@ -3,7 +3,8 @@ import { once } from 'node:events';
 import { constants } from 'node:fs';
 import * as fs from 'node:fs/promises';
 import type { RequestContext } from '@holdfast/protocol';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { isLinuxFrom } from './support/linux-version.ts';
 import { Mounted } from './support/mounted.ts';
 import { Probe } from './support/probe.ts';
 
@@ -50,6 +51,21 @@ describe('what the kernel may cache', () => {
     const { node } = await mounted.fileSystem.lookup(await volume(), 'f');
     await mounted.fileSystem.setAttributes(node, { size: 100 }, context());
     expect(await size()).toBe(3);
+  });
+
+  it('is forgotten for orphans', async (test) => {
+    test.skip(!isLinuxFrom('6.18'), 'before Linux 6.18 a mount cannot ask for that');
+    const { fileSystem } = mounted;
+    const forgotten = vi.spyOn(fileSystem, 'forgotten');
+    const { node: directory } = await fileSystem.lookup(await volume(), 'd');
+    const found = [
+      await fileSystem.lookup(await volume(), 'f'),
+      await fileSystem.lookup(directory, 'g'),
+    ];
+    const nodes = found.map(({ node }) => node);
+    await fileSystem.invalidate({ what: 'orphans', nodes });
+    for (const node of nodes)
+      await expect.poll(() => forgotten.mock.calls).toContainEqual([node, expect.any(Number)]);
   });
 
   it('is dropped for an inode', async () => {

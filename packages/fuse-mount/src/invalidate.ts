@@ -11,7 +11,7 @@ import {
 import type { Channel } from './device/channel.ts';
 import type { OpenHandles } from './handles.ts';
 import { VALID_MS_MAX } from './kernel/encode.ts';
-import { encodeInvalidateEntry, encodeInvalidateInode } from './kernel/notify.ts';
+import { encodeInvalidateEntry, encodeInvalidateInode, encodePrune } from './kernel/notify.ts';
 import { type CallerWatch, takenIn } from './woken-callers.ts';
 import { type ByteSpan, WHOLE_FILE } from './write-order.ts';
 
@@ -217,6 +217,7 @@ export class Invalidator {
     what: Exclude<Invalidation, { what: 'handles' | 'overdue' | 'hold' }>,
   ): Promise<void> {
     if (what.what === 'inode') return this.#channel.notify(encodeInvalidateInode(what.node, 0));
+    if (what.what === 'orphans') return this.#channel.notify(encodePrune(what.nodes));
     if (what.what === 'entry') {
       return this.#channel.notify(encodeInvalidateEntry(what.parent, what.name));
     }

@@ -333,6 +333,8 @@ export type ReadFrozen = (
 export type Invalidation =
   | { readonly what: 'inode'; readonly node: NodeReference }
   | { readonly what: 'entry'; readonly parent: NodeReference; readonly name: string }
+  /** Another host has removed them. Their room is free sooner if the kernel forgets them now. */
+  | { readonly what: 'orphans'; readonly nodes: readonly NodeReference[] }
   /** Everything the kernel knows of one volume. */
   | { readonly what: 'volume'; readonly volume: VolumeNumber }
   /** A hold in the volume ends, or another host peeks into it, when the listener resolves. It may still write until then, and must not reject. */

@@ -48,7 +48,8 @@ export class TestHost {
   #start(): Mount {
     const mount = new Mount(this.#options);
     mount.fileSystem.onInvalidate(async (what) => {
-      if (mount === this.#mount && what.what !== 'overdue') this.#invalidate(what);
+      if (what.what === 'overdue' || what.what === 'orphans') return;
+      if (mount === this.#mount) this.#invalidate(what);
     });
     return mount;
   }

@@ -33,7 +33,7 @@ export class PathHost {
     this.files = mount.fileSystem;
     this.files.onInvalidate(async ({ what }) => {
       if (what === 'hold') this.returns += 1;
-      else this.recalls += 1;
+      else if (what !== 'orphans') this.recalls += 1;
     });
   }
 

@@ -34,10 +34,8 @@ import { Locks } from './locks.ts';
 import { type ClusterSpace, spaceOfCluster, spaceOfVolume } from './space.ts';
 import { VolumeLeaving } from './volume-leaving.ts';
 import { isRoot, type ListAccess, ROOT_NODE, refuseAcross, VolumeList } from './volume-list.ts';
-import { VolumeMetadata } from './volume-metadata.ts';
+import { type CachingMember, VolumeMetadata } from './volume-metadata.ts';
 import { contentsChangedBy } from './write-set.ts';
-
-type Caching = 'hasDelegation' | 'known' | 'stop' | 'told' | 'uncachedAnswers';
 
 /** What {@link ClusterFileSystem} works with. */
 export interface ClusterFileSystemOptions {
@@ -76,6 +74,7 @@ export class ClusterFileSystem implements FileSystem {
     this.#metadata = new VolumeMetadata(options.session, options.volumes, this.#invalidations);
     this.#inUse = new FilesInUse({
       release: (volume, inos) => this.#releaseOrphans(volume, inos),
+      prune: (nodes) => void this.#invalidations.tell({ what: 'orphans', nodes }),
       nowMs: () => performance.now(),
     });
     this.leaving = new VolumeLeaving(this.#inUse, this.#metadata, (node) => this.lockWanted(node));
@@ -411,7 +410,7 @@ export class ClusterFileSystem implements FileSystem {
   }
 
   /** What may be cached, for who works beside the file system or watches it. */
-  get caching(): Pick<VolumeMetadata, Caching> {
+  get caching(): Pick<VolumeMetadata, CachingMember> {
     return this.#metadata;
   }
 

@@ -15,13 +15,15 @@ const G: NodeReference = { volume: V, ino: 6 as InodeNumber };
 
 function bench() {
   const released: InodeNumber[] = [];
+  const pruned: InodeNumber[] = [];
   const clock = { ms: 0 };
   const files = new FilesInUse({
     release: async (_, inos) => void released.push(...inos),
+    prune: (nodes) => void pruned.push(...nodes.map(({ ino }) => ino)),
     nowMs: () => clock.ms,
   });
   const find = (node: NodeReference) => files.finding(KERNEL, async () => ({ node }));
-  return { released, clock, files, find };
+  return { released, pruned, clock, files, find };
 }
 
 describe('a file that lost its last name', () => {
@@ -29,6 +31,19 @@ describe('a file that lost its last name', () => {
     const { files, released } = bench();
     files.orphaned(V, [F.ino, G.ino]);
     expect(released).toEqual([F.ino, G.ino]);
+  });
+
+  it.each([
+    { isOwn: false, before: [F.ino], after: [F.ino, G.ino] },
+    { isOwn: true, before: [], after: [] },
+  ])('is pruned once it is closed, if another host removed it: $isOwn', async (expected) => {
+    const { files, released, pruned, find } = bench();
+    await Promise.all([F, G].map(find));
+    files.opened(G);
+    files.orphaned(V, [F.ino, G.ino], { isOwn: expected.isOwn });
+    expect(pruned).toEqual(expected.before);
+    await files.closed(G);
+    expect([pruned, released]).toEqual([expected.after, []]);
   });
 
   it('stays until the kernel forgets it when it is a FIFO', async () => {

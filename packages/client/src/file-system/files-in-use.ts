@@ -23,6 +23,8 @@ export const RELEASES_MAX = 4;
 export interface FilesInUseOptions {
   /** Tells the shard that these inodes, which have no name any more, are not needed here. */
   readonly release: (volume: VolumeNumber, inos: readonly InodeNumber[]) => Promise<void>;
+  /** Asks the kernel to forget orphans that are kept only because it has looked them up. It may ignore that. */
+  readonly prune?: (nodes: readonly NodeReference[]) => void;
   /** Milliseconds of a clock that never goes back. */
   readonly nowMs: () => number;
 }
@@ -175,6 +177,7 @@ export class FilesInUse {
   }
 
   async #releaseUnused(keys: readonly string[]): Promise<void> {
+    this.#prune(keys);
     const lanes = new Map<string, Lane>();
     for (const key of keys) {
       const orphan = this.#unused(key);
@@ -187,6 +190,16 @@ export class FilesInUse {
       lanes.set(name, lane);
     }
     await Promise.all([...lanes].map(([name, lane]) => this.#releaseNext(name, lane)));
+  }
+
+  /** The kernel forgets by itself what this host removes. */
+  #prune(keys: readonly string[]): void {
+    const nodes = keys.flatMap((key) => {
+      const orphan = this.#orphans.get(key);
+      const isOnlyFound = !this.#open.has(key) && this.#timesFound(key) > 0;
+      return orphan?.isOwn === false && isOnlyFound ? [orphan] : [];
+    });
+    if (nodes.length > 0) this.#options.prune?.(nodes);
   }
 
   /** The orphan, when nobody here can use it any more. Else it is looked at again when that may have changed. */

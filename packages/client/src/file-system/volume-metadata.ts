@@ -42,6 +42,9 @@ const KERNEL_MS = 1_000;
 /** Milliseconds after an outage until a shard is told again that this process goes on with the session. */
 const RESUME_AGAIN_MS = 1_000;
 
+/** What ClusterFileSystem.caching offers. */
+export type CachingMember = 'hasDelegation' | 'known' | 'stop' | 'told' | 'uncachedAnswers';
+
 /** Names and attributes of all volumes: from memory while a volume's delegation is held, else from its shard each time. */
 export class VolumeMetadata {
   readonly #session: WriteBehind;

@@ -75,6 +75,8 @@ export const NOTIFY = {
   delete: 6,
   /** Linux 6.9: everything read and not answered is sent again, its id marked. */
   resend: 7,
+  /** Linux 6.18. Older ones refuse it. */
+  prune: 9,
 } as const;
 
 /** Bytes of `fuse_attr`. */

@@ -42,6 +42,15 @@ export function isAboutName(message: Buffer): boolean {
   return message.readInt32LE(4) === NOTIFY.invalidateEntry;
 }
 
+/** Has the kernel send FORGET for those of the nodes that no program uses. */
+export function encodePrune(nodes: readonly NodeReference[]): Buffer {
+  const message = notification(NOTIFY.prune, 16 + 8 * nodes.length);
+  message.writeUInt32LE(nodes.length, REPLY_HEADER_BYTES);
+  for (const [index, node] of nodes.entries())
+    writeNode(message, REPLY_HEADER_BYTES + 16 + 8 * index, node);
+  return message;
+}
+
 /** Asks the kernel to send every unanswered request again (INIT flag `resend`). */
 export function encodeResend(): Buffer {
   return notification(NOTIFY.resend, 0);
