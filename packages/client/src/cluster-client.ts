@@ -295,7 +295,6 @@ export class ClusterClient {
       nowNs: wallClockNs,
     });
     this.#writeBehind = session;
-    const refresh = (volume: VolumeNumber): Promise<void> => session.refresh(volume);
     this.#fileSystem = new ClusterFileSystem({
       session,
       volumes: this.volumes,
@@ -303,7 +302,7 @@ export class ClusterClient {
         ...chunks,
         session,
         isCached: (node) => this.#fileSystem?.isCached(node) === true,
-        refresh,
+        refresh: (volume) => session.refresh(volume),
         cachedAttributes: ({ volume, ino }) => this.#fileSystem?.caching.known(volume, ino),
         onAttributes: (volume, attributes) => this.#fileSystem?.caching.told(volume, attributes),
         isHeld: (node) => session.holds(node),

@@ -100,8 +100,11 @@ describe('the directory above a hold', () => {
       const working = work(a, COUNTED_MS, () => b.stat('/jobs'), tasks);
       expect(await jobsOn(b)).toMatchObject(tasks.map(() => ({ isHeld: true })));
       vi.spyOn(a.mount.writeBehind, 'allowPeek').mockResolvedValue(false);
+      // The answers are slow, so the first task goes on before they are here.
+      const { writeBehind } = b.mount;
+      const view = writeBehind.view.bind(writeBehind);
+      writeBehind.view = (...how) => view(...how).then((one) => pause(100).then(() => one));
       await b.stat('/jobs/a');
-      await pause(100);
       for (const { validMs } of await jobsOn(b)) expect(validMs).toBeGreaterThan(0);
       await working;
     }));
