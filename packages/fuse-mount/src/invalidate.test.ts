@@ -8,7 +8,7 @@ import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { OpenHandles } from './handles.ts';
 import { Invalidator, TICKS_MS } from './invalidate.ts';
 import { VALID_MS_MAX } from './kernel/encode.ts';
-import { encodeInvalidateEntry, encodeInvalidateInode } from './kernel/notify.ts';
+import { encodeInvalidateEntry, encodeInvalidateInode, encodePrune } from './kernel/notify.ts';
 
 const node = (ino: number, volume = 1) => ({ volume, ino }) as unknown as NodeReference;
 const answer = (ino: number, validMs: number): NodeAnswer => ({
@@ -56,6 +56,18 @@ describe('Invalidator', () => {
     isCached = true;
     stuck = undefined;
     meanwhile = () => {};
+  });
+
+  it('prunes an orphan only when the thread that has found it has woken up', async () => {
+    let ticks: number | undefined = 0;
+    const invalidator = make(false, () => ticks);
+    const pruning = invalidator.invalidate({ what: 'orphans', nodes: [node(2)] });
+    invalidator.nameAnswered(asked(1), 'f', answer(2, 0));
+    await invalidator.invalidate({ what: 'orphans', nodes: [node(3)] });
+    expect(sent).toEqual(hex([encodePrune([node(3)])]));
+    ticks = undefined;
+    await pruning;
+    expect(sent.slice(1)).toEqual(hex([encodePrune([node(2)])]));
   });
 
   it('waits for names in a directory that is being changed until all have run out, counted from when they were taken in', async () => {

@@ -1,6 +1,6 @@
 /** Has the kernel drop names, attributes and pages that another host has changed. */
 
-import { setTimeout as sleep } from 'node:timers/promises';
+import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import {
   type Invalidation,
   type NodeAnswer,
@@ -12,7 +12,7 @@ import type { Channel } from './device/channel.ts';
 import type { OpenHandles } from './handles.ts';
 import { VALID_MS_MAX } from './kernel/encode.ts';
 import { encodeInvalidateEntry, encodeInvalidateInode, encodePrune } from './kernel/notify.ts';
-import { type CallerWatch, takenIn } from './woken-callers.ts';
+import { type CallerWatch, LastFound, takenIn } from './woken-callers.ts';
 import { type ByteSpan, WHOLE_FILE } from './write-order.ts';
 
 /** Offset of a notice that leaves the pages of a file alone. */
@@ -78,6 +78,7 @@ export class Invalidator {
   readonly #handles: OpenHandles;
   readonly #nowMs: () => number;
   readonly #watch: CallerWatch;
+  readonly #lastFound: LastFound;
   /** Until then the kernel may cache answers of an earlier daemon. */
   readonly #unknownUntilMs: number;
   #current: Generation = new Map();
@@ -105,6 +106,7 @@ export class Invalidator {
     this.#isCached = options.isCached;
     this.#nowMs = options.nowMs;
     this.#watch = options;
+    this.#lastFound = new LastFound(options);
     this.#rotatedAtMs = options.nowMs();
     this.#unknownUntilMs = options.isRestart ? this.#rotatedAtMs + VALID_MS_MAX : 0;
   }
@@ -136,6 +138,7 @@ export class Invalidator {
 
   /** Remembers a name that is about to be answered. */
   nameAnswered(asker: Asker, name: string, answer: NodeAnswer): void {
+    this.#lastFound.answered(asker.pid, answer.node);
     if (!canChange(answer)) {
       for (const { valid } of this.#expiries.keys()) valid?.delete(keyOf(asker.node, name));
       return;
@@ -217,7 +220,7 @@ export class Invalidator {
     what: Exclude<Invalidation, { what: 'handles' | 'overdue' | 'hold' }>,
   ): Promise<void> {
     if (what.what === 'inode') return this.#channel.notify(encodeInvalidateInode(what.node, 0));
-    if (what.what === 'orphans') return this.#channel.notify(encodePrune(what.nodes));
+    if (what.what === 'orphans') return this.#prune(what.nodes);
     if (what.what === 'entry') {
       return this.#channel.notify(encodeInvalidateEntry(what.parent, what.name));
     }
@@ -226,6 +229,16 @@ export class Invalidator {
     this.#dropping.set(volume, dropping);
     await dropping;
     if (this.#dropping.get(volume) === dropping) this.#dropping.delete(volume);
+  }
+
+  /**
+   * A thread holds what it has found only once it has woken up. A FORGET before that is for older answers, such as those of
+   * a listing. It would be taken for this one, and the file would be freed under the thread.
+   */
+  async #prune(nodes: readonly NodeReference[]): Promise<void> {
+    await nextTurn(); // a lookup that has just ended is answered first
+    await this.#lastFound.takenIn(nodes);
+    await this.#channel.notify(encodePrune(nodes));
   }
 
   /** Resolves when the kernel has written back and dropped its pages of a part of a file. */

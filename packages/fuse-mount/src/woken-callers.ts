@@ -4,7 +4,7 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { LIMITS } from '@holdfast/protocol';
+import { LIMITS, type NodeReference, nodeKey } from '@holdfast/protocol';
 
 /** Milliseconds after its answer for which a caller without a processor is waited for: as long as leases allow for such a delay. */
 export const STARVED_MS_MAX = LIMITS.sessionLeaseMs - LIMITS.sessionTrustMs;
@@ -36,5 +36,35 @@ export async function takenIn(
     first ??= ticks;
     if (ticks - first >= GONE_ON_TICKS) return;
     await sleep(LOOK_AGAIN_MS);
+  }
+}
+
+/** The node that each thread was last answered. It has taken in all earlier ones. */
+export class LastFound {
+  readonly #watch: CallerWatch;
+  readonly #byPid = new Map<number, { readonly node: NodeReference; readonly atMs: number }>();
+  #sweptAtMs = 0;
+
+  constructor(watch: CallerWatch) {
+    this.#watch = watch;
+  }
+
+  /** A thread is about to be answered a name. */
+  answered(pid: number, node: NodeReference): void {
+    const atMs = this.#watch.nowMs();
+    this.#byPid.set(pid, { node, atMs });
+    if (atMs - this.#sweptAtMs < STARVED_MS_MAX) return;
+    this.#sweptAtMs = atMs;
+    for (const [other, found] of this.#byPid)
+      if (atMs - found.atMs > STARVED_MS_MAX) this.#byPid.delete(other);
+  }
+
+  /** {@link takenIn} for all who have found one of these. Threads that cannot be seen share a pid, and may have found any. */
+  async takenIn(nodes: readonly NodeReference[]): Promise<void> {
+    const keys = new Set(nodes.map(nodeKey));
+    const callers = [...this.#byPid].filter(
+      ([pid, { node }]) => pid === 0 || keys.has(nodeKey(node)),
+    );
+    await Promise.all(callers.map(([pid, { atMs }]) => takenIn(pid, atMs, this.#watch)));
   }
 }

@@ -46,6 +46,16 @@ describe('a file that lost its last name', () => {
     expect([pruned, released]).toEqual([expected.after, []]);
   });
 
+  it('is not pruned while a lookup may still lead to it', async () => {
+    const { files, pruned, find } = bench();
+    await find(F);
+    const lookup = find(F);
+    files.orphaned(V, [F.ino]);
+    expect(pruned).toEqual([]);
+    await lookup;
+    expect(pruned).toEqual([F.ino]);
+  });
+
   it('stays until the kernel forgets it when it is a FIFO', async () => {
     const { files, released, find, clock } = bench();
     await find(F);

@@ -177,7 +177,6 @@ export class FilesInUse {
   }
 
   async #releaseUnused(keys: readonly string[]): Promise<void> {
-    this.#prune(keys);
     const lanes = new Map<string, Lane>();
     for (const key of keys) {
       const orphan = this.#unused(key);
@@ -189,6 +188,7 @@ export class FilesInUse {
       this.#lanes.set(name, lane);
       lanes.set(name, lane);
     }
+    this.#prune(keys.filter((key) => !this.#undecided.has(key)));
     await Promise.all([...lanes].map(([name, lane]) => this.#releaseNext(name, lane)));
   }
 
