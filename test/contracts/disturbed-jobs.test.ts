@@ -9,6 +9,7 @@ import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
 import { MemoryStore } from '../../packages/backup/src/testing/memory-store.ts';
 import { CONTEXT, FILE } from '../../packages/client/src/file-system/snapshots/test-world.ts';
 import { TestCluster } from '../../packages/node/src/testing/peers.ts';
+import { noteBackup } from '../../packages/volume-jobs/src/backup/backup-reports.ts';
 import { backupVolume } from '../../packages/volume-jobs/src/backup/backup-volume.ts';
 import { ReceiveHold } from '../../packages/volume-jobs/src/receive/hold.ts';
 import { receiveVolume } from '../../packages/volume-jobs/src/receive/receive-volume.ts';
@@ -73,7 +74,7 @@ const JOBS = {
     const cost = { N: 1024, r: 8, p: 1 };
     const repository = await initRepository({ store: new MemoryStore(), password: 'secret', cost });
     const request = { volume: 'v', name: 's', tags: [], isForced: false, lockWaitMs: 0 };
-    await backupVolume(client, repository, request, REPORT);
+    return { repository, result: await backupVolume(client, repository, request, REPORT) };
   },
   async send() {
     const output = join(scratch, 'stream');
@@ -127,4 +128,14 @@ it('a copy does not get its name after a rollback to when it was half done', asy
   );
   await expect(JOBS.copy('w:/')).rejects.toMatchObject({ code: 'ROLLED_BACK' });
   expect((await admin.fileSystem().readDirectory(root, 0, 10, CONTEXT)).entries).toEqual([]);
+});
+
+it('a backup counts for its volume, and not for a new one that has the name at its end', async () => {
+  const { result } = await JOBS.backup();
+  await admin.volumes.remove('v', { force: true });
+  await admin.volumes.create('v');
+  await noteBackup(client, '/backups', { result, tookMs: 1 });
+  expect(await admin.volumes.get('v')).not.toHaveProperty('lastBackup');
+  const [removed] = await admin.volumes.trash();
+  expect(removed?.lastBackup?.id).toBe(result.snapshot.id);
 });

@@ -118,8 +118,7 @@ function addCreate(backup: Command): void {
               },
             );
             const tookMs = performance.now() - startedMs;
-            const done = { volume: of.volume, result, tookMs };
-            await noteBackup(client, place, done).catch(untold(output));
+            await noteBackup(client, place, { result, tookMs }).catch(untold(output));
             return result;
           } finally {
             await client.close();

@@ -1,7 +1,7 @@
 /** Tells the cluster of each backup, so that it can warn when the last good one is too old. */
 import type { BackupSnapshot, VerifyResult } from '@holdfast/backup';
 import type { ClusterClient } from '@holdfast/client';
-import { HoldfastError, type LastVerification, type VolumeNumber } from '@holdfast/protocol';
+import type { LastVerification, VolumeNumber } from '@holdfast/protocol';
 import { timeText } from '../time-text.ts';
 import type { VolumeBackup } from './backup-volume.ts';
 
@@ -32,12 +32,10 @@ export function totalsOf({ counts, usedBytes, usedInodes }: VolumeBackup): {
 export async function noteBackup(
   client: ClusterClient,
   place: string,
-  { volume, result, tookMs }: { volume: string; result: VolumeBackup; tookMs: number },
+  { result, tookMs }: { result: VolumeBackup; tookMs: number },
 ): Promise<void> {
-  const { snapshot, counts, written } = result;
+  const { volume, snapshot, counts, written } = result;
   const { files, bytes } = totalsOf(result);
-  const record = await client.volumes.get(volume);
-  if (record === undefined) throw new HoldfastError('NOT_FOUND', `there is no volume '${volume}'`);
   const backup = {
     id: snapshot.id,
     at: timeText(snapshot.timeNs),
@@ -48,7 +46,7 @@ export async function noteBackup(
     bytesSent: written.packedBytes,
     tookMs: Math.round(tookMs),
   };
-  await client.volumes.noteBackup(record.number, backup, AbortSignal.timeout(TELL_MS_MAX));
+  await client.volumes.noteBackup(volume, backup, AbortSignal.timeout(TELL_MS_MAX));
 }
 
 /** Has the cluster remember a backup that was found complete: who made it died before it could tell. */

@@ -20,6 +20,7 @@ import type { ClusterClient } from '@holdfast/client';
 import {
   HoldfastError,
   type Snapshot,
+  type VolumeNumber,
   type VolumePolicy,
   type VolumeRecord,
 } from '@holdfast/protocol';
@@ -83,6 +84,8 @@ export interface BackupRequest {
 
 /** A backup of a volume, and what the volume held then. */
 export interface VolumeBackup extends BackupResult {
+  /** Its name may be another volume's by now. */
+  readonly volume: VolumeNumber;
   readonly usedBytes: number;
   readonly usedInodes: number;
 }
@@ -173,7 +176,7 @@ export async function backupVolume(
         onProgress,
         ...(beforeSnapshot === undefined ? {} : { beforeSnapshot }),
       });
-      return { ...result, usedBytes, usedInodes };
+      return { ...result, volume: record.number, usedBytes, usedInodes };
     });
   } catch (error) {
     throw whyStopped(error, signal);

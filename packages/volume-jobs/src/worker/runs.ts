@@ -120,7 +120,7 @@ async function makeBackup(
     signal,
   });
   const tookMs = performance.now() - startedMs;
-  await noteBackup(client, place, { volume: volume.name, result, tookMs });
+  await noteBackup(client, place, { result, tookMs });
   report('backup.made', { volume: volume.name, backup: result.snapshot.id });
 }
 
