@@ -19,6 +19,7 @@ import {
 import type { ClusterClient } from '@holdfast/client';
 import {
   HoldfastError,
+  replacedText,
   type Snapshot,
   type VolumeNumber,
   type VolumePolicy,
@@ -70,6 +71,8 @@ export function backupHost(clusterId: string): string {
 /** What a backup is taken of. */
 export interface BackupRequest {
   readonly volume: string;
+  /** Only this volume is meant, and no other that has the name by now. */
+  readonly number?: VolumeNumber;
   /** A snapshot that exists; one of now is made and removed without it. */
   readonly name?: string;
   readonly tags: readonly string[];
@@ -120,12 +123,14 @@ function baseOf(parent: BackupSnapshot | undefined, { number }: VolumeRecord): n
 export async function backupVolume(
   client: ClusterClient,
   repository: Repository,
-  { volume, name, tags, isForced, lockWaitMs, take, beforeSnapshot }: BackupRequest,
+  { volume, number, name, tags, isForced, lockWaitMs, take, beforeSnapshot }: BackupRequest,
   report: WorkReport<BackupCounts> & Pick<BackupOptions, 'onDamage'>,
 ): Promise<VolumeBackup> {
   const { onExpected, onDamage, onProgress, signal } = report;
   const record = await client.volumes.get(volume);
   if (record === undefined) throw new HoldfastError('NOT_FOUND', `there is no volume '${volume}'`);
+  if (number !== undefined && record.number !== number)
+    throw new HoldfastError('NOT_FOUND', replacedText(volume));
   if (record.restore !== undefined && record.restore.state !== 'done')
     throw new HoldfastError(
       'CONFLICT',

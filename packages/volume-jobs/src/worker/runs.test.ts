@@ -90,6 +90,12 @@ it("does not take another cluster's backup for that of its run", async () => {
   await expect(backupsLeft('other', undefined)).rejects.toThrow("there is no volume 'v'");
 });
 
+it('does not back up another volume that has got the name since the run was handed out', async () => {
+  await expect(backupsLeft('other', { ...VOLUME, number: 2 })).rejects.toThrow(
+    'another one has its name',
+  );
+});
+
 it.each([
   ['is as it was', VOLUME, 1],
   ['was withdrawn', { ...VOLUME, policy: { backupRepository: 'r' } }, 2],

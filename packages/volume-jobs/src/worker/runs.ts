@@ -104,6 +104,7 @@ async function makeBackup(
   let bytesExpected: number | undefined;
   const request = {
     volume: volume.name,
+    number: volume.number,
     tags: [SCHEDULE_TAG, tag],
     isForced: false,
     lockWaitMs: LOCK_WAIT_MS,
