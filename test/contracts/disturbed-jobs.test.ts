@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { initRepository } from '@holdfast/backup';
 import { ClusterClient } from '@holdfast/client';
+import { HoldfastError } from '@holdfast/protocol';
 import { VolumeCopyPlace, VolumeSource } from '@holdfast/tree';
 import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
 import { MemoryStore } from '../../packages/backup/src/testing/memory-store.ts';
@@ -11,6 +12,7 @@ import { CONTEXT, FILE } from '../../packages/client/src/file-system/snapshots/t
 import { TestCluster } from '../../packages/node/src/testing/peers.ts';
 import { noteBackup } from '../../packages/volume-jobs/src/backup/backup-reports.ts';
 import { backupVolume } from '../../packages/volume-jobs/src/backup/backup-volume.ts';
+import { fillOrGoOn } from '../../packages/volume-jobs/src/fill-volume.ts';
 import { ReceiveHold } from '../../packages/volume-jobs/src/receive/hold.ts';
 import { receiveVolume } from '../../packages/volume-jobs/src/receive/receive-volume.ts';
 import { sendVolume } from '../../packages/volume-jobs/src/send-volume.ts';
@@ -138,4 +140,13 @@ it('a backup counts for its volume, and not for a new one that has the name at i
   expect(await admin.volumes.get('v')).not.toHaveProperty('lastBackup');
   const [removed] = await admin.volumes.trash();
   expect(removed?.lastBackup?.id).toBe(result.snapshot.id);
+});
+
+it('a stopped restore says how to go on when another backup is the latest by then', async () => {
+  const stop = () => Promise.reject(new HoldfastError('EINTR'));
+  const fill = (name: string, stageId: string) =>
+    fillOrGoOn(client, { name, policy: {}, stageId, isForNew: true }, REPORT, stop);
+  await expect(fill('w', 'older')).rejects.toThrow('the same command goes on');
+  await expect(fill('w', 'newer')).rejects.toThrow(/add @ID.*volume rm --force w/);
+  await expect(fill('v', 'newer')).rejects.toThrow("volume 'v' exists");
 });

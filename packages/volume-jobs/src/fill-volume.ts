@@ -15,6 +15,7 @@ import {
 import { isBeingFilled, type TreeSink, type VolumeSinkOptions, VolumeStage } from '@holdfast/tree';
 import { attributeWarning } from './attribute-warning.ts';
 import { withFillAdvice } from './quota-advice.ts';
+import { hasContent, isIncomplete } from './snapshot-hold.ts';
 import { rootOf } from './volume-root.ts';
 import { whyStopped } from './why-stopped.ts';
 
@@ -187,11 +188,16 @@ async function findBegun(
   if (volume === undefined) return undefined;
   const { fileSystem, root } = await placeToFill(client, name);
   const isBegun = await VolumeStage.isThere(fileSystem, root, stageId);
-  if (!isBegun && isForNew)
+  if (!isBegun && isForNew) {
+    const hasOnlyStage =
+      !(await hasContent(fileSystem, root)) && (await isIncomplete(fileSystem, root));
     throw new HoldfastError(
       'CONFLICT',
-      `volume '${name}' exists; 'holdfast backup restore' fills one that is there`,
+      hasOnlyStage
+        ? `volume '${name}' is partly filled from something else, such as a backup that was the latest then: to go on with that backup, add @ID ('holdfast backup ls'); to start anew, run 'holdfast volume rm --force ${name}' first`
+        : `volume '${name}' exists; 'holdfast backup restore' fills one that is there`,
     );
+  }
   const other = POLICY_KEYS.find(
     (key) =>
       policy[key] !== undefined &&
