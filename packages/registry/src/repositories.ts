@@ -67,9 +67,12 @@ export function removeRepository(
         state === 'trashed' ? `${volume} in the trash` : volume,
       );
     const more = users.length > USERS_SHOWN ? ` and ${users.length - USERS_SHOWN} more` : '';
+    const ofTrash = users.some(({ record }) => record.state === 'trashed')
+      ? "; one in the trash needs 'holdfast trash restore NAME' first, or 'holdfast trash empty NAME' to delete it for good"
+      : '';
     return refuse(
       'EBUSY',
-      `volumes are backed up into repository '${name}' by schedule: ${shown.join(', ')}${more}; see 'holdfast backup schedule rm'`,
+      `volumes are backed up into repository '${name}' by schedule: ${shown.join(', ')}${more}; see 'holdfast backup schedule rm'${ofTrash}`,
     );
   }
   records.deleteRepository(name);

@@ -39,6 +39,19 @@ describe('the trash', () => {
     expect(bench.state.volumeNamed('clone')?.record).toMatchObject({ from: { volumeName: 'old' } });
   });
 
+  it('says how to free a repository that a removed volume is backed up into', () => {
+    const { bench } = withVolume();
+    const secrets = { password: 'p', credentials: {} };
+    const repository = { name: 'r', place: '/r', id: 'ab'.repeat(32), hosts: [] };
+    bench.do({ op: 'put-repository', repository, secrets, replace: false });
+    const policy = { backupRepository: 'r', backupSchedule: '0 * * * *' };
+    bench.do({ op: 'set-policy', name: 'v', policy });
+    remove(bench, 'v');
+    expect(bench.try({ op: 'remove-repository', name: 'r' })).toMatchObject({
+      message: expect.stringContaining('holdfast trash restore'),
+    });
+  });
+
   it('has a removed volume, with all that is known of it, until its time is over', () => {
     const { bench, clock } = withVolume();
     const before = bench.state.volume(v);
