@@ -74,7 +74,7 @@ export class ClusterFileSystem implements FileSystem {
     this.#metadata = new VolumeMetadata(options.session, options.volumes, this.#invalidations);
     this.#inUse = new FilesInUse({
       release: (volume, inos) => this.#releaseOrphans(volume, inos),
-      prune: (nodes) => void this.#invalidations.tell({ what: 'orphans', nodes }),
+      prune: (nodes) => this.#invalidations.prune(nodes),
       nowMs: () => performance.now(),
     });
     this.leaving = new VolumeLeaving(this.#inUse, this.#metadata, (node) => this.lockWanted(node));

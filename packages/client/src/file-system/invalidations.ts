@@ -1,5 +1,5 @@
 /** Has the kernel, and whoever else listens, drop what they keep of a volume. */
-import type { FreezeBytes, Invalidation, VolumeNumber } from '@holdfast/protocol';
+import type { FreezeBytes, Invalidation, NodeReference, VolumeNumber } from '@holdfast/protocol';
 import type { Volumes } from '../volumes.ts';
 import type { FileData } from './file-data.ts';
 
@@ -27,6 +27,15 @@ export class Invalidations {
   forget(volume: VolumeNumber): Promise<void> {
     this.#data.forget(volume);
     return this.tell({ what: 'volume', volume });
+  }
+
+  /** Asks the kernel to forget orphans. Only under a quota does anybody wait for their room. */
+  prune(orphans: readonly NodeReference[]): void {
+    const nodes = orphans.filter(({ volume }) => {
+      const { quotaBytes = 0, quotaInodes = 0 } = this.#volumes.knownByNumber(volume)?.policy ?? {};
+      return quotaBytes > 0 || quotaInodes > 0;
+    });
+    if (nodes.length > 0) void this.tell({ what: 'orphans', nodes });
   }
 
   /** {@link forget} is not waited for any longer: other hosts may change the volume when this resolves. */
