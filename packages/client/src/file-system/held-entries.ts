@@ -105,7 +105,7 @@ export class HeldEntries {
     return this.#names.size > 0 && this.#names.has(keyOf(volume, name));
   }
 
-  /** The lookup of such a name was no peek. Those of the others would not be either. */
+  /** Such a name got no peek. So expect none for the other names of its page. */
   wasRecalled(volume: VolumeNumber, name: Name): void {
     const page = this.#names.peek(keyOf(volume, name))?.page;
     if (page !== undefined) page.singlyMax = 1;

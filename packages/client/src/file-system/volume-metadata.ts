@@ -361,7 +361,7 @@ export class VolumeMetadata {
     return { node, attributes: this.#accessTimes.shown(volume, attributes), validMs };
   }
 
-  /** See MetadataCache.told. That is how a file that is only read is found to be cached again. */
+  /** See MetadataCache.told. Reads call it too, so that an open file can become cached again. */
   told(volume: VolumeNumber, attributes: Attributes): void {
     if (this.#delegations.hasUncached(volume)) this.#held(volume)?.told(attributes);
   }
