@@ -1,7 +1,5 @@
 /** Reads requests from /dev/fuse and writes the replies. */
-import { once } from 'node:events';
 import { write, writeSync, writevSync } from 'node:fs';
-import { Worker } from 'node:worker_threads';
 import { HoldfastError } from '@holdfast/protocol';
 import { REPLY_HEADER_BYTES, REQUEST_BYTES_MAX } from '../kernel/abi.ts';
 import { markResent } from '../kernel/decode.ts';
@@ -10,6 +8,7 @@ import type { RequestHeader } from '../kernel/requests.ts';
 import { ManyNotifications } from './many-notifications.ts';
 import { DEVICE_ERRNO, readInto, setCloseOnExec, setNonBlocking } from './native.ts';
 import { NotificationPool } from './notification-pool.ts';
+import { NotifierThreads } from './notifier-threads.ts';
 import { type Readiness, watch } from './readiness.ts';
 import type { UnansweredRequests } from './unanswered-requests.ts';
 
@@ -17,7 +16,6 @@ import type { UnansweredRequests } from './unanswered-requests.ts';
 const DRAIN_MAX = 32;
 /** Buffers that writev(2) takes. Node.js would make several calls of more, and the kernel wants a reply in one. */
 const IOV_MAX = 1024;
-const NOTIFIER = new URL('./notifier.main.ts', import.meta.url);
 
 /** A reply: encoded bytes with room for the header in front, or file data to follow a header. */
 export type Reply = Buffer | { readonly data: readonly Uint8Array[] };
@@ -47,9 +45,11 @@ export class Channel {
   readonly #pool = new NotificationPool(
     (message) => new Promise((resolve) => write(this.#descriptor, message, () => resolve())),
   );
+  readonly #threads: NotifierThreads;
   readonly #many = new ManyNotifications({
     byPool: (message) => this.notify(message),
-    byThread: (messages) => this.#isSentByThread(messages),
+    byThread: (messages) => this.#threads.send(messages),
+    hasSpareThread: () => this.#threads.hasSpare,
     nowMs: () => performance.now(),
   });
   #listener: ChannelListener | undefined;
@@ -63,6 +63,7 @@ export class Channel {
   /** Takes over a descriptor of /dev/fuse that is, or will be, mounted. `readiness` is for tests of the second way. */
   constructor(descriptor: number, readiness: typeof watch = watch) {
     this.#descriptor = descriptor;
+    this.#threads = new NotifierThreads(descriptor);
     const result = Math.min(setNonBlocking(descriptor), setCloseOnExec(descriptor));
     if (result < 0) {
       const message = `descriptor ${descriptor} is not open (errno ${-result}); the keeper must pass /dev/fuse`;
@@ -206,16 +207,6 @@ export class Channel {
     this.#listener?.onNotifying?.();
     await sending;
     this.#notifying -= 1;
-  }
-
-  async #isSentByThread(messages: readonly Buffer[]): Promise<boolean> {
-    const workerData = { descriptor: this.#descriptor, messages: Buffer.concat(messages) };
-    try {
-      const [status] = await once(new Worker(NOTIFIER, { workerData }), 'exit');
-      return status === 0;
-    } catch {
-      return false; // no thread or memory to be had
-    }
   }
 
   /** Sends a notification that cannot wait for us, at once: RESEND. False when the kernel does not know it. */

@@ -11,7 +11,11 @@ const numbered = (count: number): Buffer[] =>
   Array.from({ length: count }, (_, n) => Buffer.from(`${n}`));
 
 /** A daemon in which each notification in the pool takes `turnMs`, or only the first ones do. Threads end with `threadEnd`. */
-function daemon(turnMs: number | readonly number[], threadEnd = Promise.resolve(true)) {
+function daemon(
+  turnMs: number | readonly number[],
+  threadEnd = Promise.resolve(true),
+  { hasSpare = false } = {},
+) {
   let nowMs = 0;
   const pool: Buffer[] = [];
   const threads: (readonly Buffer[])[] = [];
@@ -25,6 +29,7 @@ function daemon(turnMs: number | readonly number[], threadEnd = Promise.resolve(
       threads.push(messages);
       return threadEnd;
     },
+    hasSpareThread: () => hasSpare,
     nowMs: () => nowMs,
   });
   return { many, pool, threads };
@@ -43,6 +48,14 @@ describe('the notifications of a recall', () => {
     await many.send(numbered(MANY_NOTIFICATIONS));
     expect(pool).toEqual([]);
     expect(threads).toEqual([numbered(MANY_NOTIFICATIONS)]);
+  });
+
+  it('get a spare thread at once, unless they are few', async () => {
+    const { many, pool, threads } = daemon(0, Promise.resolve(true), { hasSpare: true });
+    await many.send(numbered(LEFT_MIN - 1));
+    await many.send(numbered(LEFT_MIN));
+    expect(pool).toEqual(numbered(LEFT_MIN - 1));
+    expect(threads).toEqual([numbered(LEFT_MIN)]);
   });
 
   it('are left to a thread when the pool is slow', async () => {

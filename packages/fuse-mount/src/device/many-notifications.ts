@@ -1,4 +1,4 @@
-/** Chooses how the notifications of a recall reach the kernel: by the pool, or by a thread that is started for them. */
+/** Chooses how the notifications of a recall reach the kernel: by the pool, or by a thread of their own. */
 import { NOTIFICATIONS_MAX } from './notification-pool.ts';
 
 /** Notifications from which on starting a thread for them is faster than waking one of the pool for each. */
@@ -17,6 +17,8 @@ export interface NotificationWays {
   readonly byPool: (message: Buffer) => Promise<void>;
   /** False: there was no thread to be had. */
   readonly byThread: (messages: readonly Buffer[]) => Promise<boolean>;
+  /** Whether `byThread` would not have to start one. */
+  readonly hasSpareThread: () => boolean;
   /** Milliseconds of a clock that never goes back. */
   readonly nowMs: () => number;
 }
@@ -35,7 +37,8 @@ export class ManyNotifications {
 
   /** Resolves when the kernel has done all of them, in any order. */
   async send(messages: readonly Buffer[]): Promise<void> {
-    const left = messages.length >= MANY_NOTIFICATIONS ? messages : await this.#untilSlow(messages);
+    const manyFrom = this.#ways.hasSpareThread() ? LEFT_MIN : MANY_NOTIFICATIONS;
+    const left = messages.length >= manyFrom ? messages : await this.#untilSlow(messages);
     const mayHaveThread = left.length >= MANY_NOTIFICATIONS || this.#threads < THREADS_MAX;
     if (left.length >= LEFT_MIN && mayHaveThread && (await this.#byThread(left))) return;
     await Promise.all(left.map((message) => this.#ways.byPool(message)));

@@ -1,0 +1,51 @@
+/** Threads that send many notifications. Starting one takes some 60 ms of processor time, so one is kept for the next recall. */
+import { once } from 'node:events';
+import { Worker } from 'node:worker_threads';
+
+const NOTIFIER = new URL('./notifier.main.ts', import.meta.url);
+/** Milliseconds after which an unused thread ends, to free its memory. */
+export const SPARE_THREAD_MS = 60_000;
+
+/** The kernel may hold a thread up for seconds, so nothing is ever queued behind one. */
+export class NotifierThreads {
+  readonly #descriptor: number;
+  #spare: { readonly thread: Worker; readonly timer: NodeJS.Timeout } | undefined;
+
+  constructor(descriptor: number) {
+    this.#descriptor = descriptor;
+  }
+
+  /** Whether {@link send} would not have to start a thread. */
+  get hasSpare(): boolean {
+    return this.#spare !== undefined;
+  }
+
+  /** Resolves when the kernel has done all of them. False: there was no thread or memory to be had. */
+  async send(messages: readonly Buffer[]): Promise<boolean> {
+    try {
+      const bytes = Buffer.concat(messages);
+      const thread = this.#takeSpare() ?? new Worker(NOTIFIER, { workerData: this.#descriptor });
+      thread.postMessage(bytes);
+      await once(thread, 'message');
+      this.#keep(thread);
+      return true;
+    } catch {
+      return false;
+    }
+  }
+
+  #keep(thread: Worker): void {
+    const endSpare = (): void => void this.#takeSpare()?.terminate();
+    endSpare();
+    thread.unref();
+    this.#spare = { thread, timer: setTimeout(endSpare, SPARE_THREAD_MS).unref() };
+  }
+
+  #takeSpare(): Worker | undefined {
+    const spare = this.#spare;
+    this.#spare = undefined;
+    clearTimeout(spare?.timer);
+    spare?.thread.ref();
+    return spare?.thread;
+  }
+}
