@@ -36,6 +36,8 @@ export interface CallOptions {
   readonly deadlineMs?: number;
   /** Milliseconds of it for connecting: DEADLINE after them, while the connection goes on being made. */
   readonly connectMs?: number;
+  /** For {@link WireClient.giveUp}. It is cheaper than a signal for each call. */
+  readonly tag?: number;
 }
 
 const CALL_MS_DEFAULT = 30_000;
@@ -86,6 +88,11 @@ export class WireClient {
     const connection = await within(this.#connected(), connectMs, method, options.signal);
     const left = Math.max(1, deadlineMs - (performance.now() - start));
     return connection.call(method, header, { ...options, deadlineMs: left });
+  }
+
+  /** See WireConnection.giveUp. Calls that still wait for the connection go on. */
+  giveUp(tag: number, error: HoldfastError): void {
+    this.#open?.giveUp(tag, error);
   }
 
   /** Ends the connection; calls under way fail with UNREACHABLE, later ones with SHUTTING_DOWN. */

@@ -55,6 +55,7 @@ interface PendingCall {
   readonly method: string;
   readonly deadlineMs: number;
   readonly signal: AbortSignal | undefined;
+  readonly tag: number | undefined;
   readonly onAbort: () => void;
   readonly resolve: (answer: { header: unknown; body: Uint8Array }) => void;
   readonly reject: (error: HoldfastError) => void;
@@ -160,6 +161,7 @@ export class WireConnection {
       checksums?: readonly number[];
       signal?: AbortSignal;
       deadlineMs: number;
+      tag?: number;
     },
   ): Promise<{ header: unknown; body: Uint8Array }> {
     if (this.#failure !== undefined) return Promise.reject(this.#failure);
@@ -168,10 +170,10 @@ export class WireConnection {
       return Promise.reject(new HoldfastError('OVERLOADED', 'too many calls are under way'));
     const id = this.#freeId();
     return new Promise((resolve, reject) => {
-      const { signal, deadlineMs } = options;
+      const { signal, deadlineMs, tag } = options;
       const onAbort = (): void => this.#giveUp(id, new HoldfastError('EINTR'));
       signal?.addEventListener('abort', onAbort, { once: true });
-      this.#calls.set(id, { method, deadlineMs, signal, onAbort, resolve, reject });
+      this.#calls.set(id, { method, deadlineMs, signal, tag, onAbort, resolve, reject });
       this.#deadlines.add(id, deadlineMs);
       void this.#outbox.send(
         FRAME.request,
@@ -181,6 +183,11 @@ export class WireConnection {
         options.checksums,
       );
     });
+  }
+
+  /** Ends the calls under way that have a tag, with an error. They may still take effect. */
+  giveUp(tag: number, error: HoldfastError): void {
+    for (const [id, call] of this.#calls) if (call.tag === tag) this.#giveUp(id, error);
   }
 
   /** Forgets a call, and returns it for its caller to be told. Undefined: it was over before. */

@@ -1,6 +1,6 @@
 /** The pool of connections to peers: one for small messages and one for chunks each. */
 
-import type { PeerNumber } from '@holdfast/protocol';
+import type { HoldfastError, PeerNumber } from '@holdfast/protocol';
 import { WireClient } from './client.ts';
 import type { TlsMaterial } from './identity.ts';
 import type { LocalSocket } from './local-socket.ts';
@@ -27,7 +27,10 @@ export interface ConnectionsOptions {
 /** One connection per peer and lane, made when first used and again after it broke. */
 export class Connections {
   readonly #options: ConnectionsOptions;
-  readonly #open = new Map<string, { client: WireClient; address: string }>();
+  readonly #open = new Map<
+    string,
+    { client: WireClient; address: string; peer: PeerNumber | undefined }
+  >();
   #isClosed = false;
 
   constructor(options: ConnectionsOptions) {
@@ -63,8 +66,14 @@ export class Connections {
     });
     // Who asks after the end gets one that refuses: a connection made now would be nobody's to end.
     if (this.#isClosed) void client.close();
-    else this.#open.set(key, { client, address });
+    else this.#open.set(key, { client, address, peer });
     return client;
+  }
+
+  /** {@link WireClient.giveUp} for all peers but one. */
+  giveUp(tag: number, error: HoldfastError, { except }: { readonly except: PeerNumber }): void {
+    for (const { client, peer } of this.#open.values())
+      if (peer !== except) client.giveUp(tag, error);
   }
 
   /** Whether {@link close} was called. */

@@ -164,6 +164,28 @@ describe('the cluster as a client sees it', () => {
     expect(asked).toEqual([1, 1, 2, 3]);
   });
 
+  it('stops waiting for a leader when it hears of the next one, but only for that shard', async () => {
+    await cluster.ready();
+    const place = { clusterId: CLUSTER, host: '127.0.0.1', port: 0, isRevoked: () => false };
+    const next = new WireServer({ ...place, tls: authority.issue('node', '2') });
+    onTestFinished(() => next.close());
+    next.handle('meta.keepalive', ['client'], any, async () => ({ header: 'next' }));
+    const { port } = await next.listen();
+    // Shorter than one try, so that only the notice can end it in time.
+    Object.assign(cluster, { operationWaitMs: 7_000 });
+    const moving = cluster.callLeader(SHARD, 'meta.keepalive', {});
+    const staying = cluster.callLeader(SYSTEM_SHARD, 'meta.keepalive', {});
+    await hasCome.promise;
+    Object.assign(cluster.map.peers[0] ?? {}, { state: 'up', wireAddress: `127.0.0.1:${port}` });
+    for (const connection of server.connections) {
+      connection.notify('shard.leader', { shard: SYSTEM_SHARD, leader: 9, term: 2 });
+      connection.notify('shard.leader', { shard: SHARD, leader: 2, term: 2 });
+    }
+    expect(await moving).toEqual({ header: 'next', retried: true });
+    answers.resolve();
+    expect(await staying).toEqual({ header: {}, retried: false });
+  });
+
   it('says at once that its peers speak another version of the protocol', async () => {
     const newer = createServer(authority.issue('node', '1'), (socket) => {
       socket.on('error', () => {});

@@ -11,6 +11,7 @@ import {
 import { BoundedWait, followLeader, type LeaderSearch, SilentPeers } from '@holdfast/waiting';
 import { Connections, type TlsMaterial, type WireClient } from '@holdfast/wire';
 import type { ClientIdentity } from './identity.ts';
+import { KnownLeaders, type LeaderNotice } from './known-leaders.ts';
 
 /** Milliseconds for one try, so that a silent peer costs a fraction of the bounded wait. */
 const TRY_MS_MAX = 8_000;
@@ -45,7 +46,7 @@ export class Cluster {
   #refreshing: Promise<void> | undefined;
   /** Why the peers that were asked last refused us, when it was our version. */
   #versionRefusal: HoldfastError | undefined;
-  readonly #leaders = new Map<ShardId, PeerNumber>();
+  readonly #leaders: KnownLeaders;
   readonly #silent = new SilentPeers();
   readonly #saveMap: ClusterOptions['saveMap'];
   #saving: Promise<void> | undefined;
@@ -64,9 +65,11 @@ export class Cluster {
       addressOf: (peer) => this.#map?.peers.find((record) => record.number === peer)?.wireAddress,
       onNotice: (method, header) => {
         if (method === 'map.epoch') this.#noticeEpoch((header as { epoch: number }).epoch);
+        else if (method === 'shard.leader') this.#noticeLeader(header as LeaderNotice);
         else options.onNotice?.(method, header);
       },
     });
+    this.#leaders = new KnownLeaders(this.connections);
   }
 
   /** The newest map known. Throws UNREACHABLE before {@link ready} has resolved once. */
@@ -151,6 +154,11 @@ export class Cluster {
     return true;
   }
 
+  #noticeLeader(notice: LeaderNotice): void {
+    const isKnown = membersOf(this.#map, notice.shard).includes(notice.leader);
+    if (isKnown && Number.isSafeInteger(notice.term)) this.#leaders.noticed(notice);
+  }
+
   #noticeEpoch(epoch: number): void {
     if (epoch > (this.#map?.epoch ?? 0)) void this.refresh();
   }
@@ -176,16 +184,16 @@ export class Cluster {
     const silentLast = this.#silent.order();
     const search: LeaderSearch = {
       leader: () => {
-        const known = this.#leaders.get(shard) ?? 0;
+        const known = this.#leaders.of(shard);
         return known !== 0 && isDead(this.#map, known) ? 0 : known;
       },
       members: () => whoMayLead(this.#map, shard, silentLast),
       wait,
       isPassing: ({ kind }) => kind === 'outage',
-      onFailure: async (failure, { isRoundOver }) => {
+      onFailure: async (failure, { asked, isRoundOver }) => {
         // Ours are closed: no other peer and no later time would do better.
         if (this.connections.isClosed) throw failure;
-        this.#leaders.delete(shard);
+        this.#leaders.failed(shard, asked);
         if (!isUndone(failure)) retried = true;
         if (isRoundOver) await this.refresh();
       },
@@ -200,15 +208,16 @@ export class Cluster {
         const answer = await client.call<T>(method, sent, {
           deadlineMs: wait.remainingMs(TRY_MS_MAX),
           connectMs: CONNECT_MS_MAX,
+          tag: shard,
           ...(signal !== undefined && { signal }),
         });
-        this.#leaders.set(shard, peer);
+        this.#leaders.answered(shard, peer);
         this.#silent.answered(peer);
         return { header: answer.header, retried };
       } catch (error) {
         this.#silent.failed(peer, error);
         // The caller's time may be shorter than one try: its next call must get past a leader that is gone.
-        if (hasTimedOut(signal)) this.#leaders.delete(shard);
+        if (hasTimedOut(signal)) this.#leaders.failed(shard, peer);
         throw error;
       }
     });

@@ -80,3 +80,15 @@ it('has the holder of a volume confirm its lock, and recalls nothing for that', 
     expect(await answer).toEqual(isKept ? { conflict: lock } : {});
   }
 });
+
+it('tells those who are connected of a new leader', async () => {
+  const on = await start(3);
+  const session = await new VolumeSession(on, 'a').open();
+  const earlier = await on.cluster.leader(SHARD);
+  const leader = ((earlier.number % 3) + 1) as PeerNumber;
+  const told = new Promise((resolve) => {
+    session.onLeader = resolve;
+  });
+  await earlier.driver.transfer(SHARD, leader);
+  expect(await told).toEqual({ shard: SHARD, leader, term: expect.any(Number) });
+});

@@ -261,6 +261,11 @@ export class VolumeShards {
       serveIntents(server, this.#options.intents, (id) => this.#isOver(id));
     server.handle('meta.execute', EVERYONE, EXECUTE, (request) => this.#execute(request));
     server.handle('meta.view', EVERYONE, VIEW, (request) => this.#view(request));
+    this.#options.host.onLeader(({ shard, leader, term }) => {
+      if (leader === 0) return;
+      for (const connection of server.connections)
+        connection.notify('shard.leader', { shard, leader, term });
+    });
     server.handle('meta.keepalive', EVERYONE, KEEPALIVE, (request) => this.#keepalive(request));
     server.handle('meta.answer', EVERYONE, ANSWER, async ({ header }) => {
       const { shard, session, question, isUsed } = header;

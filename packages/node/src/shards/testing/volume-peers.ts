@@ -157,6 +157,7 @@ export class VolumeSession {
   readonly #world: VolumePeers;
   readonly #clients = new Map<number, WireClient>();
   onRecall: () => void = () => {};
+  onLeader: (notice: unknown) => void = () => {};
 
   constructor(on: VolumePeers, id: string) {
     this.#world = on;
@@ -172,6 +173,7 @@ export class VolumeSession {
       address: this.#world.wires.get(peer.number)!.address,
       connectTimeoutMs: 1000,
       onNotice: (method, header) => {
+        if (method === 'shard.leader') return this.onLeader(header);
         if (method !== 'session.notice') throw new RangeError(method);
         this.notices.push(header as SessionNoticeHeader);
         if ((header as SessionNoticeHeader).notice.notice === 'recall') this.onRecall();
