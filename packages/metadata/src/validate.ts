@@ -16,15 +16,13 @@ import {
   type Operation,
   type View,
 } from '@holdfast/protocol';
+import { type Check, FIELD_CHECKS, type Shape, wrongField } from './field-checks.ts';
 
-/** Tells what is wrong with a value, or undefined. */
-type Check = (value: unknown) => string | undefined;
-type Shape = Readonly<Record<string, Check>>;
+const { whole, offset, flag, latin1, oneOf, bytes, time, timeOrNow, optional, list, object } =
+  FIELD_CHECKS;
 
 const MODE_MAX = 0o7777;
 const UINT32_MAX = 2 ** 32 - 1;
-const INT64_MIN = -(2n ** 63n);
-const INT64_MAX = 2n ** 63n - 1n;
 const KEY_BYTES_MAX = 512;
 const KEYS_MAX = 65_536;
 const SHARDS_MAX = 65_534;
@@ -35,83 +33,6 @@ const INTENT_PEERS_MAX = 16;
 const BATCHES_MAX = 4_096;
 /** Volumes, and above them the trees of rollbacks, that keys have room for. */
 const TREES_MAX = 2 ** 24 - 1;
-
-const whole =
-  (max: number, min = 0): Check =>
-  (value) =>
-    Number.isSafeInteger(value) && (value as number) >= min && (value as number) <= max
-      ? undefined
-      : `must be a whole number from ${min} to ${max}`;
-
-const offset: Check = (value) =>
-  Number.isInteger(value) && (value as number) >= 0
-    ? undefined
-    : 'must be a whole number, 0 or more';
-
-const flag: Check = (value) => (typeof value === 'boolean' ? undefined : 'must be true or false');
-
-/** Text of one byte a character. */
-const latin1 =
-  (lengthMax: number): Check =>
-  (value) =>
-    typeof value === 'string' && value.length <= lengthMax && /^[\0-\xff]*$/.test(value)
-      ? undefined
-      : `must be latin1 text of at most ${lengthMax} bytes`;
-
-const oneOf =
-  (...values: readonly string[]): Check =>
-  (value) =>
-    values.includes(value as string) ? undefined : `must be one of ${values.join(', ')}`;
-
-const bytes =
-  (lengthMax: number): Check =>
-  (value) =>
-    value instanceof Uint8Array && value.length <= lengthMax
-      ? undefined
-      : `must be at most ${lengthMax} bytes`;
-
-const time: Check = (value) =>
-  typeof value === 'bigint' && value >= INT64_MIN && value <= INT64_MAX
-    ? undefined
-    : 'must be nanoseconds as a 64-bit number';
-
-const timeOrNow: Check = (value) => (value === 'now' ? undefined : time(value));
-
-const optional =
-  (check: Check): Check =>
-  (value) =>
-    value === undefined ? undefined : check(value);
-
-const list =
-  (check: Check, countMax: number): Check =>
-  (value) => {
-    if (!Array.isArray(value) || value.length > countMax) {
-      return `must be a list of at most ${countMax}`;
-    }
-    for (const item of value) {
-      const wrong = check(item);
-      if (wrong !== undefined) return wrong;
-    }
-    return undefined;
-  };
-
-/** What is wrong with the fields of an object, which has those of the shape and no others. */
-function wrongField(value: unknown, shape: Shape): string | undefined {
-  if (typeof value !== 'object' || value === null) return 'must be an object';
-  for (const field in value) {
-    if (!Object.hasOwn(shape, field)) return `has a field too many, '${field.slice(0, 64)}'`;
-  }
-  for (const field in shape) {
-    const wrong = (shape[field] as Check)((value as Record<string, unknown>)[field]);
-    if (wrong !== undefined) return `'${field}' ${wrong}`;
-  }
-  return undefined;
-}
-
-const object =
-  (shape: Shape): Check =>
-  (value) =>
-    wrongField(value, shape);
 
 const session: Check = (value) =>
   typeof value === 'string' && isSessionId(value) ? undefined : 'must be 16 hex digits';
@@ -356,6 +277,7 @@ const OPERATIONS: {
     exclusive: optional(flag),
     around: optional(ino),
     orFile: optional(flag),
+    scans: optional(ino),
     steady: optional(list(ino, LIMITS.heldDirectoriesMax)),
     shared: optional(list(ino, LIMITS.heldDirectoriesMax)),
   },

@@ -158,6 +158,8 @@ class Run {
   readonly #source: ListingSource = {
     isOwn: () => false,
     keepCache() {},
+    returnedAtMs: () => 0,
+    async cacheUntil() {},
     volume: VOLUME,
     cache: () => this.metadataCache,
     ask: ({ ino, after }) => {

@@ -33,14 +33,13 @@ import type { Invalidations } from './invalidations.ts';
 import { type ListingSource, LiveListings } from './live-listings.ts';
 import type { MetadataCache } from './metadata-cache.ts';
 import { MetadataCaches } from './metadata-caches.ts';
+import { ReopenedVolumes } from './reopened-volumes.ts';
 import { isRoot } from './volume-list.ts';
 import { VolumesAlone } from './volumes-alone.ts';
 import type { Name } from './write-set.ts';
 
 /** Milliseconds that the kernel is given, after what it caches has ended by itself. */
 const KERNEL_MS = 1_000;
-/** Milliseconds after an outage until a shard is told again that this process goes on with the session. */
-const RESUME_AGAIN_MS = 1_000;
 
 /** What ClusterFileSystem.caching offers. */
 export type CachingMember = 'hasDelegation' | 'known' | 'stop' | 'told' | 'uncachedAnswers';
@@ -56,7 +55,7 @@ export class VolumeMetadata {
   readonly #listings = new LiveListings();
   readonly #accessTimes: AccessTimes;
   readonly #removing = new Set<VolumeNumber>();
-  readonly #reopened = new Set<VolumeNumber>();
+  readonly #reopened: ReopenedVolumes;
   /** The name that the shard last confirmed, and the ticket of the question. */
   readonly #confirmed = new Map<VolumeNumber, { name: string; ticket: number }>();
   readonly alone: VolumesAlone;
@@ -67,9 +66,10 @@ export class VolumeMetadata {
     this.#session = session;
     this.#volumes = volumes;
     this.#invalidations = invalidations;
+    this.#reopened = new ReopenedVolumes(session, volumes);
     session.beforeOthersLook = (volume) => invalidations.tell({ what: 'hold', volume });
     this.#delegations = new Delegations({
-      acquire: (volume) => this.#delegation(volume, { op: 'acquire-delegation' }),
+      acquire: (volume, why) => this.#delegation(volume, { op: 'acquire-delegation', ...why }),
       giveBack: (volume) => this.#delegation(volume, { op: 'return-delegation' }),
       leave: async (volume) => {
         this.alone.lost(volume);
@@ -99,26 +99,10 @@ export class VolumeMetadata {
     });
   }
 
-  /**
-   * A file of the volume is open since an earlier process. Its shard has to hear from this one, however long programs
-   * lie idle: else it ends the session, with their locks and open files.
-   */
+  /** A file of the volume is open since an earlier process. */
   reopened(volume: VolumeNumber, { isAlone }: { readonly isAlone: boolean }): void {
     if (isAlone) this.alone.reopened(volume);
-    if (this.#reopened.has(volume)) return;
     this.#reopened.add(volume);
-    void this.#resume(volume);
-  }
-
-  /** Any look starts the session's signs of life; this one recalls nothing. */
-  async #resume(volume: VolumeNumber): Promise<void> {
-    try {
-      await this.#session.view(addressOf(await this.#volumes.byNumber(volume)), { view: 'space' });
-    } catch (error) {
-      if (!(error instanceof HoldfastError)) throw error;
-      if (error.kind === 'outage' && error.code !== 'SHUTTING_DOWN')
-        setTimeout(() => void this.#resume(volume), RESUME_AGAIN_MS).unref();
-    }
   }
 
   /** A program has read a file. */
@@ -162,7 +146,9 @@ export class VolumeMetadata {
     const { number } = volume;
     this.#listings.lookedUp(number, name);
     let cached = this.#held(number)?.inodeAt(name);
-    if (cached === undefined && !this.#session.holds({ volume: number, ino: name.parent })) {
+    const isMiss =
+      cached === undefined && !this.#session.holds({ volume: number, ino: name.parent });
+    if (isMiss) {
       await this.#listings.missed(this.#pagesOf(volume, context), name);
       cached = this.#held(number)?.inodeAt(name);
     }
@@ -183,7 +169,7 @@ export class VolumeMetadata {
       this.#delegations.validMs(number, found === undefined ? ofAbsence : ticket) > 0;
     if (known !== undefined) return this.answer(number, known, ticket);
     const lookup = this.#metadataCache.of(number).lookUp(name, ask, mayKeep);
-    if (cached === undefined)
+    if (isMiss && cached === undefined)
       await this.#listings.follow(this.#pagesOf(volume, context), name, lookup);
     const found = await lookup;
     if (found === undefined) throw this.#noSuchName(number, ofAbsence);
@@ -297,7 +283,13 @@ export class VolumeMetadata {
     const isOwn = (ino: InodeNumber): boolean => this.#session.holds({ volume: number, ino });
     const keepCache: ListingSource['keepCache'] = (work, afterMs) =>
       this.#delegations.keep(number, work, afterMs);
-    return { volume: number, cache: () => this.#held(number), keepCache, isOwn, ask };
+    const cacheUntil: ListingSource['cacheUntil'] = async (directory, ended) => {
+      await interruptible(this.#delegations.forScan(number, directory, ended), context.signal);
+      if (this.hasDelegation(number)) await this.lookAt(volume, directory, context);
+    };
+    const returnedAtMs = (): number => this.#delegations.returnedAtMs(number);
+    const cache: ListingSource['cache'] = () => this.#held(number);
+    return { volume: number, cache, keepCache, cacheUntil, returnedAtMs, isOwn, ask };
   }
 
   /** Something of an inode that its attributes do not tell. Throws the view's refusals. */
@@ -319,6 +311,7 @@ export class VolumeMetadata {
     options: ExecuteOptions,
   ): Promise<OperationAnswer> {
     const { asOwner } = context;
+    if ('parent' in operation) this.#listings.changed(volume.number, operation.parent);
     const sent = asOwner === undefined ? operation : { ...operation, asOwner };
     return this.#metadataCache
       .of(volume.number)

@@ -263,7 +263,9 @@ export class VolumeService {
       return withHints(sources, command, acquired);
     }
     const isToCache = operation.op === 'acquire-delegation' && operation.exclusive !== false;
-    if (isToCache && (isWanted || this.#writers.isBesideAnother(command))) return NOT_GRANTED;
+    if (isToCache && isWanted) return NOT_GRANTED;
+    if (isToCache && operation.scans === undefined && this.#writers.isBesideAnother(command))
+      return NOT_GRANTED;
     const waitMs = operation.op === 'attach-volume' ? ATTACH_WAIT_MS : undefined;
     const steady = isLeader ? this.#uncached.changed(command) : [];
     if (isLeader) this.#idle.note(command, this.#now());
