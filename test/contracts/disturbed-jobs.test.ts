@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { initRepository } from '@holdfast/backup';
 import { ClusterClient } from '@holdfast/client';
 import { HoldfastError } from '@holdfast/protocol';
-import { VolumeCopyPlace, VolumeSource } from '@holdfast/tree';
+import { VolumeCopyPlace, VolumeSource, VolumeStage } from '@holdfast/tree';
 import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
 import { MemoryStore } from '../../packages/backup/src/testing/memory-store.ts';
 import { CONTEXT, FILE } from '../../packages/client/src/file-system/snapshots/test-world.ts';
@@ -78,9 +78,14 @@ const JOBS = {
     const request = { volume: 'v', name: 's', tags: [], isForced: false, lockWaitMs: 0 };
     return { repository, result: await backupVolume(client, repository, request, REPORT) };
   },
-  async send() {
+  async send(what: { name: string; from?: string } = { name: 'v@s' }) {
     const output = join(scratch, 'stream');
-    await sendVolume(client, { name: 'v@s', output, isCompressed: false }, REPORT);
+    rmSync(output, { force: true });
+    await sendVolume(client, { ...what, output, isCompressed: false }, REPORT);
+  },
+  receive(force = false) {
+    const how = { policy: {}, takesPolicy: true, isResumable: false, force };
+    return receiveVolume(client, { volume: 'w', input: join(scratch, 'stream'), ...how }, REPORT);
   },
   async copy(place = scratch) {
     const [from, to] = [parseCopySource('v@s/d'), parseCopyDestination(place)];
@@ -112,14 +117,62 @@ it('a send fails when another snapshot gets the name as it begins', async () => 
 it('a receive fails when the volume is rolled back just before its snapshot', async () => {
   await JOBS.send();
   await admin.snapshots.create(await admin.volumes.create('w'), 'empty');
-  const how = { policy: {}, takesPolicy: true, isResumable: false, force: false };
-  const receive = () =>
-    receiveVolume(client, { volume: 'w', input: join(scratch, 'stream'), ...how }, REPORT);
   before(ReceiveHold.prototype, 'complete', () =>
     admin.snapshots.rollBack('w', 'empty', { force: false }),
   );
-  await expect(receive()).rejects.toThrow(/was rolled back.*receive the stream again$/);
-  expect(await receive()).toMatchObject({ wasThere: false });
+  await expect(JOBS.receive()).rejects.toThrow(/was rolled back.*receive the stream again$/);
+  expect(await JOBS.receive()).toMatchObject({ wasThere: false });
+});
+
+async function rootOf(volume: string) {
+  return presentOf((await admin.volumes.get(volume))!);
+}
+
+async function makeFile(volume: string, name: string): Promise<void> {
+  await admin.fileSystem().create(await rootOf(volume), name, FILE, CONTEXT);
+}
+
+async function namesIn(volume: string): Promise<string[]> {
+  const { entries } = await admin.fileSystem().readDirectory(await rootOf(volume), 0, 10, CONTEXT);
+  return entries.map(({ name }) => name);
+}
+
+/** w has received v@s, and v@t with the file t. The stream has the next change, the file u. */
+async function prepareChange(): Promise<void> {
+  await JOBS.send();
+  for (const [from, name] of Object.entries({ s: 't', t: 'u' })) {
+    await JOBS.receive();
+    await makeFile('v', name);
+    await admin.snapshots.create('v', name);
+    await JOBS.send({ name: `v@${name}`, from });
+  }
+}
+
+const rollBack = () => admin.snapshots.rollBack('w', 's', { force: false });
+const MOMENTS = {
+  'before its first write': () => before(client.fileSystem(), 'create', rollBack),
+  'before its snapshot': () => before(ReceiveHold.prototype, 'complete', rollBack),
+  'just after its own': async () => {
+    await makeFile('w', 'stray');
+    before(client.fileSystem(), 'getAttributes', rollBack);
+  },
+};
+
+it.each(Object.entries(MOMENTS))('a receive fails and keeps a rollback %s', async (_, plan) => {
+  await prepareChange();
+  await plan();
+  await expect(JOBS.receive(true)).rejects.toMatchObject({ code: 'ROLLED_BACK' });
+  expect(await namesIn('w')).toEqual(['d']);
+  await JOBS.receive(true);
+  expect(await namesIn('w')).toEqual(['d', 't', 'u']);
+});
+
+it('a receive of a whole snapshot leaves nothing after a rollback at its first step', async () => {
+  await JOBS.send();
+  await admin.snapshots.create(await admin.volumes.create('w'), 'empty');
+  before(VolumeStage, 'begin', () => admin.snapshots.rollBack('w', 'empty', { force: false }));
+  await expect(JOBS.receive()).rejects.toMatchObject({ code: 'ROLLED_BACK' });
+  expect(await namesIn('w')).toEqual([]);
 });
 
 it('a copy does not get its name after a rollback to when it was half done', async () => {

@@ -32,6 +32,8 @@ export class ReceiveHold {
   readonly #client: ClusterClient;
   readonly #volume: VolumeRecord;
   readonly #warn: Warn;
+  /** The generation at which this receive last rolled the volume back itself. */
+  #wentBackAt = Number.POSITIVE_INFINITY;
 
   constructor(client: ClusterClient, volume: VolumeRecord, warn: Warn) {
     this.#warn = warn;
@@ -68,10 +70,25 @@ export class ReceiveHold {
     const all = await this.#client.snapshots.list(this.#volume);
     // Before a later receive changes anything, it removes this mark.
     if (all.every(({ name }) => name !== mark.name)) return new HoldfastError('SESSION_EXPIRED');
-    const between = all.filter(
-      ({ generation }) => generation > mark.generation && generation < taken.generation,
-    );
-    if (!between.some(({ name }) => name.startsWith(ROLLBACK_SNAPSHOTS))) return undefined;
+    const earlier = all.filter(({ generation }) => generation < taken.generation);
+    return this.#rollbackIn(earlier, mark);
+  }
+
+  /** ROLLED_BACK when somebody has rolled the volume back before the hidden directory was there to prevent it. */
+  async refuseRolledBack(mark: Snapshot): Promise<void> {
+    const error = await this.#rollbackIn(await this.#client.snapshots.list(this.#volume), mark);
+    if (error !== undefined) throw error;
+  }
+
+  /** The error to fail with, if one of these snapshots tells of somebody else's rollback during the receive. */
+  async #rollbackIn(
+    snapshots: readonly Snapshot[],
+    mark: Snapshot,
+  ): Promise<HoldfastError | undefined> {
+    // A forced receive takes its mark some time after it has gone back to the base.
+    const start = Math.min(mark.generation, this.#wentBackAt);
+    const since = snapshots.filter(({ generation }) => generation > start);
+    if (!since.some(({ name }) => name.startsWith(ROLLBACK_SNAPSHOTS))) return undefined;
     await this.#hearOfRollback();
     return new HoldfastError(
       'ROLLED_BACK',
@@ -95,6 +112,9 @@ export class ReceiveHold {
     await lockForReceive(this.#client, this.#volume);
     const all = await this.#client.snapshots.list(this.#volume);
     if (all.every(({ name }) => name !== mark.name)) return;
+    // Somebody's rollback has taken away what was received, and must not be undone.
+    if ((await this.#rollbackIn(all, mark)) !== undefined && !(await this.#needsUndo()))
+      return this.unmark(mark);
     const base = Number(FORM.exec(mark.name)?.[1]);
     const to = all.find(({ generation }) => generation === base) ?? mark;
     const kept = await this.goBack(to.name, true);
@@ -126,7 +146,7 @@ export class ReceiveHold {
     return false;
   }
 
-  /** Whether a killed receive has left something that a rollback should take away. */
+  /** Whether a receive has left something that a rollback should take away. */
   async #needsUndo(): Promise<boolean> {
     if (!(await isIncomplete(this.#client.fileSystem(), presentOf(this.#volume)))) return false;
     return !(await this.#hasWorkBesideStage());
@@ -150,6 +170,7 @@ export class ReceiveHold {
       force,
       byFiller: true,
     });
+    this.#wentBackAt = kept.generation;
     await this.#hearOfRollback();
     return kept;
   }

@@ -6,6 +6,7 @@ import {
   HoldfastError,
   type NodeReference,
   RECEIVE_SNAPSHOTS,
+  RECEIVING_NAME,
   type Snapshot,
   type VolumePolicy,
   type VolumeRecord,
@@ -253,6 +254,7 @@ async function receiveWhole(
       ? await VolumeStage.resume(fileSystem, root, options)
       : await VolumeStage.begin(fileSystem, root, options);
     if (stage === undefined) throw new HoldfastError('INTERNAL', 'the stage is gone');
+    await hold.refuseRolledBack(mark);
     const { node } = stage;
     const note = async (position: StreamPosition): Promise<void> => {
       await noteReceived(client, node, { id: origin, position });
@@ -344,7 +346,16 @@ async function receiveChange(
     await refuseInUse(receiving);
     const onAttributeProblem = attributeWarning(onWarning);
     const target = { fileSystem, root, hold: holdNode, onInode, onAttributeProblem, signal };
-    await receiving.client.inBulk(volume.number, () => applyStream(target, incoming.frames));
+    await receiving.client.inBulk(volume.number, async () => {
+      // Within the bulk, which writes nothing after a later rollback.
+      await hold.refuseRolledBack(mark).catch(async (error: unknown) => {
+        const context = { uid: 0, gid: 0, pid: 0, requestId: 0 };
+        // If it stays, the volume is put back as after any other failure.
+        await fileSystem.removeDirectory(root, RECEIVING_NAME, context).catch(() => {});
+        throw error;
+      });
+      await applyStream(target, incoming.frames);
+    });
     const { header } = incoming;
     const snapshot = await hold.complete(mark, nameHere(header), header.snapshot.id);
     return resultOf(receiving, snapshot, { wasThere: false, ...(kept && { kept }) });
