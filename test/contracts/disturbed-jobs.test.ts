@@ -175,6 +175,35 @@ it('a receive of a whole snapshot leaves nothing after a rollback at its first s
   expect(await namesIn('w')).toEqual([]);
 });
 
+/** The volume comes out of the trash as 'former', and a new one gets its name. */
+async function replace(name: string): Promise<void> {
+  const { volume } = await rootOf(name);
+  await admin.volumes.remove(name, { force: true });
+  await cluster.peer('n1').core.volumes.restore(volume, 'former');
+  await admin.volumes.create(name);
+}
+
+it('a receive ends in its volume when that has come out of the trash under another name', async () => {
+  await prepareChange();
+  before(ReceiveHold.prototype, 'complete', () => replace('w'));
+  expect(await JOBS.receive()).toMatchObject({ volume: 'former', snapshot: 'u' });
+  expect((await admin.snapshots.list('former')).map(({ name }) => name)).toEqual(['s', 't', 'u']);
+  expect(await admin.snapshots.list('w')).toEqual([]);
+});
+
+it('a receive is refused when its volume is in use under another name', async () => {
+  await prepareChange();
+  let use = 0;
+  before(client.fileSystem(), 'create', async () => {
+    await replace('w');
+    use = await admin.volumes.attach('former', 'n1');
+  });
+  const failure = await JOBS.receive().catch((error: unknown) => error);
+  await admin.volumes.detach('former', { host: 'n1', use });
+  expect(String(failure)).toContain("volume 'former' is in use on n1");
+  expect(await namesIn('former')).toEqual(['d', 't']);
+});
+
 it('a copy does not get its name after a rollback to when it was half done', async () => {
   const root = presentOf(await admin.volumes.create('w'));
   before(client.fileSystem(), 'read', () => admin.snapshots.create('w', 'half'));

@@ -320,7 +320,7 @@ export class Volumes {
     const ask = async (): Promise<VolumePolicy> => {
       const askedMs = performance.now();
       const signal = AbortSignal.timeout(POLICY_WAIT_MS);
-      const present = await this.#askAgain(known, signal).catch(() => undefined);
+      const present = await this.getAgain(known, signal).catch(() => undefined);
       this.#policyAsking.delete(number);
       // Also without an answer: else each write would wait during an outage.
       if (this.#byNumber.has(number)) this.#policyAskedMs.set(number, askedMs);
@@ -331,10 +331,10 @@ export class Volumes {
     return asking;
   }
 
-  /** The present record of a volume, which may have come out of the trash under another name. */
-  async #askAgain(
+  /** The present record of a volume, which may have come out of the trash under another name. Undefined when it was removed. */
+  async getAgain(
     { name, number }: VolumeRecord,
-    signal: AbortSignal,
+    signal?: AbortSignal,
   ): Promise<VolumeRecord | undefined> {
     const named = await this.get(name, signal);
     if (named?.number === number) return named;

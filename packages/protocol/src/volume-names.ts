@@ -3,8 +3,9 @@ import type { VolumeNumber } from './ids.ts';
 import { LIMITS } from './limits.ts';
 
 /**
- * Which volume a call is for. A name alone means whichever has it now. With a number it means only that volume, and the
- * call fails with NOT_FOUND when another one has the name by now. Work that takes a while gives the record that it began with.
+ * Which volume a call is for. A name alone means whichever has it now. With a number it means only that volume.
+ * When that has another name by now, calls for snapshots follow it, and a removal fails with NOT_FOUND.
+ * Work that takes a while gives the record that it began with.
  */
 export type MeantVolume =
   | string

@@ -285,8 +285,13 @@ export class VolumeSnapshots {
   async #volume(meant: MeantVolume): Promise<VolumeRecord> {
     const { name, number } = nameAndNumber(meant);
     const { volume } = await this.#options.registry.view({ view: 'volume', name });
-    if (volume !== undefined && number !== undefined && volume.number !== number)
-      throw new HoldfastError('NOT_FOUND', replacedText(name));
+    if (number !== undefined && volume?.number !== number) {
+      // It may have come out of the trash under another name.
+      const { volumes } = await this.#options.registry.view({ view: 'volumes' });
+      const renamed = volumes.find((one) => one.number === number);
+      if (renamed?.state === 'ready') return renamed;
+      if (volume !== undefined) throw new HoldfastError('NOT_FOUND', replacedText(name));
+    }
     if (volume?.state === 'ready') return volume;
     if (volume?.state === 'creating')
       throw new HoldfastError('CONFLICT', `volume '${name}' is still being made; try again`);

@@ -144,7 +144,7 @@ async function receiveFrom(
   const volume = found ?? (await client.volumes.create(name, policyFor(header, request)));
   const signal = client.untilSessionEnds(volume.number, report.signal);
   try {
-    return await withReceiveHold(client, volume, report.onWarning, async (hold) => {
+    const received = await withReceiveHold(client, volume, report.onWarning, async (hold) => {
       const receiving = { client, volume, incoming, request, report: { ...report, signal } };
       if (header.resume === undefined) await hold.recover();
       const there = await snapshotOf(receiving, header.snapshot.id);
@@ -154,6 +154,9 @@ async function receiveFrom(
         ? receiveWhole(receiving, hold)
         : receiveChange(receiving, hold, header.base);
     });
+    // It may have another name by now. The receive has succeeded, even if that cannot be asked.
+    const now = await client.volumes.getAgain(volume, signal).catch(() => undefined);
+    return { ...received, volume: now?.name ?? name };
   } catch (error) {
     // Refused when somebody has put something into it meanwhile: then it is not ours any more.
     if (found === undefined)
@@ -370,11 +373,11 @@ async function receiveChange(
 }
 
 async function refuseInUse({ client, volume, request }: Receiving): Promise<void> {
-  const attachedTo = (await client.volumes.get(volume.name))?.attachedTo ?? [];
+  const { name, attachedTo } = (await client.volumes.getAgain(volume)) ?? volume;
   if (attachedTo.length === 0 || request.force) return;
   throw new HoldfastError(
     'CONFLICT',
-    `volume '${volume.name}' is in use on ${attachedTo.join(', ')}; stop what uses it first, or force it (--force): files that are open then fail with ESTALE`,
+    `volume '${name}' is in use on ${attachedTo.join(', ')}; stop what uses it first, or force it (--force): files that are open then fail with ESTALE`,
     { detail: { attachedTo } },
   );
 }
@@ -392,7 +395,7 @@ async function markAtBase(
     let isChanged = false;
     for await (const page of client.snapshots.changes(volume, span, report.signal))
       isChanged ||= page.some(isRealChange);
-    const { attachedTo } = (await client.volumes.get(volume.name)) ?? volume;
+    const { attachedTo } = (await client.volumes.getAgain(volume)) ?? volume;
     // Who has files open there must not go on with them.
     if (!isChanged && attachedTo.length === 0) return { mark };
     if (!request.force)
