@@ -1,5 +1,5 @@
 /** Jobs whose snapshot or volume is changed by somebody else while they work. */
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { initRepository } from '@holdfast/backup';
@@ -15,6 +15,7 @@ import { backupVolume } from '../../packages/volume-jobs/src/backup/backup-volum
 import { fillOrGoOn } from '../../packages/volume-jobs/src/fill-volume.ts';
 import { ReceiveHold } from '../../packages/volume-jobs/src/receive/hold.ts';
 import { receiveVolume } from '../../packages/volume-jobs/src/receive/receive-volume.ts';
+import { restoreClaimed } from '../../packages/volume-jobs/src/restore/volume-restorer.ts';
 import { sendVolume } from '../../packages/volume-jobs/src/send-volume.ts';
 import {
   copyFromSnapshot,
@@ -202,6 +203,18 @@ it('a receive is refused when its volume is in use under another name', async ()
   await admin.volumes.detach('former', { host: 'n1', use });
   expect(String(failure)).toContain("volume 'former' is in use on n1");
   expect(await namesIn('former')).toEqual(['d', 't']);
+});
+
+it('a volume is filled from a local one after it has got another name', async () => {
+  writeFileSync(join(scratch, 'old'), '');
+  const source = { repository: '', volume: 'local', backup: '', host: 'n1' };
+  await admin.volumes.createRestored('w', { source, withPolicy: false });
+  before(client.volumes, 'claimRestore', async () =>
+    before(client.volumes, 'get', () => replace('w')),
+  );
+  const options = { report() {}, localVolume: async () => scratch, signal };
+  expect(await restoreClaimed(client, 'w', options)).toBe('done');
+  expect([await namesIn('former'), await namesIn('w')]).toEqual([['old'], []]);
 });
 
 it('a copy does not get its name after a rollback to when it was half done', async () => {

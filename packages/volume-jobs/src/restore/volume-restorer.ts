@@ -170,10 +170,9 @@ class Restorer {
   async #fill(open: OpenContent, signal: AbortSignal): Promise<void> {
     const { name, number } = this.#volume;
     const fileSystem = this.#client.fileSystem();
-    const now = await this.#client.volumes.get(name, signal);
-    // The claim lasts in the trash, and another volume may have the name by the next try.
-    if (now?.number !== number)
-      throw new HoldfastError('NOT_FOUND', `volume '${name}' was removed`);
+    // The claim lasts in the trash, and the volume may have another name by the next try.
+    const now = await this.#client.volumes.getAgain(this.#volume, signal);
+    if (now === undefined) throw new HoldfastError('NOT_FOUND', `volume '${name}' was removed`);
     const root = presentOf(now);
     const restore = now.restore ?? this.#restore;
     const noteComplete = (): Promise<void> =>
@@ -291,7 +290,7 @@ class Restorer {
     const policy = ofThen === undefined ? {} : { ...ofThen.policy, ...asked };
     if (Object.keys(policy).length === 0) return;
     await this.#client.volumes.setRestoredPolicy(this.#volume.number, { by: this.#by, policy });
-    await this.#client.volumes.get(this.#volume.name); // so that what is written is kept by it
+    await this.#client.volumes.getAgain(this.#volume); // so that what is written is kept by it
   }
 
   #moved(progress: RestoreProgress): void {
