@@ -217,6 +217,12 @@ it('a volume is filled from a local one after it has got another name', async ()
   expect([await namesIn('former'), await namesIn('w')]).toEqual([['old'], []]);
 });
 
+it('a receive says how to bring its volume back from the trash', async () => {
+  await JOBS.send();
+  before(VolumeStage, 'begin', () => admin.volumes.remove('w', { force: true }));
+  await expect(JOBS.receive()).rejects.toThrow('holdfast trash restore');
+});
+
 it('a copy does not get its name after a rollback to when it was half done', async () => {
   const root = presentOf(await admin.volumes.create('w'));
   before(client.fileSystem(), 'read', () => admin.snapshots.create('w', 'half'));

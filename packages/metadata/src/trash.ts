@@ -19,7 +19,10 @@ const IN_TRASH: ReadonlySet<Operation['op']> = new Set<Operation['op']>([
 /** ENOENT for a volume in the trash, as if it were not there; `op` is what is to be done to it. */
 export function checkReachable(context: InVolume, op?: Operation['op']): void {
   if (!volumeOf(context).isTrashed || (op !== undefined && IN_TRASH.has(op))) return;
-  throw new HoldfastError('ENOENT', 'the volume was removed');
+  throw new HoldfastError(
+    'ENOENT',
+    "the volume was removed ('holdfast trash restore' brings it back)",
+  );
 }
 
 /** ENOENT for a volume that is asked for by a name that it had before it was in the trash. */
