@@ -11,8 +11,10 @@ import { MemoryStore } from '../../packages/backup/src/testing/memory-store.ts';
 import { CONTEXT, FILE } from '../../packages/client/src/file-system/snapshots/test-world.ts';
 import { TestCluster } from '../../packages/node/src/testing/peers.ts';
 import { noteBackup } from '../../packages/volume-jobs/src/backup/backup-reports.ts';
-import { backupVolume } from '../../packages/volume-jobs/src/backup/backup-volume.ts';
-import { fillOrGoOn } from '../../packages/volume-jobs/src/fill-volume.ts';
+import {
+  backupVolume,
+  restoreToVolume,
+} from '../../packages/volume-jobs/src/backup/backup-volume.ts';
 import { ReceiveHold } from '../../packages/volume-jobs/src/receive/hold.ts';
 import { receiveVolume } from '../../packages/volume-jobs/src/receive/receive-volume.ts';
 import { restoreClaimed } from '../../packages/volume-jobs/src/restore/volume-restorer.ts';
@@ -26,6 +28,7 @@ import { presentOf } from '../../packages/volume-jobs/src/snapshot-hold.ts';
 
 const { signal } = new AbortController();
 const REPORT = { onExpected() {}, onProgress() {}, onDone() {}, onWarning() {}, signal };
+const BACKUP = { volume: 'v', tags: [], isForced: false, lockWaitMs: 0 };
 const DIRECTORY = { ...FILE, kind: 'directory' } as const;
 
 let cluster: TestCluster;
@@ -76,7 +79,7 @@ const JOBS = {
   async backup() {
     const cost = { N: 1024, r: 8, p: 1 };
     const repository = await initRepository({ store: new MemoryStore(), password: 'secret', cost });
-    const request = { volume: 'v', name: 's', tags: [], isForced: false, lockWaitMs: 0 };
+    const request = { ...BACKUP, name: 's' };
     return { repository, result: await backupVolume(client, repository, request, REPORT) };
   },
   async send(what: { name: string; from?: string } = { name: 'v@s' }) {
@@ -243,11 +246,18 @@ it('a backup counts for its volume, and not for a new one that has the name at i
   expect(removed?.lastBackup?.id).toBe(result.snapshot.id);
 });
 
-it('a stopped restore says how to go on when another backup is the latest by then', async () => {
-  const stop = () => Promise.reject(new HoldfastError('EINTR'));
-  const fill = (name: string, stageId: string) =>
-    fillOrGoOn(client, { name, policy: {}, stageId, isForNew: true }, REPORT, stop);
-  await expect(fill('w', 'older')).rejects.toThrow('the same command goes on');
-  await expect(fill('w', 'newer')).rejects.toThrow(/add @ID.*volume rm --force w/);
-  await expect(fill('v', 'newer')).rejects.toThrow("volume 'v' exists");
+it('a stopped restore names the backup that it began with when another one is asked for', async () => {
+  const { repository, result: older } = await JOBS.backup();
+  await makeFile('v', 'new');
+  const newer = await backupVolume(client, repository, BACKUP, REPORT);
+  const how = { policy: {}, withPolicy: false, isForNew: true, isExact: false, lockWaitMs: 0 };
+  const restore = (name: string, { snapshot }: typeof older) =>
+    restoreToVolume(client, repository, { name, snapshot, ...how }, REPORT);
+  before(VolumeStage.prototype, 'publish', () => Promise.reject(new HoldfastError('EINTR')));
+  await expect(restore('w', older)).rejects.toThrow('the same command goes on');
+  const advice = new RegExp(`@${older.snapshot.id.slice(0, 8)}.*volume rm --force w`);
+  await expect(restore('w', newer)).rejects.toThrow(advice);
+  await expect(restore('v', newer)).rejects.toThrow("volume 'v' exists");
+  await restore('w', older);
+  expect(await namesIn('w')).toEqual(['d']);
 });

@@ -15,7 +15,7 @@ import {
 import { isBeingFilled, type TreeSink, type VolumeSinkOptions, VolumeStage } from '@holdfast/tree';
 import { attributeWarning } from './attribute-warning.ts';
 import { withFillAdvice } from './quota-advice.ts';
-import { hasContent, isIncomplete } from './snapshot-hold.ts';
+import { hasContent, stageIn } from './snapshot-hold.ts';
 import { rootOf } from './volume-root.ts';
 import { whyStopped } from './why-stopped.ts';
 
@@ -140,6 +140,8 @@ export interface ResumableFill extends FillRequest {
   readonly stageId: string;
   /** The volume is new, or was made by an earlier attempt of the same. */
   readonly isForNew: boolean;
+  /** The short id of the backup that an earlier attempt put into the stage of this name; undefined when it is not known. */
+  readonly backupIn?: (stage: string) => Promise<string | undefined>;
 }
 
 /**
@@ -182,22 +184,15 @@ export async function fillOrGoOn<T>(
  */
 async function findBegun(
   client: ClusterClient,
-  { name, stageId, policy, isForNew }: ResumableFill,
+  request: ResumableFill,
 ): Promise<VolumeRecord | undefined> {
+  const { name, stageId, policy, isForNew } = request;
   const volume = await client.volumes.get(name);
   if (volume === undefined) return undefined;
   const { fileSystem, root } = await placeToFill(client, name);
   const isBegun = await VolumeStage.isThere(fileSystem, root, stageId);
-  if (!isBegun && isForNew) {
-    const hasOnlyStage =
-      !(await hasContent(fileSystem, root)) && (await isIncomplete(fileSystem, root));
-    throw new HoldfastError(
-      'CONFLICT',
-      hasOnlyStage
-        ? `volume '${name}' is partly filled from something else, such as a backup that was the latest then: to go on with that backup, add @ID ('holdfast backup ls'); to start anew, run 'holdfast volume rm --force ${name}' first`
-        : `volume '${name}' exists; 'holdfast backup restore' fills one that is there`,
-    );
-  }
+  if (!isBegun && isForNew)
+    throw new HoldfastError('CONFLICT', await whyNotNew(fileSystem, root, request));
   const other = POLICY_KEYS.find(
     (key) =>
       policy[key] !== undefined &&
@@ -209,6 +204,23 @@ async function findBegun(
       `volume '${name}' is being filled by an attempt that was asked for another ${policyField(other).option}: give the same options to go on with it, or give it up with 'holdfast volume rm --force ${name}'`,
     );
   return isBegun ? volume : undefined;
+}
+
+/** What to do about a volume that is there, and was not begun by the same request. */
+async function whyNotNew(
+  fileSystem: FileSystem,
+  root: NodeReference,
+  { name, backupIn }: ResumableFill,
+): Promise<string> {
+  const stage = await stageIn(fileSystem, root);
+  if (stage === undefined || (await hasContent(fileSystem, root)))
+    return `volume '${name}' exists; 'holdfast backup restore' fills one that is there`;
+  const id = await backupIn?.(stage);
+  const source =
+    id === undefined
+      ? 'something else'
+      : `backup ${id}: to go on with that one, give REPOSITORY:VOLUME@${id}`;
+  return `volume '${name}' is partly filled from ${source}; to start anew, run 'holdfast volume rm --force ${name}' first`;
 }
 
 /** Stopped by the user, or fenced. */

@@ -94,9 +94,17 @@ export async function isIncomplete(fileSystem: FileSystem, root: NodeReference):
       if (error instanceof HoldfastError && error.code === 'ENOENT') return undefined;
       throw error;
     });
+  return receiving !== undefined || (await stageIn(fileSystem, root)) !== undefined;
+}
+
+/** The name of the stage in the root of a volume, or of a snapshot; undefined when it has none. */
+export async function stageIn(
+  fileSystem: FileSystem,
+  root: NodeReference,
+): Promise<string | undefined> {
   // A stage is older than all beside it.
   const { entries } = await fileSystem.readDirectory(root, 0, STAGE_AMONG, asRoot());
-  return receiving !== undefined || entries.some((one) => one.name.startsWith(STAGE_PREFIX));
+  return entries.find((one) => one.name.startsWith(STAGE_PREFIX))?.name;
 }
 
 /** Whether the root of a volume, or of a snapshot, has anything but a stage. */

@@ -8,6 +8,7 @@ import {
   type BackupResult,
   type BackupSnapshot,
   backup,
+  listSnapshots,
   noneRestored,
   type Overwrite,
   type PathFilter,
@@ -315,7 +316,15 @@ export async function restoreToVolume(
     const ofThen =
       isMade && request.withPolicy ? await policyOfThen(client, found, policy) : undefined;
     const policyIfNew = ofThen?.policy ?? {};
-    const fill = { name, policy, policyIfNew, isForNew, stageId: stageIdOf(request, found) };
+    const backupIn = async (stage: string): Promise<string | undefined> => {
+      const all = await listSnapshots(repository, report.signal, () => {});
+      const begun = all.find((snapshot) =>
+        stage.includes(stageIdOf({ ...request, snapshot }, found)),
+      );
+      return begun?.id.slice(0, 8);
+    };
+    const stageId = stageIdOf(request, found);
+    const fill = { name, policy, policyIfNew, isForNew, stageId, backupIn };
     const counts = await fillOrGoOn(client, fill, report, (sink) =>
       restoreInto(repository, sink, { request, found, isNewRoot: true }, report),
     );
