@@ -4,6 +4,7 @@ import { basename, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { mountedHere } from '../../packages/host/src/mounts/mount-target.ts';
 import { type LocalCluster, startLocalCluster, until } from '../demo/local-cluster.ts';
+import { isLinuxFrom } from '../posix/support/linux-version.ts';
 import { Probe } from '../posix/support/probe.ts';
 
 const KIB = 1024;
@@ -157,6 +158,21 @@ describe('a volume that one host holds', () => {
       fs.unlinkSync(join(here, 'large'));
     }
     expect(() => fs.writeFileSync(join(here, 'large'), Buffer.alloc(3072 * KIB))).toThrow('ENOSPC');
+  });
+
+  it('has that room too when another host has just looked the file up', async (test) => {
+    test.skip(!isLinuxFrom('6.18'), 'before Linux 6.18 a mount cannot make the kernel forget it');
+    await cluster.peer(0).holdfast('volume', 'create', 'seen', '--size', '64K');
+    onTestFinished(
+      async () => void (await cluster.peer(0).holdfast('volume', 'rm', 'seen', '--force')),
+    );
+    const on = (peer: number): string => join(cluster.peer(peer).mountPath, 'seen', 'file');
+    const bytes = randomBytes(48 * KIB);
+    fs.writeFileSync(on(0), bytes);
+    fs.statSync(on(1));
+    fs.unlinkSync(on(0));
+    fs.writeFileSync(on(0), bytes);
+    expect(fs.readFileSync(on(1))).toEqual(bytes);
   });
 
   it('is held file by file by hosts that each write a log in one directory', async () => {
