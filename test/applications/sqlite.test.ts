@@ -1,4 +1,6 @@
+import { appendFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import { DatabaseSync } from 'node:sqlite';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type LocalCluster, startLocalCluster } from '../demo/local-cluster.ts';
@@ -33,6 +35,28 @@ describe('SQLite with synchronous=FULL', () => {
 
   it('keeps every committed row when the writer is killed', async () => {
     await killed('writer.db', async () => {});
+  });
+
+  it('keeps every row that two hosts commit to a write-ahead log at a full quota', async () => {
+    await cluster.untilSettled();
+    await cluster.peer(0).holdfast('volume', 'create', 'full', '--size', '128K');
+    const path = (peer: number): string => join(cluster.peer(peer).mountPath, 'full', 'db');
+    using here = new DatabaseSync(path(0));
+    using there = new DatabaseSync(path(1));
+    here.exec('PRAGMA journal_mode=WAL; CREATE TABLE rows (bytes)');
+    const index = statSync(`${path(0)}-shm`);
+    expect.soft(index.blocks * 512).toBe(index.size);
+    there.exec('INSERT INTO rows VALUES (1)');
+    // This leaves a long log, so later rows need no more room in it.
+    expect(() => here.exec('INSERT INTO rows VALUES (randomblob(300000))')).toThrow('full');
+    for (const length of [1024, 256, 64, 16, 4, 1]) {
+      expect(() => {
+        for (;;) appendFileSync(`${path(0)}.other`, Buffer.alloc(length));
+      }).toThrow('ENOSPC');
+    }
+    for (const host of [here, there, here, there])
+      host.exec('INSERT INTO rows VALUES (randomblob(3000))');
+    expect(here.prepare('SELECT rowid FROM rows').all()).toHaveLength(5);
   });
 
   it('keeps every committed row when a peer is killed under the writer', async () => {

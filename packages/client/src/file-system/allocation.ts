@@ -1,6 +1,15 @@
-/** Splits a large fallocate(2) into commands that a shard can do at once. */
-import { HoldfastError, LIMITS, type Operation, type RequestContext } from '@holdfast/protocol';
+/** Turns the ways in which programs reserve room into commands that a shard can do at once. */
+import {
+  HoldfastError,
+  LIMITS,
+  type Operation,
+  type PlacedBytes,
+  type RequestContext,
+} from '@holdfast/protocol';
 import { fitsSoon } from './freed-space.ts';
+
+/** Bytes that programs expect a disk to allocate together. */
+const BLOCK_BYTES = 4096;
 
 /** One fallocate(2), or a part of it. */
 export type Allocation = Omit<Extract<Operation, { op: 'fallocate' }>, 'op' | 'ino'>;
@@ -11,6 +20,16 @@ export interface AllocationSteps {
   readonly room: () => Promise<number>;
   /** Has one part done: at most LIMITS.allocateBytesMax bytes. */
   readonly step: (part: Allocation) => Promise<unknown>;
+}
+
+/**
+ * The block that a write means to reserve, if it is only that block's last byte. SQLite does so before it maps the index of its
+ * log (unixShmMap in os_unix.c). A quota counts bytes, so it could refuse the stores later, when nobody can be told.
+ */
+export function claimedBlock([piece]: readonly PlacedBytes[]): Allocation | undefined {
+  if (piece?.bytes.length !== 1 || (piece.offset + 1) % BLOCK_BYTES !== 0) return undefined;
+  const offset = piece.offset + 1 - BLOCK_BYTES;
+  return { mode: 'allocate', keepSize: true, offset, length: BLOCK_BYTES };
 }
 
 /** Whether one command can do it: a hole is made at once, whatever its length. */

@@ -17,6 +17,7 @@ import {
 } from '@holdfast/protocol';
 import type { Session, VolumeAddress } from '../session/session.ts';
 import { leaveRefusal } from '../write-behind/outcomes.ts';
+import { claimedBlock } from './allocation.ts';
 import { bringAhead, bytesBetween, type ChunkSource } from './extent-bytes.ts';
 import { ExtentCache, type ExtentWindow, WINDOW_BYTES } from './extent-cache.ts';
 import { hasOtherChunks, MovedBytes } from './moved-bytes.ts';
@@ -348,6 +349,12 @@ export class FileData {
       throw new HoldfastError('EFBIG');
     const { commit, append, killPrivileges, keepSize = false, mayKeep = false } = options;
     const plain = { op: 'write-extents', ino: node.ino, append, killPrivileges } as const;
+    const block = append || keepSize ? undefined : claimedBlock(pieces);
+    // A copy that the library makes must take no more room than its original.
+    if (block !== undefined && context.requestId !== 0 && volume.policy.quotaBytes > 0)
+      await this.#extents.changing(node, () =>
+        commit({ op: 'fallocate', ino: node.ino, ...block }, withoutNumber(context)),
+      );
     for (let anew = 0; ; anew++) {
       let extents = this.#withoutChunks(volume, node, pieces, mayKeep);
       if (extents === undefined) {
@@ -425,6 +432,11 @@ export class FileData {
       source: { kind: 'chunk', chunk, chunkOffset: 0, chunkLength },
     };
   }
+}
+
+/** For a change that may be made twice. It is interrupted with its request, whose signal a spread would leave out. */
+function withoutNumber({ uid, gid, pid, signal }: RequestContext): RequestContext {
+  return { uid, gid, pid, requestId: 0, ...(signal && { signal }) };
 }
 
 /** Extents that have their bytes in them. */
