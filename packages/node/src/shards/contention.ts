@@ -1,8 +1,14 @@
 /** Finds the parts of a volume that hosts keep taking from each other, and that are better not cached at all. */
 import type { Position } from '@holdfast/metadata';
-import type { InodeNumber, SessionId, UncachedPart } from '@holdfast/protocol';
+import {
+  type InodeNumber,
+  ROOT_INODE,
+  type SessionId,
+  type UncachedPart,
+} from '@holdfast/protocol';
 import { LRUCache } from 'lru-cache';
 import { GOES_ON_MS } from './recent-writers.ts';
+import { SoleWriters } from './sole-writers.ts';
 
 /**
  * A turn is a change in a place that another session has used since the last turn. At most one is counted in so many
@@ -99,6 +105,7 @@ class Turns {
 export class Contention {
   readonly #places = new LRUCache<string, Turns>({ maxSize: PLACES_MAX, sizeCalculation: () => 1 });
   readonly #parts = new Map<InodeNumber, Turns>();
+  readonly #soleWriters = new SoleWriters();
   /**
    * Looks minus changes, of late. An uncached part saves looks elsewhere, but each change in it costs several. So it is
    * not worth it while hosts mostly change.
@@ -110,8 +117,10 @@ export class Contention {
   looked(session: SessionId, position: Position): void {
     this.#looks += 1;
     this.#surplus = Math.min(SURPLUS_MAX, this.#surplus + 1);
-    if (position.part !== undefined) this.#parts.get(position.part.ino)?.used(session);
-    else for (const ino of placesOf(position)) this.#places.peek(String(ino))?.used(session);
+    if (position.part !== undefined) {
+      this.#parts.get(position.part.ino)?.used(session);
+      this.#soleWriters.looked(session, position.part.ino);
+    } else for (const ino of placesOf(position)) this.#places.peek(String(ino))?.used(session);
   }
 
   /** A session has the leader change an inode, or a name in it. Returns what should not be cached any more. */
@@ -124,10 +133,7 @@ export class Contention {
     const change = { session, isSteady };
     this.#surplus = Math.max(-SURPLUS_MAX, this.#surplus - 1);
     if (position.part !== undefined) {
-      const turns = this.#parts.get(position.part.ino);
-      turns?.changed(change, nowMs);
-      if (turns !== undefined && position.part.ino === position.ino && !position.isDirectory)
-        [turns.directory] = position.above;
+      this.#changedIn(position.part.ino, change, position, nowMs);
       return undefined;
     }
     for (const turns of this.#parts.values())
@@ -145,6 +151,16 @@ export class Contention {
     for (const ino of placesOf(position)) this.#places.delete(String(ino));
     const [parent = position.ino] = position.above;
     return { ino: own >= TURNS_TO_STOP / 2 ? position.ino : parent };
+  }
+
+  #changedIn(part: InodeNumber, change: Change, position: Position, nowMs: number): void {
+    const turns = this.#parts.get(part);
+    if (turns === undefined) return;
+    turns.changed(change, nowMs);
+    if (part === position.ino && !position.isDirectory) [turns.directory] = position.above;
+    // A hold of the whole volume gets no peeks.
+    else if (part !== ROOT_INODE && this.#soleWriters.changed(change.session, part, nowMs))
+      turns.reset();
   }
 
   /** The lowest directory below which hosts change many others, as in a cache. Never the root: that would leave nothing. */
