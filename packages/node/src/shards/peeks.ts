@@ -83,16 +83,18 @@ export class Peeks {
     const hold = this.#onlyHold(call);
     if (hold === undefined || leases.isSilent(hold.session) || this.#isQuiet(call))
       return undefined;
-    return this.#budget.spend(call, hold.directory, async () => {
+    const peeked = await this.#budget.spend(call, hold.directory, async () => {
       const ino = this.#onlyInode(call);
       if (!(await this.#catchUp(call, hold, ino))) return undefined;
       const isReplaced = ino !== this.#onlyInode(call);
       if (isReplaced && !(await this.#catchUp(call, hold))) return undefined;
       // Another session may hold it by now, and has not been asked.
       const present = this.#onlyHold(call);
-      if (present?.session !== hold.session) return undefined;
+      if (present?.session !== hold.session) return 'left the hold';
       return asUncached(await viewWithBase(base, call), present);
     });
+    // That bars nobody: it also happens when a status file is replaced while it is read.
+    return peeked === 'left the hold' ? undefined : peeked;
   }
 
   #onlyHold(call: ViewRequest): DirectoryHold | undefined {
