@@ -34,8 +34,12 @@ export class ListAhead {
       progress.entries += entries.length;
       if (!end && progress.entries < ENTRIES_MAX) progress.after = entries.at(-1)?.cookie;
     } catch (error) {
-      // The lookup would wait for as long again. All else, it has to find out by itself.
-      if (!(error instanceof HoldfastError) || error.kind === 'outage') throw error;
+      leaveToLookup(error);
     }
   }
+}
+
+/** For a listing that was made ahead of a lookup. Throws outages, for which the lookup would wait as long again. All else it finds out by itself. */
+export function leaveToLookup(error: unknown): void {
+  if (!(error instanceof HoldfastError) || error.kind === 'outage') throw error;
 }

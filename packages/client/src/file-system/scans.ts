@@ -2,9 +2,10 @@
  * Notices scans: a program lists a large directory and looks up each name, as `du` does. While another host changes that
  * directory, nothing of it is cached. So the scan runs in slices, during which that host waits. See docs/decisions/0025-scans.md.
  */
-import { HoldfastError, type InodeNumber, type VolumeNumber } from '@holdfast/protocol';
+import type { InodeNumber, VolumeNumber } from '@holdfast/protocol';
 import { LRUCache } from 'lru-cache';
 import type { PageWanted } from './held-entries.ts';
+import { leaveToLookup } from './list-ahead.ts';
 import type { Page } from './listing-cache.ts';
 import { type Slice, SliceBudget } from './scan-slices.ts';
 import type { Name } from './write-set.ts';
@@ -108,8 +109,7 @@ export class Scans {
         return true;
       }
     } catch (error) {
-      // The lookup would wait for as long again. All else, it has to find out by itself.
-      if (!(error instanceof HoldfastError) || error.kind === 'outage') throw error;
+      leaveToLookup(error);
     }
     if (running === undefined) slice.end();
     return false;

@@ -34,7 +34,7 @@ import { InlineMover } from '../inline/inline-mover.ts';
 import type { InlineDestination } from '../inline/options.ts';
 import { BaseCopier } from './base-copier.ts';
 import { DelegationRecalls, type Recallable } from './delegations.ts';
-import { withHints, withSteady } from './hints.ts';
+import { withHints, withoutHints, withSteady } from './hints.ts';
 import { Housekeeping } from './housekeeping.ts';
 import { IdleRecalls } from './idle-recalls.ts';
 import { LockWaits } from './lock-waits.ts';
@@ -244,7 +244,7 @@ export class VolumeService {
     const isLeader = this.#options.host.isLeader(this.#id);
     const known = isLeader ? repeatedBatch(this.#shard.state, command) : undefined;
     if (known !== undefined) return known;
-    const data = encode(command);
+    const data = encode(withoutHints(command));
     if (data.byteLength > LIMITS.entryBytesMax) {
       throw new HoldfastError('BAD_REQUEST', `a command has at most ${LIMITS.entryBytesMax} bytes`);
     }
