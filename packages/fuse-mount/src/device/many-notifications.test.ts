@@ -1,4 +1,6 @@
+import type { NodeReference } from '@holdfast/protocol';
 import { describe, expect, it } from 'vitest';
+import { encodeInvalidateEntry, encodeInvalidateInode } from '../kernel/notify.ts';
 import {
   LEFT_MIN,
   MANY_NOTIFICATIONS,
@@ -7,8 +9,9 @@ import {
   THREADS_MAX,
 } from './many-notifications.ts';
 
+const NODE = { volume: 1, ino: 2 } as NodeReference;
 const numbered = (count: number): Buffer[] =>
-  Array.from({ length: count }, (_, n) => Buffer.from(`${n}`));
+  Array.from({ length: count }, (_, n) => encodeInvalidateEntry(NODE, `${n}`));
 
 /** A daemon in which each notification in the pool takes `turnMs`, or only the first ones do. Threads end with `threadEnd`. */
 function daemon(
@@ -56,6 +59,12 @@ describe('the notifications of a recall', () => {
     await many.send(numbered(LEFT_MIN));
     expect(pool).toEqual(numbered(LEFT_MIN - 1));
     expect(threads).toEqual([numbered(LEFT_MIN)]);
+  });
+
+  it('do not get a spare thread at once when they drop pages', async () => {
+    const { many, threads } = daemon(0, Promise.resolve(true), { hasSpare: true });
+    await many.send(Array.from({ length: LEFT_MIN }, () => encodeInvalidateInode(NODE, 0)));
+    expect(threads).toHaveLength(0);
   });
 
   it('are left to a thread when the pool is slow', async () => {

@@ -1,4 +1,5 @@
 /** Chooses how the notifications of a recall reach the kernel: by the pool, or by a thread of their own. */
+import { isAboutName } from '../kernel/notify.ts';
 import { NOTIFICATIONS_MAX } from './notification-pool.ts';
 
 /** Notifications from which on starting a thread for them is faster than waking one of the pool for each. */
@@ -37,7 +38,9 @@ export class ManyNotifications {
 
   /** Resolves when the kernel has done all of them, in any order. */
   async send(messages: readonly Buffer[]): Promise<void> {
-    const manyFrom = this.#ways.hasSpareThread() ? LEFT_MIN : MANY_NOTIFICATIONS;
+    // In a thread, one slow file holds up all the others. Only names run out by themselves meanwhile.
+    const isForSpare = this.#ways.hasSpareThread() && messages.every(isAboutName);
+    const manyFrom = isForSpare ? LEFT_MIN : MANY_NOTIFICATIONS;
     const left = messages.length >= manyFrom ? messages : await this.#untilSlow(messages);
     const mayHaveThread = left.length >= MANY_NOTIFICATIONS || this.#threads < THREADS_MAX;
     if (left.length >= LEFT_MIN && mayHaveThread && (await this.#byThread(left))) return;
