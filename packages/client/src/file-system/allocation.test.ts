@@ -1,6 +1,6 @@
 import { LIMITS } from '@holdfast/protocol';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { type Allocation, allocateInSteps, isOneStep } from './allocation.ts';
+import { type Allocation, allocateInSteps, claimedBlock, isOneStep } from './allocation.ts';
 
 const STEP = LIMITS.allocateBytesMax;
 const WHOLE: Allocation = { mode: 'allocate', keepSize: false, offset: 5, length: 2 * STEP + 1 };
@@ -60,4 +60,10 @@ describe('a long range of a file', () => {
     expect(isOneStep({ ...WHOLE, mode: 'punch' })).toBe(true);
     expect(isOneStep({ ...WHOLE, length: STEP })).toBe(true);
   });
+});
+
+it('takes only a zero at the end of a block for a claim, so other bytes need no more room', () => {
+  const claim = (byte: number) => claimedBlock([{ offset: 8191, bytes: Uint8Array.of(byte) }]);
+  expect(claim(0)).toMatchObject({ offset: 4096, length: 4096 });
+  expect(claim(1)).toBeUndefined();
 });

@@ -23,11 +23,12 @@ export interface AllocationSteps {
 }
 
 /**
- * The block that a write means to reserve, if it is only that block's last byte. SQLite does so before it maps the index of its
+ * The block that a write means to reserve, if it is only a zero in its last byte. SQLite does so before it maps the index of its
  * log (unixShmMap in os_unix.c). A quota counts bytes, so it could refuse the stores later, when nobody can be told.
  */
 export function claimedBlock([piece]: readonly PlacedBytes[]): Allocation | undefined {
-  if (piece?.bytes.length !== 1 || (piece.offset + 1) % BLOCK_BYTES !== 0) return undefined;
+  if (piece?.bytes.length !== 1 || piece.bytes[0] !== 0) return undefined;
+  if ((piece.offset + 1) % BLOCK_BYTES !== 0) return undefined;
   const offset = piece.offset + 1 - BLOCK_BYTES;
   return { mode: 'allocate', keepSize: true, offset, length: BLOCK_BYTES };
 }
