@@ -1,6 +1,7 @@
 /** Creates, lists, compares, rolls back to and removes snapshots. */
 import { randomInt } from 'node:crypto';
 import {
+  codeOf,
   HoldfastError,
   type InodeDifference,
   type InodeNumber,
@@ -98,9 +99,18 @@ export class Snapshots {
     return (await this.#call<Answer>('measure', { volume, name }, signal)).snapshot;
   }
 
-  /** Removes a snapshot; while it has clones, its space stays with them. NOT_FOUND. */
+  /** Removes a snapshot; while it has clones, its space stays with them. NOT_FOUND, unless an earlier try may have removed it. */
   async remove(volume: MeantVolume, name: string, signal?: AbortSignal): Promise<void> {
-    await this.#call('remove', { ...ofVolume(volume), name }, signal);
+    let mayBeDone = false;
+    const onDoubt = (): void => {
+      mayBeDone = true;
+    };
+    const header = { ...ofVolume(volume), name };
+    await this.#options.cluster
+      .callLeader(SYSTEM_SHARD, 'registry.snapshot-remove', header, signal, { onDoubt })
+      .catch((error: unknown) => {
+        if (!mayBeDone || codeOf(error) !== 'NOT_FOUND') throw error;
+      });
   }
 
   /**

@@ -9,6 +9,7 @@ import { WireServer } from '@holdfast/wire';
 import { TestAuthority } from '@holdfast/wire/testing';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { ClusterClient } from '../cluster-client.ts';
+import { Snapshots } from '../snapshots.ts';
 import { Volumes } from '../volumes.ts';
 import { Cluster } from './cluster.ts';
 import { loadIdentity } from './identity.ts';
@@ -184,6 +185,19 @@ describe('the cluster as a client sees it', () => {
     expect(await moving).toEqual({ header: 'next', retried: true });
     answers.resolve();
     expect(await staying).toEqual({ header: {}, retried: false });
+  });
+
+  it('has removed a snapshot that is gone after a try with an unknown outcome', async () => {
+    const refusals: HoldfastError[] = [];
+    server.handle('registry.snapshot-remove', ['client'], any, async () => {
+      throw refusals.pop() ?? new HoldfastError('NOT_FOUND', 'gone', { detail: { snapshot: 's' } });
+    });
+    const remove = (detail: { isOutcomeUnknown: boolean }): Promise<void> => {
+      refusals.push(new HoldfastError('NOT_LEADER', undefined, { detail }));
+      return new Snapshots({ cluster } as never).remove('v', 's');
+    };
+    await expect(remove({ isOutcomeUnknown: false })).rejects.toMatchObject({ code: 'NOT_FOUND' });
+    await expect(remove({ isOutcomeUnknown: true })).resolves.toBeUndefined();
   });
 
   it('says at once that its peers speak another version of the protocol', async () => {

@@ -169,13 +169,14 @@ export class Cluster {
    * for commands, which are exactly-once by (session, sequence). After {@link close}, also when it is
    * called meanwhile: UNREACHABLE or SHUTTING_DOWN. A `header` that is a function makes that of each try.
    * `isLongPoll`: the leader takes seconds on purpose, which a short bounded wait must not count as an outage.
+   * `onDoubt` is told of each failed try that may have taken effect.
    */
   async callLeader<T>(
     shard: ShardId,
     method: string,
     header: unknown,
     signal?: AbortSignal,
-    { isLongPoll = false } = {},
+    { isLongPoll = false, onDoubt = (): void => {} } = {},
   ): Promise<CallOutcome<T>> {
     await this.ready(signal);
     const leastMs = isLongPoll && this.operationWaitMs > 0 ? TRY_MS_MAX : 0;
@@ -194,7 +195,10 @@ export class Cluster {
         // Ours are closed: no other peer and no later time would do better.
         if (this.connections.isClosed) throw failure;
         this.#leaders.failed(shard, asked);
-        if (!isUndone(failure)) retried = true;
+        if (!isUndone(failure)) {
+          retried = true;
+          onDoubt();
+        }
         if (isRoundOver) await this.refresh();
       },
       atLast: (failure) => noQuorum(shard, failure),
