@@ -344,9 +344,10 @@ export class VolumeHold {
   lookedAt(): void {
     this.#looks += 1;
     this.#wantedAfter(this.#changes, this.#heldAtMs);
-    // The second short hold in a row: that host keeps reading, and can cache nothing until the changes here lie in a held part.
-    const isShort = this.isWhole && performance.now() - this.#heldAtMs <= WORTH_IT_MS;
-    if (isShort && this.#wasCutShort) this.wanted(ROOT_INODE);
+    if (!this.isWhole) return;
+    // That host keeps looking. It can neither cache nor peek until the changes here lie in a held part.
+    const isShort = performance.now() - this.#heldAtMs <= WORTH_IT_MS;
+    if (this.#shared.interrupted() || (isShort && this.#wasCutShort)) this.wanted(ROOT_INODE);
   }
 
   /** Tells the shard that others may look, after the hold has ended. True: it was wanted again meanwhile. Throws outages. */
