@@ -1,11 +1,6 @@
 /** Finds the parts of a volume that hosts keep taking from each other, and that are better not cached at all. */
 import type { Position } from '@holdfast/metadata';
-import {
-  type InodeNumber,
-  ROOT_INODE,
-  type SessionId,
-  type UncachedPart,
-} from '@holdfast/protocol';
+import type { InodeNumber, SessionId, UncachedPart } from '@holdfast/protocol';
 import { LRUCache } from 'lru-cache';
 import { GOES_ON_MS } from './recent-writers.ts';
 import { SoleWriters } from './sole-writers.ts';
@@ -158,9 +153,7 @@ export class Contention {
     if (turns === undefined) return;
     turns.changed(change, nowMs);
     if (part === position.ino && !position.isDirectory) [turns.directory] = position.above;
-    // A hold of the whole volume gets no peeks.
-    else if (part !== ROOT_INODE && this.#soleWriters.changed(change.session, part, nowMs))
-      turns.reset();
+    else if (this.#soleWriters.changed(change.session, part, nowMs)) turns.reset();
   }
 
   /** The lowest directory below which hosts change many others, as in a cache. Never the root: that would leave nothing. */
