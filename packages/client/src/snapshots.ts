@@ -99,11 +99,12 @@ export class Snapshots {
     return (await this.#call<Answer>('measure', { volume, name }, signal)).snapshot;
   }
 
-  /** Removes a snapshot; while it has clones, its space stays with them. NOT_FOUND, unless an earlier try may have removed it. */
+  /** Removes a snapshot; while it has clones, its space stays with them. NOT_FOUND, unless an earlier leader may have removed it. */
   async remove(volume: MeantVolume, name: string, signal?: AbortSignal): Promise<void> {
     let mayBeDone = false;
-    const onDoubt = (): void => {
-      mayBeDone = true;
+    // Not for a peer that cannot be reached: while one is down, a mistyped name would count as removed.
+    const onDoubt = ({ code }: HoldfastError): void => {
+      mayBeDone ||= code === 'NOT_LEADER';
     };
     const header = { ...ofVolume(volume), name };
     await this.#options.cluster

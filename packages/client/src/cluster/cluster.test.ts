@@ -192,11 +192,15 @@ describe('the cluster as a client sees it', () => {
     server.handle('registry.snapshot-remove', ['client'], any, async () => {
       throw refusals.pop() ?? new HoldfastError('NOT_FOUND', 'gone', { detail: { snapshot: 's' } });
     });
-    const remove = (detail: { isOutcomeUnknown: boolean }): Promise<void> => {
-      refusals.push(new HoldfastError('NOT_LEADER', undefined, { detail }));
+    const remove = (
+      detail: { isOutcomeUnknown: boolean },
+      code: HoldfastError['code'] = 'NOT_LEADER',
+    ): Promise<void> => {
+      refusals.push(new HoldfastError(code, undefined, { detail }));
       return new Snapshots({ cluster } as never).remove('v', 's');
     };
     await expect(remove({ isOutcomeUnknown: false })).rejects.toMatchObject({ code: 'NOT_FOUND' });
+    await expect(remove({ isOutcomeUnknown: true }, 'UNREACHABLE')).rejects.toThrow('gone');
     await expect(remove({ isOutcomeUnknown: true })).resolves.toBeUndefined();
   });
 

@@ -176,7 +176,7 @@ export class Cluster {
     method: string,
     header: unknown,
     signal?: AbortSignal,
-    { isLongPoll = false, onDoubt = (): void => {} } = {},
+    { isLongPoll = false, onDoubt = (_failure: HoldfastError): void => {} } = {},
   ): Promise<CallOutcome<T>> {
     await this.ready(signal);
     const leastMs = isLongPoll && this.operationWaitMs > 0 ? TRY_MS_MAX : 0;
@@ -197,7 +197,7 @@ export class Cluster {
         this.#leaders.failed(shard, asked);
         if (!isUndone(failure)) {
           retried = true;
-          onDoubt();
+          onDoubt(failure);
         }
         if (isRoundOver) await this.refresh();
       },
