@@ -188,8 +188,8 @@ describe('Invalidator', () => {
     await invalidator.invalidate(volume);
     expect(sent).toEqual(
       hex([
-        encodeInvalidateInode(node(5), 0),
         encodeInvalidateInode(node(8), 0),
+        encodeInvalidateInode(node(5), 0),
         encodeInvalidateEntry(node(1), 'a'),
       ]),
     );

@@ -252,6 +252,10 @@ export class Invalidator {
     const names = new Map<string, AnsweredName>();
     const callers = new Map<number, number>();
     let validMs = 0;
+    // Open files come first: mapped pages stay however long ago they were read.
+    for (const [, { node }] of this.#handles.entries()) {
+      if (node.volume === volume) nodes.set(node.ino, node);
+    }
     for (const generation of [this.#previous, this.#current]) {
       const metadataCache = generation.get(volume);
       if (metadataCache === undefined) continue;
@@ -260,10 +264,6 @@ export class Invalidator {
       for (const [pid, atMs] of metadataCache.callers) callers.set(pid, atMs);
       validMs = Math.max(validMs, metadataCache.validMs);
       generation.delete(volume);
-    }
-    // Pages of mapped files stay however long ago they were read.
-    for (const [, { node }] of this.#handles.entries()) {
-      if (node.volume === volume) nodes.set(node.ino, node);
     }
     const messages = [...nodes.values()].map((node) => encodeInvalidateInode(node, 0));
     for (const [key, node] of this.#acls) {

@@ -48,7 +48,7 @@ export class Channel {
   readonly #threads: NotifierThreads;
   readonly #many = new ManyNotifications({
     byPool: (message) => this.notify(message),
-    byThread: (messages) => this.#threads.send(messages),
+    byThread: (queue) => this.#threads.send(queue),
     hasSpareThread: () => this.#threads.hasSpare,
     nowMs: () => performance.now(),
   });

@@ -1,7 +1,8 @@
 import type { NodeReference } from '@holdfast/protocol';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { encodeInvalidateEntry, encodeInvalidateInode } from '../kernel/notify.ts';
 import {
+  HELD_UP_MS,
   LEFT_MIN,
   MANY_NOTIFICATIONS,
   ManyNotifications,
@@ -28,8 +29,8 @@ function daemon(
       nowMs += typeof turnMs === 'number' ? turnMs : (turnMs[pool.length] ?? 0);
       pool.push(message);
     },
-    byThread: (messages) => {
-      threads.push(messages);
+    byThread: ({ messages, taken }) => {
+      threads.push(messages.slice(Atomics.exchange(taken, 0, messages.length)));
       return threadEnd;
     },
     hasSpareThread: () => hasSpare,
@@ -61,10 +62,34 @@ describe('the notifications of a recall', () => {
     expect(threads).toEqual([numbered(LEFT_MIN)]);
   });
 
-  it('do not get a spare thread at once when they drop pages', async () => {
-    const { many, threads } = daemon(0, Promise.resolve(true), { hasSpare: true });
-    await many.send(Array.from({ length: LEFT_MIN }, () => encodeInvalidateInode(NODE, 0)));
-    expect(threads).toHaveLength(0);
+  it.each([
+    ['the pool', 100],
+    ['a thread', MANY_NOTIFICATIONS],
+  ])('pass three slow files that hold up %s, and still wait for them', async (_, count) => {
+    vi.useFakeTimers();
+    onTestFinished(() => void vi.useRealTimers());
+    const all = Array.from({ length: count }, (_, n) => encodeInvalidateInode(NODE, n));
+    const slowFiles = all.slice(0, 3).map(() => Promise.withResolvers<void>());
+    const done: Buffer[] = [];
+    const byPool = async (message: Buffer): Promise<void> => {
+      await slowFiles[all.indexOf(message)]?.promise;
+      done.push(message);
+    };
+    const many = new ManyNotifications({
+      byPool,
+      byThread: ({ taken }) => byPool(all[Atomics.add(taken, 0, 1)] as Buffer).then(() => true),
+      hasSpareThread: () => false,
+      nowMs: () => 0,
+    });
+    const doneAtEnd = many.send(all).then(() => done.length);
+    await vi.advanceTimersByTimeAsync(6 * HELD_UP_MS);
+    expect(done).toHaveLength(count - 3);
+    for (const file of slowFiles) {
+      file.resolve();
+      await vi.advanceTimersByTimeAsync(HELD_UP_MS);
+    }
+    expect(await doneAtEnd).toBe(count);
+    expect(vi.getTimerCount()).toBe(0);
   });
 
   it('are left to a thread when the pool is slow', async () => {

@@ -1,6 +1,7 @@
 /** Chooses how the notifications of a recall reach the kernel: by the pool, or by a thread of their own. */
 import { isAboutName } from '../kernel/notify.ts';
 import { NOTIFICATIONS_MAX } from './notification-pool.ts';
+import type { NotificationQueue } from './notifier-threads.ts';
 
 /** Notifications from which on starting a thread for them is faster than waking one of the pool for each. */
 export const MANY_NOTIFICATIONS = 4_096;
@@ -12,12 +13,16 @@ const TURN_MS_MAX = 10;
 export const LEFT_MIN = 16;
 /** Threads at a time that make up for a slow pool: many volumes may be recalled at once, and each thread takes memory. */
 export const THREADS_MAX = 4;
+/** Milliseconds without progress after which one more thread of the pool helps. */
+export const HELD_UP_MS = 50;
+/** How many help at most: the recalls of other volumes need the pool too. */
+const HELPERS_MAX = 4;
 
 /** The ways to the kernel. None rejects. */
 export interface NotificationWays {
   readonly byPool: (message: Buffer) => Promise<void>;
   /** False: there was no thread to be had. */
-  readonly byThread: (messages: readonly Buffer[]) => Promise<boolean>;
+  readonly byThread: (queue: NotificationQueue) => Promise<boolean>;
   /** Whether `byThread` would not have to start one. */
   readonly hasSpareThread: () => boolean;
   /** Milliseconds of a clock that never goes back. */
@@ -36,38 +41,65 @@ export class ManyNotifications {
     this.#ways = ways;
   }
 
-  /** Resolves when the kernel has done all of them, in any order. */
+  /** Resolves when the kernel has done all of them. They begin in their order, and end in any. */
   async send(messages: readonly Buffer[]): Promise<void> {
-    // In a thread, one slow file holds up all the others. Only names run out by themselves meanwhile.
-    const isForSpare = this.#ways.hasSpareThread() && messages.every(isAboutName);
-    const manyFrom = isForSpare ? LEFT_MIN : MANY_NOTIFICATIONS;
-    const left = messages.length >= manyFrom ? messages : await this.#untilSlow(messages);
-    const mayHaveThread = left.length >= MANY_NOTIFICATIONS || this.#threads < THREADS_MAX;
-    if (left.length >= LEFT_MIN && mayHaveThread && (await this.#byThread(left))) return;
-    await Promise.all(left.map((message) => this.#ways.byPool(message)));
+    if (messages.length === 0) return;
+    const queue = { messages, taken: new Int32Array(new SharedArrayBuffer(4)) };
+    const helpers: Promise<void>[] = [];
+    let takenBefore = 0;
+    const helpIfHeldUp = (): void => {
+      const taken = Atomics.load(queue.taken, 0);
+      if (taken === takenBefore && helpers.length < HELPERS_MAX) helpers.push(this.#byPool(queue));
+      takenBefore = taken;
+    };
+    // One slow file must not keep the pages of others stale. Names run out by themselves.
+    const timer = messages.every(isAboutName) ? undefined : setInterval(helpIfHeldUp, HELD_UP_MS);
+    await this.#byFastestWay(queue);
+    clearInterval(timer);
+    await Promise.all(helpers);
   }
 
-  /** Sends by the pool while that is fast; resolves with what is left. */
-  async #untilSlow(messages: readonly Buffer[]): Promise<readonly Buffer[]> {
-    const { byPool, nowMs } = this.#ways;
+  async #byFastestWay(queue: NotificationQueue): Promise<void> {
+    const manyFrom = this.#ways.hasSpareThread() ? LEFT_MIN : MANY_NOTIFICATIONS;
+    if (leftIn(queue) < manyFrom) await this.#untilSlow(queue);
+    const from = Atomics.load(queue.taken, 0);
+    const left = leftIn(queue);
+    const mayHaveThread = left >= MANY_NOTIFICATIONS || this.#threads < THREADS_MAX;
+    if (left >= LEFT_MIN && mayHaveThread && (await this.#byThread(queue))) return;
+    // A thread that failed may have taken some without sending them.
+    Atomics.store(queue.taken, 0, queue.messages.length);
+    await Promise.all(queue.messages.slice(from).map((message) => this.#ways.byPool(message)));
+  }
+
+  /** Sends by the pool while that is fast. */
+  async #untilSlow(queue: NotificationQueue): Promise<void> {
+    const { nowMs } = this.#ways;
     let lastMs = nowMs();
     let spentMs = 0;
-    let sent = 0;
-    const oneByOne = async (): Promise<void> => {
-      while (sent < messages.length && spentMs < SLOW_MS) {
-        await byPool(messages[sent++] as Buffer);
-        spentMs += Math.min(TURN_MS_MAX, nowMs() - lastMs);
-        lastMs = nowMs();
-      }
+    const isFast = (): boolean => {
+      spentMs += Math.min(TURN_MS_MAX, nowMs() - lastMs);
+      lastMs = nowMs();
+      return spentMs < SLOW_MS;
     };
-    await Promise.all(Array.from({ length: NOTIFICATIONS_MAX }, oneByOne));
-    return messages.slice(sent);
+    await Promise.all(Array.from({ length: NOTIFICATIONS_MAX }, () => this.#byPool(queue, isFast)));
   }
 
-  async #byThread(messages: readonly Buffer[]): Promise<boolean> {
+  async #byPool({ messages, taken }: NotificationQueue, mayGoOn = () => true): Promise<void> {
+    while (mayGoOn()) {
+      const message = messages[Atomics.add(taken, 0, 1)];
+      if (message === undefined) return;
+      await this.#ways.byPool(message);
+    }
+  }
+
+  async #byThread(queue: NotificationQueue): Promise<boolean> {
     this.#threads += 1;
-    const isSent = await this.#ways.byThread(messages);
+    const isSent = await this.#ways.byThread(queue);
     this.#threads -= 1;
     return isSent;
   }
+}
+
+function leftIn({ messages, taken }: NotificationQueue): number {
+  return Math.max(0, messages.length - Atomics.load(taken, 0));
 }

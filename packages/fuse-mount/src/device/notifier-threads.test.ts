@@ -5,6 +5,10 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { NotifierThreads, SPARE_THREAD_MS } from './notifier-threads.ts';
 
 const message = (value: number): Buffer => Buffer.from([5, 0, 0, 0, value]);
+const queueOf = (values: number[], taken = 0) => ({
+  messages: values.map(message),
+  taken: new Int32Array(new SharedArrayBuffer(4)).fill(taken),
+});
 
 it('uses a thread again, starts another while it is busy, and ends all that are not needed', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'holdfast-notifier-'));
@@ -23,11 +27,13 @@ it('uses a thread again, starts another while it is busy, and ends all that are 
   });
   const threads = new NotifierThreads(descriptor);
 
-  await threads.send([1, 2].map(message));
-  await threads.send([3].map(message));
+  const begun = queueOf([9, 1, 2], 1);
+  await threads.send(begun);
+  expect(begun.taken[0]).toBeGreaterThanOrEqual(3);
+  await threads.send(queueOf([3]));
   expect(readFileSync(path)).toEqual(Buffer.concat([1, 2, 3].map(message)));
   expect(ends).toHaveLength(1);
-  expect(await Promise.all([4, 5].map((one) => threads.send([message(one)])))).toEqual([
+  expect(await Promise.all([4, 5].map((one) => threads.send(queueOf([one]))))).toEqual([
     true,
     true,
   ]);

@@ -6,6 +6,13 @@ const NOTIFIER = new URL('./notifier.main.ts', import.meta.url);
 /** Milliseconds after which an unused thread ends, to free its memory. */
 export const SPARE_THREAD_MS = 60_000;
 
+/** Notifications that several threads can send together. */
+export interface NotificationQueue {
+  readonly messages: readonly Buffer[];
+  /** One counter in shared memory. A thread adds 1, and sends the message at the old value, if there is one. */
+  readonly taken: Int32Array;
+}
+
 /** The kernel may hold a thread up for seconds, so nothing is ever queued behind one. */
 export class NotifierThreads {
   readonly #descriptor: number;
@@ -20,12 +27,12 @@ export class NotifierThreads {
     return this.#spare !== undefined;
   }
 
-  /** Resolves when the kernel has done all of them. False: there was no thread or memory to be had. */
-  async send(messages: readonly Buffer[]): Promise<boolean> {
+  /** Resolves when the kernel has done all that no other thread took. False: there was no thread or memory to be had. */
+  async send({ messages, taken }: NotificationQueue): Promise<boolean> {
     try {
       const bytes = Buffer.concat(messages);
       const thread = this.#takeSpare() ?? new Worker(NOTIFIER, { workerData: this.#descriptor });
-      thread.postMessage(bytes);
+      thread.postMessage({ bytes, taken });
       await once(thread, 'message');
       this.#keep(thread);
       return true;

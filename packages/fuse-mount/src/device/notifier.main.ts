@@ -4,16 +4,18 @@ import { parentPort, workerData } from 'node:worker_threads';
 
 const descriptor = workerData as number;
 
-parentPort?.on('message', (messages: Uint8Array) => {
-  const view = new DataView(messages.buffer, messages.byteOffset);
-  for (let at = 0; at < messages.length; ) {
-    const length = view.getUint32(at, true); // each begins with its length
+parentPort?.on('message', ({ bytes, taken }: { bytes: Uint8Array; taken: Int32Array }) => {
+  const view = new DataView(bytes.buffer, bytes.byteOffset);
+  let next = Atomics.add(taken, 0, 1);
+  for (let at = 0, index = 0, length = 0; at < bytes.length; at += length, index += 1) {
+    length = view.getUint32(at, true); // each begins with its length
+    if (index < next) continue;
     try {
-      writeSync(descriptor, messages, at, length);
+      writeSync(descriptor, bytes, at, length);
     } catch {
       // What the kernel does not know needs no notice, and a connection that ended has no caches.
     }
-    at += length;
+    next = Atomics.add(taken, 0, 1);
   }
   parentPort?.postMessage('sent');
 });
