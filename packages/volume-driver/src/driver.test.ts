@@ -106,6 +106,7 @@ describe('calls of the engine', () => {
   });
 
   it('grant a running container the Mount for `docker cp`, or else keep it counted', async () => {
+    backend.trouble = 'outage';
     using _flush = vi.spyOn(SilentMount.prototype, 'flush').mockResolvedValue();
     using _folder = vi
       .spyOn(SilentMount.prototype, 'requireFolder')
@@ -145,6 +146,7 @@ describe('calls of the engine', () => {
   });
 
   it('name the host that has taken a volume over, though a mount of before is still counted', async () => {
+    backend.trouble = 'outage';
     mounts.add('v', 'old');
     vi.spyOn(SilentMount.prototype, 'requireFolder').mockRejectedValueOnce(
       new HoldfastError('EBUSY'),
@@ -228,6 +230,22 @@ describe('calls of the engine', () => {
     mounts.release('v', 'c1');
     await driver.get('v');
     expect(unsettled).toBe(2);
+  });
+
+  it('attach a new volume that has the name of one which was released from this host', async () => {
+    backend.trouble = 'none';
+    await driver.create('v', {});
+    await driver.mount('v', 'old');
+    backend.volumes.set('v', { policy: {}, users: new Set() });
+    await driver.mount('v', 'new');
+    expect(await backend.get('v')).toMatchObject({ inUseBy: ['h1'] });
+  });
+
+  it('start a further container while the list of volumes cannot be asked', async () => {
+    backend.trouble = 'outage';
+    mounts.add('v', 'old');
+    expect(await driver.mount('v', 'new')).toBe('/nowhere/v');
+    expect(unsettled).toBe(1);
   });
 
   const filling = (hasFailed: boolean, isClaimed: boolean): void => {

@@ -210,7 +210,7 @@ export class VolumeDriver {
       if (isAgain && mounts.addAgain(name, id)) return this.path(name);
       const isFirst = mounts.count(name) === 0;
       try {
-        if (isFirst) await this.#attach(name, time);
+        if (isFirst || (await this.#isReleased(name))) await this.#attach(name, time);
         const folder = await this.#folder(name, time).catch(async (error: unknown) => {
           if (!(error instanceof HoldfastError) || error.code !== 'EBUSY') throw error;
           // Another host has taken it over, whatever is still counted here. The cluster knows which.
@@ -227,6 +227,18 @@ export class VolumeDriver {
         throw this.#parts.givenUp?.noted(error) ?? error;
       }
     });
+  }
+
+  /**
+   * Whether the cluster says that this host does not use a volume which is counted here. It was released by force then, and
+   * the name may be another volume's by now. If the cluster does not answer soon, that is left to the reconciliation.
+   */
+  async #isReleased(name: string): Promise<boolean> {
+    const { catalogue, host, onUnsettled } = this.#parts;
+    const known = await catalogue.get(name).catch(() => undefined);
+    if (known?.isFresh === true) return known.value?.inUseBy.includes(host) !== true;
+    onUnsettled();
+    return false;
   }
 
   /**
