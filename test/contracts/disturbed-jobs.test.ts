@@ -10,13 +10,17 @@ import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
 import { MemoryStore } from '../../packages/backup/src/testing/memory-store.ts';
 import { CONTEXT, FILE } from '../../packages/client/src/file-system/snapshots/test-world.ts';
 import { TestCluster } from '../../packages/node/src/testing/peers.ts';
+import { exportVolume } from '../../packages/volume-jobs/src/archive-volume.ts';
 import { noteBackup } from '../../packages/volume-jobs/src/backup/backup-reports.ts';
 import {
   backupVolume,
   restoreToVolume,
 } from '../../packages/volume-jobs/src/backup/backup-volume.ts';
+import { fillOrGoOn } from '../../packages/volume-jobs/src/fill-volume.ts';
 import { ReceiveHold } from '../../packages/volume-jobs/src/receive/hold.ts';
 import { receiveVolume } from '../../packages/volume-jobs/src/receive/receive-volume.ts';
+import { restoreOver } from '../../packages/volume-jobs/src/restore/restore-over.ts';
+import { takeOverVolume } from '../../packages/volume-jobs/src/restore/take-over.ts';
 import { restoreClaimed } from '../../packages/volume-jobs/src/restore/volume-restorer.ts';
 import { sendVolume } from '../../packages/volume-jobs/src/send-volume.ts';
 import {
@@ -85,7 +89,7 @@ const JOBS = {
   async send(what: { name: string; from?: string } = { name: 'v@s' }) {
     const output = join(scratch, 'stream');
     rmSync(output, { force: true });
-    await sendVolume(client, { ...what, output, isCompressed: false }, REPORT);
+    return sendVolume(client, { ...what, output, isCompressed: false }, REPORT);
   },
   receive(force = false) {
     const how = { policy: {}, takesPolicy: true, isResumable: false, force };
@@ -260,4 +264,75 @@ it('a stopped restore names the backup that it began with when another one is as
   await expect(restore('v', newer)).rejects.toThrow("volume 'v' exists");
   await restore('w', older);
   expect(await namesIn('w')).toEqual(['d']);
+});
+
+it.each([
+  ['renamed', () => replace('w'), /with 'former' for 'w' .*rm --force former'/],
+  [
+    'removed',
+    () => admin.volumes.remove('w', { force: true }),
+    /^stopped; volume 'w' was removed meanwhile$/,
+  ],
+])(
+  'a stopped fill does not advise to remove the old name of a %s volume',
+  async (_, happen, advice) => {
+    const request = { name: 'w', policy: {}, stageId: 'a', isForNew: true };
+    const fill = fillOrGoOn(client, request, REPORT, async () => {
+      await happen();
+      throw new HoldfastError('EINTR', 'stopped');
+    });
+    await expect(fill).rejects.toThrow(advice);
+  },
+);
+
+it('a restore over a renamed volume says where the old content is', async () => {
+  const request = { volume: 'v', names: [], mayOverwrite: true, force: false };
+  const { kept } = await restoreOver(client, request, REPORT, () => replace('v'));
+  expect(kept).toMatch(/^former@before-restore-/);
+});
+
+it('a failed import of a local volume tells its reason after a rename', async () => {
+  before(VolumeStage, 'begin', async () => {
+    await replace('w');
+    throw new HoldfastError('CORRUPT', 'unreadable');
+  });
+  const options = { report() {}, localVolume: async () => scratch, signal };
+  const request = { name: 'w', localVolume: 'local', policy: {} };
+  await expect(takeOverVolume(client, request, options)).rejects.toThrow('unreadable');
+  expect((await admin.volumes.list()).map(({ name }) => name)).toEqual(['v', 'w']);
+});
+
+it('a receive advises to raise the quota of its volume by the new name', async () => {
+  await prepareChange();
+  before(ReceiveHold.prototype, 'complete', async () => {
+    await replace('w');
+    throw new HoldfastError('EDQUOT');
+  });
+  await expect(JOBS.receive()).rejects.toThrow('volume set former size=');
+});
+
+it('a receive of a change tells of the trash once', async () => {
+  await prepareChange();
+  before(client.fileSystem(), 'create', () => admin.volumes.remove('w', { force: true }));
+  const failure = await JOBS.receive().then(() => '', String);
+  expect(failure.match(/trash restore/g), failure).toHaveLength(1);
+});
+
+const READS = Object.entries({
+  'before its snapshot': () => before(client.snapshots, 'create', () => replace('v')),
+  'while it reads': () => before(VolumeSource.prototype, 'xattrs', () => replace('v')),
+});
+
+it.each(READS)('a send stays with a volume that is renamed %s', async (_, plan) => {
+  plan();
+  expect(await JOBS.send({ name: 'v' })).toMatchObject({ volume: 'former', dataBytes: 1 });
+  expect(await admin.snapshots.list('v')).toEqual([]);
+});
+
+it.each(READS)('an export stays with a volume that is renamed %s', async (_, plan) => {
+  plan();
+  const request = { name: 'v', output: join(scratch, 'tar'), format: 'tar' } as const;
+  expect(await exportVolume(client, request, REPORT)).toMatchObject({ bytes: 1 });
+  expect(await admin.snapshots.list('former')).toMatchObject([{ name: 's' }]);
+  expect(await admin.snapshots.list('v')).toEqual([]);
 });

@@ -14,9 +14,9 @@ import {
 } from '@holdfast/protocol';
 import { isBeingFilled, type TreeSink, type VolumeSinkOptions, VolumeStage } from '@holdfast/tree';
 import { attributeWarning } from './attribute-warning.ts';
+import { nameUnlessRemoved, presentName } from './present-name.ts';
 import { withFillAdvice } from './quota-advice.ts';
-import { hasContent, stageIn } from './snapshot-hold.ts';
-import { rootOf } from './volume-root.ts';
+import { hasContent, presentOf, stageIn } from './snapshot-hold.ts';
 import { whyStopped } from './why-stopped.ts';
 
 /** Milliseconds, longer than the lease of a session: by then one who died holds nothing any more. */
@@ -48,12 +48,12 @@ export async function fillVolume<T>(
   report: FillReport,
   write: (sink: TreeSink) => Promise<T>,
 ): Promise<T> {
-  const { name } = request;
-  const made = await makeToFill(client, request);
+  const { volume, isMade } = await makeToFill(client, request);
   let isLeft = false;
   let { signal } = report;
   try {
-    const { fileSystem, root } = await placeToFill(client, name);
+    const fileSystem = client.fileSystem();
+    const root = presentOf(volume);
     signal = client.untilSessionEnds(root.volume, signal);
     const locked = { ...report, signal };
     const id = randomBytes(6).toString('hex');
@@ -70,7 +70,8 @@ export async function fillVolume<T>(
       throw error;
     }
   } catch (error) {
-    await removeMade(client, made);
+    const name = await presentName(client, volume);
+    if (isMade) await removeMade(client, volume);
     if (isLeft && report.signal.aborted)
       throw new HoldfastError(
         'EINTR',
@@ -80,29 +81,24 @@ export async function fillVolume<T>(
   }
 }
 
-/** Makes the volume, or sees that the one that is there fits. Answers it if it was made. */
+/** Makes the volume, or sees that the one that is there fits. */
 async function makeToFill(
   client: ClusterClient,
   { name, policy, policyIfNew = {} }: FillRequest,
-): Promise<VolumeRecord | undefined> {
-  const isNew = (await client.volumes.get(name)) === undefined;
-  if (isNew) return client.volumes.create(name, { ...policyIfNew, ...policy });
-  if (Object.keys(policy).length > 0) await client.volumes.create(name, policy);
-  return undefined;
+): Promise<{ readonly volume: VolumeRecord; readonly isMade: boolean }> {
+  const found = await client.volumes.get(name);
+  if (found === undefined)
+    return {
+      volume: await client.volumes.create(name, { ...policyIfNew, ...policy }),
+      isMade: true,
+    };
+  const volume = Object.keys(policy).length > 0 ? await client.volumes.create(name, policy) : found;
+  return { volume, isMade: false };
 }
 
 /** Refused when somebody has put something into it meanwhile: then it is not ours any more. */
-async function removeMade(client: ClusterClient, made: VolumeRecord | undefined): Promise<void> {
-  if (made === undefined) return;
+async function removeMade(client: ClusterClient, made: VolumeRecord): Promise<void> {
   await client.volumes.remove(made, { force: false, forGood: true }).catch(() => {});
-}
-
-async function placeToFill(
-  client: ClusterClient,
-  name: string,
-): Promise<{ readonly fileSystem: FileSystem; readonly root: NodeReference }> {
-  const fileSystem = client.fileSystem();
-  return { fileSystem, root: await rootOf(fileSystem, name) };
 }
 
 function sinkOptions({ onWarning, signal }: FillReport): VolumeSinkOptions {
@@ -158,11 +154,13 @@ export async function fillOrGoOn<T>(
 ): Promise<T | undefined> {
   const { name, stageId: id, isForNew } = request;
   const begun = await findBegun(client, request);
-  const made = begun === undefined ? await makeToFill(client, request) : undefined;
+  const { volume, isMade } =
+    begun === undefined ? await makeToFill(client, request) : { volume: begun, isMade: isForNew };
   let stage: VolumeStage | undefined;
   let { signal } = report;
   try {
-    const { fileSystem, root } = await placeToFill(client, name);
+    const fileSystem = client.fileSystem();
+    const root = presentOf(volume);
     signal = client.untilSessionEnds(root.volume, signal);
     const locked = { ...report, signal };
     stage = await whenFree(report, () =>
@@ -171,10 +169,11 @@ export async function fillOrGoOn<T>(
     return stage === undefined ? undefined : await fillStage(client, stage, locked, write);
   } catch (error) {
     const reason = whyStopped(error, signal);
-    if (stage !== undefined && isPassing(reason)) throw withWayOn(reason, name);
+    const now = await nameUnlessRemoved(client, volume);
+    if (stage !== undefined && isPassing(reason)) throw withWayOn(reason, name, now);
     await stage?.discard().catch(() => {}); // what cannot be removed now, the next one removes
-    await removeMade(client, made ?? (isForNew ? begun : undefined));
-    throw withFillAdvice(reason, name);
+    if (isMade) await removeMade(client, volume);
+    throw withFillAdvice(reason, now ?? name);
   }
 }
 
@@ -189,7 +188,8 @@ async function findBegun(
   const { name, stageId, policy, isForNew } = request;
   const volume = await client.volumes.get(name);
   if (volume === undefined) return undefined;
-  const { fileSystem, root } = await placeToFill(client, name);
+  const fileSystem = client.fileSystem();
+  const root = presentOf(volume);
   const isBegun = await VolumeStage.isThere(fileSystem, root, stageId);
   if (!isBegun && isForNew)
     throw new HoldfastError('CONFLICT', await whyNotNew(fileSystem, root, request));
@@ -231,10 +231,16 @@ function isPassing(error: unknown): error is HoldfastError {
   return error instanceof HoldfastError && (error.kind === 'outage' || STOPPED.has(error.code));
 }
 
-function withWayOn(error: HoldfastError, name: string): HoldfastError {
-  return new HoldfastError(
-    error.code,
-    `${error.message}; what there is of '${name}' so far is kept hidden in it: the same command goes on with it, 'holdfast volume rm --force ${name}' gives it up`,
-    { cause: error, detail: error.detail },
-  );
+/** `asked` is the name in the command, which may be another volume's by now. `name` is undefined for a removed volume. */
+function withWayOn(error: HoldfastError, asked: string, name: string | undefined): HoldfastError {
+  const command =
+    name === asked ? 'the same command' : `the same command with '${name}' for '${asked}'`;
+  const wayOn =
+    name === undefined
+      ? `volume '${asked}' was removed meanwhile`
+      : `what there is of '${name}' so far is kept hidden in it: ${command} goes on with it, 'holdfast volume rm --force ${name}' gives it up`;
+  return new HoldfastError(error.code, `${error.message}; ${wayOn}`, {
+    cause: error,
+    detail: error.detail,
+  });
 }

@@ -25,6 +25,7 @@ import {
 } from '@holdfast/transfer';
 import { VolumeSource } from '@holdfast/tree';
 import { writeArchive } from './archive-files.ts';
+import { presentName } from './present-name.ts';
 import { type SnapshotInUse, withSnapshot } from './snapshot-hold.ts';
 import { whyStopped } from './why-stopped.ts';
 import { belowRoot, type Done, type ExpectedWork } from './work-done.ts';
@@ -101,20 +102,21 @@ export async function sendVolume(
   const own = wanted.name === undefined ? await takeOwn(client, volume) : undefined;
   const name = wanted.name ?? own ?? '';
   try {
-    return await withSnapshot(client, { volume, name }, (held) =>
+    const sent = await withSnapshot(client, { volume, name }, (held) =>
       from === undefined
         ? sendWhole(client, { volume, held, request }, report)
         : sendSince(client, { volume, held, request, from }, report),
     );
+    return { ...sent, volume: await presentName(client, volume) };
   } catch (error) {
     if (own !== undefined) await client.snapshots.remove(volume, own).catch(() => {});
     throw whyStopped(error, report.signal);
   }
 }
 
-async function takeOwn(client: ClusterClient, { name }: VolumeRecord): Promise<string> {
+async function takeOwn(client: ClusterClient, volume: VolumeRecord): Promise<string> {
   const time = new Date().toISOString().replaceAll(':', '-');
-  return (await client.snapshots.create(name, `sent-${time}`)).name;
+  return (await client.snapshots.create(volume, `sent-${time}`)).name;
 }
 
 interface Sending {
@@ -211,7 +213,7 @@ async function sendSince(
   try {
     return await withSnapshot(client, { volume, name }, send);
   } catch (error) {
-    throw withoutBase(error, volume.name);
+    throw withoutBase(error, await presentName(client, volume));
   }
 }
 

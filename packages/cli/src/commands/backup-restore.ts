@@ -228,8 +228,7 @@ async function restoreTo(
           "--size and --replicas do not go with --overwrite or a path in a volume; change the volume with 'holdfast volume set'",
         );
       const over = { ...request, volume, names, force };
-      const { counts, kept } = await restoreIntoVolume(client, repository, over, report);
-      return { counts, kept: `${volume}@${kept}` };
+      return await restoreIntoVolume(client, repository, over, report);
     }
     const withPolicy = options.withoutPolicy !== true;
     const fill = { ...request, name: volume, policy, withPolicy, isForNew: false };

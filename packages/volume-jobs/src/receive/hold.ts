@@ -21,6 +21,7 @@ import {
   STAGE_PREFIX,
   type VolumeRecord,
 } from '@holdfast/protocol';
+import { presentName } from '../present-name.ts';
 import { hasContent, isIncomplete, presentOf, setLock, snapshotRoot } from '../snapshot-hold.ts';
 
 const FORM = /^holdfast-receive-(\d+)-[0-9a-f]{10}$/;
@@ -92,7 +93,7 @@ export class ReceiveHold {
     await this.#hearOfRollback();
     return new HoldfastError(
       'ROLLED_BACK',
-      `volume '${this.#volume.name}' was rolled back during the receive; receive the stream again`,
+      `volume '${await presentName(this.#client, this.#volume)}' was rolled back during the receive; receive the stream again`,
     );
   }
 
@@ -118,7 +119,7 @@ export class ReceiveHold {
     const base = Number(FORM.exec(mark.name)?.[1]);
     const to = all.find(({ generation }) => generation === base) ?? mark;
     const kept = await this.goBack(to.name, true);
-    const { name } = this.#volume;
+    const name = await presentName(this.#client, this.#volume);
     if (await this.#mayHaveOthersWork(kept, mark, own))
       this.#warn(
         name,

@@ -24,6 +24,7 @@ import {
 } from '@holdfast/transfer';
 import { VolumeStage } from '@holdfast/tree';
 import { attributeWarning } from '../attribute-warning.ts';
+import { presentName } from '../present-name.ts';
 import { withFillAdvice, withQuotaAdvice } from '../quota-advice.ts';
 import { identityOf, type StreamReport } from '../send-volume.ts';
 import { presentOf } from '../snapshot-hold.ts';
@@ -154,9 +155,7 @@ async function receiveFrom(
         ? receiveWhole(receiving, hold)
         : receiveChange(receiving, hold, header.base);
     });
-    // It may have another name by now. The receive has succeeded, even if that cannot be asked.
-    const now = await client.volumes.getAgain(volume, signal).catch(() => undefined);
-    return { ...received, volume: now?.name ?? name };
+    return { ...received, volume: await presentName(client, volume) };
   } catch (error) {
     // Refused when somebody has put something into it meanwhile: then it is not ours any more.
     if (found === undefined)
@@ -282,17 +281,18 @@ async function receiveWhole(
     // Refused for what somebody has put beside it, nothing was moved up: that stays where it is.
     const isRefused = error instanceof HoldfastError && error.detail['notEmpty'] === true;
     if (isPublished && !isRefused) throw await undone(whyStopped(error, signal), hold, mark);
+    const name = await presentName(client, volume);
     if (isKept) {
-      const how = `'holdfast volume receive ${volume.name} --resume-token' prints what to send it with, to go on`;
-      report.onWarning(volume.name, `what was received so far is kept; ${how}`);
+      const how = `'holdfast volume receive ${name} --resume-token' prints what to send it with, to go on`;
+      report.onWarning(name, `what was received so far is kept; ${how}`);
       throw error;
     }
     await stage?.discard().catch(() => {}); // what cannot be removed now, the next one removes
     await hold.unmark(mark).catch(() => {});
-    if (!isRefused) throw withFillAdvice(error, volume.name);
+    if (!isRefused) throw withFillAdvice(error, name);
     throw new HoldfastError(
       'CONFLICT',
-      `the volume is not empty, and the stream has a whole snapshot: to update a copy, send with --from and the last snapshot that it received ('holdfast snapshot ls ${volume.name}'); otherwise receive into a new volume, or empty it first`,
+      `the volume is not empty, and the stream has a whole snapshot: to update a copy, send with --from and the last snapshot that it received ('holdfast snapshot ls ${name}'); otherwise receive into a new volume, or empty it first`,
       { cause: error, detail: error.detail },
     );
   }
@@ -312,9 +312,10 @@ async function undone(
     const [why, whyNot] = [error, failed].map((each) =>
       each instanceof Error ? each.message : String(each),
     );
+    const reason = whyNot === why ? '' : ` (${whyNot})`;
     return new HoldfastError(
       error instanceof HoldfastError ? error.code : 'INTERNAL',
-      `${why}; and the volume could not be put back (${whyNot}): what it shows is not whole; the next receive tries again, or receive the whole snapshot into a new volume`,
+      `${why}; and the volume could not be put back${reason}: what it shows is not whole; the next receive tries again, or receive the whole snapshot into a new volume`,
       { cause: error, detail: { isHalfDone: true } },
     );
   }
@@ -363,12 +364,13 @@ async function receiveChange(
     const snapshot = await hold.complete(mark, nameHere(header), header.snapshot.id);
     return resultOf(receiving, snapshot, { wasThere: false, ...(kept && { kept }) });
   } catch (error) {
+    const now = await presentName(receiving.client, volume);
     if (kept !== undefined)
       onWarning(
-        volume.name,
-        `--force rolled it back to ${volume.name}@${base.name}; what it was before is kept as ${volume.name}@${kept}`,
+        now,
+        `--force rolled it back to ${now}@${base.name}; what it was before is kept as ${now}@${kept}`,
       );
-    throw await undone(withQuotaAdvice(whyStopped(error, signal), volume.name), hold, mark, own);
+    throw await undone(withQuotaAdvice(whyStopped(error, signal), now), hold, mark, own);
   }
 }
 

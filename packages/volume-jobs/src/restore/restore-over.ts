@@ -14,6 +14,7 @@ import {
 import { type SinkDirectory, type SinkEntry, type TreeSink, VolumeSink } from '@holdfast/tree';
 import { attributeWarning } from '../attribute-warning.ts';
 import { DEAD_WAIT_MS } from '../fill-volume.ts';
+import { presentName } from '../present-name.ts';
 import { withQuotaAdvice } from '../quota-advice.ts';
 import { presentOf, setLock } from '../snapshot-hold.ts';
 import { whyStopped } from '../why-stopped.ts';
@@ -89,7 +90,7 @@ export interface OverRequest {
 }
 
 /**
- * Runs a restore into a volume as it is. What it was before is kept as a snapshot, whose name is told
+ * Runs a restore into a volume as it is. What it was before is kept as a snapshot, told as VOLUME@NAME
  * with the result. Until it ends nobody takes the volume for whole. NOT_FOUND; CONFLICT while hosts use it
  * and it is not forced, while somebody else fills it, or when something is there and may not be overwritten.
  */
@@ -125,9 +126,10 @@ export async function restoreOver<T>(
     const result = await client.inBulk(record.number, () =>
       write(new PlaceInVolume(sink, names), isNewRoot),
     );
-    return { result, kept };
+    return { result, kept: `${await presentName(client, record)}@${kept}` };
   } catch (error) {
-    throw withKept(withQuotaAdvice(whyStopped(error, signal), volume), `${volume}@${kept}`);
+    const name = await presentName(client, record);
+    throw withKept(withQuotaAdvice(whyStopped(error, signal), name), `${name}@${kept}`);
   } finally {
     await setLock(fileSystem, root, { start: RESTORES_AT, type: 'unlock' }).catch(() => {});
   }

@@ -42,8 +42,9 @@ export async function takeOverVolume(
   if (made.restore?.state === 'done') return;
   const outcome = await whenFree(() => restoreClaimed(client, name, options), signal);
   if (outcome === 'done') return;
-  const trouble = (await client.volumes.get(name))?.restore?.trouble ?? 'it did not go on';
-  const left = await removeFailed(client, made);
+  const failed = (await client.volumes.getAgain(made)) ?? made;
+  const trouble = failed.restore?.trouble ?? 'it did not go on';
+  const left = await removeFailed(client, failed);
   if (left === undefined) throw whyStopped(new HoldfastError('CONFLICT', trouble), signal);
   throw signal.aborted
     ? new HoldfastError('EINTR', `stopped; ${left}`)
@@ -63,8 +64,7 @@ async function removeFailed(
   } catch (error) {
     if (codeOf(error) !== 'ENOTEMPTY') throw error;
   }
-  const volume = await volumes.get(name);
-  if (volume?.policy.trashMs === 0 && (await hasContent(client.fileSystem(), presentOf(made))))
+  if (made.policy.trashMs === 0 && (await hasContent(client.fileSystem(), presentOf(made))))
     return `'${name}' has files and no trash, so it stays: 'holdfast volume rm ${name}' deletes it`;
   const { until } = await volumes.remove(made, { force: true });
   return until === undefined ? undefined : `what was in '${name}' is in the trash`;
