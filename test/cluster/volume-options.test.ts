@@ -106,6 +106,6 @@ describe('the options of a volume', () => {
     await restoreClaimed(client, 'tight', { report() {}, localVolume: async () => local, signal });
     // Not synchronously: the client in this process has to give the volume back.
     expect.soft(await readdir(join(mountPath, 'tight'))).toEqual([]);
-    expect((await client.volumes.get('tight'))?.restore?.trouble).toMatch(/the volume is full/);
+    expect((await client.volumes.get('tight'))?.restore?.trouble).toMatch(/'tight' is full/);
   });
 });

@@ -336,3 +336,11 @@ it.each(READS)('an export stays with a volume that is renamed %s', async (_, pla
   expect(await admin.snapshots.list('former')).toMatchObject([{ name: 's' }]);
   expect(await admin.snapshots.list('v')).toEqual([]);
 });
+
+it('a volume that is too small for a local one says what to do', async () => {
+  for (const name of 'abcd') writeFileSync(join(scratch, name), '');
+  const source = { repository: '', volume: 'local', backup: '', host: 'n1' };
+  await admin.volumes.createRestored('w', { source, withPolicy: false }, { quotaInodes: 3 });
+  await restoreClaimed(client, 'w', { report() {}, localVolume: async () => scratch, signal });
+  expect((await admin.volumes.get('w'))?.restore?.trouble).toContain("a larger 'size' or 'inodes'");
+});

@@ -13,6 +13,12 @@ export function withFillAdvice(error: unknown, volume: string): unknown {
   return advised(error, volume, advice);
 }
 
+/** The same for a volume that gets its content as it is created, as by Docker's `-o from-backup` and `-o import`. */
+export function withCreateAdvice(error: unknown, volume: string): unknown {
+  const advice = `it needs room for all the content, and for one inode more: create it anew with a larger 'size' or 'inodes', after removing it if it is still there`;
+  return advised(error, volume, advice);
+}
+
 function advised(error: unknown, volume: string, advice: string): unknown {
   if (!(error instanceof HoldfastError) || error.code !== 'EDQUOT') return error;
   return new HoldfastError('EDQUOT', `volume '${volume}' is full; ${advice}`, {

@@ -15,6 +15,8 @@ import { isBeingFilled, type TreeSink, VolumeStage } from '@holdfast/tree';
 import { type BackupContent, lookInto, restoreInto } from '../backup/backup-volume.ts';
 import { chooseBackup, chooseSource } from '../backup/choose-backup.ts';
 import { knownPlace, openAt } from '../backup/repository-place.ts';
+import { presentName } from '../present-name.ts';
+import { withCreateAdvice } from '../quota-advice.ts';
 import { presentOf } from '../snapshot-hold.ts';
 import { whyStopped } from '../why-stopped.ts';
 import { belowRoot, restoredSoFar } from '../work-done.ts';
@@ -156,8 +158,9 @@ class Restorer {
       } catch (thrown) {
         if (signal.aborted) return 'left';
         const error = whyStopped(thrown, locked);
-        this.#trouble = describeFailure(error);
-        this.#report('restore.trouble', { volume: this.#volume.name, reason: this.#trouble });
+        const name = await presentName(this.#client, this.#volume);
+        this.#trouble = describeFailure(withCreateAdvice(error, name));
+        this.#report('restore.trouble', { volume: name, reason: this.#trouble });
         if (!isPassing(error)) return 'failed';
         if (performance.now() - this.#movedAtMs > PATIENCE_MS) return 'left';
         if (this.#movedAtMs > movedAtMs) pauseMs = PAUSE_MS_MIN;
