@@ -14,6 +14,7 @@ import { exportVolume } from '../../packages/volume-jobs/src/archive-volume.ts';
 import { noteBackup } from '../../packages/volume-jobs/src/backup/backup-reports.ts';
 import {
   backupVolume,
+  restoreToDirectory,
   restoreToVolume,
 } from '../../packages/volume-jobs/src/backup/backup-volume.ts';
 import { fillOrGoOn } from '../../packages/volume-jobs/src/fill-volume.ts';
@@ -343,4 +344,14 @@ it('a volume that is too small for a local one says what to do', async () => {
   await admin.volumes.createRestored('w', { source, withPolicy: false }, { quotaInodes: 3 });
   await restoreClaimed(client, 'w', { report() {}, localVolume: async () => scratch, signal });
   expect((await admin.volumes.get('w'))?.restore?.trouble).toContain("a larger 'size' or 'inodes'");
+});
+
+it('a restore warns when it cannot lock its repository', async () => {
+  const { repository, result } = await JOBS.backup();
+  const notices: string[] = [];
+  const report = { ...REPORT, onNotice: (text: string) => notices.push(text) };
+  const request = { snapshot: result.snapshot, directory: scratch, isExact: false, lockWaitMs: 0 };
+  before(MemoryStore.prototype, 'put', () => Promise.reject(new HoldfastError('FORBIDDEN')));
+  await restoreToDirectory(repository, request, report);
+  expect(notices).toEqual([expect.stringContaining('could not be locked')]);
 });

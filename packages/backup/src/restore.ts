@@ -79,6 +79,8 @@ export interface RestoreOptions {
   /** With a sink that writes nothing: counts what would be written, and fetches no content. */
   readonly isDryRun?: boolean;
   readonly lockWaitMs?: number;
+  /** Told when it goes on without a lock, because the store is full or may not be written to. */
+  readonly onUnlocked?: () => void;
   readonly signal?: AbortSignal;
   /** Told of entries that cannot be restored; without it the first one ends the restore. */
   readonly onProblem?: (path: string, error: unknown) => void;

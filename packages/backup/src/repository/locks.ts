@@ -314,7 +314,12 @@ export async function withReadLock<T>(
   {
     signal = new AbortController().signal,
     lockWaitMs: waitMs = 0,
-  }: { readonly signal?: AbortSignal; readonly lockWaitMs?: number },
+    onUnlocked,
+  }: {
+    readonly signal?: AbortSignal;
+    readonly lockWaitMs?: number;
+    readonly onUnlocked?: () => void;
+  },
   task: (signal: AbortSignal) => Promise<T>,
 ): Promise<T> {
   let lock: RepositoryLock;
@@ -322,6 +327,7 @@ export async function withReadLock<T>(
     lock = await RepositoryLock.acquire(repository, { exclusive: false, waitMs, signal });
   } catch (error) {
     if (codeOf(error) !== 'ENOSPC' && codeOf(error) !== 'FORBIDDEN') throw error;
+    onUnlocked?.();
     return task(signal);
   }
   return lock.during(task, signal);

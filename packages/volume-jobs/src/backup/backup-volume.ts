@@ -55,6 +55,8 @@ import { changeSince } from './change.ts';
 export interface WorkReport<Counts> {
   readonly onExpected: (expected: ExpectedWork) => void;
   readonly onProgress: (counts: Counts) => void;
+  /** A warning that is about no entry. */
+  readonly onNotice?: (text: string) => void;
   readonly onWarning: (path: string, text: string) => void;
   readonly signal: AbortSignal;
 }
@@ -257,7 +259,7 @@ export async function restoreInto(
     readonly isNewRoot?: boolean;
     readonly canBeUndone?: boolean;
   },
-  { onExpected, onProgress, onWarning, signal }: WorkReport<RestoreCounts>,
+  { onExpected, onProgress, onWarning, onNotice, signal }: WorkReport<RestoreCounts>,
 ): Promise<RestoreCounts> {
   const { usedBytes: bytes, usedInodes: files } = found.record ?? {};
   const isWhole = request.path === undefined && request.filter === undefined;
@@ -276,7 +278,11 @@ export async function restoreInto(
   };
   const isDryRun = sink instanceof DrySink;
   const what = { snapshot, sink, path: found.path, isNewRoot, canBeUndone, isDryRun };
-  return restore(repository, { ...what, ...rules, lockWaitMs, signal, onProgress });
+  const onUnlocked = (): void =>
+    onNotice?.(
+      'the repository is full or may only be read, so it could not be locked: do not prune it until the restore has ended',
+    );
+  return restore(repository, { ...what, ...rules, lockWaitMs, signal, onProgress, onUnlocked });
 }
 
 /** The same for every attempt to restore the same: what one of them did is of use to the next. */

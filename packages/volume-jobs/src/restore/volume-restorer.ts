@@ -215,7 +215,9 @@ class Restorer {
     return async (sink: TreeSink): Promise<void> => {
       await this.#givePolicy(found);
       const onProgress = (counts: RestoreCounts): void => this.#restored(counts, found.record);
-      const report = { onExpected: () => {}, onWarning: () => {}, onProgress, signal };
+      const onNotice = (text: string): void =>
+        this.#report('restore.notice', { volume: this.#volume.name, text });
+      const report = { onExpected: () => {}, onWarning: () => {}, onNotice, onProgress, signal };
       await restoreInto(repository, sink, { request, found }, report);
     };
   }
