@@ -29,6 +29,12 @@ it('leaves no way to open the debugger of a peer or a mount by SIGUSR1', async (
   }
 });
 
+it('has the doctor find the mount of a data directory', async () => {
+  const { dataDirectory, mountPath } = cluster.peer(0);
+  const { stdout } = await holdfast(['--data', dataDirectory, 'doctor']);
+  expect(stdout).toContain(`${mountPath} is mounted and answers`);
+});
+
 describe('holdfast bench', () => {
   it('measures a volume, and leaves nothing there', async () => {
     const ended = await holdfast(['--json', 'bench', volume, '--size', '2M', '--files', '20']);
@@ -93,6 +99,15 @@ describe('holdfast stats', () => {
     });
     stop.abort();
     await writing;
+  });
+
+  it('shows only the mounts of a data directory that is given', async () => {
+    const peer = cluster.peer(0);
+    expect(await holdfast(['--data', cluster.root, 'stats', '--once'])).toMatchObject({
+      status: 4,
+    });
+    const own = await peer.holdfast('--json', 'stats', '--once');
+    expect(JSON.parse(own)).toMatchObject([{ mountpoint: peer.mountPath }]);
   });
 
   it('does not pass this host off as another', async () => {

@@ -4,7 +4,13 @@ import { checkDriver } from '@holdfast/host/doctor/driver-check';
 import { type Finding, finding } from '@holdfast/host/doctor/finding';
 import { checkData, checkMachine } from '@holdfast/host/doctor/machine-check';
 import { checkMount } from '@holdfast/host/doctor/mount-check';
-import { mountPoint } from '@holdfast/host/mounts/mount-point';
+import {
+  keeperPid,
+  type MountPoint,
+  mountPoint,
+  mountsOf,
+} from '@holdfast/host/mounts/mount-point';
+import { isMounted } from '@holdfast/host/mounts/mount-target';
 import type { ClusterStatus } from '@holdfast/node';
 import { HoldfastError, type VolumeRecord } from '@holdfast/protocol';
 import { ENGINE_SOCKET, EngineApi } from '@holdfast/volume-driver/engine-api';
@@ -13,8 +19,10 @@ import type { Command } from 'commander';
 import { type CommandContext, contextOf } from '../context.ts';
 import { EXIT } from '../failures.ts';
 
+const USUAL_MOUNT = '/mnt/cluster';
+
 interface DoctorOptions {
-  readonly mountPath: string;
+  readonly mountPath?: string;
   readonly socket: string;
   readonly engine: string;
 }
@@ -24,7 +32,10 @@ export function addDoctor(program: Command): void {
   program
     .command('doctor')
     .description('look for what keeps Holdfast from working on this host')
-    .option('--mount-path <path>', 'where the volumes are mounted', '/mnt/cluster')
+    .option(
+      '--mount-path <path>',
+      `where the volumes are mounted (default: a mount of the data directory, or ${USUAL_MOUNT})`,
+    )
     .option('--socket <path>', "the volume driver's socket", '/run/docker/plugins/holdfast.sock')
     .option('--engine <path>', "the engine's socket", ENGINE_SOCKET)
     .action(async (options: DoctorOptions, command: Command) => {
@@ -33,7 +44,7 @@ export function addDoctor(program: Command): void {
         ...checkMachine(),
         ...(await checkData(context.dataDirectory)),
         ...(await checkCertificate(context.dataDirectory, Date.now())),
-        ...(await checkMount(mountPoint(options.mountPath))),
+        ...(await checkMount(mountToCheck(options, context))),
         ...(await checkContainers()),
         await checkDriver({ driver: options.socket, engine: options.engine }),
         await cluster(context),
@@ -47,6 +58,15 @@ export function addDoctor(program: Command): void {
       context.output.progress(`${failed} of ${findings.length} checks failed`);
       process.exitCode = EXIT.failure;
     });
+}
+
+function mountToCheck({ mountPath }: DoctorOptions, { dataDirectory }: CommandContext): MountPoint {
+  if (mountPath !== undefined) return mountPoint(mountPath);
+  const usual = mountPoint(USUAL_MOUNT);
+  // A dead mount does not tell whose it was, and must not be overlooked.
+  if (isMounted(usual.path) && keeperPid(usual) === undefined) return usual;
+  const own = mountsOf(dataDirectory);
+  return own.find(({ path }) => path === usual.path) ?? own[0] ?? usual;
 }
 
 /** Only when there are some. Docker makes a local volume of each name that a container wants and nobody has just then. */

@@ -13,6 +13,7 @@ const ERASE_BELOW = '\u001b[J';
 
 const ABOUT = `
 [path] is a mount, or anything in it: the figures are those of the whole mount.
+Without a path all mounts are shown, or with --data only those of that data directory.
 The table counts answered requests. Those that have waited for a second or more are named above it.
 Calls that the kernel answers by itself are not counted. A volume is held exclusively while no other
 host uses it. Its changes are then sent within a second, and count as "not sent yet" and "dirty" until then.
@@ -32,7 +33,7 @@ export function addStats(program: Command): void {
     .option('--once', 'show one second, and end')
     .addHelpText('after', ABOUT)
     .action(async (path: string | undefined, options: { once?: boolean }, command: Command) => {
-      const { output } = contextOf(command);
+      const { output, dataDirectory } = contextOf(command);
       if (command.getOptionValueSourceWithGlobals('host') === 'cli')
         throw new HoldfastError(
           'BAD_REQUEST',
@@ -40,7 +41,8 @@ export function addStats(program: Command): void {
         );
       if (process.getuid?.() !== 0)
         throw new HoldfastError('EPERM', 'only root may read what mounts do; run it with sudo');
-      const watch = new MountWatch(path);
+      const isDataGiven = command.getOptionValueSourceWithGlobals('data') !== 'default';
+      const watch = new MountWatch(path, isDataGiven ? dataDirectory : undefined);
       await watch.next();
       for (;;) {
         await sleep(INTERVAL_MS);

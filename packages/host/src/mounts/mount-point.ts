@@ -11,6 +11,7 @@ import { LAUNCHER } from '../launcher.ts';
 import {
   canonicalPath,
   isMounted,
+  mountedHere,
   mountsDirectory,
   prepareMountTarget,
   runtimeDirectory,
@@ -128,6 +129,20 @@ export async function checkCanMount(mount: MountPoint, dataDirectory: string): P
 /** The process that keeps the mount, if it lives. */
 export function keeperPid(mount: MountPoint): number | undefined {
   return processIn(mount, 'keeper.pid')?.pid;
+}
+
+/** The mounts that were made with this data directory, and whose keeper or daemon lives. */
+export function mountsOf(dataDirectory: string): MountPoint[] {
+  const mounted = mountedHere();
+  const wanted = canonicalPath(dataDirectory, mounted);
+  return [...new Set(mounted.map(({ path }) => path))]
+    .filter((path) => isMounted(path, mounted))
+    .map(mountPoint)
+    .filter((mount) => {
+      const words = (processIn(mount, 'keeper.pid') ?? processIn(mount, 'daemon.pid'))?.words;
+      const used = words?.find((_, at) => words[at - 1] === '--data');
+      return used !== undefined && canonicalPath(used, mounted) === wanted;
+    });
 }
 
 /** The mount's daemon, if it lives. It does when only its keeper was killed. */

@@ -7,7 +7,7 @@ import {
   parseReading,
   type Reading,
 } from './mount-activity.ts';
-import { keeperPid, type MountPoint, mountPoint } from './mount-point.ts';
+import { keeperPid, type MountPoint, mountPoint, mountsOf } from './mount-point.ts';
 import { canonicalPath, isMounted, mountAround, mountedHere } from './mount-target.ts';
 
 /** What one mount did between two looks. */
@@ -20,15 +20,28 @@ export interface MountStats {
 /** Mounts of this host, and what they said last. */
 export class MountWatch {
   readonly #path: string | undefined;
+  readonly #dataDirectory: string | undefined;
   #readings = new Map<string, { readonly atMs: number; readonly reading: Reading }>();
 
-  constructor(path: string | undefined) {
+  /** Watches the mount around `path`; without that, those of `dataDirectory`; without both, all. */
+  constructor(path: string | undefined, dataDirectory: string | undefined) {
+    this.#dataDirectory = dataDirectory;
     this.#path = path;
   }
 
   /** What each mount did since the last call. Throws NOT_FOUND when there is none. */
   async next(): Promise<MountStats[]> {
-    return Promise.all(mountsAt(this.#path).map((mount) => this.#ask(mount)));
+    return Promise.all(this.#mounts().map((mount) => this.#ask(mount)));
+  }
+
+  #mounts(): MountPoint[] {
+    if (this.#path !== undefined || this.#dataDirectory === undefined) return mountsAt(this.#path);
+    const mounts = mountsOf(this.#dataDirectory);
+    if (mounts.length > 0) return mounts;
+    throw new HoldfastError(
+      'NOT_FOUND',
+      `nothing of Holdfast is mounted with the data directory ${this.#dataDirectory}; give the path of a mount, or see 'holdfast mount'`,
+    );
   }
 
   async #ask({ path, stateDirectory }: MountPoint): Promise<MountStats> {
