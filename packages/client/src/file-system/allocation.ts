@@ -51,7 +51,7 @@ export async function allocateInSteps(
 ): Promise<void> {
   const end = whole.offset + whole.length;
   if (end > LIMITS.fileBytesMax) throw new HoldfastError('EFBIG');
-  if (!(await fitsSoon(async () => whole.length <= (await room()))))
+  if (!(await fitsSoon(async () => whole.length <= (await room()), signal)))
     throw new HoldfastError('EDQUOT');
   for (let offset = whole.offset; offset < end; offset += LIMITS.allocateBytesMax) {
     if (signal?.aborted === true) throw new HoldfastError('EINTR');

@@ -297,7 +297,7 @@ export class ClusterFileSystem implements FileSystem {
   ): Promise<OperationAnswer> {
     const { moment, hasRepeats } = this.#session;
     const volume = await this.#metadata.volume(node, context);
-    return this.#metadata.withRoom(volume, (index) => {
+    return this.#metadata.withRoom(volume, context, (index) => {
       const commit = (operation: Operation, by: RequestContext): Promise<OperationAnswer> =>
         this.#metadata.execute(volume, operation, by, { moment, index, hold: options.hold });
       return this.#data.write(volume, node, pieces, { commit, hasRepeats, ...options }, context);
@@ -472,7 +472,7 @@ export class ClusterFileSystem implements FileSystem {
     const volume = await this.#metadata.volumeFor(operation, node, context);
     const ino = contentsChangedBy(operation);
     const act = (): Promise<OperationAnswer> =>
-      this.#metadata.withRoom(volume, (index) =>
+      this.#metadata.withRoom(volume, context, (index) =>
         this.#metadata.execute(volume, operation, context, { moment, index }),
       );
     if (ino === undefined) return act();

@@ -59,3 +59,19 @@ it('asks for the second try of a repeated request, which may have taken the room
   const [answer] = await Promise.all([withFreedSpace(attempt, use, true), vi.runAllTimersAsync()]);
   expect(answer).toBe('kept answer');
 });
+
+it.each([{ usedBytes: 9, fitsUpTo: 5 }, { usedBytes: 9 }])(
+  'stops looking when the caller gives up: %o',
+  async (detail) => {
+    const stop = new AbortController();
+    const attempt = () => Promise.reject(new HoldfastError('EDQUOT', undefined, { detail }));
+    const use = vi.fn<Parameters<typeof withFreedSpace>[1]>(async () => {
+      stop.abort();
+      return { usedBytes: 9, usedInodes: 0, quotaBytes: 9, isShrinking: true as const };
+    });
+    const result = withFreedSpace(attempt, use, false, stop).catch((error: unknown) => error);
+    await vi.runAllTimersAsync();
+    expect(await result).toMatchObject({ code: 'EINTR' });
+    expect(use).toHaveBeenCalledOnce();
+  },
+);

@@ -323,9 +323,13 @@ export class VolumeMetadata {
   }
 
   /** Runs a change, and once more when it needs the room of files that were just removed. */
-  withRoom<T>(volume: VolumeRecord, attempt: (index: number) => Promise<T>): Promise<T> {
-    const use = () => this.#session.view(addressOf(volume), { view: 'space' });
-    return withFreedSpace(attempt, use, this.#session.hasRepeats);
+  withRoom<T>(
+    volume: VolumeRecord,
+    context: RequestContext,
+    attempt: (index: number) => Promise<T>,
+  ): Promise<T> {
+    const use = () => this.#session.view(addressOf(volume), { view: 'space' }, context.signal);
+    return withFreedSpace(attempt, use, this.#session.hasRepeats, context);
   }
 
   /** To be taken before a question is sent; see {@link Delegations}. */
