@@ -103,6 +103,26 @@ describe('the cluster as a client sees it', () => {
     expect(tries).toMatchObject([1, 2, 3].map((count) => ({ attempt: { count } })));
   });
 
+  it('waits an outage out only once when waits are shared, and the next one again', async () => {
+    let nowMs = performance.now();
+    using _clock = vi.spyOn(performance, 'now').mockImplementation(() => nowMs);
+    server.handle('registry.volume', ['client'], any, async () => {
+      calls++;
+      nowMs += 11_000;
+      throw new HoldfastError('NO_QUORUM');
+    });
+    const tries = async (): Promise<number> => {
+      calls = 0;
+      await expect(new Volumes(cluster).get('v')).rejects.toMatchObject({ code: 'NO_QUORUM' });
+      return calls;
+    };
+    cluster.shareWaits();
+    expect([await tries(), await tries()]).toEqual([3, 1]);
+    answers.resolve();
+    await cluster.callLeader(SHARD, 'meta.keepalive', {});
+    expect(await tries()).toBe(3);
+  });
+
   it('connects to nobody any more once it is closed, also not for a call under way', async () => {
     const call = cluster.callLeader(SHARD, 'meta.keepalive', {}).catch((error: unknown) => error);
     await hasCome.promise;
@@ -130,7 +150,7 @@ describe('the cluster as a client sees it', () => {
 
   it('gives a long poll its time, however short the wait for a quorum is', async () => {
     await cluster.ready();
-    Object.assign(cluster, { operationWaitMs: 1 });
+    vi.spyOn(cluster, 'operationWaitMs', 'get').mockReturnValue(1);
     vi.useFakeTimers({ toFake: ['performance', 'Date'] });
     onTestFinished(() => void vi.useRealTimers());
     const call = async (_method: string, _header: unknown, header: unknown) => ({ header });
@@ -173,7 +193,7 @@ describe('the cluster as a client sees it', () => {
     next.handle('meta.keepalive', ['client'], any, async () => ({ header: 'next' }));
     const { port } = await next.listen();
     // Shorter than one try, so that only the notice can end it in time.
-    Object.assign(cluster, { operationWaitMs: 7_000 });
+    vi.spyOn(cluster, 'operationWaitMs', 'get').mockReturnValue(7_000);
     const moving = cluster.callLeader(SHARD, 'meta.keepalive', {});
     const staying = cluster.callLeader(SYSTEM_SHARD, 'meta.keepalive', {});
     await hasCome.promise;

@@ -12,6 +12,7 @@ import { BoundedWait, followLeader, type LeaderSearch, SilentPeers } from '@hold
 import { Connections, type TlsMaterial, type WireClient } from '@holdfast/wire';
 import type { ClientIdentity } from './identity.ts';
 import { KnownLeaders, type LeaderNotice } from './known-leaders.ts';
+import { OutageWait } from './outage-wait.ts';
 
 /** Milliseconds for one try, so that a silent peer costs a fraction of the bounded wait. */
 const TRY_MS_MAX = 8_000;
@@ -41,7 +42,8 @@ export interface CallOutcome<T> {
 export class Cluster {
   readonly identity: ClientIdentity;
   readonly connections: Connections;
-  readonly operationWaitMs: number;
+  readonly #waitMs: number;
+  #outage: OutageWait | undefined;
   #map: ClusterMap | undefined;
   #refreshing: Promise<void> | undefined;
   /** Why the peers that were asked last refused us, when it was our version. */
@@ -56,7 +58,7 @@ export class Cluster {
     this.identity = options.identity;
     this.#tls = options.identity.tls;
     this.#saveMap = options.saveMap;
-    this.operationWaitMs = options.operationWaitMs ?? LIMITS.operationWaitMs;
+    this.#waitMs = options.operationWaitMs ?? LIMITS.operationWaitMs;
     this.connections = new Connections({
       tls: () => this.#tls,
       clusterId: options.identity.clusterId,
@@ -70,6 +72,16 @@ export class Cluster {
       },
     });
     this.#leaders = new KnownLeaders(this.connections);
+  }
+
+  /** Milliseconds that an operation which begins now waits for a quorum; 0: for ever. */
+  get operationWaitMs(): number {
+    return this.#outage?.leftOf(this.#waitMs) ?? this.#waitMs;
+  }
+
+  /** From now on the bounded wait counts from the start of an outage, not of each call. For a command that ends when a call fails. */
+  shareWaits(): void {
+    this.#outage ??= new OutageWait();
   }
 
   /** The newest map known. Throws UNREACHABLE before {@link ready} has resolved once. */
@@ -195,6 +207,7 @@ export class Cluster {
         // Ours are closed: no other peer and no later time would do better.
         if (this.connections.isClosed) throw failure;
         this.#leaders.failed(shard, asked);
+        this.#outage?.failed();
         if (!isUndone(failure)) {
           retried = true;
           onDoubt(failure);
@@ -217,11 +230,15 @@ export class Cluster {
         });
         this.#leaders.answered(shard, peer);
         this.#silent.answered(peer);
+        this.#outage?.answered();
         return { header: answer.header, retried };
       } catch (error) {
         this.#silent.failed(peer, error);
         // The caller's time may be shorter than one try: its next call must get past a leader that is gone.
-        if (hasTimedOut(signal)) this.#leaders.failed(shard, peer);
+        if (hasTimedOut(signal)) {
+          this.#leaders.failed(shard, peer);
+          this.#outage?.failed();
+        }
         throw error;
       }
     });
