@@ -1,5 +1,9 @@
 import type { Operation, OperationName } from '@holdfast/protocol';
 
+/** Bytes of a command with mapped stores up to which it may use the reserve, and of all such commands together. */
+const STORE_BYTES_MAX = 64 * 1024;
+const STORES_BYTES_MAX = 1024 * 1024;
+
 const TAKES_ROOM: ReadonlySet<OperationName> = new Set<OperationName>([
   'init-volume',
   'clone-volume',
@@ -16,4 +20,30 @@ const TAKES_ROOM: ReadonlySet<OperationName> = new Set<OperationName>([
  */
 export function takesRoom(operation: Operation): boolean {
   return TAKES_ROOM.has(operation.op);
+}
+
+/**
+ * Lets the last small stores through mappings use the reserve of a full disk. They may complete a write that was just taken:
+ * SQLite syncs its log, then stores the commit to a mapped index, and would not hear that this was refused.
+ */
+export class StoreAllowance {
+  /** Since there last was room. */
+  #usedBytes = 0;
+
+  /** Proposes a command of so many bytes. `propose` is told whether a full disk is to refuse it. */
+  async run<T>(
+    operation: Operation,
+    bytes: number,
+    propose: (takesRoom: boolean) => Promise<T>,
+  ): Promise<T> {
+    if (!takesRoom(operation)) return propose(false);
+    const isStore = operation.op === 'write-extents' && operation.keepSize === true;
+    if (isStore && bytes <= Math.min(STORE_BYTES_MAX, STORES_BYTES_MAX - this.#usedBytes)) {
+      this.#usedBytes += bytes;
+      return propose(false);
+    }
+    const result = await propose(true);
+    this.#usedBytes = 0;
+    return result;
+  }
 }

@@ -48,7 +48,7 @@ import { type SessionChannel, SessionLeases, SWEEP_MS } from './sessions.ts';
 import type { VolumeShard } from './shard.ts';
 import { waitUntilLeft } from './single-host.ts';
 import { TakeBacks } from './take-backs.ts';
-import { takesRoom } from './takes-room.ts';
+import { StoreAllowance } from './takes-room.ts';
 import { UncachedParts } from './uncached-parts.ts';
 import type { VolumeServiceOptions } from './volume-service-options.ts';
 
@@ -59,6 +59,7 @@ export class VolumeService {
   readonly leases: SessionLeases;
   readonly #recalls: DelegationRecalls;
   readonly #writers = new RecentWriters(() => this.#now());
+  readonly #stores = new StoreAllowance();
   readonly #uncached: UncachedParts;
   readonly #idle: IdleRecalls;
   readonly #questions: SessionQuestions;
@@ -306,10 +307,11 @@ export class VolumeService {
       waitMs,
     }: { readonly signal: AbortSignal | undefined; readonly waitMs?: number | undefined },
   ): Promise<CommandResult> {
-    const { operation } = command;
     return this.#retryAfterRecall({ volume: command.volume, signal, waitMs }, async () => {
       const result = await this.#retryAfterFetch(command, () =>
-        this.#proposeData(data, { ...(signal && { signal }), takesRoom: takesRoom(operation) }),
+        this.#stores.run(command.operation, data.length, (takesRoom) =>
+          this.#proposeData(data, { ...(signal && { signal }), takesRoom }),
+        ),
       );
       if (!result.ok && result.code === 'DELEGATED') throw refusalOf(result);
       if (!result.ok) this.#inlineMover?.refused(command, result.detail);
