@@ -39,13 +39,14 @@ describe('SQLite with synchronous=FULL', () => {
 
   it('keeps every row that two hosts commit to a write-ahead log at a full quota', async () => {
     await cluster.untilSettled();
-    await cluster.peer(0).holdfast('volume', 'create', 'full', '--size', '128K');
+    await cluster.peer(0).holdfast('volume', 'create', 'full');
     const path = (peer: number): string => join(cluster.peer(peer).mountPath, 'full', 'db');
     using here = new DatabaseSync(path(0));
     using there = new DatabaseSync(path(1));
     here.exec('PRAGMA journal_mode=WAL; CREATE TABLE rows (bytes)');
     const index = statSync(`${path(0)}-shm`);
     expect.soft(index.blocks * 512).toBe(index.size);
+    await cluster.peer(0).holdfast('volume', 'set', 'full', 'size=128K');
     there.exec('INSERT INTO rows VALUES (1)');
     // This leaves a long log, so later rows need no more room in it.
     expect(() => here.exec('INSERT INTO rows VALUES (randomblob(300000))')).toThrow('full');

@@ -25,6 +25,7 @@ export interface AllocationSteps {
 /**
  * The block that a write means to reserve, if it is only a zero in its last byte. SQLite does so before it maps the index of its
  * log (unixShmMap in os_unix.c). A quota counts bytes, so it could refuse the stores later, when nobody can be told.
+ * So could one that is set afterwards.
  */
 export function claimedBlock([piece]: readonly PlacedBytes[]): Allocation | undefined {
   if (piece?.bytes.length !== 1 || piece.bytes[0] !== 0) return undefined;

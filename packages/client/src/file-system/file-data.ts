@@ -351,7 +351,7 @@ export class FileData {
     const plain = { op: 'write-extents', ino: node.ino, append, killPrivileges } as const;
     const block = append || keepSize ? undefined : claimedBlock(pieces);
     // A copy that the library makes must take no more room than its original.
-    if (block !== undefined && context.requestId !== 0 && volume.policy.quotaBytes > 0)
+    if (block !== undefined && context.requestId !== 0)
       await this.#extents.changing(node, () =>
         commit({ op: 'fallocate', ino: node.ino, ...block }, withoutNumber(context)),
       );
