@@ -27,6 +27,7 @@ export function metricsPage(): string {
     new MountMetrics(() => ({
       openFiles: 0,
       heldVolumes: 0,
+      heldDirectories: 0,
       unsentChanges: 0,
       dirtyBytes: 0,
       recalls: 0,

@@ -130,7 +130,7 @@ describe('a volume that one host holds', () => {
       files += 1;
       for (const task of tasks) fs.writeFileSync(join(task, `f${files}`), `${files}`);
       const holds = await Promise.all(
-        hosts.map((one) => one.mountMetric('holdfast_mount_held_volumes')),
+        hosts.map((one) => one.mountMetric('holdfast_mount_held_directories')),
       );
       roundsHeld = holds.every((count) => count > 0) ? roundsHeld + 1 : 0;
       return roundsHeld === 3;

@@ -4,6 +4,7 @@ import { activityLines } from './activity-lines.ts';
 const state = {
   seconds: 1,
   heldVolumes: 1,
+  heldDirectories: 4,
   unsentChanges: 3,
   dirtyBytes: 2_048,
   recalls: 2,
@@ -15,7 +16,7 @@ describe('the activity of a mount', () => {
     const read = { operation: 'read', perSecond: 100, bytesPerSecond: 409_600 };
     const operations = [{ ...read, meanMs: 0.1, p99MsMax: 0.1 }];
     expect(activityLines('/mnt/cluster', { ...state, operations })).toEqual([
-      '/mnt/cluster: 1 volume held exclusively, 3 changes not sent yet, 2 KiB dirty, 2 recalls',
+      '/mnt/cluster: 1 volume held exclusively (held directories: 4), 3 changes not sent yet, 2 KiB dirty, 2 recalls',
       'REQUEST  PER SECOND  BYTES PER SECOND  MEAN    99 % WITHIN',
       'read     100         400 KiB           0.1 ms  0.1 ms',
     ]);

@@ -7,9 +7,10 @@ import { table } from './output.ts';
 export function activityLines(path: string, activity: MountActivity | null): string[] {
   if (activity === null)
     return [`${path}: no figures yet; its daemon is being started, or does not answer`];
-  const { operations, heldVolumes, unsentChanges, dirtyBytes, recalls } = activity;
+  const { operations, heldVolumes, heldDirectories, unsentChanges, dirtyBytes, recalls } = activity;
+  const parts = heldDirectories > 0 ? ` (held directories: ${heldDirectories})` : '';
   const state = [
-    `${countText(heldVolumes, 'volume')} held exclusively`,
+    `${countText(heldVolumes, 'volume')} held exclusively${parts}`,
     `${countText(unsentChanges, 'change')} not sent yet`,
     `${bytesText(dirtyBytes)} dirty`,
     countText(recalls, 'recall'),

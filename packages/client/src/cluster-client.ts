@@ -391,7 +391,7 @@ export class ClusterClient {
     readonly recalls: number;
     readonly uncachedAnswers: number;
   } {
-    const none = { heldVolumes: 0, unsentChanges: 0, dirtyBytes: 0 };
+    const none = { heldVolumes: 0, heldDirectories: 0, unsentChanges: 0, dirtyBytes: 0 };
     const uncachedAnswers = this.#fileSystem?.caching.uncachedAnswers ?? 0;
     return { ...(this.#writeBehind?.holdings ?? none), recalls: this.#recalls, uncachedAnswers };
   }

@@ -11,6 +11,7 @@ const metricsOf = (openFiles: number): MountMetrics =>
     return {
       openFiles,
       heldVolumes: 0,
+      heldDirectories: 0,
       unsentChanges: 0,
       dirtyBytes: 0,
       recalls: 0,

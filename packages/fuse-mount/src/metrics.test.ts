@@ -5,6 +5,7 @@ import { MountMetrics } from './metrics.ts';
 const FACTS = {
   openFiles: 7,
   heldVolumes: 2,
+  heldDirectories: 9,
   unsentChanges: 30,
   dirtyBytes: 4096,
   recalls: 5,
@@ -42,6 +43,7 @@ describe('MountMetrics', () => {
         'holdfast_mount_request_failures_total{op="write"} 1',
         'holdfast_mount_open_files 7',
         'holdfast_mount_held_volumes 2',
+        'holdfast_mount_held_directories 9',
         'holdfast_mount_unsent_changes 30',
         'holdfast_mount_dirty_bytes 4096',
         'holdfast_mount_recalls_total 5',

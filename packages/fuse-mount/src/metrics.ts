@@ -13,6 +13,7 @@ const UNOBSERVED_MAX = 256;
 export interface MountFacts {
   readonly openFiles: number;
   readonly heldVolumes: number;
+  readonly heldDirectories: number;
   readonly unsentChanges: number;
   readonly dirtyBytes: number;
   readonly recalls: number;
@@ -91,8 +92,13 @@ export class MountMetrics implements MountObserver {
     );
     gauge(
       'holdfast_mount_held_volumes',
-      'Volumes that this host holds exclusively, so that their changes are sent later.',
+      'Volumes that this host holds exclusively, wholly or in part, so that their changes are sent later.',
       () => facts().heldVolumes,
+    );
+    gauge(
+      'holdfast_mount_held_directories',
+      'Directories and files that this host holds in volumes which other hosts use too.',
+      () => facts().heldDirectories,
     );
     gauge(
       'holdfast_mount_unsent_changes',

@@ -29,6 +29,18 @@ export interface Wish {
   readonly steady?: readonly InodeNumber[];
 }
 
+/** The fields of 'acquire-delegation' that say what to hold. */
+export type WishedPlaces = Omit<
+  Extract<Operation, { op: 'acquire-delegation' }>,
+  'op' | 'exclusive'
+>;
+
+/** A wish as the shard takes it. A busy place counts as steady, so it is not only held on trial. */
+export function placesIn({ around, isBusy, steady = [] }: Wish): WishedPlaces {
+  if (isBusy !== true) return { around, ...(steady.length > 0 && { steady }) };
+  return { around, orFile: true, steady: [around, ...steady].slice(0, LIMITS.heldDirectoriesMax) };
+}
+
 /** Knows the place of the last change, and whether this host keeps coming back to it. */
 export class LastChanges {
   readonly #places: InodeNumber[] = [];

@@ -105,9 +105,9 @@ export class VolumeChanges {
     return this.#lockWaits.length > 0;
   }
 
-  /** See HeldVolume.bytes; 0 when nothing is held. */
-  get knownBytes(): number {
-    return this.#hold.known?.bytes ?? 0;
+  /** See HeldVolume.bytes and VolumeHold.directoryCount; both 0 when nothing is held. */
+  get holdSize(): { readonly knownBytes: number; readonly directories: number } {
+    return { knownBytes: this.#hold.known?.bytes ?? 0, directories: this.#hold.directoryCount };
   }
 
   /** See VolumeHold.turn. */

@@ -14,7 +14,7 @@ import {
 import { cachedBytesDropped } from '@holdfast/wire';
 import type { Session, VolumeAddress } from '../session/session.ts';
 import { AwaitedLocks } from './awaited-locks.ts';
-import type { LastChanges, Wish } from './last-changes.ts';
+import { type LastChanges, placesIn, type Wish, type WishedPlaces } from './last-changes.ts';
 import { leaveRefusal } from './outcomes.ts';
 import { SharedDirectories } from './shared-directories.ts';
 
@@ -65,7 +65,6 @@ export interface VolumeHoldOptions {
 /** A look at an inode. */
 export type AttributesView = Extract<View, { view: 'attributes' }>;
 
-type Places = Omit<Extract<Operation, { op: 'acquire-delegation' }>, 'op' | 'exclusive'>;
 type Granted = NonNullable<OperationAnswer['delegation']>;
 
 /** How a held directory has been used. */
@@ -127,6 +126,11 @@ export class VolumeHold {
   /** Different whenever what is held has changed: what was being looked at then may belong to others by now. */
   get turn(): number {
     return this.#turn;
+  }
+
+  /** 0 while the whole volume is held. */
+  get directoryCount(): number {
+    return this.#directories.size;
   }
 
   /** Whether all of the volume is held. */
@@ -205,7 +209,7 @@ export class VolumeHold {
     { mayBeWhole }: { readonly mayBeWhole: boolean },
   ): Promise<void> {
     const { session, address, isCached } = this.#options;
-    const ask = async (where: Places): Promise<Granted | undefined> => {
+    const ask = async (where: WishedPlaces): Promise<Granted | undefined> => {
       const operation = { op: 'acquire-delegation', exclusive: true, ...where } as const;
       const context = session.internalContext();
       const { delegation } = await session.execute(address, operation, context);
@@ -490,10 +494,4 @@ export class VolumeHold {
     this.#known = undefined;
     this.#directories.clear();
   }
-}
-
-/** A wish as the shard takes it. A busy place counts as steady, so it is not only held on trial. */
-function placesIn({ around, isBusy, steady = [] }: Wish): Places {
-  if (isBusy !== true) return { around, ...(steady.length > 0 && { steady }) };
-  return { around, orFile: true, steady: [around, ...steady].slice(0, LIMITS.heldDirectoriesMax) };
 }

@@ -273,6 +273,7 @@ it('tells what only this host has', async () => {
   await behind.sync(ADDRESS.volume);
   expect(behind.holdings).toEqual({
     heldVolumes: 1,
+    heldDirectories: 0,
     unsentChanges: 0,
     dirtyBytes: CONTENT_BYTES,
   });

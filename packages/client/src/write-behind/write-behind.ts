@@ -64,8 +64,10 @@ export interface WriteBehindOptions {
 
 /** What only this host has or may change, for who watches it. */
 export interface WriteBehindStatus {
-  /** Volumes that are held exclusively. */
+  /** Volumes that are held exclusively, wholly or in part. */
   readonly heldVolumes: number;
+  /** The parts: directories and files. */
+  readonly heldDirectories: number;
   /** Changes that programs were told of, and the shards were not yet. */
   readonly unsentChanges: number;
   /** Bytes of these, and of contents that are not stored yet. */
@@ -143,7 +145,7 @@ export class WriteBehind {
       });
       this.#volumes.set(volume, changes);
     }
-    if (changes !== undefined) this.#heldBytes.used(volume, changes.knownBytes);
+    if (changes !== undefined) this.#heldBytes.used(volume, changes.holdSize.knownBytes);
     return changes;
   }
 
@@ -186,15 +188,17 @@ export class WriteBehind {
   get holdings(): WriteBehindStatus {
     const { log, contents } = this.#options;
     let heldVolumes = 0;
+    let heldDirectories = 0;
     let unsentChanges = 0;
     let dirtyBytes = contents?.dirtyBytes ?? 0;
-    for (const [volume, { isHeld }] of this.#volumes) {
+    for (const [volume, { isHeld, holdSize }] of this.#volumes) {
       const { count, bytes } = log?.unsent(volume) ?? { count: 0, bytes: 0 };
       if (isHeld) heldVolumes += 1;
+      heldDirectories += holdSize.directories;
       unsentChanges += count;
       dirtyBytes += bytes;
     }
-    return { heldVolumes, unsentChanges, dirtyBytes };
+    return { heldVolumes, heldDirectories, unsentChanges, dirtyBytes };
   }
 
   /** As {@link Session.moment}. */

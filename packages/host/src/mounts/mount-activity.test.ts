@@ -13,6 +13,7 @@ holdfast_mount_request_seconds_count{op="getattr"} 4
 holdfast_mount_read_bytes_total ${reads * 4096}
 holdfast_mount_recalls_total ${recalls}
 holdfast_mount_held_volumes 1
+holdfast_mount_held_directories 4
 holdfast_mount_unsent_changes 3
 holdfast_mount_dirty_bytes 2048
 holdfast_mount_longest_wait_seconds{op="fsync"} 12.5
@@ -36,6 +37,7 @@ describe('the activity of a mount', () => {
       ],
       waiting: [{ operation: 'fsync', seconds: 12.5 }],
       heldVolumes: 1,
+      heldDirectories: 4,
       unsentChanges: 3,
       dirtyBytes: 2_048,
       recalls: 2,

@@ -21,6 +21,7 @@ export interface MountActivity {
   /** The oldest unanswered request of each kind, if it has waited for a second or more. */
   readonly waiting: readonly { readonly operation: string; readonly seconds: number }[];
   readonly heldVolumes: number;
+  readonly heldDirectories: number;
   readonly unsentChanges: number;
   readonly dirtyBytes: number;
   readonly recalls: number;
@@ -54,6 +55,7 @@ export function activityBetween(before: Reading, now: Reading, seconds: number):
       return operation !== undefined && age >= 1 ? { operation, seconds: age } : [];
     }),
     heldVolumes: now.get('held_volumes') ?? 0,
+    heldDirectories: now.get('held_directories') ?? 0,
     unsentChanges: now.get('unsent_changes') ?? 0,
     dirtyBytes: now.get('dirty_bytes') ?? 0,
     recalls: grown('recalls_total'),
