@@ -14,6 +14,11 @@ import { netEffect } from './net-effect.ts';
 
 const ino = 2 as InodeNumber;
 const RELEASE = { op: 'release-locks', ino, family: 'posix', owner: 'a' };
+const CHUNK: ExtentWrite = {
+  offset: 0,
+  length: 1,
+  source: { kind: 'chunk', chunk: '1' as ChunkId, chunkOffset: 0, chunkLength: 1 },
+};
 
 function net(...operations: Operation[]): Operation[] {
   const steps = operations.map((operation) => ({ timeNs: 1n, operation, answer: {} }));
@@ -46,9 +51,7 @@ it('puts what was appended where it went, at the time of the last write', () => 
 });
 
 it('names a chunk that is overwritten, so that it is freed', () => {
-  const source = { kind: 'chunk', chunk: '1' as ChunkId, chunkOffset: 0, chunkLength: 1 } as const;
-  const chunk = { offset: 0, length: 1, source };
-  expect(net(write(chunk), write(text(0, 'a')))).toEqual([write(chunk, text(0, 'a'))]);
+  expect(net(write(CHUNK), write(text(0, 'a')))).toEqual([write(CHUNK, text(0, 'a'))]);
 });
 
 it.each<Operation>([
@@ -60,6 +63,28 @@ it.each<Operation>([
   write(...Array.from({ length: LIMITS.writeExtentsMax }, (_, at) => text(at, 'c'))),
 ])('moves no write past $op (%#)', (between) => {
   const operations = [write(text(0, 'a')), between, write(text(1, 'b'))];
+  expect(net(...operations)).toEqual(operations);
+});
+
+const EMPTY = { op: 'set-attributes', ino, size: 0 } as const;
+const OLD = write(text(0, 'old'));
+const NEW = write(text(0, 'new'));
+
+it('sends only the last version of a file that is emptied and written again and again', () => {
+  expect(net(EMPTY, OLD, OLD, EMPTY, OLD, EMPTY, NEW)).toEqual([EMPTY, NEW]);
+});
+
+it.each<[string, Operation[]]>([
+  ['is large', [EMPTY, write(text(2 ** 30, 'old')), EMPTY, NEW]],
+  ['is in a chunk', [EMPTY, write(CHUNK), EMPTY, NEW]],
+  ['dropped privileges', [EMPTY, { ...OLD, killPrivileges: true }, EMPTY, NEW]],
+  ['is emptied in another way', [EMPTY, OLD, { ...EMPTY, killPrivileges: true }, NEW]],
+  ['gets an access time', [{ ...EMPTY, atime: 'now' }, OLD, { ...EMPTY, atime: 'now' }, NEW]],
+  ['is only cut short', [{ ...EMPTY, size: 9 }, OLD, { ...EMPTY, size: 9 }, NEW]],
+  ['was read', [EMPTY, OLD, { op: 'note-accesses', accesses: [{ ino, readNs: 1n }] }, EMPTY, NEW]],
+  ['is followed by no bytes', [EMPTY, OLD, EMPTY, write()]],
+  ['is followed by mapped pages', [EMPTY, OLD, EMPTY, { ...NEW, keepSize: true }]],
+])('sends an older version that %s', (_, operations) => {
   expect(net(...operations)).toEqual(operations);
 });
 

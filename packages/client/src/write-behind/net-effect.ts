@@ -11,11 +11,12 @@ import {
 } from '@holdfast/protocol';
 import type { AnsweredStep } from './log-records.ts';
 import { withNetLocks } from './net-locks.ts';
+import { withNetRewrites } from './net-rewrites.ts';
 import { bytesOf, filesOfStep, type WriteExtents } from './steps.ts';
 
 /** Steps after which programs see the same files, times and locks as after `steps`. */
 export function netEffect(steps: readonly AnsweredStep[]): readonly AnsweredStep[] {
-  return withWritesJoined(withNetLocks(withoutWritesToTemporaries(steps)));
+  return withNetRewrites(withWritesJoined(withNetLocks(withoutWritesToTemporaries(steps))));
 }
 
 /** Nobody can read a file any more that was made, removed and closed: such as the journal of each commit of SQLite. */
