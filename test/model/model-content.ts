@@ -60,6 +60,11 @@ export class ModelContent {
     if (at < to) this.put(at, to, 'zero');
   }
 
+  /** Allocates from the start of its block of 4 KiB up to each extent. Their offsets count from `base`. */
+  claimBlocks(base: number, extents: readonly ExtentWrite[]): void {
+    for (const at of extents.map(({ offset }) => base + offset)) this.fill(at - (at % 4096), at);
+  }
+
   /** Bytes that are not holes. */
   get allocatedBytes(): number {
     return this.runs.reduce((bytes, { from, to }) => bytes + (to - from), 0);

@@ -438,6 +438,7 @@ export class ModelShard {
     if (operation.extents.some((extent) => end(extent) > LIMITS.fileBytesMax)) refuse('EFBIG');
     this.#changeContent(node, (content) => {
       for (const extent of operation.extents) this.#putExtent(content, base, extent);
+      if (operation.claimsBlocks === true) content.claimBlocks(base, operation.extents);
     });
     node.size = Math.max(node.size, ...operation.extents.map(end));
     if (operation.killPrivileges) this.#killPrivileges(node);
@@ -446,8 +447,7 @@ export class ModelShard {
   }
 
   #putExtent(content: ModelContent, base: number, { offset, length, source }: ExtentWrite): void {
-    const from = base + offset;
-    const to = from + length;
+    const [from, to] = [base + offset, base + offset + length];
     if (source.kind === 'inline') content.put(from, to, 'inline', source.bytes);
     else if (source.kind === 'chunk') {
       const { chunk, chunkOffset } = source;

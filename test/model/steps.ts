@@ -383,6 +383,7 @@ export class Interpreter {
       extents: append ? extents.map((one) => ({ ...one, offset: one.offset % 5000 })) : extents,
       append,
       ...(d % 11 === 0 && { keepSize: true }),
+      ...(d % 13 === 0 && { claimsBlocks: true }),
       killPrivileges: d % 7 === 0,
     };
   }

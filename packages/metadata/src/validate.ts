@@ -233,6 +233,7 @@ const OPERATIONS: {
     extents,
     append: flag,
     keepSize: optional(flag),
+    claimsBlocks: optional(flag),
     killPrivileges: flag,
   },
   fallocate: {

@@ -95,6 +95,8 @@ export const LIMITS = {
   accessesMax: 256,
   /** Bytes that one fallocate or write-extents covers: bounds the work of one log entry. */
   allocateBytesMax: 1024 * 1024 * 1024,
+  /** Bytes that programs expect a disk to allocate together: see `claimsBlocks` of 'write-extents'. */
+  claimedBlockBytes: 4096,
   /** Bytes that one look at extents covers: they may all be inline and must fit a frame. */
   extentsViewBytesMax: 4 * 1024 * 1024,
   /** Entries of one answer to read-directory; more are cut, not refused. */

@@ -149,6 +149,8 @@ export type Operation =
       readonly extents: readonly ExtentWrite[];
       readonly append: boolean;
       readonly keepSize?: boolean;
+      /** Allocates the holes before each range too, back to a multiple of LIMITS.claimedBlockBytes. */
+      readonly claimsBlocks?: boolean;
       readonly killPrivileges: boolean;
     }
   /**

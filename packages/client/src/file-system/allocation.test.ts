@@ -1,6 +1,6 @@
 import { LIMITS } from '@holdfast/protocol';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { type Allocation, allocateInSteps, claimedBlock, isOneStep } from './allocation.ts';
+import { type Allocation, allocateInSteps, isBlockClaim, isOneStep } from './allocation.ts';
 
 const STEP = LIMITS.allocateBytesMax;
 const WHOLE: Allocation = { mode: 'allocate', keepSize: false, offset: 5, length: 2 * STEP + 1 };
@@ -63,7 +63,7 @@ describe('a long range of a file', () => {
 });
 
 it('takes only a zero at the end of a block for a claim, so other bytes need no more room', () => {
-  const claim = (byte: number) => claimedBlock([{ offset: 8191, bytes: Uint8Array.of(byte) }]);
-  expect(claim(0)).toMatchObject({ offset: 4096, length: 4096 });
-  expect(claim(1)).toBeUndefined();
+  const claim = (byte: number) => isBlockClaim([{ offset: 8191, bytes: Uint8Array.of(byte) }]);
+  expect(claim(0)).toBe(true);
+  expect(claim(1)).toBe(false);
 });

@@ -8,9 +8,6 @@ import {
 } from '@holdfast/protocol';
 import { fitsSoon } from './freed-space.ts';
 
-/** Bytes that programs expect a disk to allocate together. */
-const BLOCK_BYTES = 4096;
-
 /** One fallocate(2), or a part of it. */
 export type Allocation = Omit<Extract<Operation, { op: 'fallocate' }>, 'op' | 'ino'>;
 
@@ -23,15 +20,12 @@ export interface AllocationSteps {
 }
 
 /**
- * The block that a write means to reserve, if it is only a zero in its last byte. SQLite does so before it maps the index of its
+ * Whether a write means to reserve a block: it is only a zero in the block's last byte. SQLite does so before it maps the index of its
  * log (unixShmMap in os_unix.c). A quota counts bytes, so it could refuse the stores later, when nobody can be told.
- * So could one that is set afterwards.
  */
-export function claimedBlock([piece]: readonly PlacedBytes[]): Allocation | undefined {
-  if (piece?.bytes.length !== 1 || piece.bytes[0] !== 0) return undefined;
-  if ((piece.offset + 1) % BLOCK_BYTES !== 0) return undefined;
-  const offset = piece.offset + 1 - BLOCK_BYTES;
-  return { mode: 'allocate', keepSize: true, offset, length: BLOCK_BYTES };
+export function isBlockClaim([piece]: readonly PlacedBytes[]): boolean {
+  if (piece?.bytes.length !== 1 || piece.bytes[0] !== 0) return false;
+  return (piece.offset + 1) % LIMITS.claimedBlockBytes === 0;
 }
 
 /** Whether one command can do it: a hole is made at once, whatever its length. */

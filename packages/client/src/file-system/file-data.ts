@@ -17,7 +17,7 @@ import {
 } from '@holdfast/protocol';
 import type { Session, VolumeAddress } from '../session/session.ts';
 import { leaveRefusal } from '../write-behind/outcomes.ts';
-import { claimedBlock } from './allocation.ts';
+import { isBlockClaim } from './allocation.ts';
 import { bringAhead, bytesBetween, type ChunkSource } from './extent-bytes.ts';
 import { ExtentCache, type ExtentWindow, WINDOW_BYTES } from './extent-cache.ts';
 import { hasOtherChunks, MovedBytes } from './moved-bytes.ts';
@@ -349,12 +349,8 @@ export class FileData {
       throw new HoldfastError('EFBIG');
     const { commit, append, killPrivileges, keepSize = false, mayKeep = false } = options;
     const plain = { op: 'write-extents', ino: node.ino, append, killPrivileges } as const;
-    const block = append || keepSize ? undefined : claimedBlock(pieces);
     // A copy that the library makes must take no more room than its original.
-    if (block !== undefined && context.requestId !== 0)
-      await this.#extents.changing(node, () =>
-        commit({ op: 'fallocate', ino: node.ino, ...block }, withoutNumber(context)),
-      );
+    const claimsBlocks = !append && !keepSize && context.requestId !== 0 && isBlockClaim(pieces);
     for (let anew = 0; ; anew++) {
       let extents = this.#withoutChunks(volume, node, pieces, mayKeep);
       if (extents === undefined) {
@@ -368,7 +364,12 @@ export class FileData {
           await Promise.all(pieces.map((piece) => this.#store(volume, piece, context)))
         ).flat();
       }
-      const operation = keepSize ? { ...plain, extents, keepSize } : { ...plain, extents };
+      const operation = {
+        ...plain,
+        extents,
+        ...(keepSize && { keepSize }),
+        ...(claimsBlocks && { claimsBlocks }),
+      };
       try {
         return await this.#extents.changing(node, () => commit(operation, context));
       } catch (error) {
@@ -432,11 +433,6 @@ export class FileData {
       source: { kind: 'chunk', chunk, chunkOffset: 0, chunkLength },
     };
   }
-}
-
-/** For a change that may be made twice. It is interrupted with its request, whose signal a spread would leave out. */
-function withoutNumber({ uid, gid, pid, signal }: RequestContext): RequestContext {
-  return { uid, gid, pid, requestId: 0, ...(signal && { signal }) };
 }
 
 /** Extents that have their bytes in them. */

@@ -59,6 +59,7 @@ it.each<Operation>([
   { op: 'note-accesses', accesses: [{ ino, readNs: 1n }] },
   { op: 'release-orphans', inos: [ino] },
   { ...write(text(3, 'c')), keepSize: true },
+  { ...write(text(3, 'c')), claimsBlocks: true },
   { ...write(text(3, 'c')), killPrivileges: true },
   write(...Array.from({ length: LIMITS.writeExtentsMax }, (_, at) => text(at, 'c'))),
 ])('moves no write past $op (%#)', (between) => {

@@ -108,6 +108,7 @@ function isAllData({ extents }: WriteExtents): boolean {
 function fits({ last, bytes, extents }: Run, write: WriteExtents): boolean {
   return (
     last.keepSize === write.keepSize &&
+    last.claimsBlocks === write.claimsBlocks &&
     last.killPrivileges === write.killPrivileges &&
     extents.length + write.extents.length <= LIMITS.writeExtentsMax &&
     bytes + bytesOf(write.extents) <= LIMITS.allocateBytesMax

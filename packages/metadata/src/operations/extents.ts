@@ -67,6 +67,8 @@ function placeExtents(context: Context, operation: Of<'write-extents'>): Operati
     if (bytes > LIMITS.allocateBytesMax) {
       throw new HoldfastError('EINVAL', 'the ranges of one command are at most 1 GiB');
     }
+    const claimed = operation.claimsBlocks === true ? offset % LIMITS.claimedBlockBytes : 0;
+    if (claimed > 0) editor.allocate(offset - claimed, claimed);
     editor.place({ ...extent, offset });
     size = Math.max(size, offset + extent.length);
   }
