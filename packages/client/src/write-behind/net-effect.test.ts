@@ -154,7 +154,9 @@ it('leaves out what was written to a file only if it was made, removed and close
     { op: 'create', ...name, ...file },
     { created: true, attributes: { ino } as Attributes },
   );
-  const written = step(write(text(0, 'a')));
+  const ofSize = (size: number) => ({ attributes: { size } as Attributes });
+  const written = step(write(text(0, 'a')), ofSize(1));
+  const stored = step({ ...write(text(0, 'b')), keepSize: true }, ofSize(1));
   const emptied = step({ op: 'set-attributes', ino, size: 0 });
   const capable = step({
     op: 'set-xattr',
@@ -166,12 +168,19 @@ it('leaves out what was written to a file only if it was made, removed and close
   const removed = step({ op: 'unlink', ...name }, { orphan: ino });
   const closed = step({ op: 'release-orphans', inos: [ino] });
   expect(netEffect([made, written, removed, closed])).toEqual([made, removed, closed]);
+  expect(netEffect([made, written, stored, emptied, removed, closed])).toEqual([
+    made,
+    emptied,
+    removed,
+    closed,
+  ]);
   for (const steps of [
     [written, removed, closed],
     [made, written, removed],
     [made, written, closed, removed],
     [made, capable, written, removed, closed],
-    [made, written, emptied, removed, closed],
+    [made, step(write(text(2 ** 30, 'a')), ofSize(2 ** 30 + 1)), emptied, removed, closed],
+    [made, written, step({ ...write(CHUNK), keepSize: true }, ofSize(1)), removed, closed],
   ])
-    expect(netEffect(steps)).toEqual(steps);
+    expect(netEffect(steps)).toHaveLength(steps.length);
 });

@@ -12,7 +12,7 @@ import {
 import type { AnsweredStep } from './log-records.ts';
 import { withNetLocks } from './net-locks.ts';
 import { withNetRewrites } from './net-rewrites.ts';
-import { bytesOf, filesOfStep, type WriteExtents } from './steps.ts';
+import { bytesOf, filesOfStep, SMALL_FILE_BYTES_MAX, type WriteExtents } from './steps.ts';
 
 /** Steps after which programs see the same files, times and locks as after `steps`. */
 export function netEffect(steps: readonly AnsweredStep[]): readonly AnsweredStep[] {
@@ -30,9 +30,11 @@ function withoutWritesToTemporaries(steps: readonly AnsweredStep[]): readonly An
     if (operation.op !== 'release-orphans') continue;
     for (const ino of operation.inos) if (removed.has(ino)) gone.add(ino);
   }
-  // Emptying a large file takes a number, as a new inode does: the shard must come to the same numbers.
-  for (const { operation } of steps) {
-    if ('ino' in operation && mayEmpty(operation)) gone.delete(operation.ino);
+  const large = new Set<InodeNumber>();
+  for (const { operation, answer } of steps) {
+    if (!('ino' in operation) || !gone.has(operation.ino)) continue;
+    if (mayMakeLarge(operation, answer)) large.add(operation.ino);
+    if (large.has(operation.ino) && mayEmpty(operation)) gone.delete(operation.ino);
     // A write removes `security.capability`, and a later step may count on that.
     if (operation.op === 'set-xattr') gone.delete(operation.ino);
   }
@@ -41,8 +43,19 @@ function withoutWritesToTemporaries(steps: readonly AnsweredStep[]): readonly An
       operation.op !== 'write-extents' ||
       !gone.has(operation.ino) ||
       // The shard has to hear of a chunk to free it.
-      operation.extents.some(({ source }) => source.kind === 'chunk'),
+      namesChunk(operation),
   );
+}
+
+/** `fallocate` can reach beyond the size. A chunk counts as large too: when it is freed depends on the other writes. */
+function mayMakeLarge(operation: Operation, { attributes }: OperationAnswer): boolean {
+  if (operation.op !== 'write-extents') return operation.op === 'fallocate';
+  if (namesChunk(operation)) return true;
+  return attributes === undefined || attributes.size > SMALL_FILE_BYTES_MAX;
+}
+
+function namesChunk({ extents }: WriteExtents): boolean {
+  return extents.some(({ source }) => source.kind === 'chunk');
 }
 
 function mayEmpty(operation: Operation): boolean {

@@ -2,10 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { InodeNumber, Operation } from '@holdfast/protocol';
 import type { AnsweredStep } from './log-records.ts';
-import { filesOfStep, type WriteExtents } from './steps.ts';
-
-/** Bytes of a small file. Emptying a large one takes a number, and the shard must come to the same numbers. */
-const SMALL_BYTES_MAX = 1024 * 1024;
+import { filesOfStep, SMALL_FILE_BYTES_MAX, type WriteExtents } from './steps.ts';
 
 /** Makes "empty, write" of "empty, write, empty, write", when nothing else is done to the file in between. Expects writes to be joined. */
 export function withNetRewrites(steps: readonly AnsweredStep[]): readonly AnsweredStep[] {
@@ -50,7 +47,7 @@ function isSmallWrite(operation: Operation | undefined): operation is WriteExten
   return (
     extents.length > 0 &&
     extents.every(
-      (one) => one.source.kind === 'inline' && one.offset + one.length <= SMALL_BYTES_MAX,
+      (one) => one.source.kind === 'inline' && one.offset + one.length <= SMALL_FILE_BYTES_MAX,
     )
   );
 }

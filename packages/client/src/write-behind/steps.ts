@@ -15,6 +15,8 @@ import type { AnsweredStep } from './log-records.ts';
 const STEP_BYTES_MAX = 260 * 1024;
 /** Bytes of an extent beside what it holds, about. */
 export const EXTENT_BYTES = 100;
+/** Bytes of a small file. Emptying a large one takes a number, as a new inode does, and the shard must come to the same numbers. */
+export const SMALL_FILE_BYTES_MAX = 1024 * 1024;
 
 /** The operation of `write`. */
 export type WriteExtents = Extract<Operation, { op: 'write-extents' }>;
