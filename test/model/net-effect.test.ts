@@ -1,0 +1,67 @@
+/** Long batches about one file. In held.test.ts, so many steps in a row hardly ever concern the same one. */
+import { type InodeNumber, type Operation, ROOT_INODE } from '@holdfast/protocol';
+import { expect, it } from 'vitest';
+import type { AnsweredStep } from '../../packages/client/src/write-behind/log-records.ts';
+import { netEffect } from '../../packages/client/src/write-behind/net-effect.ts';
+import { inlineExtent, TestShard } from '../../packages/metadata/src/test-shard.ts';
+import { Random } from '../simulation/random.ts';
+
+/** As many as wanted by hand: HOLDFAST_MODEL_RUNS=50000, HOLDFAST_SEED to begin elsewhere. */
+const RUNS = Number(process.env['HOLDFAST_MODEL_RUNS'] ?? 1_500);
+const SEED = Number(process.env['HOLDFAST_SEED'] ?? 1);
+const NEAR = [0, 2, 4095];
+const FAR = 2 ** 30;
+const ino = (ROOT_INODE + 1) as InodeNumber;
+const NAME = { parent: ROOT_INODE, name: 'file' };
+
+function* operationsOf(random: Random): Generator<Operation> {
+  const seldom = (): boolean => random.chance(0.1);
+  const place = (): number => (seldom() ? FAR : random.pick(NEAR));
+  const file = { kind: 'file', mode: 0o6755, uid: 0, gid: 0, rdev: 0, target: '' } as const;
+  yield { op: 'create', ...NAME, ...file, exclusive: true };
+  const times = random.pick([{}, { mtime: 'now' }, { atime: 'now' }] as const);
+  for (let left = random.between(2, 6); left > 0; left--) {
+    const size = seldom() ? place() : 0;
+    if (random.chance(0.7))
+      yield { op: 'set-attributes', ino, size, ...times, killPrivileges: seldom() };
+    if (seldom())
+      yield { op: 'set-xattr', ino, name: 'security.capability', value: Buffer.of(1), mode: 'set' };
+    const mode = random.pick(['allocate', 'punch'] as const);
+    if (seldom()) yield { op: 'fallocate', ino, mode, keepSize: true, offset: place(), length: 9 };
+    const extents = [inlineExtent(place(), `${left}`.repeat(random.between(1, 4)))];
+    const how = random.pick([{}, {}, { append: true }, { keepSize: true }, { claimsBlocks: true }]);
+    yield { op: 'write-extents', ino, extents, append: false, killPrivileges: seldom(), ...how };
+  }
+  if (random.chance(0.7)) return;
+  yield { op: 'unlink', ...NAME };
+  yield { op: 'release-orphans', inos: [ino] };
+}
+
+/** What programs can see, and the number of the next inode. */
+async function seenOf(shard: TestShard): Promise<unknown> {
+  await shard.reclaimAll();
+  const volume = { space: await shard.view({ view: 'space' }), next: shard.create('next').ino };
+  if (!(await shard.names()).includes(NAME.name)) return volume;
+  const bytes = new Map<number, number>();
+  for (const offset of [0, FAR]) {
+    const { extents } = await shard.view({ view: 'extents', ino, offset, length: 65_536 });
+    for (const { offset: from, source } of extents)
+      if (source.kind === 'inline')
+        for (const [at, byte] of source.bytes.entries()) bytes.set(from + at, byte);
+  }
+  const attributes = { ...(await shard.attributes(ino)), contentVersion: 0 };
+  const { names } = await shard.view({ view: 'xattr-names', ino });
+  return { ...volume, attributes, bytes, names };
+}
+
+it('a shard that gets only the net effect of a batch shows the same as one that gets each step', async () => {
+  for (let seed = SEED; seed < SEED + RUNS; seed++) {
+    const [each, net] = [new TestShard(), new TestShard()];
+    const steps = [...operationsOf(new Random(seed))].map((operation): AnsweredStep => {
+      const answer = each.do(operation);
+      return { operation, answer, timeNs: each.nowNs };
+    });
+    for (const { operation, timeNs } of netEffect(steps)) net.do(operation, { timeNs });
+    expect(await seenOf(net), `HOLDFAST_SEED=${seed}`).toEqual(await seenOf(each));
+  }
+});
