@@ -1,11 +1,14 @@
 import type { ClusterClient } from '@holdfast/client';
 import { HoldfastError, type JobOrder, jobKey } from '@holdfast/protocol';
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { BackupWorker } from './worker.ts';
 
 const ORDER = { job: { kind: 'backup', volume: 1 }, due: '2026-01-01T00:00:00.000Z' } as JobOrder;
 
 it("says that a run is lost when it is another's by its end, before any sign of life has told so", async () => {
+  // No sign of life comes due, however long the run takes to load.
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+  onTestFinished(() => void vi.useRealTimers());
   const stop = new AbortController();
   const events: string[] = [];
   const jobs = {
