@@ -123,6 +123,15 @@ describe('the cluster as a client sees it', () => {
     expect(await tries()).toBe(3);
   });
 
+  it('takes a refusal for the end of an outage when waits are shared', async () => {
+    server.handle('registry.volume', ['client'], any, async () => {
+      throw new HoldfastError(calls++ === 0 ? 'NOT_LEADER' : 'CONFLICT');
+    });
+    cluster.shareWaits();
+    await expect(new Volumes(cluster).get('v')).rejects.toMatchObject({ code: 'CONFLICT' });
+    expect(cluster.operationWaitMs).toBe(30_000);
+  });
+
   it('connects to nobody any more once it is closed, also not for a call under way', async () => {
     const call = cluster.callLeader(SHARD, 'meta.keepalive', {}).catch((error: unknown) => error);
     await hasCome.promise;

@@ -234,6 +234,7 @@ export class Cluster {
         return { header: answer.header, retried };
       } catch (error) {
         this.#silent.failed(peer, error);
+        if (isRefusal(error)) this.#outage?.answered();
         // The caller's time may be shorter than one try: its next call must get past a leader that is gone.
         if (hasTimedOut(signal)) {
           this.#leaders.failed(shard, peer);
@@ -279,6 +280,11 @@ async function isSoon(any: Promise<true>, last: Promise<true>): Promise<boolean>
 
 function hasTimedOut(signal: AbortSignal | undefined): boolean {
   return signal?.reason instanceof DOMException && signal.reason.name === 'TimeoutError';
+}
+
+/** Whether the peer has said no. EINTR is the caller's own doing. */
+function isRefusal(error: unknown): boolean {
+  return error instanceof HoldfastError && error.kind === 'refusal' && error.code !== 'EINTR';
 }
 
 function isOtherVersion(error: unknown): error is HoldfastError {
