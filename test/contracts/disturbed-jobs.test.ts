@@ -6,7 +6,7 @@ import { initRepository } from '@holdfast/backup';
 import { ClusterClient } from '@holdfast/client';
 import { HoldfastError } from '@holdfast/protocol';
 import { VolumeCopyPlace, VolumeSource, VolumeStage } from '@holdfast/tree';
-import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
+import { afterAll, beforeAll, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { MemoryStore } from '../../packages/backup/src/testing/memory-store.ts';
 import { CONTEXT, FILE } from '../../packages/client/src/file-system/snapshots/test-world.ts';
 import { TestCluster } from '../../packages/node/src/testing/peers.ts';
@@ -30,6 +30,7 @@ import {
   parseCopySource,
 } from '../../packages/volume-jobs/src/snapshot-copy.ts';
 import { presentOf } from '../../packages/volume-jobs/src/snapshot-hold.ts';
+import { connectToCluster } from '../../packages/volume-jobs/src/this-host.ts';
 
 const { signal } = new AbortController();
 const REPORT = { onExpected() {}, onProgress() {}, onDone() {}, onWarning() {}, signal };
@@ -354,4 +355,19 @@ it('a restore warns when it cannot lock its repository', async () => {
   before(MemoryStore.prototype, 'put', () => Promise.reject(new HoldfastError('FORBIDDEN')));
   await restoreToDirectory(repository, request, report);
   expect(notices).toEqual([expect.stringContaining('could not be locked')]);
+});
+
+it.each([
+  [{}, 2_000],
+  [{ triesAgain: true }, 30_000],
+])('a command with %o that has waited an outage out waits %i ms more', async (options, ms) => {
+  const command = await connectToCluster(cluster.data('n1'), options);
+  onTestFinished(() => command.close());
+  using _outage = vi.spyOn(command.cluster.connections, 'to').mockReturnValue(undefined);
+  await expect(command.volumes.get('v', AbortSignal.abort())).rejects.toMatchObject({
+    code: 'EINTR',
+  });
+  const laterMs = performance.now() + 30_000;
+  using _clock = vi.spyOn(performance, 'now').mockReturnValue(laterMs);
+  expect(command.cluster.operationWaitMs).toBe(ms);
 });

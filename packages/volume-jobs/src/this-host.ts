@@ -6,11 +6,19 @@ import type { ClusterClient } from '@holdfast/client';
 /** Bytes of chunks that a command keeps: it reads what it reads once, four files beside each other. */
 const CACHE_BYTES = 64 * 2 ** 20;
 
-/** Connects a command to the cluster that this host belongs to. */
-export async function connectToCluster(dataDirectory: string): Promise<ClusterClient> {
+/**
+ * Connects a command to the cluster that this host belongs to. It waits an outage out only once, unless it `triesAgain`
+ * after a call has failed.
+ */
+export async function connectToCluster(
+  dataDirectory: string,
+  { triesAgain = false } = {},
+): Promise<ClusterClient> {
   // Most commands ask the local peer only, and do not wait for this to load.
   const { ClusterClient } = await import('@holdfast/client');
-  return ClusterClient.connect({ dataDirectory, cacheBytes: CACHE_BYTES });
+  const client = await ClusterClient.connect({ dataDirectory, cacheBytes: CACHE_BYTES });
+  if (!triesAgain) client.cluster.shareWaits();
+  return client;
 }
 
 /** Whether this host belongs to a cluster, as peer or client. */

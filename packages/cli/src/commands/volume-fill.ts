@@ -18,7 +18,7 @@ export function addVolumeFill(volume: Command): void {
         import('@holdfast/volume-jobs/restore/volume-restorer'),
         import('./volume-take-over.ts'),
       ]);
-      const client = await connectToCluster(dataDirectory);
+      const client = await connectToCluster(dataDirectory, { triesAgain: true });
       try {
         const outcome = await restoreClaimed(client, name, {
           localVolume: localVolumesAt(engine),

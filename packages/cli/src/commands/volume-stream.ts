@@ -163,7 +163,6 @@ async function streaming<T>(
   const line = new ProgressLine(what, output);
   const warnings = new Warnings(output, () => line.end());
   const client = await connectToCluster(dataDirectory);
-  client.cluster.shareWaits();
   try {
     return await run(client, {
       signal: stopReason((signal) => `stopped by ${signal}`),

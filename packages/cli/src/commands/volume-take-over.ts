@@ -31,7 +31,7 @@ export async function createTakenOver(
   const { name, localVolume } = request;
   const line = new ProgressLine('copy', output);
   const warnings = new Warnings(output, () => line.end());
-  const client = await connectToCluster(dataDirectory);
+  const client = await connectToCluster(dataDirectory, { triesAgain: true });
   try {
     await takeOverVolume(client, request, {
       report: (event, { entry, what, reason }) => {
