@@ -1,4 +1,4 @@
-/** Turns the ways in which programs reserve room into commands that a shard can do at once. */
+/** The ways in which programs reserve room: fallocate(2), in steps that a shard can do at once, and a zero at the end of a block. */
 import {
   HoldfastError,
   LIMITS,
