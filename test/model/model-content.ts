@@ -47,6 +47,21 @@ export class ModelContent {
     this.runs.sort((a, b) => a.from - b.from);
   }
 
+  /** Writes an extent at `from`, whatever its own offset. */
+  putExtent(
+    from: number,
+    { length, source }: ExtentWrite,
+    chunkBytes: (chunk: string) => Uint8Array,
+  ): void {
+    const to = from + length;
+    if (source.kind === 'inline') this.put(from, to, 'inline', source.bytes);
+    else if (source.kind === 'chunk') {
+      const { chunk, chunkOffset } = source;
+      this.put(from, to, { chunk }, chunkBytes(chunk).subarray(chunkOffset, chunkOffset + length));
+    } else if (source.allocated) this.put(from, to, 'zero');
+    else this.clear(from, to);
+  }
+
   /** Gives the holes of [from, to) allocated zeros. */
   fill(from: number, to: number): void {
     const before = this.runs;
@@ -58,11 +73,6 @@ export class ModelContent {
       at = Math.max(at, run.to);
     }
     if (at < to) this.put(at, to, 'zero');
-  }
-
-  /** Allocates from the start of its block of 4 KiB up to each extent. Their offsets count from `base`. */
-  claimBlocks(base: number, extents: readonly ExtentWrite[]): void {
-    for (const at of extents.map(({ offset }) => base + offset)) this.fill(at - (at % 4096), at);
   }
 
   /** Bytes that are not holes. */

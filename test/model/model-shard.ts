@@ -437,24 +437,16 @@ export class ModelShard {
     const end = (extent: ExtentWrite): number => base + extent.offset + extent.length;
     if (operation.extents.some((extent) => end(extent) > LIMITS.fileBytesMax)) refuse('EFBIG');
     this.#changeContent(node, (content) => {
-      for (const extent of operation.extents) this.#putExtent(content, base, extent);
-      if (operation.claimsBlocks === true) content.claimBlocks(base, operation.extents);
+      for (const extent of operation.extents) {
+        const at = base + extent.offset;
+        if (operation.claimsBlocks === true) content.fill(at - (at % 4096), at);
+        content.putExtent(at, extent, this.#options.chunkBytes);
+      }
     });
     node.size = Math.max(node.size, ...operation.extents.map(end));
     if (operation.killPrivileges) this.#killPrivileges(node);
     const attributes = this.attributes(node);
     return operation.append ? { attributes, offset: base } : { attributes };
-  }
-
-  #putExtent(content: ModelContent, base: number, { offset, length, source }: ExtentWrite): void {
-    const [from, to] = [base + offset, base + offset + length];
-    if (source.kind === 'inline') content.put(from, to, 'inline', source.bytes);
-    else if (source.kind === 'chunk') {
-      const { chunk, chunkOffset } = source;
-      const bytes = this.#options.chunkBytes(chunk).subarray(chunkOffset, chunkOffset + length);
-      content.put(from, to, { chunk }, bytes);
-    } else if (source.allocated) content.put(from, to, 'zero');
-    else content.clear(from, to);
   }
 
   #allocate(operation: Of<'fallocate'>): OperationAnswer {
