@@ -103,12 +103,12 @@ describe('the cluster as a client sees it', () => {
     expect(tries).toMatchObject([1, 2, 3].map((count) => ({ attempt: { count } })));
   });
 
-  it('waits an outage out only once when waits are shared, and the next one again', async () => {
+  it('waits the outage of a shard out only once when waits are shared, and the next one again', async () => {
     let nowMs = performance.now();
     using _clock = vi.spyOn(performance, 'now').mockImplementation(() => nowMs);
     server.handle('registry.volume', ['client'], any, async () => {
       calls++;
-      nowMs += 11_000;
+      nowMs += 8_000;
       throw new HoldfastError('NO_QUORUM');
     });
     const tries = async (): Promise<number> => {
@@ -117,10 +117,13 @@ describe('the cluster as a client sees it', () => {
       return calls;
     };
     cluster.shareWaits();
-    expect([await tries(), await tries()]).toEqual([3, 1]);
+    expect([await tries(), await tries()]).toEqual([4, 1]);
     answers.resolve();
     await cluster.callLeader(SHARD, 'meta.keepalive', {});
-    expect(await tries()).toBe(3);
+    expect(await tries(), 'after another shard has answered').toBe(1);
+    nowMs += 60_000;
+    await cluster.callLeader(SHARD, 'meta.keepalive', {});
+    expect(await tries(), 'after it was not asked for long').toBe(4);
   });
 
   it('takes a refusal for the end of an outage when waits are shared', async () => {

@@ -191,8 +191,9 @@ export class Cluster {
     { isLongPoll = false, onDoubt = (_failure: HoldfastError): void => {} } = {},
   ): Promise<CallOutcome<T>> {
     await this.ready(signal);
-    const leastMs = isLongPoll && this.operationWaitMs > 0 ? TRY_MS_MAX : 0;
-    const wait = new BoundedWait(Math.max(this.operationWaitMs, leastMs), signal);
+    const waitMs = this.#outage?.leftOf(this.#waitMs, shard) ?? this.#waitMs;
+    const leastMs = isLongPoll && waitMs > 0 ? TRY_MS_MAX : 0;
+    const wait = new BoundedWait(Math.max(waitMs, leastMs), signal);
     let retried = false;
     const silentLast = this.#silent.order();
     const search: LeaderSearch = {
@@ -207,7 +208,7 @@ export class Cluster {
         // Ours are closed: no other peer and no later time would do better.
         if (this.connections.isClosed) throw failure;
         this.#leaders.failed(shard, asked);
-        this.#outage?.failed();
+        this.#outage?.failed(shard);
         if (!isUndone(failure)) {
           retried = true;
           onDoubt(failure);
@@ -230,15 +231,15 @@ export class Cluster {
         });
         this.#leaders.answered(shard, peer);
         this.#silent.answered(peer);
-        this.#outage?.answered();
+        this.#outage?.answered(shard);
         return { header: answer.header, retried };
       } catch (error) {
         this.#silent.failed(peer, error);
-        if (isRefusal(error)) this.#outage?.answered();
+        if (isRefusal(error)) this.#outage?.answered(shard);
         // The caller's time may be shorter than one try: its next call must get past a leader that is gone.
         if (hasTimedOut(signal)) {
           this.#leaders.failed(shard, peer);
-          this.#outage?.failed();
+          this.#outage?.failed(shard);
         }
         throw error;
       }

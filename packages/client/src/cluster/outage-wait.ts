@@ -1,25 +1,40 @@
 /** Lets calls that follow each other share one bounded wait, so that tidying up after a failure does not wait it out again. */
+import type { ShardId } from '@holdfast/protocol';
 
 /** Milliseconds that a call gets however long the outage has lasted: it may just have ended. */
 const CHANCE_MS = 2_000;
+/** Milliseconds without a failed try after which a shard's outage counts as over. More than one try takes. */
+const FORGOTTEN_MS = 10_000;
 
-/** Knows since when no leader has answered. */
+/** Knows since when no leader at all has answered, and since when that of each shard has not. */
 export class OutageWait {
   #sinceMs: number | undefined;
+  readonly #shards = new Map<ShardId, { readonly sinceMs: number; readonly lastMs: number }>();
 
-  /** A try got no answer from a leader. */
-  failed(): void {
-    this.#sinceMs ??= performance.now();
+  /** A try got no answer from the shard's leader. */
+  failed(shard: ShardId): void {
+    const lastMs = performance.now();
+    this.#sinceMs ??= lastMs;
+    this.#shards.set(shard, { sinceMs: this.#sinceMsOf(shard) ?? lastMs, lastMs });
   }
 
-  /** The leader of any shard has answered. */
-  answered(): void {
+  /** The shard's leader has answered. */
+  answered(shard: ShardId): void {
     this.#sinceMs = undefined;
+    this.#shards.delete(shard);
   }
 
-  /** What is left of a wait of `limitMs` that began with the outage. 0, which means for ever, stays 0. */
-  leftOf(limitMs: number): number {
-    if (this.#sinceMs === undefined) return limitMs;
-    return Math.min(limitMs, Math.max(CHANCE_MS, limitMs - (performance.now() - this.#sinceMs)));
+  /** What is left of a wait of `limitMs` that began with the outage of all, or of `shard`. 0, which means for ever, stays 0. */
+  leftOf(limitMs: number, shard?: ShardId): number {
+    const nowMs = performance.now();
+    const ownMs = shard === undefined ? undefined : this.#sinceMsOf(shard);
+    const lastedMs = nowMs - Math.min(this.#sinceMs ?? nowMs, ownMs ?? nowMs);
+    return Math.min(limitMs, Math.max(CHANCE_MS, limitMs - lastedMs));
+  }
+
+  #sinceMsOf(shard: ShardId): number | undefined {
+    const outage = this.#shards.get(shard);
+    if (outage === undefined) return undefined;
+    return performance.now() - outage.lastMs < FORGOTTEN_MS ? outage.sinceMs : undefined;
   }
 }
