@@ -340,7 +340,7 @@ export interface Command {
    * gets the first answer again. Requests of a session may arrive in any order.
    */
   readonly sequence: number;
-  /** The session has received every answer below this number: those may be forgotten. */
+  /** The session has received every answer of this shard below this number: those may be forgotten. */
   readonly answeredBelow: number;
   /** Nanoseconds since the epoch at the caller: the 'now' of this command. */
   readonly timeNs: bigint;

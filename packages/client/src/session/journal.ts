@@ -52,8 +52,8 @@ export interface RequestJournal {
   done(requestId: number): void;
   /** Of the inherited requests only these will be asked for again; the others were answered. */
   resumed(isUnderWay: (requestId: number) => boolean): void;
-  /** Every number below has been answered. */
-  answeredBelow(): number;
+  /** Every number below has been answered, of the requests that count. */
+  answeredBelow(counts: (requestId: number) => boolean): number;
   close(): void;
 }
 
@@ -118,8 +118,8 @@ export class MemoryJournal implements RequestJournal {
     for (const requestId of this.settled(isUnderWay)) this.done(requestId);
   }
 
-  answeredBelow(): number {
-    for (const base of this.#outstanding.values()) return base;
+  answeredBelow(counts: (requestId: number) => boolean): number {
+    for (const [requestId, base] of this.#outstanding) if (counts(requestId)) return base;
     return this.#next;
   }
 
@@ -246,8 +246,8 @@ export class FileJournal implements RequestJournal {
     for (const requestId of this.#memory.settled(isUnderWay)) this.done(requestId);
   }
 
-  answeredBelow(): number {
-    return this.#memory.answeredBelow();
+  answeredBelow(counts: (requestId: number) => boolean): number {
+    return this.#memory.answeredBelow(counts);
   }
 
   close(): void {

@@ -1,4 +1,4 @@
-import { LIMITS, type Operation } from '@holdfast/protocol';
+import { LIMITS, type Operation, type ShardId } from '@holdfast/protocol';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { MemoryJournal } from './journal.ts';
 import { Session } from './session.ts';
@@ -7,6 +7,8 @@ import { ADDRESS, create, request, SessionShard } from './test-shard.ts';
 const WAIT_MS = 30_000;
 /** Requests of other kinds than those that the rest may wait for. */
 const ORDINARY_MAX = 112;
+/** In a shard that never answers. */
+const STUCK = { ...ADDRESS, shard: 2 as ShardId };
 
 describe('a session with more commands than numbers', () => {
   let shard: SessionShard;
@@ -16,7 +18,11 @@ describe('a session with more commands than numbers', () => {
     vi.useFakeTimers();
     shard = new SessionShard();
     session = new Session({
-      cluster: { callLeader: shard.callLeader, operationWaitMs: WAIT_MS },
+      cluster: {
+        callLeader: (of, method, header) =>
+          of === STUCK.shard ? new Promise(() => {}) : shard.callLeader(of, method, header),
+        operationWaitMs: WAIT_MS,
+      },
       journal: new MemoryJournal(),
       host: 'h',
       onNotice: () => {},
@@ -59,7 +65,7 @@ describe('a session with more commands than numbers', () => {
   });
 
   it('has room for others beside batches whose numbers were set aside', async () => {
-    for (let id = 1; id <= 127; id++) session.sequenceOf(id);
+    for (let id = 1; id <= 127; id++) session.sequenceOf(id, ADDRESS.shard);
     expect(await Promise.all(burst(3))).toHaveLength(3);
   });
 
@@ -111,6 +117,15 @@ describe('a session with more commands than numbers', () => {
     const next = own(create('next')).catch((error: unknown) => error);
     await vi.advanceTimersByTimeAsync(2 * WAIT_MS);
     expect(await next).toMatchObject({ code: 'OVERLOADED' });
+  });
+
+  it('does not wait for requests to another shard', async () => {
+    session.sequenceOf(1, STUCK.shard);
+    void session.execute(STUCK, create('stuck'), request(2)); // it never ends
+    await Promise.all(burst(LIMITS.sessionRequestsMax));
+    const next = own(create('next')).catch((error: unknown) => error);
+    await vi.advanceTimersByTimeAsync(2 * WAIT_MS);
+    expect(await next).toMatchObject({ created: true });
   });
 
   it('sends nothing in a session that has ended during the wait', async () => {

@@ -1,5 +1,10 @@
 /** Lets commands wait for their numbers while a session has as many under way as the shards keep answers for. */
-import { HoldfastError, type Operation, type OperationName } from '@holdfast/protocol';
+import {
+  HoldfastError,
+  type Operation,
+  type OperationName,
+  type ShardId,
+} from '@holdfast/protocol';
 import { REQUESTS_MAX, type RequestJournal } from './journal.ts';
 
 /** Numbers that only {@link isWaitedFor} commands get. */
@@ -34,6 +39,8 @@ export class RequestNumbers {
   readonly #waiters = new Set<Waiter>();
   /** Requests with a number that might have taken a spare one. */
   readonly #waitedFor = new Set<number>();
+  /** Where requests go; each goes to one shard. Not known of an earlier process's, until they are repeated. */
+  readonly #shards = new Map<number, ShardId>();
 
   /** `waitMs`: how long a number is waited for; 0: for ever. */
   constructor(journal: RequestJournal, waitMs: number) {
@@ -67,9 +74,21 @@ export class RequestNumbers {
     });
   }
 
-  /** The first number of a batch that is sent later. Throws OVERLOADED instead of waiting. */
-  takeForBatch(request: number): number {
+  /** The first number of a request that has taken its numbers. From now on only this shard keeps answers for its sake. */
+  firstOf(request: number, shard: ShardId): number {
     const sequence = this.#journal.reserve(request);
+    this.#shards.set(request, shard);
+    return sequence;
+  }
+
+  /** See Command.answeredBelow. Requests to other shards do not count: one that is stuck would soon stop this shard too. */
+  answeredBelow(shard: ShardId): number {
+    return this.#journal.answeredBelow((request) => (this.#shards.get(request) ?? shard) === shard);
+  }
+
+  /** The first number of a batch that is sent later. Throws OVERLOADED instead of waiting. */
+  takeForBatch(request: number, shard: ShardId): number {
+    const sequence = this.firstOf(request, shard);
     this.#waitedFor.add(request);
     return sequence;
   }
@@ -78,6 +97,7 @@ export class RequestNumbers {
   done(request: number): void {
     this.#journal.done(request);
     this.#waitedFor.delete(request);
+    this.#shards.delete(request);
     this.#letIn();
   }
 

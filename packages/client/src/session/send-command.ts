@@ -2,7 +2,7 @@
 import { type Command, type CommandResult, HoldfastError, type ShardId } from '@holdfast/protocol';
 import { BoundedWait } from '@holdfast/waiting';
 import type { CallOutcome, Cluster } from '../cluster/cluster.ts';
-import type { RequestJournal } from './journal.ts';
+import type { RequestNumbers } from './request-numbers.ts';
 
 /** How a session reaches the leaders of shards. Without `operationWaitMs` it waits for ever. */
 export type ShardLeaders = Pick<Cluster, 'callLeader'> & Partial<Pick<Cluster, 'operationWaitMs'>>;
@@ -12,14 +12,15 @@ export type ShardLeaders = Pick<Cluster, 'callLeader'> & Partial<Pick<Cluster, '
  * says so while one slow request makes it keep the answers of all later ones. Throws that after the bounded wait, and outages.
  */
 export async function sendCommand(
-  { cluster, journal }: { readonly cluster: ShardLeaders; readonly journal: RequestJournal },
+  cluster: ShardLeaders,
+  numbers: RequestNumbers,
   shard: ShardId,
   unsent: Omit<Command, 'answeredBelow'>,
 ): Promise<CallOutcome<CommandResult>> {
   const wait = new BoundedWait(cluster.operationWaitMs ?? 0);
   let retried = false;
   for (;;) {
-    const command: Command = { ...unsent, answeredBelow: journal.answeredBelow() };
+    const command: Command = { ...unsent, answeredBelow: numbers.answeredBelow(shard) };
     const outcome = await cluster.callLeader<CommandResult>(shard, 'meta.execute', {
       shard,
       command,

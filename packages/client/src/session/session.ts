@@ -205,8 +205,8 @@ export class Session {
   }
 
   /** The number under which the batch of a request reaches a shard; it is set aside now. Throws OVERLOADED. */
-  sequenceOf(request: number): number {
-    return this.#numbers.takeForBatch(request);
+  sequenceOf(request: number, shard: ShardId): number {
+    return this.#numbers.takeForBatch(request, shard);
   }
 
   /** Sends one command; without an answer it was not executed or, when `isUnknown`, perhaps it was. */
@@ -227,11 +227,11 @@ export class Session {
   ): Promise<{ answer: OperationAnswer } | { isUnknown: boolean }> {
     const session = await this.#opened(address.shard);
     if (session === undefined) return { isUnknown: false };
-    const { journal, nowNs } = this.#options;
+    const { cluster, nowNs } = this.#options;
     const turn = this.#numbers.take(request, operation, signal);
     if (turn !== undefined) await turn;
     if (turn !== undefined && session.hasEnded) return { isUnknown: false };
-    const sequence = journal.reserve(request) + index;
+    const sequence = this.#numbers.firstOf(request, address.shard) + index;
     // Begun with a session that has ended since, perhaps by an earlier process.
     if (sequence < session.from) return { isUnknown: false };
     const command: Omit<Command, 'answeredBelow'> = {
@@ -247,7 +247,7 @@ export class Session {
     if (moment !== undefined) this.refuseVoid(moment, address);
     const acknowledged = this.#rollbacks.acknowledged(address.volume);
     // Once sent, a command is followed to its end: an interrupt could not take it back.
-    const { header, retried } = await sendCommand(this.#options, address.shard, command);
+    const { header, retried } = await sendCommand(cluster, this.#numbers, address.shard, command);
     if (header.ok) return { answer: header.answer };
     const { code, message = code, detail } = header;
     const refusal = fromWireError({ code, message, ...(detail === undefined ? {} : { detail }) });
@@ -341,7 +341,7 @@ export class Session {
   }
 
   async #open(session: ShardSession): Promise<void> {
-    const { cluster, journal, host, boot, nowNs } = this.#options;
+    const { cluster, host, boot, nowNs } = this.#options;
     const { shard, id } = session;
     const context = this.internalContext();
     const operation = {
@@ -355,8 +355,8 @@ export class Session {
       const command: Command = {
         v: 1,
         session: id,
-        sequence: journal.reserve(context.requestId),
-        answeredBelow: journal.answeredBelow(),
+        sequence: this.#numbers.firstOf(context.requestId, shard),
+        answeredBelow: this.#numbers.answeredBelow(shard),
         timeNs: nowNs(),
         volume: ROOT_VOLUME,
         operation,

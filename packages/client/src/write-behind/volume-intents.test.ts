@@ -16,7 +16,9 @@ import {
   type PartitionId,
   type PeerNumber,
   ROOT_INODE,
+  ROOT_VOLUME,
   type SessionId,
+  type ShardId,
 } from '@holdfast/protocol';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { FileJournal } from '../session/journal.ts';
@@ -147,6 +149,20 @@ describe('what a program syncs in a volume that its host has to itself', () => {
     behind.resumed(() => false);
     await behind.sync(volume);
     expect(batches().map((command) => command.sequence)).toEqual([sequence]);
+  });
+
+  it('makes no other shard keep answers while the next mount daemon cannot send it', async () => {
+    await change('synced', 6);
+    await behind.secure(volume);
+    behind.abandon();
+    const other = new SessionShard();
+    shard.callLeader = (of, method, header) =>
+      of === ADDRESS.shard ? new Promise(() => {}) : other.callLeader(of, method, header);
+    behind = start();
+    behind.resumed(() => false);
+    const elsewhere = { shard: 2 as ShardId, volume: ROOT_VOLUME };
+    await behind.execute(elsewhere, { op: 'close-session' }, request(8));
+    expect(other.commands.map((one) => one.sequence - one.answeredBelow)).toEqual([0]);
   });
 
   it('goes to the shard while one of these peers does not answer', async () => {

@@ -72,7 +72,7 @@ export class VolumeIntents {
   /** Undefined: the session has too many requests under way. */
   #sequenceOf(request: number): number | undefined {
     try {
-      return this.#options.session.sequenceOf(request);
+      return this.#options.session.sequenceOf(request, this.#options.address.shard);
     } catch (error) {
       if (error instanceof HoldfastError && error.code === 'OVERLOADED') return undefined;
       throw error;
@@ -92,7 +92,7 @@ export class VolumeIntents {
   /** A batch has reached the shard, or is void. */
   settled(request: number): void {
     const { address, session, intents } = this.#options;
-    const sequence = session.sequenceOf(request);
+    const sequence = session.sequenceOf(request, address.shard);
     intents?.settled({ volume: address.volume, sequence });
   }
 }

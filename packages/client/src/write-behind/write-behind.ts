@@ -22,6 +22,7 @@ import { type ChangeLog, isOfKernel } from './change-log.ts';
 import type { DirtyChunks } from './dirty-chunks.ts';
 import { HeldBytes } from './held-bytes.ts';
 import { HeldSpace } from './held-space.ts';
+import { inheritBatches } from './inherited-batches.ts';
 import { IntentLog, type IntentLogOptions } from './intent-log.ts';
 import { LateAnswers } from './late-answers.ts';
 import { isOutage, leaveRefusal } from './outcomes.ts';
@@ -115,6 +116,7 @@ export class WriteBehind {
     };
     for (const [shard, abandoned] of log?.abandoned ?? [])
       if (session.idWith(shard) === abandoned) session.giveUp(shard);
+    if (log !== undefined) inheritBatches(session, log);
     // What an earlier process did not send goes first.
     for (const address of log?.volumes ?? []) this.#of(address);
   }
