@@ -1,4 +1,4 @@
-import type { Operation } from '@holdfast/protocol';
+import { HoldfastError, type Operation } from '@holdfast/protocol';
 import { expect, it } from 'vitest';
 import { StoreAllowance, takesRoom } from './takes-room.ts';
 
@@ -12,7 +12,8 @@ it('lets a MiB of small mapped stores pass a full disk, and more only after it h
   const allowance = new StoreAllowance();
   const write = { op: 'write-extents' } as Operation;
   const store = { ...write, keepSize: true };
-  const fullDisk = async (isRefused: boolean) => !isRefused || Promise.reject(new Error('full'));
+  const fullDisk = async (isRefused: boolean) =>
+    !isRefused || Promise.reject(new HoldfastError('ENOSPC'));
   const passes = (operation: Operation, bytes: number) =>
     allowance.run(operation, bytes, fullDisk).catch(() => false);
   expect(await passes(write, 1)).toBe(false);
@@ -22,4 +23,13 @@ it('lets a MiB of small mapped stores pass a full disk, and more only after it h
   expect(await passes(store, 1)).toBe(false);
   await allowance.run(write, 1, async () => {});
   expect(await passes(store, 1)).toBe(true);
+});
+
+it('counts no stores while there is room', async () => {
+  const allowance = new StoreAllowance();
+  const store = { op: 'write-extents', keepSize: true } as Operation;
+  for (let count = 0; count < 16; count++) await allowance.run(store, 65_536, async () => {});
+  const fullDisk = async (isRefused: boolean) =>
+    !isRefused || Promise.reject(new HoldfastError('ENOSPC'));
+  expect(await allowance.run(store, 65_536, fullDisk)).toBe(true);
 });

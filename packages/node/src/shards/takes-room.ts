@@ -1,4 +1,4 @@
-import type { Operation, OperationName } from '@holdfast/protocol';
+import { HoldfastError, type Operation, type OperationName } from '@holdfast/protocol';
 
 /** Bytes of a command with mapped stores up to which it may use the reserve, and of all such commands together. */
 const STORE_BYTES_MAX = 64 * 1024;
@@ -37,13 +37,21 @@ export class StoreAllowance {
     propose: (takesRoom: boolean) => Promise<T>,
   ): Promise<T> {
     if (!takesRoom(operation)) return propose(false);
-    const isStore = operation.op === 'write-extents' && operation.keepSize === true;
-    if (isStore && bytes <= Math.min(STORE_BYTES_MAX, STORES_BYTES_MAX - this.#usedBytes)) {
+    try {
+      const result = await propose(true);
+      this.#usedBytes = 0;
+      return result;
+    } catch (error) {
+      const isStore = operation.op === 'write-extents' && operation.keepSize === true;
+      const fits = bytes <= Math.min(STORE_BYTES_MAX, STORES_BYTES_MAX - this.#usedBytes);
+      if (!isStore || !fits || !mayBeForRoom(error)) throw error;
       this.#usedBytes += bytes;
       return propose(false);
     }
-    const result = await propose(true);
-    this.#usedBytes = 0;
-    return result;
   }
+}
+
+/** A full peer says OVERLOADED while the shard is leaving it. After either code, the command is not in the log. */
+function mayBeForRoom(error: unknown): boolean {
+  return error instanceof HoldfastError && (error.code === 'ENOSPC' || error.code === 'OVERLOADED');
 }
