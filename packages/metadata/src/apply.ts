@@ -377,15 +377,14 @@ function checkDoor(context: Context, operation: Operation): void {
   useVolume(context, operation);
   // Most reads move no access time, and are to interrupt nobody: it looks itself.
   if (op === 'note-accesses') return;
+  // Without a hold it is refused for good. Nobody recalls for a replay, which would wait for ever.
+  if (op === 'batch') return;
   if (volumeOf(context).isExclusive) {
     if (!BESIDE_EXCLUSIVE.has(op)) checkDelegation(context);
     return;
   }
   // Nobody else caches anything of what the session holds.
-  const isOwn =
-    op === 'batch'
-      ? ownHold(context) !== undefined
-      : !BESIDE_DIRECTORIES.has(op) && isInOwnHold(context, operation);
+  const isOwn = !BESIDE_DIRECTORIES.has(op) && isInOwnHold(context, operation);
   if (isOwn || isInternal || BESIDE_DELEGATION.has(op)) return;
   if (!isAllUncached(context, operation)) checkDelegation(context);
 }

@@ -110,6 +110,15 @@ describe('intent logs of a session', () => {
     expect(await names()).toEqual([]);
   });
 
+  it.each([true, false])(
+    'wait for nobody who has got the volume since a shorter log was replayed (exclusive: %s)',
+    (exclusive) => {
+      shard.internal({ ...replay(0), batches: [] });
+      shard.do({ op: 'acquire-delegation', exclusive });
+      expect(shard.internal({ ...replay(1), keepsHold: true }).refused).toContain('not held');
+    },
+  );
+
   it('are refused when the session has begun others', async () => {
     expect(shard.code(replay(1, TURN - 1), LEADER)).toBe('CONFLICT');
     expect(await names()).toEqual([]);
