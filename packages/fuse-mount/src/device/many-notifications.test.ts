@@ -3,6 +3,7 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { encodeInvalidateEntry, encodeInvalidateInode } from '../kernel/notify.ts';
 import {
   HELD_UP_MS,
+  HELPERS_MAX,
   LEFT_MIN,
   MANY_NOTIFICATIONS,
   ManyNotifications,
@@ -90,6 +91,24 @@ describe('the notifications of a recall', () => {
     }
     expect(await doneAtEnd).toBe(count);
     expect(vi.getTimerCount()).toBe(0);
+  });
+
+  it('leave the rest of the pool to other recalls when all files are slow', async () => {
+    vi.useFakeTimers();
+    onTestFinished(() => void vi.useRealTimers());
+    const end = Promise.withResolvers<void>();
+    const byPool = vi.fn<() => Promise<void>>(() => end.promise);
+    const many = new ManyNotifications({
+      byPool,
+      byThread: () => end.promise.then(() => true),
+      hasSpareThread: () => true,
+      nowMs: () => 0,
+    });
+    const sent = many.send(Array.from({ length: 100 }, (_, n) => encodeInvalidateInode(NODE, n)));
+    await vi.advanceTimersByTimeAsync(100 * HELD_UP_MS);
+    expect(byPool).toHaveBeenCalledTimes(HELPERS_MAX);
+    end.resolve();
+    await sent;
   });
 
   it('are left to a thread when the pool is slow', async () => {

@@ -16,7 +16,7 @@ export const THREADS_MAX = 4;
 /** Milliseconds without progress after which one more thread of the pool helps. */
 export const HELD_UP_MS = 50;
 /** How many help at most: the recalls of other volumes need the pool too. */
-const HELPERS_MAX = 4;
+export const HELPERS_MAX = 4;
 
 /** The ways to the kernel. None rejects. */
 export interface NotificationWays {
