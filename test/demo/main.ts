@@ -22,6 +22,7 @@ process.env['UV_THREADPOOL_SIZE'] = String(WIDTH);
 
 const { values: options } = parseArgs({ options: { once: { type: 'boolean', default: false } } });
 const started = performance.now();
+let stopping = false;
 
 function say(line: string): void {
   const seconds = ((performance.now() - started) / 1000).toFixed(1).padStart(5);
@@ -32,6 +33,7 @@ function say(line: string): void {
 function bar(label: string): CopyProgress {
   let said = 0;
   return (done, total) => {
+    if (stopping) return;
     const percent = Math.floor((100 * done) / total);
     if (process.stdout.isTTY)
       process.stdout.write(
@@ -95,13 +97,12 @@ const [cluster, manifest] = await Promise.all([
   startLocalCluster({ peers: 3, discovery: true, report: say }),
   makeManifest('/usr', TREES),
 ]);
-let stopping = false;
 async function stop(status: number): Promise<void> {
   if (stopping) return;
   stopping = true;
   say('stopping and cleaning up');
   await cluster.close();
-  if (status === 0) say('done, and nothing is left behind');
+  say(`${status === 0 ? 'done' : 'stopped'}, and nothing is left behind`);
   process.exitCode = status;
 }
 
