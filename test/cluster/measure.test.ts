@@ -35,6 +35,12 @@ it('has the doctor find the mount of a data directory', async () => {
   expect(stdout).toContain(`${mountPath} is mounted and answers`);
 });
 
+it('has the doctor say once what to do about a directory without a cluster', async () => {
+  const { stdout } = await holdfast(['--data', `${cluster.peer(0).dataDirectory}-none`, 'doctor']);
+  expect(stdout.match(/name that with --data/g)).toHaveLength(1);
+  expect(stdout).toContain('FAIL  cluster: see membership');
+});
+
 describe('holdfast bench', () => {
   it('measures a volume, and leaves nothing there', async () => {
     const ended = await holdfast(['--json', 'bench', volume, '--size', '2M', '--files', '20']);

@@ -5,7 +5,7 @@ import { HoldfastError } from '@holdfast/protocol';
 
 /** What a host is told that belongs to no cluster. */
 function noClusterIn(dataDirectory: string): string {
-  return `no cluster in ${dataDirectory}; begin one with 'holdfast init', or join one with 'holdfast join TOKEN --peer HOST:PORT' ('holdfast token create' on a member prints the token); then start this host with 'holdfast run', unless a service or a container does`;
+  return `no cluster in ${dataDirectory}; if this host has one in another directory, name that with --data; else begin one with 'holdfast init', or join one with 'holdfast join TOKEN --peer HOST:PORT' ('holdfast token create' on a member prints the token); then start this host with 'holdfast run', unless a service or a container does`;
 }
 
 /** The process that has locked a data directory, mostly its peer; as the kernel lists it (proc_locks(5)). */

@@ -40,14 +40,15 @@ export function addDoctor(program: Command): void {
     .option('--engine <path>', "the engine's socket", ENGINE_SOCKET)
     .action(async (options: DoctorOptions, command: Command) => {
       const context = contextOf(command);
+      const ofData = await checkData(context.dataDirectory);
       const findings = [
         ...checkMachine(),
-        ...(await checkData(context.dataDirectory)),
+        ...ofData,
         ...(await checkCertificate(context.dataDirectory, Date.now())),
         ...(await checkMount(mountToCheck(options, context))),
         ...(await checkContainers()),
         await checkDriver({ driver: options.socket, engine: options.engine }),
-        await cluster(context),
+        await cluster(context, ofData),
         ...(await hiddenVolumes(context, options.engine)),
       ];
       context.output.result(findings, () =>
@@ -85,7 +86,7 @@ async function hiddenVolumes(context: CommandContext, engine: string): Promise<F
     });
 }
 
-async function cluster(context: CommandContext): Promise<Finding> {
+async function cluster(context: CommandContext, earlier: readonly Finding[]): Promise<Finding> {
   try {
     const status = await context.admin<ClusterStatus>('GET', '/v1/status');
     const reasons = status.reasons.map(({ message, fix }) => `${message} (${fix})`).join('; ');
@@ -97,6 +98,7 @@ async function cluster(context: CommandContext): Promise<Finding> {
     );
   } catch (error) {
     if (!(error instanceof HoldfastError)) throw error;
-    return finding('cluster', false, '', error.message);
+    const same = earlier.find(({ message }) => message === error.message);
+    return finding('cluster', false, '', same === undefined ? error.message : `see ${same.check}`);
   }
 }

@@ -29,9 +29,10 @@ export class MountWatch {
     this.#path = path;
   }
 
-  /** What each mount did since the last call. Throws NOT_FOUND when there is none. */
+  /** What each mount did since the last call, sorted by path. Throws NOT_FOUND when there is none. */
   async next(): Promise<MountStats[]> {
-    return Promise.all(this.#mounts().map((mount) => this.#ask(mount)));
+    const mounts = this.#mounts().toSorted((a, b) => a.path.localeCompare(b.path));
+    return Promise.all(mounts.map((mount) => this.#ask(mount)));
   }
 
   #mounts(): MountPoint[] {
