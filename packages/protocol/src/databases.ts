@@ -1,7 +1,7 @@
 /** Databases that the volume driver recognizes: two servers that open one on two hosts destroy it. */
 
 /** Their names, for people. */
-export const DATABASES = ['PostgreSQL', 'MySQL', 'MySQL or MariaDB'] as const;
+export const DATABASES = ['PostgreSQL', 'MySQL', 'MySQL or MariaDB', 'Redis or Valkey'] as const;
 
 /** One of {@link DATABASES}. */
 export type Database = (typeof DATABASES)[number];

@@ -38,6 +38,8 @@ describe('advice on databases', () => {
     ['18/docker/PG_VERSION', 'PostgreSQL'],
     ['ibdata1', 'MySQL or MariaDB'],
     ['data/mysql.ibd', 'MySQL'],
+    ['appendonlydir/appendonly.aof.manifest', 'Redis or Valkey'],
+    ['data/appendonly.aof', 'Redis or Valkey'],
   ])('knows one by %s, and tells it once', async (path, server) => {
     put(path);
     for (let look = 0; look < 2; look++) await advice.look(volume('many'));

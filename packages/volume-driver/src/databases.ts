@@ -4,13 +4,16 @@ import type { VolumeBackend, VolumeInfo } from './backend.ts';
 import type { DriverLog } from './log.ts';
 import type { MountRoot } from './mount-root.ts';
 
-/** Where images of PostgreSQL, MySQL and MariaDB put their data, below the root of a volume. */
+/** Where images of databases put their data, below the root of a volume. */
 const FOLDERS = ['', 'data/', 'pgdata/', '18/docker/', '19/docker/', '20/docker/'];
-/** Files that are in the data directory of every such server. */
+/** Names by which the data directory of such a server is known. */
 const FILES: Readonly<Record<string, Database>> = {
   PG_VERSION: 'PostgreSQL',
   'mysql.ibd': 'MySQL',
   ibdata1: 'MySQL or MariaDB',
+  // Not dump.rdb, which is as likely to be a backup.
+  appendonlydir: 'Redis or Valkey',
+  'appendonly.aof': 'Redis or Valkey',
 };
 /** Milliseconds for which it is tried to tell the cluster. */
 const NOTE_MS = 10_000;
