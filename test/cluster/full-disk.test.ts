@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { closeSync, mkdirSync, openSync, readdirSync, rmSync, writeSync } from 'node:fs';
-import { mkdir, open, readFile, rm, unlink, writeFile } from 'node:fs/promises';
+import { closeSync, constants, mkdirSync, openSync, readdirSync, rmSync, writeSync } from 'node:fs';
+import { appendFile, mkdir, open, readFile, rm, unlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -11,6 +11,7 @@ import {
   startLocalCluster,
   until,
 } from '../demo/local-cluster.ts';
+import { Probe } from '../posix/support/probe.ts';
 
 const CUT = fileURLToPath(new URL('../lab/power-cut.pl', import.meta.url));
 const DISK = '256m';
@@ -107,6 +108,29 @@ describe('a peer whose disk is full', () => {
     }
   }
 
+  /** Appends until that is refused. Unlike {@link fill}, it never ends at a refused `open`. */
+  async function appendForEver(path: string): Promise<never> {
+    for (;;) await soon(`appending to ${path}`, appendFile(path, randomBytes(SMALL_BYTES)));
+  }
+
+  /** Flips bytes through a mapping, and in `bytes`: at one place, then at two as a commit of SQLite does. */
+  async function storeTo({ path, bytes }: Kept): Promise<void> {
+    const probe = new Probe();
+    try {
+      const fd = await probe.call('open', path, constants.O_RDWR);
+      const map = await probe.call('mmap', fd, bytes.length);
+      for (const places of [[0], [100, 200]]) {
+        for (const at of places) {
+          bytes[at] = ~bytes[at]!;
+          await probe.call('store', map, at, Buffer.of(bytes[at]));
+        }
+        await expect(probe.call('msync', map), `stores at ${places.join()}`).resolves.toBe(0);
+      }
+    } finally {
+      await probe.close();
+    }
+  }
+
   /** Takes all that is left of a peer's disk; answers how to give it back. */
   function takeTheRest({ dataDirectory }: LocalPeer): () => void {
     const path = join(dataDirectory, 'foreign');
@@ -135,7 +159,7 @@ describe('a peer whose disk is full', () => {
       },
     );
 
-  it('refuses writers, keeps all it has, lets files be removed, and takes writes again', async () => {
+  it('refuses writers, keeps all it has, allows small stores and removals, and takes writes again', async () => {
     const pid = peer.nodePid;
     const fills = await Promise.all(Array.from({ length: WRITERS }, (_, i) => fill(i)));
     for (const { failure } of fills) expect(failure).toMatchObject({ code: 'ENOSPC' });
@@ -146,6 +170,10 @@ describe('a peer whose disk is full', () => {
     // Small files go on in the log and the metadata, but not into the room that removals need.
     const last = await fill(WRITERS, SMALL_BYTES);
     expect(last.failure).toMatchObject({ code: 'ENOSPC' });
+
+    // The first file is removed next. The last is read through a new mount at the end.
+    await expect(appendForEver(kept[0]!.path)).rejects.toMatchObject({ code: 'ENOSPC' });
+    await soon('small stores', storeTo(kept.at(-1)!));
 
     const gone = kept.splice(0, kept.length / 2).map(({ path }) => path);
     gone.push(...last.kept.map(({ path }) => path));

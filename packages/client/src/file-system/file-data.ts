@@ -356,7 +356,9 @@ export class FileData {
       if (extents === undefined) {
         if (options.hold !== undefined && this.#refused.isAtQuota(node.volume))
           await this.#refused.checkRoom(addressOf(volume), node, pieces, context);
-        if (options.hasRepeats !== true && this.#refused.isRefusing(node.volume))
+        // Small stores leave no chunks, and a full disk takes them while it refuses an empty write.
+        const needsChunks = pieces.some(({ bytes }) => bytes.length > LIMITS.inlineBytesMax);
+        if (needsChunks && options.hasRepeats !== true && this.#refused.isRefusing(node.volume))
           await this.#refused.checkShard(node.volume, () =>
             commit({ ...plain, extents: [] }, { ...context, requestId: 0 }),
           );
