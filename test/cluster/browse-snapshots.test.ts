@@ -130,6 +130,8 @@ describe('.snapshots', () => {
     const sparse = join(scratch, 'sparse.tar');
     await done('tar', '--hole-detection=seek', '-cSf', sparse, '-C', past('v', 'first'), 'holes');
     expect(statSync(sparse).size).toBeLessThan(200_000);
+    // This fails if a hole begins within a block.
+    await done('tar', '-tf', sparse);
   });
 
   it('gives the files of each snapshot numbers of their own, hard links the same', async () => {

@@ -10,6 +10,7 @@ import {
   type ViewAnswers,
 } from '@holdfast/protocol';
 import { expect } from 'vitest';
+import type { DataSegment } from './model-content.ts';
 import type { ModelNode } from './model-node.ts';
 
 /** Answers a look at one volume. */
@@ -115,9 +116,10 @@ export class Looks {
       at = end;
       found.push({ from: data.offset, to: at });
     }
-    expect(found).toEqual(node.content.segments(node.size));
-    expect(await this.#dataRanges(ino, node.size)).toEqual(found);
-    for (const { from, to } of found) {
+    const written = node.content.segments(node.size);
+    expect(found).toEqual(inBlocks(written, node.size));
+    expect(await this.#dataRanges(ino, node.size)).toEqual(written);
+    for (const { from, to } of written) {
       for (let at = Math.max(0, from - 10); at < to; at += LIMITS.extentsViewBytesMax) {
         const end = Math.min(to + 10, at + LIMITS.extentsViewBytesMax, node.size);
         const range = { view: 'extents', ino, offset: at, length: end - at } as const;
@@ -140,6 +142,19 @@ export class Looks {
       }),
     );
   }
+}
+
+/** The blocks of 4 KiB that have written bytes, up to the size of the file. */
+function inBlocks(written: readonly DataSegment[], size: number): DataSegment[] {
+  const blocks: { from: number; to: number }[] = [];
+  for (const segment of written) {
+    const from = segment.from - (segment.from % 4_096);
+    const to = Math.min(size, Math.ceil(segment.to / 4_096) * 4_096);
+    const last = blocks.at(-1);
+    if (last !== undefined && last.to >= from) last.to = to;
+    else blocks.push({ from, to });
+  }
+  return blocks;
 }
 
 function expectGapless(extents: readonly Extent[], from: number, to: number): void {

@@ -19,7 +19,7 @@ function part(run: Run, from: number, to: number): Run {
   return { from, to, tag: run.tag, ...(bytes === undefined ? {} : { bytes }) };
 }
 
-/** A segment of data as SEEK_DATA and SEEK_HOLE see it. */
+/** Bytes in a row that were written. */
 export interface DataSegment {
   readonly from: number;
   readonly to: number;

@@ -112,17 +112,18 @@ describe('views', () => {
     expect((await at(0, 0)).extents).toEqual([]);
   });
 
-  it('seek data and holes: allocated zeros are holes, the end of file is one', async () => {
+  it('seek data and holes by blocks: allocated zeros are holes, the end of file is one', async () => {
     const shard = new TestShard();
     const { ino } = shard.create('f');
     const far = 2 ** 43;
-    shard.write(ino, inlineExtent(10, 'ab'), inlineExtent(far, 'cd'));
-    shard.do({ op: 'fallocate', ino, mode: 'allocate', keepSize: true, offset: 0, length: 100 });
+    shard.write(ino, inlineExtent(4_100, 'ab'), inlineExtent(12_000, 'c'), inlineExtent(far, 'de'));
+    shard.do({ op: 'fallocate', ino, mode: 'allocate', keepSize: true, offset: 0, length: 20_000 });
     const seek = async (offset: number, whence: 'data' | 'hole') =>
       (await shard.view({ view: 'seek', ino, offset, whence })).offset;
-    expect(await seek(0, 'data')).toBe(10);
-    expect(await seek(10, 'hole')).toBe(12);
-    expect(await seek(12, 'data')).toBe(far);
+    expect(await seek(0, 'data')).toBe(4_096);
+    expect(await seek(5_000, 'data')).toBe(5_000);
+    expect(await seek(4_096, 'hole')).toBe(12_288);
+    expect(await seek(12_288, 'data')).toBe(far);
     expect(await seek(far, 'hole')).toBe(far + 2);
     expect(await seek(0, 'hole')).toBe(0);
     expect(await shard.viewCode({ view: 'seek', ino, offset: far + 2, whence: 'hole' })).toBe(

@@ -240,6 +240,7 @@ export interface FileSystem {
   ): Promise<void>;
   /** A program has read the file: its access time moves as with `relatime`, on other hosts later. */
   accessed(node: NodeReference): void;
+  /** lseek(2) with SEEK_DATA or SEEK_HOLE, by blocks of 4 KiB. Throws ENXIO at the end of the file, or if no data follows. */
   seek(
     node: NodeReference,
     offset: number,

@@ -56,7 +56,7 @@ type LookAt =
       readonly offset: number;
       readonly whence: 'data' | 'hole';
     }
-  /** Where a range has data, as 'seek' would tell step by step. */
+  /** Where a range has data, to the byte; 'seek' goes by blocks. */
   | {
       readonly view: 'data-ranges';
       readonly ino: InodeNumber;

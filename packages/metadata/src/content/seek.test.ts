@@ -30,7 +30,7 @@ it('does not scan for each region that was cut off', async () => {
   shard.do({ op: 'set-attributes', ino, size: 1 });
   shard.write(ino, inlineExtent(900 * REGION_BYTES, 'far'));
   const scan = vi.spyOn(shard.state, 'scan');
-  const { offset } = await shard.view({ view: 'seek', ino, offset: 1, whence: 'data' });
+  const { offset } = await shard.view({ view: 'seek', ino, offset: 4_096, whence: 'data' });
   expect(offset).toBe(900 * REGION_BYTES);
   expect(scan).toHaveBeenCalledTimes(2);
 });

@@ -10,6 +10,11 @@ import { REGION_BYTES } from './content-editor.ts';
 import { alivePieces } from './content-reader.ts';
 import type { Piece } from './pieces.ts';
 
+/**
+ * Holes begin and end at multiples of this, as on a local disk. lseek(2) does not demand it, but programs do: with other
+ * holes, GNU tar writes a damaged archive and QEMU aborts.
+ */
+const BLOCK_BYTES = 4_096;
 /** Regions in a row that are read without a pause: a file of 1 TiB has a million. */
 const REGIONS_AT_ONCE = 256;
 /** An answer of {@link dataRanges} ends after so many regions, or with the region that makes it so many ranges. */
@@ -18,7 +23,7 @@ const PAGE = { regions: 64, ranges: 4_096 };
 type Seek = Extract<View, { view: 'seek' }>;
 
 /**
- * lseek(2) with SEEK_DATA and SEEK_HOLE. Allocated zeros are a hole: they were never written. Goes
+ * lseek(2) with SEEK_DATA and SEEK_HOLE. A block is data if any byte of it was written; allocated zeros were not. Goes
  * from region to region that exists; the state may change between two of them.
  */
 export async function seek(
@@ -90,10 +95,15 @@ function endedAt(offset: number, size: number, whence: Seek['whence']): { offset
   return { offset: size };
 }
 
+/** Where the first block that a piece touches begins, and where the last one ends. */
+const startOf = ({ at }: Piece): number => at - (at % BLOCK_BYTES);
+const endOf = ({ at, length }: Piece): number =>
+  Math.ceil((at + length) / BLOCK_BYTES) * BLOCK_BYTES;
+
 /** First byte of data at or after `at`; the end of the region when there is none. */
 function dataFrom(pieces: readonly Piece[], at: number): number {
   for (const piece of pieces) {
-    if (piece.source.kind !== 'zero' && piece.at + piece.length > at) return Math.max(piece.at, at);
+    if (piece.source.kind !== 'zero' && endOf(piece) > at) return Math.max(startOf(piece), at);
   }
   return REGION_BYTES;
 }
@@ -101,9 +111,8 @@ function dataFrom(pieces: readonly Piece[], at: number): number {
 function holeFrom(pieces: readonly Piece[], at: number): number {
   let hole = at;
   for (const piece of pieces) {
-    if (piece.at + piece.length <= hole) continue;
-    if (piece.at > hole || piece.source.kind === 'zero') return hole;
-    hole = piece.at + piece.length;
+    if (startOf(piece) > hole) return hole;
+    if (piece.source.kind !== 'zero') hole = Math.max(hole, endOf(piece));
   }
   return hole;
 }

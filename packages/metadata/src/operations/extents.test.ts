@@ -296,8 +296,8 @@ describe('truncation', () => {
     shard.do({ op: 'set-attributes', ino, size: 200 * MiB });
     shard.write(ino, inlineExtent(100 * MiB + 2, 'new'));
     expect(
-      (await shard.view({ view: 'seek', ino, offset: 5 * MiB + 5, whence: 'data' })).offset,
-    ).toBe(100 * MiB + 2);
+      (await shard.view({ view: 'seek', ino, offset: 5 * MiB + 4_096, whence: 'data' })).offset,
+    ).toBe(100 * MiB);
     expect(await check(shard.state)).toEqual([]);
     await shard.reclaimAll(7);
     expect((await shard.attributes(ino)).allocatedBytes).toBe(5 * 10 + 5 + 3);
