@@ -5,7 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { INIT_FLAG } from '@holdfast/fuse-mount';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import type { ListedPage } from '@holdfast/protocol';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { Mounted } from './support/mounted.ts';
 import { Probe } from './support/probe.ts';
 
@@ -183,6 +184,22 @@ describe('a mount', () => {
     expect(stdout.split('\n').length).toBe(10_004);
   });
 
+  it('asks for few entries twice when names are long', async () => {
+    await fs.mkdir(path('long'));
+    const names = Array.from({ length: 1_500 }, (_, n) =>
+      `${n}`.padStart(n < 1_200 ? 255 : 1, 'n'),
+    );
+    for (const name of names) await fs.mkdir(path('long', name));
+    const read = vi.spyOn(mounted.fileSystem, 'readDirectory');
+    const listed = await fs.readdir(path('long'));
+    const pages = await Promise.all(
+      read.mock.results.map(({ value }) => value as Promise<ListedPage>),
+    );
+    read.mockRestore();
+    expect(listed.sort()).toEqual(names.sort());
+    expect(pages.flatMap(({ entries }) => entries).length).toBeLessThan(1.2 * names.length);
+  });
+
   it('coheres a shared mapping with reads and writes', async () => {
     const fd = await probe.call('open', path('mapped'), O_RDWR | O_CREAT);
     await probe.call('write', fd, Buffer.from('before'), 0);
@@ -249,6 +266,17 @@ describe('a mount', () => {
     );
     await probe.call('removexattr', path('xa'), 'user.k');
     await refused(probe.call('getxattr', path('xa'), 'user.k'), 'ENODATA');
+  });
+
+  it('finds data that was only stored into a mapping', async () => {
+    const fd = await probe.call('open', path('stored'), O_RDWR | O_CREAT);
+    await fs.truncate(path('stored'), MIB);
+    const mapping = await probe.call('mmap', fd, MIB);
+    await probe.call('store', mapping, 65_536, Buffer.from('x'));
+    const found = await probe.call('lseek', fd, 0, 3).catch((error: unknown) => error);
+    await probe.call('munmap', mapping);
+    await probe.call('close', fd);
+    expect(found).toBe(65_536);
   });
 
   it('reserves space, punches holes and finds them', async () => {

@@ -295,6 +295,7 @@ export class MountServer {
       ),
       ownerRights: new OwnerRights(),
       listingEnds: new Map(),
+      listedNameBytes: new Map(),
       linksTriedAgain: new Set(),
       hasDirectIo: hasDirectIo(agreement),
       hasAcls: hasAcls(agreement),

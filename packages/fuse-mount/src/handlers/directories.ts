@@ -2,16 +2,19 @@
 import type { ListedPage, NodeReference } from '@holdfast/protocol';
 import type { Reply } from '../device/channel.ts';
 import { encodeOpen } from '../kernel/encode.ts';
-import { cookieOf, Listing, OFFSET_PARENT, OFFSET_SELF } from '../kernel/listing.ts';
+import {
+  cookieOf,
+  entriesThatFit,
+  Listing,
+  meanNameBytes,
+  OFFSET_PARENT,
+  OFFSET_SELF,
+} from '../kernel/listing.ts';
 import type { BodyOf } from '../kernel/requests.ts';
 import type { PendingRequest } from '../pending-request.ts';
 import { done, type HandlerTable, kept, type MountState } from './handler.ts';
 
 type Directories = 'opendir' | 'readdir' | 'readdirplus' | 'releasedir' | 'fsyncdir';
-
-/** Bytes that an entry takes at least, and so how many to ask for. */
-const PLAIN_ENTRY_BYTES = 32;
-const PLUS_ENTRY_BYTES = 160;
 
 /** Handlers of directories. */
 export const DIRECTORY_HANDLERS: HandlerTable<Directories> = {
@@ -25,7 +28,12 @@ export const DIRECTORY_HANDLERS: HandlerTable<Directories> = {
     return encodeOpen(requestId, 0);
   },
 
-  releasedir: async ({ handle }, _request, { fileSystem, handles, listingEnds }) => {
+  releasedir: async (
+    { handle },
+    _request,
+    { fileSystem, handles, listingEnds, listedNameBytes },
+  ) => {
+    listedNameBytes.delete(handle);
     listingEnds.delete(handle);
     const directory = handles.directory(handle);
     if (directory === undefined) return done();
@@ -48,12 +56,10 @@ async function list(
   request: PendingRequest,
   state: MountState,
 ): Promise<Reply> {
-  const { fileSystem, handles, invalidator } = state;
+  const { fileSystem, handles, invalidator, listedNameBytes } = state;
   const plus = body.op === 'readdirplus';
-  const count = Math.max(
-    1,
-    Math.floor(body.length / (plus ? PLUS_ENTRY_BYTES : PLAIN_ENTRY_BYTES)),
-  );
+  // Entries that do not fit are fetched again for the next page.
+  const count = entriesThatFit(body.length, plus, listedNameBytes.get(body.handle));
   // The program may only want names. If it wants more, the kernel looks the entry up.
   request.leavesHolds = true;
   const [parent, page] = await Promise.all([
@@ -61,6 +67,7 @@ async function list(
     fileSystem.readDirectory(request.node, cookieOf(body.offset), count, request),
   ]);
   const entries = withoutNewNames(page, body, state);
+  listedNameBytes.set(body.handle, meanNameBytes(entries));
   const listing = new Listing(body.length, { plus, entries: entries.length });
   if (!addDots(listing, { offset: body.offset, self: request.node, parent }))
     return listing.finish();

@@ -166,13 +166,16 @@ export const FILE_HANDLERS: HandlerTable<Files> = {
     return done();
   },
 
-  lseek: async ({ offset, whence }, request, { fileSystem }) => {
+  lseek: async ({ offset, whence }, request, { fileSystem, handles, mappedPages }) => {
     if (whence !== SEEK.data && whence !== SEEK.hole) {
       throw new HoldfastError('EINVAL', `lseek with whence ${whence}`);
     }
     if (offset > LIMITS.fileBytesMax) throw new HoldfastError('ENXIO');
+    const { node } = request;
+    // Else what was stored into a hole of a mapping would be skipped.
+    if (mappedPages.mayHave(node) && handles.isWritten(node)) await mappedPages.writeBack(node);
     const kind = whence === SEEK.data ? 'data' : 'hole';
-    return encodeOffset(await fileSystem.seek(request.node, offset, kind, request));
+    return encodeOffset(await fileSystem.seek(node, offset, kind, request));
   },
 };
 

@@ -40,6 +40,8 @@ export interface MountState {
   readonly ownerRights: OwnerRights;
   /** For each open directory, the cookie before which its listing ends. */
   readonly listingEnds: Map<number, number>;
+  /** For each open directory, how long the names of its last page were on average. */
+  readonly listedNameBytes: Map<number, number>;
   /** Callers (pid) whose link(2) the kernel is trying for the second time. */
   readonly linksTriedAgain: Set<number>;
   /** Files that bypass the page cache can still be mapped (Linux 6.6). */

@@ -35,6 +35,25 @@ export function cookieOf(offset: bigint): number {
   return offset <= OFFSET_PARENT ? 0 : Number(offset - OFFSET_PARENT);
 }
 
+/** Bytes that a name takes in a reply. */
+function padded(nameBytes: number): number {
+  return Math.ceil(nameBytes / 8) * 8;
+}
+
+/** Bytes that the names of some entries take in a reply, on average; the least possible if there are none. */
+export function meanNameBytes(entries: readonly { readonly name: string }[]): number {
+  if (entries.length === 0) return padded(1);
+  return entries.reduce((sum, { name }) => sum + padded(name.length), 0) / entries.length;
+}
+
+/** How many entries fill `length` bytes, 1 at least. `nameBytes`: see {@link meanNameBytes}. */
+export function entriesThatFit(length: number, plus: boolean, nameBytes = padded(1)): number {
+  return Math.max(
+    1,
+    Math.floor(length / ((plus ? ENTRY_BYTES : 0) + DIRENT_HEADER_BYTES + nameBytes)),
+  );
+}
+
 /** A reply that is filled until an entry no longer fits. */
 export class Listing {
   readonly #reply: Buffer;
@@ -81,7 +100,7 @@ export class Listing {
   /** Takes room for one record; returns where its `fuse_dirent` begins. */
   #reserve(nameBytes: number): number | undefined {
     const entryBytes = this.#isPlus ? ENTRY_BYTES : 0;
-    const bytes = entryBytes + Math.ceil((DIRENT_HEADER_BYTES + nameBytes) / 8) * 8;
+    const bytes = entryBytes + DIRENT_HEADER_BYTES + padded(nameBytes);
     if (this.#at + bytes > this.#reply.length) return undefined;
     const at = this.#at + entryBytes;
     this.#at += bytes;
