@@ -213,6 +213,13 @@ describe.each([
     expect(problems).toEqual(['request.unreadable', ...Array(5).fill('request.refused')]);
   });
 
+  it('are refused without a line in the log when an offset is too large', async () => {
+    await serve(everyMethod(() => {}));
+    kernel.send(request(OPCODE.fallocate, 4n, Buffer.alloc(32).fill(0x3f, 8, 16)));
+    await expect.poll(() => kernel.receive()).toMatchObject([{ errno: ERRNO.EFBIG }]);
+    expect(problems).toEqual([]);
+  });
+
   it('keep their newer id when they are sent again while under way', async () => {
     const release = Promise.withResolvers<void>();
     let calls = 0;

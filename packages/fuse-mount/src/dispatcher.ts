@@ -166,7 +166,8 @@ export class Dispatcher implements ChannelListener {
   }
 
   #refuse(header: RequestHeader, refusal: HoldfastError): void {
-    if (refusal.code !== 'ENOSYS') {
+    // Any program can cause these two, and would fill the log.
+    if (refusal.code !== 'ENOSYS' && refusal.code !== 'EFBIG') {
       const { opcode, length } = header;
       this.#observer.onProblem?.('request.refused', { opcode, length, reason: refusal.message });
     }
