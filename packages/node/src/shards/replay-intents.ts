@@ -91,7 +91,7 @@ export async function replayIntents(
     );
     const refused = whyRefused(result);
     if (refused !== undefined && batches.length > 0)
-      lost(`the shard refuses what it synced: ${refused}`, volume);
+      lost(`the shard refuses what it may have synced: ${refused}`, volume);
   }
   return turn;
 }
