@@ -13,17 +13,19 @@ const STUCK = { ...ADDRESS, shard: 2 as ShardId };
 describe('a session with more commands than numbers', () => {
   let shard: SessionShard;
   let session: Session;
+  let journal: MemoryJournal;
 
   beforeEach(() => {
     vi.useFakeTimers();
     shard = new SessionShard();
+    journal = new MemoryJournal();
     session = new Session({
       cluster: {
         callLeader: (of, method, header) =>
           of === STUCK.shard ? new Promise(() => {}) : shard.callLeader(of, method, header),
         operationWaitMs: WAIT_MS,
       },
-      journal: new MemoryJournal(),
+      journal,
       host: 'h',
       onNotice: () => {},
       volumesOf: async () => [ADDRESS.volume],
@@ -119,7 +121,10 @@ describe('a session with more commands than numbers', () => {
     expect(await next).toMatchObject({ code: 'OVERLOADED' });
   });
 
-  it('does not wait for requests to another shard', async () => {
+  it('does not wait for requests to another shard, also those of an earlier process', async () => {
+    journal.reserve(3);
+    vi.spyOn(journal, 'isInherited').mockImplementation((id) => id === 3);
+    void session.execute(STUCK, create('inherited'), request(3)); // it never ends
     session.sequenceOf(1, STUCK.shard);
     void session.execute(STUCK, create('stuck'), request(2)); // it never ends
     await Promise.all(burst(LIMITS.sessionRequestsMax));

@@ -163,6 +163,7 @@ export class Session {
     const request = context.requestId === 0 ? this.internalContext().requestId : context.requestId;
     // An earlier process may have had it executed, which only the session of then can tell.
     let isUnknown = this.#options.journal.isInherited(request);
+    if (isUnknown) this.#numbers.firstOf(request, address.shard); // opening the session may take long
     try {
       for (;;) {
         const outcome = await this.#executeOnce(address, operation, {
