@@ -15,7 +15,7 @@ import {
 } from '@holdfast/protocol';
 import { ATTRIBUTES_BYTES, ENTRY_BYTES, REPLY_HEADER_BYTES } from './abi.ts';
 import { LOCK_TYPE, MODE_TYPE_MASK } from './flags.ts';
-import { nodeIdHigh, nodeIdLow } from './node-id.ts';
+import { nodeIdHigh, nodeIdLow, writeShownInode } from './node-id.ts';
 import type { RequestHeader } from './requests.ts';
 
 const WORD = 2 ** 32;
@@ -199,8 +199,7 @@ export function writeEntry(
 
 function writeAttributes(reply: Buffer, at: number, answer: NodeAnswer): void {
   const attributes: Attributes = answer.attributes;
-  reply.writeUInt32LE(nodeIdLow(answer.node), at);
-  reply.writeUInt32LE(nodeIdHigh(answer.node), at + 4);
+  writeShownInode(reply, at, answer.node);
   writeSafe(reply, at + 8, attributes.size);
   writeSafe(reply, at + 16, Math.ceil(attributes.allocatedBytes / 512));
   writeTime(reply, at + 24, at + 48, attributes.atimeNs);

@@ -12,7 +12,7 @@
 import { type FileKind, LIMITS, type ListedEntry, type NodeReference } from '@holdfast/protocol';
 import { DIRENT_HEADER_BYTES, ENTRY_BYTES, REPLY_HEADER_BYTES } from './abi.ts';
 import { emptyReply, typeBits, writeEntry } from './encode.ts';
-import { nodeIdHigh, nodeIdLow } from './node-id.ts';
+import { writeShownInode } from './node-id.ts';
 
 /** Offset carried by `.`. */
 export const OFFSET_SELF = 1n;
@@ -109,8 +109,7 @@ export class Listing {
 
   #writeDirent(at: number, entry: Dirent): void {
     const reply = this.#reply;
-    reply.writeUInt32LE(nodeIdLow(entry.node), at);
-    reply.writeUInt32LE(nodeIdHigh(entry.node), at + 4);
+    writeShownInode(reply, at, entry.node);
     reply.writeBigUInt64LE(entry.offset, at + 8);
     reply.writeUInt32LE(entry.name.length, at + 16);
     reply.writeUInt32LE(typeBits(entry.kind) >>> 12, at + 20);

@@ -1,5 +1,5 @@
 /**
- * The kernel's 64-bit node id, which is also `st_ino`, and the place it names:
+ * The kernel's 64-bit node id, from which `st_ino` is made, and the place it names:
  *
  * | bits    | meaning                                    |
  * |---------|--------------------------------------------|
@@ -14,6 +14,8 @@
 import type { InodeNumber, NodeReference, VolumeNumber } from '@holdfast/protocol';
 
 const WORD = 2 ** 32;
+/** From this volume on, ids are above 2^53. So are those of all snapshots. */
+const INEXACT_VOLUMES_FROM = 2 ** 13;
 
 /** The high 32 bits of a node's id. */
 export function nodeIdHigh(node: NodeReference): number {
@@ -23,6 +25,19 @@ export function nodeIdHigh(node: NodeReference): number {
 /** The low 32 bits of a node's id. */
 export function nodeIdLow(node: NodeReference): number {
   return node.ino >>> 0;
+}
+
+/**
+ * Writes a node's `st_ino` or `d_ino`: 8 bytes that no other node has. Below 2^53 that is its id.
+ *
+ * Node.js gives programs `st_ino` as a double, which rounds up to 1,025 larger ids to one. Archivers would take these files
+ * for hard links of each other. So bits 10 … 0 are repeated in bits 39 … 29, by exclusive or. That keeps the first 2^29
+ * inodes at least 2,048 apart.
+ */
+export function writeShownInode(reply: Buffer, at: number, node: NodeReference): void {
+  const repeated = node.volume < INEXACT_VOLUMES_FROM ? 0 : node.ino & 0x7ff;
+  reply.writeInt32LE(nodeIdLow(node) ^ (repeated << 29), at);
+  reply.writeInt32LE(nodeIdHigh(node) ^ (repeated >>> 3), at + 4);
 }
 
 /** The place that an id's words name; ids that were never given out name inodes that do not exist. */
