@@ -302,6 +302,10 @@ describe('one truth on every host', () => {
     },
   );
 
+  it('does not give the list of volumes the link count of a directory without subdirectories', () => {
+    expect(statSync(cluster.peer(0).mountPath).nlink).toBe(1);
+  });
+
   it('shows a new volume everywhere at once, and its removal', () => {
     mkdirSync(join(cluster.peer(0).mountPath, 'fresh'));
     expect(readdirSync(cluster.peer(1).mountPath).sort()).toEqual(['fresh', 'v']);

@@ -56,7 +56,7 @@ export class VolumeList {
       mode: this.#access.mode,
       uid: 0,
       gid: this.#access.gid,
-      nlink: 2,
+      nlink: 1, // not counted; 2 would tell programs that it has no subdirectories
       size: 0,
       allocatedBytes: 0,
       rdev: 0,
