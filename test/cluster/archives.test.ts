@@ -102,6 +102,14 @@ describe('volumes as archives', () => {
     },
   );
 
+  it('go out with --no-sparse as tar in which BusyBox finds a file with holes', async () => {
+    const file = join(scratch, 'dense.tar');
+    await done('volume', 'export', 'original', '--no-sparse', '-o', file);
+    await runProgram('busybox', ['tar', '-xf', file, '-C', scratch, './holes']);
+    const original = readFileSync(join(mounted('original'), 'holes'));
+    expect(readFileSync(join(scratch, 'holes')).equals(original)).toBe(true);
+  });
+
   it('go out as zip that unzip finds right', async () => {
     const file = join(scratch, 'original.zip');
     await done('volume', 'export', 'original', '-o', file);

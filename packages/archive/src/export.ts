@@ -21,6 +21,8 @@ export interface ArchiveCounts {
 /** How a tree is exported. */
 export interface ExportOptions {
   readonly format: ArchiveFormat;
+  /** Whether a tar archive keeps holes, in GNU's format 1.0, which not every `tar` reads. True by default. */
+  readonly sparse?: boolean | undefined;
   readonly onWarning?: ArchiveWarning;
   readonly onProgress?: (counts: ArchiveCounts) => void;
   readonly signal?: AbortSignal;
@@ -37,7 +39,7 @@ export function noCounts(): ArchiveCounts {
  */
 export function exportTree(
   source: TreeSource,
-  { format, onWarning, onProgress, signal }: ExportOptions,
+  { format, sparse = true, onWarning, onProgress, signal }: ExportOptions,
 ): { readonly counts: ArchiveCounts; readonly bytes: AsyncGenerator<Uint8Array> } {
   const counts = noCounts();
   const report = {
@@ -61,7 +63,7 @@ export function exportTree(
       onProgress?.(counts);
     },
   };
-  const plain = format === 'zip' ? zipBytes(source, report) : tarBytes(source, report);
+  const plain = format === 'zip' ? zipBytes(source, report) : tarBytes(source, report, sparse);
   async function* bytes(): AsyncGenerator<Uint8Array> {
     for await (const part of compressed(checked(plain, signal), compressionOf(format))) {
       counts.archiveBytes += part.length;

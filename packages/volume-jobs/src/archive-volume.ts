@@ -29,6 +29,8 @@ export interface ExportRequest {
   /** A path, or `-`. */
   readonly output: string;
   readonly format: ArchiveFormat;
+  /** False: holes become zeros in a tar archive too. */
+  readonly sparse?: boolean;
 }
 
 /**
@@ -37,7 +39,7 @@ export interface ExportRequest {
  */
 export async function exportVolume(
   client: ClusterClient,
-  { name, output, format }: ExportRequest,
+  { name, output, format, sparse }: ExportRequest,
   { onProgress, onWarning, signal }: TransferReport,
 ): Promise<ArchiveCounts> {
   const wanted = parseSnapshotName(name);
@@ -48,7 +50,13 @@ export async function exportVolume(
   try {
     return await withSnapshot(client, of, async ({ root }) => {
       const source = new VolumeSource(client.fileSystem(), root, { signal, isSnapshot: true });
-      const { bytes, counts } = exportTree(source, { format, onProgress, onWarning, signal });
+      const { bytes, counts } = exportTree(source, {
+        format,
+        sparse,
+        onProgress,
+        onWarning,
+        signal,
+      });
       await writeArchive(output, bytes);
       return counts;
     });

@@ -197,13 +197,17 @@ async function* entryBytes(walked: Walked, warn: ArchiveWarning): AsyncGenerator
   }
 }
 
-/** A tree as the bytes of a tar archive. The same tree gives the same bytes. */
-export async function* tarBytes(source: TreeSource, report: WriterReport): AsyncGenerator<Buffer> {
+/** A tree as the bytes of a tar archive. The same tree gives the same bytes. Unless `sparse`, holes become zeros. */
+export async function* tarBytes(
+  source: TreeSource,
+  report: WriterReport,
+  sparse: boolean,
+): AsyncGenerator<Buffer> {
   let total = 0;
   for await (const walked of walk(source, {
     warn: report.onWarning,
     hardLinks: true,
-    holes: true,
+    holes: sparse,
   })) {
     for await (const bytes of entryBytes(walked, report.onWarning)) {
       total += bytes.length;

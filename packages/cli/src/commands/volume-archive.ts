@@ -18,6 +18,7 @@ const PROGRESS_MS = 2_000;
 
 interface ExportCommandOptions {
   readonly output: string;
+  readonly sparse: boolean;
   readonly format?: ArchiveFormat;
 }
 
@@ -48,6 +49,7 @@ function addExport(volume: Command): void {
       outputOf,
     )
     .addOption(formatOption('format of the archive, if the name of the file does not tell'))
+    .option('--no-sparse', 'write holes as zeros; needed for the tar of BusyBox and Alpine')
     .action(async (name: string, options: ExportCommandOptions, command: Command) => {
       const { dataDirectory, output } = contextOf(command);
       const format = options.format ?? formatOfName(options.output);
@@ -56,7 +58,7 @@ function addExport(volume: Command): void {
           'BAD_REQUEST',
           `'${options.output}' does not show the format; add --format with one of ${ARCHIVE_FORMATS.join(', ')}`,
         );
-      const request = { name, output: options.output, format };
+      const request = { name, output: options.output, format, sparse: options.sparse };
       const { exportVolume } = await import('@holdfast/volume-jobs/archive-volume');
       const counts = await transfer(dataDirectory, output, (client, report) =>
         exportVolume(client, request, report),
