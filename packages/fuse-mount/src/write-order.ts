@@ -25,6 +25,10 @@ interface BusyFile {
   readonly writeBacks: Set<Promise<void>>;
 }
 
+interface PageCall extends ByteSpan {
+  readonly key: string;
+}
+
 /**
  * Keeps what programs write and what the kernel writes back of mapped pages (mmap(2)) from undoing each
  * other. Writes go past the page cache, and the kernel writes back whole pages: one that it read just
@@ -35,6 +39,10 @@ interface BusyFile {
 export class WriteOrder {
   readonly #options: WriteOrderOptions;
   readonly #busy = new Map<string, BusyFile>();
+  /** Writes through the kernel's pages that are under way. */
+  readonly #pageWrites = new Map<PageCall, Promise<unknown>>();
+  /** Reads of pages that are under way, and that no such write has met. */
+  readonly #pageReads = new Set<PageCall>();
 
   constructor(options: WriteOrderOptions) {
     this.#options = options;
@@ -64,6 +72,38 @@ export class WriteOrder {
     } finally {
       file.writes.delete(committed.promise);
       this.#forgetIdle(key, file);
+    }
+  }
+
+  /** Runs a write that the kernel has put into its pages. None is dropped: it may keep one locked until the answer. */
+  async writePages<T>(node: NodeReference, range: ByteSpan, change: () => Promise<T>): Promise<T> {
+    const call = { key: nodeKey(node), ...range };
+    for (const read of this.#pageReads) if (overlap(read, call)) this.#pageReads.delete(read);
+    const work = this.write(node, change, () => NO_BYTES);
+    this.#pageWrites.set(call, work);
+    try {
+      return await work;
+    } finally {
+      this.#pageWrites.delete(call);
+    }
+  }
+
+  /**
+   * Reads pages so that they have the bytes of each {@link writePages} that has begun. The kernel unlocks a whole page before it
+   * sends the write (fuse_fill_write_pages), so it can drop that page and read it anew meanwhile. Further writes wait for the read.
+   */
+  async readPages<T>(node: NodeReference, range: ByteSpan, read: () => Promise<T>): Promise<T> {
+    const call = { key: nodeKey(node), ...range };
+    try {
+      for (;;) {
+        this.#pageReads.add(call);
+        const writes = [...this.#pageWrites].filter(([write]) => overlap(write, call));
+        if (writes.length > 0) await Promise.allSettled(writes.map(([, work]) => work));
+        const result = await read();
+        if (this.#pageReads.has(call)) return result;
+      }
+    } finally {
+      this.#pageReads.delete(call);
     }
   }
 
@@ -103,6 +143,10 @@ export class WriteOrder {
   #forgetIdle(key: string, file: BusyFile): void {
     if (file.writes.size === 0 && file.writeBacks.size === 0) this.#busy.delete(key);
   }
+}
+
+function overlap(one: PageCall, other: PageCall): boolean {
+  return one.key === other.key && one.start < other.end && other.start < one.end;
 }
 
 /** What is left of bytes without some ranges of the file. */

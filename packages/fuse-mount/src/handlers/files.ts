@@ -84,7 +84,9 @@ export const FILE_HANDLERS: HandlerTable<Files> = {
     if (!isForCache) request.doneReading = request.answered();
     request.isForCache = isForCache;
     const read = () => fileSystem.read(request.node, offset, room, request);
-    const data = isForCache ? mappedPages.pageIn(request.node, offset, read) : read();
+    const inOrder = () =>
+      state.writeOrder.readPages(request.node, { start: offset, end: offset + room }, read);
+    const data = isForCache ? mappedPages.pageIn(request.node, offset, inOrder) : read();
     const reply = { data: await data };
     if ((openFlags & OPEN_FLAG.noAccessTime) === 0) fileSystem.accessed(request.node);
     return reply;
@@ -103,9 +105,12 @@ export const FILE_HANDLERS: HandlerTable<Files> = {
       return fileSystem.write(request.node, offset, bytes, how, request);
     };
     if (isThroughPages(body, state)) {
-      // Nothing is dropped: the kernel has put the bytes into its pages, and may keep one locked until the answer.
       const through = () => state.mappedPages.writeThrough(request.node, { offset, bytes }, write);
-      await writeOrder.write(request.node, through, () => NO_BYTES);
+      await writeOrder.writePages(
+        request.node,
+        { start: offset, end: offset + bytes.length },
+        through,
+      );
     } else
       await writeOrder.write(
         request.node,
