@@ -71,6 +71,16 @@ describe('POSIX ACLs', () => {
     }
   });
 
+  it('can be removed or emptied where there are none, as `tar --acls` does', async () => {
+    await mkdir(on(0, 'bare'));
+    const change = (...args: string[]) => run('setfattr', [...args, on(0, 'bare')]);
+    for (const name of ['system.posix_acl_access', 'system.posix_acl_default']) {
+      await change('-x', name);
+      await change('-n', name, '-v', '0x02000000');
+    }
+    await expect(change('-x', 'user.none')).rejects.toThrow('No such attribute');
+  });
+
   it('take the place of the umask, and set-group-id from who may not keep it', async () => {
     await mkdir(on(0, 'handed'));
     await run('setfacl', ['-d', '-m', `u:${USER}:rwx,o::rx`, on(0, 'handed')]);

@@ -1,5 +1,5 @@
 /** Operations on extended attributes (xattr(7)). */
-import { aclBitOf, HoldfastError, LIMITS, type RequestContext } from '@holdfast/protocol';
+import { aclBitOf, codeOf, HoldfastError, LIMITS, type RequestContext } from '@holdfast/protocol';
 import { CAPABILITY, callerOf } from '../device/caller.ts';
 import { REPLY_HEADER_BYTES } from '../kernel/abi.ts';
 import { encodeLength, encodeNames } from '../kernel/encode.ts';
@@ -44,7 +44,10 @@ export const XATTR_HANDLERS: HandlerTable<Xattrs> = {
     requireServed(name, state);
     await change(name, request, state, (context) =>
       state.fileSystem.removeXattr(request.node, name, context),
-    );
+    ).catch((error: unknown) => {
+      // As on ext4, removing an ACL that is not there succeeds. The kernel also sends this when an empty one is set.
+      if (aclBitOf(name) === 0 || codeOf(error) !== 'ENODATA') throw error;
+    });
     return done();
   },
 };
