@@ -197,7 +197,7 @@ async function* entryBytes(walked: Walked, warn: ArchiveWarning): AsyncGenerator
   }
 }
 
-/** A tree as the bytes of a tar archive. The same tree gives the same bytes. Unless `sparse`, holes become zeros. */
+/** A tree as the bytes of a tar archive. The same tree gives the same bytes. Holes become zeros when `sparse` is false. */
 export async function* tarBytes(
   source: TreeSource,
   report: WriterReport,
