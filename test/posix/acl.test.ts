@@ -169,6 +169,8 @@ describe('POSIX ACLs', () => {
     await refused('system.posix_acl_access', minimal.slice(0, -16), 'EINVAL');
     await refused('system.posix_acl_access', `03${minimal.slice(2)}`, 'ENOTSUP');
     await refused('system.other', '00', 'ENOTSUP');
+    for (const name of ['other.name', 'user', 'username']) await refused(name, '00', 'ENOTSUP');
+    await refused('user.', '00', 'EINVAL');
     const many = Array.from({ length: 508 }, (_, index) => `u:${index + 1}:r`).join(',');
     await expect(run('setfacl', ['-m', many, on(0, 'plain')])).rejects.toThrow(/too long/);
     await run('setfacl', ['-m', many.replace(/,[^,]*$/, ''), on(0, 'plain')]);

@@ -9,6 +9,8 @@ import { done, type HandlerTable, type MountState } from './handler.ts';
 
 type Xattrs = 'getxattr' | 'setxattr' | 'listxattr' | 'removexattr';
 
+const NAMESPACES = ['user.', 'trusted.', 'security.', 'system.'];
+
 /** Handlers of extended attributes. */
 export const XATTR_HANDLERS: HandlerTable<Xattrs> = {
   getxattr: async ({ name, length }, request, state) => {
@@ -23,6 +25,7 @@ export const XATTR_HANDLERS: HandlerTable<Xattrs> = {
 
   setxattr: async ({ name, value, flags, killSetGroup }, request, state) => {
     requireServed(name, state);
+    requireNamespace(name);
     if (value.length > LIMITS.xattrValueBytesMax) throw new HoldfastError('E2BIG');
     const options = { mode: setMode(flags), ...(killSetGroup && { killSetGroup }) };
     await change(name, request, state, (context) =>
@@ -73,6 +76,17 @@ function visibleTo({ pid }: PendingRequest, names: readonly string[]): readonly 
 function requireServed(name: string, { hasAcls }: MountState): void {
   if (name.startsWith('system.') && !(hasAcls && aclBitOf(name) !== 0)) {
     throw new HoldfastError('ENOTSUP', `extended attribute ${name} has no meaning here`);
+  }
+}
+
+/**
+ * For other names the kernel checks only the mode, so anybody could put them on any symbolic link or sticky directory.
+ * Those that a volume has already can still be read and removed.
+ */
+function requireNamespace(name: string): void {
+  if (NAMESPACES.includes(name)) throw new HoldfastError('EINVAL', `no name after ${name}`);
+  if (!NAMESPACES.some((namespace) => name.startsWith(namespace))) {
+    throw new HoldfastError('ENOTSUP', `extended attribute ${name} is in no known namespace`);
   }
 }
 
