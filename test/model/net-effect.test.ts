@@ -31,10 +31,27 @@ function* operationsOf(random: Random): Generator<Operation> {
     const extents = [inlineExtent(place(), `${left}`.repeat(random.between(1, 4)))];
     const how = random.pick([{}, {}, { append: true }, { keepSize: true }, { claimsBlocks: true }]);
     yield { op: 'write-extents', ino, extents, append: false, killPrivileges: seldom(), ...how };
+    while (random.chance(0.6)) yield changeOfAttributes(random);
   }
   if (random.chance(0.7)) return;
   yield { op: 'unlink', ...NAME };
   yield { op: 'release-orphans', inos: [ino] };
+}
+
+function changeOfAttributes(random: Random): Operation {
+  const id = random.between(0, 2);
+  const time = random.pick(['now', BigInt(id)] as const);
+  const mode = random.pick([0o644, 0o600, 0o4755, 0o2755, 0o2644]);
+  const changes = [{ mode }, { mode }, { uid: id }, { gid: id }, { atime: time }, { mtime: time }];
+  const change = { ...random.pick(changes), ...(random.chance(0.2) && random.pick(changes)) };
+  return { op: 'set-attributes', ino, ...change, killPrivileges: random.chance(0.2) };
+}
+
+/** Names the owner and the group that the file has now, as a mount does. */
+async function withConditions(operation: Operation, shard: TestShard): Promise<Operation> {
+  if (operation.op !== 'set-attributes' || operation.size !== undefined) return operation;
+  const { uid, gid } = await shard.attributes(ino);
+  return { ...operation, asOwner: uid, ifGroup: gid };
 }
 
 /** What programs can see, and the number of the next inode. */
@@ -57,10 +74,11 @@ async function seenOf(shard: TestShard): Promise<unknown> {
 it('a shard that gets only the net effect of a batch shows the same as one that gets each step', async () => {
   for (let seed = SEED; seed < SEED + RUNS; seed++) {
     const [each, net] = [new TestShard(), new TestShard()];
-    const steps = [...operationsOf(new Random(seed))].map((operation): AnsweredStep => {
-      const answer = each.do(operation);
-      return { operation, answer, timeNs: each.nowNs };
-    });
+    const steps: AnsweredStep[] = [];
+    for (const planned of operationsOf(new Random(seed))) {
+      const operation = await withConditions(planned, each);
+      steps.push({ operation, answer: each.do(operation), timeNs: each.nowNs });
+    }
     for (const { operation, timeNs } of netEffect(steps)) net.do(operation, { timeNs });
     expect(await seenOf(net), `HOLDFAST_SEED=${seed}`).toEqual(await seenOf(each));
   }

@@ -42,6 +42,18 @@ it('joins writes, without those that are overwritten as a whole', () => {
   expect(net(...extents.map((extent) => write(extent)))).toEqual([write(...extents.slice(1))]);
 });
 
+it.each([
+  ['file', 1],
+  ['directory', 3],
+] as const)('makes of the times, owner and mode of a %s %i steps', (kind, count) => {
+  const attributes = { kind, mode: 0o644, uid: 5, mtimeNs: 7n } as Attributes;
+  const steps = [{ mtime: 7n }, { uid: 5 }, { mode: 0o644 }].map((change) => {
+    const operation = { op: 'set-attributes', ino, ...change } as const;
+    return { timeNs: 1n, operation, answer: { attributes } };
+  });
+  expect(netEffect(steps)).toHaveLength(count);
+});
+
 it('puts what was appended where it went, at the time of the last write', () => {
   const operation = { ...write(text(0, 'a')), append: true };
   const steps = [7, 8].map((offset) => ({ timeNs: BigInt(offset), operation, answer: { offset } }));

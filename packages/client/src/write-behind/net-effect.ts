@@ -10,13 +10,15 @@ import {
   type OperationAnswer,
 } from '@holdfast/protocol';
 import type { AnsweredStep } from './log-records.ts';
+import { withNetAttributes } from './net-attributes.ts';
 import { withNetLocks } from './net-locks.ts';
 import { withNetRewrites } from './net-rewrites.ts';
 import { bytesOf, filesOfStep, SMALL_FILE_BYTES_MAX, type WriteExtents } from './steps.ts';
 
 /** Steps after which programs see the same files, times and locks as after `steps`. */
 export function netEffect(steps: readonly AnsweredStep[]): readonly AnsweredStep[] {
-  return withNetRewrites(withWritesJoined(withNetLocks(withoutWritesToTemporaries(steps))));
+  const joined = withWritesJoined(withNetLocks(withoutWritesToTemporaries(steps)));
+  return withNetAttributes(withNetRewrites(joined));
 }
 
 /** Nobody can read a file any more that was made, removed and closed: such as the journal of each commit of SQLite. */
