@@ -144,8 +144,11 @@ export class Dispatcher implements ChannelListener {
   }
 
   #forget(nodes: readonly ForgottenNode[]): void {
-    const { fileSystem } = this.#state();
-    for (const { node, times } of nodes) fileSystem.forgotten(node, times);
+    const { fileSystem, freshEntries } = this.#state();
+    for (const { node, times } of nodes) {
+      fileSystem.forgotten(node, times);
+      freshEntries.forget(node);
+    }
   }
 
   onEnd(error: HoldfastError | undefined): void {

@@ -21,6 +21,7 @@ import { UnansweredRequests } from './device/unanswered-requests.ts';
 import { Dispatcher, type MountObserver } from './dispatcher.ts';
 import { EndedLocks } from './ended-locks.ts';
 import type { VolumeFences } from './fences.ts';
+import { FreshEntries } from './fresh-entries.ts';
 import type { MountState } from './handlers/handler.ts';
 import { OpenHandles } from './handles.ts';
 import { Invalidator } from './invalidate.ts';
@@ -104,6 +105,7 @@ export class MountServer {
     nowMs: () => performance.now(),
   });
   readonly #writeLocks = new WriteLocks();
+  readonly #freshEntries = new FreshEntries();
   readonly #unlockedStores = new UnlockedStores({
     isHeld: (node) => this.#options.fileSystem.holdOf(node, true) !== undefined,
     inTime: (writingBack) => this.#inTime(writingBack),
@@ -240,7 +242,10 @@ export class MountServer {
     }
     if (what.what === 'hold') return this.#inTime(this.#unlockedStores.writeBack(what.volume));
     if (what.what === 'overdue') return this.#mappedPages.overdue(what);
-    if (what.what === 'volume') this.#mappedPages.forget(what.volume);
+    if (what.what === 'volume') {
+      this.#mappedPages.forget(what.volume);
+      this.#freshEntries.forgetVolume(what.volume);
+    }
     await this.#slowDrops.watch(this.#invalidator.invalidate(what));
   }
 
@@ -294,6 +299,7 @@ export class MountServer {
         this.#channel.notify(encodeDropEntry(parent, name)),
       ),
       ownerRights: new OwnerRights(),
+      freshEntries: this.#freshEntries,
       listingEnds: new Map(),
       listedNameBytes: new Map(),
       linksTriedAgain: new Set(),

@@ -56,7 +56,7 @@ async function list(
   request: PendingRequest,
   state: MountState,
 ): Promise<Reply> {
-  const { fileSystem, handles, invalidator, listedNameBytes } = state;
+  const { fileSystem, freshEntries, handles, invalidator, listedNameBytes } = state;
   const plus = body.op === 'readdirplus';
   // Entries that do not fit are fetched again for the next page.
   const count = entriesThatFit(body.length, plus, listedNameBytes.get(body.handle));
@@ -71,10 +71,18 @@ async function list(
   const listing = new Listing(body.length, { plus, entries: entries.length });
   if (!addDots(listing, { offset: body.offset, self: request.node, parent }))
     return listing.finish();
+  const nowMs = performance.now();
+  // The kernel asks for attributes with the next page only when a program has used some that came with this one.
+  const firstOfMore = page.end ? undefined : entries[0];
   for (const entry of entries) {
-    const told = entry.isHeld ? entry : kept(entry, state);
+    const isFresh = entry !== firstOfMore && freshEntries.has(request.node, entry, nowMs);
+    if (!plus || entry.isHeld || isFresh) {
+      if (listing.addName(entry)) continue;
+      break;
+    }
+    const told = kept(entry, state);
     if (!listing.add(told, handles.generation(entry.node))) break;
-    if (!plus || entry.isHeld) continue;
+    freshEntries.told(request.node, told, nowMs);
     state.movedDirectories.told({ parent: request.node, name: entry.name }, entry);
     invalidator.nameAnswered(request, entry.name, entry);
   }

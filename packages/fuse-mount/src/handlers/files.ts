@@ -150,6 +150,7 @@ export const FILE_HANDLERS: HandlerTable<Files> = {
     const { endedLocks, fileSystem, handles, lockOwners, mappedPages } = state;
     const file = handles.get(handle);
     if (file === undefined) return done();
+    state.freshEntries.forget(node); // a read or a write has made the kernel drop its attributes
     if ((releaseFlags & RELEASE_FLOCK_UNLOCK) !== 0 || lockOwners.mayHoldFlock(handle)) {
       await endedLocks.giveUp({ node, family: 'flock', owner: String(handle) });
     }

@@ -4,6 +4,7 @@ import type { AppendOrder } from '../append-order.ts';
 import type { RingPollers } from '../device/async-callers.ts';
 import type { Reply } from '../device/channel.ts';
 import type { EndedLocks } from '../ended-locks.ts';
+import type { FreshEntries } from '../fresh-entries.ts';
 import type { OpenHandles } from '../handles.ts';
 import type { Invalidator } from '../invalidate.ts';
 import { emptyReply, encodeAttributes, encodeEntry } from '../kernel/encode.ts';
@@ -38,6 +39,7 @@ export interface MountState {
   readonly movedNames: MovedNames;
   readonly movedDirectories: MovedDirectories;
   readonly ownerRights: OwnerRights;
+  readonly freshEntries: FreshEntries;
   /** For each open directory, the cookie before which its listing ends. */
   readonly listingEnds: Map<number, number>;
   /** For each open directory, how long the names of its last page were on average. */

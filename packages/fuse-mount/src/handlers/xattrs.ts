@@ -10,6 +10,7 @@ import { done, type HandlerTable, type MountState } from './handler.ts';
 type Xattrs = 'getxattr' | 'setxattr' | 'listxattr' | 'removexattr';
 
 const NAMESPACES = ['user.', 'trusted.', 'security.', 'system.'];
+const SELINUX_LABEL = 'security.selinux';
 
 /** Handlers of extended attributes. */
 export const XATTR_HANDLERS: HandlerTable<Xattrs> = {
@@ -17,7 +18,8 @@ export const XATTR_HANDLERS: HandlerTable<Xattrs> = {
     requireServed(name, state);
     const get = (): Promise<Uint8Array> => state.fileSystem.getXattr(request.node, name, request);
     const isAcl = aclBitOf(name) !== 0;
-    const data = await (isAcl ? state.invalidator.askingAcl(request.node, get) : get());
+    const asking = isAcl ? state.invalidator.askingAcl(request.node, get) : get();
+    const data = await (name === SELINUX_LABEL ? asking.catch(refuseLabel) : asking);
     if (length === 0) return encodeLength(data.length);
     if (data.length > length) throw new HoldfastError('ERANGE');
     return { data: [data] };
@@ -54,6 +56,14 @@ export const XATTR_HANDLERS: HandlerTable<Xattrs> = {
     return done();
   },
 };
+
+/**
+ * GNU `ls -l` asks each file for its label, until a file system says that it has none. The kernel caches no such answer:
+ * docs/decisions/0026-ls-asks-less.md.
+ */
+function refuseLabel(error: unknown): never {
+  throw codeOf(error) === 'ENODATA' ? new HoldfastError('ENOTSUP') : error;
+}
 
 /** Only the owner may change an ACL. */
 function change(

@@ -192,9 +192,9 @@ describe('Listing', () => {
     );
   });
 
-  it('gives the kernel only the name of a held entry', () => {
+  it('gives the kernel only the name of an entry, when asked to', () => {
     const listing = new Listing(160, { plus: true });
-    listing.add({ ...entry, isHeld: true }, 0);
+    listing.addName(entry);
     expect(body(listing.finish())).toBe(`${'00'.repeat(128)}${dirent}61ff630000000000`);
   });
 

@@ -76,19 +76,19 @@ export class Listing {
     return true;
   }
 
-  /** An entry of the file system, with its node's generation. False when it does not fit. */
-  add(entry: ListedEntry, generation: number): boolean {
-    const at = this.#reserve(entry.name.length);
+  /** An entry without attributes: with node id 0, as for the dots, the kernel takes only the name. False when it does not fit. */
+  addName({ name, node, cookie, attributes: { kind } }: ListedEntry): boolean {
+    const at = this.#reserve(name.length);
     if (at === undefined) return false;
-    // With node id 0, as for the dots, the kernel takes only the name.
-    if (this.#isPlus && !entry.isHeld) writeEntry(this.#reply, at - ENTRY_BYTES, entry, generation);
-    const offset = BigInt(entry.cookie) + OFFSET_PARENT;
-    this.#writeDirent(at, {
-      name: entry.name,
-      node: entry.node,
-      kind: entry.attributes.kind,
-      offset,
-    });
+    this.#writeDirent(at, { name, node, kind, offset: BigInt(cookie) + OFFSET_PARENT });
+    return true;
+  }
+
+  /** An entry with its node's generation and its attributes, if the reply has these. False when it does not fit. */
+  add(entry: ListedEntry, generation: number): boolean {
+    const at = this.#at;
+    if (!this.addName(entry)) return false;
+    if (this.#isPlus) writeEntry(this.#reply, at, entry, generation);
     return true;
   }
 
