@@ -22,8 +22,6 @@ beforeEach(async () => {
   for (const name of NAMES) await fs.writeFile(mounted.path(name), 'old');
   mounted.fileSystem.validMs = 6_000;
   volume = (await mounted.fileSystem.lookup({ volume: 0, ino: 1 } as never, 'v')).node;
-  // A slow machine must not end the time for which entries are fresh.
-  vi.spyOn(performance, 'now').mockReturnValue(performance.now());
 });
 afterEach(async () => {
   vi.restoreAllMocks();
@@ -39,6 +37,8 @@ async function listed(...ops: readonly string[]): Promise<{ text: string; reques
 }
 
 it('ls -l asks no file for more than its ACL, and only the first time', async () => {
+  // A slow machine must not end the time for which entries are fresh.
+  vi.spyOn(performance, 'now').mockReturnValue(performance.now());
   const first = await listed('lookup', 'getattr', 'getxattr');
   expect(first.requests).toBeLessThan(NAMES.length + FEW);
   const again = await listed('lookup', 'getattr', 'getxattr');
