@@ -5,6 +5,7 @@ import {
   type Invalidation,
   type NodeAnswer,
   type NodeReference,
+  SET_ID,
   SNAPSHOT_NUMBERS_FROM,
   type VolumeNumber,
 } from '@holdfast/protocol';
@@ -53,9 +54,6 @@ interface Expiry {
   /** Keys of those that may still have time left. Undefined before the first notices: any may. */
   valid?: Set<string>;
 }
-
-/** Set-user-id and set-group-id. */
-const SET_ID = 0o6000;
 
 /** Inodes whose ACLs the kernel may have kept; the longest unused is dropped first, there too. */
 const ACLS_MAX = 65_536;

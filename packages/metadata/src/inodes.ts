@@ -5,6 +5,7 @@ import {
   type InodeNumber,
   LIMITS,
   SET_GROUP_ID,
+  SET_USER_ID,
 } from '@holdfast/protocol';
 import { type Context, changeVolume, volumeOf } from './context.ts';
 import { takeOwnNumber } from './held/own-hold.ts';
@@ -132,7 +133,6 @@ export function attributesOf({ ino, record }: Inode): Attributes {
   };
 }
 
-const SET_USER_ID = 0o4000;
 const GROUP_EXECUTE = 0o010;
 
 /**

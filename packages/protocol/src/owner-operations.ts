@@ -7,6 +7,12 @@ export const STICKY = 0o1000;
 /** The set-group-id bit of a mode. */
 export const SET_GROUP_ID = 0o2000;
 
+/** The set-user-id bit of a mode. */
+export const SET_USER_ID = 0o4000;
+
+/** Both of them. */
+export const SET_ID = SET_USER_ID | SET_GROUP_ID;
+
 /** A time stamp given by the caller, or the command's own time. */
 export type TimeStamp = bigint | 'now';
 

@@ -1,12 +1,9 @@
 /** `tar`, `cp -a` and `rsync` set the times, the owner and the mode of a file with a call each. One step can do all three. */
-import type { Attributes, InodeNumber, Operation } from '@holdfast/protocol';
+import { type Attributes, type InodeNumber, type Operation, SET_ID } from '@holdfast/protocol';
 import type { AnsweredStep } from './log-records.ts';
 import { filesOfStep } from './steps.ts';
 
 type SetAttributes = Extract<Operation, { op: 'set-attributes' }>;
-
-/** Set-user-id and set-group-id. */
-const SET_ID = 0o6000;
 
 /** Changes of a file's attributes between which nothing else was done to it become one, at the place and time of the last. */
 export function withNetAttributes(steps: readonly AnsweredStep[]): readonly AnsweredStep[] {
