@@ -59,6 +59,7 @@ export class LocalPeer {
   readonly #detached: boolean;
   #node: ChildProcess | undefined;
   #mount: ChildProcess | undefined;
+  #backupWorker: ChildProcess | undefined;
 
   /** `dataDirectory`: that of another peer, which runs; this one is but a mount more. */
   constructor(
@@ -140,6 +141,11 @@ export class LocalPeer {
     return pid;
   }
 
+  /** Starts the part that makes scheduled backups. It stops with the peer. */
+  startBackupWorker(): void {
+    this.#backupWorker = this.#spawn('backup-worker', ['backup', 'worker']);
+  }
+
   /** Stops mount and peer in order. */
   async stop(): Promise<void> {
     await this.stopMount();
@@ -165,6 +171,7 @@ export class LocalPeer {
 
   /** Stops the storage peer in order. */
   async stopNode(): Promise<void> {
+    await end(this.#backupWorker, 'SIGTERM');
     await end(this.#node, 'SIGTERM');
     this.#node = undefined;
   }

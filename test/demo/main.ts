@@ -118,8 +118,9 @@ try {
   }
   if (options.once) await stop(0);
   else {
+    cluster.peer(0).startBackupWorker();
     say(
-      `the cluster stays up: try ${cluster.peers.map((peer) => join(peer.mountPath, 'demo')).join(', ')}`,
+      `the cluster stays up; each host's /mnt/cluster is here: ${cluster.peers.map((peer) => peer.mountPath).join(', ')}`,
     );
     say(
       `and: bin/holdfast --data ${cluster.peer(0).dataDirectory} status   (Ctrl-C ends it and cleans up)`,

@@ -15,6 +15,7 @@ describe('progress', () => {
     });
     expect(progressOf(done, expected, 1_000)).not.toHaveProperty('secondsLeft');
     expect(progressOf({ files: 0, bytes: 0 }, expected, 10_000)).not.toHaveProperty('secondsLeft');
+    expect(progressOf({ files: 1, bytes: 4 }, expected, 10_000)).not.toHaveProperty('secondsLeft');
     expect(progressOf(done, {}, 10_000)).toEqual(done);
   });
 

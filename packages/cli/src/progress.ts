@@ -8,6 +8,8 @@ const TERMINAL_MS = 200;
 const LINES_MS = 2_000;
 /** Milliseconds of work before a guess is made of what is left. */
 const GUESS_AFTER_MS = 2_000;
+/** Nor is one made before this share of the bytes is done: the first small files say nothing about the speed. */
+const GUESS_FROM_SHARE = 0.001;
 
 /** What a progress line says. */
 export interface WorkProgress extends Done {
@@ -24,7 +26,8 @@ export function progressOf(done: Done, expected: ExpectedWork, elapsedMs: number
     ...(files === undefined ? {} : { filesExpected: Math.max(files, done.files) }),
     ...(bytes === undefined ? {} : { bytesExpected: Math.max(bytes, done.bytes) }),
   };
-  if (bytes === undefined || done.bytes === 0 || elapsedMs < GUESS_AFTER_MS) return known;
+  if (bytes === undefined || elapsedMs < GUESS_AFTER_MS) return known;
+  if (done.bytes <= bytes * GUESS_FROM_SHARE) return known;
   const left = Math.max(0, bytes - done.bytes);
   return { ...known, secondsLeft: Math.ceil((left * elapsedMs) / done.bytes / 1_000) };
 }

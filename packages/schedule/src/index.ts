@@ -5,6 +5,7 @@ export {
   dueSince,
   type JobChoice,
   type JobProgress,
+  jobProgress,
   periodOf,
   retryPauseMs,
 } from './job-plan.ts';

@@ -1,4 +1,5 @@
 /** Jobs that schedules ask for: when each is due, and which may run beside which. Pure. */
+import type { JobRuns } from '@holdfast/protocol';
 import type { Schedule } from './cron.ts';
 
 /** Milliseconds before a job that failed is tried again: after the first failure, and at most. */
@@ -21,6 +22,17 @@ export interface JobProgress {
   /** Tries since the last run that was done, and when the last of them ended. */
   readonly failures: number;
   readonly failedMs?: number;
+}
+
+/** The progress of a job, from what the registry keeps of its runs. */
+export function jobProgress({ since, due, askedAt, failures, failedAt }: JobRuns): JobProgress {
+  return {
+    sinceMs: Date.parse(since),
+    ...(due !== undefined && { doneMs: Date.parse(due) }),
+    ...(askedAt !== undefined && { askedMs: Date.parse(askedAt) }),
+    failures,
+    ...(failedAt !== undefined && { failedMs: Date.parse(failedAt) }),
+  };
 }
 
 /** Milliseconds between a failure and the next try: longer each time. `failures`: 1 and more. */

@@ -88,7 +88,7 @@ export class EngineApi {
       const options = { socketPath: this.#socketPath, method, path, signal, headers };
       const asked = request(options, resolve);
       asked.once('error', (cause) => {
-        const message = `the engine at ${this.#socketPath} does not answer: ${cause.message}`;
+        const message = `the engine at ${this.#socketPath} does not answer (${cause.message}); is Docker running on this host?`;
         reject(new HoldfastError('UNREACHABLE', message, { cause }));
       });
       if (body instanceof Readable) pipeline(body, asked, () => {});

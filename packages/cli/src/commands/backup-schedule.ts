@@ -1,10 +1,12 @@
-import { HoldfastError, type JobRuns, type VolumeRecord } from '@holdfast/protocol';
-import { Schedule } from '@holdfast/schedule';
+import { countText, HoldfastError, type JobRuns, type VolumeRecord } from '@holdfast/protocol';
+import { dueJob, jobProgress, Schedule } from '@holdfast/schedule';
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
 import { addShowAndRemove, changePolicy, volumeRoute } from '../volume-schedules.ts';
 import { addKeepOptions, type KeepOptions, keepText } from './backup-keep.ts';
 import { backupText } from './backup-period.ts';
+
+const WHO_RUNS = "a host with 'holdfast run' or 'holdfast backup worker' has to take it";
 
 interface SetOptions extends KeepOptions {
   readonly repo?: string;
@@ -71,10 +73,15 @@ function shownOf({ name, policy, backupRuns, lastBackup }: VolumeRecord): object
 /** What a schedule of jobs has done and does, a line each. */
 export function runLines(text: string, runs: JobRuns, nowMs: number): string[] {
   const { claim, doneAt, done, failures, failedAt = '-', failure = '-' } = runs;
-  const nextMs = Schedule.parse(text).next(nowMs);
+  const schedule = Schedule.parse(text);
+  const nextMs = schedule.next(nowMs);
+  const dueMs = claim === undefined ? dueJob(schedule, jobProgress(runs), nowMs) : undefined;
   return [
     `schedule:    ${text} (UTC), since ${runs.since}`,
-    `last done:   ${doneAt ?? 'never'} (${done} runs)`,
+    `last done:   ${doneAt ?? 'never'} (${countText(done, 'run')})`,
+    ...(dueMs === undefined
+      ? []
+      : [`waiting:     the run of ${new Date(dueMs).toISOString()}; ${WHO_RUNS}`]),
     ...(claim === undefined ? [] : [`running:     on ${claim.host} since ${claim.since}`]),
     ...(failures === 0 ? [] : [`failed:      ${failures} times, last ${failedAt}: ${failure}`]),
     `next due:    ${nextMs === undefined ? 'never' : new Date(nextMs).toISOString()}`,

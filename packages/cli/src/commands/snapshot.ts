@@ -1,5 +1,10 @@
 import { stopReason } from '@holdfast/host/stop-signal';
-import { HoldfastError, parseSnapshotName, parseWholeSnapshotName } from '@holdfast/protocol';
+import {
+  countText,
+  HoldfastError,
+  parseSnapshotName,
+  parseWholeSnapshotName,
+} from '@holdfast/protocol';
 import { connectToCluster } from '@holdfast/volume-jobs/this-host';
 import type { Command } from 'commander';
 import { between, type CommandOptions, withCommands } from '../command-options.ts';
@@ -84,7 +89,7 @@ function addRemove(snapshot: Command): void {
         `snapshot ${volume}@${name} removed`,
         ...(gone.clones === 0
           ? []
-          : [`its space comes back with the last of its ${gone.clones} clones`]),
+          : [`its space comes back when its clones are gone; it has ${gone.clones}`]),
       ]);
     });
 }
@@ -122,6 +127,6 @@ export function snapshotLines(found: Awaited<ReturnType<typeof listSnapshots>>):
   return found.map((snapshot) => {
     const { name, createdAt, clones } = snapshot;
     const own = `${ownText(snapshot)} of its own`;
-    return `  @${name}: ${createdAt}, ${own}${clones === 0 ? '' : `, ${clones} clones`}`;
+    return `  @${name}: ${createdAt}, ${own}${clones === 0 ? '' : `, ${countText(clones, 'clone')}`}`;
   });
 }

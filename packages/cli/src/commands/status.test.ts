@@ -70,10 +70,10 @@ describe('holdfast status', () => {
     ];
     const lines = statusLines({ ...status, backups, repositories });
     expect(lines.slice(-7)).toEqual([
-      'VOLUME  BACKUP EVERY  LAST  SIZE  SENT  VERIFIED  NEXT                      STATE',
-      'a       none          none  -     -     no        2026-11-23T21:00:00.000Z  failed 4 times, overdue',
-      'b       none          none  -     -     no        2026-11-23T21:00:00.000Z  runs on h2: 2 KiB of 4 KiB, ok',
-      'c       none          none  -     -     no        2026-11-23T21:00:00.000Z  waits until the volume is filled, ok',
+      'VOLUME  OVERDUE AFTER  LAST  SIZE  SENT  VERIFIED  NEXT                      STATE',
+      'a       none           none  -     -     no        2026-11-23T21:00:00.000Z  failed 4 times, overdue',
+      'b       none           none  -     -     no        2026-11-23T21:00:00.000Z  runs on h2: 2 KiB of 4 KiB, ok',
+      'c       none           none  -     -     no        2026-11-23T21:00:00.000Z  waits until the volume is filled, ok',
       '',
       'REPOSITORY  PRUNED  NEXT                      VERIFIED   NEXT  STATE',
       'r           never   2026-11-23T21:00:00.000Z  by nobody  -     0 problems, runs on h1',
@@ -108,9 +108,9 @@ describe('holdfast status', () => {
       { volume: 'db', last, verification, isOverdue: false },
     ];
     expect(statusLines({ ...status, backups }).slice(-3)).toEqual([
-      'VOLUME  BACKUP EVERY  LAST     SIZE   SENT  VERIFIED    NEXT  STATE',
-      'new     1d            none     -      -     no          -     overdue',
-      'db      none          2 h ago  2 KiB  20 B  0 problems  -     ok',
+      'VOLUME  OVERDUE AFTER  LAST     SIZE   SENT  VERIFIED    NEXT  STATE',
+      'new     1d             none     -      -     no          -     overdue',
+      'db      none           2 h ago  2 KiB  20 B  0 problems  -     ok',
     ]);
   });
 

@@ -141,7 +141,10 @@ function backupLines({ backups }: ClusterStatus, nowMs: number): string[] {
   const rest = backups.length - rows.length;
   return [
     '',
-    ...table(['VOLUME', 'BACKUP EVERY', 'LAST', 'SIZE', 'SENT', 'VERIFIED', 'NEXT', 'STATE'], rows),
+    ...table(
+      ['VOLUME', 'OVERDUE AFTER', 'LAST', 'SIZE', 'SENT', 'VERIFIED', 'NEXT', 'STATE'],
+      rows,
+    ),
     ...(rest > 0 ? [`and ${rest} more; see 'holdfast --json status'`] : []),
   ];
 }

@@ -1,4 +1,3 @@
-import type { ClusterStatus } from '@holdfast/node';
 import {
   HoldfastError,
   POLICY_KEYS,
@@ -9,6 +8,7 @@ import {
 import { parseOptions } from '@holdfast/volume-options';
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
+import { tellOfTooFewPeers } from '../too-few-peers.ts';
 import { changePolicy } from '../volume-schedules.ts';
 
 /** `holdfast volume set` */
@@ -29,11 +29,7 @@ export function addVolumeSet(volume: Command): void {
             `${name}: ${policyField(key).option} is ${valueText(key, changed.policy[key])} now`,
         ),
       );
-      if (asked.replicas === undefined) return;
-      const { nodes } = await admin<ClusterStatus>('GET', '/v1/status');
-      const peers = nodes.filter(({ isDrained }) => isDrained !== true).length;
-      if (peers < asked.replicas)
-        output.progress(`each copy needs a peer of its own: it has ${peers} until more peers join`);
+      await tellOfTooFewPeers({ admin, output }, asked);
     });
 }
 

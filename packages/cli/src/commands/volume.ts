@@ -23,6 +23,7 @@ import { table } from '../output.ts';
 import { addPolicyOptions, policyAsked } from '../policy-options.ts';
 import { parseCount } from '../sizes.ts';
 import { listSnapshots } from '../snapshots.ts';
+import { tellOfTooFewPeers } from '../too-few-peers.ts';
 import { backupText } from './backup-period.ts';
 import { snapshotLines } from './snapshot.ts';
 import { scheduleText } from './snapshot-schedule.ts';
@@ -166,16 +167,18 @@ function addCreate(volume: Command): void {
       );
     if (options.importVolume !== undefined) return createFromVolume(name, options, command);
     if (options.fromBackup !== undefined) return createFromBackup(name, options, command);
-    const { startingAdmin, output } = contextOf(command);
+    const { admin, startingAdmin, output } = contextOf(command);
+    const policy = policyAsked(options);
     const { volume: made } = await startingAdmin<{ volume: VolumeRecord }>('POST', '/v1/volumes', {
       name,
-      policy: policyAsked(options),
+      policy,
       ...(options.from !== undefined && { from: options.from }),
       ...(options.shard !== undefined && { shard: options.shard }),
     });
     output.result(made, () => [
       `volume ${made.name} is ready (number ${made.number}, shard ${made.shard})`,
     ]);
+    await tellOfTooFewPeers({ admin, output }, policy);
   });
 }
 

@@ -66,7 +66,10 @@ function freeBytes(path: string): number {
 function lookAt(path: string): Stats {
   const found = statSync(path, { throwIfNoEntry: false });
   if (found !== undefined) return found;
-  throw new HoldfastError('ENOENT', `there is no ${path}; name a directory`);
+  throw new HoldfastError(
+    'ENOENT',
+    `there is no ${path}; name a directory, such as /mnt/cluster/VOLUME`,
+  );
 }
 
 /** Removes it with all that it has. Throws INTERNAL, naming what is left, when that fails. */

@@ -20,6 +20,7 @@ import {
   dueJob,
   dueSince,
   type JobChoice,
+  jobProgress,
   retryPauseMs,
   Schedule,
 } from '@holdfast/schedule';
@@ -255,7 +256,7 @@ export class BackupJobs {
     if (schedule === undefined || runs === undefined) return undefined;
     const { claim, doneAt, failures, failedAt, failure } = runs;
     const nowMs = this.#options.now();
-    const waiting = dueJob(schedule, { ...progressOf(runs), failures: 0 }, nowMs);
+    const waiting = dueJob(schedule, { ...jobProgress(runs), failures: 0 }, nowMs);
     const nextMs = claim === undefined && waiting !== undefined ? waiting : schedule.next(nowMs);
     const progress = claim === undefined ? undefined : this.#progress(job, claim);
     const retryMs = failedAt === undefined ? 0 : Date.parse(failedAt) + retryPauseMs(failures);
@@ -353,7 +354,7 @@ export class BackupJobs {
     const { name, repository, text, runs } = of;
     const schedule = text === undefined ? undefined : this.#parse(text);
     if (schedule === undefined || runs === undefined) return [];
-    const dueMs = nowMs === 0 ? undefined : dueJob(schedule, progressOf(runs), nowMs);
+    const dueMs = nowMs === 0 ? undefined : dueJob(schedule, jobProgress(runs), nowMs);
     return [
       {
         name,
@@ -367,7 +368,7 @@ export class BackupJobs {
         ...(runs.doneAt !== undefined && { succeededMs: Date.parse(runs.doneAt) }),
         ...(runs.failedAt !== undefined && { failedMs: Date.parse(runs.failedAt) }),
         dueMs,
-        dueSinceMs: dueMs === undefined ? undefined : dueSince(schedule, progressOf(runs)),
+        dueSinceMs: dueMs === undefined ? undefined : dueSince(schedule, jobProgress(runs)),
       },
     ];
   }
@@ -381,16 +382,6 @@ export class BackupJobs {
       return undefined;
     }
   }
-}
-
-function progressOf({ since, due, askedAt, failures, failedAt }: JobRuns) {
-  return {
-    sinceMs: Date.parse(since),
-    ...(due !== undefined && { doneMs: Date.parse(due) }),
-    ...(askedAt !== undefined && { askedMs: Date.parse(askedAt) }),
-    failures,
-    ...(failedAt !== undefined && { failedMs: Date.parse(failedAt) }),
-  };
 }
 
 /** All that a worker needs for a run. NOT_FOUND when what it is about went meanwhile. */

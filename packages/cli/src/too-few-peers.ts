@@ -1,0 +1,16 @@
+/** Says so when a volume is to have more copies than the cluster has peers. */
+import type { ClusterStatus } from '@holdfast/node';
+import type { VolumePolicy } from '@holdfast/protocol';
+import type { CommandContext } from './context.ts';
+
+/** For after the change, which is good all the same: so it says nothing when the peers cannot be counted. */
+export async function tellOfTooFewPeers(
+  { admin, output }: Pick<CommandContext, 'admin' | 'output'>,
+  { replicas }: Partial<VolumePolicy>,
+): Promise<void> {
+  if (replicas === undefined) return;
+  const status = await admin<ClusterStatus>('GET', '/v1/status').catch(() => undefined);
+  const peers = status?.nodes.filter(({ isDrained }) => isDrained !== true).length;
+  if (peers !== undefined && peers < replicas)
+    output.progress(`each copy needs a peer of its own: it has ${peers} until more peers join`);
+}
