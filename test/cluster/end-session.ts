@@ -6,6 +6,7 @@ import type { Session } from '../../packages/client/src/session/session.ts';
 export async function endSession(session: Session, shard: ShardId): Promise<void> {
   const address = { shard, volume: ROOT_VOLUME };
   await session.execute(address, { op: 'close-session' }, session.internalContext());
-  session.giveUp(shard);
+  const ended = session.idWith(shard);
+  session.giveUp((other, id) => other === shard && id === ended);
   await session.resume(shard);
 }

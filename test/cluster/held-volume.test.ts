@@ -1,7 +1,9 @@
 import { randomBytes } from 'node:crypto';
 import * as fs from 'node:fs';
+import { constants } from 'node:os';
 import { basename, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { memoryDirectoryOfKeeper } from '../../packages/fuse-mount/src/restart.ts';
 import { mountedHere } from '../../packages/host/src/mounts/mount-target.ts';
 import { type LocalCluster, startLocalCluster, until } from '../demo/local-cluster.ts';
 import { isLinuxFrom } from '../posix/support/linux-version.ts';
@@ -278,5 +280,42 @@ describe('a volume that one host holds', () => {
     fs.fsyncSync(file);
     fs.closeSync(file);
     expect(fs.readFileSync(join(there, 'log'), 'utf8')).toBe('line');
+  });
+
+  it('keeps what was synced, and tells its programs, when the next mount daemon finds the change log damaged', async () => {
+    const { here, there } = await held('damaged');
+    const peer = cluster.peer(0);
+    const daemon = await peer.mountDaemonPid();
+    const log = join(memoryDirectoryOfKeeper(peer.mountState, peer.keeperPid), 'session/changes');
+    const file = fs.openSync(join(here, 'log'), 'a');
+    onTestFinished(() => fs.closeSync(file));
+    // The first sync makes the intent logs, in which the second one stays.
+    for (const line of ['one ', 'two']) {
+      fs.writeSync(file, line);
+      fs.fsyncSync(file);
+    }
+    process.kill(daemon, 'SIGSTOP');
+    const bytes = fs.readFileSync(log);
+    fs.writeFileSync(log, bytes.with(2, bytes.readUInt8(2) ^ 0x10));
+    process.kill(daemon, 'SIGKILL');
+    expect(await fs.promises.readFile(join(there, 'log'), 'utf8')).toBe('one two');
+    expect(() => fs.fsyncSync(file)).toThrow(
+      expect.objectContaining({ errno: -constants.errno.ESTALE }),
+    );
+    expect(peer.log('mount')).toContain('changes.damaged');
+    expect(await fs.promises.readFile(join(here, 'log'), 'utf8')).toBe('one two');
+  });
+
+  it('is unmounted, and leaves no program waiting, when the list of open files is damaged', async () => {
+    const peer = cluster.peer(2);
+    const daemon = await peer.mountDaemonPid();
+    fs.writeFileSync(join(peer.mountState, 'handles'), 'garbage\n');
+    process.kill(daemon, 'SIGKILL');
+    await until('it is unmounted', () =>
+      mountedHere().every(({ path }) => path !== peer.mountPath),
+    );
+    await peer.stopMount();
+    await peer.startMount();
+    expect(await fs.promises.readdir(peer.mountPath)).toContain('idle');
   });
 });

@@ -68,7 +68,7 @@ describe('room that peers have promised to a mount', () => {
       source: { read: async () => [], ahead: () => {} },
       isBehind: () => true,
       policyOf: () => POLICY,
-      lengths: new Map(),
+      notes: new Map(),
     });
     const stall = (): (() => void) => {
       const { promise, resolve } = Promise.withResolvers<void>();

@@ -125,14 +125,19 @@ export class LocalPeer {
     });
   }
 
+  /** Where keeper and daemon of the mount keep their state. */
+  get mountState(): string {
+    return join(mountsDirectory(), this.mountPath.slice(1).replaceAll(/[^A-Za-z0-9.-]/g, '_'));
+  }
+
   /** Process id of the mount's keeper. */
   get keeperPid(): number {
-    return Number(readFileSync(join(mountState(this.mountPath), 'keeper.pid'), 'utf8'));
+    return Number(readFileSync(join(this.mountState, 'keeper.pid'), 'utf8'));
   }
 
   /** Process id of the mount daemon that serves now. */
   async mountDaemonPid(): Promise<number> {
-    const path = join(mountState(this.mountPath), 'daemon.pid');
+    const path = join(this.mountState, 'daemon.pid');
     let pid = 0;
     await until('the mount daemon', () => {
       pid = existsSync(path) ? Number(readFileSync(path, 'utf8')) : 0;
@@ -166,7 +171,7 @@ export class LocalPeer {
     await end(this.#mount, 'SIGKILL');
     this.#mount = undefined;
     await run('umount', ['-l', this.mountPath]);
-    rmSync(mountState(this.mountPath), { recursive: true });
+    rmSync(this.mountState, { recursive: true });
   }
 
   /** Stops the storage peer in order. */
@@ -203,7 +208,7 @@ export class LocalPeer {
 
   /** The same of the mount daemon. */
   mountMetric(name: string): Promise<number> {
-    return metricAt(join(mountState(this.mountPath), 'metrics.sock'), name);
+    return metricAt(join(this.mountState, 'metrics.sock'), name);
   }
 
   /** The last lines of a part's log. */
@@ -420,11 +425,6 @@ export async function startLocalCluster(options: LocalClusterOptions): Promise<L
     await cluster.close();
     throw error;
   }
-}
-
-/** Where keeper and daemon of a mount keep their state. */
-function mountState(path: string): string {
-  return join(mountsDirectory(), path.slice(1).replaceAll(/[^A-Za-z0-9.-]/g, '_'));
 }
 
 /** Whether a FUSE file system is mounted at a path. */

@@ -42,8 +42,16 @@ export interface CopyPolicy {
   readonly minReplicas: number;
 }
 
+/** A chunk's bytes, and their `blockChecksums`. */
+interface CheckedBytes {
+  readonly body: Uint8Array;
+  readonly checksums: readonly number[];
+}
+
 /** Options of {@link ChunkWriter.store}. */
 export interface StoringOptions {
+  /** `blockChecksums` of the bytes, when they are known. */
+  readonly checksums?: readonly number[];
   /** Under which id the bytes are wanted: see {@link ChunkWriter.newChunk}. */
   readonly chunk?: ChunkId;
   /** Programs were told of the bytes: they may take all the room that is set aside for the {@link Promiser}. */
@@ -114,10 +122,11 @@ export class ChunkWriter {
   async store(
     bytes: Uint8Array,
     policy: CopyPolicy,
-    { chunk, isPromised = false, signal, onTaken }: StoringOptions = {},
+    { chunk, isPromised = false, signal, onTaken, checksums }: StoringOptions = {},
   ): Promise<ChunkId> {
     await this.#cluster.ready(signal);
     await this.#room(bytes.length);
+    const checked = { body: bytes, checksums: checksums ?? blockChecksums(bytes) };
     const wait = new BoundedWait(this.#cluster.operationWaitMs, signal);
     const full = new Set<PeerNumber>();
     let noRoom: HoldfastError | undefined;
@@ -132,7 +141,7 @@ export class ChunkWriter {
           : this.#placeOfWanted(map, policy, wanted);
       if (noRoom !== undefined && place.peers.some((peer) => full.has(peer))) throw noRoom;
       try {
-        await this.#send(place, { bytes, isPromised }, full, hasFailed ? undefined : onTaken);
+        await this.#send(place, { checked, isPromised }, full, hasFailed ? undefined : onTaken);
         return place.chunk;
       } catch (error) {
         hasFailed = true;
@@ -277,11 +286,12 @@ export class ChunkWriter {
   /** `full`: gets the peers that have no room. */
   async #send(
     place: Place,
-    { bytes, isPromised }: { readonly bytes: Uint8Array; readonly isPromised: boolean },
+    { checked, isPromised }: { readonly checked: CheckedBytes; readonly isPromised: boolean },
     full: Set<PeerNumber>,
     onTaken: (() => void) | undefined,
   ): Promise<void> {
     const { chunk, needed, isEnough } = place;
+    const bytes = checked.body;
     if (place.peers.length < needed)
       throw new HoldfastError(
         'NO_REPLICA',
@@ -294,7 +304,6 @@ export class ChunkWriter {
     const mayGoOn = Promise.withResolvers<boolean>();
     this.#neededMax = Math.max(this.#neededMax, needed);
     this.#unfinishedBytes += bytes.length;
-    const checked = { body: bytes, checksums: blockChecksums(bytes) };
     const asked = { chunk, copies: place.copies, ...this.#claim(isPromised) };
     const durable: PeerNumber[] = [];
     let left = peers;
@@ -340,7 +349,7 @@ export class ChunkWriter {
 
   async #copy(
     asked: { readonly chunk: ChunkId; readonly copies: number },
-    checked: { readonly body: Uint8Array; readonly checksums: readonly number[] },
+    checked: CheckedBytes,
     peer: PeerNumber,
   ): Promise<void> {
     const connection = this.#cluster.connections.to(peer, 'bulk');

@@ -70,6 +70,8 @@ export interface ClusterClientOptions {
   readonly listAccess?: ListAccess;
   /** Told why a shard has refused changes that programs were told of. */
   readonly onChangesLost?: (volume: VolumeNumber, reason: unknown) => void;
+  /** Told where the unsent changes of an earlier process are damaged. They are lost, and open files are void. */
+  readonly onChangesDamaged?: (where: string) => void;
 }
 
 /** Options of {@link ClusterClient.watchCertificate}. */
@@ -271,7 +273,7 @@ export class ClusterClient {
       source: new SegmentCache(new ChunkReader(this.cluster, memoryForSegment), cacheBytes),
       isBehind: ({ number }) => this.#writeBehind?.isBehind(number) === true,
       policyOf: (volume) => this.volumes.recentPolicy(volume) ?? this.volumes.policyOf(volume),
-      lengths: log.chunkLengths,
+      notes: log.chunkNotes,
     });
     const chunks = { sink: contents, source: contents, cacheBytes };
     const session = new WriteBehind({
@@ -292,6 +294,7 @@ export class ClusterClient {
         this.#options.onChangesLost?.(volume, reason);
         void this.#fileSystem?.voided(volume, 'session-ended');
       },
+      onDamage: this.#options.onChangesDamaged,
       nowNs: wallClockNs,
     });
     this.#writeBehind = session;

@@ -10,7 +10,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { flushCompileCache } from 'node:module';
 import { join } from 'node:path';
 import { ClusterClient } from '@holdfast/client';
-import { HoldfastError, LIMITS, type VolumeNumber } from '@holdfast/protocol';
+import { codeOf, HoldfastError, LIMITS, type VolumeNumber } from '@holdfast/protocol';
 import { logOutput, withDeadline } from '@holdfast/waiting';
 import pino, { type Logger } from 'pino';
 import { type DaemonOptions, parseDaemonOptions } from './daemon-options.ts';
@@ -43,6 +43,8 @@ const FAILURES_EVERY_MS = 10_000;
 const VOID_PAUSE_MS = 100;
 /** Milliseconds after which the port for metrics is tried again. */
 const PORT_AGAIN_MS = 2_000;
+
+const DAMAGED = "what was not synced is lost, and open files are void; test this host's memory";
 
 const log = pino({ name: 'holdfast-mount' }, logOutput(process.stderr));
 
@@ -88,7 +90,7 @@ function describe(fields: Readonly<Record<string, unknown>>): Record<string, unk
 async function run(options: DaemonOptions): Promise<number> {
   const { stateDirectory } = options;
   mkdirSync(stateDirectory, { recursive: true, mode: 0o700 });
-  const isSuccessor = loadInit(stateDirectory) !== undefined;
+  const isSuccessor = inherited(() => loadInit(stateDirectory)) !== undefined;
   if (!isSuccessor) clearState(stateDirectory);
   const journalDirectory = memoryDirectory(stateDirectory, 'session');
   mkdirSync(journalDirectory, { recursive: true, mode: 0o700 });
@@ -100,6 +102,7 @@ async function run(options: DaemonOptions): Promise<number> {
     journalDirectory,
     onChangesLost: (volume, error) =>
       log.error({ event: 'changes.lost', volume, ...describe({ error }) }),
+    onChangesDamaged: (where) => log.error({ event: 'changes.damaged', where, message: DAMAGED }),
     listAccess: options.listAccess,
     ...(options.operationWaitMs !== undefined && { operationWaitMs: options.operationWaitMs }),
   });
@@ -112,15 +115,17 @@ async function run(options: DaemonOptions): Promise<number> {
   const fences =
     options.volumesPath === undefined ? undefined : new VolumeFences(options.volumesPath);
   const voidVolumes = new VoidVolumes(() => server.voidFiles, client, options);
-  const server: MountServer = MountServer.start({
-    descriptor: options.descriptor,
-    mountpoint: options.mountpoint,
-    fileSystem: client.fileSystem(),
-    stateDirectory,
-    fences,
-    wishes: { clusterLocks: true },
-    observer: new LoggingObserver(metrics, log, () => voidVolumes.changed()),
-  });
+  const server: MountServer = inherited(() =>
+    MountServer.start({
+      descriptor: options.descriptor,
+      mountpoint: options.mountpoint,
+      fileSystem: client.fileSystem(),
+      stateDirectory,
+      fences,
+      wishes: { clusterLocks: true },
+      observer: new LoggingObserver(metrics, log, () => voidVolumes.changed()),
+    }),
+  );
   neverHangAtExit(server);
   if (fences !== undefined) fenceLostVolumes(fences, server, client);
   if (options.volumesPath !== undefined) showForContainers(options.volumesPath, options);
@@ -140,6 +145,17 @@ async function run(options: DaemonOptions): Promise<number> {
   const status = await end(server, client);
   if (status === 0) noteSent(stateDirectory);
   return status;
+}
+
+/** Reads what an earlier daemon has left. If that is damaged, each later one would fail too, and programs would wait for ever. */
+function inherited<T>(read: () => T): T {
+  try {
+    return read();
+  } catch (error) {
+    if (codeOf(error) !== 'CORRUPT') throw error;
+    log.fatal({ event: 'mount.failed', ...describe({ error }) });
+    return process.exit(EXIT_USELESS);
+  }
 }
 
 /**

@@ -103,7 +103,7 @@ export class Mount {
       source: chunks,
       isBehind: ({ number }) => this.writeBehind.isBehind(number),
       policyOf: () => POLICY,
-      lengths: log.chunkLengths,
+      notes: log.chunkNotes,
     });
     this.writeBehind = new WriteBehind({
       session,

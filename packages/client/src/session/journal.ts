@@ -33,6 +33,8 @@ export interface RequestJournal {
   readonly hasSuccessor: boolean;
   /** The session that was begun first, with every shard; undefined when this is the first use. */
   readonly session: SessionId | undefined;
+  /** That one, and the last one that has followed on it with each shard. */
+  readonly sessions: readonly SessionId[];
   /** The first number of each request that has one. */
   readonly outstanding: ReadonlyMap<number, number>;
   /** Remembers the first session. */
@@ -71,6 +73,11 @@ export class MemoryJournal implements RequestJournal {
   /** Insertion order is number order, so the first value is the lowest outstanding. */
   readonly #outstanding = new Map<number, number>();
   readonly #inherited = new Set<number>();
+
+  get sessions(): readonly SessionId[] {
+    const later = [...this.successors.values()].map(({ session }) => session);
+    return this.session === undefined ? later : [this.session, ...later];
+  }
 
   get outstanding(): ReadonlyMap<number, number> {
     return this.#outstanding;
@@ -187,6 +194,10 @@ export class FileJournal implements RequestJournal {
     return this.#memory.session;
   }
 
+  get sessions(): readonly SessionId[] {
+    return this.#memory.sessions;
+  }
+
   get outstanding(): ReadonlyMap<number, number> {
     return this.#memory.outstanding;
   }
@@ -300,7 +311,12 @@ export class FileJournal implements RequestJournal {
       if ((error as NodeJS.ErrnoException).code === 'ENOENT') return;
       throw error;
     }
-    for (const [shard, successor] of JSON.parse(text) as [ShardId, Successor][])
-      this.#memory.successors.set(shard, successor);
+    try {
+      for (const [shard, successor] of JSON.parse(text) as [ShardId, Successor][])
+        this.#memory.successors.set(shard, successor);
+    } catch (cause) {
+      const message = `${this.#successorsPath} is damaged; unmount and mount again`;
+      throw new HoldfastError('CORRUPT', message, { cause });
+    }
   }
 }

@@ -138,7 +138,7 @@ describe('a session with more commands than numbers', () => {
     const ended = session.idWith(ADDRESS.shard);
     const waiting = own(create('a'));
     await vi.advanceTimersByTimeAsync(0);
-    session.giveUp(ADDRESS.shard);
+    session.giveUp((_, id) => id === ended);
     session.answered(1);
     await waiting;
     expect(shard.commands.at(-1)?.session).not.toBe(ended);

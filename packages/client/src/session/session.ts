@@ -1,7 +1,6 @@
 /**
  * A session with one shard: numbers and sends commands, keeps its lease, and begins anew when the shard has ended it.
  */
-import { randomBytes } from 'node:crypto';
 import {
   type Command,
   type CommandResult,
@@ -26,7 +25,7 @@ import { RequestNumbers } from './request-numbers.ts';
 import { wasBegun } from './resuming.ts';
 import { Rollbacks } from './rollbacks.ts';
 import { type ShardLeaders, sendCommand } from './send-command.ts';
-import { newShardSession, type ShardSession } from './shard-session.ts';
+import { newSessionId, newShardSession, type ShardSession } from './shard-session.ts';
 import { Voids } from './void-files.ts';
 
 /** A volume's metadata has an address: its shard and its number. */
@@ -93,6 +92,7 @@ export class Session {
   readonly #shards = new Map<VolumeNumber, ShardId>();
   /** The session that was begun first with every shard. */
   readonly #first: SessionId;
+  #isGivenUp: Parameters<Session['giveUp']>[0] = () => false;
   #internalRequest = -1;
   #closed = false;
 
@@ -121,9 +121,15 @@ export class Session {
     return this.#with(shard).id;
   }
 
-  /** The session with a shard is not used any more, as if that had ended it: what was open is void, and another one follows. */
-  giveUp(shard: ShardId): void {
-    this.#with(shard).hasEnded = true;
+  /** Those that may be in use, with any shard. */
+  get ids(): readonly SessionId[] {
+    return this.#options.journal.sessions;
+  }
+
+  /** These are not used any more, as if their shards had ended them: what was open is void, and others follow. */
+  giveUp(which: (shard: ShardId, id: SessionId) => boolean): void {
+    this.#isGivenUp = which;
+    for (const one of this.#sessions.values()) one.hasEnded ||= which(one.shard, one.id);
   }
 
   /** The shard has refused unsent changes of a volume. Those that wait behind them must not be made either (P2). */
@@ -300,11 +306,9 @@ export class Session {
   #with(shard: ShardId): ShardSession {
     const known = this.#sessions.get(shard);
     if (known !== undefined) return known;
-    const { session: id, from } = this.#options.journal.successor(shard) ?? {
-      session: this.#first,
-      from: 0,
-    };
+    const { session: id = this.#first, from = 0 } = this.#options.journal.successor(shard) ?? {};
     const session = newShardSession(shard, id, from);
+    session.hasEnded = this.#isGivenUp(shard, id);
     this.#sessions.set(shard, session);
     return session;
   }
@@ -493,8 +497,4 @@ export class Session {
     for (const session of this.#sessions.values()) clearTimeout(session.timer);
     this.#numbers.close();
   }
-}
-
-function newSessionId(): SessionId {
-  return randomBytes(8).toString('hex') as SessionId;
 }

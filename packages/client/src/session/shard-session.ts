@@ -1,4 +1,5 @@
 /** What a client knows of its session with one shard. */
+import { randomBytes } from 'node:crypto';
 import type { SessionId, ShardId } from '@holdfast/protocol';
 
 /** The session with one shard. */
@@ -36,4 +37,9 @@ export function newShardSession(shard: ShardId, id: SessionId, from: number): Sh
     hasEnded: false,
     ending: undefined,
   };
+}
+
+/** A random one. */
+export function newSessionId(): SessionId {
+  return randomBytes(8).toString('hex') as SessionId;
 }

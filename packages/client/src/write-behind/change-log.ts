@@ -16,8 +16,6 @@ import { devNull } from 'node:os';
 import { join } from 'node:path';
 import {
   type ChunkId,
-  decode,
-  HoldfastError,
   LIMITS,
   type OperationAnswer,
   type SessionId,
@@ -26,8 +24,9 @@ import {
 } from '@holdfast/protocol';
 import type { VolumeAddress } from '../session/session.ts';
 import { AbandonedSessions } from './abandoned-sessions.ts';
-import { framed, LENGTH_BYTES, type LoggedStep, type LogRecord } from './log-records.ts';
-import { allocatedBy, chunkLengths } from './steps.ts';
+import type { ChunkNote } from './chunk-checksums.ts';
+import { framed, type LoggedStep, type LogRecord, recordAt } from './log-records.ts';
+import { allocatedBy } from './steps.ts';
 
 /** Steps that are sent together. They stay together whoever sends them again: the shard knows them by one number. */
 export interface Batch {
@@ -88,6 +87,8 @@ const REWRITE_BYTES_MIN = 4 * 2 ** 20;
  * killed its successor sends what was not sent, and gives the same answers to requests that come again.
  */
 export class ChangeLog {
+  /** Where the file of an earlier process is damaged. Then {@link discard} has to be called before any other use. */
+  readonly damage: string | undefined;
   readonly #path: string;
   #descriptor: number;
   #fileBytes = 0;
@@ -106,13 +107,15 @@ export class ChangeLog {
   /** Of requests whose answers may not have reached the kernel. */
   readonly #answers = new Map<number, OperationAnswer>();
 
-  /** Opens or makes `<directory>/changes`. Without a directory nothing is kept for a successor. Throws CORRUPT when it is something else. */
+  /** Opens or makes `<directory>/changes`. Without a directory nothing is kept for a successor. */
   constructor(directory: string | undefined, writeTo: WriteTo = writeSync) {
     this.#writeTo = writeTo;
     this.#abandoned = new AbandonedSessions(directory);
     this.#path = directory === undefined ? devNull : join(directory, 'changes');
     this.#descriptor = openSync(this.#path, 'a+', 0o600);
-    this.#load(readFileSync(this.#path));
+    this.damage = this.#load(readFileSync(this.#path));
+    // It stays damaged until the sessions are marked: this process may be killed before that.
+    if (this.damage !== undefined) return;
     if (this.#path !== devNull) ftruncateSync(this.#descriptor, this.#fileBytes);
     this.#rewrite();
   }
@@ -123,11 +126,20 @@ export class ChangeLog {
   }
 
   /**
-   * Sessions that must not be continued, because an earlier process had changes that this log lacks. What was synced of
+   * Whether a session must not be continued, because an earlier process had changes that this log lacks. What was synced of
    * these is in intent logs, and the shard looks there when the session falls silent.
    */
-  get abandoned(): AbandonedSessions['found'] {
-    return this.#abandoned.found;
+  isAbandoned(shard: ShardId, session: SessionId): boolean {
+    return this.#abandoned.has(shard, session);
+  }
+
+  /** Drops all steps, and abandons the sessions that they may belong to. */
+  discard(sessions: readonly SessionId[]): void {
+    for (const session of sessions) this.#abandoned.addForGood(session);
+    this.#volumes.clear();
+    ftruncateSync(this.#descriptor);
+    this.#fileBytes = 0;
+    this.#rewrite();
   }
 
   /** The answer that a request was, or was about to be, given. */
@@ -145,9 +157,10 @@ export class ChangeLog {
     return this.#volumes.values().reduce((sum, { unsentBytes }) => sum + unsentBytes, 0);
   }
 
-  /** Bytes of each chunk that unsent steps name. */
-  get chunkLengths(): ReadonlyMap<ChunkId, number> {
-    return chunkLengths([...this.#volumes.values()].flatMap(({ steps }) => steps));
+  /** The last note of each chunk that unsent steps name, and that waited on this host. */
+  get chunkNotes(): ReadonlyMap<ChunkId, ChunkNote> {
+    const steps = [...this.#volumes.values()].flatMap((log) => log.steps);
+    return new Map(steps.flatMap(({ chunks = [] }) => chunks).map((note) => [note.chunk, note]));
   }
 
   /** Unsent steps of a volume, and their bytes. */
@@ -398,21 +411,14 @@ export class ChangeLog {
     if (record[0] === 'lost' || log.steps.length === 0) this.#volumes.delete(record[1]);
   }
 
-  /** A record that the end of the process has cut short was never answered. */
-  #load(file: Buffer): void {
-    for (let at = 0; at + LENGTH_BYTES <= file.length; ) {
-      const end = at + LENGTH_BYTES + file.readUInt32LE(at);
-      if (end > file.length) return;
-      let record: LogRecord;
-      try {
-        record = decode<LogRecord>(Uint8Array.from(file.subarray(at + LENGTH_BYTES, end)));
-      } catch (cause) {
-        const text = `${this.#path} is not a log of changes; remove it while nothing is mounted`;
-        throw new HoldfastError('CORRUPT', text, { cause });
-      }
-      this.#apply(record, end - at);
-      at = end;
-      this.#fileBytes = end;
+  /** Answers where the file is damaged. A record that the end of the process has cut short was never answered. */
+  #load(file: Buffer): string | undefined {
+    for (;;) {
+      const found = recordAt(file, this.#fileBytes);
+      if (found === 'end') return undefined;
+      if (found === 'damaged') return `${this.#path} at byte ${this.#fileBytes}`;
+      this.#apply(found.record, found.bytes);
+      this.#fileBytes += found.bytes;
     }
   }
 

@@ -21,7 +21,7 @@ it('gives a successor the chunk in a file that was used before, and nothing of s
   expect(files.add(shorter)).toBe(true);
   expect(readdirSync(directory)).toHaveLength(2);
 
-  const found = [...new ChunkFiles(directory).found(new Map())];
+  const found = [...new ChunkFiles(directory).found(new Map())] as NotedChunk[];
   expect(found.map(({ chunk, bytes }) => [chunk, Buffer.compare(bytes, shorter.bytes)])).toEqual([
     [shorter.chunk, 0],
   ]);

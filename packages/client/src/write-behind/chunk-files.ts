@@ -15,6 +15,7 @@ import {
 import { join } from 'node:path';
 import type { CopyPolicy } from '@holdfast/chunks';
 import { type ChunkId, isChunkId } from '@holdfast/protocol';
+import { type ChunkNote, isAsNoted } from './chunk-checksums.ts';
 
 /** Bytes of chunks whose files are used again: new pages cost the kernel more than filling them does. */
 const REUSED_BYTES_MIN = 2 ** 19;
@@ -41,7 +42,7 @@ export interface GrowingFile {
   close(bytes: Uint8Array): void;
 }
 
-/** A file for each chunk. Its name has all else that a successor needs. Only the length of a chunk that grows is in the change log. */
+/** A file for each chunk. Its name and the change log have all else that a successor needs. */
 export class ChunkFiles {
   readonly #directory: string;
   readonly #spares: string[] = [];
@@ -52,17 +53,22 @@ export class ChunkFiles {
     mkdirSync(directory, { recursive: true, mode: 0o700 });
   }
 
-  /** What an earlier process has left. All other files are removed. `lengths`: of the chunks that its change log names. */
-  *found(lengths: ReadonlyMap<ChunkId, number>): Generator<NotedChunk> {
+  /**
+   * What an earlier process has left. `notes`: from its change log. A file that differs from its note is given as its path, and
+   * stays for as long as the log names it. All other files are removed.
+   */
+  *found(notes: ReadonlyMap<ChunkId, ChunkNote>): Generator<NotedChunk | string> {
     for (const name of readdirSync(this.#directory)) {
       const path = join(this.#directory, name);
       const [chunk, replicas, minReplicas, last] = name.split('.');
-      const length = last === GROWING ? lengths.get(chunk as ChunkId) : Number(last);
+      const note = notes.get(chunk as ChunkId);
+      const length = last === GROWING ? note?.length : Number(last);
       // A file that was used before may be longer.
       const bytes = bytesAt(path)?.subarray(0, length);
       const policy = { replicas: Number(replicas), minReplicas: Number(minReplicas) };
+      if (note !== undefined && bytes !== undefined && !isAsNoted(bytes, note)) yield path;
       // What the end of the process has cut short no program was told of.
-      if (isChunkId(chunk) && bytes !== undefined && bytes.length === length) {
+      else if (isChunkId(chunk) && bytes !== undefined && bytes.length === length) {
         if (last === GROWING) renameSync(path, this.#pathOf({ chunk, bytes, policy }));
         yield { chunk, bytes, policy };
       } else rmSync(path, { force: true });

@@ -1,4 +1,4 @@
-import { mkdtempSync, readdirSync, rmSync, truncateSync } from 'node:fs';
+import { mkdtempSync, readdirSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import {
@@ -39,12 +39,15 @@ describe('dirty chunks', () => {
 
   const idOf = (number: number): ChunkId => number.toString(16).padStart(32, '0') as ChunkId;
 
-  function open(policyOf: DirtyChunksOptions['policyOf'] = () => POLICY): DirtyChunks {
+  function open(
+    policyOf: DirtyChunksOptions['policyOf'] = () => POLICY,
+    notes: DirtyChunksOptions['notes'] = new Map(),
+  ): DirtyChunks {
     return new DirtyChunks({
       directory,
       isBehind: () => isBehind,
       policyOf,
-      lengths: new Map(),
+      notes,
       nowMs: () => 0,
       source: {
         read: async (chunk, ...[, offset, length]) => {
@@ -96,6 +99,16 @@ describe('dirty chunks', () => {
     await new Promise((resolve) => setImmediate(resolve));
     return (await Promise.race([promise, Promise.resolve(pending)])) === pending;
   };
+
+  it('are checked by the next process, which stores none that has changed', async () => {
+    const killed = open();
+    const { chunk } = await killed.write(Buffer.from('hello'), VOLUME);
+    const notes = new Map(killed.notesOf(naming(chunk)).map((note) => [chunk, note]));
+    expect(open(undefined, notes).damage).toBeUndefined();
+    const path = join(directory, String(readdirSync(directory)[0]));
+    writeFileSync(path, 'hellO');
+    expect(open(undefined, notes)).toMatchObject({ damage: path, dirtyBytes: 0 });
+  });
 
   it('can be read at once, and no shard hears of them before they are stored', async () => {
     const dirty = open();

@@ -1,6 +1,7 @@
 /** Stores chunks in the background, after their bytes were noted on this host. */
 
 import type { ChunkWriter, CopyPolicy } from '@holdfast/chunks';
+import { blockChecksums } from '@holdfast/durable/checksummed-blocks';
 import {
   type ChunkId,
   type ExtentWrite,
@@ -14,6 +15,7 @@ import { Budget } from '@holdfast/waiting';
 import { BodyBuffers } from '@holdfast/wire';
 import type { ChunkSource } from '../file-system/extent-bytes.ts';
 import type { ChunkSink } from '../file-system/file-data.ts';
+import { type ChunkNote, checksumOf, GrowingChecksums } from './chunk-checksums.ts';
 import { ChunkFiles } from './chunk-files.ts';
 import { WriteWindow } from './write-window.ts';
 
@@ -35,6 +37,8 @@ export interface GrowingChunk {
 /** A chunk that programs were told is written. */
 interface DirtyChunk {
   readonly bytes: Uint8Array;
+  /** See blockChecksums. */
+  readonly checksums: readonly number[];
   readonly policy: CopyPolicy;
   /** False: its program waits until it is stored after all. */
   readonly isPromised: boolean;
@@ -59,8 +63,8 @@ export interface DirtyChunksOptions {
   readonly isBehind: (volume: VolumeRecord) => boolean;
   /** As Volumes.policyOf; a promise only when it has to be asked for. */
   readonly policyOf: (volume: VolumeNumber) => CopyPolicy | Promise<CopyPolicy>;
-  /** From ChangeLog.chunkLengths: how long the chunks are that still grew when an earlier process was killed. */
-  readonly lengths: ReadonlyMap<ChunkId, number>;
+  /** ChangeLog.chunkNotes of an earlier process. */
+  readonly notes: ReadonlyMap<ChunkId, ChunkNote>;
   /** Milliseconds of a clock that never goes back; by default that of the process. */
   readonly nowMs?: () => number;
 }
@@ -70,9 +74,11 @@ export interface DirtyChunksOptions {
  * the replicas several chunks at a time. No shard hears of a chunk before it is durable: {@link durable}.
  */
 export class DirtyChunks implements ChunkSink, ChunkSource {
+  /** The path of a chunk that an earlier process has left, and that is not what programs wrote. No step may be sent then. */
+  readonly damage: string | undefined;
   readonly #options: DirtyChunksOptions;
   readonly #dirty = new Map<ChunkId, DirtyChunk>();
-  readonly #growing = new Map<ChunkId, Uint8Array>();
+  readonly #growing = new Map<ChunkId, { memory: Uint8Array; checksums: GrowingChecksums }>();
   readonly #files: ChunkFiles | undefined;
   readonly #buffers = new BodyBuffers();
   readonly #storing = new Budget({ items: STORING_MAX, bytes: LIMITS.dirtyBytesMax });
@@ -87,12 +93,17 @@ export class DirtyChunks implements ChunkSink, ChunkSource {
     this.#options = options;
     const { directory } = options;
     this.#files = directory === undefined ? undefined : new ChunkFiles(directory);
-    for (const { chunk, bytes, policy } of this.#files?.found(options.lengths) ?? []) {
+    for (const found of this.#files?.found(options.notes) ?? []) {
+      if (typeof found === 'string') {
+        this.damage = found;
+        continue;
+      }
+      const { chunk, bytes, policy } = found;
       this.#dirtyBytes += bytes.length;
       const { stored } = this.#add(chunk, bytes, policy, true);
       // No step names it, so nobody will say that it can be forgotten.
       const drop = (): void => this.#drop(chunk);
-      if (!options.lengths.has(chunk)) stored.then(drop, drop);
+      if (!options.notes.has(chunk)) stored.then(drop, drop);
     }
   }
 
@@ -161,7 +172,8 @@ export class DirtyChunks implements ChunkSink, ChunkSource {
       return undefined;
     }
     const memory = this.#buffers.take(GROWN_BYTES_MAX);
-    this.#growing.set(chunk, memory);
+    const checksums = new GrowingChecksums();
+    this.#growing.set(chunk, { memory, checksums });
     const put = (offset: number, parts: readonly Uint8Array[]): boolean => {
       let end = offset;
       for (const part of parts) {
@@ -174,7 +186,7 @@ export class DirtyChunks implements ChunkSink, ChunkSource {
       const bytes = this.#buffers.shortened(memory, length);
       file.close(bytes);
       this.#growing.delete(chunk);
-      if (length > 0) this.#add(chunk, bytes, policy, true);
+      if (length > 0) this.#add(chunk, bytes, policy, true, checksums.of(bytes));
       this.#freed(GROWN_BYTES_MAX - length);
     };
     return { chunk, put, close };
@@ -207,7 +219,21 @@ export class DirtyChunks implements ChunkSink, ChunkSource {
   }
 
   #bytesOf(chunk: ChunkId): Uint8Array | undefined {
-    return this.#dirty.get(chunk)?.bytes ?? this.#growing.get(chunk);
+    return this.#dirty.get(chunk)?.bytes ?? this.#growing.get(chunk)?.memory;
+  }
+
+  /** For the change log: of the chunks that a step names, those that wait here. */
+  notesOf(operation: Operation): readonly ChunkNote[] {
+    if (operation.op !== 'write-extents') return [];
+    return operation.extents.flatMap(({ source }) => {
+      if (source.kind !== 'chunk') return [];
+      const { chunk, chunkLength: length } = source;
+      const growing = this.#growing.get(chunk);
+      const blocks =
+        growing?.checksums.of(growing.memory.subarray(0, length)) ??
+        this.#dirty.get(chunk)?.checksums;
+      return blocks === undefined ? [] : [{ chunk, length, checksum: checksumOf(blocks) }];
+    });
   }
 
   /**
@@ -244,23 +270,37 @@ export class DirtyChunks implements ChunkSink, ChunkSource {
     for (const chunk of chunksIn(operation)) this.#drop(chunk);
   }
 
-  #add(chunk: ChunkId, bytes: Uint8Array, policy: CopyPolicy, isPromised: boolean): DirtyChunk {
+  #add(
+    chunk: ChunkId,
+    bytes: Uint8Array,
+    policy: CopyPolicy,
+    isPromised: boolean,
+    checksums: readonly number[] = blockChecksums(bytes),
+  ): DirtyChunk {
     const stored = Promise.resolve(chunk);
-    const dirty: DirtyChunk = { bytes, policy, isPromised, stored, hasFailed: false, readers: 1 };
+    const dirty: DirtyChunk = {
+      bytes,
+      checksums,
+      policy,
+      isPromised,
+      stored,
+      hasFailed: false,
+      readers: 1,
+    };
     this.#dirty.set(chunk, dirty);
     this.#begin(chunk, dirty);
     return dirty;
   }
 
   #begin(chunk: ChunkId, dirty: DirtyChunk): void {
-    const { bytes, policy, isPromised } = dirty;
+    const { bytes, checksums, policy, isPromised } = dirty;
     const { writer } = this.#options;
     dirty.hasFailed = false;
     dirty.readers += 1;
     // After a failure this is never called: a connection may hold on to the bytes.
     const onTaken = (): void => this.#unread(dirty);
     const storing = this.#storing.spend(bytes.length, () =>
-      writer.store(bytes, policy, { chunk, isPromised, onTaken }),
+      writer.store(bytes, policy, { chunk, checksums, isPromised, onTaken }),
     );
     dirty.stored = this.#windowOf(policy).count(bytes.length, storing);
     dirty.stored.then(

@@ -1,14 +1,17 @@
 /** The records of the change log, and how they lie in its file. */
+import { crc32 } from 'node:zlib';
 import {
   type BatchStep,
+  decode,
   encode,
   type OperationAnswer,
   type ShardId,
   type VolumeNumber,
 } from '@holdfast/protocol';
+import type { ChunkNote } from './chunk-checksums.ts';
 
 /** Bytes in front of each record. */
-export const LENGTH_BYTES = 4;
+const HEAD_BYTES = 12;
 
 /** A change that programs were told of, and the shard may not have been. */
 export interface LoggedStep extends BatchStep {
@@ -17,6 +20,8 @@ export interface LoggedStep extends BatchStep {
   readonly answer: OperationAnswer;
   /** The volume's next number for an inode after it. */
   readonly nextInode: number;
+  /** Of the chunks that it names and that wait on this host. */
+  readonly chunks?: readonly ChunkNote[];
   /** In the log. */
   readonly bytes: number;
 }
@@ -25,8 +30,8 @@ export interface LoggedStep extends BatchStep {
 export type AnsweredStep = Pick<LoggedStep, 'timeNs' | 'operation' | 'answer'>;
 
 /**
- * A record: its length in 4 bytes, little endian, then MessagePack. The page cache outlives a killed process;
- * the file need not outlive the host.
+ * A record is MessagePack, after three numbers of 4 bytes, little endian: its length, the same with all bits inverted, and its
+ * CRC-32. The page cache outlives a killed process; the file need not outlive the host.
  */
 export type LogRecord =
   | StepRecord
@@ -53,10 +58,28 @@ let frame = Buffer.alloc(0);
 /** A record as it lies in the file; until the next call. */
 export function framed(record: LogRecord): Uint8Array {
   const body = encode(record[0] === 'step' ? withShortAnswer(record) : record);
-  const length = LENGTH_BYTES + body.length;
+  const length = HEAD_BYTES + body.length;
   if (length > frame.length) frame = Buffer.allocUnsafeSlow(2 * length);
   const bytes = frame.subarray(0, length);
-  bytes.writeUInt32LE(body.length);
-  bytes.set(body, LENGTH_BYTES);
+  bytes.writeInt32LE(body.length);
+  bytes.writeInt32LE(~body.length, 4);
+  bytes.writeUInt32LE(crc32(body), 8);
+  bytes.set(body, HEAD_BYTES);
   return bytes;
+}
+
+/** The record at an offset of the file, and its bytes. 'end': there is none, or the end of the process has cut it short. */
+export function recordAt(
+  file: Buffer,
+  at: number,
+): { readonly record: LogRecord; readonly bytes: number } | 'end' | 'damaged' {
+  if (at + HEAD_BYTES > file.length) return 'end';
+  const length = file.readInt32LE(at);
+  // Or a damaged length would look like the end, and hide all that follows.
+  if (length <= 0 || ~length !== file.readInt32LE(at + 4)) return 'damaged';
+  const bytes = HEAD_BYTES + length;
+  if (at + bytes > file.length) return 'end';
+  const body = file.subarray(at + HEAD_BYTES, at + bytes);
+  if (crc32(body) !== file.readUInt32LE(at + 8)) return 'damaged';
+  return { record: decode<LogRecord>(Uint8Array.from(body)), bytes };
 }

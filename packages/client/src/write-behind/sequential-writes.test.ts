@@ -1,5 +1,5 @@
 /** With the real change log, dirty chunks and state machine. Only the peers that store chunks are made up. */
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import {
@@ -17,6 +17,7 @@ import { Session } from '../session/session.ts';
 import { ADDRESS, create, request, SessionShard } from '../session/test-shard.ts';
 import { ChangeLog } from './change-log.ts';
 import { DirtyChunks } from './dirty-chunks.ts';
+import { takeOver } from './take-over.ts';
 import { VolumeChanges } from './volume-changes.ts';
 
 const KIB = 1024;
@@ -31,6 +32,7 @@ interface Daemon {
   readonly log: ChangeLog;
   readonly contents: DirtyChunks;
   readonly changes: VolumeChanges;
+  readonly damage: string | undefined;
 }
 
 let shard: SessionShard;
@@ -80,7 +82,7 @@ function start(): Daemon {
     source: peers,
     isBehind: () => true,
     policyOf: async () => ({ replicas: 3, minReplicas: 2 }),
-    lengths: log.chunkLengths,
+    notes: log.chunkNotes,
     writer: {
       newChunk,
       hasAmpleRoom: () => hasAmpleRoom,
@@ -95,6 +97,7 @@ function start(): Daemon {
       },
     },
   });
+  const damage = takeOver(session, log, contents);
   const changes = new VolumeChanges({
     address: ADDRESS,
     session,
@@ -104,7 +107,7 @@ function start(): Daemon {
     onLost: (reason) => expect.fail(String(reason)),
     nowNs: () => 1n,
   });
-  return { session, log, contents, changes };
+  return { session, log, contents, changes, damage };
 }
 
 /** One that holds the volume, in which there is an empty file. */
@@ -195,6 +198,26 @@ describe('writes that follow each other', () => {
     await expect(write(killed, MIB - 32 * KIB, MIB)).rejects.toThrow('killed');
     vi.clearAllTimers();
     await expectNoise(start(), MIB - 32 * KIB);
+  });
+
+  it.each([
+    ['a flipped bit', (bytes: Buffer) => bytes.with(-1, (bytes.at(-1) as number) ^ 1)],
+    ['lost its end', (bytes: Buffer) => bytes.subarray(0, 1_000)],
+  ])('are not sent by a successor when their chunk has %s', async (_, damaged) => {
+    const killed = await holding();
+    await write(killed, 0, 608 * KIB);
+    vi.clearAllTimers();
+    const path = join(directory, 'dirty', String(readdirSync(join(directory, 'dirty'))[0]));
+    writeFileSync(path, damaged(readFileSync(path)));
+
+    const { damage, changes, session } = start();
+    expect(damage).toBe(path);
+    await changes.sync();
+    const view = { view: 'attributes', ino: FILE } as const;
+    expect(await session.view(ADDRESS, view)).toMatchObject({ attributes: { size: 0 } });
+    expect(session.idWith(ADDRESS.shard)).not.toBe(killed.session.idWith(ADDRESS.shard));
+    expect(start().damage).toBeUndefined();
+    expect(readdirSync(join(directory, 'dirty'))).toEqual([]);
   });
 
   it('go to another chunk after any other change, which may have freed the first', async () => {

@@ -28,7 +28,7 @@ export interface VolumeChangesOptions {
   readonly intents?: IntentLog | undefined;
   readonly contents: Pick<
     DirtyChunks,
-    'durable' | 'forget' | 'store' | 'isShort' | 'fenced' | 'grow'
+    'durable' | 'forget' | 'store' | 'isShort' | 'fenced' | 'grow' | 'notesOf'
   >;
   readonly mayPack?: NextBatchOptions['mayPack'];
   /** See SequentialWritesOptions. */

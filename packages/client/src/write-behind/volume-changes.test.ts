@@ -86,6 +86,7 @@ describe('changes of a volume', () => {
         isShort,
         fenced: () => {},
         grow: async () => undefined,
+        notesOf: () => [],
         store: async () => {
           if (isShort) throw new HoldfastError('ENOSPC');
           return '1'.repeat(32) as ChunkId;

@@ -98,6 +98,8 @@ describe('what a program syncs in a volume that its host has to itself', () => {
           stores.second = before;
         },
         grow: async () => undefined,
+        notesOf: () => [],
+        damage: undefined,
         dirtyBytes: 0,
       },
       isCached: () => true,

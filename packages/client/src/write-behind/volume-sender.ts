@@ -69,7 +69,9 @@ export class VolumeSender {
 
   /** Logs a step, to be sent within BEHIND_MS. Returns as ChangeLog.append. */
   add(step: Parameters<ChangeLog['append']>[1]): boolean {
-    const isSafe = this.#options.log.append(this.#options.address, step);
+    const { log, address, contents } = this.#options;
+    const chunks = contents.notesOf(step.operation);
+    const isSafe = log.append(address, chunks.length === 0 ? step : { ...step, chunks });
     this.#done += 1;
     this.#sendAfter(BEHIND_MS);
     return isSafe;

@@ -64,6 +64,8 @@ function begin(
       isShort: false,
       fenced: () => {},
       grow: async () => undefined,
+      notesOf: () => [],
+      damage: undefined,
       store: async () => String(++chunks).padStart(32, '0') as never,
       dirtyBytes: CONTENT_BYTES,
     },

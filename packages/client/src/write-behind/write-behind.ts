@@ -22,11 +22,12 @@ import { type ChangeLog, isOfKernel } from './change-log.ts';
 import type { DirtyChunks } from './dirty-chunks.ts';
 import { HeldBytes } from './held-bytes.ts';
 import { HeldSpace } from './held-space.ts';
-import { inheritBatches } from './inherited-batches.ts';
 import { IntentLog, type IntentLogOptions } from './intent-log.ts';
 import { LateAnswers } from './late-answers.ts';
 import { isOutage, leaveRefusal } from './outcomes.ts';
+import { takeOver } from './take-over.ts';
 import { VolumeChanges } from './volume-changes.ts';
+import type { VolumeChangesOptions } from './volume-changes-options.ts';
 import type { PeekNotice } from './volume-peeks.ts';
 
 /** Unsent bytes of all volumes up to which writes are gathered: more than one volume may have. */
@@ -47,10 +48,7 @@ export interface WriteBehindOptions {
     readonly votersOf: (shard: ShardId) => readonly PeerNumber[];
   };
   /** What files contain that were written; with `log`. */
-  readonly contents?: Pick<
-    DirtyChunks,
-    'durable' | 'forget' | 'store' | 'isShort' | 'fenced' | 'grow' | 'dirtyBytes'
-  >;
+  readonly contents?: Pick<DirtyChunks, 'dirtyBytes' | 'damage'> & VolumeChangesOptions['contents'];
   /** See NextBatchOptions. */
   readonly mayPack?: (volume: VolumeNumber) => boolean;
   /** See SequentialWritesOptions. */
@@ -59,6 +57,8 @@ export interface WriteBehindOptions {
   readonly isCached: (volume: VolumeNumber) => boolean;
   /** What programs were told of a volume is lost. Called while {@link WriteBehind.hasUnsent} still shows it. */
   readonly onLost: (volume: VolumeNumber, reason: unknown) => void;
+  /** What an earlier process has noted is damaged in this place: see {@link takeOver}. */
+  readonly onDamage?: ((where: string) => void) | undefined;
   /** Nanoseconds since the epoch. */
   readonly nowNs: () => bigint;
 }
@@ -114,9 +114,8 @@ export class WriteBehind {
       const reason = new HoldfastError('ROLLED_BACK', 'the volume was given to another host');
       this.#volumes.get(volume)?.refused(reason);
     };
-    for (const [shard, abandoned] of log?.abandoned ?? [])
-      if (session.idWith(shard) === abandoned) session.giveUp(shard);
-    if (log !== undefined) inheritBatches(session, log);
+    const damage = log && takeOver(session, log, options.contents);
+    if (damage !== undefined) options.onDamage?.(damage);
     // What an earlier process did not send goes first.
     for (const address of log?.volumes ?? []) this.#of(address);
   }
