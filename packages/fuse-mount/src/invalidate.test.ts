@@ -28,6 +28,7 @@ describe('Invalidator', () => {
   let stuck: Buffer | undefined;
   /** What happens while the kernel takes a notice. */
   let meanwhile: (message: Buffer) => void;
+  const quiet = { waitMs: vi.fn((_volume: unknown, fullMs: number) => fullMs), answering: vi.fn() };
   const make = (isRestart = false, runnableTicksOf = (): number | undefined => undefined) =>
     new Invalidator({
       channel: {
@@ -44,12 +45,14 @@ describe('Invalidator', () => {
       isCached: () => isCached,
       handles,
       isRestart,
+      quiet,
       runnableTicksOf,
       nowMs: () => nowMs,
     });
   const hex = (messages: readonly Buffer[]) => messages.map((message) => message.toString('hex'));
 
   beforeEach(() => {
+    vi.clearAllMocks();
     sent = [];
     handles = new OpenHandles();
     nowMs = 1000;
@@ -257,6 +260,19 @@ describe('Invalidator', () => {
     invalidator.attributesAnswered(answer(7, VALID_MS_MAX));
     await invalidator.invalidate(volume);
     expect(sent).toEqual(hex([6, 7].map((ino) => encodeInvalidateInode(node(ino), 0))));
+  });
+
+  it('tells the next daemon of each kind of answer that the kernel may keep, and of no other', async () => {
+    const invalidator = make(true);
+    invalidator.nameAnswered(asked(1), 'uncached', answer(2, 0));
+    expect(quiet.answering).not.toHaveBeenCalled();
+    invalidator.attributesAnswered(answer(2, 1_000));
+    invalidator.nameAnswered(asked(1), 'there', answer(2, 1_000));
+    invalidator.absenceAnswered(asked(1), 'absent', 1_000);
+    expect(quiet.answering.mock.calls).toEqual([[1], [1], [1]]);
+    quiet.waitMs.mockReturnValueOnce(0);
+    await invalidator.invalidate(volume);
+    expect(quiet.waitMs).toHaveBeenCalledWith(1, VALID_MS_MAX);
   });
 
   it('waits out what an earlier daemon may have answered', async () => {

@@ -46,6 +46,7 @@ import { MovedDirectories } from './moved-directories.ts';
 import { MovedNames } from './moved-names.ts';
 import { OwnerRights } from './owner-rights.ts';
 import { PendingRequest } from './pending-request.ts';
+import { QuietVolumes } from './quiet-volumes.ts';
 import {
   loadInit,
   memoryDirectory,
@@ -140,6 +141,7 @@ export class MountServer {
       handles: this.#handles,
       isCached: (node) => options.fileSystem.isCached(node),
       isRestart: saved !== undefined,
+      quiet: new QuietVolumes(directory && join(directory, STATE_FILE.quiet)),
       runnableTicksOf,
       nowMs: () => performance.now(),
     });

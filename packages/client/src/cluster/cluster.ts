@@ -300,9 +300,9 @@ function isUndone({ code, detail }: HoldfastError): boolean {
 
 function noQuorum(shard: ShardId, cause: HoldfastError): HoldfastError {
   if (cause.code === 'NO_QUORUM' || cause.code === 'OVERLOADED') return cause;
-  return new HoldfastError(
-    'NO_QUORUM',
-    `shard ${shard} has no leader that can be reached (${cause.message})`,
-    { cause },
-  );
+  // A leader that waits for a recall says nothing for longer than a try lasts.
+  const mayWait = cause.code === 'DEADLINE' || cause.code === 'DELEGATED';
+  const or = mayWait ? ', or waits for another host to give a volume back' : '';
+  const why = `has no leader that can be reached${or}`;
+  return new HoldfastError('NO_QUORUM', `shard ${shard} ${why} (${cause.message})`, { cause });
 }

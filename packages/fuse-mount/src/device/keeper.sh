@@ -166,7 +166,7 @@ mount_device() {
 forget_state() {
   rm -rf "$state/restarts" "$state/init.json" "$state/handles" "$state/locks" "$state/ended-locks" \
     "$state/void.json" "$state/watermark" "$state/metrics.sock" "$state/session" "$state/unsent" \
-    "$state/sent" "$state/pages" "$state/requests" "$state/memory"
+    "$state/sent" "$state/pages" "$state/requests" "$state/memory" "$state/quiet"
 }
 
 # Sleeps so many seconds, once a process can be started again. Outside of 'command eval', a failed fork ends this shell.
