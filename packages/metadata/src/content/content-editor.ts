@@ -106,6 +106,8 @@ export class ContentEditor {
   #cuts: readonly ContentCut[];
   #allocatedBytes: number;
   #inlineBytes: number;
+  /** Not told by `modified`: a holder may have the inode from before a move, and a region that has this version from it. */
+  #hasChangedPieces = false;
 
   /** The content version that this change makes. */
   readonly version: number;
@@ -235,7 +237,7 @@ export class ContentEditor {
   /** Whether anything was placed, cleared or cut off. */
   get hasChanges(): boolean {
     if (this.#epoch !== this.#inode.epoch || this.#content !== this.#inode.content) return true;
-    return this.#regions.values().some(({ modified }) => modified === this.version);
+    return this.#hasChangedPieces;
   }
 
   /** Stages all changes. EDQUOT; OVERLOADED when a region is in too many pieces. */
@@ -244,6 +246,7 @@ export class ContentEditor {
     for (const region of this.#regions.values()) {
       if (region.isChanged) this.#finishRegion(region, counts);
     }
+    this.#checkCount();
     this.#finishChunks(counts);
     this.#finishUse(isBeyondQuota);
     return {
@@ -254,6 +257,17 @@ export class ContentEditor {
       epoch: this.#epoch,
       cuts: this.#cuts,
     };
+  }
+
+  /**
+   * The leader fills small holes and frees what was cut off, so a holder's regions may have more bytes than its inode counts.
+   * That must not end in a file with data and no blocks: `tar` takes it for zeros. The shard then has to do the change.
+   */
+  #checkCount(): void {
+    const isLess = this.#allocatedBytes < this.#inode.allocatedBytes;
+    const least = this.#regionEnd > 0 ? 1 : 0;
+    if (isLess && this.#allocatedBytes < least && this.#context.transaction.isOfHolder)
+      throw new HoldfastError('INTERNAL', 'the regions may have more bytes than the inode counts');
   }
 
   #open(index: number): OpenRegion {
@@ -297,6 +311,7 @@ export class ContentEditor {
     if (!region.draft.change(from, to, change)) return;
     region.modified = this.version;
     region.isChanged = true;
+    this.#hasChangedPieces = true;
     if (region.draft.count > 0) this.#regionEnd = Math.max(this.#regionEnd, region.index + 1);
   }
 

@@ -147,6 +147,27 @@ describe('a held volume', () => {
     expect(await extents(ino)).toMatchObject(shown);
   });
 
+  it('comes to the same numbers as the shard when a file is cut to its own size after a move', async () => {
+    const { ino } = shard.create('moved');
+    const offset = 10 * MiB;
+    shard.write(ino, inlineExtent(offset, 'bytes'));
+    for (const mode of ['allocate', 'punch'] as const)
+      shard.do({ op: 'fallocate', ino, mode, keepSize: true, offset: 70 * MiB, length: 1 });
+    hold();
+    const { contentVersion } = await shard.view({ view: 'extents', ino, offset, length: 5 });
+    await look({ view: 'attributes', ino });
+    shard.internal({
+      op: 'move-inline',
+      ino,
+      contentVersion,
+      extents: [chunkExtent(offset, 5, 2)],
+    });
+    for (const size of [offset + 5, 0]) await execute({ op: 'set-attributes', ino, size });
+    const { nextInode } = held;
+    send();
+    expect(shard.create('next').ino).toBe(nextInode);
+  });
+
   it('leaves to the shard what is done to a removed file that only others have open', async () => {
     const other = shard.open(2);
     const { ino } = shard.create('removed');
