@@ -24,7 +24,7 @@ export class QuietVolumes {
     }
   }
 
-  /** Milliseconds until the answers of earlier daemons have run out. `fullMs`: the same if the last one has given any. */
+  /** Milliseconds until the answers of earlier daemons have run out. `fullMs`: the wait when nothing is known of them. */
   waitMs(volume: VolumeNumber, fullMs: number): number {
     const known = this.#untilMs.get(volume);
     if (known !== undefined) return Math.min(fullMs, known - this.#nowMs());

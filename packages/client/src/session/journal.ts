@@ -153,7 +153,7 @@ export class MemoryJournal implements RequestJournal {
  * killed process (the file need not outlive the host: a rebooted host has a new mount).
  *
  * | offset          | bytes | what                                              |
- * | 0               | 8     | magic "HFJRNL01"                                  |
+ * | 0               | 8     | magic "HFJRNL02"                                  |
  * | 8               | 16    | session id, hexadecimal text                      |
  * | 24              | 8     | a number above every sequence number handed out   |
  * | 64 + 16 * slot  | 8     | request id, 0: slot free                          |

@@ -28,14 +28,14 @@ export class AbandonedSessions {
   addForGood(session: SessionId): void {
     const name = nameOf(ALL_SHARDS, session);
     this.#final.add(name);
-    this.#isMade(name);
+    this.#make(name);
   }
 
   /** If this process is killed before {@link clear}, the session must not be continued. Never throws. */
   add(shard: ShardId, session: SessionId | undefined): void {
     if (session === undefined) return;
     const name = nameOf(shard, session);
-    if (!this.#own.has(name) && this.#isMade(name)) this.#own.add(name);
+    if (!this.#own.has(name) && this.#make(name)) this.#own.add(name);
   }
 
   /** The shards have all changes. */
@@ -44,7 +44,8 @@ export class AbandonedSessions {
     this.#own.clear();
   }
 
-  #isMade(name: string): boolean {
+  /** False: this call has made no file. */
+  #make(name: string): boolean {
     if (this.#directory === undefined) return false;
     try {
       writeFileSync(join(this.#directory, name), '', { flag: 'wx', mode: 0o600 });

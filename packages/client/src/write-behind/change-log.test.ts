@@ -77,9 +77,9 @@ it('stays damaged until its sessions are abandoned, and these stay so', () => {
   open().close();
   const damaged = open();
   expect(damaged.damage).toBeDefined();
-  damaged.discard([SESSION]);
+  damaged.abandonAll([SESSION]);
   for (const next of [damaged, open()]) {
-    expect(next.volumes).toEqual([]);
+    expect(next.unsent(ADDRESS.volume).count).toBe(1);
     expect(next.isAbandoned(ADDRESS.shard, SESSION)).toBe(true);
     expect(next.isAbandoned(ADDRESS.shard, 'def' as SessionId)).toBe(false);
   }

@@ -87,7 +87,7 @@ const REWRITE_BYTES_MIN = 4 * 2 ** 20;
  * killed its successor sends what was not sent, and gives the same answers to requests that come again.
  */
 export class ChangeLog {
-  /** Where the file of an earlier process is damaged. Then {@link discard} has to be called before any other use. */
+  /** Where the file of an earlier process is damaged. Only what comes before is known, and {@link abandonAll} has to be called at once. */
   readonly damage: string | undefined;
   readonly #path: string;
   #descriptor: number;
@@ -133,12 +133,9 @@ export class ChangeLog {
     return this.#abandoned.has(shard, session);
   }
 
-  /** Drops all steps, and abandons the sessions that they may belong to. */
-  discard(sessions: readonly SessionId[]): void {
+  /** Nobody continues these sessions, so no step is sent: they are {@link lost} with them. The file is whole again, if there is room. */
+  abandonAll(sessions: readonly SessionId[]): void {
     for (const session of sessions) this.#abandoned.addForGood(session);
-    this.#volumes.clear();
-    ftruncateSync(this.#descriptor);
-    this.#fileBytes = 0;
     this.#rewrite();
   }
 

@@ -3,9 +3,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { ChunkId } from '@holdfast/protocol';
 import { expect, it, onTestFinished } from 'vitest';
-import { ChunkFiles, type NotedChunk } from './chunk-files.ts';
+import { ChunkFiles, type WaitingChunk } from './chunk-files.ts';
 
-function chunkOf(digit: string, bytes: number): NotedChunk {
+function chunkOf(digit: string, bytes: number): WaitingChunk {
   const policy = { replicas: 3, minReplicas: 2 };
   return { chunk: digit.repeat(32) as ChunkId, bytes: Buffer.alloc(bytes, digit), policy };
 }
@@ -21,7 +21,7 @@ it('gives a successor the chunk in a file that was used before, and nothing of s
   expect(files.add(shorter)).toBe(true);
   expect(readdirSync(directory)).toHaveLength(2);
 
-  const found = [...new ChunkFiles(directory).found(new Map())] as NotedChunk[];
+  const found = [...new ChunkFiles(directory).found(new Map())] as WaitingChunk[];
   expect(found.map(({ chunk, bytes }) => [chunk, Buffer.compare(bytes, shorter.bytes)])).toEqual([
     [shorter.chunk, 0],
   ]);

@@ -25,7 +25,7 @@ const SPARES_MAX = 16;
 const SPARE_MS = 2_000;
 
 /** A chunk as its file has it. */
-export interface NotedChunk {
+export interface WaitingChunk {
   readonly chunk: ChunkId;
   readonly bytes: Uint8Array;
   readonly policy: CopyPolicy;
@@ -54,10 +54,12 @@ export class ChunkFiles {
   }
 
   /**
-   * What an earlier process has left. `notes`: from its change log. A file that differs from its note is given as its path, and
-   * stays for as long as the log names it. All other files are removed.
+   * What an earlier process has left. `notes`: from its change log. A damaged file stays, since this process may be killed
+   * too. All other files are removed.
    */
-  *found(notes: ReadonlyMap<ChunkId, ChunkNote>): Generator<NotedChunk | string> {
+  *found(
+    notes: ReadonlyMap<ChunkId, ChunkNote>,
+  ): Generator<WaitingChunk | { readonly damaged: string }> {
     for (const name of readdirSync(this.#directory)) {
       const path = join(this.#directory, name);
       const [chunk, replicas, minReplicas, last] = name.split('.');
@@ -66,9 +68,11 @@ export class ChunkFiles {
       // A file that was used before may be longer.
       const bytes = bytesAt(path)?.subarray(0, length);
       const policy = { replicas: Number(replicas), minReplicas: Number(minReplicas) };
-      if (note !== undefined && bytes !== undefined && !isAsNoted(bytes, note)) yield path;
+      const isWhole = bytes !== undefined && bytes.length === length;
+      if (note !== undefined && bytes !== undefined && !(isWhole && isAsNoted(bytes, note)))
+        yield { damaged: path };
       // What the end of the process has cut short no program was told of.
-      else if (isChunkId(chunk) && bytes !== undefined && bytes.length === length) {
+      else if (isChunkId(chunk) && isWhole) {
         if (last === GROWING) renameSync(path, this.#pathOf({ chunk, bytes, policy }));
         yield { chunk, bytes, policy };
       } else rmSync(path, { force: true });
@@ -100,7 +104,7 @@ export class ChunkFiles {
   }
 
   /** True: on return a killed daemon's successor will find the chunk. False: there is no room. */
-  add(noted: NotedChunk): boolean {
+  add(noted: WaitingChunk): boolean {
     const path = this.#pathOf(noted);
     const spare = isReused(noted) ? this.#spares.pop() : undefined;
     try {
@@ -118,7 +122,7 @@ export class ChunkFiles {
   }
 
   /** The chunk is stored, or not needed any more. It need not have been added. */
-  remove(noted: NotedChunk): void {
+  remove(noted: WaitingChunk): void {
     const path = this.#pathOf(noted);
     if (!isReused(noted) || !this.#isKept(path)) rmSync(path, { force: true });
   }
@@ -135,7 +139,7 @@ export class ChunkFiles {
     return true;
   }
 
-  #pathOf({ chunk, bytes, policy }: NotedChunk): string {
+  #pathOf({ chunk, bytes, policy }: WaitingChunk): string {
     return this.#pathWith(chunk, policy, bytes.length);
   }
 
@@ -162,7 +166,7 @@ function isWritten(descriptor: number, bytes: Uint8Array, position: number): boo
   }
 }
 
-function isReused({ bytes: { length } }: NotedChunk): boolean {
+function isReused({ bytes: { length } }: WaitingChunk): boolean {
   return length >= REUSED_BYTES_MIN && length <= REUSED_BYTES_MAX;
 }
 

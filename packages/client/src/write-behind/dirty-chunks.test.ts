@@ -108,6 +108,9 @@ describe('dirty chunks', () => {
     const path = join(directory, String(readdirSync(directory)[0]));
     writeFileSync(path, 'hellO');
     expect(open(undefined, notes)).toMatchObject({ damage: path, dirtyBytes: 0 });
+    rmSync(path);
+    writeFileSync(path.replace(/5$/, '7'), 'hello');
+    expect(open(undefined, notes).damage).toMatch(/7$/);
   });
 
   it('can be read at once, and no shard hears of them before they are stored', async () => {

@@ -94,8 +94,8 @@ export class DirtyChunks implements ChunkSink, ChunkSource {
     const { directory } = options;
     this.#files = directory === undefined ? undefined : new ChunkFiles(directory);
     for (const found of this.#files?.found(options.notes) ?? []) {
-      if (typeof found === 'string') {
-        this.damage = found;
+      if ('damaged' in found) {
+        this.damage = found.damaged;
         continue;
       }
       const { chunk, bytes, policy } = found;

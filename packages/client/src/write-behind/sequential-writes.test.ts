@@ -72,7 +72,7 @@ function start(): Daemon {
     host: 'h',
     onNotice: () => {},
     volumesOf: async () => [ADDRESS.volume],
-    onEnded: async () => {},
+    onEnded: async () => changes.lost(),
     onRolledBack: async () => {},
     nowNs: () => 1n,
   });
@@ -98,7 +98,7 @@ function start(): Daemon {
     },
   });
   const damage = takeOver(session, log, contents);
-  const changes = new VolumeChanges({
+  const changes: VolumeChanges = new VolumeChanges({
     address: ADDRESS,
     session,
     log,
@@ -212,7 +212,8 @@ describe('writes that follow each other', () => {
 
     const { damage, changes, session } = start();
     expect(damage).toBe(path);
-    await changes.sync();
+    await expect(changes.sync()).rejects.toMatchObject({ code: 'SESSION_EXPIRED' });
+    expect(() => changes.tellLoss(FILE)).toThrow();
     const view = { view: 'attributes', ino: FILE } as const;
     expect(await session.view(ADDRESS, view)).toMatchObject({ attributes: { size: 0 } });
     expect(session.idWith(ADDRESS.shard)).not.toBe(killed.session.idWith(ADDRESS.shard));

@@ -13,7 +13,7 @@ export function takeOver(
   contents: Pick<DirtyChunks, 'damage'> | undefined,
 ): string | undefined {
   const damage = log.damage ?? contents?.damage;
-  if (damage !== undefined) log.discard(session.ids);
+  if (damage !== undefined) log.abandonAll(session.ids);
   session.giveUp((shard, id) => log.isAbandoned(shard, id));
   inheritBatches(session, log);
   return damage;
