@@ -237,7 +237,8 @@ export class ContentEditor {
   /** Whether anything was placed, cleared or cut off. */
   get hasChanges(): boolean {
     if (this.#epoch !== this.#inode.epoch || this.#content !== this.#inode.content) return true;
-    return this.#hasChangedPieces;
+    // `regionEnd` decides when a number is taken. So it must not depend on pieces, which a holder may know otherwise.
+    return this.#hasChangedPieces || this.#regionEnd !== this.#inode.regionEnd;
   }
 
   /** Stages all changes. EDQUOT; OVERLOADED when a region is in too many pieces. */

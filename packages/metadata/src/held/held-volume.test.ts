@@ -168,6 +168,21 @@ describe('a held volume', () => {
     expect(shard.create('next').ino).toBe(nextInode);
   });
 
+  it.each([
+    ['allocate', 'punch'],
+    ['punch', 'allocate'],
+  ] as const)(
+    'takes no number to empty a file that was cut to its own size, after %s and %s',
+    (...modes) => {
+      const { ino } = shard.create('cut');
+      shard.write(ino, inlineExtent(10 * MiB, 'x'));
+      for (const mode of modes)
+        shard.do({ op: 'fallocate', ino, mode, keepSize: true, offset: 70 * MiB, length: 1 });
+      for (const size of [10 * MiB + 1, 0]) shard.do({ op: 'set-attributes', ino, size });
+      expect(shard.create('next').ino).toBe(ino + 1);
+    },
+  );
+
   it('leaves to the shard what is done to a removed file that only others have open', async () => {
     const other = shard.open(2);
     const { ino } = shard.create('removed');
