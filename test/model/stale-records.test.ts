@@ -2,6 +2,7 @@
  * A holder learns a file's records one by one, while the leader moves its bytes and frees what was cut off. So it may put records
  * from before beside those from after. In held.test.ts, so many steps in a row hardly ever concern the same file.
  */
+import assert from 'node:assert/strict';
 import {
   type BatchStep,
   type ChunkId,
@@ -51,7 +52,7 @@ class HeldFile {
 
   async write(): Promise<void> {
     const offset = this.#random.pick(PLACES) + this.#random.pick([0, WINDOW_BYTES - 1]);
-    const letter = this.#random.pick([...'abcdefgh']);
+    const letter = this.#random.pick(['a', 'b', 'c', 'd', 'e']);
     const how = { append: false, killPrivileges: false };
     await this.#execute({
       op: 'write-extents',
@@ -126,15 +127,15 @@ class HeldFile {
 
   async checkAttributes(): Promise<void> {
     const { attributes } = await this.#look({ view: 'attributes', ino: this.#ino });
-    expect(attributes.size).toBe(this.#size);
+    assert.equal(attributes.size, this.#size);
     // GNU tar takes a file without blocks for one of zeros.
-    expect(attributes.allocatedBytes).toBeGreaterThanOrEqual(Math.min(1, this.#bytes.size));
+    assert(attributes.allocatedBytes >= Math.min(1, this.#bytes.size), 'too few blocks');
   }
 
   async checkBytes(offset = this.#random.pick(PLACES)): Promise<void> {
     const { extents } = await this.#look(this.#windowAt(offset));
     const wanted = new Uint8Array(WINDOW_BYTES).map((_, at) => this.#bytes.get(offset + at) ?? 0);
-    expect(this.#shown(offset, extents)).toEqual(wanted);
+    assert.deepEqual(this.#shown(offset, extents), wanted);
   }
 
   sendAndForget(): void {
@@ -146,7 +147,7 @@ class HeldFile {
   async #execute(operation: Operation): Promise<void> {
     const step = { timeNs: 1n, operation };
     const result = await this.#held.execute(step, { done: () => void this.#unsent.push(step) });
-    if (result !== undefined) return expect(result).toMatchObject({ ok: true });
+    if (result !== undefined) return assert.partialDeepStrictEqual(result, { ok: true });
     this.sendAndForget();
     this.#shard.do(operation);
   }
@@ -206,7 +207,5 @@ async function run(seed: number): Promise<void> {
 
 it('a holder shows a file as it is, and the shard takes its batches, whatever the leader does in between', async () => {
   for (let seed = SEED; seed < SEED + RUNS; seed++)
-    await run(seed).catch((cause: unknown) => {
-      throw new Error(`HOLDFAST_SEED=${seed}`, { cause });
-    });
+    await expect(run(seed), `HOLDFAST_SEED=${seed}`).resolves.toBeUndefined();
 }, 0);

@@ -262,10 +262,8 @@ export class ClusterClient {
     const log = new ChangeLog(journalDirectory);
     const owedBytes = (): number => contents.dirtyBytes + log.unsentBytes;
     // Without a journal nothing is promised, so nothing is set aside for clients that come and go.
-    const promiser =
-      journalDirectory === undefined
-        ? undefined
-        : { holder: holderOf(this.cluster.identity.name, journalDirectory), owedBytes };
+    const holder = journalDirectory && holderOf(this.cluster.identity.name, journalDirectory);
+    const promiser = holder ? { holder, owedBytes } : undefined;
     const writer = new ChunkWriter(this.cluster, () => Date.now(), promiser);
     const contents: DirtyChunks = new DirtyChunks({
       directory: journalDirectory && join(journalDirectory, 'dirty'),

@@ -9,6 +9,7 @@ import { OpenHandles } from './handles.ts';
 import { Invalidator, TICKS_MS } from './invalidate.ts';
 import { VALID_MS_MAX } from './kernel/encode.ts';
 import { encodeInvalidateEntry, encodeInvalidateInode, encodePrune } from './kernel/notify.ts';
+import type { QuietVolumes } from './quiet-volumes.ts';
 
 const node = (ino: number, volume = 1) => ({ volume, ino }) as unknown as NodeReference;
 const answer = (ino: number, validMs: number): NodeAnswer => ({
@@ -28,7 +29,10 @@ describe('Invalidator', () => {
   let stuck: Buffer | undefined;
   /** What happens while the kernel takes a notice. */
   let meanwhile: (message: Buffer) => void;
-  const quiet = { waitMs: vi.fn((_volume: unknown, fullMs: number) => fullMs), answering: vi.fn() };
+  const quiet = {
+    waitMs: vi.fn<QuietVolumes['waitMs']>((_volume, fullMs) => fullMs),
+    answering: vi.fn<QuietVolumes['answering']>(),
+  };
   const make = (isRestart = false, runnableTicksOf = (): number | undefined => undefined) =>
     new Invalidator({
       channel: {

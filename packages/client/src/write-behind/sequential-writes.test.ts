@@ -213,7 +213,9 @@ describe('writes that follow each other', () => {
     const { damage, changes, session } = start();
     expect(damage).toBe(path);
     await expect(changes.sync()).rejects.toMatchObject({ code: 'SESSION_EXPIRED' });
-    expect(() => changes.tellLoss(FILE)).toThrow();
+    expect(() => changes.tellLoss(FILE)).toThrow(
+      expect.objectContaining({ code: 'SESSION_EXPIRED' }),
+    );
     const view = { view: 'attributes', ino: FILE } as const;
     expect(await session.view(ADDRESS, view)).toMatchObject({ attributes: { size: 0 } });
     expect(session.idWith(ADDRESS.shard)).not.toBe(killed.session.idWith(ADDRESS.shard));
