@@ -288,7 +288,8 @@ describe('a volume that one host holds', () => {
     const daemon = await peer.mountDaemonPid();
     const log = join(memoryDirectoryOfKeeper(peer.mountState, peer.keeperPid), 'session/changes');
     const file = fs.openSync(join(here, 'log'), 'a');
-    onTestFinished(() => fs.closeSync(file));
+    // Once the file has been opened anew, the kernel fails even the close of the void one.
+    onTestFinished(() => fs.close(file, () => {}));
     // The first sync makes the intent logs, in which the second one stays.
     for (const line of ['one ', 'two']) {
       fs.writeSync(file, line);
