@@ -33,7 +33,7 @@ export const STEPS: readonly Step[] = [
     '--deny-warnings',
   ),
   check('knip', 'unused code and dependencies', 'knip', '--no-progress', '--no-config-hints'),
-  testRun('unit', 'unit tests', 19),
-  testRun('cluster', 'cluster tests', 45),
-  testRun('docker', 'Docker tests', 15),
+  testRun('unit', 'unit tests', 21),
+  testRun('cluster', 'cluster tests', 49),
+  testRun('docker', 'Docker tests', 14),
 ];
