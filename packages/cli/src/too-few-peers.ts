@@ -3,7 +3,7 @@ import type { ClusterStatus } from '@holdfast/node';
 import type { VolumePolicy } from '@holdfast/protocol';
 import type { CommandContext } from './context.ts';
 
-/** For after the change, which is good all the same: so it says nothing when the peers cannot be counted. */
+/** Call it after the change. That has succeeded, so it is no error when the peers cannot be counted. */
 export async function tellOfTooFewPeers(
   { admin, output }: Pick<CommandContext, 'admin' | 'output'>,
   { replicas }: Partial<VolumePolicy>,

@@ -17,7 +17,7 @@ import { Session } from '../session/session.ts';
 import { ADDRESS, create, request, SessionShard } from '../session/test-shard.ts';
 import { ChangeLog } from './change-log.ts';
 import { DirtyChunks } from './dirty-chunks.ts';
-import { takeOver } from './take-over.ts';
+import { inheritChanges } from './inherit-changes.ts';
 import { VolumeChanges } from './volume-changes.ts';
 
 const KIB = 1024;
@@ -97,7 +97,7 @@ function start(): Daemon {
       },
     },
   });
-  const damage = takeOver(session, log, contents);
+  const damage = inheritChanges(session, log, contents);
   const changes: VolumeChanges = new VolumeChanges({
     address: ADDRESS,
     session,

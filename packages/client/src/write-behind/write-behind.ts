@@ -22,10 +22,10 @@ import { type ChangeLog, isOfKernel } from './change-log.ts';
 import type { DirtyChunks } from './dirty-chunks.ts';
 import { HeldBytes } from './held-bytes.ts';
 import { HeldSpace } from './held-space.ts';
+import { inheritChanges } from './inherit-changes.ts';
 import { IntentLog, type IntentLogOptions } from './intent-log.ts';
 import { LateAnswers } from './late-answers.ts';
 import { isOutage, leaveRefusal } from './outcomes.ts';
-import { takeOver } from './take-over.ts';
 import { VolumeChanges } from './volume-changes.ts';
 import type { VolumeChangesOptions } from './volume-changes-options.ts';
 import type { PeekNotice } from './volume-peeks.ts';
@@ -57,7 +57,7 @@ export interface WriteBehindOptions {
   readonly isCached: (volume: VolumeNumber) => boolean;
   /** What programs were told of a volume is lost. Called while {@link WriteBehind.hasUnsent} still shows it. */
   readonly onLost: (volume: VolumeNumber, reason: unknown) => void;
-  /** What an earlier process has noted is damaged in this place: see {@link takeOver}. */
+  /** What an earlier process has noted is damaged in this place: see {@link inheritChanges}. */
   readonly onDamage?: ((where: string) => void) | undefined;
   /** Nanoseconds since the epoch. */
   readonly nowNs: () => bigint;
@@ -114,7 +114,7 @@ export class WriteBehind {
       const reason = new HoldfastError('ROLLED_BACK', 'the volume was given to another host');
       this.#volumes.get(volume)?.refused(reason);
     };
-    const damage = log && takeOver(session, log, options.contents);
+    const damage = log && inheritChanges(session, log, options.contents);
     if (damage !== undefined) options.onDamage?.(damage);
     // What an earlier process did not send goes first.
     for (const address of log?.volumes ?? []) this.#of(address);

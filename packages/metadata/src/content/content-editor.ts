@@ -106,7 +106,7 @@ export class ContentEditor {
   #cuts: readonly ContentCut[];
   #allocatedBytes: number;
   #inlineBytes: number;
-  /** Not told by `modified`: a holder may have the inode from before a move, and a region that has this version from it. */
+  /** `modified` cannot tell this. A holder with the inode from before a move uses the same version as that move did. */
   #hasChangedPieces = false;
 
   /** The content version that this change makes. */
@@ -237,7 +237,7 @@ export class ContentEditor {
   /** Whether anything was placed, cleared or cut off. */
   get hasChanges(): boolean {
     if (this.#epoch !== this.#inode.epoch || this.#content !== this.#inode.content) return true;
-    // `regionEnd` decides when a number is taken. So it must not depend on pieces, which a holder may know otherwise.
+    // Holder and shard take inode numbers by `regionEnd`. So it is stored whatever the pieces are: theirs may differ.
     return this.#hasChangedPieces || this.#regionEnd !== this.#inode.regionEnd;
   }
 
