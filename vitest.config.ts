@@ -13,6 +13,7 @@ const realParts = {
 export default defineConfig({
   test: {
     reporters: ['default', new TallyReporter(), new CoverageReporter()],
+    tags: [{ name: 'long', description: 'Left out by `npm test`, run by `npm run test:all`.' }],
     sequence: { sequencer: SlowFilesFirst },
     projects: [
       {

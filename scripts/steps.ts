@@ -20,8 +20,7 @@ function check(name: string, title: string, ...command: [string, ...string[]]): 
   return { name, title, command, minutesMax: 3, isTestRun: false };
 }
 
-/** Everything `npm test` does, cheapest first. The limits catch what hangs; a run takes a fraction of them. */
-export const STEPS: readonly Step[] = [
+const CHECKS: readonly Step[] = [
   check('typecheck', 'types', 'tsc', '-b'),
   check('format', 'format and lint', 'biome', 'check', '--error-on-warnings', '.'),
   check(
@@ -33,7 +32,22 @@ export const STEPS: readonly Step[] = [
     '--deny-warnings',
   ),
   check('knip', 'unused code and dependencies', 'knip', '--no-progress', '--no-config-hints'),
-  testRun('unit', 'unit tests', 21),
-  testRun('cluster', 'cluster tests', 49),
-  testRun('docker', 'Docker tests', 14),
+];
+
+const SHORT = '--tags-filter=!long';
+
+/** What `npm test` does, cheapest first. The limits catch what hangs; a run takes half of them or less. */
+export const STEPS: readonly Step[] = [
+  ...CHECKS,
+  testRun('unit', 'unit tests', 28, SHORT),
+  testRun('cluster', 'cluster tests', 32, SHORT),
+  testRun('docker', 'Docker tests', 16, SHORT),
+];
+
+/** What `npm run test:all` does: the same with the tests that have the tag `long`. */
+export const ALL_STEPS: readonly Step[] = [
+  ...CHECKS,
+  testRun('unit', 'unit tests', 40),
+  testRun('cluster', 'cluster tests', 100),
+  testRun('docker', 'Docker tests', 25),
 ];

@@ -12,13 +12,16 @@ import { emptyTally, TALLY_FILE_VARIABLE, writeTally } from './tally.ts';
 /**
  * A vitest reporter that counts, and lets no test be skipped silently: every skipped test is named
  * with its reason (`context.skip('reason')`); without a reason, or where CI is set, the run fails.
+ * Long tests that the command line leaves out are only counted.
  */
 export class TallyReporter implements Reporter {
   #isFiltered = false;
+  #isShort = false;
 
   onInit(vitest: Vitest): void {
     // `-t NAME` skips all others on purpose.
     this.#isFiltered = vitest.getGlobalTestNamePattern() !== undefined;
+    this.#isShort = vitest.config.tagsFilter?.includes('!long') === true;
   }
 
   onTestRunEnd(
@@ -36,6 +39,7 @@ export class TallyReporter implements Reporter {
         const state = test.result().state;
         if (state === 'passed') tally.passed += 1;
         else if (state === 'failed') tally.failed += 1;
+        else if (this.#isShort && test.tags.includes('long')) tally.long += 1;
         else skipped.push(test);
       }
     }

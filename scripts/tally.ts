@@ -10,11 +10,13 @@ export interface Tally {
   passed: number;
   failed: number;
   skipped: number;
+  /** Left out on purpose, for their tag `long`. */
+  long: number;
 }
 
 /** Nothing ran. */
 export function emptyTally(): Tally {
-  return { passed: 0, failed: 0, skipped: 0 };
+  return { passed: 0, failed: 0, skipped: 0, long: 0 };
 }
 
 /** Both together. */
@@ -23,6 +25,7 @@ export function addTallies(left: Tally, right: Tally): Tally {
     passed: left.passed + right.passed,
     failed: left.failed + right.failed,
     skipped: left.skipped + right.skipped,
+    long: left.long + right.long,
   };
 }
 

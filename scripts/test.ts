@@ -1,8 +1,9 @@
 // Runs the steps of the whole check, or those named, in order, and stops at the first red one.
+// With --all, the long tests run too.
 import { type ChildProcess, spawn } from 'node:child_process';
 import { join } from 'node:path';
 import process from 'node:process';
-import { STEPS, type Step } from './steps.ts';
+import { ALL_STEPS, STEPS, type Step } from './steps.ts';
 import { addTallies, emptyTally, formatTally, TALLY_FILE_VARIABLE, takeTally } from './tally.ts';
 
 const root = join(import.meta.dirname, '..');
@@ -64,14 +65,16 @@ async function runStep(step: Step): Promise<Outcome> {
   return { status, seconds: (performance.now() - started) / 1000, isOverdue };
 }
 
-function stepsNamed(names: readonly string[]): readonly Step[] {
-  const unknown = names.filter((name) => !STEPS.some((step) => step.name === name));
+function stepsNamed(words: readonly string[]): readonly Step[] {
+  const steps = words.includes('--all') ? ALL_STEPS : STEPS;
+  const names = words.filter((word) => word !== '--all');
+  const unknown = names.filter((name) => !steps.some((step) => step.name === name));
   if (unknown.length > 0) {
-    const known = STEPS.map((step) => step.name).join(', ');
+    const known = steps.map((step) => step.name).join(', ');
     console.error(`unknown step ${unknown.join(', ')}: one of ${known}.`);
     process.exit(2);
   }
-  return names.length === 0 ? STEPS : STEPS.filter((step) => names.includes(step.name));
+  return names.length === 0 ? steps : steps.filter((step) => names.includes(step.name));
 }
 
 let total = emptyTally();
@@ -97,5 +100,7 @@ for (const step of stepsNamed(process.argv.slice(2))) {
 
 console.log(`\n${times.join('\n')}`);
 if (failed !== undefined) console.log(`\nstopped at: ${failed}`);
+if (total.long > 0)
+  console.log(`\n${total.long} long tests were left out: 'npm run test:all' runs them too`);
 console.log(`\n${formatTally(total)}`);
 process.exitCode = failed === undefined ? 0 : 1;

@@ -148,7 +148,9 @@ describe('restic', () => {
     await rm(root, { recursive: true, force: true });
   });
 
-  it('reads, checks, restores, extends and prunes what Holdfast wrote, and the other way round', async () => {
+  it('reads, checks, restores, extends and prunes what Holdfast wrote, and the other way round', {
+    tags: 'long',
+  }, async () => {
     const url = join(root, 'repository');
     await judge({ store: new DirectoryStore(url), url, env: {} }, root);
   });
@@ -181,7 +183,9 @@ describe('restic', () => {
     expect(requests).toBeGreaterThan(100);
   });
 
-  it('reads, checks and extends what Holdfast wrote into a container of Azure', async () => {
+  it('reads, checks and extends what Holdfast wrote into a container of Azure', {
+    tags: 'long',
+  }, async () => {
     const host = 'account1.blob.core.windows.net';
     const keys = { account: 'account1', key: Buffer.from('a key').toString('base64') };
     const tls = makeCertificate(root, [host]);

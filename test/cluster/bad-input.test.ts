@@ -233,7 +233,9 @@ describe('bad input', () => {
   });
 
   describe('at the start of a peer', () => {
-    it('begins no cluster unless it is told to, also when a member has lost its data', async () => {
+    it('begins no cluster unless it is told to, also when a member has lost its data', {
+      tags: 'long',
+    }, async () => {
       const [directory, etc, log] = [fresh(), fresh(), join(scratch, 'run.log')];
       // A host's own /etc/holdfast.
       const script =
@@ -274,7 +276,7 @@ describe('bad input', () => {
       expect(existsSync(directory)).toBe(false);
     });
 
-    it('refuses data that another process uses', async () => {
+    it('refuses data that another process uses', { tags: 'long' }, async () => {
       expectRefusal(await here('node'), 5, /use/);
       expectRefusal(await here('run', '--no-mount', '--no-driver', '--no-backups'), 5, /use/);
     });
@@ -334,7 +336,7 @@ describe('bad input', () => {
       expectRefusal(ended, 1, text);
     });
 
-    it('refuses a damaged identity', async () => {
+    it('refuses a damaged identity', { tags: 'long' }, async () => {
       const directory = fresh();
       await holdfast([
         '--data',

@@ -174,7 +174,7 @@ describe('failures under a writer that notes what was acknowledged', () => {
   });
 });
 
-describe('growth while data flows', () => {
+describe('growth while data flows', { tags: 'long' }, () => {
   let cluster: LocalCluster;
   beforeAll(async () => {
     cluster = await startLocalCluster({ peers: 1, discovery: true });

@@ -1,3 +1,4 @@
+// @module-tag long
 /** The commands that measure: on real mounts. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';

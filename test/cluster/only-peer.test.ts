@@ -1,3 +1,4 @@
+// @module-tag long
 /** A cluster of one host has nobody to ask when its disk returns something wrong. */
 
 import assert from 'node:assert/strict';

@@ -1,3 +1,4 @@
+// @module-tag long
 import { constants, readdirSync, readFileSync } from 'node:fs';
 import * as fs from 'node:fs/promises';
 import { join } from 'node:path';

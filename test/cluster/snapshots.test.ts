@@ -122,7 +122,9 @@ describe('snapshots of a volume that three hosts use', { timeout: 300_000 }, () 
     }
   });
 
-  it('are made, removed and cloned whole or not at all when the leader dies', async () => {
+  it('are made, removed and cloned whole or not at all when the leader dies', {
+    tags: 'long',
+  }, async () => {
     await cluster.volume('l');
     fs.writeFileSync(at(0, 'l', 'f'), 'one');
     await cluster.peer(0).holdfast('snapshot', 'create', 'l@one');

@@ -176,7 +176,9 @@ describe('the end of a mount', () => {
     expect(await bytesOver(writer, 'bound', () => run.kill('SIGTERM'))).toBeOneOf([0, 1]);
   });
 
-  it("does so when 'holdfast run' is stopped after the keeper was killed", async () => {
+  it("does so when 'holdfast run' is stopped after the keeper was killed", {
+    tags: 'long',
+  }, async () => {
     const { run, stopped, mountPath } = await startRun();
     await fs.promises.writeFile(`/proc/${run.pid}/root${mountPath}/typed/left`, 'last words');
     const mount = mountPoint(mountPath);
@@ -191,7 +193,7 @@ describe('the end of a mount', () => {
     expect(await fs.promises.readFile(inVolume('typed', 'left'), 'utf8')).toBe('last words');
   });
 
-  it("does so when 'holdfast run' loses its terminal", async () => {
+  it("does so when 'holdfast run' loses its terminal", { tags: 'long' }, async () => {
     const host = await startRun();
     const volume = `/proc/${host.run.pid}/root${host.mountPath}/typed`;
     await fs.promises.writeFile(join(volume, 'hung-up'), 'last words');

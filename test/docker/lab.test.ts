@@ -85,7 +85,7 @@ describe('the lab', () => {
     expect((await h3.docker(['version'])).status).toBe(0);
   });
 
-  it('moves a service away from a host that lost its power', async () => {
+  it('moves a service away from a host that lost its power', { tags: 'long' }, async () => {
     await lab.ready();
     const options = ['-d', '--no-resolve-image', '--endpoint-mode', 'dnsrr', '--name', 'wanderer'];
     // Not on h1, which is asked, and not on the leader, whose loss takes an election longer.

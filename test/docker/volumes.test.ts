@@ -7,6 +7,7 @@ import type { Host } from '../lab/host.ts';
 import { Lab } from '../lab/lab.ts';
 import { waitFor } from '../lab/processes.ts';
 import { packRootfs } from '../lab/rootfs.ts';
+import { expectDemoWorks } from './compose-demo.ts';
 import { expectOtherOptionsRefused } from './other-options.ts';
 import { expectStartsAtBoot, expectStrandedFound } from './restarts.ts';
 import { expectTakeOver } from './take-over.ts';
@@ -166,7 +167,9 @@ describe('Docker volumes on three hosts', () => {
     expect((await inContainer(host(3), 'cat /data/greeting')).stdout).toBe('later\n');
   });
 
-  it('makes a volume from a backup, which a container gets when it is complete', async () => {
+  it('makes a volume from a backup, which a container gets when it is complete', {
+    tags: 'long',
+  }, async () => {
     const holdfast = (...args: string[]): ReturnType<Host['exec']> => {
       const password = ['-e', 'HOLDFAST_BACKUP_PASSWORD=pass word'];
       return host(1).exec(
@@ -194,12 +197,15 @@ describe('Docker volumes on three hosts', () => {
     await host(2).docker(['volume', 'rm', 'again']);
   });
 
-  it('takes over a local volume, whatever dies', () =>
+  it('takes over a local volume, whatever dies', { tags: 'long' }, () =>
     expectTakeOver([host(2), host(3)], BASE, (...args) =>
       compose(host(2), ['exec', '-T', 'holdfast', 'holdfast', ...args]),
-    ));
+    ),
+  );
 
-  it('is not rolled back under a container, unless it is forced: then what it has open is void', async () => {
+  it('is not rolled back under a container, unless it is forced: then what it has open is void', {
+    tags: 'long',
+  }, async () => {
     const holdfast = (...args: string[]): ReturnType<Host['exec']> =>
       host(1).exec([...COMPOSE, 'exec', '-T', 'holdfast', 'holdfast', ...args], {
         env: { ...process.env, HOLDFAST_IMAGE: IMAGE },
@@ -372,7 +378,9 @@ describe('Docker volumes on three hosts', () => {
     await host(2).docker(['rm', '-f', 'ticker']);
   });
 
-  it('serves no volumes on a host that lost its disk, until it has joined again', async () => {
+  it('serves no volumes on a host that lost its disk, until it has joined again', {
+    tags: 'long',
+  }, async () => {
     const lost = host(3);
     await host(1).docker(['volume', 'create', '-d', 'holdfast', 'safe']);
     await inContainer(host(1), 'echo safe >/data/f', 'safe');
@@ -408,13 +416,19 @@ describe('Docker volumes on three hosts', () => {
     await waitFor('three members in every shard', isWhole, 120_000);
   });
 
-  it('boots without waiting for the driver, and then starts what uses volumes', () =>
-    expectStartsAtBoot(host(3), BASE));
+  it(
+    'boots without waiting for the driver, and then starts what uses volumes',
+    { tags: 'long' },
+    () => expectStartsAtBoot(host(3), BASE),
+  );
 
-  it('restarts or names the containers that a restart of Holdfast has left without their volume', () =>
-    expectStrandedFound(host(3), BASE));
+  it(
+    'restarts or names the containers that a restart of Holdfast has left without their volume',
+    { tags: 'long' },
+    () => expectStrandedFound(host(3), BASE),
+  );
 
-  it('comes back after a crash of Docker', async () => {
+  it('comes back after a crash of Docker', { tags: 'long' }, async () => {
     await host(3).engine.stop('SIGKILL');
     await host(3).engine.start();
     await waitFor('the driver again', () => hasDriver(host(3)), 90_000);
@@ -476,23 +490,6 @@ describe('Docker volumes on three hosts', () => {
     expect(starts.stdout.trim().split('\n')).toHaveLength(2);
   });
 
-  it('runs three peers on one machine from compose.demo.yaml', async () => {
-    const demo = ['docker-compose', '-p', 'demo', '-f', join(PROJECT, 'docker/compose.demo.yaml')];
-    const compose = (...command: string[]) =>
-      host(1).exec([...demo, ...command], {
-        env: { ...process.env, HOLDFAST_IMAGE: IMAGE },
-        timeoutMs: 120_000,
-      });
-    const shell = (script: string) => host(1).exec(['sh', '-c', script], { check: false });
-    await compose('up', '-d');
-    const isMounted = 'for p in 1 2 3; do mountpoint -q /mnt/holdfast-demo/peer$p || exit 1; done';
-    await waitFor('three mounts', async () => (await shell(isMounted)).status === 0, 120_000);
-    await shell('cd /mnt/holdfast-demo/peer1 && mkdir photos && echo sunrise >photos/one');
-    const seen = await shell('cd /mnt/holdfast-demo && cat peer2/photos/one peer3/photos/one');
-    expect(seen.stdout).toBe('sunrise\nsunrise\n');
-    await compose('kill', 'peer3');
-    await shell('echo noon >>/mnt/holdfast-demo/peer2/photos/one');
-    expect((await shell('cat /mnt/holdfast-demo/peer1/photos/one')).stdout).toBe('sunrise\nnoon\n');
-    await compose('down', '-v');
-  });
+  it('runs three peers on one machine from compose.demo.yaml', () =>
+    expectDemoWorks(host(1), IMAGE));
 });

@@ -1,12 +1,14 @@
 /** Chunks on real disks under random changes: what is needed is there, and in the end nothing else. */
+
 import * as fc from 'fast-check';
 import { describe, it } from 'vitest';
 import { Comparison } from './comparison.ts';
 import { type DiskEvent, Disks } from './disks.ts';
+import { modelRuns } from './run-counts.ts';
 import { type Step, stepsOf, stepsWithSnapshots, type WritersClock } from './steps.ts';
 
 /** Random sequences; more by the environment when something is suspected. */
-const RUNS = Number(process.env['HOLDFAST_MODEL_RUNS'] ?? 8);
+const RUNS = modelRuns(8);
 
 /** Far above what the runs take: machines that test may be busy with other things. */
 const TIMEOUT_MS = 600_000;

@@ -1,11 +1,12 @@
 import * as fc from 'fast-check';
 import { describe, it } from 'vitest';
 import { compareFamily, FAMILY_MAX, type FamilyStep } from './family.ts';
+import { modelRuns } from './run-counts.ts';
 import type { RunOptions } from './run-options.ts';
 import { type Step, stepsOnContent, stepsWithSnapshots } from './steps.ts';
 
 /** Random sequences; more by the environment when something is suspected. */
-const RUNS = Number(process.env['HOLDFAST_MODEL_RUNS'] ?? 40);
+const RUNS = modelRuns(40);
 /** Of those that take longer: each is about two shards. */
 const REMOTE_RUNS = Math.ceil(RUNS / 2);
 

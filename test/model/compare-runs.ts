@@ -1,5 +1,6 @@
 import * as fc from 'fast-check';
 import { Comparison } from './comparison.ts';
+import { modelRuns } from './run-counts.ts';
 import type { RunOptions } from './run-options.ts';
 import type { Step } from './steps.ts';
 
@@ -25,6 +26,5 @@ export async function compareRuns(
     for (const one of list) await comparison.step(one);
     await comparison.finish();
   });
-  const numRuns = Number(process.env['HOLDFAST_MODEL_RUNS'] ?? runs);
-  await fc.assert(property, { numRuns });
+  await fc.assert(property, { numRuns: modelRuns(runs) });
 }

@@ -2,10 +2,11 @@ import * as fc from 'fast-check';
 import { describe, it } from 'vitest';
 import { TIMEOUT_MS } from './compare-runs.ts';
 import { Comparison } from './comparison.ts';
+import { modelRuns } from './run-counts.ts';
 import type { Action, Step } from './steps.ts';
 
 /** Random sequences; more by the environment when something is suspected. */
-const RUNS = Number(process.env['HOLDFAST_MODEL_RUNS'] ?? 20);
+const RUNS = modelRuns(20);
 const OPTIONS = { quotaBytes: 0, quotaInodes: 0, isFar: false, reclaimKeys: 100, fileCount: 1 };
 /** Snapshots that the steps have good names for. */
 const SNAPSHOTS = 5;

@@ -2,9 +2,10 @@ import { expect, it } from 'vitest';
 import { Random } from '../simulation/random.ts';
 import { compareFamily } from './family.ts';
 import { narrowSteps } from './narrow-steps.ts';
+import { modelRuns } from './run-counts.ts';
 
 /** As many as wanted by hand: HOLDFAST_MODEL_RUNS=5000, HOLDFAST_SEED to begin elsewhere. */
-const RUNS = Number(process.env['HOLDFAST_MODEL_RUNS'] ?? 50);
+const RUNS = modelRuns(50);
 const SEED = Number(process.env['HOLDFAST_SEED'] ?? 1);
 const OPTIONS = { quotaBytes: 0, quotaInodes: 0, isFar: true, fileCount: 1 };
 

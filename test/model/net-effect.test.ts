@@ -1,13 +1,15 @@
 /** Long batches about one file. In held.test.ts, so many steps in a row hardly ever concern the same one. */
+
 import { type InodeNumber, type Operation, ROOT_INODE } from '@holdfast/protocol';
 import { expect, it } from 'vitest';
 import type { AnsweredStep } from '../../packages/client/src/write-behind/log-records.ts';
 import { netEffect } from '../../packages/client/src/write-behind/net-effect.ts';
 import { inlineExtent, TestShard } from '../../packages/metadata/src/test-shard.ts';
 import { Random } from '../simulation/random.ts';
+import { modelRuns } from './run-counts.ts';
 
 /** As many as wanted by hand: HOLDFAST_MODEL_RUNS=50000, HOLDFAST_SEED to begin elsewhere. */
-const RUNS = Number(process.env['HOLDFAST_MODEL_RUNS'] ?? 1_500);
+const RUNS = modelRuns(1_500);
 const SEED = Number(process.env['HOLDFAST_SEED'] ?? 1);
 const NEAR = [0, 2, 4095];
 const FAR = 2 ** 30;

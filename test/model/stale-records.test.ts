@@ -2,6 +2,7 @@
  * A holder learns a file's records one by one, while the leader moves its bytes and frees what was cut off. So it may put records
  * from before beside those from after. In held.test.ts, so many steps in a row hardly ever concern the same file.
  */
+
 import assert from 'node:assert/strict';
 import {
   type BatchStep,
@@ -17,9 +18,10 @@ import { expect, it } from 'vitest';
 import { HeldVolume } from '../../packages/metadata/src/held/held-volume.ts';
 import { chunkExtent, inlineExtent, TestShard } from '../../packages/metadata/src/test-shard.ts';
 import { Random } from '../simulation/random.ts';
+import { modelRuns } from './run-counts.ts';
 
 /** As many as wanted by hand: HOLDFAST_MODEL_RUNS=50000, HOLDFAST_SEED to begin elsewhere. */
-const RUNS = Number(process.env['HOLDFAST_MODEL_RUNS'] ?? 200);
+const RUNS = modelRuns(200);
 const SEED = Number(process.env['HOLDFAST_SEED'] ?? 1);
 const MIB = 2 ** 20;
 /** Bytes are written only in a window at each of these. More than 64 MiB are cut off in another way than less. */

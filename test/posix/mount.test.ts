@@ -169,7 +169,7 @@ describe('a mount', () => {
     });
   });
 
-  it('lists 10,000 entries, each once', async () => {
+  it('lists 10,000 entries, each once', { tags: 'long' }, async () => {
     await fs.mkdir(path('many'));
     const names = Array.from({ length: 10_000 }, (_, index) => `entry-${index}`);
     for (let at = 0; at < names.length; at += 500) {

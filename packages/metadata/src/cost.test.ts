@@ -70,7 +70,9 @@ const create = (parent: InodeNumber, name: string): Operation => ({
 });
 
 describe('cost', () => {
-  it('of operations on names is the same among 10 and among 100,000 entries', () => {
+  it('of operations on names is the same among 10 and among 100,000 entries', {
+    tags: 'long',
+  }, () => {
     const costs = [10, 100_000].map((count) => {
       const { shard, parent } = crowded(count);
       const operations: Operation[] = [
@@ -207,7 +209,9 @@ describe('cost', () => {
     expect(shard.state.entries(from, to)).toEqual([]);
   });
 
-  it('of a snapshot and of a clone, here or in another shard, is the same of 10 files and of 100,000', () => {
+  it('of a snapshot and of a clone, here or in another shard, is the same of 10 files and of 100,000', {
+    tags: 'long',
+  }, () => {
     const costs = [10, 100_000].map((count) => {
       const { shard } = crowded(count);
       const snapshot = costOf(shard, { op: 'create-snapshot', name: 's' });

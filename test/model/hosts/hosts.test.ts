@@ -1,9 +1,10 @@
 import { describe, expect, it } from 'vitest';
+import { IS_SHORT } from '../run-counts.ts';
 import type { Mistake } from './mount.ts';
 import { type Faults, NO_FAULTS, useAtRandom } from './random-use.ts';
 
 /** Seeds for each kind of fault. As many as wanted by hand: HOLDFAST_HOSTS_RUNS=5000, HOLDFAST_SEED to begin elsewhere. */
-const RUNS = Number(process.env['HOLDFAST_HOSTS_RUNS'] ?? 40);
+const RUNS = Number(process.env['HOLDFAST_HOSTS_RUNS'] ?? (IS_SHORT ? 25 : 40));
 const SEED = Number(process.env['HOLDFAST_SEED'] ?? 1);
 /** Seeds within which a mistake is found. */
 const FOUND_WITHIN = 60;

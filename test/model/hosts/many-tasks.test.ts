@@ -1,3 +1,4 @@
+// @module-tag long
 import type { PeerNumber } from '@holdfast/protocol';
 import { describe, expect, it } from 'vitest';
 import { type PathHost, withTwoHosts } from './path-host.ts';

@@ -1,3 +1,4 @@
+// @module-tag long
 import { describe, expect, it } from 'vitest';
 import { type PathHost, withTwoHosts } from './path-host.ts';
 import { pause } from './virtual-time.ts';
