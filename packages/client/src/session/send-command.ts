@@ -10,6 +10,7 @@ export type ShardLeaders = Pick<Cluster, 'callLeader'> & Partial<Pick<Cluster, '
 /**
  * What came of a command. OVERLOADED is no answer: the shard has done and kept nothing, and takes the same number again. It
  * says so while one slow request makes it keep the answers of all later ones. Throws that after the bounded wait, and outages.
+ * CORRUPT has `isVerdict` when it is the shard's answer, for a record that cannot be decoded, and did not happen on the way.
  */
 export async function sendCommand(
   cluster: ShardLeaders,
@@ -27,6 +28,8 @@ export async function sendCommand(
     });
     const { header } = outcome;
     retried ||= outcome.retried;
+    if (!header.ok && header.code === 'CORRUPT')
+      return { header: { ...header, detail: { ...header.detail, isVerdict: true } }, retried };
     if (header.ok || header.code !== 'OVERLOADED') return { header, retried };
     await wait.pause(new HoldfastError('OVERLOADED', header.message));
   }

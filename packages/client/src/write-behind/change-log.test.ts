@@ -51,6 +51,18 @@ it('keeps answers when it has no room for steps', () => {
   expect(open().answerOf(2)).toEqual({ offset: 5 });
 });
 
+it('leaves no gap in intent logs when it had no room to note that a step is for them', () => {
+  const { log, write } = begin();
+  log.append(ADDRESS, STEP);
+  log.next(ADDRESS.volume, () => true);
+  log.append(ADDRESS, STEP);
+  write.mockReturnValueOnce(0);
+  expect(log.intend(ADDRESS.volume, () => true)).toBeUndefined();
+  log.sent(ADDRESS.volume);
+  log.append(ADDRESS, STEP);
+  expect(log.intend(ADDRESS.volume, () => true)?.steps).toHaveLength(2);
+});
+
 it('finds each flipped bit, and takes no record that was cut short for damage', () => {
   const { log, open, path } = begin();
   log.append(ADDRESS, STEP);

@@ -210,8 +210,12 @@ export class ChangeLog {
       count > LIMITS.batchStepsMax || log.unsentBytes - log.sendingBytes > INTENDED_BYTES_MAX;
     if (steps.length === 0 || isTooMuch || !steps.every(fits)) return undefined;
     const request = this.nextRequest(volume);
-    this.#note(['intended', volume, count, request]);
-    return this.#isBroken ? undefined : { request, steps };
+    const record: LogRecord = ['intended', volume, count, request];
+    const bytes = this.#write(record);
+    // Steps that count as intended and are in no intent log would leave a gap there.
+    if (this.#isBroken) return undefined;
+    this.#apply(record, bytes);
+    return { request, steps };
   }
 
   /** How many steps of a volume are on their way. */

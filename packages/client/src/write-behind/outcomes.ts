@@ -21,6 +21,13 @@ export function isOutage(error: unknown): boolean {
   return error.code === 'ENOSPC' || ERROR_TABLE[error.code as ErrorCode].kind === 'outage';
 }
 
+/** Whether a command has no verdict yet: besides outages, a garbled message or a leader's failing disk say nothing about it. */
+export function isUndecided(error: unknown): boolean {
+  if (isOutage(error)) return true;
+  if (!(error instanceof HoldfastError) || error.kind === 'refusal') return false;
+  return error.code !== 'UNKNOWN_OUTCOME' && error.detail['isVerdict'] !== true;
+}
+
 /** Whether the shard refused something because it has another state than we thought. */
 export function isConflict(error: unknown): boolean {
   return error instanceof HoldfastError && error.code === 'CONFLICT';

@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync, writeSync } from 'node:fs';
+import { cpSync, mkdtempSync, rmSync, writeSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { intentLogsOf } from '@holdfast/metadata';
@@ -25,6 +25,8 @@ import { FileJournal } from '../session/journal.ts';
 import { Session } from '../session/session.ts';
 import { ADDRESS, create, request, SessionShard } from '../session/test-shard.ts';
 import { ChangeLog } from './change-log.ts';
+import { RETRY_MS } from './send-all.ts';
+import { BEHIND_MS } from './sending-limits.ts';
 import { WriteBehind } from './write-behind.ts';
 
 const VOTERS = [1, 2, 3] as PeerNumber[];
@@ -39,6 +41,7 @@ describe('what a program syncs in a volume that its host has to itself', () => {
   let voters: readonly PeerNumber[];
   /** Bytes of the longest record that the log of changes has room for. */
   let room: number;
+  let onLost: () => void;
   /** The chunk stores, and the second in which this host makes chunks. */
   let stores: { haveRoom: boolean; second: number };
   let behind: WriteBehind;
@@ -52,6 +55,7 @@ describe('what a program syncs in a volume that its host has to itself', () => {
     isDown = () => false;
     voters = VOTERS;
     room = Number.POSITIVE_INFINITY;
+    onLost = () => {};
     stores = { haveRoom: true, second: 1_000 };
     behind = start((descriptor, bytes) => (bytes.length > room ? 0 : writeSync(descriptor, bytes)));
     await behind.execute(ADDRESS, create('first'), request(2));
@@ -103,7 +107,7 @@ describe('what a program syncs in a volume that its host has to itself', () => {
         dirtyBytes: 0,
       },
       isCached: () => true,
-      onLost: () => {},
+      onLost: () => onLost(),
       nowNs: () => 1_000_000n,
     });
   }
@@ -303,6 +307,74 @@ describe('what a program syncs in a volume that its host has to itself', () => {
     await behind.execute(ADDRESS, write({ kind: 'chunk', ...chunk }), request(8));
     const last = shard.commands.findLast(({ operation }) => operation.op === 'write-extents');
     expect(last?.answeredBelow).toBe(last?.sequence);
+  });
+
+  const names = async (): Promise<string[]> => {
+    const view = { view: 'read-directory', ino: ROOT_INODE, after: 0, count: 10 };
+    const asked = { session: [...shard.sessions][0], volume, view };
+    type Listing = { entries: { name: string }[] };
+    const { header } = await shard.callLeader<Listing>(ADDRESS.shard, 'meta.view', asked);
+    return header.entries.map(({ name }) => name);
+  };
+
+  it.each(['NO_QUORUM', 'DISK_FAILED', 'CORRUPT', 'INTERNAL'] as const)(
+    'is sent again unasked when the try that a program waited for has ended with %s',
+    async (code) => {
+      await change('synced', 6);
+      await behind.secure(volume);
+      shard.before = () => Promise.reject(new HoldfastError(code));
+      await expect(behind.sync(volume)).rejects.toMatchObject({ code });
+      shard.before = async () => {};
+      await vi.advanceTimersByTimeAsync(RETRY_MS);
+      expect(await names()).toContain('synced');
+    },
+  );
+
+  it('is sent again unasked when its time came during a try that failed', async () => {
+    const outcome = Promise.withResolvers<void>();
+    shard.before = () => outcome.promise;
+    for (const id of [6, 8]) {
+      await change(`f${id}`, id);
+      await vi.advanceTimersByTimeAsync(BEHIND_MS);
+    }
+    shard.before = async () => {};
+    outcome.reject(new HoldfastError('NO_QUORUM'));
+    await vi.advanceTimersByTimeAsync(2 * RETRY_MS);
+    expect(await names()).toEqual(expect.arrayContaining(['f6', 'f8']));
+  });
+
+  it('is told as lost when the shard finds a record damaged that it needs', async () => {
+    const lost = vi.fn<() => void>();
+    onLost = lost;
+    await change('synced', 6);
+    const header = { ok: false, code: 'CORRUPT' };
+    vi.spyOn(shard, 'callLeader').mockResolvedValueOnce({ header, retried: false });
+    await expect(behind.sync(volume)).rejects.toMatchObject({ code: 'CORRUPT' });
+    expect(lost).toHaveBeenCalledOnce();
+  });
+
+  it('takes effect once when the mount daemon is killed just as it hears of a replay', async () => {
+    const [parent, newParent] = [ROOT_INODE, ROOT_INODE];
+    const both = { parent, name: 'first', newParent, newName: 'second' };
+    await behind.execute(ADDRESS, { op: 'rename', ...both, flag: 'exchange' }, request(6));
+    await behind.secure(volume);
+    const [of] = [...shard.sessions] as [SessionId];
+    const { turn } = intentLogsOf(shard.state, of);
+    const [{ sequence, steps, nextInode }] = written.get(VOTERS[0] as PeerNumber) as [Intent];
+    const replay = { of, turn, batches: [{ sequence, steps, nextInode }], keepsHold: true };
+    shard.internal({ op: 'replay-intents', ...replay }, volume);
+    const atKill = mkdtempSync(join(tmpdir(), 'holdfast-intents-'));
+    onLost = () => cpSync(directory, atKill, { recursive: true });
+    shard.before = async ({ operation }) => {
+      if (operation.op !== 'batch') await new Promise(() => {});
+    };
+    await expect(behind.sync(volume)).rejects.toMatchObject({ code: 'SESSION_EXPIRED' });
+    behind.abandon();
+    rmSync(directory, { recursive: true });
+    [directory, onLost] = [atKill, () => {}];
+    behind = start();
+    behind.resumed(() => false);
+    await expect(behind.sync(volume)).rejects.toMatchObject({ code: 'SESSION_EXPIRED' });
   });
 
   it('leaves a recall to be heard again that comes after the word that others may look', async () => {

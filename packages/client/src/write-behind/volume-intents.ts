@@ -79,14 +79,13 @@ export class VolumeIntents {
     }
   }
 
-  /** All that the shard does not have is void: to be called before the log forgets it. */
-  lost(): void {
-    const { address, session, log, intents, arrival } = this.#options;
+  /** All that the shard does not have is void: to be called before the log forgets it. Answers the requests that nobody will send. */
+  lost(): readonly number[] {
+    const { address, log, intents, arrival } = this.#options;
     // What is done from now on must not lie behind it in the same logs.
     intents?.end();
     const stuck = arrival() === undefined ? log.sendingRequest(address.volume) : undefined;
-    for (const request of [log.intendedRequest(address.volume), stuck])
-      if (request !== undefined) session.answered(request);
+    return [log.intendedRequest(address.volume), stuck].filter((one) => one !== undefined);
   }
 
   /** A batch has reached the shard, or is void. */

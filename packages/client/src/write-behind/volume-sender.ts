@@ -4,7 +4,7 @@ import type { ExecuteOptions } from '../session/session.ts';
 import type { ChangeLog } from './change-log.ts';
 import { LostFiles } from './lost-files.ts';
 import { NextBatch } from './next-batch.ts';
-import { isConflict, isOutage, leaveRefusal } from './outcomes.ts';
+import { isConflict, isUndecided, leaveRefusal } from './outcomes.ts';
 import { RETRY_MS } from './send-all.ts';
 import { BEHIND_MS, SEND_BYTES_MIN, SYNCED_BYTES_MIN } from './sending-limits.ts';
 import type { VolumeChangesOptions } from './volume-changes-options.ts';
@@ -55,7 +55,7 @@ export class VolumeSender {
     return this.#sent < this.#done;
   }
 
-  /** The last batch met an outage: programs are to wait for the next one, and hear of it. */
+  /** What became of the last batch is not known: programs are to wait for the next one, and hear of it. */
   get isStuck(): boolean {
     return this.#isStuck;
   }
@@ -121,17 +121,19 @@ export class VolumeSender {
 
   /** What was not sent is void. */
   lost(): void {
-    const { log, address, contents } = this.#options;
+    const { log, address, contents, session } = this.#options;
     this.stopTimer();
     if (!this.hasUnsent) return;
     this.#losses += 1;
-    this.#intents.lost();
+    const requests = this.#intents.lost();
     this.#isStuck = false;
     this.#sent = this.#done;
     for (const step of log.lost(address.volume)) {
       contents.forget(step.operation);
       this.lostFiles.add(step);
     }
+    // After the log has noted the loss: or the next process would send these batches under new numbers.
+    for (const request of requests) session.answered(request);
   }
 
   /** Nothing is sent by itself before the next step is added. */
@@ -141,7 +143,11 @@ export class VolumeSender {
   }
 
   #sendAfter(delayMs: number): void {
-    if (this.hasUnsent) this.#timer ??= setTimeout(() => this.sendUnasked(), delayMs).unref();
+    if (!this.hasUnsent) return;
+    this.#timer ??= setTimeout(() => {
+      this.#timer = undefined;
+      this.sendUnasked();
+    }, delayMs).unref();
   }
 
   /** One batch. */
@@ -161,13 +167,15 @@ export class VolumeSender {
       contents.forget(await this.#window.count(bytes, sending));
     } catch (error) {
       // It goes on with the same number; what became of it is not known before.
-      if (isOutage(error) && isForBulkOnly !== true && losses === this.#losses) {
+      if (isUndecided(error) && isForBulkOnly !== true && losses === this.#losses) {
         this.#isStuck = true;
+        this.#sendAfter(RETRY_MS);
         throw error;
       }
       this.#next.forget();
-      session.answered(request);
       if (losses === this.#losses) this.#options.onLost(error);
+      // After the log has noted the loss, as below.
+      session.answered(request);
       // CONFLICT would reach programs as EBUSY, as if another try could help.
       throw isConflict(error)
         ? new HoldfastError('SESSION_EXPIRED', undefined, { cause: error })
