@@ -244,6 +244,37 @@ describe('delegations', () => {
   });
 });
 
+describe('a delegation that is being given back', () => {
+  async function slowReturn() {
+    const all = bench();
+    const answer = Promise.withResolvers<void>();
+    all.world.givenBack = answer.promise;
+    all.delegations.used(VOLUME);
+    await all.settle();
+    all.delegations.recalled(VOLUME);
+    await all.forgotten();
+    /** Programs use the volume before the shard has answered, and after. */
+    const useAroundAnswer = async (): Promise<void> => {
+      all.delegations.used(VOLUME);
+      await all.settle();
+      all.events.push('answer');
+      answer.resolve();
+      await all.settle();
+      all.world.now += 5_000;
+      all.delegations.used(VOLUME);
+      await all.settle();
+    };
+    return { ...all, useAroundAnswer };
+  }
+
+  it('is not asked for before the answer, though its session has ended', async () => {
+    const { delegations, events, useAroundAnswer } = await slowReturn();
+    delegations.lost(VOLUME);
+    await useAroundAnswer();
+    expect(events).toEqual(['acquire', 'forget', 'give back', 'answer', 'acquire']);
+  });
+});
+
 describe('a delegation that is kept', () => {
   it.each([
     ['a little after the work', 200, () => Promise.resolve()],

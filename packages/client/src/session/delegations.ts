@@ -271,9 +271,9 @@ export class Delegations {
     return [...this.#holds].flatMap(([volume, { state }]) => (state === 'none' ? [] : [volume]));
   }
 
-  /** The volume's delegations have ended. */
+  /** The volume's delegations have ended. One that is being given back stays until that is done, or it could end the next one. */
   lost(volume: VolumeNumber): void {
-    this.#holds.delete(volume);
+    if (this.#holds.get(volume)?.state !== 'returning') this.#holds.delete(volume);
   }
 
   async #acquire(volume: VolumeNumber, hold: Hold, why: Reason): Promise<void> {
