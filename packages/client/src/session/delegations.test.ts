@@ -273,6 +273,13 @@ describe('a delegation that is being given back', () => {
     await useAroundAnswer();
     expect(events).toEqual(['acquire', 'forget', 'give back', 'answer', 'acquire']);
   });
+
+  it('is not asked for before the answer, though another host has asked to use the volume alone', async () => {
+    const { delegations, events, forgotten, useAroundAnswer } = await slowReturn();
+    await Promise.all([delegations.leave(VOLUME, () => true), forgotten()]);
+    await useAroundAnswer();
+    expect(events).toEqual(['acquire', 'forget', 'give back', 'forget', 'answer', 'acquire']);
+  });
 });
 
 describe('a delegation that is kept', () => {

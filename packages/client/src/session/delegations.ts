@@ -68,6 +68,8 @@ interface Hold {
   uncached: 'nothing' | 'peeks' | 'parts';
   /** A recall has come since it was last given back. The shard may be waiting anew, so it is given back once more. */
   isWanted: boolean;
+  /** Calls under way that give it back. It is not asked for before all are done: one of them could end the new one. */
+  returns: number;
   /** Set while recalls are put off: see {@link Delegations.keep}. */
   keeping: Keeping | undefined;
 }
@@ -256,11 +258,12 @@ export class Delegations {
   async leave(volume: VolumeNumber, isUsed: () => boolean): Promise<boolean> {
     const hold = this.#of(volume);
     hold.state = 'returning';
+    hold.returns += 1;
     try {
       await this.#forget(volume, hold);
       return isUsed() || (await this.#options.leave(volume));
     } finally {
-      hold.state = 'none';
+      if (--hold.returns === 0) hold.state = 'none';
       hold.askAtMs = 0;
     }
   }
@@ -302,6 +305,7 @@ export class Delegations {
 
   /** An outage on the way is left to the next recall, which the shard repeats. */
   async #giveBack(volume: VolumeNumber, hold: Hold): Promise<void> {
+    hold.returns += 1;
     try {
       await this.#forget(volume, hold);
       do {
@@ -311,7 +315,7 @@ export class Delegations {
     } catch (error) {
       if (!(error instanceof HoldfastError)) throw error;
     } finally {
-      hold.state = 'none';
+      if (--hold.returns === 0) hold.state = 'none';
       hold.returnedAtMs = this.#options.nowMs();
       hold.askAtMs = hold.returnedAtMs + hold.coolMs;
     }
@@ -334,6 +338,7 @@ export class Delegations {
         isShared: false,
         uncached: 'nothing',
         isWanted: false,
+        returns: 0,
         keeping: undefined,
       };
       this.#holds.set(volume, hold);
