@@ -130,6 +130,16 @@ describe('EndedLocks', () => {
     locks.close();
   });
 
+  it('tells again when the release was stuck behind changes that had no room', async () => {
+    const releaseLocks = vi.fn<typeof fileSystem.releaseLocks>(fileSystem.releaseLocks);
+    releaseLocks.mockRejectedValueOnce(new HoldfastError('ENOSPC'));
+    const locks = new EndedLocks({ releaseLocks });
+    await locks.giveUp({ node, family: 'flock', owner: '20' });
+    isReachable = true;
+    await vi.advanceTimersByTimeAsync(5_000);
+    expect(told).toEqual(['5 flock 20']);
+  });
+
   it('has nothing to tell of locks that ended with their file', async () => {
     const gone = { releaseLocks: () => Promise.reject(new HoldfastError('ENOENT')) };
     const locks = new EndedLocks(gone, path);

@@ -92,6 +92,8 @@ export class EndedLocks {
       await this.#fileSystem.releaseLocks(node, family, owner);
     } catch (error) {
       if (!(error instanceof HoldfastError)) throw error;
+      // ENOSPC is no verdict on the release: it is about unsent changes before it, or the leader's log.
+      if (error.code === 'ENOSPC') throw error;
       if (error.kind !== 'refusal' && error.code !== 'UNKNOWN_OUTCOME') throw error;
     }
   }
