@@ -1,4 +1,12 @@
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
@@ -66,5 +74,12 @@ describe('the state of a connection', () => {
     expect(second.found).toBe(2 ** 33);
     first.close();
     second.close();
+  });
+
+  it('lets requests go on when there is no room for the watermark', () => {
+    symlinkSync('/dev/full', join(directory, STATE_FILE.watermark));
+    const watermark = new Watermark(directory, 100);
+    expect(() => watermark.advance(100)).not.toThrow();
+    watermark.close();
   });
 });

@@ -150,8 +150,13 @@ export class Watermark {
     if (requestId < this.#written + this.#step) return;
     const bytes = Buffer.alloc(8);
     bytes.writeBigUInt64LE(BigInt(requestId));
-    writeSync(this.#descriptor, bytes, 0, 8, 0);
     this.#written = requestId;
+    try {
+      writeSync(this.#descriptor, bytes, 0, 8, 0);
+    } catch (error) {
+      // The next step tries again.
+      if ((error as NodeJS.ErrnoException).code !== 'ENOSPC') throw error;
+    }
   }
 
   /** Closes the file. */
