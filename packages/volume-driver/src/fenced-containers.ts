@@ -73,14 +73,16 @@ export class FencedContainers {
   async #kill(engine: EngineClient, id: string, volume: string): Promise<void> {
     try {
       const { name, hasRestartPolicy } = await engine.inspect(id);
-      await engine.kill(id);
+      await engine.kill(id).catch((error: unknown) => {
+        // It may end all the same, and the next look would not find it.
+        if (hasRestartPolicy && !hasEnded(error)) this.#toStart.add(id);
+        throw error;
+      });
       if (hasRestartPolicy) this.#toStart.add(id);
       const reason = 'this host was cut off, and other hosts may have changed the volume since';
       this.#parts.log.warn({ event: 'container.killed', container: name, volume, reason });
     } catch (error) {
-      const hasEnded =
-        error instanceof HoldfastError && ['NOT_FOUND', 'CONFLICT'].includes(error.code);
-      if (!hasEnded) throw error;
+      if (!hasEnded(error)) throw error;
     }
   }
 
@@ -92,4 +94,9 @@ export class FencedContainers {
       this.#parts.log.warn({ event: 'container.left-stopped', id, reason: String(error) });
     }
   }
+}
+
+/** Whether the engine has refused a call because the container had ended. */
+function hasEnded(error: unknown): boolean {
+  return error instanceof HoldfastError && ['NOT_FOUND', 'CONFLICT'].includes(error.code);
 }
