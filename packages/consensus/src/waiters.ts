@@ -44,9 +44,9 @@ export class ProposalWaiters {
   }
 
   add({ index, term }: Proposed, caller: Waiter<unknown>, deadline: number): void {
-    // An entry of an earlier leadership at or above this index was truncated.
+    // An entry of an earlier leadership at or above this index was truncated. A peer that still has it may yet lead, and commit it.
     while (this.#waiting.length > 0 && this.#waiting.at(-1)!.index >= index) {
-      this.#waiting.pop()!.waiter.reject(lost());
+      this.#waiting.pop()!.waiter.reject(unknown());
     }
     this.#waiting.push({ index, term, waiter: caller, deadline });
   }
