@@ -94,6 +94,12 @@ export class DelegationRecalls {
     return this.#recalls.values().some(({ what }) => what.volume === volume);
   }
 
+  /** Repeats now what a session was asked for. A mount daemon that keeps dying may not live until that is due. */
+  askAgain(session: SessionId): void {
+    for (const { holders, what } of this.#recalls.values())
+      if (holders.has(session)) this.#recall(session, what);
+  }
+
   #begin(what: Recallable): Recall {
     const holders = new Set<SessionId>();
     const recall: Recall = { what, holders, waiters: new Set(), timer: undefined };

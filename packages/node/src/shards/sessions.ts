@@ -52,6 +52,8 @@ export interface SessionLeasesOptions {
   readonly expire: (session: SessionId) => Promise<unknown>;
   /** Proposes note-absence. */
   readonly note: (session: SessionId, isAway: boolean) => Promise<unknown>;
+  /** Notices reach a session again; those of the time before are lost. */
+  readonly onConnected?: (session: SessionId) => void;
   readonly leaseMs?: number;
   /** Milliseconds of silence for a session whose process has ended and has a successor. */
   readonly returnMs?: number;
@@ -148,6 +150,7 @@ export class SessionLeases {
     // A release may have been refused, or given up in an outage: nothing else would bring on another.
     if (!isNew && lease.heardAt - lease.announcedAt < ANNOUNCE_MS) return;
     lease.channel = channel;
+    if (isNew) this.#options.onConnected?.(session);
     lease.announcedAt = lease.heardAt;
     const announced = this.#announceOrphans(session);
     if (isNew) await announced;

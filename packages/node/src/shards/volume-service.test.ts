@@ -6,7 +6,7 @@ import {
   ROOT_INODE,
   ROOT_VOLUME,
 } from '@holdfast/protocol';
-import { afterEach, expect, it, vi } from 'vitest';
+import { afterEach, expect, it, onTestFinished, vi } from 'vitest';
 import { DelegationRecalls } from './delegations.ts';
 import { SHARD, start, stop, VOLUME, VolumeSession } from './testing/volume-peers.ts';
 
@@ -60,6 +60,27 @@ it('does not wait for a session that has ended right after it was in the way', a
   const waits = vi.spyOn(DelegationRecalls.prototype, 'wait');
   expect(await writer.create('x')).toMatchObject({ ok: true });
   expect(waits).not.toHaveBeenCalled();
+});
+
+it('repeats a recall as soon as the next process of the holder is heard', async () => {
+  const on = await start(1, { recallWaitMs: 10_000 });
+  const holder = await new VolumeSession(on, 'a').open();
+  const other = await new VolumeSession(on, 'b').open();
+  await holder.execute({ op: 'acquire-delegation', exclusive: true });
+  await holder.endProcess();
+  // That process may not live until the recall is due again.
+  vi.useFakeTimers({ toFake: ['setInterval'] });
+  onTestFinished(() => void vi.useRealTimers());
+  const waits = vi.spyOn(DelegationRecalls.prototype, 'wait');
+  onTestFinished(() => waits.mockRestore());
+  const names = other.names();
+  await expect.poll(() => waits).toHaveBeenCalled();
+  await holder.keepalive(true);
+  await holder.keepalive(true);
+  const told = holder.notices.map(({ notice }) => notice);
+  await holder.execute({ op: 'return-delegation' });
+  expect(await names).toEqual([]);
+  expect(told).toEqual([{ notice: 'recall', volume: VOLUME }]);
 });
 
 it('has the holder of a volume confirm its lock, and recalls nothing for that', async () => {

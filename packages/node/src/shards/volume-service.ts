@@ -97,15 +97,14 @@ export class VolumeService {
       now: this.#now,
       note: (of, isAway) => this.#propose({ op: 'note-absence', of, isAway }),
       expire: (session) => expireSilent(session, replay),
+      onConnected: (session) => this.#recalls.askAgain(session),
       ...(leaseMs !== undefined && { leaseMs }),
     });
     this.#takeBacks = new TakeBacks(replay, this.leases);
     this.#recalls = new DelegationRecalls((session, what) => this.#recall(session, what));
     this.#uncached = new UncachedParts({ state, run: this.run.bind(this), nowMs: this.#now });
     this.#idle = new IdleRecalls(state, this.leases, this.#writers);
-    this.#questions = new SessionQuestions((session, notice) =>
-      this.leases.notify(session, notice),
-    );
+    this.#questions = new SessionQuestions(this.leases.notify.bind(this.leases));
     this.#lockWaits = new LockWaits(state, this.#now);
     this.#housekeeping = new Housekeeping({
       state,
