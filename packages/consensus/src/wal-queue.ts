@@ -9,6 +9,8 @@ export interface QueuedRecord {
   readonly onWritten?: (place: RecordPlace) => void;
   /** A crash must not come between it and the next: they go into one batch. */
   readonly isGlued?: boolean;
+  /** It voids entries that were asked for before. */
+  readonly isReplacing?: boolean;
   /** Of the last record of a request. */
   readonly onDurable?: () => void;
 }
@@ -85,6 +87,11 @@ export class WalQueue {
 
   get hasLazy(): boolean {
     return this.#lazy.size > 0;
+  }
+
+  /** Whether a log on disk may have, or still get, entries that it no longer has in memory. */
+  get hasReplacing(): boolean {
+    return this.#records.some(({ isReplacing }) => isReplacing === true);
   }
 
   /** `onDurable` belongs to the last record. */

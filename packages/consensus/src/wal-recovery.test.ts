@@ -1,4 +1,4 @@
-import { membershipOf } from '@holdfast/raft';
+import { type Entry, type HardState, membershipOf } from '@holdfast/raft';
 import { expect, it } from 'vitest';
 import { FaultyDisk } from './testing/faulty-disk.ts';
 import { Wal } from './wal.ts';
@@ -52,3 +52,42 @@ it('drops garbage behind the last batch', async () => {
   expect([again.groups.get(1)?.lastIndex(), again.tornBytes]).toEqual([1, 2_000]);
   await again.abandon();
 });
+
+/**
+ * Group 1 has the entries 1 to 3 of term 1, in the old segment or the new one. While the new segment gets its first batch, its
+ * old leader sends a fourth, and a new one replaces all but the first. Answers what power cuts leave from then on.
+ */
+async function replacedAtNewSegment(entriesAreOld: boolean): Promise<FaultyDisk[]> {
+  const disk = new FaultyDisk();
+  const wal = await open(disk);
+  const entry = (index: number, term: number, bytes = 8) =>
+    ({ index, term, kind: 'normal', data: new Uint8Array(bytes).fill(7) }) as const;
+  const append = (group: number, entries: Entry[], hardState?: HardState) =>
+    wal.append({ group, entries, mustSync: true, ...(hardState && { hardState }) });
+  for (const group of [1, 2]) await wal.create(group, membershipOf([1, 2, 3]));
+  const first = () => append(1, [entry(1, 1), entry(2, 1), entry(3, 1)]);
+  await append(2, [entry(1, 1, 9_000)]);
+  if (entriesAreOld) await first();
+  const cuts: FaultyDisk[] = [];
+  const replaced = Promise.withResolvers<void>();
+  disk.beforeSync = async () => {
+    disk.beforeSync = async () => void cuts.push(disk.copy());
+    void append(1, [entry(4, 1)]);
+    replaced.resolve(append(1, [entry(2, 2)], { term: 2, vote: 0, commit: 2 }));
+  };
+  await Promise.all([append(2, [entry(2, 1, 9_000)]), entriesAreOld || first(), replaced.promise]);
+  await wal.close();
+  return cuts;
+}
+
+it.each([true, false])(
+  'opens, and counts no replaced entry as committed, when a leader changes at a new segment (old entries: %s)',
+  async (entriesAreOld) => {
+    for (const cut of await replacedAtNewSegment(entriesAreOld)) {
+      const again = await open(cut);
+      const log = again.groups.get(1)!;
+      if (log.hardState.commit >= 2) expect(log.term(2)).toBe(2);
+      await again.abandon();
+    }
+  },
+);

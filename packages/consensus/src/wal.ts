@@ -215,12 +215,15 @@ export class Wal {
       return Promise.reject(new HoldfastError('INTERNAL', `write-ahead log: ${what}`));
     }
     const records: QueuedRecord[] = [];
+    const firstIndex = request.entries?.[0]?.index ?? Number.POSITIVE_INFINITY;
+    const isReplacing = request.restart !== undefined || firstIndex <= log.lastIndex();
     if (request.restart !== undefined) records.push(...this.#restart(log, request.restart));
     if (request.entries !== undefined) {
       const entries = request.entries.map((entry) => ({ ...entry, data: ownBytes(entry.data) }));
       log.append(entries);
       records.push(...entries.map((entry) => entryRecord(log, entry)));
     }
+    if (isReplacing) records[0] = { ...records[0]!, isReplacing };
     if (request.hardState !== undefined) {
       log.hardState = request.hardState;
       if (request.mustSync || records.length > 0) {
@@ -351,6 +354,11 @@ export class Wal {
       const { number } = oldest.header;
       for (const log of this.#groups.values()) {
         if (log.oldestSegment() !== number) continue;
+        // A rewrite passes the queue: it would leave a gap, or a commit index that counts replaced entries.
+        if (this.#queue.hasReplacing) {
+          this.#isCleaningDue = true;
+          return;
+        }
         const batch = this.#rewrite(log, number);
         if (batch === undefined) {
           this.#options.onPinned(log.group);
