@@ -137,3 +137,21 @@ it('a log grows for others only so far, and shrinks again without a further entr
   ]);
   await Promise.all([wal.close(), again.close()]);
 });
+
+it('a log that has no room for its next file gives back an old one as soon as nobody needs it', async () => {
+  const disk = new FaultyDisk();
+  const segmentBytes = 16 * 1024;
+  disk.freeBytes = async () => (2 - disk.files.size) * segmentBytes;
+  const room = { reserveBytes: 0, scarceBytes: 0, retryMs: 1 };
+  const wal = await Wal.open({ disk, onFatal, segmentBytes, ...room });
+  onTestFinished(() => wal.abandon());
+  const membership = membershipOf([1]);
+  await wal.create(1, membership);
+  for (const index of [1, 2]) {
+    const entry = { index, term: 1, kind: 'normal', data: new Uint8Array(9_000) } as const;
+    await wal.append({ group: 1, entries: [entry], mustSync: true });
+  }
+  await expect.poll(() => wal.isFull).toBe(true);
+  wal.compact(1, { index: 2, term: 1, membership });
+  await expect.poll(() => wal.isFull).toBe(false);
+});

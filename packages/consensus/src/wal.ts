@@ -66,7 +66,7 @@ export interface WalRequest {
   readonly mustSync: boolean;
 }
 
-/** With no more segments than these, old ones are only given back when a new one is begun. */
+/** With no more segments than these, and room on the disk, old ones are only given back when a new one is begun. */
 const USUAL_SEGMENTS_MAX = 3;
 const OPEN_PLACES = new Set<string>();
 /** Bytes of a segment kept free for headers and for records that must share a batch. */
@@ -248,8 +248,8 @@ export class Wal {
     const oldest = log.oldestEntrySegment();
     log.compact(mark);
     this.#queue.later(log, { mark });
-    // A log that has grown must shrink, also when little is written from now on.
-    const isLong = this.segmentCount > USUAL_SEGMENTS_MAX;
+    // A log that has grown, or is short of room, must shrink, also when little is written from now on.
+    const isLong = this.segmentCount > USUAL_SEGMENTS_MAX || this.isScarce;
     if (!isLong || log.oldestEntrySegment() === oldest || this.#isClosed) return;
     this.#isCleaningDue = true;
     this.#running ??= this.#run();
