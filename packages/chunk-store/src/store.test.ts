@@ -11,8 +11,9 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type ChunkId, makeChunkId, type PartitionId } from '@holdfast/protocol';
+import { Level } from 'level';
 import { Registry } from 'prom-client';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { recordBytes } from './record.ts';
 import { ChunkStore } from './store.ts';
 import type { ChunkStoreOptions } from './store-options.ts';
@@ -54,6 +55,23 @@ describe('the chunk store', () => {
     await store.close();
     store = await open();
   }
+
+  it('keeps what compaction has moved while the index can open no file', async () => {
+    await store.close();
+    const shortage = new Error('IO error: 000007.log: Too many open files');
+    const batch = vi.spyOn(Level.prototype, 'batch');
+    // Between compaction's scan and its move.
+    const beforeLoss = vi.fn().mockImplementationOnce(() => void batch.mockRejectedValue(shortage));
+    const bytes = randomBytes(300_000);
+    const chunks = [id(), id(), id(), id()];
+    store = await open({ checkpointBytes: 0, retentionMs: 0, beforeLoss });
+    for (const chunk of chunks) await store.write(chunk, bytes);
+    await store.delete(chunks.slice(1, 3));
+    await store.compact().catch(() => {});
+    batch.mockRestore();
+    while (await store.compact());
+    expect(bytes.equals(await whole(store, chunks[0] as ChunkId))).toBe(true);
+  });
 
   it('gives back what was written, whole and in part, also after a restart', async () => {
     const sizes = [1, 511, 512, 65_535, 65_536, 65_537, 300_000];

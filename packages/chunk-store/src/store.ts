@@ -458,8 +458,8 @@ export class ChunkStore {
     try {
       await this.#checkpoint();
     } catch (error) {
-      // The batch is durable without it; the next one tries again.
-      if (!(error instanceof HoldfastError) || error.code !== 'ENOSPC') throw error;
+      // The batch is durable without it, and in the index: it must not be cut off. The next one tries again.
+      if (!(error instanceof HoldfastError) || error.code === 'DISK_FAILED') throw error;
     }
   }
 
