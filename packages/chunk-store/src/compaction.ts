@@ -121,14 +121,13 @@ export class Compaction {
   }
 
   async #compact(): Promise<boolean> {
-    const { files, index, space, room } = this.#parts;
+    const { files, index, space, room, retention } = this.#parts;
     const segment = await this.#next();
     if (segment === undefined) return false;
     const records = await this.#scan(segment);
-    if (records === undefined || !(await this.#isLossAllowed(segment, records))) {
-      this.#unsure.set(segment, performance.now() + CHUNK_STORE_LIMITS.compactionLookMs);
-      return true;
-    }
+    const asked = new Set<ChunkId>();
+    if (records === undefined || !(await this.#isLossAllowed(segment, records, asked)))
+      return this.#putOff(segment);
     await this.#moveAll(segment, records);
     if (this.#stop.signal.aborted) return false;
     await this.#forgetGraves(segment, records);
@@ -139,6 +138,9 @@ export class Compaction {
       this.#kept.set(segment, live);
       return true;
     }
+    // Chunks may have been freed before their turn to be moved.
+    if ((await retention.held())(segment)) return true;
+    if (!(await this.#isLossAllowed(segment, records, asked))) return this.#putOff(segment);
     await index.write([], { sync: true });
     await files.remove(segment);
     space.forget(segment);
@@ -147,6 +149,11 @@ export class Compaction {
     this.#endedEarly.delete(segment);
     room.freed();
     await index.forgetSegment(segment);
+    return true;
+  }
+
+  #putOff(segment: number): true {
+    this.#unsure.set(segment, performance.now() + CHUNK_STORE_LIMITS.compactionLookMs);
     return true;
   }
 
@@ -188,13 +195,19 @@ export class Compaction {
     if (!signal.aborted) await this.#forgetGraves(segment, records);
   }
 
-  /** Whether the freed chunks of a segment may go for good. */
-  async #isLossAllowed(segment: number, records: readonly FoundRecord[]): Promise<boolean> {
+  /** Whether the freed chunks of a segment may go for good. Passes over those in `asked`, and adds the others. */
+  async #isLossAllowed(
+    segment: number,
+    records: readonly FoundRecord[],
+    asked: Set<ChunkId>,
+  ): Promise<boolean> {
     const { index, beforeLoss } = this.#parts;
     const freed: ChunkId[] = [];
     for await (const { head, offset } of oneByOne(records)) {
       const place = index.grave(head.chunk)?.place;
-      if (place?.segment === segment && place.offset === offset) freed.push(head.chunk);
+      if (place?.segment !== segment || place.offset !== offset || asked.has(head.chunk)) continue;
+      asked.add(head.chunk);
+      freed.push(head.chunk);
     }
     if (freed.length === 0) return true;
     try {

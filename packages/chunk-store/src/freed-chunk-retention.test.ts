@@ -111,6 +111,23 @@ describe('chunks that were freed', () => {
     });
   });
 
+  it.each([0, DAY_MS])(
+    'that are freed while their segment is compacted can come back too (kept for %i ms)',
+    async (retentionMs) => {
+      await store.close();
+      const beforeLoss = async (freed: readonly ChunkId[]): Promise<void> => {
+        const [first, second] = ids() as [ChunkId, ChunkId];
+        if (freed.includes(first)) await store.delete([second]);
+        if (freed.includes(second) && retentionMs === 0) await store.undelete([second]);
+      };
+      store = await open({ beforeLoss, retentionMs });
+      await store.delete(ids(0, 1));
+      nowMs += DAY_MS;
+      await compactAll();
+      await expectReadable(1, 2);
+    },
+  );
+
   it('make room as soon as they take too much of the disk', async () => {
     await store.close();
     store = await open({ capacityBytes: 2_600_000 });
