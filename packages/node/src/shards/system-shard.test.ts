@@ -3,12 +3,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { encode } from '@holdfast/protocol';
 import type { RegistryChange } from '@holdfast/registry';
-import { afterAll, describe, expect, it } from 'vitest';
+import { afterAll, afterEach, describe, expect, it, vi } from 'vitest';
 import { FIRST_PEER } from '../testing/first-peer.ts';
+import { DiskRoom } from './disk-room.ts';
 import { SystemShard } from './system-shard.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'holdfast-system-shard-'));
 afterAll(() => rmSync(directory, { recursive: true }));
+afterEach(() => vi.restoreAllMocks());
 
 let made = 0;
 const freshPath = (): string => join(directory, String(made++));
@@ -107,4 +109,32 @@ describe('the system shard', () => {
     expect(shard.state.all()).toEqual(expected);
     await shard.close();
   });
+});
+
+it('is not flushed, and not damaged by a crash, while an earlier write is held up', async () => {
+  const [path, copy] = [freshPath(), freshPath()];
+  const shard = await SystemShard.open(path);
+  const [first, second] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  const { mock } = vi
+    .spyOn(DiskRoom.prototype, 'wait')
+    .mockReturnValueOnce(first.promise)
+    .mockReturnValueOnce(second.promise)
+    .mockResolvedValue();
+  shard.apply([begin]);
+  const flushes = [shard.flushed()];
+  await expect.poll(() => mock.calls).toHaveLength(1);
+  shard.apply([volume(2)]);
+  flushes.push(shard.flushed(), shard.flushed());
+  first.resolve();
+  await flushes[0];
+  // Only a write that has overtaken the second one can be waited for.
+  if (mock.calls.length > 2) await flushes[2];
+  cpSync(path, copy, { recursive: true });
+  second.resolve();
+  await Promise.all(flushes);
+  const onDamage = vi.fn<(problem: string) => void>();
+  const crashed = await SystemShard.open(copy, { onDamage });
+  await Promise.all([shard.close(), crashed.close()]);
+  expect(onDamage).not.toHaveBeenCalled();
+  expect(crashed.applied).toBe(1);
 });

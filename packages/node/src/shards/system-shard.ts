@@ -108,7 +108,8 @@ export class SystemShard {
   #seals: Seals;
   /** By key, sealed; undefined: to be deleted. */
   #staged = new Map<string, Uint8Array | undefined>();
-  #writing: Promise<void> | undefined;
+  /** Resolves when all writes that were asked for are over. */
+  #writing: Promise<void> = Promise.resolve();
   #timer: NodeJS.Timeout | undefined;
   #failure: HoldfastError | undefined;
   readonly #listeners = new Set<StateListener>();
@@ -208,10 +209,20 @@ export class SystemShard {
   }
 
   /** Writes all that is staged when the disk has room; while one write runs the next gathers. */
-  async #write(): Promise<void> {
+  #write(): Promise<void> {
     clearTimeout(this.#timer);
     this.#timer = undefined;
-    await this.#writing;
+    return this.#inTurn(() => this.#writeStaged());
+  }
+
+  /** One write at a time: the head of a batch counts the records of all batches before it. */
+  #inTurn(write: () => Promise<void>): Promise<void> {
+    const written = this.#writing.then(write);
+    this.#writing = written.catch(() => {});
+    return written;
+  }
+
+  async #writeStaged(): Promise<void> {
     const staged = this.#staged;
     this.#staged = new Map();
     const batch: Write[] = [...staged].map(([key, value]) =>
@@ -219,13 +230,12 @@ export class SystemShard {
     );
     batch.push(headOf(this.#applied, this.#seals));
     const written = this.#room.wait().then(() => this.#store.batch(batch, { sync: true }));
-    this.#writing = written.catch((cause: unknown) => {
+    await written.catch((cause: unknown) => {
       const message = 'the state of the system shard cannot be written';
       this.#failure = hadNoRoom(cause)
         ? cause // closing: it comes again from the log
         : new HoldfastError('DISK_FAILED', message, { cause });
     });
-    await this.#writing;
   }
 
   /** Resolves when more can be applied. Throws DISK_FAILED. */
