@@ -1,9 +1,18 @@
 import { existsSync, readdirSync } from 'node:fs';
-import { mkdir, mkdtemp, readdir, readFile, rm, truncate, writeFile } from 'node:fs/promises';
+import {
+  mkdir,
+  mkdtemp,
+  readdir,
+  readFile,
+  rename,
+  rm,
+  truncate,
+  writeFile,
+} from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type Entry, membershipOf } from '@holdfast/raft';
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { openLog } from './second-log.ts';
 import type { Wal } from './wal.ts';
 
@@ -21,7 +30,7 @@ vi.mock('node:fs/promises', async (original) => {
         : readSound(into, offset, length, at);
     return Object.assign(file, { read });
   };
-  return { ...real, open };
+  return { ...real, open, rename: vi.fn<typeof real.rename>(real.rename) };
 });
 
 const ENTRIES = 100;
@@ -43,6 +52,7 @@ function openHere(): Promise<Wal> {
   return openLog({
     directory,
     segmentBytes: 16_384,
+    retryMs: 1,
     isOnlyCopy: () => isOnlyCopy,
     onMended: (files) => mended.push(...files),
     onFatal: (error) => {
@@ -192,3 +202,20 @@ it('removes what a crash left of a segment that was being mended', async () => {
   expect(await count()).toBe(ENTRIES);
   expect(left.filter((path) => existsSync(path))).toEqual([]);
 });
+
+it.each([false, true])(
+  'goes on when a full disk held up the removal of the copy (it was renamed: %s)',
+  async (isRenamed) => {
+    await write();
+    const wal = await openHere();
+    onTestFinished(() => wal.abandon());
+    const renameSoundly = vi.mocked(rename).getMockImplementation()!;
+    vi.mocked(rename).mockImplementationOnce(async (from, to) => {
+      if (isRenamed) await renameSoundly(from, to);
+      throw Object.assign(new Error('disk full'), { code: 'ENOSPC' });
+    });
+    isOnlyCopy = false;
+    await append(wal, ENTRIES + 1, ENTRIES + 1);
+    expect(await readdir(parent)).toEqual(['wal']);
+  },
+);

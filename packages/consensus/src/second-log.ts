@@ -127,10 +127,13 @@ function mendedSegment(first: Buffer, second: Buffer): Buffer | undefined {
 async function removeDurably(directory: string): Promise<void> {
   // Under its own name it is whole or not there.
   const gone = `${directory}.gone`;
-  await rm(gone, { recursive: true, force: true });
-  await rename(directory, gone);
+  // An attempt that failed may have come further.
+  if (existsSync(directory)) {
+    await rm(gone, { recursive: true, force: true });
+    await rename(directory, gone);
+  }
   await syncDirectory(dirname(directory));
-  await rm(gone, { recursive: true });
+  await rm(gone, { recursive: true, force: true });
 }
 
 /** Makes `copy` have the same files as `directory`; only what differs is written. */
@@ -173,6 +176,7 @@ class TwoDisks implements LogDisk {
   readonly #need: { readonly isWanted: () => boolean; readonly look: () => Promise<void> };
   /** Files that are being made, opened or removed in the second directory. */
   readonly #underWay = new Set<Promise<unknown>>();
+  #isGivenUp = false;
   #removed: Promise<void> | undefined;
 
   /** `need.look` is awaited before files are made: is there room for two? */
@@ -197,9 +201,9 @@ class TwoDisks implements LogDisk {
 
   /** Runs `act` on the second directory, which is not removed meanwhile. Undefined: it is gone, and `act` was not run. */
   async #inSecond<T>(act: (second: LogDisk) => Promise<T>): Promise<T | undefined> {
-    if (this.#removed !== undefined || !this.#need.isWanted()) {
-      const { place } = this.#second;
-      this.#removed ??= Promise.allSettled(this.#underWay).then(() => removeDurably(place));
+    this.#isGivenUp ||= !this.#need.isWanted();
+    if (this.#isGivenUp) {
+      this.#removed ??= this.#removeSecond();
       await this.#removed;
       return undefined;
     }
@@ -209,6 +213,16 @@ class TwoDisks implements LogDisk {
       return await acting;
     } finally {
       this.#underWay.delete(acting);
+    }
+  }
+
+  async #removeSecond(): Promise<void> {
+    await Promise.allSettled(this.#underWay);
+    try {
+      await removeDurably(this.#second.place);
+    } catch (error) {
+      this.#removed = undefined; // the log waits for a full disk, and tries again
+      throw error;
     }
   }
 
