@@ -1,7 +1,9 @@
+import { rm } from 'node:fs/promises';
+import { join } from 'node:path';
 import { HoldfastError, type PeerNumber, type ShardId } from '@holdfast/protocol';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { FollowerLag } from './follower-lag.ts';
-import { NO_ROOM_RETRY_MS } from './state-transfer/sender.ts';
+import { NO_ROOM_RETRY_MS, StateSender } from './state-transfer/sender.ts';
 import { StateSpool } from './state-transfer/spool.ts';
 import { ConsensusCluster, type TestClusterOptions, type TestPeer } from './testing/cluster.ts';
 import { FaultyDisk } from './testing/faulty-disk.ts';
@@ -336,4 +338,22 @@ it('a leader whose disk hangs hands over, and catches up when it goes on', async
   expect(texts(next)).toEqual(['a', 'b']);
   expect(onSlowDisk).toHaveBeenCalled();
   await peers.until(() => texts(old).length === 2);
+});
+
+it('a leader that has lost its state sends none to a peer that is far behind', async () => {
+  const on = await start(3, { shards: [ONE], driver: { compaction: SHORT_LOG } });
+  const { number: old } = await on.leader(ONE);
+  const [away, damaged] = [1, 2, 3].filter((peer) => peer !== old) as [number, number];
+  await on.kill(away);
+  for (let i = 0; i < 30; i += 1) await propose(on, `entry ${i}`);
+  await on.until(() => on.peers.get(damaged)!.driver.status(ONE)!.firstIndex > 10);
+  for (const peer of [old, damaged]) await on.kill(peer);
+  await rm(join(on.directoryOf(damaged), `tally-${ONE}`));
+  const asked = vi.spyOn(StateSender.prototype, 'send');
+  const read = vi.spyOn(TallyMachine.prototype, 'wholeState');
+  for (const peer of [damaged, away]) await on.startPeer(peer, 'join');
+  await on.until(() => asked.mock.calls.length > 0);
+  expect(read).not.toHaveBeenCalled();
+  await on.startPeer(old, 'join');
+  await allShow(on, 30);
 });

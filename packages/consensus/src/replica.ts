@@ -433,8 +433,9 @@ export class ShardReplica {
     if (!this.#isClosed && !this.#isStateless) this.#compaction.compact(tail);
   }
 
-  /** What is told of the state when it is sent as it is now. */
+  /** What is told of the state when it is sent as it is now. Throws NOT_LEADER when it is void. */
   stateMeta(): SnapshotMeta {
+    if (this.#isStateless) throw this.notLeader();
     const index = this.#applied;
     const term = this.#options.log.term(index);
     if (typeof term !== 'number') {
