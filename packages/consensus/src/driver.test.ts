@@ -1,7 +1,7 @@
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { HoldfastError, type PeerNumber, type ShardId } from '@holdfast/protocol';
-import { afterEach, describe, expect, it, vi } from 'vitest';
+import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { FollowerLag } from './follower-lag.ts';
 import { NO_ROOM_RETRY_MS, StateSender } from './state-transfer/sender.ts';
 import { StateSpool } from './state-transfer/spool.ts';
@@ -356,4 +356,28 @@ it('a leader that has lost its state sends none to a peer that is far behind', a
   expect(read).not.toHaveBeenCalled();
   await on.startPeer(old, 'join');
   await allShow(on, 30);
+});
+
+it('a peer that was elected while its lost state was being replaced serves when it has one', async () => {
+  const on = await start(3, { shards: [ONE] });
+  await propose(on, 'before');
+  await allShow(on, 1);
+  const { number: old } = await on.leader(ONE);
+  const others = [...on.peers.values()].filter(({ number }) => number !== old);
+  const slow = others.map(({ machines, driver }) => {
+    const { promise, resolve } = Promise.withResolvers<void>();
+    onTestFinished(() => resolve());
+    const { mock } = vi.spyOn(machines.get(ONE)!, 'install').mockReturnValue(promise);
+    driver.loseState(ONE);
+    return { driver, installs: mock.calls, finish: resolve };
+  });
+  await on.until(() => slow.every(({ installs }) => installs.length > 0));
+  await on.kill(old);
+  const { driver, finish } = await on.until(() =>
+    slow.find((one) => one.driver.status(ONE)!.role === 'leader'),
+  );
+  finish();
+  await on.until(() => driver.stateless().length === 0);
+  expect(driver.isLeader(ONE)).toBe(true);
+  expect(await driver.propose(ONE, bytes('after'))).toBe(2);
 });

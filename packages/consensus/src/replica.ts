@@ -271,6 +271,8 @@ export class ShardReplica {
     this.#proposals.skipped(meta.index);
     this.#compaction.forget();
     this.group.adoptState(meta.index);
+    // Elected meanwhile: its role stays, so no Ready tells that it serves now.
+    if (this.group.status().role === 'leader') this.#tellLeader();
     this.#options.wake();
   }
 
