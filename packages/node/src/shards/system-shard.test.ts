@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { encode } from '@holdfast/protocol';
 import type { RegistryChange } from '@holdfast/registry';
+import { Level } from 'level';
 import { afterAll, afterEach, describe, expect, it, vi } from 'vitest';
 import { FIRST_PEER } from '../testing/first-peer.ts';
 import { DiskRoom } from './disk-room.ts';
@@ -137,4 +138,22 @@ it('is not flushed, and not damaged by a crash, while an earlier write is held u
   await Promise.all([shard.close(), crashed.close()]);
   expect(onDamage).not.toHaveBeenCalled();
   expect(crashed.applied).toBe(1);
+});
+
+it('keeps what is applied while it mends its disk', async () => {
+  const path = freshPath();
+  const onDamage = vi.fn<(problem: string) => void>();
+  const shard = await SystemShard.open(path, { onDamage });
+  const { mock } = vi.spyOn(Level.prototype, 'batch');
+  shard.apply([begin]);
+  await shard.flushed();
+  await (mock.contexts[0] as Level<string, Uint8Array>).put('r/stray', new Uint8Array(9));
+  onDamage.mockImplementationOnce(() => queueMicrotask(() => shard.apply([volume(2)])));
+  await shard.inspect();
+  await shard.close();
+  const again = await SystemShard.open(path, { onDamage });
+  await again.close();
+  expect(onDamage).toHaveBeenCalledOnce();
+  expect(again.applied).toBe(2);
+  expect(again.state.all()).toEqual(shard.state.all());
 });

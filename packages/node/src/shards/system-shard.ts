@@ -158,8 +158,16 @@ export class SystemShard {
     } catch (error) {
       if (isUndecided(error)) throw error;
       this.#onDamage(`the system shard: ${failureText(error)}`);
-      await this.#replaceAll(this.#state, this.#applied);
+      await this.#inTurn(() => this.#writeAgain());
     }
+  }
+
+  /** Entries are applied meanwhile, so state and seals are taken in one step. */
+  async #writeAgain(): Promise<void> {
+    const keys = await this.#store.keys().all();
+    const { batch, seals } = replacementOf(keys, this.#state, this.#applied);
+    this.#seals = seals;
+    await this.#store.batch(batch, { sync: true });
   }
 
   /** What the commands applied so far made; a new object after a state from the leader was installed. */
@@ -294,28 +302,14 @@ export class SystemShard {
       );
     }
     await this.#flush();
-    await this.#replaceAll(state, meta.index);
-    this.#state = state;
-    this.#applied = meta.index;
+    await this.#inTurn(async () => {
+      const { batch, seals } = replacementOf(await this.#store.keys().all(), state, meta.index);
+      await this.#store.batch(batch, { sync: true });
+      this.#seals = seals;
+      this.#state = state;
+      this.#applied = meta.index;
+    });
     for (const listener of this.#listeners) listener(state);
-  }
-
-  /** One flushed batch takes the disk from whatever it has to `state`. */
-  async #replaceAll(state: RegistryState, applied: number): Promise<void> {
-    const seals = new Seals();
-    const batch: Write[] = [];
-    for (const record of state.all()) {
-      if (record.value === undefined) continue;
-      const key = RECORD_PREFIX + record.key;
-      const value = seal(key, record.value);
-      seals.set(key, sealOf(value));
-      batch.push({ type: 'put', key, value });
-    }
-    for await (const key of this.#store.keys())
-      if (!seals.has(key)) batch.push({ type: 'del', key });
-    batch.push(headOf(applied, seals));
-    await this.#store.batch(batch, { sync: true });
-    this.#seals = seals;
   }
 
   async close(): Promise<void> {
@@ -329,6 +323,26 @@ export class SystemShard {
     await this.#copy.ended();
     await this.#store.close();
   }
+}
+
+/** The one batch that takes a disk with `keys` to `state`. */
+function replacementOf(
+  keys: readonly string[],
+  state: RegistryState,
+  applied: number,
+): { batch: Write[]; seals: Seals } {
+  const seals = new Seals();
+  const batch: Write[] = [];
+  for (const record of state.all()) {
+    if (record.value === undefined) continue;
+    const key = RECORD_PREFIX + record.key;
+    const value = seal(key, record.value);
+    seals.set(key, sealOf(value));
+    batch.push({ type: 'put', key, value });
+  }
+  for (const key of keys) if (!seals.has(key)) batch.push({ type: 'del', key });
+  batch.push(headOf(applied, seals));
+  return { batch, seals };
 }
 
 function headOf(applied: number, { digest }: Seals): Write {
