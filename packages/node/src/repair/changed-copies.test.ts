@@ -2,10 +2,10 @@
 import { randomBytes } from 'node:crypto';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type ChunkId, partitionOf } from '@holdfast/protocol';
+import { type ChunkId, HoldfastError, partitionOf } from '@holdfast/protocol';
 import { copyGoals } from '@holdfast/registry';
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { ChangedCopies } from './changed-copies.ts';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { ChangedCopies, type ChangedCopiesParts } from './changed-copies.ts';
 import { type ChunkPeer, TestChunkPeers } from './testing/chunk-cluster.ts';
 
 const SILENT = { debug() {}, info() {}, warn() {}, error() {} };
@@ -178,4 +178,36 @@ describe('a volume that is to have another number of copies', () => {
     });
     expect(cluster.holders(chunk)).toContain(second);
   });
+});
+
+it('gives up the spare copies of one volume while there is no room for the new ones of another', async () => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const [missing, spare] = ['1', '2'].map((number) => number.padStart(32, '0'));
+  const handOver = vi.fn<ChangedCopiesParts['handOver']>();
+  const follower = new ChangedCopies({
+    self: 3,
+    map: () => ({ peers: [], partitions: [{ replicas: [1, 2, 3] }] }),
+    store: {
+      length: (chunk: ChunkId) => (chunk === spare ? BYTES : undefined),
+      isFreed: () => false,
+      wantedCopies: { set: async () => {} },
+    },
+    goals: async () => [
+      { volume: 1, copies: 3, turn: 1 },
+      { volume: 2, copies: 2, turn: 2 },
+    ],
+    chunks: async ({ volume }: { volume: number }) => ({
+      chunks: [{ chunk: volume === 1 ? missing : spare, length: BYTES }],
+    }),
+    transfer: { fetch: () => Promise.reject(new HoldfastError('ENOSPC')) },
+    handOver,
+    log: SILENT,
+    intervalMs: 10_000,
+    nowMs: () => Date.now(),
+  } as unknown as ChangedCopiesParts);
+  follower.start();
+  await vi.advanceTimersByTimeAsync(3_600_000);
+  await follower.close();
+  expect(handOver).toHaveBeenCalledWith(new Set([0]));
 });

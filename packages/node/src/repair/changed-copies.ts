@@ -104,8 +104,13 @@ export class ChangedCopies {
         for (const volume of this.#looks.keys())
           if (!volumes.has(volume)) this.#looks.delete(volume);
         const layout = layoutOf(this.#parts.map());
-        for (const goal of wanted)
-          if (!signal.aborted && this.#isDue(goal, layout)) await this.#follow(goal, layout);
+        // A volume that fails must not stop the others: a full store gets room from those that are to have fewer copies.
+        const failures: unknown[] = [];
+        for (const goal of wanted) {
+          if (signal.aborted || !this.#isDue(goal, layout)) continue;
+          await this.#follow(goal, layout).catch((error: unknown) => failures.push(error));
+        }
+        if (failures.length > 0) throw failures[0];
       } catch (error) {
         // In an outage, or with a full disk, it goes on later.
         if (!signal.aborted) log.debug({ event: 'copies.unchanged', error });
