@@ -61,7 +61,9 @@ describe('the chunk store', () => {
     const shortage = new Error('IO error: 000007.log: Too many open files');
     const batch = vi.spyOn(Level.prototype, 'batch');
     // Between compaction's scan and its move.
-    const beforeLoss = vi.fn().mockImplementationOnce(() => void batch.mockRejectedValue(shortage));
+    const beforeLoss = vi
+      .fn<() => Promise<void>>()
+      .mockImplementationOnce(async () => void batch.mockRejectedValue(shortage));
     const bytes = randomBytes(300_000);
     const chunks = [id(), id(), id(), id()];
     store = await open({ checkpointBytes: 0, retentionMs: 0, beforeLoss });

@@ -86,7 +86,7 @@ it.each([true, false])(
     for (const cut of await replacedAtNewSegment(entriesAreOld)) {
       const again = await open(cut);
       const log = again.groups.get(1)!;
-      if (log.hardState.commit >= 2) expect(log.term(2)).toBe(2);
+      expect(log.hardState.commit < 2 || log.term(2) === 2).toBe(true);
       await again.abandon();
     }
   },
