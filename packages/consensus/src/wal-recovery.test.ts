@@ -57,7 +57,10 @@ it('drops garbage behind the last batch', async () => {
  * Group 1 has the entries 1 to 3 of term 1, in the old segment or the new one. While the new segment gets its first batch, its
  * old leader sends a fourth, and a new one replaces all but the first. Answers what power cuts leave from then on.
  */
-async function replacedAtNewSegment(entriesAreOld: boolean): Promise<FaultyDisk[]> {
+async function replacedAtNewSegment(
+  entriesAreOld: boolean,
+  isAbandoned: boolean,
+): Promise<FaultyDisk[]> {
   const disk = new FaultyDisk();
   const wal = await open(disk);
   const entry = (index: number, term: number, bytes = 8) =>
@@ -69,21 +72,29 @@ async function replacedAtNewSegment(entriesAreOld: boolean): Promise<FaultyDisk[
   await append(2, [entry(1, 1, 9_000)]);
   if (entriesAreOld) await first();
   const cuts: FaultyDisk[] = [];
+  let ended: Promise<void> | undefined;
   const replaced = Promise.withResolvers<void>();
   disk.beforeSync = async () => {
     disk.beforeSync = async () => void cuts.push(disk.copy());
-    void append(1, [entry(4, 1)]);
+    append(1, [entry(4, 1)]).catch(() => {});
     replaced.resolve(append(1, [entry(2, 2)], { term: 2, vote: 0, commit: 2 }));
+    if (isAbandoned) ended = wal.abandon();
   };
-  await Promise.all([append(2, [entry(2, 1, 9_000)]), entriesAreOld || first(), replaced.promise]);
-  await wal.close();
-  return cuts;
+  const writes = [append(2, [entry(2, 1, 9_000)]), entriesAreOld || first(), replaced.promise];
+  await (isAbandoned ? Promise.allSettled(writes) : Promise.all(writes));
+  await (ended ?? wal.close());
+  return [...cuts, disk];
 }
 
-it.each([true, false])(
-  'opens, and counts no replaced entry as committed, when a leader changes at a new segment (old entries: %s)',
-  async (entriesAreOld) => {
-    for (const cut of await replacedAtNewSegment(entriesAreOld)) {
+it.each([
+  [true, false],
+  [false, false],
+  [true, true],
+  [false, true],
+])(
+  'opens, and counts no replaced entry as committed, when a leader changes at a new segment (old entries: %s, abandoned: %s)',
+  async (entriesAreOld, isAbandoned) => {
+    for (const cut of await replacedAtNewSegment(entriesAreOld, isAbandoned)) {
       const again = await open(cut);
       const log = again.groups.get(1)!;
       expect(log.hardState.commit < 2 || log.term(2) === 2).toBe(true);
