@@ -431,7 +431,7 @@ export class VolumeChanges {
 
   /** Stops without sending: the log goes on with whoever opens it next. */
   abandon(): void {
-    this.#sender.stopTimer();
+    this.#sender.abandon();
     this.#hold.lose();
     this.#writes.end();
   }

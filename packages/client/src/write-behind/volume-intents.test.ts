@@ -343,6 +343,20 @@ describe('what a program syncs in a volume that its host has to itself', () => {
     expect(await names()).toEqual(expect.arrayContaining(['f6', 'f8']));
   });
 
+  it('is not sent again by a mount that has ended during a try', async () => {
+    const outcome = Promise.withResolvers<void>();
+    const before = vi.fn<() => Promise<void>>(() => outcome.promise);
+    await change('left', 6);
+    shard.before = before;
+    const syncing = behind.sync(volume);
+    await vi.advanceTimersByTimeAsync(0);
+    behind.abandon();
+    outcome.reject(new HoldfastError('SHUTTING_DOWN'));
+    await expect(syncing).rejects.toMatchObject({ code: 'SHUTTING_DOWN' });
+    await vi.advanceTimersByTimeAsync(5 * RETRY_MS);
+    expect(before).toHaveBeenCalledOnce();
+  });
+
   it('is told as lost when the shard finds a record damaged that it needs', async () => {
     const lost = vi.fn<() => void>();
     onLost = lost;

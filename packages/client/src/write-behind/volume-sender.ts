@@ -36,6 +36,7 @@ export class VolumeSender {
   #done: number;
   #sent = 0;
   #isStuck = false;
+  #isAbandoned = false;
   /** Grows when unsent changes are lost. */
   #losses = 0;
 
@@ -122,7 +123,7 @@ export class VolumeSender {
   /** What was not sent is void. */
   lost(): void {
     const { log, address, contents, session } = this.#options;
-    this.stopTimer();
+    this.#stopTimer();
     if (!this.hasUnsent) return;
     this.#losses += 1;
     const requests = this.#intents.lost();
@@ -136,14 +137,19 @@ export class VolumeSender {
     for (const request of requests) session.answered(request);
   }
 
-  /** Nothing is sent by itself before the next step is added. */
-  stopTimer(): void {
+  /** Nothing is sent by itself any more, whatever becomes of the batch on its way. */
+  abandon(): void {
+    this.#isAbandoned = true;
+    this.#stopTimer();
+  }
+
+  #stopTimer(): void {
     clearTimeout(this.#timer);
     this.#timer = undefined;
   }
 
   #sendAfter(delayMs: number): void {
-    if (!this.hasUnsent) return;
+    if (!this.hasUnsent || this.#isAbandoned) return;
     this.#timer ??= setTimeout(() => {
       this.#timer = undefined;
       this.sendUnasked();
@@ -153,7 +159,7 @@ export class VolumeSender {
   /** One batch. */
   async #send(): Promise<void> {
     const { session, address, log, contents, isForBulkOnly, beforeBatch, tell } = this.#options;
-    this.stopTimer();
+    this.#stopTimer();
     beforeBatch();
     const batch = this.#next.take();
     if (batch === undefined) return;
