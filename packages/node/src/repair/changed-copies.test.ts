@@ -1,4 +1,3 @@
-// @module-tag long
 import { randomBytes } from 'node:crypto';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -17,7 +16,7 @@ function until(check: () => void): Promise<void> {
   return vi.waitFor(check, WAIT);
 }
 
-describe('a volume that is to have another number of copies', () => {
+describe('a volume that is to have another number of copies', { tags: 'long' }, () => {
   let cluster: TestChunkPeers;
   /** Of volume 1, as its shard knows them. */
   let chunks: ChunkId[];
