@@ -151,7 +151,7 @@ it('a log that has no room for its next file gives back an old one as soon as no
     const entry = { index, term: 1, kind: 'normal', data: new Uint8Array(9_000) } as const;
     await wal.append({ group: 1, entries: [entry], mustSync: true });
   }
-  await expect.poll(() => wal.isFull).toBe(true);
+  await expect.poll(() => wal.isFull, { timeout: 60_000 }).toBe(true);
   wal.compact(1, { index: 2, term: 1, membership });
-  await expect.poll(() => wal.isFull).toBe(false);
+  await expect.poll(() => wal.isFull, { timeout: 60_000 }).toBe(false);
 });

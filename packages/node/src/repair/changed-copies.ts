@@ -110,7 +110,8 @@ export class ChangedCopies {
           if (signal.aborted || !this.#isDue(goal, layout)) continue;
           await this.#follow(goal, layout).catch((error: unknown) => failures.push(error));
         }
-        if (failures.length > 0) throw failures[0];
+        if (failures.length > 0)
+          throw failures.find((error) => codeOf(error) === 'ENOSPC') ?? failures[0];
       } catch (error) {
         // In an outage, or with a full disk, it goes on later.
         if (!signal.aborted) log.debug({ event: 'copies.unchanged', error });

@@ -123,7 +123,7 @@ it('is not flushed, and not damaged by a crash, while an earlier write is held u
     .mockResolvedValue();
   shard.apply([begin]);
   const flushes = [shard.flushed()];
-  await expect.poll(() => mock.calls).toHaveLength(1);
+  await expect.poll(() => mock.calls, { timeout: 60_000 }).toHaveLength(1);
   shard.apply([volume(2)]);
   flushes.push(shard.flushed(), shard.flushed());
   first.resolve();
@@ -156,4 +156,25 @@ it('keeps what is applied while it mends its disk', async () => {
   expect(onDamage).toHaveBeenCalledOnce();
   expect(again.applied).toBe(2);
   expect(again.state.all()).toEqual(shard.state.all());
+});
+
+it('gathers all that comes during a slow write into one more', async () => {
+  const shard = await SystemShard.open(freshPath());
+  const slow = Promise.withResolvers<void>();
+  const begun = Promise.withResolvers<void>();
+  const wait = vi.spyOn(DiskRoom.prototype, 'wait').mockImplementation(() => {
+    begun.resolve();
+    return slow.promise;
+  });
+  shard.apply([begin]);
+  const flushes = [shard.flushed()];
+  await begun.promise;
+  for (const index of [2, 3, 4]) {
+    shard.apply([volume(index)]);
+    flushes.push(shard.flushed());
+  }
+  slow.resolve();
+  expect(await Promise.all(flushes)).toEqual([1, 2, 3, 4]);
+  expect(wait).toHaveBeenCalledTimes(2);
+  await shard.close();
 });

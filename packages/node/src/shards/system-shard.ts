@@ -110,6 +110,8 @@ export class SystemShard {
   #staged = new Map<string, Uint8Array | undefined>();
   /** Resolves when all writes that were asked for are over. */
   #writing: Promise<void> = Promise.resolve();
+  /** The one that has not begun yet: it takes all that is staged until then. */
+  #nextWrite: Promise<void> | undefined;
   #timer: NodeJS.Timeout | undefined;
   #failure: HoldfastError | undefined;
   readonly #listeners = new Set<StateListener>();
@@ -220,7 +222,11 @@ export class SystemShard {
   #write(): Promise<void> {
     clearTimeout(this.#timer);
     this.#timer = undefined;
-    return this.#inTurn(() => this.#writeStaged());
+    this.#nextWrite ??= this.#inTurn(() => {
+      this.#nextWrite = undefined;
+      return this.#writeStaged();
+    });
+    return this.#nextWrite;
   }
 
   /** One write at a time: the head of a batch counts the records of all batches before it. */

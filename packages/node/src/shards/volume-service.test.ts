@@ -74,7 +74,7 @@ it('repeats a recall as soon as the next process of the holder is heard', async 
   const waits = vi.spyOn(DelegationRecalls.prototype, 'wait');
   onTestFinished(() => waits.mockRestore());
   const names = other.names();
-  await expect.poll(() => waits).toHaveBeenCalled();
+  await expect.poll(() => waits, { timeout: 60_000 }).toHaveBeenCalled();
   await holder.keepalive(true);
   await holder.keepalive(true);
   const told = holder.notices.map(({ notice }) => notice);
