@@ -1,4 +1,3 @@
-// @module-tag long
 import { type ChildProcess, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
@@ -133,7 +132,9 @@ describe('backups of volumes', () => {
     expect(await backUp('original')).toMatchObject({ bytesRead: 7 });
   });
 
-  it('show what a command before the snapshot made, and nothing of what the one behind it did', async () => {
+  it('show what a command before the snapshot made, and nothing of what the one behind it did', {
+    tags: 'long',
+  }, async () => {
     await done('volume', 'create', 'held');
     const say = (what: string): string =>
       `echo ${what} $HOLDFAST_VOLUME >> ${join(mounted('held'), 'log')}`;
@@ -155,7 +156,9 @@ describe('backups of volumes', () => {
     await done('volume', 'rm', '--force', 'held');
   });
 
-  it('are known to the cluster: when, how large, verified, and overdue', async () => {
+  it('are known to the cluster: when, how large, verified, and overdue', {
+    tags: 'long',
+  }, async () => {
     expect(await done('backup', 'period', 'original', '1h')).toMatch(/one every 1h; last of /);
     const { id } = await backUp('original');
     await done('backup', 'verify', '--read-data');
@@ -171,7 +174,9 @@ describe('backups of volumes', () => {
     await done('backup', 'period', 'original', 'none');
   });
 
-  it('go into a repository that the cluster knows by name, which then needs no password', async () => {
+  it('go into a repository that the cluster knows by name, which then needs no password', {
+    tags: 'long',
+  }, async () => {
     const add = ['backup', 'repo', 'add', 'nightly', '--credentials-file'];
     const keys = join(scratch, 'keys');
     writeFileSync(
@@ -224,7 +229,7 @@ describe('backups of volumes', () => {
     });
   });
 
-  it('come from restic as well', async () => {
+  it('come from restic as well', { tags: 'long' }, async () => {
     const source = join(scratch, 'directory');
     const theirs = await restic('backup', '--json', source);
     const id = /"snapshot_id":"(\w+)"/.exec(theirs)?.[1] ?? '';
@@ -232,7 +237,7 @@ describe('backups of volumes', () => {
     expect(forRestic(await treeOf(mounted('theirs')))).toEqual(forRestic(await treeOf(source)));
   });
 
-  it('are kept by rules, and give their space back', async () => {
+  it('are kept by rules, and give their space back', { tags: 'long' }, async () => {
     const volume = ['--volume', 'original'];
     expect((await here('backup', 'forget', '--keep-tag', 'typo')).stderr).toContain(
       'keeps no backup of',
@@ -248,7 +253,7 @@ describe('backups of volumes', () => {
     expect(await restic('list', 'locks')).toBe('');
   });
 
-  it('say what is wrong and what to do', async () => {
+  it('say what is wrong and what to do', { tags: 'long' }, async () => {
     const wrong = join(scratch, 'wrong');
     writeFileSync(wrong, 'wrong\n');
     const nowhere = `s3:http://127.0.0.1:${s3.port}/elsewhere`;
@@ -296,7 +301,9 @@ describe('backups of volumes', () => {
     return () => until(() => seen > passing);
   };
 
-  it('that are stopped or killed leave nothing that the next does not use or remove', async () => {
+  it('that are stopped or killed leave nothing that the next does not use or remove', {
+    tags: 'long',
+  }, async () => {
     await done('backup', 'repo', 'init', '--repo', bucket);
     await backUp('original', '--repo', bucket);
     await done('volume', 'create', 'large');
@@ -344,7 +351,9 @@ describe('backups of volumes', () => {
     expect(readdirSync(moved())).toEqual([expect.stringMatching(/^\.holdfast-import-\w+$/)]);
   };
 
-  it('come back on another cluster, all or nothing, over a store that fails', async () => {
+  it('come back on another cluster, all or nothing, over a store that fails', {
+    tags: 'long',
+  }, async () => {
     let count = 0;
     s3.behaviour.fault = () =>
       ++count % 4 === 0 ? FAULTS[(count >> 2) % FAULTS.length] : undefined;
