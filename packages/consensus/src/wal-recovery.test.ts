@@ -80,7 +80,8 @@ async function replacedAtNewSegment(
     replaced.resolve(append(1, [entry(2, 2)], { term: 2, vote: 0, commit: 2 }));
     if (isAbandoned) ended = wal.abandon();
   };
-  const writes = [append(2, [entry(2, 1, 9_000)]), entriesAreOld || first(), replaced.promise];
+  const writes = [append(2, [entry(2, 1, 9_000)]), replaced.promise];
+  if (!entriesAreOld) writes.push(first());
   await (isAbandoned ? Promise.allSettled(writes) : Promise.all(writes));
   await (ended ?? wal.close());
   return [...cuts, disk];
