@@ -356,7 +356,7 @@ export class Wal {
         if (log.oldestSegment() !== number) continue;
         // The queue is gone, and the log in memory still shows what was in it.
         if (this.#isClosed) return;
-        // A rewrite passes the queue: it would leave a gap, or a commit index that counts replaced entries.
+        // A rewrite overtakes what is queued: it would leave a gap, or a commit index that counts replaced entries.
         if (this.#queue.hasReplacing) {
           this.#isCleaningDue = true;
           return;

@@ -274,7 +274,7 @@ export class Delegations {
     return [...this.#holds].flatMap(([volume, { state }]) => (state === 'none' ? [] : [volume]));
   }
 
-  /** The volume's delegations have ended. One that is being given back stays until that is done, or it could end the next one. */
+  /** The volume's delegations have ended. A return under way must finish first: it could end the next delegation. */
   lost(volume: VolumeNumber): void {
     if (this.#holds.get(volume)?.state !== 'returning') this.#holds.delete(volume);
   }

@@ -10,7 +10,7 @@ export type ShardLeaders = Pick<Cluster, 'callLeader'> & Partial<Pick<Cluster, '
 /**
  * What came of a command. OVERLOADED is no answer: the shard has done and kept nothing, and takes the same number again. It
  * says so while one slow request makes it keep the answers of all later ones. Throws that after the bounded wait, and outages.
- * CORRUPT has `isVerdict` when it is the shard's answer, for a record that cannot be decoded, and did not happen on the way.
+ * The shard answers CORRUPT when it cannot decode a record. That answer gets `isVerdict`, which tells it from a garbled message.
  */
 export async function sendCommand(
   cluster: ShardLeaders,
