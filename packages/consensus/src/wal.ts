@@ -249,8 +249,8 @@ export class Wal {
     log.compact(mark);
     this.#queue.later(log, { mark });
     // A log that has grown, or is short of room, must shrink, also when little is written from now on.
-    const isLong = this.segmentCount > USUAL_SEGMENTS_MAX || this.isScarce;
-    if (!isLong || log.oldestEntrySegment() === oldest || this.#isClosed) return;
+    const mustShrink = this.segmentCount > USUAL_SEGMENTS_MAX || this.isScarce;
+    if (!mustShrink || log.oldestEntrySegment() === oldest || this.#isClosed) return;
     this.#isCleaningDue = true;
     this.#running ??= this.#run();
   }

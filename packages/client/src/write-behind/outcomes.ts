@@ -22,7 +22,7 @@ export function isOutage(error: unknown): boolean {
 }
 
 /** Whether a command has no verdict yet: besides outages, a garbled message or a leader's failing disk say nothing about it. */
-export function isUndecided(error: unknown): boolean {
+export function hasNoVerdict(error: unknown): boolean {
   if (isOutage(error)) return true;
   if (!(error instanceof HoldfastError) || error.kind === 'refusal') return false;
   return error.code !== 'UNKNOWN_OUTCOME' && error.detail['isVerdict'] !== true;

@@ -4,7 +4,7 @@ import type { ExecuteOptions } from '../session/session.ts';
 import type { ChangeLog } from './change-log.ts';
 import { LostFiles } from './lost-files.ts';
 import { NextBatch } from './next-batch.ts';
-import { isConflict, isUndecided, leaveRefusal } from './outcomes.ts';
+import { hasNoVerdict, isConflict, leaveRefusal } from './outcomes.ts';
 import { RETRY_MS } from './send-all.ts';
 import { BEHIND_MS, SEND_BYTES_MIN, SYNCED_BYTES_MIN } from './sending-limits.ts';
 import type { VolumeChangesOptions } from './volume-changes-options.ts';
@@ -173,7 +173,7 @@ export class VolumeSender {
       contents.forget(await this.#window.count(bytes, sending));
     } catch (error) {
       // It goes on with the same number; what became of it is not known before.
-      if (isUndecided(error) && isForBulkOnly !== true && losses === this.#losses) {
+      if (hasNoVerdict(error) && isForBulkOnly !== true && losses === this.#losses) {
         this.#isStuck = true;
         this.#sendAfter(RETRY_MS);
         throw error;
