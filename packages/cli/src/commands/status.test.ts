@@ -75,8 +75,8 @@ describe('holdfast status', () => {
       'b       none           none  -     -     no        2026-11-23T21:00:00.000Z  runs on h2: 2 KiB of 4 KiB, ok',
       'c       none           none  -     -     no        2026-11-23T21:00:00.000Z  waits until the volume is filled, ok',
       '',
-      'REPOSITORY  PRUNED  NEXT                      VERIFIED   NEXT  STATE',
-      'r           never   2026-11-23T21:00:00.000Z  by nobody  -     0 problems, runs on h1',
+      'REPOSITORY  PRUNED  NEXT                      VERIFIED     NEXT  STATE',
+      'r           never   2026-11-23T21:00:00.000Z  no schedule  -     0 problems, runs on h1',
     ]);
   });
 

@@ -164,7 +164,7 @@ function jobText(job: JobStatus | undefined): string[] {
 function repositoryLines({ repositories }: ClusterStatus): string[] {
   if (repositories.length === 0) return [];
   const cells = (job: JobStatus | undefined): string[] => [
-    job === undefined ? 'by nobody' : (job.doneAt ?? 'never'),
+    job === undefined ? 'no schedule' : (job.doneAt ?? 'never'),
     job?.nextAt ?? '-',
   ];
   const rows = repositories
