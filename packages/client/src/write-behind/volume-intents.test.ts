@@ -391,6 +391,25 @@ describe('what a program syncs in a volume that its host has to itself', () => {
     await expect(behind.sync(volume)).rejects.toMatchObject({ code: 'SESSION_EXPIRED' });
   });
 
+  it('keeps its number when the mount daemon is killed just before it notes a loss', async () => {
+    await change('synced', 6);
+    await behind.secure(volume);
+    const [{ sequence }] = written.get(VOTERS[0] as PeerNumber) as [Intent];
+    const atKill = mkdtempSync(join(tmpdir(), 'holdfast-intents-'));
+    vi.spyOn(ChangeLog.prototype, 'lost').mockImplementationOnce(() => {
+      cpSync(directory, atKill, { recursive: true });
+      return [];
+    });
+    behind.lost(volume);
+    behind.abandon();
+    rmSync(directory, { recursive: true });
+    directory = atKill;
+    behind = start();
+    behind.resumed(() => false);
+    await behind.sync(volume);
+    expect(batches().map((batch) => batch.sequence)).toEqual([sequence]);
+  });
+
   it('leaves a recall to be heard again that comes after the word that others may look', async () => {
     const again = vi.fn<() => void>();
     const sent = Promise.withResolvers<void>();

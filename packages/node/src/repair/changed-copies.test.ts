@@ -5,6 +5,7 @@ import { type ChunkId, HoldfastError, partitionOf } from '@holdfast/protocol';
 import { copyGoals } from '@holdfast/registry';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { ChangedCopies, type ChangedCopiesParts } from './changed-copies.ts';
+import { REPAIR_LIMITS } from './limits.ts';
 import { type ChunkPeer, TestChunkPeers } from './testing/chunk-cluster.ts';
 
 const SILENT = { debug() {}, info() {}, warn() {}, error() {} };
@@ -209,4 +210,24 @@ it('gives up the spare copies of one volume while there is no room for the new o
   await vi.advanceTimersByTimeAsync(3_600_000);
   await follower.close();
   expect(handOver).toHaveBeenCalledWith(new Set([0]));
+});
+
+it('rests when there is no room for the copies of one volume, also if another has failed first', async () => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const chunks = vi.fn<ChangedCopiesParts['chunks']>(async ({ volume }) => {
+    throw new HoldfastError(volume === 1 ? 'NO_QUORUM' : 'ENOSPC');
+  });
+  const follower = new ChangedCopies({
+    map: () => undefined,
+    goals: async () => [1, 2].map((volume) => ({ volume, copies: 3, turn: 1 })),
+    chunks,
+    log: SILENT,
+    intervalMs: REPAIR_LIMITS.fullMs / 10,
+    nowMs: () => Date.now(),
+  } as unknown as ChangedCopiesParts);
+  follower.start();
+  await vi.advanceTimersByTimeAsync(REPAIR_LIMITS.fullMs);
+  await follower.close();
+  expect(chunks).toHaveBeenCalledTimes(2);
 });
