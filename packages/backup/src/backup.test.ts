@@ -17,7 +17,7 @@ import {
 } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { DirectorySink, DirectorySource, type TreeSource } from '@holdfast/tree';
+import { ChangedSource, DirectorySink, DirectorySource, type TreeSource } from '@holdfast/tree';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { type BackupOptions, type BackupResult, backup } from './backup.ts';
 import { type BackupSnapshot, type SnapshotFacts, snapshotDocument } from './format/snapshot.ts';
@@ -200,6 +200,23 @@ describe('a backup', () => {
     await restore(repository, { snapshot, path: '/volumes/a', sink: new DirectorySink(target) });
     const restored = await readFile(join(target, 'database'));
     expect(restored.equals(await readFile(join(source, 'database')))).toBe(true);
+  });
+
+  it('does not build on one that restic has rewritten', async () => {
+    const { snapshot: without } = await run({ hostname: 'other' });
+    await writeFile(join(source, 'excluded'), 'a');
+    const { snapshot: first } = await run();
+    // As `restic rewrite --forget` does it: another tree, with the same time and tags.
+    const rewritten = { ...first, tree: without.tree, original: first.id };
+    await repository.save('snapshots', snapshotDocument(rewritten));
+    await repository.store.delete(`snapshots/${first.id}`);
+    const none = { isSame: () => true, isSameContent: () => true, changedRanges: async () => [] };
+    const { snapshot } = await run({
+      source: new ChangedSource(new DirectorySource(source), none),
+    });
+    const target = join(root, 'target');
+    await restore(repository, { snapshot, path: '/volumes/a', sink: new DirectorySink(target) });
+    expect(await readdir(target)).toEqual(['excluded']);
   });
 
   it('carries the files of the caller beside the tree', async () => {

@@ -428,9 +428,9 @@ async function parentOf(
 ): Promise<BackupSnapshot | undefined> {
   if (options.parent !== undefined) return options.parent ?? undefined;
   const all = await listSnapshots(repository, options.signal, () => {}); // verify tells of them
-  return all.findLast(
-    (snapshot) => snapshot.hostname === hostname && snapshot.paths.includes(options.path),
-  );
+  // A backup that restic has rewritten or repaired may lack what its source had.
+  const intact = all.filter(({ original }) => original === undefined);
+  return intact.findLast((one) => one.hostname === hostname && one.paths.includes(options.path));
 }
 
 /** Writes all that a new snapshot will refer to. */

@@ -16,7 +16,7 @@ export interface SnapshotFacts {
   readonly gid: number;
   readonly tags: readonly string[];
   readonly parent?: StorageId;
-  /** The snapshot that this one was before its tags were changed. */
+  /** The snapshot that this one was before restic changed its tags or its tree. */
   readonly original?: StorageId;
   readonly programVersion?: string;
   /** Holdfast's own, which restic ignores: see whole-parent.ts. */
