@@ -32,3 +32,15 @@ it.each(['latest', 'nightly'])(
     await expect(chosenBy('c')).rejects.toThrow(`${ofB.slice(0, 8)} (holdfast-b`);
   },
 );
+
+it('finds a backup beside one whose file is damaged', async () => {
+  const place = await mkdtemp(join(tmpdir(), 'holdfast-choose-'));
+  onTestFinished(() => rm(place, { recursive: true }));
+  const store = new DirectoryStore(place);
+  const repository = await initRepository({ store, password: 'p', cost: { N: 1024, r: 8, p: 1 } });
+  const good = { tree: '0'.repeat(64), paths: ['/volumes/v'], tags: [snapshotTag('nightly')] };
+  const id = await repository.save('snapshots', good);
+  await store.put(`snapshots/${'f'.repeat(64)}`, Buffer.from('damaged'));
+  for (const backup of [id, 'latest', 'nightly'])
+    expect(await chooseSource(repository, { volume: 'v', backup }, 'a')).toMatchObject({ id });
+});

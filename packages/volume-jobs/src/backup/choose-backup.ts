@@ -42,7 +42,7 @@ export async function chooseSource(
   { volume, backup }: Pick<BackupSource, 'volume' | 'backup'>,
   clusterId: string,
 ): Promise<BackupSnapshot> {
-  const named = (await listSnapshots(repository)).filter(
+  const named = (await listSnapshots(repository, undefined, () => {})).filter(
     ({ paths, tags }) => paths.includes(volumePath(volume)) && tags.includes(snapshotTag(backup)),
   );
   return newestOf(named, clusterId) ?? chooseBackup(repository, backup, { volume, clusterId });
