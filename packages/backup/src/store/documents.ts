@@ -42,6 +42,13 @@ function objectIn(content: string, names: { key: string; bytes: string }): Store
 function requireListing(xml: string, root: string): void {
   if (!xml.includes(`<${root}`))
     throw new HoldfastError('CORRUPT', 'the object store did not answer with a listing');
+  // HTTP does not notice the cut when an answer has no length.
+  if (!xml.includes(`</${root}>`)) throw partOnly();
+}
+
+/** Never to be taken for all: a prune would remove the data of the backups that are not shown. */
+function partOnly(): HoldfastError {
+  return new HoldfastError('CORRUPT', 'the object store answered with only a part of a listing');
 }
 
 /** A page of S3's ListObjectsV2. CORRUPT when it is none. */
@@ -50,8 +57,10 @@ export function parseBucketListing(xml: string): ObjectPage {
   const objects = [...xml.matchAll(/<Contents>(.*?)<\/Contents>/gs)].map(([, content = '']) =>
     objectIn(content, { key: 'Key', bytes: 'Size' }),
   );
-  const isTruncated = element(xml, 'IsTruncated') === 'true';
-  return { objects, next: isTruncated ? element(xml, 'NextContinuationToken') : undefined };
+  if (element(xml, 'IsTruncated') !== 'true') return { objects, next: undefined };
+  const next = element(xml, 'NextContinuationToken');
+  if (!next) throw partOnly();
+  return { objects, next };
 }
 
 /**
