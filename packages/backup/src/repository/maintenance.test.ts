@@ -2,9 +2,10 @@ import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { HoldfastError } from '@holdfast/protocol';
-import { DirectorySink, DirectorySource } from '@holdfast/tree';
+import { type ByteRange, DirectorySink, DirectorySource } from '@holdfast/tree';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { backup } from '../backup.ts';
+import { HEADER_LENGTH_BYTES } from '../format/pack.ts';
 import type { BackupSnapshot } from '../format/snapshot.ts';
 import { restore } from '../restore.ts';
 import { DirectoryStore } from '../store/directory.ts';
@@ -408,3 +409,19 @@ it('prunes what needs no copying when the store is full, and fails when that is 
   await expect(prune(full)).rejects.toMatchObject({ code: 'ENOSPC' });
   expect((await verify(repository, { readData: 'all' })).problems).toEqual([]);
 });
+
+it.each([
+  ['a tree', 'none', () => true],
+  ['the end of a pack', 'all', (range?: ByteRange) => range?.length === HEADER_LENGTH_BYTES],
+  ['a whole pack', 'all', (range?: ByteRange) => range === undefined],
+] as const)(
+  'finds no damage where the store does not answer for %s',
+  async (_, readData, isHit) => {
+    await history(1);
+    const beforeGet = (key: string, range?: ByteRange): void => {
+      if (key.startsWith('data/') && isHit(range)) throw new HoldfastError('UNREACHABLE', 'away');
+    };
+    const away = withStore(new WatchedStore(store, { beforeGet }));
+    await expect(verify(away, { readData })).rejects.toMatchObject({ code: 'UNREACHABLE' });
+  },
+);

@@ -1,5 +1,5 @@
 /** Finds out which blobs the snapshots need. */
-import { nameText } from '@holdfast/protocol';
+import { codeOf, nameText } from '@holdfast/protocol';
 import { isSafeName } from '@holdfast/tree';
 import type { StorageId } from '../format/ids.ts';
 import type { BackupSnapshot } from '../format/snapshot.ts';
@@ -12,6 +12,12 @@ import type { Repository } from './repository.ts';
 
 /** Something wrong that was found, in words. */
 export type ReportProblem = (problem: string) => void;
+
+/** Why something cannot be read, in words. Throws an outage of the store, which says nothing of what is in it. */
+export function problemOf(error: unknown): string {
+  if (codeOf(error) === 'UNREACHABLE') throw error;
+  return error instanceof Error ? error.message : String(error);
+}
 
 /** The blobs that a set of trees refers to, each once. */
 export interface Reachable {
@@ -74,7 +80,7 @@ export async function reachableBlobs(
         nodes = await reader.readTree(tree);
       } catch (error) {
         options.signal?.throwIfAborted();
-        report(`${where}/: ${error instanceof Error ? error.message : String(error)}`);
+        report(`${where}/: ${problemOf(error)}`);
         return;
       }
       for (const node of nodes) {

@@ -6,7 +6,7 @@ import { BlobReader, openBlob } from './blob-reader.ts';
 import { mapInParallel } from './gate.ts';
 import { listPacks, loadIndex, lostPacks, packKey, readPackHeader } from './load-index.ts';
 import { withReadLock } from './locks.ts';
-import { damagedSnapshots, type ReportProblem, reachableBlobs } from './reachable.ts';
+import { damagedSnapshots, problemOf, type ReportProblem, reachableBlobs } from './reachable.ts';
 import type { Repository } from './repository.ts';
 import { listSnapshots } from './snapshots.ts';
 
@@ -93,7 +93,7 @@ async function verifyData(
       return length;
     } catch (error) {
       signal.throwIfAborted();
-      report(`pack ${id}: ${(error as Error).message}`);
+      report(`pack ${id}: ${problemOf(error)}`);
       return 0;
     }
   });
@@ -133,7 +133,7 @@ export async function verify(
     options.onExpected?.({ files: done.files + turn.length, bytes });
     await mapInParallel(turn, BACKUP_LIMITS.loadsMax, async (id) => {
       await readPackHeader(repository, id, stored.get(id) ?? 0, signal).catch((error: unknown) =>
-        report(`pack ${id}: ${(error as Error).message}`),
+        report(`pack ${id}: ${problemOf(error)}`),
       );
     });
     const bytesRead = await verifyData(repository, index, {
