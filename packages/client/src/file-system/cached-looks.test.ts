@@ -152,6 +152,17 @@ describe('names that are looked up one after the other', () => {
     expect(asked()).not.toContain('read-directory');
   });
 
+  it('do not shorten a listing when their page comes empty, as beside a hold of another host', async () => {
+    await files(9);
+    const first = () => world.live.readDirectory(ROOT, 0, 2, CONTEXT);
+    const { nextCookie } = await first();
+    for (const name of '234') await lookUp(name);
+    vi.spyOn(world.session, 'view').mockResolvedValueOnce({ entries: [], end: false });
+    await lookUp('5');
+    // The mount leaves out all names from this cookie on.
+    expect((await first()).nextCookie).toBe(nextCookie);
+  });
+
   it('wait only once in an outage', async () => {
     await files(4);
     for (const name of '012') await lookUp(name);

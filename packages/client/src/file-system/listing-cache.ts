@@ -81,6 +81,8 @@ export class ListingCache {
 
   /** Keeps the page after a cookie. `directory` is what was cached before it was asked for. */
   add(directory: CachedDirectory, after: number, page: Page): void {
+    // A page that was asked for ahead may be turned down like this. It does not tell where the listing ends.
+    if (page.entries.length === 0 && !page.end) return;
     const empty: Run = { of: directory, after, entries: [], end: false, nextCookie: 0 };
     const run = this.#runWith(directory, after) ?? empty;
     const last = lastCookie(run);
