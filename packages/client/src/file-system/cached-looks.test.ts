@@ -180,6 +180,38 @@ describe('names that are looked up one after the other', () => {
   });
 });
 
+it('shows a change that took effect after its caller was told of an outage', async () => {
+  const node = (await files(1))[0] as NodeReference;
+  const execute = world.session.execute.bind(world.session);
+  const commit = Promise.withResolvers<void>();
+  let log: Promise<unknown> = commit.promise;
+  // The log stands still and keeps its order. Looks are answered.
+  const append: typeof execute = (...command) => {
+    const applied = log.then(() => execute(...command));
+    log = applied;
+    return applied;
+  };
+  vi.spyOn(world.session, 'execute')
+    .mockImplementation(append)
+    .mockImplementationOnce((...command) => {
+      void append(...command);
+      return Promise.reject(new HoldfastError('NO_QUORUM'));
+    });
+  const seen = async () => [
+    (await world.live.lookup(ROOT, '0', CONTEXT)).attributes.size,
+    await world.read(node),
+  ];
+  await expect(world.write(node, Buffer.from('longer'))).rejects.toThrow(HoldfastError);
+  expect(await seen()).toEqual([1, '0']);
+  commit.resolve();
+  for (let turn = 0; turn < 3; turn++) {
+    await vi.advanceTimersByTimeAsync(1_000);
+    asked();
+    expect(await seen()).toEqual([6, 'longer']);
+  }
+  expect(asked()).toEqual([]);
+});
+
 describe('small files', () => {
   it('are read ahead, ever more of them, and each is asked for once', async () => {
     const nodes = await files(120);

@@ -313,11 +313,12 @@ export class VolumeMetadata {
     const { asOwner } = context;
     if ('parent' in operation) this.#listings.changed(volume.number, operation.parent);
     const sent = asOwner === undefined ? operation : { ...operation, asOwner };
+    const send = () => this.#session.execute(addressOf(volume), sent, context, options);
     return this.#metadataCache
       .of(volume.number)
       .change(
         operation,
-        () => this.#session.execute(addressOf(volume), sent, context, options),
+        () => this.#delegations.watch(volume.number, send()),
         this.#mayKeep(volume.number),
       );
   }

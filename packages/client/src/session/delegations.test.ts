@@ -91,6 +91,27 @@ describe('delegations', () => {
     expect(delegations.validMs(VOLUME)).toBe(1_000);
   });
 
+  it('are not trusted after a change without a verdict, and given back when the outage is over', async () => {
+    const { delegations, world, events, settle } = bench();
+    const failWith = async (error: HoldfastError): Promise<void> => {
+      await Promise.allSettled([delegations.watch(VOLUME, Promise.reject(error))]);
+      delegations.used(VOLUME);
+      await settle();
+    };
+    delegations.used(VOLUME);
+    await settle();
+    await failWith(new HoldfastError('EEXIST'));
+    expect(delegations.validMs(VOLUME)).toBe(1_000);
+    world.fail = true;
+    await failWith(new HoldfastError('NO_QUORUM'));
+    expect(delegations.validMs(VOLUME)).toBe(0);
+    expect(events).not.toContain('forget');
+    world.fail = false;
+    delegations.used(VOLUME);
+    await settle();
+    expect(events).toContain('forget');
+  });
+
   it('are given back again when they are recalled after that word was sent', async () => {
     const { delegations, world, events, settle, forgotten } = bench();
     const answer = Promise.withResolvers<void>();

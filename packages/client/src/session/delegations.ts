@@ -62,6 +62,10 @@ interface Hold {
   number: number;
   /** Of the session, when it was asked for. */
   silences: number;
+  /** A change of this session has got no verdict since then: see {@link Delegations.watch}. */
+  isUnsure: boolean;
+  /** The shard is being asked whether it takes commands again. */
+  isProbing: boolean;
   /** Another session had one first, and may still have it. */
   isShared: boolean;
   /** Which answers may not be cached under it: none, those of peeks, or also those about uncached parts. */
@@ -129,6 +133,7 @@ export class Delegations {
     }
     if (own === 'all') hold.isShared = false;
     if (hold.state === 'held' && this.#isDoubtful(volume, hold)) this.recalled(volume);
+    if (hold.state === 'held' && hold.isUnsure && !hold.isProbing) void this.#probe(volume, hold);
     const sooner = own === 'nothing' ? 0 : hold.coolMs - OWN_DIRECTORY_COOL_MS;
     if (hold.state !== 'none' || this.#options.nowMs() < hold.askAtMs - sooner) return;
     void this.#acquire(volume, hold, {});
@@ -172,7 +177,7 @@ export class Delegations {
   validMs(volume: VolumeNumber, ticket?: number): number {
     const hold = this.#holds.get(volume);
     if (hold?.state !== 'held' || (ticket !== undefined && ticket !== hold.number)) return 0;
-    if (this.#isStopped || this.#isDoubtful(volume, hold)) return 0;
+    if (this.#isStopped || hold.isUnsure || this.#isDoubtful(volume, hold)) return 0;
     const leftMs = this.#options.trustedUntilMs(volume) - this.#options.nowMs();
     return Math.max(0, Math.min(this.#longestMs(hold), leftMs));
   }
@@ -194,6 +199,32 @@ export class Delegations {
     hold.uncached = 'parts';
     hold.coolMs = COOL_MS_MIN;
     hold.askAtMs = 0;
+  }
+
+  /**
+   * Returns a change of this session. One that fails without a verdict may still take effect, and recalls nothing here. So
+   * nothing is cached until the next delegation, which comes after it in the log.
+   */
+  watch<T>(volume: VolumeNumber, change: Promise<T>): Promise<T> {
+    change.catch((error: unknown) => {
+      if (error instanceof HoldfastError && error.kind !== 'refusal')
+        this.#of(volume).isUnsure = true;
+    });
+    return change;
+  }
+
+  /** Gives the delegation back when the outage is over. Not sooner: dropping the kernel's pages has them written back. */
+  async #probe(volume: VolumeNumber, hold: Hold): Promise<void> {
+    hold.isProbing = true;
+    try {
+      await this.#options.acquire(volume, {});
+    } catch (error) {
+      if (!(error instanceof HoldfastError)) throw error;
+      if (error.kind === 'outage') return;
+    } finally {
+      hold.isProbing = false;
+    }
+    if (hold.state === 'held' && hold.isUnsure) this.recalled(volume, { hasServed: true });
   }
 
   /** Whether the shard may have taken it back, without a word. */
@@ -282,6 +313,7 @@ export class Delegations {
   async #acquire(volume: VolumeNumber, hold: Hold, why: Reason): Promise<void> {
     hold.state = 'acquiring';
     hold.silences = this.#options.silences(volume);
+    hold.isUnsure = false;
     const number = ++this.#asks;
     hold.number = number;
     // It may be recalled before the answer comes, and even be asked for anew.
@@ -335,6 +367,8 @@ export class Delegations {
         idleAtMs: undefined,
         number: 0,
         silences: 0,
+        isUnsure: false,
+        isProbing: false,
         isShared: false,
         uncached: 'nothing',
         isWanted: false,
