@@ -3,6 +3,7 @@ import {
   type Attributes,
   HoldfastError,
   type InodeNumber,
+  LIMITS,
   type NodeReference,
   nodeKey,
   type ViewAnswers,
@@ -18,6 +19,8 @@ import type { SnapshotViews } from './snapshot-views.ts';
 const KEPT_MAX = 65_536;
 /** By size and not by count, for which all memory would be taken at once. */
 const BOUND = { maxSize: KEPT_MAX, sizeCalculation: () => 1 };
+/** Milliseconds for which a name counts as absent. The shard says ENOENT of a volume in the trash too, which may come back. */
+const ABSENT_MS = LIMITS.sessionTrustMs;
 
 /**
  * A snapshot never changes, so nothing here gets out of date. But it may be removed: what is kept is only used while
@@ -26,14 +29,15 @@ const BOUND = { maxSize: KEPT_MAX, sizeCalculation: () => 1 };
 export class SnapshotMetadata {
   readonly #views: SnapshotViews;
   readonly #attributes = new LRUCache<string, Attributes>(BOUND);
-  /** 0: there is no such name. */
-  readonly #names = new LRUCache<string, InodeNumber | 0>(BOUND);
+  readonly #nowMs: () => number;
+  readonly #names = new LRUCache<string, InodeNumber | { absentUntilMs: number }>(BOUND);
   readonly #listings = new ListingCache();
   readonly #details = new DetailCache((node) => this.known(node));
   readonly #listAhead = new ListAhead();
 
-  constructor(views: SnapshotViews) {
+  constructor(views: SnapshotViews, nowMs: () => number) {
     this.#views = views;
+    this.#nowMs = nowMs;
   }
 
   /** An inode's attributes, where they are kept and may be used. */
@@ -57,16 +61,17 @@ export class SnapshotMetadata {
     const directory = this.known(parent);
     if (directory !== undefined && !this.#names.has(key))
       await this.#listAhead.missed(directory, (page) => this.list(parent, page, signal));
-    const ino = this.#names.get(key);
-    if (ino === 0) throw new HoldfastError('ENOENT');
-    if (ino !== undefined) return this.lookAt({ volume, ino }, signal);
+    const kept = this.#names.get(key);
+    if (typeof kept === 'number') return this.lookAt({ volume, ino: kept }, signal);
+    if (kept !== undefined && this.#nowMs() < kept.absentUntilMs) throw new HoldfastError('ENOENT');
     try {
       const view = { view: 'lookup', parent: parent.ino, name } as const;
       const { attributes } = await this.#views.look(volume, view, signal);
       this.#names.set(key, attributes.ino);
       return this.#keep(volume, attributes);
     } catch (error) {
-      if (error instanceof HoldfastError && error.code === 'ENOENT') this.#names.set(key, 0);
+      if (error instanceof HoldfastError && error.code === 'ENOENT')
+        this.#names.set(key, { absentUntilMs: this.#nowMs() + ABSENT_MS });
       throw error;
     }
   }

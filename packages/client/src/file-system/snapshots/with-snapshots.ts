@@ -26,7 +26,7 @@ export interface WithSnapshotsOptions
 export function withSnapshots(options: WithSnapshotsOptions): FileSystem {
   const { live, session, volumes, numbers, sink, source, cacheBytes, nowMs } = options;
   const views = new SnapshotViews({ session, volumes, numbers, nowMs });
-  const metadata = new SnapshotMetadata(views);
+  const metadata = new SnapshotMetadata(views, nowMs);
   const data = new FileData({
     session: views,
     sink,
