@@ -53,6 +53,16 @@ describe('certificates', () => {
     });
   });
 
+  it('take no role from a host name', async () => {
+    const now = Date.now();
+    const ca = await createAuthority(clusterId, now);
+    const { request } = await createRequest();
+    const hosts = [`URI:holdfast://${clusterId}/node/1`];
+    const client = { clusterId, role: 'client', name: "'", hosts } as const;
+    const cert = await issue(ca, request, client, { serial: newSerial(), now });
+    expect(() => verifyCertificate(ca.cert, cert, now)).toThrow('does not name a role');
+  });
+
   it('of another authority, expired or not yet valid are refused', async () => {
     const now = Date.now();
     const [ours, theirs] = await Promise.all([

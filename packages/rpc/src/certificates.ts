@@ -186,7 +186,8 @@ export function describeCertificate(pem: string | Buffer): {
   readonly notAfter: Date;
 } {
   const certificate = parsed(pem, 'BAD_REQUEST');
-  const uri = /URI:holdfast:\/\/([0-9a-f]+)\/(node|client|admin)\/([^\s,]+)/.exec(
+  // Only the first name counts: the holder has chosen the others.
+  const uri = /^URI:holdfast:\/\/([0-9a-f]+)\/(node|client|admin)\/([^\s,]+)/.exec(
     certificate.subjectAltName ?? '',
   );
   if (uri === null) {

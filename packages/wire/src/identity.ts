@@ -22,10 +22,11 @@ export interface TlsMaterial {
   readonly key: string;
 }
 
-const URI = /URI:holdfast:\/\/([^/,\s]+)\/(node|client|admin)\/([^/,\s]+)/;
+/** Only the first name counts: the holder has chosen the others. */
+const URI = /^URI:holdfast:\/\/([^/,\s]+)\/(node|client|admin)\/([^/,\s]+)/;
 
 /**
- * Reads the identity of a verified peer certificate: the URI holdfast://CLUSTER/ROLE/NAME among its
+ * Reads the identity of a verified peer certificate: the URI holdfast://CLUSTER/ROLE/NAME, the first of its
  * subject alternative names (RFC 5280, 4.2.1.6). Throws FORBIDDEN without one, WRONG_CLUSTER.
  */
 export function peerIdentity(socket: TLSSocket, clusterId: string): PeerIdentity {

@@ -1,14 +1,14 @@
 import { copyFileSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { HoldfastError } from '@holdfast/protocol';
-import { RPC, RpcClient } from '@holdfast/rpc';
-import { certificateDigest, describeCertificate } from '@holdfast/rpc/certificates';
+import { type JoinAnswer, RPC, RpcClient } from '@holdfast/rpc';
+import { certificateDigest, createRequest, describeCertificate } from '@holdfast/rpc/certificates';
 import { freePorts } from '@holdfast/rpc/testing/free-ports';
 import { WireClient } from '@holdfast/wire';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { eventually, LOOPBACK, TestCluster } from '../testing/peers.ts';
 import { readIdentity } from './identity.ts';
-import { joinCluster } from './join.ts';
+import { factsOf, joinCluster } from './join.ts';
 import { createToken } from './tokens.ts';
 
 let cluster: TestCluster;
@@ -127,6 +127,25 @@ describe('join', () => {
     });
     await expect(cluster.join('x', { role: 'admin' })).rejects.toMatchObject({ code: 'FORBIDDEN' });
     expect(existsSync(cluster.data('x'))).toBe(false);
+  });
+
+  it("gives a client no peer's role for a name that reads like one", async () => {
+    const { ca } = cluster.peer('n1').core.identity.tls;
+    const { clusterId, grpcAddress: address, tokens } = cluster.made;
+    const name = `URI:holdfast://${clusterId}/node/1 '`;
+    const facts = factsOf(name, { address: LOOPBACK, port: 1, zone: 'z', weight: 1 }, '');
+    const { request, key } = await createRequest();
+    const message = { token: tokens.client, request, role: 'client', name, facts };
+    const stranger = new RpcClient({ address, clusterId, tls: { ca } });
+    const attack = async (): Promise<unknown> => {
+      const { cert } = await stranger.call<JoinAnswer>(RPC.join, message);
+      const member = new RpcClient({ address, clusterId, tls: { ca, cert, key } });
+      return member.call(RPC.view, { view: 'tokens' }).finally(() => member.close());
+    };
+    await expect(attack().finally(() => stranger.close())).rejects.toMatchObject({
+      code: 'BAD_REQUEST',
+      message: expect.stringContaining('is no name'),
+    });
   });
 
   it('is refused in a directory of another cluster, and says which', async () => {

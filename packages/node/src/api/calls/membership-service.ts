@@ -5,6 +5,7 @@ import {
   type TokenRecord,
   type TokenRole,
 } from '@holdfast/protocol';
+import { checkHostName } from '@holdfast/registry';
 import {
   EXECUTE,
   HEARTBEAT,
@@ -122,6 +123,9 @@ class MembershipService {
     const { clusterId, clusterName, authority, registry } = this.#options;
     const serial = newSerial();
     const { role, name, facts } = message;
+    // It goes into the certificate, and the registry sees only the names of peers.
+    const wrongName = checkHostName(name);
+    if (wrongName !== undefined) throw new HoldfastError('BAD_REQUEST', wrongName);
     let number: PeerNumber | undefined;
     if (role === 'node') {
       if (facts === undefined || facts.name !== name)
