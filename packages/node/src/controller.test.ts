@@ -1,5 +1,8 @@
+import { HoldfastError } from '@holdfast/protocol';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { Controller, type ControllerOptions } from './controller.ts';
+import { Liveness, type LivenessOptions } from './membership/liveness.ts';
+import { Registry, type RegistryOptions } from './membership/registry.ts';
 
 afterEach(() => {
   vi.useRealTimers();
@@ -34,5 +37,42 @@ describe('the leader of the system shard', () => {
     const closed = controller.close();
     await vi.advanceTimersByTimeAsync(1_000);
     await closed;
+  });
+
+  it('that stood still and was deposed does not have the new leader mark healthy peers down', async () => {
+    vi.useFakeTimers();
+    const peers = [1, 2, 3].map((number) => ({ number, state: 'up' }));
+    const map = { peers, shards: [] };
+    let leader = 1;
+    const call = vi.fn<() => Promise<object>>(async () => ({ changed: true }));
+    const propose = vi.fn<() => Promise<never>>(async () => {
+      leader = 2;
+      throw new HoldfastError('NOT_LEADER', undefined, { detail: { leader } });
+    });
+    const registry = new Registry({
+      self: 1,
+      host: { isLeader: () => leader === 1, leaderOf: () => leader, propose },
+      shard: () => ({ state: { map } }),
+      map: { current: map },
+      peers: { to: () => ({ call }) },
+      stopping: new AbortController().signal,
+    } as unknown as RegistryOptions);
+    let now = 0;
+    const limits = { downAfterMs: 5_000, now: () => now, isClockInDoubt: () => false };
+    const controller = new Controller({
+      registry,
+      map: { current: map },
+      liveness: new Liveness(limits as LivenessOptions),
+      groups: { reconcile: async () => {} },
+      leadership: { askFollowers: async () => {}, leaveFullDisk: async () => {} },
+      log: { debug: () => {}, info: () => {}, warn: () => {} },
+    } as unknown as ControllerOptions);
+    controller.start();
+    await vi.advanceTimersByTimeAsync(100);
+    now += 6_000;
+    await vi.advanceTimersByTimeAsync(2_000);
+    await controller.close();
+    expect(propose).toHaveBeenCalledTimes(1);
+    expect(call).not.toHaveBeenCalled();
   });
 });

@@ -87,7 +87,7 @@ export class Controller {
     const { map } = registry.applied();
     if (map === undefined) return;
     for (const change of liveness.verdicts(map.peers)) {
-      await registry.execute(change);
+      await registry.executeAsLeader(change);
       this.#options.log.warn({ event: 'peer.judged', ...change });
     }
     await this.#chooseMembers();
@@ -109,7 +109,7 @@ export class Controller {
       const members = chooseMembers({ present, peers: map?.peers ?? [], load });
       if (members.length === present.length && members.every((member) => present.includes(member)))
         continue;
-      await registry.execute({ op: 'set-shard-members', shard: record.shard, members });
+      await registry.executeAsLeader({ op: 'set-shard-members', shard: record.shard, members });
       this.#options.log.info({
         event: 'shard.wanted',
         shard: record.shard,

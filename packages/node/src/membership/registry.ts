@@ -97,6 +97,11 @@ export class Registry {
     );
   }
 
+  /** A change that follows from what this peer has seen as the leader: no other leader is asked. Throws as executeHere. */
+  executeAsLeader(change: RegistryChange): Promise<RegistryAnswer> {
+    return this.executeHere(commandOf(change, randomBytes(12).toString('hex'), Date.now()));
+  }
+
   #ask<T>(leader: PeerNumber, path: string, request: unknown): Promise<T> {
     const { peers, stopping } = this.#options;
     return peers.to(leader).call<T>(path, request, { deadlineMs: TRY_MS, signal: stopping });
