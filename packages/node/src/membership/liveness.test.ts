@@ -125,12 +125,19 @@ describe('liveness', () => {
     bench.set(2, 'draining');
     await bench.liveness.heard(two, { ...sign, isDiskFailed: true });
     expect(bench.executed).toEqual([
-      { op: 'set-peer-state', peer: 2, state: 'draining', from: ['up', 'down'] },
+      { op: 'set-peer-state', peer: 2, state: 'draining', from: ['up', 'down', 'out'] },
     ]);
     bench.now += 5_000;
     expect(bench.verdicts()).toEqual(['1 down', '2 out']);
     await bench.liveness.heard(two, sign);
     expect(bench.executed.at(-1)).toMatchObject({ peer: 2, state: 'up' });
+  });
+
+  it('has a peer whose disk failed read again when it was silent for a while', async () => {
+    const bench = new Bench();
+    bench.set(2, 'out');
+    await bench.liveness.heard(2 as PeerNumber, { ...sign, isDiskFailed: true });
+    expect(bench.executed).toMatchObject([{ op: 'set-peer-state', peer: 2, state: 'draining' }]);
   });
 
   it('leaves a drained peer as it is, and has it read again when it was away', async () => {

@@ -138,9 +138,8 @@ function stateOf(
   { isDrained }: PeerRecord,
   { isDiskFailed }: HeartbeatRequest,
 ): readonly [PeerState, readonly PeerState[]] {
-  if (isDiskFailed === true) return ['draining', ['up', 'down']];
   // Also one that was out: what it has can be read again.
-  if (isDrained === true) return ['draining', ['up', 'down', 'out']];
+  if (isDiskFailed === true || isDrained === true) return ['draining', ['up', 'down', 'out']];
   return ['up', ['down', 'out', 'draining']];
 }
 
