@@ -1,11 +1,13 @@
+import { once } from 'node:events';
 import { copyFileSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { HoldfastError } from '@holdfast/protocol';
 import { type JoinAnswer, RPC, RpcClient } from '@holdfast/rpc';
 import { certificateDigest, createRequest, describeCertificate } from '@holdfast/rpc/certificates';
 import { freePorts } from '@holdfast/rpc/testing/free-ports';
 import { WireClient } from '@holdfast/wire';
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { eventually, LOOPBACK, TestCluster } from '../testing/peers.ts';
 import { readIdentity } from './identity.ts';
 import { factsOf, joinCluster } from './join.ts';
@@ -180,6 +182,28 @@ describe('join', () => {
       message: expect.stringContaining(peer),
     });
     expect(existsSync(cluster.data('x'))).toBe(false);
+  });
+
+  it('leaves a directory alone that became a member while it looked for a peer', async () => {
+    // Holds the first connection back, as a peer does that is slow to come up.
+    const gate = createServer({ pauseOnConnect: true }).listen(0, LOOPBACK);
+    onTestFinished(() => void gate.close());
+    await once(gate, 'listening');
+    const late = joinCluster({
+      dataDirectory: cluster.data('twice'),
+      token: cluster.made.tokens.node,
+      peer: [`${LOOPBACK}:${(gate.address() as AddressInfo).port}`, cluster.made.grpcAddress],
+      name: 'twice',
+      address: LOOPBACK,
+      port: await freePorts(),
+    }).catch(String);
+    const [held] = (await once(gate, 'connection')) as [Socket];
+    const { number } = await cluster.join('twice');
+    held.destroy();
+    const outcome = await late;
+    const { map } = cluster.peer('n1').core;
+    expect(map.current?.peers.find(({ name }) => name === 'twice')?.number).toBe(number);
+    expect(outcome).toMatchObject({ number, already: true });
   });
 
   it('may be repeated: done it changes nothing, cut short it keeps the number', async () => {

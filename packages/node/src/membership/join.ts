@@ -86,8 +86,11 @@ export async function joinCluster(options: JoinOptions): Promise<JoinResult> {
     await checkPortsFree(settings.address, Object.values(portsFrom(settings.port)));
   }
   const found = await firstAnswering(peers, token, options.waitMs ?? TRIES_MS_MAX);
-  return withClaimed(dataDirectory, () =>
-    joinThrough(found, { dataDirectory, token, role, name, settings, text: options.token }),
+  const joining = { dataDirectory, token, role, name, settings, text: options.token };
+  return withClaimed(
+    dataDirectory,
+    // Another command may have made it a member while this one waited for a peer.
+    async () => (await presentMember(dataDirectory, token, role)) ?? joinThrough(found, joining),
   );
 }
 
