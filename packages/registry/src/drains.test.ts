@@ -119,6 +119,16 @@ describe('a peer that is drained', () => {
     });
   });
 
+  it('was replaced: the used token admits nobody who poses as a running peer', () => {
+    const bench = begun();
+    bench.do({ op: 'register-peer', peer: facts('b'), serial: 'b1' });
+    const replaces = { peer: numberOf(2), force: true };
+    bench.do({ op: 'register-peer', peer: facts('n'), serial: 'n1', replaces });
+    // The map tells each client all that a peer says of itself.
+    const posing = { op: 'register-peer', peer: facts('a'), serial: 'x1', replaces } as const;
+    expect(bench.try(posing)).toMatchObject({ code: 'CONFLICT' });
+  });
+
   it('is not forgotten while it has the only copies of a volume', () => {
     const bench = withPeers(4);
     bench.do({ op: 'create-volume', name: 'thin', policy: { replicas: 1 } });

@@ -74,6 +74,9 @@ export function registerPeer(
   const same = records.peers
     .values()
     .find((known) => known.record.incarnation === peer.incarnation);
+  // Incarnations are no secret. A token for one host repeats only a join whose peer has not started.
+  if (same !== undefined && replaces !== undefined && same.record.state !== 'out')
+    return refuse('CONFLICT', `peer '${same.record.name}' has joined already`);
   if (same !== undefined) return registerAgain(records, same, peer, serial);
   const kept = replaces && whyNotReplaced(records, replaces);
   if (kept !== undefined) return refuse('CONFLICT', kept);
