@@ -1,9 +1,9 @@
 import { createPublicKey, X509Certificate } from 'node:crypto';
-import { describeCertificate, verifyCertificate } from '@holdfast/rpc/certificates';
+import { describeCertificate, isSerial, verifyCertificate } from '@holdfast/rpc/certificates';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { TestCluster } from '../testing/peers.ts';
 import { readIdentity } from './identity.ts';
-import { renewClient } from './renewal.ts';
+import { renewClient, renewPeer } from './renewal.ts';
 
 const DAY_MS = 86_400_000;
 
@@ -41,6 +41,23 @@ describe('the certificate of a host', () => {
     const asked = renewClient(cluster.data('web'), ['127.0.0.1:1'], Date.now() + 300 * DAY_MS);
     await expect(asked).rejects.toMatchObject({ kind: 'outage' });
     expect(await readIdentity(cluster.data('web'))).toEqual(before);
+  });
+
+  it('that is a peer takes one place on record, however often its renewal cannot be written', async () => {
+    const { registry, identity } = cluster.peer('n1').core;
+    const execute = vi.spyOn(registry, 'execute');
+    onTestFinished(() => execute.mockRestore());
+    const renew = () =>
+      renewPeer(cluster.data('no-disk'), identity, registry, Date.now() + 300 * DAY_MS);
+    await expect(renew()).rejects.toThrow('ENOENT');
+    await expect(renew()).rejects.toThrow('ENOENT');
+    // More would push out the serial in use, which `node rm` then does not revoke.
+    const noted = execute.mock.calls.flatMap(([change]) =>
+      change.op === 'note-certificate' ? [change.serial] : [],
+    );
+    expect(noted).toEqual([noted[0], noted[0]]);
+    expect(noted[0]).toSatisfy(isSerial);
+    expect(noted[0]).not.toBe(describeCertificate(identity.tls.cert).identity.serial);
   });
 
   it('that has ended is extended when a peer starts, and stays good if the clock was wrong', async () => {

@@ -1,11 +1,11 @@
 /** Certificates are renewed when a third of their life is left. */
+import { createHash } from 'node:crypto';
 import { HoldfastError } from '@holdfast/protocol';
 import { type RenewAnswer, RPC, RpcClient, splitAddress } from '@holdfast/rpc';
 import {
   describeCertificate,
   isDueForRenewal,
   issue,
-  newSerial,
   renewalRequest,
 } from '@holdfast/rpc/certificates';
 import type { TlsMaterial } from '@holdfast/wire';
@@ -23,9 +23,14 @@ export async function renewPeer(
   now: number,
 ): Promise<TlsMaterial | undefined> {
   if (!isDueForRenewal(identity.tls.cert, now)) return undefined;
-  const serial = newSerial();
+  const serial = serialAfter(describeCertificate(identity.tls.cert).identity.serial);
   await registry.execute({ op: 'note-certificate', peer: identity.number, serial });
   return reissue(dataDirectory, identity, { serial, now });
+}
+
+/** The same in each try. The registry keeps only the newest serials, and failed tries must not push out the one in use. */
+function serialAfter(serial: string): string {
+  return `4${createHash('sha256').update(serial).digest('hex').slice(0, 31)}`;
 }
 
 /**
