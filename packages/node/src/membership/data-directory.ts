@@ -46,7 +46,7 @@ export async function inspectDirectory(path: string): Promise<'absent' | 'empty'
   const version = await readIfPresent(join(path, DATA_NAMES.version));
   if (version === undefined) {
     // A file system's own directory does not make a fresh disk foreign.
-    const foreign = names.filter((name) => name !== 'lost+found' && !isOfLock(name));
+    const foreign = names.filter((name) => name !== 'lost+found' && !isOfClaim(name));
     if (foreign.length === 0) return 'empty';
     throw new HoldfastError(
       'CONFLICT',
@@ -57,7 +57,9 @@ export async function inspectDirectory(path: string): Promise<'absent' | 'empty'
   return 'ours';
 }
 
-function isOfLock(name: string): boolean {
+/** What is there before VERSION is: the lock, and what a kill has left of either. */
+function isOfClaim(name: string): boolean {
+  if (/^VERSION\.[0-9a-f]{8}\.tmp$/.test(name)) return true;
   return name === DATA_NAMES.lock || isUnfinishedLevel(name, DATA_NAMES.lock);
 }
 

@@ -96,6 +96,13 @@ describe('init', () => {
     await lock.release();
   });
 
+  it('may be repeated after a kill in the middle of its first write', async () => {
+    const directory = fresh();
+    mkdirSync(directory);
+    writeFileSync(join(directory, 'VERSION.0123abcd.tmp'), '');
+    await expect(init(directory)).resolves.toMatchObject({ number: 1 });
+  });
+
   it('names the port that is taken and the flag, and leaves nothing behind', async () => {
     const directory = fresh();
     const port = await freePorts();
