@@ -112,7 +112,7 @@ describe('a stream that was cut off', () => {
         if (position === undefined) continue;
         const rest = await frames(sender, position);
         expect(bytesIn(part) + bytesIn(rest), `cut at ${cut}`).toBe(bytesIn(whole));
-        const goOn = { isResumed: true, onAttributeProblem: fail };
+        const goOn = { resumedAt: position, onAttributeProblem: fail };
         const { fileSystem } = receiver.world;
         const bytes = encodeStream(some(rest), noCounts(), true);
         await applyStream({ fileSystem, root: ROOT, ...goOn }, decodeStream(bytes));
@@ -123,6 +123,39 @@ describe('a stream that was cut off', () => {
     } finally {
       await rm(scratch, { recursive: true, force: true });
     }
+  });
+
+  /** The files a, b and c were sent in this order, up to the first MiB of b. */
+  const interrupted = async () => {
+    const [sender, receiver] = [new Sender(), new Receiver()];
+    for (const name of 'abc')
+      await sender.world.file(name, Buffer.alloc(name === 'b' ? MIB + 1 : 9, name));
+    sender.take('there');
+    const resumedAt = (await takePart(receiver, (await frames(sender)).slice(0, 6)))!;
+    const { fileSystem } = receiver.world;
+    const target = { fileSystem, root: ROOT, resumedAt, onAttributeProblem: fail };
+    const goOn = async (from: Sender) => applyStream(target, some(await frames(from, resumedAt)));
+    return { sender, receiver, goOn };
+  };
+
+  it.each(['a', 'b'])('does not go on when the file %s is not there any more', async (name) => {
+    const { sender, receiver, goOn } = await interrupted();
+    await receiver.world.fileSystem.unlink(ROOT, name, CONTEXT);
+    await expect(goOn(sender)).rejects.toThrow('leaves out bytes');
+    await expect(goOn(sender)).rejects.toThrow('leaves out bytes');
+  });
+
+  it('does not go on from a copy of the snapshot that lists its names in another order', async () => {
+    const { sender, receiver, goOn } = await interrupted();
+    const copy = new Sender();
+    const [begin, ...all] = await frames(sender);
+    const [a, b, c, root] = [all.slice(0, 3), all.slice(3, 7), all.slice(7, 10), all.slice(10)];
+    const target = { fileSystem: copy.world.fileSystem, root: ROOT, onAttributeProblem: fail };
+    await applyStream(target, some([begin!, ...c, ...b, ...a, ...root]));
+    copy.take('there');
+    await expect(goOn(copy)).rejects.toThrow('leaves out bytes');
+    await goOn(sender);
+    await same(sender, 'there', receiver);
   });
 
   it('is not taken for one that begins at the beginning, nor the other way round', async () => {

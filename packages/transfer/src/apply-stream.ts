@@ -26,8 +26,8 @@ export interface ApplyTarget {
   readonly attributesOfRoot?: NodeReference;
   /** A directory for what is kept aside: {@link makeHold}. Of an incremental stream. */
   readonly hold?: NodeReference;
-  /** Of a full stream that goes on: what it makes may be there. */
-  readonly isResumed?: boolean;
+  /** Of a full stream that goes on: what it makes may be there, and the bytes before this position must be. */
+  readonly resumedAt?: StreamPosition;
   /** Of a full stream: told how far everything is stored, each time when so many bytes of files were. */
   readonly checkpoint?: {
     readonly bytes: number;
@@ -58,6 +58,8 @@ type Found = Pick<NodeAnswer, 'node' | 'attributes'>;
 /** An inode that frames have named. */
 class Inode {
   readonly node: Promise<NodeReference>;
+  /** As it was before the stream changed it. */
+  readonly found: Promise<Found>;
   readonly kind: FileKind;
   readonly isNew: boolean;
   /** Whether it was made just now, and took over no ACL of its directory: it has no attributes to drop. */
@@ -68,6 +70,7 @@ class Inode {
   #done: Promise<unknown> = Promise.resolve();
 
   constructor(found: Promise<Found>, kind: FileKind, isNew: boolean) {
+    this.found = found;
     this.node = found.then(({ node }) => node);
     this.isBare = found.then(({ attributes }) => isNew && isBare(attributes));
     for (const promise of [this.node, this.isBare]) promise.catch(() => {});
@@ -119,7 +122,11 @@ class Application {
   async frame(frame: Frame): Promise<void> {
     await this.#carryOut(frame);
     const { checkpoint } = this.#target;
-    if (frame.frame === 'finish') this.#finished += 1;
+    if (frame.frame === 'finish') {
+      this.#finished += 1;
+      // Nothing is written before it is known that the stream fits what is there.
+      if (this.#finished === this.#target.resumedAt?.inodes) await this.#window.idle();
+    }
     if (frame.frame !== 'data' || checkpoint === undefined) return;
     this.#unnoted += frame.bytes.length;
     if (this.#unnoted < checkpoint.bytes) return;
@@ -276,15 +283,17 @@ class Application {
     const directory = this.#directory(parent);
     const mode = kind === 'directory' ? 0o700 : kind === 'symlink' ? 0o777 : 0o600;
     const options = { kind, mode, rdev: Number(rdev), target, exclusive: true };
+    const { fileSystem, resumedAt } = this.#target;
+    const leftOut = kind === 'file' && resumedAt?.inodes === this.#finished ? resumedAt.offset : 0;
     const [made] = await this.#window.begin({ after: [directory.node] }, async () => {
-      const { fileSystem } = this.#target;
       const parentNode = await directory.node;
-      const found = this.#target.isResumed ? await this.#writer.look(parentNode, name) : undefined;
+      const found = resumedAt && (await this.#writer.look(parentNode, name));
+      if ((found?.attributes.size ?? 0) < leftOut) throw notReceived();
       if (found?.attributes.kind === kind) return found;
       return fileSystem.create(parentNode, name, options, this.#writer.context());
     });
     directory.add(made!);
-    this.#add(id, new Inode(made!, kind, !this.#target.isResumed));
+    this.#add(id, new Inode(made!, kind, resumedAt === undefined));
   }
 
   async #link({ id, parent, name, isLast }: Of<'link'>): Promise<void> {
@@ -292,7 +301,7 @@ class Application {
     const after = [directory.node, inode.node];
     const [step] = await this.#window.begin({ after }, async () => {
       const [to, node] = [await directory.node, await inode.node];
-      const found = this.#target.isResumed ? await this.#writer.look(to, name) : undefined;
+      const found = this.#target.resumedAt && (await this.#writer.look(to, name));
       if (found?.node.ino === node.ino) return;
       await this.#target.fileSystem.link(node, to, name, this.#writer.context());
     });
@@ -363,15 +372,29 @@ class Application {
     }
     const { kind, isNew } = inode;
     const entry = { ...finish, name: `inode ${id}`, kind, rdev: 0n, target: '' };
-    const isWhole = isNew || this.#target.isResumed; // then all that it holds came as bytes from the front
+    const { resumedAt } = this.#target;
+    const isLeftOut = finish.size > 0 && this.#finished < (resumedAt?.inodes ?? 0);
+    const isWhole = isNew || resumedAt !== undefined; // then all that it holds came as bytes from the front
     const size = isWhole && kind === 'file' ? { size: finish.size } : {};
     const after = [inode.node, inode.done];
-    const [step] = await this.#window.begin({ after }, async () =>
-      this.#writer.finish(await inode.node, entry, { isBare: await inode.isBare, ...size }),
-    );
+    const [step] = await this.#window.begin({ after }, async () => {
+      const { node, attributes } = await inode.found;
+      // The time is set last: a file that has it is complete.
+      const isComplete = attributes.size === finish.size && attributes.mtimeNs === finish.mtimeNs;
+      if (isLeftOut && !isComplete) throw notReceived();
+      await this.#writer.finish(node, entry, { isBare: await inode.isBare, ...size });
+    });
     inode.add(step!);
     if (!finish.isKept) this.#inodes.delete(id);
   }
+}
+
+/** Copies of a snapshot have its id, but each has its own order. And what was kept may have been removed in part. */
+function notReceived(): HoldfastError {
+  return new HoldfastError(
+    'CONFLICT',
+    'the stream leaves out bytes that the volume does not have: go on from the volume that the first part was sent from, or send the whole snapshot without --resume',
+  );
 }
 
 function shown(name: string): string {
@@ -380,7 +403,8 @@ function shown(name: string): string {
 
 /**
  * Carries the frames out. What fails leaves what was done by then: the caller goes back to what was before.
- * CORRUPT, CONFLICT when the volume is not as the base, TOO_LARGE, and what the file system refuses.
+ * CORRUPT, CONFLICT when the volume is not as the base or lacks what a resumed stream leaves out, TOO_LARGE, and
+ * what the file system refuses.
  * Memory: what is under way (STREAM_LIMITS), and a number for each inode that is named later.
  */
 export async function applyStream(

@@ -262,6 +262,7 @@ async function receiveWhole(
       await noteReceived(client, node, { id: origin, position });
       isKept = true;
     };
+    const resumedAt = incoming.header.resume;
     const checkpoint = { bytes: STREAM_LIMITS.checkpointBytes, note };
     const target = {
       fileSystem,
@@ -269,7 +270,7 @@ async function receiveWhole(
       attributesOfRoot: root,
       onAttributeProblem,
       signal,
-      isResumed: left !== undefined,
+      ...(resumedAt !== undefined && { resumedAt }),
       ...(isResumable && { checkpoint }),
     };
     await client.inBulk(volume.number, () => applyStream(target, incoming.frames));
