@@ -185,6 +185,20 @@ it('a receive of a whole snapshot leaves nothing after a rollback at its first s
   expect(await namesIn('w')).toEqual([]);
 });
 
+it('a receive that is undone leaves no snapshot that the next one takes for its result', async () => {
+  await prepareChange();
+  before(ReceiveHold.prototype, 'complete', async () => {
+    const create = client.snapshots.create.bind(client.snapshots);
+    vi.spyOn(client.snapshots, 'create').mockImplementationOnce(async (...call) => {
+      await create(...call);
+      throw new HoldfastError('DEADLINE', 'the answer is lost');
+    });
+  });
+  await expect(JOBS.receive()).rejects.toThrow('the answer is lost');
+  await JOBS.receive();
+  expect(await namesIn('w')).toEqual(['d', 't', 'u']);
+});
+
 /** The volume comes out of the trash as 'former', and a new one gets its name. */
 async function replace(name: string): Promise<void> {
   const { volume } = await rootOf(name);

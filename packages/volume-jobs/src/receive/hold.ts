@@ -113,6 +113,10 @@ export class ReceiveHold {
     await lockForReceive(this.#client, this.#volume);
     const all = await this.#client.snapshots.list(this.#volume);
     if (all.every(({ name }) => name !== mark.name)) return;
+    // Its snapshot may have been taken although that failed. The next receive would then find nothing to do.
+    for (const one of all)
+      if (one.origin === mark.origin && one.generation > mark.generation && !isReceiveMark(one))
+        await this.#client.snapshots.remove(this.#volume, one.name);
     // Somebody's rollback has taken away what was received, and must not be undone.
     if ((await this.#rollbackIn(all, mark)) !== undefined && !(await this.#needsUndo()))
       return this.unmark(mark);
