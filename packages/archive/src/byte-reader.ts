@@ -50,11 +50,6 @@ export class ByteReader {
     }
   }
 
-  /** Reads to the end, so that who makes the stream can check it as a whole. */
-  async drain(): Promise<void> {
-    while ((await this.some(Number.MAX_SAFE_INTEGER)).length > 0);
-  }
-
   /** Looks at the next bytes without taking them; fewer only at the end. */
   async peek(length: number): Promise<Buffer> {
     const bytes = await this.upTo(length);

@@ -163,6 +163,19 @@ describe('a hostile tar archive', () => {
   });
 
   it.each([
+    ['a header in the middle', 1_024, 1_536],
+    ['the last header', 3_072, 3_584],
+    ['a whole entry', 1_024, 2_048],
+  ])('is refused when zeros stand in place of %s', async (_, from, to) => {
+    const damaged = tar(file('a'), file('b'), file('c'), file('d')).fill(0, from, to);
+    await expect(importInto(damaged)).rejects.toThrow('goes on behind an end mark');
+  });
+
+  it('may have other bytes behind its end mark', async () => {
+    expect(await importInto(Buffer.concat([tar(file('a')), noise(2_000)]))).toEqual(['a']);
+  });
+
+  it.each([
     ['gzip', gzipSync],
     ['zstd', zstdCompressSync],
   ] as const)('packed with %s is refused however it is cut off', async (_, pack) => {

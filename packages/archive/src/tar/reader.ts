@@ -10,7 +10,7 @@ import { HostIds } from '../host-ids.ts';
 import { ARCHIVE_LIMITS } from '../limits.ts';
 import { shown } from '../safe-path.ts';
 import { aclsIn } from './acl-text.ts';
-import { BLOCK, decodeHeader, paddingOf, type TarHeader } from './header.ts';
+import { BLOCK, decodeHeader, isHeader, paddingOf, type TarHeader } from './header.ts';
 import { decodePax, type PaxRecord, parsePaxNumber, parsePaxTime, xattrName } from './pax.ts';
 import { checkStretches, readOldSparseMap, readSparseMap, stretchesInPax } from './sparse-map.ts';
 
@@ -74,7 +74,23 @@ export class TarReader {
     }
     if (preface.records.length > 0 || preface.longName !== undefined)
       throw corrupt('it ends with the header of an entry that does not follow');
-    await this.#bytes.drain();
+    await this.#readToEnd();
+  }
+
+  /**
+   * Reads what follows the first block of zeros, so that who makes the stream can check it as a whole. Zeros in
+   * place of a header look like the end. Old writers fill their last record with anything, so not all is refused.
+   */
+  async #readToEnd(): Promise<void> {
+    const goesOn = 'it goes on behind an end mark: a part is zeros, or several archives are joined';
+    const second = await this.#bytes.upTo(BLOCK);
+    if (second.length === BLOCK && !isZero(second)) throw corrupt(goesOn);
+    for (;;) {
+      const rest = await this.#bytes.upTo(ARCHIVE_LIMITS.readBytes);
+      if (rest.length === 0) return;
+      for (let at = 0; at < rest.length; at += BLOCK)
+        if (isHeader(rest.subarray(at, at + BLOCK))) throw corrupt(goesOn);
+    }
   }
 
   #cutOff(block: Buffer): HoldfastError {
