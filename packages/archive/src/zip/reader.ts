@@ -1,5 +1,5 @@
 /** Reads zip archives from a file, by their central directory; yauzl knows the records. */
-import { constants } from 'node:fs';
+import { constants, readSync } from 'node:fs';
 import { crc32 } from 'node:zlib';
 import { type FileKind, HoldfastError } from '@holdfast/protocol';
 import { type Entry, type ExtraField, fromFdPromise, parseExtraFields, type ZipFile } from 'yauzl';
@@ -12,6 +12,7 @@ import { ZIP_FLAG } from './records.ts';
 const NS_PER_S = 1_000_000_000n;
 /** 100 ns between 1601 and 1970. */
 const NTFS_EPOCH = 116_444_736_000_000_000n;
+const CENTRAL_SIGNATURE = 0x02014b50;
 const HOST = { dos: 0, unix: 3, darwin: 19 } as const;
 
 const KIND_OF_BITS: Readonly<Record<number, FileKind>> = {
@@ -107,18 +108,20 @@ function ownerOf(fields: readonly ExtraField[]): { uid: number; gid: number } {
 /** Entries of one archive, in the order of its central directory. */
 export class ZipReader {
   readonly #zip: ZipFile;
+  readonly #descriptor: number;
   /** Bytes of the archive that entries have claimed: of an honest one no more than there are. */
   #claimed = 0;
 
-  private constructor(zip: ZipFile) {
+  private constructor(zip: ZipFile, descriptor: number) {
     this.#zip = zip;
+    this.#descriptor = descriptor;
   }
 
   /** Over an open file, which stays the caller's to close. CORRUPT when it is no zip archive. */
   static async open(descriptor: number): Promise<ZipReader> {
     try {
       const options = { autoClose: false, lazyEntries: true, decodeStrings: false };
-      return new ZipReader(await fromFdPromise(descriptor, options));
+      return new ZipReader(await fromFdPromise(descriptor, options), descriptor);
     } catch (error) {
       throw failed(error);
     }
@@ -133,9 +136,21 @@ export class ZipReader {
   async *entries(): AsyncGenerator<ArchivedEntry> {
     try {
       for await (const entry of this.#zip.eachEntry()) yield await this.#entry(entry);
+      this.#refuseUncounted();
     } catch (error) {
       throw failed(error);
     }
+  }
+
+  /** yauzl stops at the count, which has no checksum. Writers without zip64 let it overflow at 65,536. */
+  #refuseUncounted(): void {
+    const next = Buffer.alloc(4);
+    // The types of yauzl call this offset a boolean.
+    readSync(this.#descriptor, next, 0, next.length, Number(this.#zip.readEntryCursor));
+    if (next.readUInt32LE(0) !== CENTRAL_SIGNATURE) return;
+    throw corrupt(
+      `it has more entries than the ${this.#zip.entryCount} that it counts; unpack it, and make a tar archive`,
+    );
   }
 
   async #entry(entry: Entry): Promise<ArchivedEntry> {
