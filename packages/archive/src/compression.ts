@@ -1,7 +1,13 @@
 /** How a tar archive is packed, and how to tell. */
 
 import { pipeline, Readable, type Transform } from 'node:stream';
-import { createGunzip, createGzip, createZstdCompress, createZstdDecompress } from 'node:zlib';
+import {
+  constants,
+  createGunzip,
+  createGzip,
+  createZstdCompress,
+  createZstdDecompress,
+} from 'node:zlib';
 import { HoldfastError } from '@holdfast/protocol';
 import { ByteReader } from './byte-reader.ts';
 import { zstdFrames } from './zstd-frames.ts';
@@ -11,7 +17,8 @@ export type Compression = 'none' | 'gzip' | 'zstd';
 
 const COMPRESS: Readonly<Record<Exclude<Compression, 'none'>, () => Transform>> = {
   gzip: () => createGzip(),
-  zstd: () => createZstdCompress(),
+  // Tar has no checksum of content, and the library writes none unless it is asked to.
+  zstd: () => createZstdCompress({ params: { [constants.ZSTD_c_checksumFlag]: 1 } }),
 };
 
 /** The bytes packed. */
