@@ -25,7 +25,8 @@ export function stretchesOf(
   let kept: ByteRange[] = [];
   for (let hole: number = ARCHIVE_LIMITS.holeBytesMin; ; hole *= 2) {
     kept = withoutHolesBelow(kept.length === 0 ? ranges : kept, size, hole);
-    if (kept.length <= ARCHIVE_LIMITS.stretchesMax) break;
+    // A hole at the end takes a further place in the list.
+    if (kept.length < ARCHIVE_LIMITS.stretchesMax) break;
   }
   const [only] = kept;
   if (kept.length === 1 && only?.offset === 0 && only.length >= size) return undefined;
