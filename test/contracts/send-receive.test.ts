@@ -256,6 +256,33 @@ describe('a change of what is hard to tell', () => {
     await arrives();
   });
 
+  it('leaves out a copy while it is built, and what that has replaced', async () => {
+    const stage = '.holdfast-copy-0123456789ab';
+    const { fileSystem } = sender.world;
+    await make('d', 'directory');
+    await make('d/old', 'file');
+    await fileSystem.link(await make('d/shared', 'file'), ROOT, 'outside', CONTEXT);
+    await sent();
+    const steps = [
+      async () => {
+        for (const path of [stage, `${stage}/d`, `${stage}/d/e`]) await make(path, 'directory');
+        await sender.world.write(await make(`${stage}/d/e/new`, 'file'), Buffer.from('new'));
+      },
+      () => make(`${stage}/d/more`, 'file'),
+      () => move(`${stage}/d`, 'd', 'exchange'),
+      () => new VolumeSink(fileSystem, ROOT).root().then((root) => root.remove(stage)),
+    ];
+    let base = 'a';
+    for (const step of steps) {
+      await step();
+      const next = `${base}a`;
+      sender.take(next);
+      await sendChange(sender, [base, next], receiver);
+      await same(sender, next, receiver);
+      base = next;
+    }
+  });
+
   it('leaves out what is open and has no name', async () => {
     const { fileSystem } = sender.world;
     const [old, young] = [await make('old', 'file'), await make('young', 'file')];

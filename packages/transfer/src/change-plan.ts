@@ -104,6 +104,37 @@ class Planner {
     this.changed.set(change.ino, { kind, isNew, content, parent: change.parent });
   }
 
+  /** No receiver has what lies in a hidden directory: what comes out of one is new, what goes into one is gone. */
+  async leaveOutHidden(): Promise<void> {
+    const [was, is] = [await this.#hidden('base'), await this.#hidden('target')];
+    for (const [ino, kind] of is) {
+      if (!was.has(ino) && this.changed.get(ino)?.isNew !== true)
+        this.removed.set(ino, kind === 'directory');
+      this.changed.delete(ino);
+    }
+    for (const [ino, kind] of was)
+      if (!this.removed.delete(ino) && !is.has(ino))
+        this.changed.set(ino, { kind, isNew: true, content: true, parent: undefined });
+  }
+
+  /** The inodes that have no name outside of the root's hidden directories. */
+  async #hidden(side: 'base' | 'target'): Promise<Map<number, Kind>> {
+    const hidden = new Map<number, Kind>();
+    const names = new Map<number, number>();
+    const listings = [this.#change[side].stages()];
+    for (let listing = listings.pop(); listing !== undefined; listing = listings.pop()) {
+      for await (const { inode, kind, links } of listing) {
+        const ino = Number(inode);
+        const seen = (names.get(ino) ?? 0) + 1;
+        names.set(ino, seen);
+        if (names.size > STREAM_LIMITS.changesMax) throw tooMuch();
+        if (kind === 'directory') listings.push(this.#list(side, ino));
+        if (kind === 'directory' || seen >= links) hidden.set(ino, kind);
+      }
+    }
+    return hidden;
+  }
+
   /** Compares the names of every directory that differs. */
   async compareNames(): Promise<void> {
     for (const [ino, isDirectory] of this.removed)
@@ -241,13 +272,14 @@ class Planner {
 }
 
 /**
- * Adds a change up. It looks at the directories that changed and at those that hold what changed, and at
+ * Adds a change up. It looks at the root, the directories that changed and those that hold what changed, and at
  * all directories of the base only for files that have or had several names. TOO_LARGE above
  * STREAM_LIMITS.changesMax; ESTALE or NOT_FOUND when a snapshot is gone.
  */
 export async function planChange(change: SnapshotPair, signal?: AbortSignal): Promise<ChangePlan> {
   const planner = new Planner(change, signal);
   await planner.collect();
+  await planner.leaveOutHidden();
   await planner.compareNames();
   await planner.locate();
   return planner;

@@ -197,6 +197,12 @@ export class VolumeSource implements TreeSource {
     return this.#entries(isRoot ? '' : `inode ${ino}`, { volume: this.#root.volume, ino });
   }
 
+  /** The hidden directories of the root, which {@link list} leaves out. */
+  async *stages(): AsyncIterable<SourceEntry> {
+    for await (const entry of this.#entries('/', this.#root))
+      if (isStageName(entry.name)) yield entry;
+  }
+
   async *#entries(path: string, node: NodeReference): AsyncIterable<SourceEntry> {
     for (let cookie = 0; ; ) {
       const page = await this.#attempt(path, () =>
