@@ -140,7 +140,10 @@ export function serveRegistry(server: WireServer, options: RegistryServiceOption
       volumePage((await registry.viewHere({ view })).volumes, after),
     );
   on('registry.volume', NAMED, ({ name }) => registry.viewHere({ view: 'volume', name }));
-  on('registry.volume-create', CREATE, ({ name, policy, ...beginning }) => {
+  on('registry.volume-create', CREATE, ({ name, policy, ...beginning }, peer) => {
+    // The host that is named copies its local volume by itself, whoever has asked.
+    const importer = beginning.restore?.source.host;
+    if (importer !== undefined) checkActsFor(peer, importer, 'import the volume there');
     registry.assertLeader();
     return created(volumes, name, { policy, beginning });
   });
@@ -174,11 +177,15 @@ export function serveRegistry(server: WireServer, options: RegistryServiceOption
 }
 
 /** A host without a peer tells of its own use of volumes only; another's is released by an administrator. */
-function checkActsFor(peer: PeerIdentity, host: string): void {
+function checkActsFor(
+  peer: PeerIdentity,
+  host: string,
+  advice = "see 'holdfast volume release'",
+): void {
   if (peer.role !== 'client' || peer.name === host) return;
   throw new HoldfastError(
     'FORBIDDEN',
-    `the certificate of '${peer.name}' does not allow changes for host '${host}'; see 'holdfast volume release'`,
+    `the certificate of '${peer.name}' does not allow changes for host '${host}'; ${advice}`,
   );
 }
 
