@@ -3,6 +3,7 @@ import { trashedVolumes } from '@holdfast/registry';
 import { describe, expect, it } from 'vitest';
 import type { RunInShard } from '../leaders/shard-calls.ts';
 import { begun, type FallingCluster, fallOver } from '../testing/falling-cluster.ts';
+import type { VolumeLifecycle } from './volumes.ts';
 
 describe('a clone in another shard than its snapshot', () => {
   const place = { from: 'v@s', shard: 2 };
@@ -408,4 +409,17 @@ describe('a removal that is asked for again because its answer was lost', () => 
     await expect(remove(cluster)).rejects.toMatchObject({ code: 'CONFLICT' });
     expect(await cluster.isReached(1 as VolumeNumber)).toBe(true);
   });
+});
+
+it('a clone that was given up is not made by a try that comes late', async () => {
+  const cluster = await begun({ trashMs: 0 });
+  const clone = (lifecycle: VolumeLifecycle) => lifecycle.create('c', {}, { from: 'v@s' });
+  const goOn = await cluster.heldUp('clone-volume', clone);
+  cluster.refuse = 'clone-volume';
+  await expect(clone(cluster.lifecycle())).rejects.toMatchObject({ code: 'ENOSPC' });
+  cluster.refuse = '';
+  await Promise.allSettled([goOn()]);
+  expect([cluster.registry.volumeNamed('c'), cluster.holds]).toEqual([undefined, 0]);
+  await cluster.lifecycle().remove('v', true);
+  expect(await cluster.problems()).toEqual([]);
 });

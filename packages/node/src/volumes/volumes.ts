@@ -258,11 +258,15 @@ export class VolumeLifecycle {
     await this.#registry.execute({ op: 'finish-remove', volume: volume.number });
   }
 
-  /** A clone elsewhere releases its snapshot when it is gone from its own shard, and cannot come again. */
+  /**
+   * Shuts a clone out of its own shard for ever: a try to make it may still be under way. One elsewhere than its snapshot
+   * releases that then.
+   */
   async #release({ shard, number, from }: VolumeRecord): Promise<void> {
-    if (from?.shard === undefined) return;
+    if (from === undefined) return;
     const { volume, generation } = from;
     await this.#run(shard, number, { op: 'release-snapshot', generation, by: number });
+    if (from.shard === undefined) return;
     await this.#run(from.shard, volume, { op: 'release-snapshot', generation, by: number });
   }
 
