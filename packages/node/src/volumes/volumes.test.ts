@@ -423,3 +423,35 @@ it('a clone that was given up is not made by a try that comes late', async () =>
   await cluster.lifecycle().remove('v', true);
   expect(await cluster.problems()).toEqual([]);
 });
+
+describe('a removal that fell over is finished', () => {
+  const failing = async (
+    cluster: FallingCluster,
+    action: (lifecycle: VolumeLifecycle) => Promise<unknown>,
+  ): Promise<void> => {
+    cluster.left = 1;
+    await expect(action(cluster.lifecycle())).rejects.toMatchObject({ code: 'NO_QUORUM' });
+  };
+  const removeLater = async (cluster: FallingCluster, shard: number): Promise<void> => {
+    await cluster.lifecycle().create('w', {}, { from: 'v@s', shard });
+    await failing(cluster, (lifecycle) => lifecycle.remove('w', true));
+  };
+
+  it('while its shard has no room for an older volume that is being made', async () => {
+    const cluster = await begun();
+    await failing(cluster, (lifecycle) => lifecycle.create('new', {}, { shard: 1 }));
+    await removeLater(cluster, 1);
+    cluster.refuse = 'init-volume';
+    await expect(cluster.rollForward()).rejects.toMatchObject({ code: 'ENOSPC' });
+    expect(cluster.registry.volumeNamed('w')).toBeUndefined();
+  });
+
+  it('while a clone beside it waits for the shard of its snapshot', async () => {
+    const cluster = await begun();
+    await failing(cluster, (lifecycle) => lifecycle.create('c', {}, { from: 'v@s', shard: 2 }));
+    await removeLater(cluster, 2);
+    cluster.silent = 1;
+    await expect(cluster.rollForward()).rejects.toMatchObject({ code: 'NO_QUORUM' });
+    expect(cluster.registry.volumeNamed('w')).toBeUndefined();
+  });
+});

@@ -393,18 +393,23 @@ export class VolumeLifecycle {
    * first error at the end: a shard that does not answer is in nobody's way but its own volumes'.
    */
   async rollForward(volumes: Iterable<StoredVolume>): Promise<void> {
-    const failures = new Map<ShardId, unknown>();
+    const failures: unknown[] = [];
+    const silent = new Set<string>();
     // Copied: the registry's own collection changes while we await.
     for (const volume of Array.from(volumes)) {
-      const { shard } = volume.record;
-      if (failures.has(shard)) continue;
+      const { shard, from, state } = volume.record;
+      // A clone that comes or goes also needs the shard of its snapshot, which the volumes beside it do not.
+      const shards = [shard, state === 'ready' ? undefined : from?.shard].join();
+      if (silent.has(shards)) continue;
       try {
         await this.#stepForward(volume);
       } catch (error) {
-        failures.set(shard, error);
+        failures.push(error);
+        // A shard that has no room for a new volume still removes others.
+        if (!(error instanceof HoldfastError) || error.kind !== 'refusal') silent.add(shards);
       }
     }
-    for (const error of failures.values()) throw error;
+    if (failures.length > 0) throw failures[0];
   }
 
   async #stepForward({ record, removal, doubtTurn }: StoredVolume): Promise<void> {
