@@ -303,6 +303,24 @@ describe('snapshot schedules', () => {
     await expect.poll(done).toBe(20);
   });
 
+  it.each([{ snapshotKeep: 'last=9' }, { snapshotSchedule: '', snapshotKeep: '' }])(
+    'remove no more by a rule that is changed during the run: %o',
+    async (policy) => {
+      const world = new World(HOURLY);
+      for (const day of [1, 2, 3, 4]) world.take(`auto-2026-11-0${day}T00-00Z`);
+      const changed = Promise.withResolvers<unknown>();
+      world.before = (_who, step) => {
+        if (step === 'remove')
+          changed.resolve(world.change({ op: 'set-policy', name: 'v', policy }));
+      };
+      world.nowMs += HOUR;
+      const { schedules } = start(world, 'a');
+      await changed.promise;
+      await schedules.close();
+      expect(world.names).toHaveLength(4);
+    },
+  );
+
   it('are silent where nobody leads them', () => {
     const world = new World(HOURLY);
     expect(start(world, 'b').schedules.status()).toEqual([]);

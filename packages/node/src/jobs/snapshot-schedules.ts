@@ -238,6 +238,11 @@ export class SnapshotSchedules {
     return plan;
   }
 
+  #hasSameRule({ number, policy }: VolumeRecord): boolean {
+    const now = this.#options.registry.applied().volume(number)?.policy;
+    return now?.snapshotSchedule !== undefined && now.snapshotKeep === policy.snapshotKeep;
+  }
+
   /** What cannot be removed now goes with a later run: the snapshot of this one is made. */
   async #removeAll(
     volume: VolumeRecord,
@@ -255,6 +260,8 @@ export class SnapshotSchedules {
           this.#metrics.held.inc();
           continue;
         }
+        // A run can take minutes: its rule may have been corrected since it began.
+        if (!this.#hasSameRule(volume)) return;
         await snapshots.remove(volume, snapshot);
         this.#metrics.removed.inc();
       } catch (error) {
