@@ -288,6 +288,24 @@ describe('snapshot schedules', () => {
     expect(await peer.value('failures_total')).toBe(8);
   });
 
+  it('wait for such a shard once, not once for each snapshot that is to be removed', async () => {
+    const world = new World(HOURLY);
+    for (const day of [1, 2, 3, 4]) world.take(`auto-2026-11-0${day}T00-00Z`);
+    const asked = Promise.withResolvers<void>();
+    let waits = 0;
+    world.before = (_who, step) => {
+      if (step !== 'remove') return;
+      waits += 1;
+      asked.resolve();
+      throw new HoldfastError('NO_QUORUM');
+    };
+    world.nowMs += HOUR;
+    const { schedules } = start(world, 'a');
+    await asked.promise;
+    await schedules.close();
+    expect(waits).toBe(1);
+  });
+
   it('go on with all other volumes while one stands still', async () => {
     const world = new World(HOURLY);
     for (let i = 2; i <= 20; i++) {

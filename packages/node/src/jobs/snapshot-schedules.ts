@@ -268,6 +268,8 @@ export class SnapshotSchedules {
         const isGone = error instanceof HoldfastError && error.code === 'NOT_FOUND';
         if (!isGone)
           log.warn({ event: 'schedule.unremoved', volume: volume.name, snapshot: name, error });
+        // Each of the others would wait as long, and the schedules of all shards behind them.
+        if (error instanceof HoldfastError && error.kind === 'outage') return;
       }
     }
   }
