@@ -3,6 +3,7 @@ import {
   backupSourceText,
   checkVolumeName,
   differingFields,
+  LIMITS,
   POLICY_FIELDS,
   type PolicyKey,
   policyField,
@@ -51,6 +52,10 @@ export function createVolume(
   const { nextVolume } = records.present;
   if (records.volumes.size >= REGISTRY_LIMITS.volumesMax) {
     return refuse('CONFLICT', `a cluster has at most ${REGISTRY_LIMITS.volumesMax} volumes`);
+  }
+  // Shards give the numbers above to trees, which hold the files of other volumes.
+  if (nextVolume > LIMITS.volumesMax) {
+    return refuse('CONFLICT', `a cluster can make ${LIMITS.volumesMax} volumes in all, and has`);
   }
   const record: VolumeRecord = {
     number: nextVolume,
