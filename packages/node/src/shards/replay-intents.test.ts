@@ -1,3 +1,4 @@
+import { setImmediate } from 'node:timers/promises';
 import {
   type BatchStep,
   encode,
@@ -8,7 +9,7 @@ import {
   ROOT_INODE,
   ROOT_VOLUME,
 } from '@holdfast/protocol';
-import { afterEach, expect, it } from 'vitest';
+import { afterEach, expect, it, vi } from 'vitest';
 import { SHARD, start, stop, VOLUME, VolumeSession } from './testing/volume-peers.ts';
 
 afterEach(stop);
@@ -90,4 +91,26 @@ it.each([
   now = () => performance.now();
   await on.cluster.until(() => logs.sessions.length === 0);
   expect(losses).toMatchObject(reasons.map((one) => ({ reason: expect.stringContaining(one) })));
+});
+
+const PEER = 1 as PeerNumber;
+
+it('lets a session live that was heard in a later term, while its logs were still being read', async () => {
+  let nowMs = 0;
+  const on = await start(1, { now: () => nowMs, leaseMs: 100 });
+  const late = await new VolumeSession(on, 'a').open();
+  await late.execute({ op: 'keep-intents', peers: [PEER], turn: 1 }, ROOT_VOLUME);
+  const entries = Promise.withResolvers<[]>();
+  const take = vi.spyOn(on.intents.get(PEER)!, 'take').mockReturnValue(entries.promise);
+  const service = on.shards.get(PEER)!.service(SHARD);
+  nowMs = 200;
+  service.leases.sweep();
+  expect(take).toHaveBeenCalled();
+
+  service.leaderChanged({ shard: SHARD, isLeader: false, leader: 0, term: 2 });
+  service.leaderChanged({ shard: SHARD, isLeader: true, leader: PEER, term: 3 });
+  await late.keepalive();
+  entries.resolve([]);
+  await setImmediate();
+  expect(await late.create('file')).toMatchObject({ ok: true });
 });

@@ -55,6 +55,8 @@ export interface ReplayOptions {
   /** Proposes an operation of the shard's own. Throws outages. */
   readonly propose: (operation: Operation, volume: VolumeNumber) => Promise<CommandResult>;
   readonly onLost: ((loss: SyncedLoss) => void) | undefined;
+  /** Changes whenever this peer begins or ceases to lead. */
+  readonly leadership: () => number;
 }
 
 /**
@@ -111,9 +113,15 @@ function whyRefused(result: CommandResult): string | undefined {
 
 /** Ends a silent session when the shard has all that it has synced. Throws outages, and CONFLICT when it speaks again. */
 export async function expireSilent(session: SessionId, options: ReplayOptions): Promise<void> {
-  const intents = await replayIntents(session, options);
+  const leadership = options.leadership();
+  // Reading the logs may outlast a term. In the next one the session has a new lease, and trusts it.
+  const propose: ReplayOptions['propose'] = async (operation, volume) => {
+    if (options.leadership() !== leadership) throw new HoldfastError('NOT_LEADER');
+    return options.propose(operation, volume);
+  };
+  const intents = await replayIntents(session, { ...options, propose });
   const operation = { op: 'expire-session', expired: session, intents } as const;
-  const result = await options.propose(operation, ROOT_VOLUME);
+  const result = await propose(operation, ROOT_VOLUME);
   if (!result.ok) throw new HoldfastError(result.code as ErrorCode, result.message);
 }
 

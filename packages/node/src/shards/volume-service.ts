@@ -89,6 +89,7 @@ export class VolumeService {
       state,
       take: options.takeIntents,
       onLost: options.onSyncedLost,
+      leadership: () => this.#leadership,
       propose: (operation, volume) => this.#propose(operation, volume),
     };
     this.leases = new SessionLeases({
