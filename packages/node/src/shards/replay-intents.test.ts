@@ -1,7 +1,10 @@
 import { setImmediate } from 'node:timers/promises';
 import {
   type BatchStep,
+  type Command,
+  decode,
   encode,
+  INTERNAL_SESSION,
   type InodeNumber,
   type Intent,
   LIMITS,
@@ -10,6 +13,7 @@ import {
   ROOT_VOLUME,
 } from '@holdfast/protocol';
 import { afterEach, expect, it, vi } from 'vitest';
+import { SWEEP_MS } from './sessions.ts';
 import { SHARD, start, stop, VOLUME, VolumeSession } from './testing/volume-peers.ts';
 
 afterEach(stop);
@@ -113,4 +117,41 @@ it('lets a session live that was heard in a later term, while its logs were stil
   entries.resolve([]);
   await setImmediate();
   expect(await late.create('file')).toMatchObject({ ok: true });
+});
+
+it('takes nothing from a successor that comes while the loss of its logs is being confirmed', async () => {
+  let nowMs = 0;
+  const on = await start(1, { now: () => nowMs, leaseMs: 100, recallWaitMs: 10_000 });
+  const mount = await new VolumeSession(on, 'a').open();
+  await mount.create('file');
+  await mount.execute({ op: 'acquire-delegation', exclusive: true });
+  await mount.execute({ op: 'keep-intents', peers: [PEER], turn: 1 }, ROOT_VOLUME);
+  await mount.endProcess();
+  const service = on.shards.get(PEER)!.service(SHARD);
+  await on.cluster.until(() => service.leases.isSilent(mount.id));
+  while (nowMs <= LIMITS.exclusiveReturnMs) {
+    nowMs += SWEEP_MS;
+    service.leases.sweep();
+  }
+  const { driver } = await on.cluster.leader(SHARD);
+  const propose = driver.propose.bind(driver);
+  const hasCome = Promise.withResolvers<void>();
+  vi.spyOn(driver, 'propose').mockImplementation(async (shard, data, options) => {
+    const { operation } = decode<Command>(data);
+    const result = await propose(shard, data, options);
+    if (operation.op !== 'replay-intents' || operation.keepsHold !== true) return result;
+    await mount.keepalive(true);
+    await mount.execute({ op: 'acquire-delegation', exclusive: true });
+    hasCome.resolve();
+    return result;
+  });
+
+  const view = { view: 'attributes', ino: FILE } as const;
+  const look = service.view({ session: INTERNAL_SESSION, volume: VOLUME, view });
+  await hasCome.promise;
+  await setImmediate();
+  const sent = await mount.execute({ op: 'batch', steps: [write(0)], nextInode: FILE + 1 });
+  await mount.execute({ op: 'return-delegation' });
+  expect(await look).toMatchObject({ attributes: { size: LIMITS.inlineBytesMax } });
+  expect(sent).toMatchObject({ ok: true });
 });

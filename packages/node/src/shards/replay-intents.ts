@@ -72,6 +72,11 @@ export async function replayIntents(
   const { peers, turn } = intentLogsOf(state, session);
   if (turn === 0) return 0;
   const entries = await taken(peers, { shard, session, turn }, take);
+  if (entries === undefined) {
+    // Another leader may have replayed them and ended the session. This peer knows that only after a commit of its own.
+    const replay = { of: session, turn, batches: [], keepsHold: true };
+    whyRefused(await propose({ op: 'replay-intents', ...replay }, ROOT_VOLUME));
+  }
   // Its next process has come meanwhile, and counts on what the session holds.
   if (wanted?.isVacant() === false) return turn;
   const lost = (reason: string, volume = wanted?.volume): void => {
@@ -79,12 +84,8 @@ export async function replayIntents(
     if (intentLogsOf(state, session).turn === turn)
       onLost?.({ shard, syncedOn: hostOfSession(state, session), volume, reason });
   };
-  if (entries === undefined) {
-    // Another leader may have replayed them and ended the session. This peer knows that only after a commit of its own.
-    const replay = { of: session, turn, batches: [], keepsHold: true };
-    whyRefused(await propose({ op: 'replay-intents', ...replay }, ROOT_VOLUME));
+  if (entries === undefined)
     lost(`no peer has its intent log (it was on ${peers.join(', ')}): its last syncs may be lost`);
-  }
   const synced = batchesIn(entries ?? [], () => lost('its intent log cannot be read to the end'));
   const volumes = wanted === undefined ? synced.keys() : [wanted.volume];
   // All volumes go with the session's end. Another leader may come before that, and let it live.
