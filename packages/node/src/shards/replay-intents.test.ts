@@ -1,4 +1,5 @@
 import { setImmediate } from 'node:timers/promises';
+import { keyFromText, keyText } from '@holdfast/metadata';
 import {
   type BatchStep,
   type Command,
@@ -14,6 +15,7 @@ import {
 } from '@holdfast/protocol';
 import { afterEach, expect, it, vi } from 'vitest';
 import { SWEEP_MS } from './sessions.ts';
+import type { VolumeShard } from './shard.ts';
 import { SHARD, start, stop, VOLUME, VolumeSession } from './testing/volume-peers.ts';
 
 afterEach(stop);
@@ -154,4 +156,32 @@ it('takes nothing from a successor that comes while the loss of its logs is bein
   await mount.execute({ op: 'return-delegation' });
   expect(await look).toMatchObject({ attributes: { size: LIMITS.inlineBytesMax } });
   expect(sent).toMatchObject({ ok: true });
+});
+
+it('ends a dead session whose synced changes need a record that cannot be decoded', async () => {
+  let nowMs = 0;
+  const onSyncedLost = vi.fn<(loss: unknown) => void>();
+  const on = await start(1, { now: () => nowMs, leaseMs: 100, onSyncedLost });
+  const dead = await new VolumeSession(on, 'a').open();
+  const { state } = (await on.cluster.leader(SHARD)).machines.get(SHARD) as VolumeShard;
+  const keys = async () => {
+    const pairs = state.scan(Uint8Array.of(0, 0, VOLUME), Uint8Array.of(0, 0, VOLUME + 1), 100);
+    const all = new Set<string>();
+    for await (const [key] of pairs) all.add(keyText(key));
+    return all;
+  };
+  const before = await keys();
+  await dead.create('file');
+  await dead.execute({ op: 'acquire-delegation', exclusive: true });
+  for (const key of (await keys()).difference(before)) state.put(keyFromText(key), encode(0));
+  const logs = on.intents.get(PEER)!;
+  const id = { shard: SHARD, session: dead.id, turn: 1 };
+  await logs.begin(id);
+  await dead.execute({ op: 'keep-intents', peers: [PEER], turn: 1 }, ROOT_VOLUME);
+  await logs.append(id, { index: 1, settled: 1, intent: batchWith(FILE + 1) });
+
+  nowMs = 200;
+  on.shards.get(PEER)!.service(SHARD).leases.sweep();
+  await on.cluster.until(() => logs.sessions.length === 0);
+  expect(onSyncedLost.mock.calls).toMatchObject([[{ volume: VOLUME }]]);
 });

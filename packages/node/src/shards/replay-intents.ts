@@ -106,7 +106,8 @@ export async function replayIntents(
 /** Of a replay; undefined: nothing was refused. Throws outages. */
 function whyRefused(result: CommandResult): string | undefined {
   if (result.ok) return result.answer.refused;
-  if (ERROR_TABLE[result.code as ErrorCode].kind !== 'refusal')
+  // A record that cannot be decoded is a verdict too: every further try would get it.
+  if (ERROR_TABLE[result.code as ErrorCode].kind !== 'refusal' && result.code !== 'CORRUPT')
     throw new HoldfastError(result.code as ErrorCode, result.message);
   // Nobody misses anything of a volume that is gone.
   return result.code === 'ENOENT' ? undefined : (result.message ?? result.code);
