@@ -1,6 +1,7 @@
 /** A plain directory as a tree to read. */
 import { type BigIntStats, constants } from 'node:fs';
 import { type FileHandle, lstat, open, readdir, readlink } from 'node:fs/promises';
+import { getSystemErrorName } from 'node:util';
 import { type FileKind, HoldfastError, nameBytes, nameText } from '@holdfast/protocol';
 import type { ByteRange, Xattr } from './entry.ts';
 import { bytesOf, withDirectory } from './open-directory.ts';
@@ -37,6 +38,16 @@ function failed(error: unknown, path: string): HoldfastError {
     `cannot read ${nameText(path)}: ${String(error)}`,
     options,
   );
+}
+
+/** The file system has none, they are gone, or they are not for this user. */
+const NO_XATTRS = ['ENOTSUP', 'ENOSYS', 'ENODATA', 'ENOENT', 'EACCES', 'EPERM'];
+
+/** Throws any other failure: a copy would silently lack an ACL. */
+function noXattrs(negativeErrno: number): [] {
+  const code = getSystemErrorName(negativeErrno);
+  if (NO_XATTRS.includes(code)) return [];
+  throw new Error(`${code} at its extended attributes`);
 }
 
 class DirectoryFile implements SourceFile {
@@ -113,10 +124,10 @@ export class DirectorySource implements TreeSource {
   xattrs(path: string): Promise<readonly Xattr[]> {
     return this.#at(path, async (full) => {
       const names = listXattrs(full);
-      if (typeof names === 'number') return [];
+      if (typeof names === 'number') return noXattrs(names);
       return names.flatMap((name) => {
         const value = getXattr(full, name);
-        return typeof value === 'number' ? [] : [{ name, value }];
+        return typeof value === 'number' ? noXattrs(value) : [{ name, value }];
       });
     });
   }
