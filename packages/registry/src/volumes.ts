@@ -55,7 +55,7 @@ export function createVolume(
   }
   // Shards give the numbers above to trees, which hold the files of other volumes.
   if (nextVolume > LIMITS.volumesMax) {
-    return refuse('CONFLICT', `a cluster can make ${LIMITS.volumesMax} volumes in all, and has`);
+    return refuse('CONFLICT', `this cluster has used all its ${LIMITS.volumesMax} volume numbers`);
   }
   const record: VolumeRecord = {
     number: nextVolume,
