@@ -17,9 +17,9 @@ export class PastReader extends Transaction {
     this.#generation = generation;
   }
 
-  /** What a pinned generation saw does not change. */
+  /** What a pinned generation saw does not change, but other records do: a snapshot may be removed during a look. */
   override fresh(): PastReader {
-    return this;
+    return new PastReader(this.#state, this.#generation);
   }
 
   override read<T>(type: RecordType<T>, key: Uint8Array): T | undefined {
