@@ -3,6 +3,7 @@ import { hostOfSession, intentLogsOf, type StateReader } from '@holdfast/metadat
 import {
   type BatchStep,
   type CommandResult,
+  codeOf,
   decode,
   ERROR_TABLE,
   type ErrorCode,
@@ -113,7 +114,10 @@ function whyRefused(result: CommandResult): string | undefined {
   return result.code === 'ENOENT' ? undefined : (result.message ?? result.code);
 }
 
-/** Ends a silent session when the shard has all that it has synced. Throws outages, and CONFLICT when it speaks again. */
+/**
+ * Ends a silent session when the shard has all that it has synced. Throws outages, and CONFLICT when it speaks again.
+ * With `isOutcomeUnknown` in the detail, the end is in the log and may yet be committed.
+ */
 export async function expireSilent(session: SessionId, options: ReplayOptions): Promise<void> {
   const leadership = options.leadership();
   // Reading the logs may outlast a term. In the next one the session has a new lease, and trusts it.
@@ -123,7 +127,10 @@ export async function expireSilent(session: SessionId, options: ReplayOptions): 
   };
   const intents = await replayIntents(session, { ...options, propose });
   const operation = { op: 'expire-session', expired: session, intents } as const;
-  const result = await propose(operation, ROOT_VOLUME);
+  const result = await propose(operation, ROOT_VOLUME).catch((cause: unknown) => {
+    if (codeOf(cause) !== 'NO_QUORUM') throw cause;
+    throw new HoldfastError('NO_QUORUM', undefined, { cause, detail: { isOutcomeUnknown: true } });
+  });
   if (!result.ok) throw new HoldfastError(result.code as ErrorCode, result.message);
 }
 

@@ -1,16 +1,19 @@
 import { apply, MemoryState } from '@holdfast/metadata';
 import {
   type Command,
+  HoldfastError,
   INTERNAL_SESSION,
   type InodeNumber,
   LIMITS,
   type Operation,
+  type PeerNumber,
   ROOT_INODE,
   type SessionId,
   type ShardId,
   type VolumeNumber,
 } from '@holdfast/protocol';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
+import { expireSilent, type ReplayOptions, type TakeIntents } from './replay-intents.ts';
 import { ANNOUNCE_MS, SessionLeases, SWEEP_MS } from './sessions.ts';
 
 const A = 'a'.repeat(16) as SessionId;
@@ -18,8 +21,8 @@ const B = 'b'.repeat(16) as SessionId;
 const C = 'c'.repeat(16) as SessionId;
 const LEASE_MS = 10_000;
 
-/** A shard's leader whose clock the test holds. */
-function leader() {
+/** A shard's leader whose clock the test holds. With `replay` it ends sessions as a real one does. */
+function leader(replay?: Pick<ReplayOptions, 'propose' | 'take'>) {
   const state = new MemoryState();
   const world = { now: 1000, expired: [] as SessionId[], isReachable: true };
   const leases = new SessionLeases({
@@ -29,6 +32,8 @@ function leader() {
     leaseMs: LEASE_MS,
     expire: async (session) => {
       world.expired.push(session);
+      if (replay !== undefined)
+        await expireSilent(session, { shard: 1 as ShardId, state, onLost: undefined, ...replay });
       if (!world.isReachable) throw new RangeError('no quorum');
     },
     note: async (of, isAway) => run(INTERNAL_SESSION, { op: 'note-absence', of, isAway }),
@@ -255,4 +260,40 @@ it('tells a session again of the orphans that it has not released: its release m
   expect(await noticesAfter(ANNOUNCE_MS)).toEqual([{ shard: 1, session: A, notice }]);
   run(A, { op: 'release-orphans', inos }, volume, 4);
   expect(await noticesAfter(ANNOUNCE_MS)).toEqual([]);
+});
+
+describe('a session that speaks again while it is being ended', () => {
+  /** It has intent logs, and its lease has just run out. */
+  async function silent(propose: ReplayOptions['propose'], take: TakeIntents = async () => []) {
+    const on = leader({ propose, take });
+    on.leases.lead();
+    on.run(A, OPEN);
+    on.run(A, { op: 'keep-intents', peers: [1 as PeerNumber], turn: 1 });
+    on.pass(LEASE_MS + SWEEP_MS);
+    await new Promise(setImmediate);
+    return on;
+  }
+
+  it('gets no lease when the entry was not committed in time: it still may be', async () => {
+    const propose = vi.fn<ReplayOptions['propose']>();
+    propose.mockRejectedValueOnce(new HoldfastError('NO_QUORUM'));
+    propose.mockRejectedValue(new HoldfastError('OVERLOADED'));
+    const { leases, pass } = await silent(propose);
+    for (const tries of [2, 3]) {
+      await expect(leases.heard(A, channel(), ALONE)).rejects.toMatchObject({ code: 'NO_QUORUM' });
+      pass(SWEEP_MS);
+      await new Promise(setImmediate);
+      expect(propose).toHaveBeenCalledTimes(tries);
+    }
+  });
+
+  it('lives on when its end was never proposed', async () => {
+    const propose = vi.fn<ReplayOptions['propose']>();
+    const { leases, pass, world } = await silent(propose, async () => {
+      throw new HoldfastError('NO_QUORUM');
+    });
+    await leases.heard(A, channel(), ALONE);
+    pass(SWEEP_MS);
+    expect(world.expired).toEqual([A]);
+  });
 });

@@ -34,6 +34,8 @@ interface Lease {
   announcedAt: number;
   channel: SessionChannel | undefined;
   isExpiring: boolean;
+  /** Its end is in the log, and may be committed at any time. */
+  isDoomed: boolean;
   /** Another process goes on with the session when its own has ended. */
   hasSuccessor: boolean;
   /** Its process has ended; the successor was not heard yet. */
@@ -48,7 +50,7 @@ export interface SessionLeasesOptions {
   readonly state: StateSource;
   /** Milliseconds on a clock that never goes back. */
   readonly now: () => number;
-  /** Proposes expire-session for a session that was silent too long. */
+  /** Proposes expire-session for a session that was silent too long. An error with `isOutcomeUnknown` says that it may yet be committed. */
   readonly expire: (session: SessionId) => Promise<unknown>;
   /** Proposes note-absence. */
   readonly note: (session: SessionId, isAway: boolean) => Promise<unknown>;
@@ -113,7 +115,7 @@ export class SessionLeases {
   #fresh(): Lease {
     const heardAt = this.#options.now();
     const now = { isExpiring: false, hasSuccessor: false, isAway: false, isNotedAway: false };
-    return { heardAt, announcedAt: heardAt, channel: undefined, ...now };
+    return { heardAt, announcedAt: heardAt, channel: undefined, isDoomed: false, ...now };
   }
 
   /** Leadership is over: nobody is judged here any more. */
@@ -145,7 +147,8 @@ export class SessionLeases {
     lease.hasSuccessor = hasSuccessor;
     lease.isAway = false;
     // An answer would let it trust its caches beyond its end.
-    if (lease.isExpiring) throw new HoldfastError('NO_QUORUM', 'the session is being ended');
+    if (lease.isExpiring || lease.isDoomed)
+      throw new HoldfastError('NO_QUORUM', 'the session is being ended');
     const isNew = lease.channel !== channel;
     // A release may have been refused, or given up in an outage: nothing else would bring on another.
     if (!isNew && lease.heardAt - lease.announcedAt < ANNOUNCE_MS) return;
@@ -255,12 +258,15 @@ export class SessionLeases {
       lease.heardAt += stoodStillMs;
       this.#note(session, lease);
       const silenceMs = lease.isAway ? this.#returnMs : this.#leaseMs;
-      if (lease.isExpiring || now - lease.heardAt <= silenceMs) continue;
+      const isDue = lease.isDoomed || now - lease.heardAt > silenceMs;
+      if (lease.isExpiring || !isDue) continue;
       lease.isExpiring = true;
       this.#options.expire(session).then(
         () => {},
-        () => {
+        (error: unknown) => {
           lease.isExpiring = false;
+          lease.isDoomed ||=
+            error instanceof HoldfastError && error.detail['isOutcomeUnknown'] === true;
         },
       );
     }
