@@ -84,8 +84,9 @@ export class DelegatedPages {
       if (this.#frozen.get(key) === frozen) this.#frozenParts.set(key, parts);
     } catch (error) {
       if (this.#frozen.get(key) === frozen) this.#frozen.delete(key);
-      // A refusal means that the file is gone.
-      if (!(error instanceof HoldfastError) || error.kind !== 'refusal') throw error;
+      // A refusal means that the file is gone. But ENOSPC is about changes that had to be sent before the look.
+      const isRefusal = error instanceof HoldfastError && error.kind === 'refusal';
+      if (!isRefusal || error.code === 'ENOSPC') throw error;
     }
   }
 

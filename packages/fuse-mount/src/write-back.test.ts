@@ -196,8 +196,10 @@ it('leaves out what this host has written meanwhile, also under a hold', async (
   expect(mapping.letters).toBe('aw');
 });
 
-it('fails the recall when a file cannot be frozen, and loses no page', async () => {
-  const outage = new HoldfastError('NO_QUORUM');
+const OUTAGES = ['NO_QUORUM', 'ENOSPC'] as const;
+
+it.each(OUTAGES)('fails the recall when freezing meets %s, and loses no page', async (code) => {
+  const outage = new HoldfastError(code);
   const freeze = () => Promise.reject(outage);
   const recall = mapping.mappedPages.overdue({ what: 'overdue', volume: NODE.volume, freeze });
   await Promise.all([expect(recall).rejects.toBe(outage), mapping.writeBack()]);
