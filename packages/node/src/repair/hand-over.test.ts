@@ -1,6 +1,12 @@
-import type { ClusterMap, PartitionId } from '@holdfast/protocol';
+import {
+  type ClusterMap,
+  HoldfastError,
+  type PartitionId,
+  type PeerNumber,
+} from '@holdfast/protocol';
 import { expect, it, vi } from 'vitest';
 import { HandOver, type HandOverParts } from './hand-over.ts';
+import { holdingsOf } from './holdings.ts';
 import type { ChunkPage } from './listings.ts';
 
 it.each([
@@ -15,3 +21,51 @@ it.each([
   await new HandOver(parts).run(0 as PartitionId, map, () => false);
   expect(list).toHaveBeenCalledTimes(listings);
 });
+
+it.each(['list', 'push', 'verify'])(
+  'comes back to a spare copy when %s has failed',
+  async (step) => {
+    const partition = 0 as PartitionId;
+    const self = 2 as PeerNumber;
+    const map = {
+      epoch: 1,
+      peers: [],
+      partitions: [{ replicas: [1, 2] }],
+    } as unknown as ClusterMap;
+    const chunk = '0'.repeat(32);
+    let failing = step;
+    let hasAnswered = true;
+    const failed = (): undefined => {
+      hasAnswered = false;
+    };
+    const release = vi.fn<(chunks: readonly string[]) => Promise<void>>();
+    const handOver = new HandOver({
+      self,
+      map: () => map,
+      store: {
+        digests: { of: () => ({}), byCopies: () => [[1]], nonEmpty: () => [partition] },
+        list: async () => ({ chunks: [{ chunk, length: 1, copies: 1 }], end: true }),
+        release,
+      },
+      peers: { hasAnswered: () => hasAnswered, epochOf: () => 1, failed },
+      call: async () => {
+        if (failing === 'list') throw new HoldfastError('UNREACHABLE');
+        return { header: { chunks: [], end: true } };
+      },
+      transfer: {
+        push: async () => (failing === 'push' ? 'failed' : 'stored'),
+        verified: async () => (failing === 'verify' ? failed() : 1),
+      },
+      metrics: { droppedChunks: { inc: () => {} } },
+      log: { debug: () => {} },
+    } as unknown as HandOverParts);
+    handOver.expect([partition]);
+    await handOver.run(partition, map, () => false);
+    expect(handOver.strays(holdingsOf(map, self))).toEqual([partition]);
+    failing = '';
+    hasAnswered = true;
+    await handOver.run(partition, map, () => false);
+    expect(release).toHaveBeenLastCalledWith([chunk]);
+    expect(handOver.strays(holdingsOf(map, self))).toEqual([]);
+  },
+);

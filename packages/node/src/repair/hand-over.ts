@@ -77,11 +77,12 @@ export class HandOver {
   async run(partition: PartitionId, map: ClusterMap, isOver: () => boolean): Promise<void> {
     const { store, peers, log, self } = this.#parts;
     const replicas = map.partitions[partition]?.replicas ?? [];
-    const canCompare = replicas.every(
-      (replica) =>
-        replica === self || (peers.hasAnswered(replica) && peers.epochOf(replica) >= map.epoch),
-    );
-    if (replicas.length === 0 || !canCompare) return;
+    const canCompare = (): boolean =>
+      replicas.every(
+        (replica) =>
+          replica === self || (peers.hasAnswered(replica) && peers.epochOf(replica) >= map.epoch),
+      );
+    if (replicas.length === 0 || !canCompare()) return;
     // Saves a listing for nearly each new chunk of a young cluster, all of whose partitions have moved.
     if (
       store.digests.byCopies(partition).every(([copies]) => isKept(map, partition, self, copies))
@@ -90,7 +91,8 @@ export class HandOver {
       return;
     }
     const stamp = this.#stamp(partition, map);
-    let isHanded = !isNamed(map, partition, self) && mayReturn(map, partition, self);
+    const isForReturn = !isNamed(map, partition, self) && mayReturn(map, partition, self);
+    let isHanded = true;
     let dropped = 0;
     let after: ChunkId | '' = '';
     for (let end = false; !end && !isOver(); ) {
@@ -104,8 +106,9 @@ export class HandOver {
       after = page.chunks.at(-1)?.chunk ?? '';
       end = page.end || after === '';
     }
-    if (!isOver()) this.#moved.delete(partition);
-    if (!isOver() && isHanded) this.#handed.set(partition, stamp);
+    // After a failure it is looked through again: nothing else would bring that on.
+    if (!isOver() && isHanded && canCompare()) this.#moved.delete(partition);
+    if (!isOver() && isHanded && isForReturn) this.#handed.set(partition, stamp);
     if (dropped > 0) log.debug({ event: 'repair.dropped', partition, chunks: dropped });
   }
 
