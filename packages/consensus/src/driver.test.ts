@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { HoldfastError, type PeerNumber, type ShardId } from '@holdfast/protocol';
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { FollowerLag } from './follower-lag.ts';
+import { ShardReplica } from './replica.ts';
 import { NO_ROOM_RETRY_MS, StateSender } from './state-transfer/sender.ts';
 import { StateSpool } from './state-transfer/spool.ts';
 import { ConsensusCluster, type TestClusterOptions, type TestPeer } from './testing/cluster.ts';
@@ -380,4 +381,26 @@ it('a peer that was elected while its lost state was being replaced serves when 
   await on.until(() => driver.stateless().length === 0);
   expect(driver.isLeader(ONE)).toBe(true);
   expect(await driver.propose(ONE, bytes('after'))).toBe(2);
+});
+
+it('a peer that installs a state sends none, as it might for a job of the time when it led', async () => {
+  const on = await start(3, { shards: [ONE], driver: { compaction: SHORT_LOG } });
+  const { driver, number } = await on.leader(ONE);
+  const away = [1, 2, 3].find((peer) => peer !== number)!;
+  await on.kill(away);
+  for (let i = 0; i < 30; i += 1) await propose(on, `entry ${i}`);
+  await on.until(() => driver.status(ONE)!.firstIndex > 10);
+  const offered = vi.spyOn(ShardReplica.prototype, 'offer');
+  const tried = Promise.withResolvers<unknown>();
+  const installing = vi.spyOn(TallyMachine.prototype, 'install');
+  installing.mockImplementationOnce(async function (this: TallyMachine, ...state) {
+    await this.install(...state);
+    // The machine has the new state, and the replica still has the index of the old one.
+    const replica = offered.mock.contexts.at(-1) as ShardReplica;
+    tried.resolve((async () => replica.stateMeta())());
+  });
+  const refused = tried.promise.catch((error: unknown) => error);
+  await on.startPeer(away, 'join');
+  expect(await refused).toMatchObject({ code: 'NOT_LEADER' });
+  await allShow(on, 30);
 });

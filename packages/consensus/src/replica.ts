@@ -435,9 +435,10 @@ export class ShardReplica {
     if (!this.#isClosed && !this.#isStateless) this.#compaction.compact(tail);
   }
 
-  /** What is told of the state when it is sent as it is now. Throws NOT_LEADER when it is void. */
+  /** What is told of the state when it is sent as it is now. Throws NOT_LEADER when it is void, or being replaced. */
   stateMeta(): SnapshotMeta {
-    if (this.#isStateless) throw this.notLeader();
+    // The machine has the new state before `#applied` says so: a receiver would apply entries twice.
+    if (this.#isStateless || this.#isInstalling) throw this.notLeader();
     const index = this.#applied;
     const term = this.#options.log.term(index);
     if (typeof term !== 'number') {
