@@ -12,7 +12,7 @@ export interface WireClientOptions {
   /** Read at every connect, so it may be a getter. */
   readonly tls: TlsMaterial;
   readonly clusterId: string;
-  /** host:port. */
+  /** host:port, an IPv6 host in brackets. */
   readonly address: string;
   /** Tried before the address. */
   readonly local?: LocalSocket | undefined;
@@ -156,7 +156,7 @@ export class WireClient {
   #connectByTls(): Promise<WireConnection> {
     const { address, tls, connectTimeoutMs } = this.#options;
     const colon = address.lastIndexOf(':');
-    const host = address.slice(0, colon);
+    const host = address.slice(0, colon).replace(/^\[(.*)\]$/, '$1');
     const port = Number(address.slice(colon + 1));
     return new Promise((resolve, reject) => {
       const fail = (why: string, cause?: unknown): void => {

@@ -78,6 +78,12 @@ describe('calls over mutual TLS', () => {
     }
   });
 
+  it('reaches a peer whose address is in brackets, as those of IPv6 are', async () => {
+    // Not ::1: many machines have no IPv6.
+    const caller = client({ address: address.replace('127.0.0.1', '[127.0.0.1]') });
+    expect((await caller.call('echo', 'hello')).header).toBe('hello');
+  });
+
   it('gives the checksums of a body in one piece to the handler, and holds its sender to them', async () => {
     let found: readonly number[] | undefined;
     server.handle('sum', ['client'], any, async ({ checksums }) => {
