@@ -399,8 +399,9 @@ export class WireConnection {
 
   #release(bytes: number): void {
     this.#heldBytes -= bytes;
-    if (this.#socket.isPaused() && this.#heldBytes <= WIRE_LIMITS.heldBytesMax)
-      this.#socket.resume();
+    // More bodies may have been announced in the last bytes that were read: they alone can be above the bound.
+    const mayRead = this.#heldBytes <= WIRE_LIMITS.heldBytesMax || this.#arriving.size > 1;
+    if (mayRead && this.#socket.isPaused()) this.#socket.resume();
   }
 
   #beat(): void {
