@@ -33,7 +33,13 @@ function leader(replay?: Pick<ReplayOptions, 'propose' | 'take'>) {
     expire: async (session) => {
       world.expired.push(session);
       if (replay !== undefined)
-        await expireSilent(session, { shard: 1 as ShardId, state, onLost: undefined, ...replay });
+        await expireSilent(session, {
+          shard: 1 as ShardId,
+          state,
+          onLost: undefined,
+          leadership: () => 0,
+          ...replay,
+        });
       if (!world.isReachable) throw new RangeError('no quorum');
     },
     note: async (of, isAway) => run(INTERNAL_SESSION, { op: 'note-absence', of, isAway }),
