@@ -198,6 +198,7 @@ async function serve(core: Core): Promise<void> {
     registry,
     map,
     liveness,
+    log: core.log,
     findAbsent,
     shards: async () => (await status()).shards,
     isFounding: () => isFounding(config.dataDirectory),

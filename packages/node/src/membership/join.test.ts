@@ -131,6 +131,22 @@ describe('join', () => {
     expect(existsSync(cluster.data('x'))).toBe(false);
   });
 
+  it('gives no client the name of a peer, whose volumes it could take', async () => {
+    const [token, directory] = [cluster.made.tokens.client, cluster.data('double')];
+    await expect(cluster.join('n1', { role: 'client', token, directory })).rejects.toThrow(
+      "a peer is named 'n1'",
+    );
+  });
+
+  it('logs the serial number by which a client can be revoked', async () => {
+    const info = vi.spyOn(cluster.peer('n1').core.log, 'info');
+    await cluster.join('noted', { role: 'client', token: cluster.made.tokens.client });
+    const identity = await readIdentity(cluster.data('noted'));
+    const { serial } = describeCertificate(identity?.tls.cert ?? '').identity;
+    const line = { event: 'certificate.issued', name: 'noted', role: 'client', serial };
+    expect(info).toHaveBeenCalledWith(line);
+  });
+
   it("gives a client no peer's role for a name that reads like one", async () => {
     const { ca } = cluster.peer('n1').core.identity.tls;
     const { clusterId, grpcAddress: address, tokens } = cluster.made;

@@ -31,6 +31,7 @@ import type { Liveness } from '../../membership/liveness.ts';
 import type { MapCache } from '../../membership/map-cache.ts';
 import type { Registry } from '../../membership/registry.ts';
 import { checkToken, parseToken } from '../../membership/tokens.ts';
+import type { Log } from '../../process/log.ts';
 import type { FindAbsentData } from '../../repair/absent-data.ts';
 import { refuseJoiningOver, refuseLosingLogs } from '../../repair/rejoining.ts';
 import type { ShardStatus } from '../../status/peer-answer.ts';
@@ -44,6 +45,7 @@ export interface MembershipServiceOptions {
   readonly registry: Registry;
   readonly map: MapCache;
   readonly liveness: Liveness;
+  readonly log: Log;
   readonly findAbsent: FindAbsentData;
   readonly shards: () => Promise<readonly ShardStatus[]>;
   /** Whether this peer is just telling the cluster what `init` decided, the first tokens among that. */
@@ -120,17 +122,20 @@ class MembershipService {
 
   async #join(message: JoinRequest): Promise<JoinAnswer> {
     const { replaces } = await this.#admit(message);
-    const { clusterId, clusterName, authority, registry } = this.#options;
+    const { clusterId, clusterName, authority, registry, log } = this.#options;
     const serial = newSerial();
     const { role, name, facts } = message;
     // It goes into the certificate, and the registry sees only the names of peers.
     const wrongName = checkHostName(name);
     if (wrongName !== undefined) throw new HoldfastError('BAD_REQUEST', wrongName);
+    const old = this.#presentMap().peers.find((peer) => peer.name === name);
+    // The two would count as one host, also for volumes that only one may use.
+    if (old !== undefined && role !== 'node')
+      throw new HoldfastError('CONFLICT', `a peer is named '${name}'; choose another with --name`);
     let number: PeerNumber | undefined;
     if (role === 'node') {
       if (facts === undefined || facts.name !== name)
         throw new HoldfastError('BAD_REQUEST', 'a joining peer must describe itself');
-      const old = this.#presentMap().peers.find((peer) => peer.name === name);
       // A replacement was checked when its token was made.
       if (old !== undefined && old.incarnation !== facts.incarnation && replaces === undefined)
         await Promise.all([
@@ -148,6 +153,8 @@ class MembershipService {
     const hosts = facts === undefined ? [] : [name, splitAddress(facts.grpcAddress).host];
     const subject = { clusterId, role, name, hosts, ...(number === undefined ? {} : { number }) };
     const cert = await issue(authority, message.request, subject, { serial, now: Date.now() });
+    // The registry keeps no serials of clients, and a revocation needs one.
+    log.info({ event: 'certificate.issued', name, role, serial });
     return {
       clusterId,
       clusterName,
