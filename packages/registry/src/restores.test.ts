@@ -165,4 +165,15 @@ describe('a volume that is made from a backup', () => {
     expect(bench.try(note)).toMatchObject(refused('NOT_FOUND'));
     expect(bench.claim('y')).toMatchObject(refused('CONFLICT'));
   });
+
+  it.each([
+    [86_400_000, true],
+    [0, false],
+  ])('with a trash of %i ms, is removed by force unasked: %s', (trashMs, force) => {
+    const bench = new Bench().made();
+    bench.do({ op: 'set-policy', name: 'n', policy: { trashMs } });
+    expect(bench.try({ op: 'begin-remove', name: 'n', force: false })).toMatchObject({
+      answer: { removal: { force, keepMs: trashMs } },
+    });
+  });
 });

@@ -239,13 +239,13 @@ export function beginRemove(
       },
     );
   }
-  // Half a filling is no reason to refuse. But somebody may have put files beside it: they go to the trash like any.
-  const isUnwanted = whyIncomplete(record) !== undefined && change.forGood !== true;
+  const { trashMs = POLICY_FIELDS.trashMs.absent } = record.policy;
+  const keepMs = change.forGood === true ? 0 : trashMs;
+  // Half a filling is no reason to refuse. But somebody may have put files beside it: only the trash keeps these.
+  const isUnwanted = whyIncomplete(record) !== undefined && keepMs > 0;
   const force = change.force || volume.removal?.force === true || isUnwanted;
   if (volume.removal?.force === force)
     return unchanged({ volume: record, removal: volume.removal });
-  const { trashMs = POLICY_FIELDS.trashMs.absent } = record.policy;
-  const keepMs = change.forGood === true ? 0 : trashMs;
   const inUse = keepMs > 0 ? undefined : whyInUse(records, record);
   if (inUse !== undefined) return inUse;
   const removal = { force, keepMs, turn: records.present.answered };

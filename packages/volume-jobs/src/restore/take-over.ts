@@ -65,7 +65,7 @@ async function removeFailed(
     if (codeOf(error) !== 'ENOTEMPTY') throw error;
   }
   if (made.policy.trashMs === 0 && (await hasContent(client.fileSystem(), presentOf(made))))
-    return `'${name}' has files and no trash, so it stays: 'holdfast volume rm ${name}' deletes it`;
+    return `'${name}' has files and no trash, so it stays: 'holdfast volume rm --force ${name}' deletes it`;
   const { until } = await volumes.remove(made, { force: true });
   return until === undefined ? undefined : `what was in '${name}' is in the trash`;
 }
