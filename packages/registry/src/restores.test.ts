@@ -87,6 +87,12 @@ describe('a volume that is made from a backup', () => {
     });
   });
 
+  it.each(['repository', 'backup'])('has no endless %s beside a local Docker volume', (field) => {
+    const local = { repository: '', volume: 'old', backup: '', host: 'h1' };
+    const source = { ...local, [field]: 'x'.repeat(2_000) };
+    expect(new Bench().create(source)).toMatchObject(refused('BAD_REQUEST'));
+  });
+
   it('cannot be attached or cloned before it is filled', () => {
     const bench = new Bench().made();
     const attach = { op: 'attach', name: 'n', host: 'a' } as const;

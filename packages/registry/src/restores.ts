@@ -39,6 +39,7 @@ export function refuseSource(
   const isOdd =
     checkVolumeName(source.volume) !== undefined ||
     (isLocal ? checkHostName(source.host) : checkVolumeName(source.backup)) !== undefined ||
+    (isLocal && (source.repository !== '' || source.backup !== '')) ||
     backupSourceText(source).length > BACKUP_SOURCE_MAX;
   const fixed = (['uid', 'gid', 'mode'] as const).filter((key) => policy[key] !== undefined);
   if (fixed.length > 0)
