@@ -199,6 +199,18 @@ it('a receive that is undone leaves no snapshot that the next one takes for its 
   expect(await namesIn('w')).toEqual(['d', 't', 'u']);
 });
 
+it('a killed receive is undone when another one of the same stream has left its mark too', async () => {
+  await prepareChange();
+  const killed = () => Promise.reject(new Error('killed'));
+  before(client.fileSystem(), 'removeDirectory', killed);
+  before(ReceiveHold.prototype, 'undo', killed);
+  await expect(JOBS.receive()).rejects.toThrow('could not be put back');
+  const { name, origin = '' } = (await admin.snapshots.list('w')).at(-1)!;
+  await admin.snapshots.create('w', name.replace(/\w+$/, '0123456789'), { origin, byFiller: true });
+  await JOBS.receive();
+  expect(await namesIn('w')).toEqual(['d', 't', 'u']);
+});
+
 /** The volume comes out of the trash as 'former', and a new one gets its name. */
 async function replace(name: string): Promise<void> {
   const { volume } = await rootOf(name);

@@ -190,7 +190,7 @@ export class ReceiveHold {
   async recover(): Promise<void> {
     const all = await this.#client.snapshots.list(this.#volume);
     for (const mark of all.filter(({ name }) => FORM.test(name))) {
-      const isDone = all.some(({ name, origin }) => origin === mark.origin && name !== mark.name);
+      const isDone = all.some((one) => one.origin === mark.origin && !isReceiveMark(one));
       if (!isDone && (await this.#needsUndo())) await this.undo(mark);
       else await this.unmark(mark);
     }
