@@ -313,6 +313,20 @@ it.each([
   },
 );
 
+it('a restore that meets a locked repository keeps what an earlier attempt has done', async () => {
+  const { repository, result } = await JOBS.backup();
+  const how = { policy: {}, withPolicy: false, isForNew: true, isExact: false, lockWaitMs: 0 };
+  const restore = (name: string) =>
+    restoreToVolume(client, repository, { name, snapshot: result.snapshot, ...how }, REPORT);
+  before(VolumeStage.prototype, 'publish', () => Promise.reject(new HoldfastError('EINTR')));
+  await expect(restore('w')).rejects.toThrow('the same command goes on');
+  await repository.save('locks', { time: new Date().toISOString(), exclusive: true, pid: 1 });
+  await expect(restore('w')).rejects.toThrow(/locked exclusively.*the same command goes on/);
+  await expect(restore('new')).rejects.toThrow('locked exclusively');
+  expect((await admin.volumes.list()).map(({ name }) => name)).toEqual(['v', 'w']);
+  expect(await namesIn('w')).toHaveLength(1);
+});
+
 it('a restore over a renamed volume says where the old content is', async () => {
   const request = { volume: 'v', names: [], mayOverwrite: true, force: false };
   const { kept } = await restoreOver(client, request, REPORT, () => replace('v'));

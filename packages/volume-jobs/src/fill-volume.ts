@@ -170,7 +170,8 @@ export async function fillOrGoOn<T>(
   } catch (error) {
     const reason = whyStopped(error, signal);
     const now = await nameUnlessRemoved(client, volume);
-    if (stage !== undefined && isPassing(reason)) throw withWayOn(reason, name, now);
+    if (stage !== undefined && isPassing(reason, begun !== undefined))
+      throw withWayOn(reason, name, now);
     await stage?.discard().catch(() => {}); // what cannot be removed now, the next one removes
     if (isMade) await removeMade(client, volume);
     throw withFillAdvice(reason, now ?? name);
@@ -226,9 +227,11 @@ async function whyNotNew(
 /** Stopped by the user, or fenced. */
 const STOPPED: ReadonlySet<string> = new Set(['EINTR', 'SESSION_EXPIRED']);
 
-/** Whether the same may succeed when it is tried again. */
-function isPassing(error: unknown): error is HoldfastError {
-  return error instanceof HoldfastError && (error.kind === 'outage' || STOPPED.has(error.code));
+/** Whether the same may succeed when it is tried again, and something is worth keeping for that. */
+function isPassing(error: unknown, wasBegun: boolean): error is HoldfastError {
+  if (!(error instanceof HoldfastError)) return false;
+  // A repository's lock is met before anything is written: only an earlier attempt has something to lose.
+  return error.kind === 'outage' || STOPPED.has(error.code) || (wasBegun && error.code === 'EBUSY');
 }
 
 /** `asked` is the name in the command, which may be another volume's by now. `name` is undefined for a removed volume. */
