@@ -256,7 +256,8 @@ export class RepositoryLock {
     try {
       return await task(signal === undefined ? this.lost : AbortSignal.any([this.lost, signal]));
     } finally {
-      await this.release();
+      // A lock that stays goes stale, like that of a process that was killed. The task's outcome stands.
+      await this.release().catch(() => {});
     }
   }
 

@@ -128,6 +128,15 @@ describe('locks', () => {
     await other.release();
   });
 
+  it('that cannot be given back change nothing of what the task has come to', async () => {
+    const beforeDelete = () => Promise.reject(new Error('the store is away'));
+    const away = withStore(new WatchedStore(store, { beforeDelete }));
+    const lock = () => RepositoryLock.acquire(away, { exclusive: false });
+    expect(await (await lock()).during(async () => 'done')).toBe('done');
+    const failing = (await lock()).during(() => Promise.reject(new Error('damaged')));
+    await expect(failing).rejects.toThrow('damaged');
+  });
+
   it('give way to one that was written at the same moment', async () => {
     const racing = quickSurroundings({
       sleep: async (ms, signal) => {
