@@ -17,6 +17,8 @@ class World {
   rooms: readonly PeerRoom[] = [{ totalBytes: 1_000 * GIB, freeBytes: 500 * GIB }];
   /** How often the keeper has asked for room. */
   looks = 0;
+  /** What others do while it waits for the answer. */
+  meanwhile = (): void => {};
   readonly warn = vi.fn<(fields: object) => void>();
   readonly keeper: TrashKeeper;
   #commands = 0;
@@ -34,6 +36,7 @@ class World {
       lookInShard: (async () => ({ bytes: 10 * GIB })) as unknown as LookInShard,
       rooms: async () => {
         this.looks += 1;
+        this.meanwhile();
         return this.rooms;
       },
       now: () => this.day * DAY_MS,
@@ -152,6 +155,26 @@ describe('the trash', () => {
       [{ event: 'trash.space-low', oldest: 'a' }],
       [{ event: 'trash.deleted-early', volume: 'a' }],
     ]);
+  });
+
+  it('keeps a volume that was brought back and removed again while it asked for room', async () => {
+    const world = new World(['a']);
+    const volume = 1 as VolumeNumber;
+    world.rooms = [{ totalBytes: 1_000 * GIB, freeBytes: 0 }];
+    await world.look();
+    world.day += 120_000 / DAY_MS;
+    world.meanwhile = () => {
+      world.meanwhile = () => {};
+      world.do({ op: 'restore-trash', volume, name: 'a' });
+      world.do({ op: 'volume-ready', volume });
+      world.remove('a', volume);
+      world.day -= 1;
+    };
+    world.keeper.start();
+    const { looks } = world;
+    await vi.waitUntil(() => world.looks > looks);
+    await world.keeper.close();
+    expect(world.left).toEqual(['a']);
   });
 
   it('makes room of a volume whose clone is removed, too, and has no data of its own', async () => {

@@ -173,8 +173,10 @@ export class TrashKeeper {
   }
 
   async #deleteEarly(volume: VolumeRecord): Promise<void> {
+    const { number, policy, trash } = volume;
+    // Since it was listed it may have been brought back and removed again: then its time has begun anew.
+    if (this.#options.registry.applied().volume(number)?.trash?.turn !== trash?.turn) return;
     if (!(await this.#delete(volume, { isDue: false }))) return;
-    const { policy, trash } = volume;
     const deletion = { bytes: trash?.bytes ?? 0, replicas: policy.replicas };
     this.#early = [...this.#early, { ...deletion, atMs: this.#options.now() }];
     this.#metrics.early.inc();
