@@ -123,3 +123,10 @@ describe('snapshots of schedules', () => {
     expect(await shard.snapshots.isHeld('v', 'second')).toBe(false);
   });
 });
+
+it('does not say that a snapshot is removed when it has gone to the trash with its volume', async () => {
+  const shard = new LossyShard();
+  await shard.snapshots.create('v', 's');
+  shard.before = () => void shard.do({ op: 'trash-volume', force: true, turn: 1 });
+  await expect(shard.snapshots.remove('v', 's')).rejects.toThrow('the volume was removed');
+});

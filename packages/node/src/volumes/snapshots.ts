@@ -200,7 +200,7 @@ export class VolumeSnapshots {
 
   /**
    * Gives a snapshot up; its space comes back behind that, or, while it has clones, with the last of
-   * them. Answers what it was. NOT_FOUND.
+   * them. Answers what it was. NOT_FOUND; ENOENT when the volume is removed meanwhile.
    */
   async remove(volume: MeantVolume, meant: MeantSnapshot): Promise<Snapshot> {
     const record = await this.#volume(volume);
@@ -210,8 +210,9 @@ export class VolumeSnapshots {
       const operation = { op: 'remove-snapshot', name, generation } as const;
       await this.#options.run(record.shard, record.number, operation);
     } catch (error) {
-      // It was there: an earlier try, or someone else, has removed it.
       if (!(error instanceof HoldfastError) || error.code !== 'ENOENT') throw error;
+      // An earlier try, or someone else, has removed it. Or it is in the trash with its volume.
+      if ((await this.#find(record, name))?.generation === generation) throw error;
     }
     return snapshot;
   }
