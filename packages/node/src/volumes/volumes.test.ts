@@ -455,3 +455,14 @@ describe('a removal that fell over is finished', () => {
     expect(cluster.registry.volumeNamed('w')).toBeUndefined();
   });
 });
+
+it('says that a volume whose shard has no room is made later', async () => {
+  const cluster = await begun();
+  cluster.refuse = 'init-volume';
+  const message = expect.stringContaining('goes on by itself');
+  const create = cluster.lifecycle().create('new', {}, { shard: 1 });
+  await expect(create).rejects.toMatchObject({ code: 'ENOSPC', message });
+  cluster.refuse = '';
+  await cluster.rollForward();
+  expect(cluster.registry.volumeNamed('new')?.record.state).toBe('ready');
+});

@@ -106,6 +106,8 @@ export class VolumeLifecycle {
       await this.#begin(volume);
     } catch (error) {
       const isRefused = error instanceof HoldfastError && error.kind === 'refusal';
+      if (isRefused && volume.from === undefined && error.code === 'ENOSPC')
+        throw unfinished(`the making of volume '${name}' is not finished`, error);
       if (!isRefused || volume.from === undefined) throw error;
       const { volume: left } = await this.#registry.execute({
         op: 'cancel-create',
