@@ -166,3 +166,23 @@ describe('a leader near a full disk', () => {
     expect(tries).toEqual(to);
   });
 });
+
+it('a leader whose disk does not tell its room logs that, when it is asked whether it leaves', async () => {
+  const error = new Error('statfs has failed');
+  const logged = Promise.withResolvers<unknown>();
+  const host = {
+    shards: () => [SHARD],
+    isLeader: () => true,
+    leaderOf: () => 0,
+    status: () => ({ membership: { voters: [0, 1, 2] } }),
+  };
+  const leadership = new Leadership({
+    self: 0,
+    host,
+    roomHere: () => Promise.reject(error),
+    log: { warn: logged.resolve },
+    isUp: () => true,
+  } as unknown as LeadershipOptions);
+  leadership.isLeaving(SHARD);
+  expect(await logged.promise).toMatchObject({ error });
+});

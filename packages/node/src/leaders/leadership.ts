@@ -153,7 +153,9 @@ export class Leadership {
    */
   isLeaving(shard: ShardId): boolean {
     if (this.#others(shard).length === 0) return false;
-    void this.leaveFullDisk();
+    this.leaveFullDisk().catch((error: unknown) =>
+      this.#options.log.warn({ event: 'shard.kept', shard, error }),
+    );
     return !this.#stuck.has(shard);
   }
 
