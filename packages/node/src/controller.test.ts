@@ -19,6 +19,7 @@ describe('the leader of the system shard', () => {
         isLeader: true,
         applied: () => ({ map: { peers: [], shards: [] }, volumes: [] }),
       },
+      host: { status: () => ({ term: 1 }) },
       liveness: { begin: () => {}, verdicts },
       groups: { reconcile: async () => {} },
       leadership: {
@@ -61,6 +62,7 @@ describe('the leader of the system shard', () => {
     const limits = { downAfterMs: 5_000, now: () => now, isClockInDoubt: () => false };
     const controller = new Controller({
       registry,
+      host: { status: () => ({ term: 1 }) },
       map: { current: map },
       liveness: new Liveness(limits as LivenessOptions),
       groups: { reconcile: async () => {} },
@@ -75,4 +77,30 @@ describe('the leader of the system shard', () => {
     expect(propose).toHaveBeenCalledTimes(1);
     expect(call).not.toHaveBeenCalled();
   });
+});
+
+it('a leader that was deposed and elected again within a round gives all a whole lease', async () => {
+  vi.useFakeTimers();
+  const map = { peers: [{ number: 2, state: 'up' }], shards: [] };
+  const executeAsLeader = vi.fn<() => Promise<void>>(async () => {});
+  let [now, term] = [0, 1];
+  const limits = { downAfterMs: 5_000, now: () => now, isClockInDoubt: () => false };
+  const controller = new Controller({
+    registry: { isLeader: true, applied: () => ({ map }), executeAsLeader },
+    host: { status: () => ({ term }) },
+    liveness: new Liveness(limits as LivenessOptions),
+    groups: { reconcile: async () => {} },
+    leadership: { askFollowers: async () => {}, leaveFullDisk: async () => {} },
+    log: { info: () => {}, warn: () => {} },
+  } as unknown as ControllerOptions);
+  controller.start();
+  await vi.advanceTimersByTimeAsync(100);
+  // Signs of life went to the leader of term 2.
+  [now, term] = [6_000, 3];
+  await vi.advanceTimersByTimeAsync(500);
+  expect(executeAsLeader).not.toHaveBeenCalled();
+  now += 6_000;
+  await vi.advanceTimersByTimeAsync(500);
+  await controller.close();
+  expect(executeAsLeader).toHaveBeenCalledTimes(1);
 });

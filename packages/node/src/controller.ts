@@ -3,7 +3,8 @@
  * volumes.
  */
 
-import { HoldfastError, type PeerNumber, type ShardRecord } from '@holdfast/protocol';
+import type { ShardHost } from '@holdfast/consensus';
+import { HoldfastError, type PeerNumber, type ShardRecord, SYSTEM_SHARD } from '@holdfast/protocol';
 import { chooseMembers } from '@holdfast/registry';
 import { pause } from '@holdfast/waiting';
 import type { Leadership } from './leaders/leadership.ts';
@@ -23,6 +24,7 @@ const VOLUME_ROUNDS = 10;
 /** What {@link Controller} works with. */
 export interface ControllerOptions {
   readonly registry: Registry;
+  readonly host: Pick<ShardHost, 'status'>;
   readonly map: Pick<MapCache, 'current'>;
   readonly liveness: Liveness;
   readonly groups: ShardGroups;
@@ -38,7 +40,8 @@ export class Controller {
   #running: Promise<void> | undefined;
   /** Finishes volumes. No round waits for it: a shard without a majority answers after 30 s. */
   #finishing: Promise<void> | undefined;
-  #wasLeader = false;
+  /** The term in which this peer led in the last round. Another may have led between two rounds. */
+  #ledTerm: number | undefined;
 
   constructor(options: ControllerOptions) {
     this.#options = options;
@@ -66,18 +69,19 @@ export class Controller {
   }
 
   async #round(round: number): Promise<void> {
-    const { registry, groups, leadership, liveness } = this.#options;
+    const { registry, host, groups, leadership, liveness } = this.#options;
     await groups.reconcile();
     // Not waited for: one of them may be silent.
     void leadership.askFollowers(performance.now());
     await leadership.leaveFullDisk();
     if (round % SPREAD_ROUNDS === 0) await leadership.spread();
     const { isLeader } = registry;
-    if (isLeader && !this.#wasLeader) {
+    const term = isLeader ? host.status(SYSTEM_SHARD)?.term : undefined;
+    if (isLeader && term !== this.#ledTerm) {
       liveness.begin();
       this.#options.log.info({ event: 'controller.leading' });
     }
-    this.#wasLeader = isLeader;
+    this.#ledTerm = term;
     if (isLeader) await this.#decide(round);
     else liveness.watch(this.#options.map.current?.peers ?? []);
   }
