@@ -19,10 +19,10 @@ export class KeyedQueue {
     // Also when this one gives up, those after it wait for all before it.
     const tail = Promise.allSettled([before, own]);
     this.#tails.set(key, tail);
-    try {
-      return await own;
-    } finally {
+    const forget = (): void => {
       if (this.#tails.get(key) === tail) this.#tails.delete(key);
-    }
+    };
+    void tail.then(forget); // never rejects
+    return own;
   }
 }
