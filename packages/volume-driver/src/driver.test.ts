@@ -99,6 +99,16 @@ describe('calls of the engine', () => {
     expect(new Mounts(join(folder, 'mounts.json'), 'boot', log).count('used')).toBe(1);
   });
 
+  it('take the count of an Unmount whose turn never came: the engine sends no second one', async () => {
+    backend.trouble = 'none';
+    await driver.create('v', {});
+    for (const id of ['a', 'b']) await driver.mount('v', id);
+    const ends = Promise.allSettled(['a', 'b'].map((id) => driver.unmount('v', id)));
+    await vi.advanceTimersByTimeAsync(ENGINE_MS);
+    expect((await ends).map(({ status }) => status)).toEqual(['rejected', 'rejected']);
+    expect([mounts.count('v'), (await backend.get('v'))?.inUseBy]).toEqual([0, []]);
+  });
+
   it('store what a container wrote whose count was lost, but open no path outside', async () => {
     using flush = vi.spyOn(SilentMount.prototype, 'flush').mockResolvedValue();
     for (const name of ['used', '../etc']) await driver.unmount(name, 'a');

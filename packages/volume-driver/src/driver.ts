@@ -252,7 +252,9 @@ export class VolumeDriver {
       log.warn({ event, volume: name, reason: String(error) });
       onUnsettled();
     };
-    await queue.run(name, async () => {
+    let hasBegun = false;
+    const ended = queue.run(name, async () => {
+      hasBegun = true;
       // A container may have written, although its count was lost.
       if (!mounts.has(name, id))
         return this.#flush(name, time).then(onUnsettled, leaveUnsettled('unmount.not-flushed'));
@@ -267,6 +269,10 @@ export class VolumeDriver {
           await this.#detach(name, time).catch(leaveUnsettled('detach.postponed'));
         else if (mounts.suspicions(name).size > 0) onUnsettled();
       }
+    });
+    await ended.finally(() => {
+      // Its turn never came, and the engine sends no Unmount a second time.
+      if (!hasBegun && mounts.release(name, id)) onUnsettled();
     });
   }
 
