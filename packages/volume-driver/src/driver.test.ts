@@ -5,6 +5,9 @@ import { HoldfastError, LIMITS } from '@holdfast/protocol';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { Catalogue } from './catalogue.ts';
 import { PATIENCE_MS, VolumeDriver } from './driver.ts';
+import { EngineApi } from './engine-api.ts';
+import { STARTED_LATER } from './front/local-answers.ts';
+import { GivenUpContainers } from './given-up-containers.ts';
 import { KeyedQueue } from './keyed-queue.ts';
 import { MountRoot } from './mount-root.ts';
 import { Mounts } from './mounts.ts';
@@ -45,6 +48,8 @@ describe('calls of the engine', () => {
     queue = new KeyedQueue();
     const quorum = new QuorumWatch(backend);
     quorum.start();
+    const givenUp = new GivenUpContainers(new EngineApi('/nowhere'), 'holdfast', log);
+    vi.spyOn(givenUp, 'request').mockReturnValue();
     driver = new VolumeDriver({
       quorum,
       backend,
@@ -55,7 +60,7 @@ describe('calls of the engine', () => {
       queue,
       log,
       patienceMs: PATIENCE_MS,
-      givenUp: undefined,
+      givenUp,
       onUnsettled: () => {
         unsettled += 1;
       },
@@ -130,6 +135,16 @@ describe('calls of the engine', () => {
     await expect(driver.mount('used', 'a')).rejects.toThrow('no answer');
     await driver.unmount('used', 'a');
     expect(mounts.count('used')).toBe(1);
+  });
+
+  it('refuse a Mount whose turn never came like any other in an outage', async () => {
+    mounts.add('v', 'a');
+    mounts.engineGone();
+    void queue.run('v', () => new Promise(() => {}));
+    const refused = driver.mount('v', 'a').catch(String);
+    await vi.advanceTimersByTimeAsync(ENGINE_MS);
+    expect(await refused).toContain(STARTED_LATER);
+    expect(mounts.count('v')).toBe(2);
   });
 
   it('say soon which hosts are missing, when the cluster can decide nothing', async () => {

@@ -204,7 +204,7 @@ export class VolumeDriver {
     const { mounts, mountRoot, queue } = this.#parts;
     checkedVolumeName(name);
     const time = new CallTime();
-    return queue.run(name, async () => {
+    const granted = queue.run(name, async () => {
       // `docker cp` of a running container. After a refusal, Docker 20.10 would send no Unmount when that container stops.
       const isAgain = mounts.has(name, id) && (await mountRoot.isFuse());
       if (isAgain && mounts.addAgain(name, id)) return this.path(name);
@@ -222,10 +222,14 @@ export class VolumeDriver {
         if (isFirst) this.#adviseLater(name);
         return folder;
       } catch (error) {
-        mounts.addRefused(name, id);
         if (isFirst) this.#parts.onUnsettled(); // the attach may have happened all the same
-        throw this.#parts.givenUp?.noted(error) ?? error;
+        throw error;
       }
+    });
+    // Also when its turn never came.
+    return granted.catch((error: unknown) => {
+      mounts.addRefused(name, id);
+      throw this.#parts.givenUp?.noted(error) ?? error;
     });
   }
 
