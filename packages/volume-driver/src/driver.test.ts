@@ -147,6 +147,23 @@ describe('calls of the engine', () => {
     expect(mounts.count('v')).toBe(2);
   });
 
+  it.each(['engineChanged', 'engineGone'] as const)(
+    'are not sure of an Unmount for a Mount that was waiting at %s',
+    async (event) => {
+      backend.volumes.set('v', { policy: {}, users: new Set() });
+      const mounted = driver.mount('v', 'old');
+      await vi.advanceTimersByTimeAsync(1_000);
+      mounts[event]();
+      backend.trouble = 'none';
+      await vi.advanceTimersByTimeAsync(15_000);
+      await mounted;
+      await driver.mount('v', 'new');
+      mounts.dropSuspects('v', ['driver']);
+      expect([mounts.has('v', 'old'), mounts.has('v', 'new')]).toEqual([false, true]);
+      expect(unsettled).toBe(1);
+    },
+  );
+
   it('say soon which hosts are missing, when the cluster can decide nothing', async () => {
     backend.missing = 'h2 and h3 cannot be reached';
     await vi.advanceTimersByTimeAsync(2_000);

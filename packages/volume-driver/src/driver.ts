@@ -204,6 +204,7 @@ export class VolumeDriver {
     const { mounts, mountRoot, queue } = this.#parts;
     checkedVolumeName(name);
     const time = new CallTime();
+    const { engineChanges } = mounts;
     const granted = queue.run(name, async () => {
       // `docker cp` of a running container. After a refusal, Docker 20.10 would send no Unmount when that container stops.
       const isAgain = mounts.has(name, id) && (await mountRoot.isFuse());
@@ -218,6 +219,8 @@ export class VolumeDriver {
           return this.#folder(name, time);
         });
         mounts.add(name, id);
+        // The engine that asked may have died meanwhile. Then no Unmount comes.
+        if (mounts.suspectSince(engineChanges, name, id)) this.#parts.onUnsettled();
         void this.#adviseOn(name); // the container does not wait for it
         if (isFirst) this.#adviseLater(name);
         return folder;

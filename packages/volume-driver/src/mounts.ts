@@ -33,6 +33,7 @@ export class Mounts {
   readonly #bootId: string;
   readonly #volumes: Map<string, Caller[]>;
   readonly #log: DriverLog;
+  #engineChanges = 0;
 
   /**
    * Reads the counts back; all of them become suspect, and those of an earlier boot are gone.
@@ -106,14 +107,30 @@ export class Mounts {
 
   /** A new engine has introduced itself: nothing that is counted now is certain any more. */
   engineChanged(): void {
+    this.#engineChanges += 1;
     this.#suspectAll('engine');
     this.#saveIfPossible();
   }
 
   /** Containers that end from now on get no Unmount. The next engine does not introduce itself to a managed plugin. */
   engineGone(): void {
+    this.#engineChanges += 1;
     this.#suspectAll('driver');
     this.#saveIfPossible();
+  }
+
+  /** How often an engine has come or gone. */
+  get engineChanges(): number {
+    return this.#engineChanges;
+  }
+
+  /** Makes a caller suspect, and answers true, if an engine has come or gone since {@link engineChanges} was read. */
+  suspectSince(engineChanges: number, volume: string, id: string): boolean {
+    if (engineChanges === this.#engineChanges) return false;
+    // The weaker reason: the caller may be the new engine's. Not saved, since all that is read back is suspect.
+    for (const caller of this.#volumes.get(volume) ?? [])
+      if (caller.id === id) caller.suspicion ??= 'driver';
+    return true;
   }
 
   /** The reasons for which counts of the volume are suspect; empty when all are certain. */
