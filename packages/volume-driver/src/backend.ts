@@ -64,7 +64,7 @@ export interface VolumeBackend {
    */
   attach(name: string, host: string, signal?: AbortSignal): Promise<void>;
   detach(name: string, host: string, signal?: AbortSignal): Promise<void>;
-  /** Whether a try to attach the volume was given up, and may still take effect. The next attach or detach ends that. */
+  /** Whether a try to attach or detach the volume was given up, and its effect is not known. The next one ends that. */
   isInDoubt(name: string): boolean;
   /** Has the volume's status name the database, on every host. */
   noteDatabase(name: string, database: Database, signal?: AbortSignal): Promise<void>;

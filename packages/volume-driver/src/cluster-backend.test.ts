@@ -51,6 +51,20 @@ it('is in doubt from a try to attach that was not answered, until one is', async
   expect(backend.isInDoubt('v')).toBe(false);
 });
 
+it('is in doubt after a detach that may have reached the registry, but not the shard', async () => {
+  const record = new UseRecord();
+  const backend = backendOver(record);
+  await backend.attach('v', 'h');
+  vi.spyOn(record, 'detach').mockImplementationOnce(async () => {
+    record.current = undefined;
+    throw new HoldfastError('NO_QUORUM');
+  });
+  await expect(backend.detach('v', 'h')).rejects.toMatchObject({ code: 'NO_QUORUM' });
+  expect(backend.isInDoubt('v')).toBe(true);
+  await backend.detach('v', 'h');
+  expect([backend.isInDoubt('v'), record.current]).toEqual([false, undefined]);
+});
+
 it('has ended its use of a volume that another host has taken over', async () => {
   const record = new UseRecord();
   record.attach = () => Promise.reject(new HoldfastError('EBUSY', '', { detail: { usedBy: 'g' } }));

@@ -28,7 +28,7 @@ export class ClusterBackend implements VolumeBackend {
   readonly #voidFiles: (volume: VolumeNumber) => number;
   /** Numbers of this host's last attaches, by volume. */
   readonly #uses = new Map<string, number>();
-  /** Volumes whose last attach was not answered. */
+  /** Volumes whose last attach or detach was not answered. */
   readonly #doubted = new Set<string>();
 
   /** `voidFiles`: how many files of a volume programs of this host have open that are void. */
@@ -124,7 +124,12 @@ export class ClusterBackend implements VolumeBackend {
       const use = this.#uses.get(name) ?? (await this.#useAnew(name, host, signal));
       this.#uses.delete(name);
       if (use === undefined) return;
-      const { attachedTo } = await this.#client.volumes.detach(name, { host, use }, signal);
+      const detached = this.#client.volumes.detach(name, { host, use }, signal);
+      const { attachedTo } = await detached.catch((error: unknown) => {
+        // The registry hears of it first. If the shard does not, it keeps the volume for this host, and no list shows that.
+        this.#doubted.add(name);
+        throw error;
+      });
       isAttached = attachedTo.includes(host);
     }
   }
