@@ -78,3 +78,15 @@ it('sends a part its signal at a reload, and spares one that has none', async ()
   supervisor.reload();
   expect(await ended.promise).toMatchObject({ part: 'mount', how: 'SIGHUP' });
 });
+
+it('tries a part again when the system refuses to make its process', async () => {
+  const ended = Promise.withResolvers<unknown>();
+  const supervisor = new Supervisor((event, fields) => {
+    if (event === 'part.ended') ended.resolve(fields);
+  });
+  // Node.js throws this at once, as it does ENOMEM.
+  supervisor.start({ name: 'peer', command: '/dev/null/peer', args: [] });
+  await new Promise(setImmediate);
+  await supervisor.stop();
+  expect(await ended.promise).toMatchObject({ part: 'peer', how: 'spawn ENOTDIR' });
+});

@@ -76,7 +76,8 @@ export class Supervisor {
     let pauseMs = RESTART_MS_MIN;
     while (!this.#stop.signal.aborted) {
       const started = performance.now();
-      const how = await this.#runOnce(entry);
+      // spawn throws some errors instead of emitting them, ENOMEM among them.
+      const how = await this.#runOnce(entry).catch((error: Error) => error.message);
       if (this.#stop.signal.aborted) return;
       if (performance.now() - started > STABLE_MS) pauseMs = RESTART_MS_MIN;
       this.#report('part.ended', { part: entry.part.name, how, restartMs: pauseMs });
