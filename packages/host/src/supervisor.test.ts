@@ -23,7 +23,10 @@ const RUN = `${IMPORTS}
   }
   await stopped;
   const ended = supervisor.stop();
-  process.kill(process.pid, 'SIGINT'); // somebody is impatient
+  for (const again of ['SIGINT', 'SIGTERM', 'SIGTERM']) {
+    process.kill(process.pid, again); // somebody is impatient
+    await new Promise((resolve) => setImmediate(() => setImmediate(resolve)));
+  }
   await ended;
   console.log('ended');`;
 

@@ -119,8 +119,9 @@ export class Supervisor {
   /** Stops the parts, last started first, each before the next; kills what does not end in time. */
   async stop(): Promise<void> {
     this.#stop.abort();
-    // A second Ctrl-C would end this process alone, and leave the parts running.
-    process.on('SIGINT', () => {});
+    // A second Ctrl-C or kill would end this process alone, and leave the parts running.
+    const passOver = (): void => {};
+    process.on('SIGINT', passOver).on('SIGTERM', passOver);
     for (const entry of [...this.#running].reverse()) {
       const { child, part } = entry;
       const { stopMs = STOP_MS_MAX, hurryMs = stopMs / 2 } = part;
@@ -140,6 +141,7 @@ export class Supervisor {
       if (!isOverdue) await this.#endOrphans(part, hurry.signal);
       clearTimeout(hurrying);
     }
+    process.off('SIGTERM', passOver);
   }
 
   /** A failure is reported: the other parts have to be stopped all the same. */
