@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { HoldfastError } from '@holdfast/protocol';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { EngineApi } from './engine-api.ts';
 import { GivenUpContainers } from './given-up-containers.ts';
 import { FakeEngine } from './testing/fake-engine.ts';
@@ -59,6 +59,16 @@ describe('containers that the engine gave up', () => {
     engine.failures.push(String(told));
     engine.stopped.set('early', { policy: 'unless-stopped', error: String(told) });
     await expect.poll(() => engine.stopped.size, PATIENCE).toBe(0);
+  });
+
+  it('are looked for again when a busy engine has not listed them in time', async () => {
+    vi.useFakeTimers();
+    onTestFinished(() => void vi.useRealTimers());
+    using call = vi.spyOn(EngineApi.prototype, 'call');
+    call.mockRejectedValueOnce(new HoldfastError('DEADLINE')).mockResolvedValue([]);
+    containers.request();
+    await vi.advanceTimersByTimeAsync(60_000);
+    expect(call).toHaveBeenCalledTimes(2);
   });
 
   it('are promised nothing when the cause is no outage', () => {

@@ -1,5 +1,5 @@
 /** Starts containers that the engine gave up because this driver, or its cluster, was not there yet. */
-import { HoldfastError } from '@holdfast/protocol';
+import { codeOf, HoldfastError } from '@holdfast/protocol';
 import { pause } from '@holdfast/waiting';
 import { z } from 'zod';
 import { isDriver } from './engine.ts';
@@ -75,7 +75,8 @@ export class GivenUpContainers {
         const left = await this.#startOnce();
         if (left > 0) this.#isRequested = true;
       } catch (error) {
-        // The engine has gone: the next one is asked when it is there.
+        // An engine that is only slow is asked again. If it has gone, the next one is asked when it is there.
+        if (codeOf(error) === 'DEADLINE') this.#isRequested = true;
         this.#log.debug({ event: 'containers.unknown', reason: String(error) });
       }
       waitMs = Math.min(2 * waitMs, LOOK_MS_MAX);
