@@ -92,10 +92,14 @@ export class VolumeList {
   ): Promise<{ entries: ListedEntry[]; end: boolean }> {
     const all = [...(await this.#volumes.list(context.signal))].sort((a, b) => a.number - b.number);
     const rest = all.filter((volume) => volume.number > cookie);
-    const answers = await Promise.all(
-      rest.slice(0, count).map((volume) => this.#entry(volume, context)),
-    );
-    return { entries: answers.filter((entry) => entry !== undefined), end: rest.length <= count };
+    for (;;) {
+      const answers = await Promise.all(
+        rest.splice(0, count).map((volume) => this.#entry(volume, context)),
+      );
+      const entries = answers.filter((entry) => entry !== undefined);
+      // No entry at all would be taken for the end.
+      if (answers.length === 0 || entries.length > 0) return { entries, end: rest.length === 0 };
+    }
   }
 
   /** mkdir: a volume with the default policy and the caller as its owner. EEXIST. */
