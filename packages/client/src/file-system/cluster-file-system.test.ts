@@ -123,7 +123,10 @@ describe('a delegation', () => {
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
     const { asked, fileSystem, volumes } = bench();
     const removed = Promise.withResolvers<void>();
-    fileSystem.onInvalidate(() => removed.promise);
+    fileSystem.onInvalidate(async ({ what }) => {
+      if (what === 'volume') await removed.promise;
+      else asked.push(what);
+    });
     volumes.remove = async () => {
       fileSystem.recalled(V);
       while (!asked.includes('return-delegation'))
@@ -132,6 +135,8 @@ describe('a delegation', () => {
     const list = { volume: ROOT_VOLUME, ino: ROOT_INODE };
     await fileSystem.removeDirectory(list, 'v', CONTEXT);
     removed.resolve();
+    // The removal may be refused. Then mapped pages that are still to be written back must not undo what others write.
+    expect(asked.slice(-2)).toEqual(['overdue', 'return-delegation']);
   });
 
   it('of a directory is given back by a mount daemon that has not used the volume yet', async () => {

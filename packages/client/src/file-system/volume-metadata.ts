@@ -489,7 +489,8 @@ export class VolumeMetadata {
     this.#confirmed.delete(volume);
     // The kernel may have to finish a call that waits for us first; what it has cached ends by itself.
     const ended = Promise.withResolvers<'overdue' | 'done'>();
-    if (this.#removing.has(volume)) ended.resolve('done');
+    // Not 'done': the removal may be refused, and mapped pages are still to be written back.
+    if (this.#removing.has(volume)) ended.resolve('overdue');
     const timer = setTimeout(() => ended.resolve('overdue'), validMs + KERNEL_MS);
     const end = await Promise.race([this.#invalidations.forget(volume), ended.promise]);
     clearTimeout(timer);
