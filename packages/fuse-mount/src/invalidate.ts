@@ -86,6 +86,9 @@ export class Invalidator {
   #rotatedAtMs: number;
   /** Volumes that are being dropped: who comes second finds nothing left to drop, and has to wait all the same. */
   readonly #dropping = new Map<VolumeNumber, Promise<unknown>>();
+  /** How many drops of volumes have begun, and the number of each volume's last one. */
+  #drops = 0;
+  readonly #lastDrops = new Map<VolumeNumber, number>();
   readonly #expiries = new Map<Expiry, VolumeNumber>();
   /** Inodes of which the kernel may keep ACLs: these have no time. By volume and inode. */
   readonly #acls = new Map<string, NodeReference>();
@@ -111,6 +114,16 @@ export class Invalidator {
     this.#rotatedAtMs = options.nowMs();
     this.#unknownUntilMs = options.isRestart ? this.#rotatedAtMs + VALID_MS_MAX : 0;
     this.#quiet = options.quiet;
+  }
+
+  /**
+   * For answers that wait for something else before they leave. A drop of their volume that begins meanwhile cannot know of
+   * them. The returned function takes the time from an answer whose volume has had one since this call.
+   */
+  watchDrops(): <Answer extends NodeAnswer>(answer: Answer) => Answer {
+    const before = this.#drops;
+    return (answer) =>
+      (this.#lastDrops.get(answer.node.volume) ?? 0) > before ? { ...answer, validMs: 0 } : answer;
   }
 
   /** Remembers attributes that are about to be answered. */
@@ -229,6 +242,7 @@ export class Invalidator {
       return this.#channel.notify(encodeInvalidateEntry(what.parent, what.name));
     }
     const { volume } = what;
+    this.#lastDrops.set(volume, ++this.#drops);
     const dropping = Promise.all([this.#dropping.get(volume), this.#invalidateVolume(volume)]);
     this.#dropping.set(volume, dropping);
     await dropping;

@@ -62,11 +62,13 @@ async function list(
   const count = entriesThatFit(body.length, plus, listedNameBytes.get(body.handle));
   // The program may only want names. If it wants more, the kernel looks the entry up.
   request.leavesHolds = true;
+  // The page may wait for the parent, and in the list of volumes one entry for the others.
+  const unlessDropped = invalidator.watchDrops();
   const [parent, page] = await Promise.all([
     body.offset < OFFSET_PARENT ? fileSystem.parentOf(request.node, request) : undefined,
     fileSystem.readDirectory(request.node, cookieOf(body.offset), count, request),
   ]);
-  const entries = withoutNewNames(page, body, state);
+  const entries = withoutNewNames(page, body, state).map(unlessDropped);
   listedNameBytes.set(body.handle, meanNameBytes(entries));
   const listing = new Listing(body.length, { plus, entries: entries.length });
   if (!addDots(listing, { offset: body.offset, self: request.node, parent }))

@@ -52,7 +52,8 @@ export const FILE_HANDLERS: HandlerTable<Files> = {
     const age = handles.age(request.node.volume);
     const wanted = { ...made, ...modesOf(mode, umask) };
     const options = await state.ownerRights.forNewFile(request, wanted, fileSystem);
-    const answer = await createOrFind({ name, openFlags }, options, request, fileSystem);
+    const unlessDropped = invalidator.watchDrops();
+    let answer = await createOrFind({ name, openFlags }, options, request, fileSystem);
     const handle = request.requestId;
     if (handles.get(handle) === undefined) {
       const write = isForWriting(openFlags);
@@ -66,6 +67,7 @@ export const FILE_HANDLERS: HandlerTable<Files> = {
         ...wayOf(isPaged, openFlags, request, state),
       });
     }
+    answer = unlessDropped(answer);
     if (answer.created) state.ownerRights.settled(answer, request);
     state.movedDirectories.told({ parent: request.node, name }, answer);
     invalidator.nameAnswered(request, name, answer);

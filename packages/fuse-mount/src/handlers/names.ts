@@ -39,6 +39,7 @@ export const NAME_HANDLERS: HandlerTable<Names> = {
       if (validMs === 0 || !state.invalidator.absenceAnswered(request, name, validMs)) throw error;
       return encodeAbsence(request.node, validMs);
     }
+    const unlessDropped = state.invalidator.watchDrops();
     await state.movedNames.found(name, answer, request);
     const dropping = state.movedDirectories.makeWay(
       { parent: request.node, name },
@@ -49,7 +50,7 @@ export const NAME_HANDLERS: HandlerTable<Names> = {
       await dropping;
       answer = { ...answer, validMs: 0 }; // a recall may have come and gone meanwhile
     }
-    return entryReply(answer, name, request, state);
+    return entryReply(unlessDropped(answer), name, request, state);
   },
 
   mkdir: ({ name, mode, umask }, request, state) => {
