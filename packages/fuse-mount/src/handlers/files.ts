@@ -41,7 +41,13 @@ export const FILE_HANDLERS: HandlerTable<Files> = {
         ...wayOf(isPaged, openFlags, request, state),
       });
     }
-    await mappedPages.refresh(request.node);
+    try {
+      await mappedPages.refresh(request.node);
+    } catch (error) {
+      // The kernel sends no RELEASE for an open that has failed.
+      await close(handle, state);
+      throw error;
+    }
     return encodeOpen(handle, replyFlagsOf(handle, state));
   },
 
@@ -149,9 +155,8 @@ export const FILE_HANDLERS: HandlerTable<Files> = {
   },
 
   release: async ({ handle, releaseFlags }, { node }, state) => {
-    const { endedLocks, fileSystem, handles, lockOwners, mappedPages } = state;
-    const file = handles.get(handle);
-    if (file === undefined) return done();
+    const { endedLocks, handles, lockOwners } = state;
+    if (handles.get(handle) === undefined) return done();
     state.freshEntries.forget(node); // a read or a write has made the kernel drop its attributes
     if ((releaseFlags & RELEASE_FLOCK_UNLOCK) !== 0 || lockOwners.mayHoldFlock(handle)) {
       await endedLocks.giveUp({ node, family: 'flock', owner: String(handle) });
@@ -165,12 +170,7 @@ export const FILE_HANDLERS: HandlerTable<Files> = {
     }
     lockOwners.closed(handle);
     state.writeLocks.closed(node, handle);
-    await fileSystem.release(file.node, { write: file.write });
-    handles.closed(handle);
-    if (mappedPages.mayHave(file.node) && !handles.isOpen(file.node)) {
-      mappedPages.closed(file.node);
-      state.unlockedStores.closed(file.node);
-    }
+    await close(handle, state);
     return done();
   },
 
@@ -209,6 +209,19 @@ async function open(
   if (!isAlone || options.write || (openFlags & PAST_PAGES) !== 0) return false;
   // With each change of the file the kernel drops all of its pages: reads would cost more requests, not fewer.
   return state.hasDirectIo && !handles.isWritten(node);
+}
+
+/** Counts a file as no longer open. */
+async function close(handle: number, state: MountState): Promise<void> {
+  const { fileSystem, handles, mappedPages } = state;
+  const file = handles.get(handle);
+  if (file === undefined) return;
+  await fileSystem.release(file.node, { write: file.write });
+  handles.closed(handle);
+  if (mappedPages.mayHave(file.node) && !handles.isOpen(file.node)) {
+    mappedPages.closed(file.node);
+    state.unlockedStores.closed(file.node);
+  }
 }
 
 /**
