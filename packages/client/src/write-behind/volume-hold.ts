@@ -462,7 +462,8 @@ export class VolumeHold {
 
   /**
    * Waits for a change that the shard judges, and then forgets. It does so after a refusal too: that of a flock gives up the old
-   * lock. But a full quota changes nothing, and programs may run into it at each write.
+   * lock. But a full quota changes nothing, and programs may run into it at each write. Without a verdict the hold ends: the
+   * change may take effect after records were asked for again. The next grant comes after it in the log.
    */
   async forgetAfter(change: Promise<OperationAnswer>): Promise<OperationAnswer> {
     try {
@@ -470,7 +471,8 @@ export class VolumeHold {
       this.forget();
       return answer;
     } catch (error) {
-      if (!(error instanceof HoldfastError) || error.code !== 'EDQUOT') this.forget();
+      if (!(error instanceof HoldfastError) || error.kind !== 'refusal') this.end();
+      else if (error.code !== 'EDQUOT') this.forget();
       throw error;
     }
   }
