@@ -11,9 +11,11 @@ const LISTING = { view: 'read-directory', ino: ROOT_INODE, after: 0, count: 100 
 let shard: SessionShard;
 let session: Session;
 let changes: VolumeChanges;
+let isCached: boolean;
 beforeEach(() => {
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] });
   shard = new SessionShard();
+  isCached = true;
   session = new Session({
     cluster: shard,
     journal: new MemoryJournal(),
@@ -37,7 +39,7 @@ beforeEach(() => {
       notesOf: () => [],
       store: () => Promise.reject(new Error('nothing is written')),
     },
-    isCached: () => true,
+    isCached: () => isCached,
     onLost: () => {},
     nowNs: () => 1n,
   });
@@ -73,4 +75,26 @@ it('loses nothing that follows on a change which timed out and takes effect late
   await changes.execute(create('next'), request(6));
   await changes.sync();
   expect(await names()).toEqual(['first', 'late', 'next']);
+});
+
+it('counts on no directory that was granted to a session which has ended since', async () => {
+  isCached = false;
+  const inside = (name: string) => ({ ...create(name), parent: 2 }) as Operation;
+  await changes.execute({ ...create('d'), kind: 'directory' } as Operation, request(2));
+  await vi.advanceTimersByTimeAsync(2_000);
+  const { callLeader } = shard;
+  const [granted, arrival] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  shard.callLeader = async (...call) => {
+    const outcome = await callLeader<never>(...call);
+    if (shard.commands.at(-1)?.operation.op !== 'acquire-delegation') return outcome;
+    shard.callLeader = callLeader;
+    granted.resolve();
+    return arrival.promise.then(() => outcome);
+  };
+  await changes.execute(inside('a'), request(4));
+  await granted.promise;
+  shard.expire(session.idWith(SHARD));
+  await session.view(ADDRESS, LISTING);
+  arrival.resolve();
+  await expect(changes.execute(inside('b'), request(6))).resolves.toMatchObject({ created: true });
 });

@@ -215,7 +215,7 @@ export class VolumeHold {
       const { delegation } = await session.execute(address, operation, context);
       return delegation?.granted === true ? delegation : undefined;
     };
-    const silences = session.silences(address.shard);
+    const [silences, turn] = [session.silences(address.shard), this.#turn];
     const askedAtMs = performance.now();
     let granted: Granted | undefined;
     try {
@@ -230,7 +230,8 @@ export class VolumeHold {
       this.end();
       throw error;
     }
-    if (granted === undefined) return;
+    // Lost meanwhile: it may have been granted to a session that has ended. If not, the shard recalls it.
+    if (granted === undefined || turn !== this.#turn) return;
     const now = performance.now();
     const before = new Map(this.#directories);
     this.lose();
