@@ -1,6 +1,4 @@
-/**
- * A session with one shard: numbers and sends commands, keeps its lease, and begins anew when the shard has ended it.
- */
+/** A session with one shard: numbers and sends commands, keeps its lease, and begins anew when the shard has ended it. */
 import {
   type Command,
   type CommandResult,
@@ -85,6 +83,7 @@ export class Session {
   beforeTaken: (volume: VolumeNumber) => void = () => {};
   readonly #options: SessionOptions;
   readonly #sessions = new Map<ShardId, ShardSession>();
+  readonly #silences = new Map<ShardId, number>();
   readonly #voids = new Voids();
   readonly #rollbacks: Rollbacks;
   readonly #numbers: RequestNumbers;
@@ -403,7 +402,7 @@ export class Session {
       }>(shard, 'meta.keepalive', header, signal);
       session.hasAmpleRoom = answer.header.hasAmpleRoom === true;
       const silentMs = performance.now() - Math.max(session.confirmedAtMs, session.begunAtMs);
-      if (silentMs > LIMITS.sessionLeaseMs) session.silences += 1;
+      if (silentMs > LIMITS.sessionLeaseMs) this.#silences.set(shard, this.silences(shard) + 1);
       // Counted from before the first try: the shard heard us then or later.
       if (!session.hasEnded) session.confirmedAtMs = sentAtMs;
       const { intentPeers = [] } = answer.header;
@@ -421,9 +420,9 @@ export class Session {
     return confirmedAtMs + LIMITS.sessionTrustMs;
   }
 
-  /** Grows when a shard is heard again after so long that it may have taken this process for ended, and its volumes back. */
+  /** Grows when a shard is heard again after so long that it may have taken this process for ended, and its volumes back. Never falls. */
   silences(shard: ShardId): number {
-    return this.#sessions.get(shard)?.silences ?? 0;
+    return this.#silences.get(shard) ?? 0;
   }
 
   /** Whether changes may be made before the shard is told: it said lately that it has room for them. */

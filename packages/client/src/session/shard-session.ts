@@ -13,8 +13,6 @@ export interface ShardSession {
   /** When the last sign of life that was answered had been sent (performance.now). */
   confirmedAtMs: number;
   readonly begunAtMs: number;
-  /** See Session.silences. */
-  silences: number;
   /** The shard's disk is far from full. */
   hasAmpleRoom: boolean;
   /** The shard has ended it; what it had open may not be void yet. */
@@ -32,7 +30,6 @@ export function newShardSession(shard: ShardId, id: SessionId, from: number): Sh
     timer: undefined,
     confirmedAtMs: Number.NEGATIVE_INFINITY,
     begunAtMs: performance.now(),
-    silences: 0,
     hasAmpleRoom: false,
     hasEnded: false,
     ending: undefined,
