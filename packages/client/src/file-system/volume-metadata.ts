@@ -71,6 +71,7 @@ export class VolumeMetadata {
     this.#delegations = new Delegations({
       acquire: (volume, why) => this.#delegation(volume, { op: 'acquire-delegation', ...why }),
       giveBack: (volume) => this.#delegation(volume, { op: 'return-delegation' }),
+      sync: (volume) => session.sync(volume),
       leave: async (volume) => {
         this.alone.lost(volume);
         return (await this.#delegation(volume, { op: 'leave-volume' })).isUsed === true;

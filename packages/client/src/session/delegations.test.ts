@@ -17,6 +17,7 @@ function bench() {
     silences: 0,
     givenBack: Promise.resolve(),
     answered: Promise.resolve(),
+    unsendable: undefined as HoldfastError | undefined,
   };
   let release: (() => void) | undefined;
   const delegations = new Delegations({
@@ -33,6 +34,9 @@ function bench() {
       return new Promise<void>((resolve) => {
         release = resolve;
       });
+    },
+    sync: async () => {
+      if (world.unsendable !== undefined) throw world.unsendable;
     },
     leave: async () => false,
     giveBack: () => {
@@ -101,6 +105,7 @@ describe('delegations', () => {
     delegations.used(VOLUME);
     await settle();
     await failWith(new HoldfastError('EEXIST'));
+    await failWith(new HoldfastError('NO_REPLICA'));
     expect(delegations.validMs(VOLUME)).toBe(1_000);
     world.fail = true;
     await failWith(new HoldfastError('NO_QUORUM'));
@@ -111,6 +116,25 @@ describe('delegations', () => {
     await settle();
     expect(events).toContain('forget');
   });
+
+  it.each(['NO_REPLICA', 'ENOSPC'] as const)(
+    'are not given back for such a change while earlier ones meet %s',
+    async (code) => {
+      const { delegations, world, events, settle } = bench();
+      delegations.used(VOLUME);
+      await settle();
+      world.unsendable = new HoldfastError(code);
+      const change = Promise.reject(new HoldfastError('NO_QUORUM'));
+      await Promise.allSettled([delegations.watch(VOLUME, change)]);
+      delegations.used(VOLUME);
+      await settle();
+      expect(events).not.toContain('forget');
+      world.unsendable = undefined;
+      delegations.used(VOLUME);
+      await settle();
+      expect(events).toContain('forget');
+    },
+  );
 
   it('are given back again when they are recalled after that word was sent', async () => {
     const { delegations, world, events, settle, forgotten } = bench();

@@ -87,6 +87,8 @@ interface Reason {
 export interface DelegationsOptions {
   readonly acquire: (volume: VolumeNumber, why: Reason) => Promise<OperationAnswer>;
   readonly giveBack: (volume: VolumeNumber) => Promise<unknown>;
+  /** Resolves when the shard has all that was done to the volume here. Throws outages and ENOSPC. */
+  readonly sync: (volume: VolumeNumber) => Promise<void>;
   /** Tells the shard that the volume is not used here any more; resolves to whether it is all the same. */
   readonly leave: (volume: VolumeNumber) => Promise<boolean>;
   /**
@@ -207,20 +209,25 @@ export class Delegations {
    */
   watch<T>(volume: VolumeNumber, change: Promise<T>): Promise<T> {
     change.catch((error: unknown) => {
-      if (error instanceof HoldfastError && error.kind !== 'refusal')
-        this.#of(volume).isUnsure = true;
+      if (!(error instanceof HoldfastError) || error.kind === 'refusal') return;
+      // A change whose bytes could not be stored was never sent.
+      if (error.code !== 'NO_REPLICA') this.#of(volume).isUnsure = true;
     });
     return change;
   }
 
-  /** Gives the delegation back when the outage is over. Not sooner: dropping the kernel's pages has them written back. */
+  /**
+   * Gives the delegation back when the outage is over. Not sooner: dropping the kernel's pages has them written back, and
+   * all looks would wait until the unsent changes have left.
+   */
   async #probe(volume: VolumeNumber, hold: Hold): Promise<void> {
     hold.isProbing = true;
     try {
+      await this.#options.sync(volume);
       await this.#options.acquire(volume, {});
     } catch (error) {
       if (!(error instanceof HoldfastError)) throw error;
-      if (error.kind === 'outage') return;
+      if (error.kind !== 'refusal' || error.code === 'ENOSPC') return;
     } finally {
       hold.isProbing = false;
     }
