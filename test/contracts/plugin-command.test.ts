@@ -40,3 +40,27 @@ it.each([
   expect({ status, stdout }).toEqual({ status: 3, stdout: '' });
   expect(stderr).toMatch(/^holdfast: the plugin does not run/);
 });
+
+/** What a part of a script prints, where HOLDFAST_DATA names a directory of the host. */
+function withData(script: string): string {
+  const env = { ...process.env, HOLDFAST_DATA: '/srv/data' };
+  return spawnSync('sh', ['-c', script], { encoding: 'utf8', env }).stdout;
+}
+
+it('the plugin keeps its data where the directory of the host is mounted', () => {
+  const lines = readFileSync(join(PLUGIN, 'entrypoint'), 'utf8').match(/^.*HOLDFAST_DATA.*$/gm);
+  const script = ['lend() { echo "$1 at $2"; }', ...(lines ?? []), 'printenv HOLDFAST_DATA'];
+  expect(withData(script.join('\n'))).toBe('/srv/data at /var/lib/holdfast\n/var/lib/holdfast\n');
+});
+
+it("the host's name for the data directory does not reach the plugin", () => {
+  const then = `echo 'printenv HOLDFAST_DATA; echo entered' >/run/nsenter; export HOLDFAST_DATA=/srv/data`;
+  expect(runAfter(then).stdout).toBe('entered\n');
+});
+
+it("the host's name for the data directory does not reach the container", () => {
+  const command = readFileSync(join(PLUGIN, '../host-command'), 'utf8');
+  const said = withData(`docker() { echo "$@"; }\n${command.replace('exec docker', 'docker')}`);
+  expect(said).toMatch(/^exec -i .*holdfast holdfast\n$/);
+  expect(said).not.toContain('HOLDFAST_DATA');
+});

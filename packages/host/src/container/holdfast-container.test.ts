@@ -1,11 +1,16 @@
 import { readFileSync } from 'node:fs';
-import { expect, it } from 'vitest';
+import { HoldfastError } from '@holdfast/protocol';
+import { EngineApi } from '@holdfast/volume-driver/engine-api';
+import { expect, it, vi } from 'vitest';
 import {
   CONTAINER_HOST_CONFIG,
   CONTAINER_NAME,
   SOCKET_CONTAINER,
   SOCKET_HOST_CONFIG,
+  startContainer,
 } from './holdfast-container.ts';
+
+vi.mock('node:fs', { spy: true });
 
 const [compose = '', socket = ''] = readFileSync(
   new URL('../../../../docker/compose.yaml', import.meta.url),
@@ -47,4 +52,24 @@ it('the plugin takes each setting that the compose file hands on', () => {
   );
   const settings = compose.match(/(?<=- )HOLDFAST_\w+/g);
   expect(settings?.filter((name) => !plugin.includes(`"${name}"`))).toEqual([]);
+});
+
+it('binds the data directory that is asked for, as docker/compose.yaml does', async () => {
+  const id = 'a'.repeat(64);
+  vi.mocked(readFileSync).mockReturnValueOnce(`/containers/${id}/hostname`);
+  const api = new EngineApi('');
+  const { mock } = vi.spyOn(api, 'call').mockImplementation(async (method, path) => {
+    if (method !== 'GET' || path === '/info') return {};
+    if (!path.includes(id)) throw new HoldfastError('NOT_FOUND');
+    return { Image: 'image', State: { Status: 'running' }, Config: { Image: 'holdfast' } };
+  });
+  await startContainer(api, { HOLDFAST_DATA: '/srv/data', HOLDFAST_ZONE: 'rack1' });
+  const made = mock.calls.filter(([, path]) => path.includes('create')).map(([, , body]) => body);
+  expect(made).toMatchObject([
+    { HostConfig: { Binds: expect.arrayContaining(['/srv/data:/var/lib/holdfast:ro']) } },
+    {
+      Env: ['HOLDFAST_ZONE=rack1'],
+      HostConfig: { Binds: expect.arrayContaining(['/srv/data:/var/lib/holdfast']) },
+    },
+  ]);
 });

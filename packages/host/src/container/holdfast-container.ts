@@ -82,20 +82,33 @@ export async function startContainer(
       hasOtherImage: present.Image !== own.Image,
     };
   if (present === undefined) {
-    await renewSocketContainer(api, own.Config.Image);
+    // Handed on, that path would lead into the container's own files, which go with the container.
+    const { HOLDFAST_DATA: data, ...settings } = environment;
+    await renewSocketContainer(api, own.Config.Image, data);
     await api.call('POST', `/containers/create?name=${CONTAINER_NAME}`, {
       Image: own.Config.Image,
-      Env: await hostSettings(api, environment),
+      Env: await hostSettings(api, settings),
       StopTimeout: STOP_SECONDS,
-      HostConfig: CONTAINER_HOST_CONFIG,
+      HostConfig: withData(CONTAINER_HOST_CONFIG, data),
     });
   }
   await api.call('POST', `/containers/${CONTAINER_NAME}/start`);
   return { state: 'started', hasOtherImage: false };
 }
 
+/** With another directory of the host as the data directory, if one is given. */
+function withData(config: { readonly Binds: readonly string[] }, data = ''): object {
+  if (data === '') return config;
+  const moved = (bind: string): string => bind.replace(/^\/var\/lib\/holdfast:/, () => `${data}:`);
+  return { ...config, Binds: config.Binds.map(moved) };
+}
+
 /** It keeps nothing, so one of before gives way: the two are always of one image. */
-async function renewSocketContainer(api: EngineApi, image: string): Promise<void> {
+async function renewSocketContainer(
+  api: EngineApi,
+  image: string,
+  data: string | undefined,
+): Promise<void> {
   const path = `/containers/${SOCKET_CONTAINER}`;
   if ((await inspect(api, SOCKET_CONTAINER)) !== undefined)
     await api.call('DELETE', `${path}?force=true`);
@@ -103,7 +116,7 @@ async function renewSocketContainer(api: EngineApi, image: string): Promise<void
     Image: image,
     Cmd: ['docker-socket'],
     Healthcheck: { Test: ['NONE'] },
-    HostConfig: SOCKET_HOST_CONFIG,
+    HostConfig: withData(SOCKET_HOST_CONFIG, data),
   });
   await api.call('POST', `${path}/start`);
 }
