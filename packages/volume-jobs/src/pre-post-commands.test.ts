@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { HoldfastError } from '@holdfast/protocol';
@@ -56,7 +56,7 @@ describe('commands around a step', () => {
 
   it('are stopped with the reason of who stops, and the second runs', async () => {
     const stop = new AbortController();
-    const slow = around({ pre: 'echo pre >> "$LOG"; sleep 60', signal: stop.signal });
+    const slow = around({ pre: 'echo pre >> "$LOG"; exec sleep 60', signal: stop.signal });
     await expect.poll(logged).toBe('pre\n');
     stop.abort(new HoldfastError('EINTR', 'stopped'));
     await expect(slow).rejects.toThrow('stopped');
@@ -93,4 +93,39 @@ describe('commands around a step', () => {
     child.kill('SIGKILL');
     await expect.poll(logged, { timeout: 240_000 }).toBe('pre\npost\n');
   });
+
+  it('run the second only when all of a first that was stopped has ended', async () => {
+    const stop = new AbortController();
+    const lingers = `trap "" TERM; echo began >> "$LOG"; until [ -e "$LOG.go" ]; do :; done; sleep 0.2; echo pre >> "$LOG"`;
+    const slow = around({ pre: `(${lingers}) & wait`, signal: stop.signal });
+    await expect.poll(logged, { timeout: 240_000 }).toBe('began\n');
+    stop.abort(new HoldfastError('EINTR', 'stopped'));
+    writeFileSync(`${log}.go`, '');
+    await expect(slow).rejects.toThrow('stopped');
+    expect(logged()).toBe('began\npre\npost\n');
+  });
+
+  it.each([
+    ['has ended', 'sleep 0.2', 60_000, 'pre\npost\n'],
+    ['has had its time', 'sleep 60', 100, 'post\n'],
+  ])(
+    'keep their order when this process is killed: the second runs when the first %s',
+    async (_, work, waitMs, expected) => {
+      const commands = {
+        pre: `kill -USR2 $PPID; ${work}; echo pre >> "$LOG"`,
+        post: 'echo post >> "$LOG"',
+        waitMs,
+        environment: { LOG: log },
+      };
+      const code = `
+        import { surrounded } from ${JSON.stringify(join(import.meta.dirname, 'pre-post-commands.ts'))};
+        process.on('SIGUSR2', () => process.kill(process.pid, 'SIGKILL'));
+        const signal = new AbortController().signal;
+        await surrounded({ ...${JSON.stringify(commands)}, signal }, async () => {});`;
+      const child = spawn(process.execPath, ['--input-type=module', '-e', code]);
+      // All that it starts has its standard error, so this waits for them too.
+      await once(child, 'close');
+      expect(logged()).toBe(expected);
+    },
+  );
 });

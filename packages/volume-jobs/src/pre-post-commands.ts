@@ -1,10 +1,13 @@
 /** Runs commands before and after a snapshot, such as those that make a database hold still. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { HoldfastError } from '@holdfast/protocol';
 
 /** Milliseconds that a command which was told to end has before it is killed. */
 const END_MS = 2_000;
+/** Milliseconds between two looks whether it has ended. */
+const LOOK_MS = 50;
 
 /** What is run by `sh -c` on this host; its output goes to standard error. */
 export interface SurroundingCommands {
@@ -30,7 +33,7 @@ export async function surrounded<T>(
   const { pre, post, signal } = commands;
   const guard = post === undefined ? undefined : await Guard.start(post, commands);
   const before = async (): Promise<T> => {
-    if (pre !== undefined) await runCommand('--pre', pre, commands);
+    if (pre !== undefined) await runCommand('--pre', pre, commands, guard);
     signal.throwIfAborted();
     return step();
   };
@@ -50,8 +53,18 @@ export async function surrounded<T>(
 
 /** What it says to the guard when nothing is left to do. */
 const DISMISSED = 'done';
-/** The second command is its argument. Of a parent that dies it reads nothing more. */
-const GUARD = `read -r said; [ "$said" = ${DISMISSED} ] || exec /bin/sh -c "$1"`;
+/**
+ * Its arguments: the second command, and how many looks the first may last. Other lines that it reads have the first
+ * command's process while that runs. Of a parent that dies it reads nothing more.
+ */
+const GUARD = `
+first= looks=$2
+while read -r said; do [ "$said" != ${DISMISSED} ] || exit 0; first=$said; done
+while [ -n "$first" ] && kill -0 "$first" 2>/dev/null; do
+  [ $((looks -= 1)) -ge 0 ] || { kill -9 "-$first" 2>/dev/null; break; }
+  sleep ${LOOK_MS / 1_000}
+done
+exec /bin/sh -c "$1"`;
 
 /** A process that runs the second command if this one is killed before it has. */
 class Guard {
@@ -64,9 +77,10 @@ class Guard {
   /** Rejects when there can be no process. */
   static async start(
     post: string,
-    { environment }: Pick<SurroundingCommands, 'environment'>,
+    { environment, waitMs }: Pick<SurroundingCommands, 'environment' | 'waitMs'>,
   ): Promise<Guard> {
-    const child = spawn('/bin/sh', ['-c', GUARD, 'holdfast-post', post], {
+    const looks = String(Math.ceil(waitMs / LOOK_MS));
+    const child = spawn('/bin/sh', ['-c', GUARD, 'holdfast-post', post, looks], {
       stdio: ['pipe', 2, 2],
       env: { ...process.env, ...environment },
       detached: true, // what is said to the group of this process is not said to it
@@ -74,6 +88,11 @@ class Guard {
     child.stdin?.on('error', () => {}); // killed: then there is no guard any more
     await once(child, 'spawn');
     return new Guard(child);
+  }
+
+  /** Tells the process of the first command, or that there is none any more. What that does after the second, nobody undoes. */
+  waitFor(pid: number | undefined): void {
+    this.#process.stdin?.write(`${pid ?? ''}\n`);
   }
 
   /** Resolves when it has ended without doing anything. */
@@ -98,6 +117,7 @@ async function runCommand(
   option: string,
   text: string,
   { waitMs, environment, signal }: SurroundingCommands,
+  guard?: Guard,
 ): Promise<void> {
   signal.throwIfAborted();
   const child = spawn('/bin/sh', ['-c', text], {
@@ -105,9 +125,13 @@ async function runCommand(
     env: { ...process.env, ...environment },
     detached: true, // a group of its own, which can be ended whole
   });
+  guard?.waitFor(child.pid);
   const ended = once(child, 'exit') as Promise<[number | null, NodeJS.Signals | null]>;
   const limit = AbortSignal.any([signal, AbortSignal.timeout(waitMs)]);
-  const end = (): void => endGroup(child);
+  let ending = Promise.resolve();
+  const end = (): void => {
+    ending = endGroup(child);
+  };
   limit.addEventListener('abort', end, { once: true });
   try {
     const [status, killer] = await ended;
@@ -119,18 +143,22 @@ async function runCommand(
       );
   } finally {
     limit.removeEventListener('abort', end);
+    await ending;
+    guard?.waitFor(undefined);
   }
 }
 
-function endGroup({ pid }: ChildProcess): void {
+/** Resolves when all of it has ended or is killed: the shell may end before what it has started. */
+async function endGroup({ pid }: ChildProcess): Promise<void> {
   if (pid === undefined) return;
-  const tell = (signal: NodeJS.Signals): void => {
+  const tell = (signal: NodeJS.Signals | 0): boolean => {
     try {
-      process.kill(-pid, signal);
+      return process.kill(-pid, signal);
     } catch {
-      // all of it has ended
+      return false; // all of it has ended
     }
   };
   tell('SIGTERM');
-  setTimeout(() => tell('SIGKILL'), END_MS);
+  for (let waitedMs = 0; waitedMs < END_MS && tell(0); waitedMs += LOOK_MS) await sleep(LOOK_MS);
+  tell('SIGKILL');
 }
