@@ -274,6 +274,29 @@ function killedAfter(fileSystem: MemoryFileSystem, changes: number): FileSystem 
 }
 
 describe('a copy into a volume', () => {
+  it('is not published when one that writes through a mount has taken its place', async () => {
+    const fileSystem = new MemoryFileSystem();
+    const place = volumePlace(fileSystem);
+    const making = await place.begin({ name: 'd' });
+    await fill(making);
+    const [name = ''] = await place.names();
+    const taken = { parent: ROOT, name: LEFTOVER };
+    await fileSystem.rename({ parent: ROOT, name }, taken, 'noreplace', CONTEXT);
+    await expect(making.publish()).rejects.toThrow('another copy');
+  });
+
+  it('takes the name from a place before it removes anything in it', async () => {
+    // Its maker may live: the lock of one that writes through a mount is known to its kernel only.
+    const fileSystem = new MemoryFileSystem();
+    const place = volumePlace(fileSystem);
+    await place.makeDirectory(LEFTOVER);
+    const { node } = await fileSystem.lookup(ROOT, LEFTOVER, CONTEXT);
+    const file = { kind: 'file', mode: 0o644, rdev: 0, target: '', exclusive: true } as const;
+    await fileSystem.create(node, 'f', file, CONTEXT);
+    await rejection(volumePlace(killedAfter(fileSystem, 1)).begin({ name: 'd' }));
+    expect(await place.names()).not.toContain(LEFTOVER);
+  });
+
   it.each([false, true])(
     'is there whole or not at all, wherever it is killed',
     async (overwrite) => {

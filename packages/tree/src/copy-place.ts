@@ -14,7 +14,9 @@ export interface CopyTarget {
 
 /**
  * A hidden directory beside the name that the copy is to get. Who dies while building leaves it; it
- * is removed by the next who makes a place in the same directory.
+ * is removed by the next who makes a place in the same directory. That one does not see every lock: in a
+ * mount, the flock of a directory holds on its own host only. So it renames a place before it removes
+ * anything in it, and a place that has lost its name is not published.
  */
 export interface CopyPlace {
   /** Its root takes the one entry with the name of the target, and no attributes. */
@@ -54,4 +56,12 @@ export const PLACE_ATTEMPTS_MAX = 5;
 /** Thrown when each of the attempts failed. */
 export function noPlace(): HoldfastError {
   return new HoldfastError('CONFLICT', 'others make and remove copies here; try again');
+}
+
+/** Thrown when a place has lost its name: files may be missing in it. */
+export function placeTaken(): HoldfastError {
+  return new HoldfastError(
+    'CONFLICT',
+    'another copy into this directory took this one for abandoned, and removed it; try again',
+  );
 }

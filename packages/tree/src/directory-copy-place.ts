@@ -24,6 +24,7 @@ import {
   checkTarget,
   noPlace,
   PLACE_ATTEMPTS_MAX,
+  placeTaken,
 } from './copy-place.ts';
 import { DirectorySink } from './directory-sink.ts';
 import { refuseMounts, removeIfEmpty } from './mount-points.ts';
@@ -154,7 +155,9 @@ export class DirectoryCopyPlace implements CopyPlace {
       // Before it has its name: a power cut must not leave the name with half of the bytes.
       await syncFileSystem(this.#stage.handle.fd);
       const { name } = this.#target;
-      if (checkTarget(this.#target, await kindOf(this.#parent, name))) await this.#exchange();
+      const isThere = checkTarget(this.#target, await kindOf(this.#parent, name));
+      if ((await kindOf(this.#parent, this.#stage.name)) !== true) throw placeTaken();
+      if (isThere) await this.#exchange();
       else await this.#move();
       await this.#parent.sync();
     });
@@ -228,7 +231,10 @@ async function removeAbandoned(parent: FileHandle): Promise<void> {
   for (const name of found) {
     const handle = await openIfThere(parent, name);
     try {
-      if (handle !== undefined && lockAlone(handle.fd)) await removeEntry(parent, name);
+      if (handle === undefined || !lockAlone(handle.fd)) continue;
+      const taken = copyName(randomBytes(COPY_ID_BYTES).toString('hex'));
+      await rename(at(parent, name), at(parent, taken));
+      await removeEntry(parent, taken);
     } catch (error) {
       // Somebody else has removed it, or it stays for as long as something is mounted in it.
       const code = systemCodeOf(error);

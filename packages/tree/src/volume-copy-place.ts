@@ -13,6 +13,7 @@ import {
   checkTarget,
   noPlace,
   PLACE_ATTEMPTS_MAX,
+  placeTaken,
 } from './copy-place.ts';
 import { StageFiles, type StageSessions } from './stage-files.ts';
 import { COPY_ID_BYTES, copyName, isCopyName } from './stage-names.ts';
@@ -58,6 +59,7 @@ export class VolumeCopyPlace implements CopyPlace {
     const { fileSystem, root } = this.#files;
     const { name } = this.#target;
     const isThere = checkTarget(this.#target, await kindOf(this.#files, name));
+    if ((await kindOf(this.#files, this.#stage.name)) !== true) throw placeTaken();
     await fileSystem.rename(
       { parent: this.#stage.node, name },
       { parent: root, name },
@@ -110,7 +112,12 @@ async function removeAbandoned(files: StageFiles): Promise<void> {
     if (isCopyName(entry.name) && entry.attributes.kind === 'directory') found.push(entry);
   for (const entry of found) {
     try {
-      if (await files.lock(entry.node)) await files.remove(files.root, entry);
+      if (!(await files.lock(entry.node))) continue;
+      const { fileSystem, root: parent } = files;
+      const name = copyName(randomBytes(COPY_ID_BYTES).toString('hex'));
+      const from = { parent, name: entry.name };
+      await fileSystem.rename(from, { parent, name }, 'noreplace', files.context());
+      await files.remove(parent, { ...entry, name });
     } catch (error) {
       if (!isGoneError(error)) throw error; // somebody else has removed it
     }
