@@ -87,4 +87,23 @@ describe('the credential chain', () => {
     expect(await source()).toMatchObject({ expiresMs });
     expect(asked).toBe(2);
   });
+
+  it.each([
+    ['machine', 'AWS_EC2_METADATA_SERVICE_ENDPOINT'],
+    ['container', 'AWS_CONTAINER_CREDENTIALS_FULL_URI'],
+  ])("goes on with what is still valid while the %s's service is away", async (_, variable) => {
+    let nowMs = expiresMs - 3_600_000;
+    const env = {
+      AWS_SHARED_CREDENTIALS_FILE: join(root, 'none'),
+      AWS_CONTAINER_AUTHORIZATION_TOKEN: 'letmein',
+      [variable]: `${base}/container`,
+    };
+    const source = credentialChain(env, () => nowMs);
+    const first = await source();
+    env[variable] = 'http://127.0.0.1:1';
+    nowMs = expiresMs - 4 * 60_000;
+    expect(await source()).toEqual(first);
+    nowMs = expiresMs;
+    await expect(source()).rejects.toBeInstanceOf(Error);
+  });
 });

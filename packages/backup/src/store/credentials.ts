@@ -120,7 +120,8 @@ async function fromMachine(http: HttpClient, env: Environment): Promise<S3Creden
 
 /**
  * The chain: AWS_* variables, the shared file and profile, the container's service, the machine's.
- * Asks again shortly before what it got expires. BAD_CONFIG when nobody knows any.
+ * Asks again shortly before what it got expires, and goes on with that until then if nobody answers.
+ * BAD_CONFIG when nobody knows any.
  */
 export function credentialChain(
   env: Environment = process.env,
@@ -134,12 +135,17 @@ export function credentialChain(
     )
       return known;
     const http = new HttpClient({ idleMs: METADATA_IDLE_MS, connectionsMax: 1 });
+    const stillValid = (): S3Credentials | undefined =>
+      (known?.expiresMs ?? 0) > nowMs() ? known : undefined;
     try {
       known =
         fromEnvironment(env) ??
         (await fromFile(env)) ??
         (await fromContainer(http, env)) ??
-        (await fromMachine(http, env));
+        (await fromMachine(http, env)) ??
+        stillValid();
+    } catch (error) {
+      if (stillValid() === undefined) throw error;
     } finally {
       http.close();
     }
