@@ -24,6 +24,16 @@ describe('OpenHandles', () => {
     age,
   });
 
+  it('tells the next daemon of files that become void while this one hands over', () => {
+    const first = new OpenHandles(path);
+    first.opened(4, file(7, true));
+    first.close();
+    first.voidAll(volume, 'session-ended');
+    const second = new OpenHandles(path);
+    second.close();
+    expect([second.isVoid(4), second.generation(file(7).node)]).toEqual([true, 1]);
+  });
+
   it('knows after a restart what was open', () => {
     const first = new OpenHandles(path);
     first.opened(4, file(7));

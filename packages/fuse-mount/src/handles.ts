@@ -152,7 +152,10 @@ export class OpenHandles {
     this.#journal?.append(openLine(handle, file));
   }
 
-  /** All that is open in a volume becomes void; on return a killed daemon's successor will know it. */
+  /**
+   * All that is open in a volume becomes void; on return a killed daemon's successor will know it. Also after {@link close}: a
+   * daemon that hands over still talks to the shards, and they tell of a session's end or a rollback only once.
+   */
   voidAll(volume: VolumeNumber, why: WhyVoid): void {
     const age = this.age(volume);
     const open = [...this.#files.values()].filter((file) => {
@@ -162,10 +165,10 @@ export class OpenHandles {
     const replaced = why === 'rollback' ? [] : open;
     for (const key of new Set(replaced.map(({ node }) => keyOf(node)))) {
       this.#generations.set(key, age + 1);
-      this.#journal?.append(`~${key} ${age + 1}`);
+      this.#journal?.appendEvenIfClosed(`~${key} ${age + 1}`);
     }
     this.#ages.set(volume, age + 1);
-    this.#journal?.append(`!${volume} ${age + 1}`);
+    this.#journal?.appendEvenIfClosed(`!${volume} ${age + 1}`);
     this.#findVoidPages();
     if (open.length > 0) this.#onVoid();
   }

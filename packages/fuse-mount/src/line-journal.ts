@@ -1,6 +1,8 @@
 /** A file of lines that outlives a killed process. */
 import {
+  appendFileSync,
   closeSync,
+  existsSync,
   openSync,
   readFileSync,
   renameSync,
@@ -64,6 +66,16 @@ export class LineJournal {
       this.#isBehind = !hadRoom(
         () => writeSync(Number(this.#descriptor), `${line}\n`) > line.length,
       );
+  }
+
+  /** As {@link append}, but also after {@link close}: for what no request would tell the successor again. */
+  appendEvenIfClosed(line: string): void {
+    if (this.#descriptor !== undefined) this.append(line);
+    else if (!this.#isBehind && existsSync(this.#path))
+      this.#isBehind = !hadRoom(() => {
+        appendFileSync(this.#path, `${line}\n`);
+        return true;
+      });
   }
 
   /** Adds a line that takes an earlier one back. */
