@@ -11,10 +11,11 @@ import {
 import koffi from 'koffi';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { PollReadiness, watch } from './device/readiness.ts';
+import { VolumeFences } from './fences.ts';
 import { OPCODE } from './kernel/abi.ts';
 import { LOCK_IS_FLOCK, WRITE_FLAG } from './kernel/flags.ts';
 import { MOUNT_LIMITS } from './limits.ts';
-import { MountServer } from './mount-server.ts';
+import { MountServer, type MountServerOptions } from './mount-server.ts';
 
 const libc = koffi.load(null);
 const socketpair = libc.func('int socketpair(int domain, int type, int protocol, void *pair)');
@@ -136,7 +137,7 @@ describe.each([
     kernel.close();
   });
 
-  function start(fileSystem: FileSystem, state: { stateDirectory?: string }): void {
+  function start(fileSystem: FileSystem, state: Partial<MountServerOptions>): void {
     server = MountServer.start({
       ...state,
       descriptor: kernel.daemonEnd,
@@ -166,6 +167,28 @@ describe.each([
     });
     await expect.poll(() => resumed).toHaveBeenCalledOnce();
   });
+
+  it.each(['open', 'create'] as const)(
+    'leave nothing open when an earlier daemon has done the %s, and the next one refuses it',
+    async (op) => {
+      const stateDirectory = mkdtempSync(join(tmpdir(), 'holdfast-dispatcher-'));
+      onTestFinished(() => rmSync(stateDirectory, { recursive: true }));
+      const node = { volume: 1, ino: 1 } as NodeReference;
+      const made = { node, attributes: ATTRIBUTES, validMs: 0, created: true };
+      const fileSystem = everyMethod(async () => made);
+      await serve(fileSystem, { stateDirectory });
+      const body = Buffer.concat([Buffer.alloc(16), Buffer.from('name\0')]);
+      kernel.send(request(OPCODE[op], 4n, body));
+      await expect.poll(() => kernel.receive()).toMatchObject([{ errno: 0 }]);
+      await server.stop();
+      const fences = new VolumeFences(join(stateDirectory, 'volumes'));
+      fences.raise(node.volume);
+      start(fileSystem, { stateDirectory, fences });
+      kernel.send(request(OPCODE[op], 2n ** 63n + 4n, body));
+      await expect.poll(() => kernel.receive().at(-1)?.errno).toBe(ERRNO['ESTALE']);
+      expect(server.openFiles).toBe(0);
+    },
+  );
 
   const silent: readonly number[] = [OPCODE.forget, OPCODE.batchForget, OPCODE.interrupt];
   const answered = [...Object.values(OPCODE), 47, 53, 99].filter(

@@ -49,6 +49,7 @@ export class Dispatcher implements ChannelListener {
   readonly #onInit: (body: InitRequest, header: RequestHeader) => Reply;
   readonly #onRead: (header: RequestHeader, oldest: number) => void;
   readonly #onAnswered: (requestId: number) => void;
+  readonly #onFailing: (requestId: number) => void;
   readonly #onEnd: (error: HoldfastError | undefined) => void;
   readonly #inFlight = new Map<number, PendingRequest>();
   readonly #admission = new Admission((admitted) => this.#start(admitted));
@@ -73,6 +74,8 @@ export class Dispatcher implements ChannelListener {
     readonly onRead: (header: RequestHeader, oldest: number) => void;
     /** Told when the answer of a request has left, with each id under which it changed something. */
     readonly onAnswered: (requestId: number) => void;
+    /** Told before a request is answered with an error. */
+    readonly onFailing: (requestId: number) => void;
     readonly onEnd: (error: HoldfastError | undefined) => void;
   }) {
     this.#channel = options.channel;
@@ -83,6 +86,7 @@ export class Dispatcher implements ChannelListener {
     this.#onInit = options.onInit;
     this.#onRead = options.onRead;
     this.#onAnswered = options.onAnswered;
+    this.#onFailing = options.onFailing;
     this.#onEnd = options.onEnd;
   }
 
@@ -284,6 +288,7 @@ export class Dispatcher implements ChannelListener {
       this.#observer.onProblem?.('request.failed', { op: request.op, errno, error });
     }
     if (request.isAnswered) return; // thrown after the reply: reported above, but not to the caller
+    this.#onFailing(request.requestId);
     this.#finish(request, errno);
     this.#channel.replyError(request, errno);
     for (const id of request.steps) this.#onAnswered(id);

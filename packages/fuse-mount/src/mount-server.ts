@@ -170,6 +170,7 @@ export class MountServer {
         this.#lost?.read(requestId, oldest);
       },
       onAnswered: (id) => options.fileSystem.answered(id),
+      onFailing: (id) => this.#undoOpen(id),
       onEnd: (error) => {
         this.#closeFiles();
         if (error === undefined) this.#ending.resolve();
@@ -323,7 +324,10 @@ export class MountServer {
       watermark: this.#watermark,
       isRestart,
       isInFlight: (id) => this.#dispatcher.isInFlight(id),
-      onLost: (id) => this.#forgetLost(id),
+      onLost: (requestId) => {
+        this.#options.observer.onProblem?.('request.lost', { requestId });
+        this.#undoOpen(requestId);
+      },
     });
   }
 
@@ -366,14 +370,14 @@ export class MountServer {
     );
   }
 
-  /** An open that was done but never answered is open to nobody. */
-  #forgetLost(requestId: number): void {
+  /** An open that an earlier daemon has done, and that ends in an error, is open to nobody: no RELEASE will come. */
+  #undoOpen(requestId: number): void {
     const { fileSystem, observer } = this.#options;
-    observer.onProblem?.('request.lost', { requestId });
     const file = this.#handles.get(requestId);
     const open = file ?? this.#handles.directory(requestId);
     if (open === undefined) return;
     this.#handles.closed(requestId);
+    if (!this.#handles.isOpen(open.node)) this.#mappedPages.closed(open.node);
     fileSystem.release(open.node, { write: file?.write === true }).catch((error: unknown) => {
       observer.onProblem?.('release.failed', { error });
     });
