@@ -48,6 +48,7 @@ export const FILE_HANDLERS: HandlerTable<Files> = {
       await close(handle, state);
       throw error;
     }
+    if (handles.isVoid(handle)) return refuseVoidOpen(handle, state);
     return encodeOpen(handle, replyFlagsOf(handle, state));
   },
 
@@ -73,6 +74,7 @@ export const FILE_HANDLERS: HandlerTable<Files> = {
         ...wayOf(isPaged, openFlags, request, state),
       });
     }
+    if (handles.isVoid(handle)) return refuseVoidOpen(handle, state);
     answer = unlessDropped(answer);
     if (answer.created) state.ownerRights.settled(answer, request);
     state.movedDirectories.told({ parent: request.node, name }, answer);
@@ -222,6 +224,12 @@ async function close(handle: number, state: MountState): Promise<void> {
     mappedPages.closed(file.node);
     state.unlockedStores.closed(file.node);
   }
+}
+
+/** The file became void while it was being opened. At ESTALE the kernel looks the name up again, and opens what it finds. */
+async function refuseVoidOpen(handle: number, state: MountState): Promise<never> {
+  await close(handle, state);
+  throw new HoldfastError('ESTALE', 'the file has to be opened again');
 }
 
 /**
