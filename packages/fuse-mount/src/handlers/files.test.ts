@@ -2,10 +2,12 @@ import { HoldfastError, type NodeReference } from '@holdfast/protocol';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { RingPollers } from '../device/async-callers.ts';
 import { OpenHandles } from '../handles.ts';
+import { OPEN_FLAG } from '../kernel/flags.ts';
 import { MappedPages } from '../mapped-pages.ts';
 import { OwnerRights } from '../owner-rights.ts';
 import { PendingRequest } from '../pending-request.ts';
 import { UnlockedStores } from '../unlocked-stores.ts';
+import { WriteOrder } from '../write-order.ts';
 import { FILE_HANDLERS } from './files.ts';
 import type { MountState } from './handler.ts';
 
@@ -74,3 +76,19 @@ it.each(['open', 'create'] as const)(
     expect(release).toHaveBeenCalledOnce();
   },
 );
+
+it('leaves nothing open when the pages of a file cannot be dropped after O_TRUNC', async () => {
+  const release = vi.fn<() => Promise<void>>();
+  const state = {
+    fileSystem: { open: async () => ({ isAlone: false }), release },
+    handles: new OpenHandles(),
+    hasDirectIo: true,
+    writeOrder: new WriteOrder({ dropPages: () => Promise.reject(new HoldfastError('NO_QUORUM')) }),
+  } as unknown as MountState;
+  const request = new PendingRequest({ node, requestId: 2, pid: 0 } as never, 'open', 0);
+  const body = { op: 'open', openFlags: OPEN_FLAG.truncate, killPrivileges: false } as const;
+  await expect(FILE_HANDLERS.open(body, request, state)).rejects.toMatchObject({
+    code: 'NO_QUORUM',
+  });
+  expect(release).toHaveBeenCalledOnce();
+});

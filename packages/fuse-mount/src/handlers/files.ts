@@ -203,7 +203,18 @@ async function open(
   const { openFlags, ...options } = how;
   const act = (): Promise<Opened> => fileSystem.open(node, options, context);
   if (options.truncate) {
-    await writeOrder.write(node, act, () => passingTheCache(WHOLE_FILE, state));
+    let isCounted = false;
+    const changed = (): ByteSpan => {
+      isCounted = true;
+      return passingTheCache(WHOLE_FILE, state);
+    };
+    try {
+      await writeOrder.write(node, act, changed);
+    } catch (error) {
+      // Only the drop of pages has failed, and no RELEASE will come.
+      if (isCounted) await fileSystem.release(node, { write: options.write });
+      throw error;
+    }
     if (options.killPrivileges) invalidator.privilegesDropped(node);
     return false;
   }
