@@ -31,6 +31,8 @@ export interface RequestContext {
    * to be followed by {@link FileSystem.answered}. 0: the request will never be repeated.
    */
   readonly requestId: number;
+  /** An earlier mount daemon may have carried it out. For changes that do not go by {@link requestId}. */
+  readonly isResent?: boolean | undefined;
   /** See OwnerOperation.asOwner. */
   readonly asOwner?: number | undefined;
   /** For a listing: the caller can do without the attributes of held entries. See {@link ListedEntry.isHeld}. */

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import {
   ACL_BIT,
   ACL_XATTR,
+  HoldfastError,
   type InodeNumber,
   type LockRequest,
   type NodeReference,
@@ -163,5 +164,35 @@ describe('a delegation', () => {
     await fileSystem.releaseLocks(ROOT, 'posix', '1');
     await fileSystem.space(ROOT, CONTEXT);
     expect(asked).toEqual(['set-lock', 'test-lock', 'release-locks', 'space']);
+  });
+});
+
+describe('a request that the kernel sends again, after a killed daemon has done it,', () => {
+  const list = { volume: ROOT_VOLUME, ino: ROOT_INODE };
+  const again = { ...CONTEXT, isResent: true };
+
+  it('has made its volume, unless that is another one', async () => {
+    const { fileSystem, volumes } = bench();
+    const options = {
+      kind: 'directory',
+      mode: 0o755,
+      rdev: 0,
+      target: '',
+      exclusive: true,
+    } as const;
+    const make = (context: RequestContext) => fileSystem.create(list, 'v', options, context);
+    Object.assign(volumes, { get: volumes.byName, create: volumes.byName });
+    await expect(make(CONTEXT)).rejects.toMatchObject({ code: 'EEXIST' });
+    expect(await make(again)).toMatchObject({ node: ROOT });
+    Object.assign(volumes, { create: () => Promise.reject(new HoldfastError('CONFLICT')) });
+    await expect(make(again)).rejects.toMatchObject({ code: 'EEXIST' });
+  });
+
+  it('has removed its volume', async () => {
+    const { fileSystem, volumes } = bench();
+    volumes.byName = () => Promise.reject(new HoldfastError('ENOENT'));
+    const remove = (context: RequestContext) => fileSystem.removeDirectory(list, 'v', context);
+    await expect(remove(CONTEXT)).rejects.toMatchObject({ code: 'ENOENT' });
+    await expect(remove(again)).resolves.toBeUndefined();
   });
 });

@@ -191,10 +191,8 @@ export class ClusterFileSystem implements FileSystem {
     name: string,
     context: RequestContext,
   ): Promise<void> {
-    if (isRoot(parent)) {
-      const { node } = await this.#list.lookup(name, context);
-      return this.#metadata.removing(node.volume, () => this.#list.remove(name));
-    }
+    if (isRoot(parent))
+      return this.#list.remove(name, context, (...how) => this.#metadata.removing(...how));
     const answer = await this.#change(parent, { op: 'rmdir', parent: parent.ino, name }, context);
     this.#orphaned(parent.volume, answer);
   }

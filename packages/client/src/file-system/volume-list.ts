@@ -1,6 +1,7 @@
 /** The root of the namespace, in which each directory is a volume. */
 import {
   type Attributes,
+  codeOf,
   HoldfastError,
   isGoneError,
   LIMITS,
@@ -105,14 +106,32 @@ export class VolumeList {
   /** mkdir: a volume with the default policy and the caller as its owner. EEXIST. */
   async make(name: string, mode: number, context: RequestContext): Promise<NodeAnswer> {
     const text = fileNameToText(name);
-    if ((await this.#volumes.get(text, context.signal)) !== undefined)
-      throw new HoldfastError('EEXIST');
+    const isThere = (await this.#volumes.get(text, context.signal)) !== undefined;
+    if (isThere && context.isResent !== true) throw new HoldfastError('EEXIST');
     const policy = { mode: mode & 0o7777, uid: context.uid, gid: context.gid };
-    return this.#lookAtRoot(await this.#volumes.create(text, policy), context);
+    // The kernel had found the name free. So a volume with just this policy counts as made by an earlier daemon.
+    const volume = await this.#volumes.create(text, policy).catch((error: unknown) => {
+      throw isThere && codeOf(error) === 'CONFLICT' ? new HoldfastError('EEXIST') : error;
+    });
+    return this.#lookAtRoot(volume, context);
   }
 
-  /** rmdir: removes an empty volume that no engine has attached. */
-  async remove(name: string): Promise<void> {
+  /** rmdir: removes an empty volume that no engine has attached. `around` runs that. */
+  async remove(
+    name: string,
+    context: RequestContext,
+    around: (volume: VolumeNumber, remove: () => Promise<void>) => Promise<void>,
+  ): Promise<void> {
+    try {
+      const { node } = await this.lookup(name, context);
+      await around(node.volume, () => this.#remove(name));
+    } catch (error) {
+      // The kernel had found the name, so an earlier daemon has removed it.
+      if (context.isResent !== true || codeOf(error) !== 'ENOENT') throw error;
+    }
+  }
+
+  async #remove(name: string): Promise<void> {
     try {
       await this.#volumes.remove(fileNameToText(name), { force: false });
     } catch (error) {
