@@ -268,6 +268,27 @@ it('tells a session again of the orphans that it has not released: its release m
   expect(await noticesAfter(ANNOUNCE_MS)).toEqual([]);
 });
 
+it('tells of many orphans in several notices, since a message is bounded', async () => {
+  const { leases, run } = leader();
+  const volume = 3 as VolumeNumber;
+  const file = { parent: ROOT_INODE, name: 'f' };
+  const owner = { mode: 0o755, uid: 0, gid: 0 };
+  const made = { ...file, ...owner, kind: 'file', rdev: 0, target: '', exclusive: true } as const;
+  const quota = { quotaBytes: 0, quotaInodes: 0 };
+  leases.lead();
+  run(A, OPEN);
+  run(INTERNAL_SESSION, { op: 'init-volume', name: 'v', ...owner, ...quota }, volume);
+  for (let count = 0; count <= LIMITS.batchStepsMax; count++) {
+    run(INTERNAL_SESSION, { op: 'create', ...made }, volume);
+    run(INTERNAL_SESSION, { op: 'unlink', ...file }, volume);
+  }
+  await new Promise(setImmediate);
+  const heard = channel();
+  await leases.heard(A, heard, ALONE);
+  const notices = heard.notices as { notice: { inos: unknown[] } }[];
+  expect(notices.map(({ notice }) => notice.inos.length)).toEqual([LIMITS.batchStepsMax, 1]);
+});
+
 describe('a session that speaks again while it is being ended', () => {
   /** It has intent logs, and its lease has just run out. */
   async function silent(propose: ReplayOptions['propose'], take: TakeIntents = async () => []) {

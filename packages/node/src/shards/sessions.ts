@@ -195,8 +195,13 @@ export class SessionLeases {
       byVolume.set(volume, inos);
       inos.push(ino);
     }
-    for (const [volume, inos] of byVolume)
-      this.notify(session, { notice: 'orphans', volume, inos });
+    // The other end takes a message that is too long for damage, and ends the connection.
+    for (const [volume, all] of byVolume) {
+      for (let at = 0; at < all.length; at += LIMITS.batchStepsMax) {
+        const inos = all.slice(at, at + LIMITS.batchStepsMax);
+        this.notify(session, { notice: 'orphans', volume, inos });
+      }
+    }
   }
 
   /** Tells a session something; lost when it is not connected. */
