@@ -65,6 +65,13 @@ describe('questions to sessions', () => {
     expect(await answer).toBe('used');
   });
 
+  it('are not asked for who has given up before', async () => {
+    const { asked, outcome } = leader();
+    const answer = outcome(A, AbortSignal.abort());
+    expect(asked).toEqual([]);
+    expect(await answer).toBe('EINTR');
+  });
+
   it('end with leadership, and with who asked', async () => {
     const { questions, outcome } = leader();
     const caller = new AbortController();

@@ -44,6 +44,7 @@ export class SessionQuestions {
     about: Unnumbered<SessionNotice>,
     signal: AbortSignal | undefined,
   ): Promise<boolean> {
+    if (signal?.aborted === true) throw new HoldfastError('EINTR');
     // Other leaders may have asked as well, and an answer to them may come here.
     const question = randomUUID();
     const { promise, resolve, reject } = Promise.withResolvers<boolean>();
