@@ -189,7 +189,7 @@ describe('a host that was cut off', () => {
     const mount = mounts[2];
     await Promise.all(probes.splice(0).map((one) => one.close()));
     await mount.stopMount();
-    await mount.startMount('--volumes', join(cluster.root, 'volumes'));
+    await mount.startMount('--volumes', join(cluster.root, 'fenced', 'volumes'));
     await Promise.all([cluster.volume('lost'), cluster.volume('whole')]);
     const [lost, whole] = [at(2, 'lost', 'f'), at(2, 'whole', 'f')];
     await until('both volumes are held, and all is sent', async () => {
@@ -213,7 +213,7 @@ describe('a host that was cut off', () => {
     expect(await codeOf(fs.writeFile(at(2, 'lost', 'next'), ''))).toMatch(VOID);
     await fs.writeFile(at(2, 'whole', 'next'), '');
     // As the volume driver does. Who opens the file or its directory again, to sync it, hears of the loss once.
-    await fs.rm(join(cluster.root, 'volumes.fences'), { recursive: true });
+    await fs.rm(join(cluster.root, 'fenced', 'volumes.fences'), { recursive: true });
     const codes: string[] = [];
     for (const path of [lost, at(2, 'lost')]) {
       await using file = await fs.open(path);

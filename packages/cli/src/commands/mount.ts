@@ -1,6 +1,12 @@
+import { dirname } from 'node:path';
 import { becomeKeeper, endKeeper, guardMount, startKeeper } from '@holdfast/host/mounts/keeper';
-import { checkCanMount, keeperArguments, mountPoint } from '@holdfast/host/mounts/mount-point';
-import { canonicalPath } from '@holdfast/host/mounts/mount-target';
+import {
+  checkCanMount,
+  keeperArguments,
+  mountPoint,
+  volumesDirectory,
+} from '@holdfast/host/mounts/mount-point';
+import { canonicalPath, checkVolumesTarget } from '@holdfast/host/mounts/mount-target';
 import { type Command, Option } from 'commander';
 import { contextOf } from '../context.ts';
 import { checkListen, parseListen } from '../listen-address.ts';
@@ -46,12 +52,16 @@ export function addMount(program: Command): void {
       const { dataDirectory, output } = contextOf(command);
       const mount = mountPoint(path ?? '/mnt/cluster');
       await checkCanMount(mount, dataDirectory);
+      const volumes = options.volumes === undefined ? undefined : canonicalPath(options.volumes);
+      // Our own directory may have been made by Docker, for everyone.
+      if (volumes !== undefined && dirname(volumes) !== canonicalPath(volumesDirectory()))
+        checkVolumesTarget(volumes);
       if (options.metrics !== undefined) await checkListen('--metrics', options.metrics);
       if (options.guard === true) await guardMount(mount);
       const args = keeperArguments(mount, {
         dataDirectory,
         users: options.users,
-        ...(options.volumes === undefined ? {} : { volumes: canonicalPath(options.volumes) }),
+        ...(volumes === undefined ? {} : { volumes }),
         ...(options.wait === undefined ? {} : { waitMs: options.wait }),
         ...(options.metrics === undefined ? {} : { metrics: options.metrics }),
       });

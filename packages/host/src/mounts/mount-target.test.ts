@@ -1,9 +1,23 @@
-import { existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { stateName } from './mount-point.ts';
-import { canonicalPath, isMounted, mountedHere, prepareMountTarget } from './mount-target.ts';
+import {
+  canonicalPath,
+  checkVolumesTarget,
+  isMounted,
+  mountedHere,
+  prepareMountTarget,
+} from './mount-target.ts';
 
 let folder: string;
 let data: string;
@@ -77,4 +91,16 @@ it('gives no two mounts one state directory', () => {
   expect(new Set(names).size).toBe(paths.length);
   expect(names[0]).toBe('mnt_cluster');
   for (const name of names) expect(name).toMatch(/^[A-Za-z0-9._%~-]{1,255}$/);
+});
+
+it('shows volumes to containers only in a directory whose closing locks nobody out', () => {
+  const path = join(folder, 'volumes');
+  expect(() => checkVolumesTarget('/volumes')).toThrow(/only root could enter/);
+  chmodSync(folder, 0o755);
+  expect(() => checkVolumesTarget(path)).toThrow(/only root could enter/);
+  checkVolumesTarget(join(folder, 'new', 'volumes'));
+  mkdirSync(join(data, 'volumes'));
+  checkVolumesTarget(join(data, 'volumes'));
+  chmodSync(folder, 0o700);
+  checkVolumesTarget(path);
 });

@@ -98,6 +98,19 @@ export function prepareMountTarget(
     );
 }
 
+/** The mount daemon closes the parent of `--volumes` to all but root. Throws BAD_REQUEST when that would lock them out of other things. */
+export function checkVolumesTarget(path: string): void {
+  const parent = dirname(path);
+  const { mode = 0 } = statSync(parent, { throwIfNoEntry: false }) ?? {};
+  if ((mode & 0o077) === 0) return;
+  const own = [basename(path), `${basename(path)}.fences`];
+  const other = readdirSync(parent).find((name) => !own.includes(name));
+  if (other === undefined) return;
+  throw bad(
+    `with --volumes ${path} only root could enter ${parent}, which also has '${other}'; name a path in a directory of its own, such as ${join(path, 'all')}`,
+  );
+}
+
 function makeDirectory(path: string): void {
   try {
     if (statSync(path, { throwIfNoEntry: false }) !== undefined) return;
