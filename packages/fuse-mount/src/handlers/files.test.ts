@@ -44,38 +44,51 @@ it('leaves nothing open when an open fails because stored pages cannot be writte
   expect(release).toHaveBeenCalledOnce();
 });
 
+/** Begins an open during which the volume becomes void. */
+function openWhileVoided(op: 'open' | 'create', openFlags: number) {
+  const handles = new OpenHandles();
+  const mappedPages = new MappedPages({ directory: undefined } as never);
+  const openedForPages = vi.spyOn(mappedPages, 'openedForPages');
+  const release = vi.fn<() => Promise<void>>();
+  const open = async () => {
+    handles.voidAll(node.volume, 'rollback');
+    return { isAlone: true };
+  };
+  const times = { atimeNs: 0n, mtimeNs: 0n, ctimeNs: 0n };
+  const sizes = { nlink: 1, size: 0, allocatedBytes: 0, rdev: 0 };
+  const attributes = { ino: 5, kind: 'file', mode: 0o644, uid: 0, gid: 0, ...sizes, ...times };
+  const create = async () => ({ node, attributes, validMs: 0, created: true });
+  const state = {
+    fileSystem: { create, open, release },
+    handles,
+    mappedPages,
+    hasDirectIo: true,
+    invalidator: { watchDrops: () => (answer: unknown) => answer, nameAnswered: () => {} },
+    movedDirectories: { told: () => {} },
+    ownerRights: new OwnerRights(),
+  } as unknown as MountState;
+  const request = new PendingRequest({ node, requestId: 2, pid: 0 } as never, op, 0);
+  const body = { name: 'f', mode: 0o644, umask: 0, openFlags, killPrivileges: false };
+  const reply = FILE_HANDLERS[op](body as never, request, state);
+  return { reply, handles, release, openedForPages };
+}
+
 it.each(['open', 'create'] as const)(
   'refuses %s during which the volume becomes void, so that the kernel tries again',
   async (op) => {
-    const handles = new OpenHandles();
-    const mappedPages = new MappedPages({ directory: undefined } as never);
-    const release = vi.fn<() => Promise<void>>();
-    const open = async () => {
-      handles.voidAll(node.volume, 'rollback');
-      return { isAlone: true };
-    };
-    const times = { atimeNs: 0n, mtimeNs: 0n, ctimeNs: 0n };
-    const sizes = { nlink: 1, size: 0, allocatedBytes: 0, rdev: 0 };
-    const attributes = { ino: 5, kind: 'file', mode: 0o644, uid: 0, gid: 0, ...sizes, ...times };
-    const create = async () => ({ node, attributes, validMs: 0, created: true });
-    const state = {
-      fileSystem: { create, open, release },
-      handles,
-      mappedPages,
-      hasDirectIo: true,
-      invalidator: { watchDrops: () => (answer: unknown) => answer, nameAnswered: () => {} },
-      movedDirectories: { told: () => {} },
-      ownerRights: new OwnerRights(),
-    } as unknown as MountState;
-    const request = new PendingRequest({ node, requestId: 2, pid: 0 } as never, op, 0);
-    const body = { name: 'f', mode: 0o644, umask: 0, openFlags: 0, killPrivileges: false };
-    await expect(FILE_HANDLERS[op](body as never, request, state)).rejects.toMatchObject({
-      code: 'ESTALE',
-    });
+    const { reply, handles, release } = openWhileVoided(op, 0);
+    await expect(reply).rejects.toMatchObject({ code: 'ESTALE' });
     expect(handles.isOpen(node)).toBe(false);
     expect(release).toHaveBeenCalledOnce();
   },
 );
+
+it('tells a program that it has made a file with O_EXCL, though the volume became void meanwhile', async () => {
+  const { reply, handles, openedForPages } = openWhileVoided('create', OPEN_FLAG.exclusive);
+  await expect(reply).resolves.toBeDefined();
+  expect(handles.isVoid(2)).toBe(true);
+  expect(openedForPages).not.toHaveBeenCalled();
+});
 
 it('leaves nothing open when the pages of a file cannot be dropped after O_TRUNC', async () => {
   const release = vi.fn<() => Promise<void>>();

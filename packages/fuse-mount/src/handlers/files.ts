@@ -74,7 +74,8 @@ export const FILE_HANDLERS: HandlerTable<Files> = {
         ...wayOf(isPaged, openFlags, request, state),
       });
     }
-    if (handles.isVoid(handle)) return refuseVoidOpen(handle, state);
+    // With O_EXCL a second try would find this very file, and a lock file would stay with nobody to remove it.
+    if (handles.isVoid(handle) && !exclusive) return refuseVoidOpen(handle, state);
     answer = unlessDropped(answer);
     if (answer.created) state.ownerRights.settled(answer, request);
     state.movedDirectories.told({ parent: request.node, name }, answer);
@@ -268,6 +269,7 @@ function wayOf(
 
 /** How the kernel is told to read and write an open file. */
 function replyFlagsOf(handle: number, { handles, mappedPages }: MountState): number {
+  if (handles.isVoid(handle)) return OPEN_REPLY.directIo;
   const file = handles.get(handle);
   if (file?.isBuffered) return 0;
   if (file?.isPaged !== true) return OPEN_REPLY.directIo;
