@@ -32,6 +32,7 @@ it('trusts no delegation after a silence, though it was asked for while a sessio
     giveBack: async () => {},
     leave: async () => false,
     forget: async () => {},
+    sync: async () => {},
     trustedUntilMs: () => session.trustedUntilMs(SHARD),
     silences: () => session.silences(SHARD),
     nowMs: () => performance.now(),
