@@ -48,3 +48,8 @@ export function untold(output: Output): (error: unknown) => void {
     output.progress(`warning: the cluster could not be told of it (${why})`);
   };
 }
+
+/** For opening a repository: prints what it warns of. */
+export function warningTo(output: Output): { readonly warn: (text: string) => void } {
+  return { warn: (text) => output.progress(`warning: ${text}`) };
+}

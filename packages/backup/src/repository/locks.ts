@@ -3,7 +3,7 @@
  * A process refreshes its lock by writing a new file. A lock is stale, and is removed, when it was not
  * refreshed for 30 minutes, or when its process was on this host and is dead.
  */
-import { codeOf, HoldfastError } from '@holdfast/protocol';
+import { codeOf, describeFailure, HoldfastError } from '@holdfast/protocol';
 import type { StorageId } from '../format/ids.ts';
 import { countOf, fieldsOf, textOf } from '../format/json.ts';
 import { timeOf, timeText } from '../format/time.ts';
@@ -257,7 +257,11 @@ export class RepositoryLock {
       return await task(signal === undefined ? this.lost : AbortSignal.any([this.lost, signal]));
     } finally {
       // A lock that stays goes stale, like that of a process that was killed. The task's outcome stands.
-      await this.release().catch(() => {});
+      await this.release().catch((error: unknown) =>
+        this.#repository.surroundings.warn?.(
+          `the lock could not be removed from the repository (${describeFailure(error)}); it may hold up other work there for 30 minutes: see 'holdfast backup unlock --help'`,
+        ),
+      );
     }
   }
 

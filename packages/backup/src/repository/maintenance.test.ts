@@ -137,6 +137,15 @@ describe('locks', () => {
     await expect(failing).rejects.toThrow('damaged');
   });
 
+  it('that cannot be given back are warned of, with the reason and the way out', async () => {
+    const beforeDelete = () => Promise.reject(new HoldfastError('FORBIDDEN', 'no deleting'));
+    const said: string[] = [];
+    const own = quickSurroundings({ warn: (text) => void said.push(text) });
+    const kept = withStore(new WatchedStore(store, { beforeDelete }), own);
+    await (await RepositoryLock.acquire(kept, { exclusive: true })).during(async () => {});
+    expect(said).toEqual([expect.stringMatching(/no deleting.*backup unlock/)]);
+  });
+
   it('give way to one that was written at the same moment', async () => {
     const racing = quickSurroundings({
       sleep: async (ms, signal) => {

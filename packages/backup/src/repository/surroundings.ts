@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { hostname, userInfo } from 'node:os';
 import { setTimeout as delay } from 'node:timers/promises';
 
-/** Clock, random bytes and identity. */
+/** Clock, random bytes, identity, and where warnings go. */
 export interface Surroundings {
   readonly nowMs: () => number;
   readonly random: (bytes: number) => Uint8Array;
@@ -16,6 +16,8 @@ export interface Surroundings {
   readonly pid: number;
   /** Whether a process of this host lives: decides whether its lock is stale. */
   readonly isAlive: (pid: number) => boolean;
+  /** Told of a lock that stays although its task has ended. */
+  readonly warn?: ((text: string) => void) | undefined;
 }
 
 function isAlive(pid: number): boolean {

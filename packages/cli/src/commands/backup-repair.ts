@@ -4,6 +4,7 @@ import { openPlace, type PlaceOptions } from '@holdfast/volume-jobs/backup/repos
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
 import { withPlace } from '../place-options.ts';
+import { warningTo } from '../warnings.ts';
 
 interface RepairCommandOptions extends PlaceOptions {
   readonly readData?: boolean;
@@ -18,7 +19,7 @@ export function addRepair(repository: Command): void {
     .option('--read-data', 'also read every pack, to find and remove wrong bytes')
     .action(async (options: RepairCommandOptions, command: Command) => {
       const { dataDirectory, output } = contextOf(command);
-      const { repository } = await openPlace(options, dataDirectory);
+      const { repository } = await openPlace(options, dataDirectory, warningTo(output));
       const result = await repair(repository, {
         readData: options.readData === true,
         lockWaitMs: options.retryLock * 1_000,

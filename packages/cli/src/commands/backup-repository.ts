@@ -25,7 +25,7 @@ import { contextOf } from '../context.ts';
 import { table } from '../output.ts';
 import { withPlace } from '../place-options.ts';
 import { parseCount } from '../sizes.ts';
-import { Warnings } from '../warnings.ts';
+import { Warnings, warningTo } from '../warnings.ts';
 import { addRepair } from './backup-repair.ts';
 import { runLines } from './backup-schedule.ts';
 import { damaged } from './backup-work.ts';
@@ -74,7 +74,7 @@ function addCheck(repository: Command): void {
     .description('check that the repository can be reached and opened, and show who works in it')
     .action(async (options: PlaceOptions, command: Command) => {
       const { dataDirectory, output } = contextOf(command);
-      const { repository } = await openPlace(options, dataDirectory);
+      const { repository } = await openPlace(options, dataDirectory, warningTo(output));
       const locks = (await listLocks(repository)).map(({ timeNs, ...lock }) => ({
         ...lock,
         since: timeText(timeNs),

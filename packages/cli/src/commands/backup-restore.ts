@@ -30,6 +30,7 @@ import { type Command, Option } from 'commander';
 import { contextOf } from '../context.ts';
 import { withPlace } from '../place-options.ts';
 import { policyAsked, policyOption } from '../policy-options.ts';
+import { warningTo } from '../warnings.ts';
 import { collected } from './backup-keep.ts';
 import { ID_SHOWN, lockWait, type SharedReport, working } from './backup-work.ts';
 
@@ -114,7 +115,7 @@ async function restoreHere(
       'a restore works on this host and its cluster; leave out --host, or run it there',
     );
   checkFilter(options);
-  const { repository, place } = await openPlace(options, dataDirectory);
+  const { repository, place } = await openPlace(options, dataDirectory, warningTo(output));
   const clusterId = await ownClusterId(dataDirectory);
   const snapshot = await chooseBackup(repository, id, { volume: options.volume, clusterId });
   const work = { repository, place, snapshot, target, options };

@@ -16,7 +16,7 @@ import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
 import { withPlace } from '../place-options.ts';
 import { parseCount } from '../sizes.ts';
-import { untold } from '../warnings.ts';
+import { untold, warningTo } from '../warnings.ts';
 import { lockWait, working } from './backup-work.ts';
 
 /** Problems that are shown to people; --json has all. */
@@ -44,7 +44,7 @@ export function addVerify(backup: Command): void {
     .option('--read-data-subset <n/m>', 'the n-th of m parts: m runs read everything', parseSubset)
     .action(async (options: VerifyCommandOptions, command: Command) => {
       const { dataDirectory, output } = contextOf(command);
-      const { repository, place } = await openPlace(options, dataDirectory);
+      const { repository, place } = await openPlace(options, dataDirectory, warningTo(output));
       const result = await working(output, 'verify', options, (report) =>
         verify(repository, {
           readData: options.readData === true ? 'all' : (options.readDataSubset ?? 'none'),
@@ -110,7 +110,7 @@ export function addPrune(backup: Command): void {
     .option('-n, --dry-run', 'only say what would be given back')
     .action(async (options: PruneCommandOptions, command: Command) => {
       const { dataDirectory, output } = contextOf(command);
-      const { repository } = await openPlace(options, dataDirectory);
+      const { repository } = await openPlace(options, dataDirectory, warningTo(output));
       const result = await pruneRepository(repository, options);
       const { packsRemoved, packsRewritten, bytesFreed, bytesUnused } = result;
       const how = options.dryRun === true ? 'would be given back' : 'given back';
@@ -127,7 +127,7 @@ export function addUnlock(backup: Command): void {
     .option('--all', 'remove every lock; a backup or prune that still lives then fails')
     .action(async (options: PlaceOptions & { readonly all?: boolean }, command: Command) => {
       const { dataDirectory, output } = contextOf(command);
-      const { repository } = await openPlace(options, dataDirectory);
+      const { repository } = await openPlace(options, dataDirectory, warningTo(output));
       const removed = await removeLocks(repository, { all: options.all === true });
       const left = (await listLocks(repository)).length;
       output.result({ removed: removed.length, left }, () => [

@@ -25,7 +25,7 @@ import { between, type CommandOptions, withCommands } from '../command-options.t
 import { contextOf } from '../context.ts';
 import { table } from '../output.ts';
 import { withPlace } from '../place-options.ts';
-import { untold, Warnings } from '../warnings.ts';
+import { untold, Warnings, warningTo } from '../warnings.ts';
 import { addKeepOptions, collected, type KeepOptions, retentionOf, tagsOf } from './backup-keep.ts';
 import { addPeriod } from './backup-period.ts';
 import { addRepository } from './backup-repository.ts';
@@ -94,7 +94,7 @@ function addCreate(backup: Command): void {
           isForced: options.force ?? false,
           lockWaitMs: lockWait(options),
         };
-        const { repository, place } = await openPlace(options, dataDirectory);
+        const { repository, place } = await openPlace(options, dataDirectory, warningTo(output));
         const result = await working(output, `backup of ${text}`, options, async (report) => {
           const startedMs = performance.now();
           const client = await connectToCluster(dataDirectory);
@@ -193,7 +193,7 @@ function addList(backup: Command): void {
     .action(async (options: PlaceOptions & { readonly volume?: string }, command: Command) => {
       const { dataDirectory, output } = contextOf(command);
       const { volume } = options;
-      const { repository } = await openPlace(options, dataDirectory);
+      const { repository } = await openPlace(options, dataDirectory, warningTo(output));
       const warnings = new Warnings(output);
       const all = await listSnapshots(repository, undefined, damaged(warnings));
       warnings.end();
@@ -236,7 +236,7 @@ function addForget(backup: Command): void {
           'BAD_REQUEST',
           'name backups by id, or give a rule such as --keep-daily 7',
         );
-      const { repository } = await openPlace(options, dataDirectory);
+      const { repository } = await openPlace(options, dataDirectory, warningTo(output));
       const warnings = new Warnings(output);
       const onDamaged = damaged(warnings);
       const { removed, kept } =

@@ -6,6 +6,7 @@ import { policyLines } from '@holdfast/volume-jobs/restore/policy';
 import { connectToCluster } from '@holdfast/volume-jobs/this-host';
 import { timeText } from '@holdfast/volume-jobs/time-text';
 import type { CommandContext } from '../context.ts';
+import { warningTo } from '../warnings.ts';
 import { restoring } from './backup-restore.ts';
 import { ID_SHOWN, working } from './backup-work.ts';
 
@@ -27,7 +28,7 @@ export async function createRestored(
   const place = placeFromEnvironment(source.repository);
   const client = await connectToCluster(dataDirectory);
   try {
-    const { repository } = await openPlace(place, dataDirectory);
+    const { repository } = await openPlace(place, dataDirectory, warningTo(output));
     const snapshot = await chooseSource(repository, source, client.cluster.identity.clusterId);
     const wanted = { name, policy, withPolicy, isForNew: true };
     const request = { snapshot, isExact: false, lockWaitMs: 0, ...wanted };

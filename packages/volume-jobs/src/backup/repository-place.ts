@@ -156,13 +156,20 @@ export function storeOf(at: Omit<RepositoryPlace, 'password'>): Store {
   return Object.keys(limits).length === 0 ? store : limitBandwidth(store, limits, { nowMs, sleep });
 }
 
+/** How a repository is opened. */
+interface Opening {
+  readonly signal?: AbortSignal;
+  /** Told of locks that could not be given back. */
+  readonly warn?: (text: string) => void;
+}
+
 /**
  * Opens a repository that the cluster knows by name. What it does not know of the store, this host's
  * environment says. NOT_FOUND, EACCES, UNREACHABLE.
  */
 export async function openKnown(
   access: RepositoryAccess,
-  signal: AbortSignal,
+  opening: Opening,
   env: Environment = process.env,
 ): Promise<Repository> {
   const { AWS_REGION: s3Region, AWS_CA_BUNDLE: s3Ca } = env;
@@ -172,7 +179,7 @@ export async function openKnown(
     ...(s3Region ? { s3Region } : {}),
     ...(s3Ca ? { s3Ca } : {}),
   });
-  return openAt({ ...own, ...knownPlace(access) }, signal);
+  return openAt({ ...own, ...knownPlace(access) }, opening);
 }
 
 /** A repository that the cluster knows by name, as a place. */
@@ -230,16 +237,24 @@ export interface OpenPlace {
 }
 
 /** Opens the repository that the options name. NOT_FOUND, EACCES (a wrong password), UNREACHABLE. */
-export async function openPlace(options: PlaceOptions, dataDirectory: string): Promise<OpenPlace> {
+export async function openPlace(
+  options: PlaceOptions,
+  dataDirectory: string,
+  opening: Opening,
+): Promise<OpenPlace> {
   const at = await findPlace(options, dataDirectory);
-  return { repository: await openAt(at), place: at.place };
+  return { repository: await openAt(at, opening), place: at.place };
 }
 
 /** Opens the repository at a place. NOT_FOUND, EACCES (a wrong password), UNREACHABLE. */
-export async function openAt(at: RepositoryPlace, signal?: AbortSignal): Promise<Repository> {
+export async function openAt(
+  at: RepositoryPlace,
+  { signal, warn }: Opening = {},
+): Promise<Repository> {
   const store = storeOf(at);
+  const surroundings = { ...ownSurroundings(), warn };
   try {
-    return await openRepository({ store, password: at.password }, signal);
+    return await openRepository({ store, password: at.password, surroundings }, signal);
   } catch (error) {
     throw explained(error, { repo: at.place });
   }

@@ -209,7 +209,9 @@ class Restorer {
     restore: VolumeRestore,
     signal: AbortSignal,
   ): Promise<WriteContent> {
-    const repository = await openAt(knownPlace(access));
+    const warn = (text: string): void =>
+      this.#report('restore.notice', { volume: this.#volume.name, text });
+    const repository = await openAt(knownPlace(access), { warn });
     const request = await this.#request(repository, restore, signal);
     const found = await lookInto(repository, request, signal);
     return async (sink: TreeSink): Promise<void> => {

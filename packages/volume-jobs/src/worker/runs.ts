@@ -42,8 +42,10 @@ export interface RunParts {
 
 /** Does a run; resolves when the cluster knows what came of it. */
 export async function doRun(order: JobOrder, parts: RunParts): Promise<void> {
-  const repository = await withDeadline(order.repository.place, OPEN_MS, (late) =>
-    openKnown(order, AbortSignal.any([parts.signal, late])),
+  const { place } = order.repository;
+  const warn = (text: string): void => parts.report('backup.warning', { place, text });
+  const repository = await withDeadline(place, OPEN_MS, (late) =>
+    openKnown(order, { signal: AbortSignal.any([parts.signal, late]), warn }),
   );
   if (order.job.kind === 'backup') await backUp(order, repository, parts);
   else if (order.job.kind === 'prune') await pruneAll(order, repository, parts);
