@@ -238,6 +238,8 @@ describe('the health of a cluster', () => {
     expect(reasons).toMatchObject([
       { code: 'volume.restore-failed', message: expect.stringMatching(/'x' .* r:x: no backup/) },
     ]);
+    // Without a trash, what the restore has left in it stands in the way otherwise.
+    expect(reasons[0]?.fix).toContain("'holdfast volume rm --force x'");
   });
 
   it('says nothing of a peer that told nothing but that it is down', () => {

@@ -93,7 +93,7 @@ export function incomplete(restores: readonly RestoreStatus[]): readonly StatusR
     .map(({ volume, from, trouble = 'nobody said why' }) => ({
       code,
       message: `volume '${volume}' could not be filled from ${from}: ${trouble}`,
-      fix: `create it again with the same options to have it tried once more, or 'holdfast volume rm ${volume}'`,
+      fix: `create it again with the same options to have it tried once more, or remove it with all that is in it: 'holdfast volume rm --force ${volume}'`,
     }));
   return shortened(code, reasons);
 }
