@@ -71,6 +71,9 @@ export function checkOwnAddress(address: string): void {
     );
   const isName = /^(?=.{1,253}$)[a-z\d_]([a-z\d_-]*[a-z\d])?(\.[a-z\d_]([a-z\d_-]*[a-z\d])?)*$/i;
   const version = isIP(address);
+  if (address.startsWith('[')) throw wrong('must be written without brackets and without a port');
+  // Such an address means something only with the name of an interface, which differs between hosts.
+  if (version === 6 && /^fe[89ab][\da-f]:/i.test(address)) throw wrong('is link-local');
   if (version === 0 && !isName.test(address)) throw wrong('is not an address');
   if (version === 0 && /^[\d.]+$/.test(address)) throw wrong('is not a complete IPv4 address');
   const isForMany =
