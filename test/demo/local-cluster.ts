@@ -16,6 +16,7 @@ import { promisify } from 'node:util';
 import { callAdmin } from '../../packages/cli/src/admin.ts';
 import { mountsDirectory } from '../../packages/host/src/mounts/mount-target.ts';
 import type { ClusterStatus } from '../../packages/node/src/index.ts';
+import { joinAddress } from '../../packages/rpc/src/addresses.ts';
 import { freePorts, PORTS_PER_PEER } from '../../packages/rpc/src/testing/free-ports.ts';
 import { metricAt } from './metric.ts';
 
@@ -34,6 +35,8 @@ const POLL_MS_MAX = 500;
 
 export interface LocalClusterOptions {
   readonly peers: number;
+  /** Of all peers; 127.0.0.1 by default. */
+  readonly address?: string;
   /** Told what is going on, a line each. */
   readonly report?: (line: string) => void;
   /** Parent of the temporary directory; /var/tmp by default since /tmp may be memory. */
@@ -243,12 +246,14 @@ export class LocalCluster {
   readonly peers: LocalPeer[] = [];
   token = '';
   readonly #report: (line: string) => void;
+  readonly #address: string;
   readonly #mounts: boolean;
   readonly #discovery: boolean;
   readonly #detached: boolean;
 
   constructor(root: string, options: LocalClusterOptions) {
     this.root = root;
+    this.#address = options.address ?? '127.0.0.1';
     this.#detached = options.detached ?? false;
     this.#discovery = options.discovery ?? false;
     this.#report = options.report ?? (() => {});
@@ -280,7 +285,7 @@ export class LocalCluster {
     const peer = new LocalPeer(this.root, this.peers.length + 1, options);
     const first = this.peers[0];
     if (first === undefined) {
-      const made = JSON.parse(await peer.holdfast('--json', 'init', ...placeOf(peer))) as {
+      const made = JSON.parse(await peer.holdfast('--json', 'init', ...this.#placeOf(peer))) as {
         tokens: { node: string };
       };
       this.token = made.tokens.node;
@@ -290,7 +295,13 @@ export class LocalCluster {
   }
 
   async #join(peer: LocalPeer, by: LocalPeer): Promise<void> {
-    await peer.holdfast('join', this.token, '--peer', `127.0.0.1:${by.port}`, ...placeOf(peer));
+    const other = joinAddress(this.#address, by.port);
+    await peer.holdfast('join', this.token, '--peer', other, ...this.#placeOf(peer));
+  }
+
+  /** What a peer says of itself when it becomes a member. */
+  #placeOf({ name, port }: LocalPeer): readonly string[] {
+    return ['--name', name, '--address', this.#address, '--port', String(port)];
   }
 
   /** What a host does whose data is lost: it joins again under its name, with an empty data directory. */
@@ -408,12 +419,7 @@ export class LocalCluster {
   }
 }
 
-/** What a peer says of itself when it becomes a member. */
-function placeOf({ name, port }: LocalPeer): readonly string[] {
-  return ['--name', name, '--address', '127.0.0.1', '--port', String(port)];
-}
-
-/** Starts a cluster of peers on 127.0.0.1. */
+/** Starts a cluster of peers on the loopback. */
 export async function startLocalCluster(options: LocalClusterOptions): Promise<LocalCluster> {
   const root = mkdtempSync(join(options.parent ?? '/var/tmp', 'holdfast-'));
   chmodSync(root, 0o755); // other users may use the mounts

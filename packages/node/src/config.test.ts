@@ -17,7 +17,6 @@ describe('configuration', () => {
   it('has a default for everything', () => {
     expect(loadConfig({ file: file('') })).toMatchObject({
       dataDirectory: '/var/lib/holdfast',
-      bind: '0.0.0.0',
       probeBind: '127.0.0.1',
       outAfterMs: 600_000,
       orphanAgeMs: 86_400_000,

@@ -94,8 +94,8 @@ export interface PeerConfig {
   readonly name?: string;
   /** Address, port, zone and weight where given here; what init or join wrote holds otherwise. */
   readonly overrides: Partial<PeerSettings>;
-  /** IP address to listen on. */
-  readonly bind: string;
+  /** IP address to listen on, where given; otherwise it follows from the peer's address. */
+  readonly bind?: string;
   readonly probeBind: string;
   readonly logLevel: (typeof LOG_LEVELS)[number];
   readonly downAfterMs: number;
@@ -139,7 +139,7 @@ function complete(given: z.infer<typeof SCHEMA>): PeerConfig {
     dataDirectory,
     ...(given.name === undefined ? {} : { name: given.name }),
     overrides: withoutUndefined({ address, port, zone, weight }) as Partial<PeerSettings>,
-    bind: given.bind ?? '0.0.0.0',
+    ...(given.bind === undefined ? {} : { bind: given.bind }),
     probeBind: given['probe-bind'] ?? '127.0.0.1',
     logLevel: given['log-level'] ?? 'info',
     downAfterMs: given['down-after'] ?? 5_000,

@@ -2,6 +2,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { loadConfig } from './config.ts';
+import { bindOf } from './core.ts';
 import { startPeer } from './daemon.ts';
 import { LOOPBACK, TestCluster } from './testing/peers.ts';
 
@@ -24,4 +25,14 @@ it('says at its start that it dropped the end of its Raft log', async () => {
   cluster.running.set('n1', await startPeer(config, { log }));
 
   expect(log.warn).toHaveBeenCalledWith({ event: 'log.torn', bytes: expect.any(Number) });
+});
+
+it.each([
+  ['10.0.0.1', undefined, '0.0.0.0'],
+  ['host1', undefined, '0.0.0.0'],
+  ['fd00::1', undefined, '::'],
+  ['fd00::1', 'fd00::1', 'fd00::1'],
+])('with the address %s and --bind %s, listens on %s', (address, bind, expected) => {
+  const settings = { address, port: 7400, zone: 'z', weight: 1 };
+  expect(bindOf({ config: loadConfig({ flags: { bind } }), settings })).toBe(expected);
 });

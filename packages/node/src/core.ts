@@ -13,7 +13,7 @@ import {
 } from '@holdfast/consensus';
 import { diskReserve } from '@holdfast/durable';
 import { type ClusterMap, type PeerNumber, type ShardId, SYSTEM_SHARD } from '@holdfast/protocol';
-import { Peers, type Ports, portsFrom, RPC, RpcServer } from '@holdfast/rpc';
+import { allAddressesFor, Peers, type Ports, portsFrom, RPC, RpcServer } from '@holdfast/rpc';
 import { WireServer } from '@holdfast/wire';
 import { nothing } from '@holdfast/wire/shape';
 import { Registry as MetricsRegistry } from 'prom-client';
@@ -94,6 +94,11 @@ export interface Core extends CoreInput {
   readonly stateGuard: StateGuard;
 }
 
+/** The IP address that a peer listens on. */
+export function bindOf({ config, settings }: Pick<CoreInput, 'config' | 'settings'>): string {
+  return config.bind ?? allAddressesFor(settings.address);
+}
+
 /** Makes the core; nothing listens yet and no shard is open. */
 export async function buildCore(input: CoreInput): Promise<Core> {
   const { config, identity, settings, log, teardown, stopping } = input;
@@ -109,12 +114,12 @@ export async function buildCore(input: CoreInput): Promise<Core> {
   const isRevoked = (serial: string): boolean => map.isRevoked(serial);
   const peers = new Peers({ clusterId, tls, addressOf: (peer) => book.of(peer, 'grpcAddress') });
   teardown.add('peers', () => peers.close());
-  const rpc = new RpcServer({ tls, clusterId, isRevoked, host: config.bind, port: ports.grpc });
+  const rpc = new RpcServer({ tls, clusterId, isRevoked, host: bindOf(input), port: ports.grpc });
   const wire = new WireServer({
     tls,
     clusterId,
     isRevoked,
-    host: config.bind,
+    host: bindOf(input),
     port: ports.wire,
     onProblem: (event, fields) => log.info({ event, ...fields }),
   });

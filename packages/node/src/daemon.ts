@@ -23,7 +23,7 @@ import type { AdminOperations } from './api/http/routes.ts';
 import { listenSocket, listenTls } from './api/http/server.ts';
 import type { PeerConfig } from './config.ts';
 import { Controller } from './controller.ts';
-import { buildCore, type Core } from './core.ts';
+import { bindOf, buildCore, type Core } from './core.ts';
 import { BackupJobs } from './jobs/backup-jobs.ts';
 import { BackupWatch } from './jobs/overdue-backups.ts';
 import { SnapshotSchedules } from './jobs/snapshot-schedules.ts';
@@ -330,7 +330,7 @@ function beginDiscovery(core: Core): Discovery {
     tls: () => identity.tls,
     isRevoked: (serial: string) => map.isRevoked(serial),
     directory: join(config.dataDirectory, DATA_NAMES.discovery),
-    bind: config.bind,
+    bind: bindOf(core),
     port: ports.discovery,
     address: settings.address,
   };
@@ -435,7 +435,7 @@ async function listenAdmin(
   const { config, identity, ports, map, teardown } = core;
   const { tls, clusterId } = identity;
   const access = { tls, clusterId, isRevoked: (serial: string) => map.isRevoked(serial) };
-  const admin = await listenTls(operations, access, { host: config.bind, port: ports.admin });
+  const admin = await listenTls(operations, access, { host: bindOf(core), port: ports.admin });
   teardown.add('admin', () => admin.close());
   const socket = await listenSocket(operations, config.adminSocket);
   teardown.add('admin socket', () => socket.close());

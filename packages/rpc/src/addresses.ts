@@ -83,6 +83,11 @@ export function checkOwnAddress(address: string): void {
   if (isForMany) throw wrong('is not the address of one host');
 }
 
+/** Where a host listens that others reach by `address`. '::' takes IPv4 too, but not every kernel has it. */
+export function allAddressesFor(address: string): string {
+  return isIPv6(address) ? '::' : '0.0.0.0';
+}
+
 /** A host as the beginning of a libp2p address. */
 export function multiaddrHost(host: string): string {
   const version = isIP(host);

@@ -1,4 +1,5 @@
 export {
+  allAddressesFor,
   checkOwnAddress,
   checkPortsFree,
   DEFAULT_PORT,
