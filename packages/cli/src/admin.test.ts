@@ -38,3 +38,8 @@ it.each([
   const outcome = callStartingAdmin({ dataDirectory }, 'POST', '/v1/tokens').catch(String);
   expect(await outcome).toMatch(said);
 });
+
+it('does not take the end of an IPv6 address for a port', async () => {
+  const target = { dataDirectory: '/nonexistent', host: 'fd00::1' };
+  await expect(callAdmin(target, 'GET', '/v1/status')).rejects.toThrow(/IPv6 host in brackets/);
+});

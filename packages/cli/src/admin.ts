@@ -3,7 +3,13 @@ import { readFile } from 'node:fs/promises';
 import type { RequestOptions } from 'node:http';
 import { dirname, join } from 'node:path';
 import { processUsing, refuseStranger } from '@holdfast/host/data-directory';
-import { fromWireError, HoldfastError, LIMITS, type WireError } from '@holdfast/protocol';
+import {
+  fromWireError,
+  HoldfastError,
+  LIMITS,
+  parseHostPort,
+  type WireError,
+} from '@holdfast/protocol';
 import { isMember } from '@holdfast/volume-jobs/this-host';
 
 /** Milliseconds for one call: longer than the cluster's own bounded wait of 30 s. */
@@ -127,12 +133,11 @@ async function remote(
   host: string,
 ): Promise<RequestOptions & Record<string, unknown>> {
   const identity = join(dataDirectory, 'identity');
-  const [, name = '', digits = ''] = /^(?:\[?)([^[\]]+?)(?:\]?):(\d{1,5})$/.exec(host) ?? [];
-  const port = Number(digits);
-  if (name === '' || port < 1 || port > 65_535)
+  const address = parseHostPort(host);
+  if (address === undefined || address.port === 0)
     throw new HoldfastError(
       'BAD_REQUEST',
-      `--host must be HOST:PORT with a port from 1 to 65535, not '${host}'`,
+      `--host must be HOST:PORT with a port from 1 to 65535, an IPv6 host in brackets, not '${host}'`,
     );
   const [ca, cert, key] = await Promise.all(
     ['ca.pem', 'cert.pem', 'key.pem'].map((file) => readFile(join(identity, file), 'utf8')),
@@ -145,8 +150,7 @@ async function remote(
   });
   // Certificates name cluster and role by URI, not hosts: the CA is what is checked.
   return {
-    host: name,
-    port,
+    ...address,
     ca,
     cert,
     key,
