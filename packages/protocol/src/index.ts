@@ -8,7 +8,7 @@ export type { CopyOnDisk } from './copy-on-disk.ts';
 export * from './databases.ts';
 export * from './errors.ts';
 export * from './file-system.ts';
-export { parseHostPort } from './host-port.ts';
+export { hostPortForShell, parseHostPort } from './host-port.ts';
 export * from './ids.ts';
 export * from './job-runs.ts';
 export { LIMITS, storableTime } from './limits.ts';

@@ -1,4 +1,5 @@
 import { hostname } from 'node:os';
+import { hostPortForShell } from '@holdfast/protocol';
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
 import { parseCount } from '../sizes.ts';
@@ -45,7 +46,7 @@ async function initHere(command: Command, options: PeerCommandOptions): Promise<
   output.result(made, () => [
     `cluster ${made.clusterId} begun in ${dataDirectory}; start this peer with 'holdfast run', unless a service or a container does`,
     'other hosts join with:',
-    `  holdfast join ${made.tokens.node} --peer ${made.grpcAddress}`,
+    `  holdfast join ${made.tokens.node} --peer ${hostPortForShell(made.grpcAddress)}`,
   ]);
 }
 

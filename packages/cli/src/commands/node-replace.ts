@@ -1,6 +1,6 @@
 import { joinBySsh } from '@holdfast/host/join-by-ssh';
 import type { ClusterStatus, PeerStatus } from '@holdfast/node';
-import { countText } from '@holdfast/protocol';
+import { countText, hostPortForShell } from '@holdfast/protocol';
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
 import { Countdown } from '../countdown.ts';
@@ -38,7 +38,8 @@ export function addReplace(node: Command): void {
       const force = options.force === true;
       const made = await admin<{ token: string }>('POST', `/v1/nodes/${number}/replace`, { force });
       const by = nodes.find((other) => other.number === answeredBy)?.grpcAddress ?? 'HOST:7400';
-      if (options.ssh === undefined) tellJoin(context, name, `${made.token} --peer ${by}`);
+      if (options.ssh === undefined)
+        tellJoin(context, name, `${made.token} --peer ${hostPortForShell(by)}`);
       else await joinBySsh(options.ssh, made.token, by);
       if (!options.wait) return;
       const known = nodes.map((other) => other.number);

@@ -38,3 +38,14 @@ it('tells a lost disk from a new host, and how to join again', async () => {
   writeFileSync(join(notes, file), '{');
   await expect(refuseLostMember(data, notes)).rejects.toThrow(/token create/);
 });
+
+it('names an IPv6 peer so that a shell does not take it for a pattern', async () => {
+  const [data, notes] = [join(root, 'data_2'), join(root, 'notes_2')];
+  const port = await freePorts();
+  await initCluster({ dataDirectory: data, name: 'n1', address: LOOPBACK, port });
+  const peers = [{ number: 2, state: 'up', grpcAddress: '[fd00::2]:7400' }];
+  writeFileSync(join(data, 'map.json'), sealedJson({ peers }));
+  await noteMembership(data, notes);
+  rmSync(data, { recursive: true });
+  await expect(refuseLostMember(data, notes)).rejects.toThrow('--peer "[fd00::2]:7400" --name');
+});

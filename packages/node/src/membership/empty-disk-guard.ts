@@ -6,7 +6,7 @@
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { makeDirectory, readIfPresent, writeDurably } from '@holdfast/durable';
-import { HoldfastError } from '@holdfast/protocol';
+import { HoldfastError, hostPortForShell } from '@holdfast/protocol';
 import { DEFAULT_PORT } from '@holdfast/rpc';
 import { z } from 'zod';
 import { DATA_NAMES } from './data-directory.ts';
@@ -78,7 +78,8 @@ export async function refuseLostMember(
   const text = await readIfPresent(path);
   if (text === undefined) return;
   const { clusterId, options, peers } = parseNote(text);
-  const join_ = ['holdfast join TOKEN --peer', peers[0] ?? `HOST:${DEFAULT_PORT}`, ...options];
+  const peer = hostPortForShell(peers[0] ?? `HOST:${DEFAULT_PORT}`);
+  const join_ = ['holdfast join TOKEN --peer', peer, ...options];
   throw new HoldfastError(
     'CONFLICT',
     [
