@@ -158,6 +158,33 @@ describe('a stream that was cut off', () => {
     await same(sender, 'there', receiver);
   });
 
+  it('goes on after a try from an older position was cut off too', async () => {
+    const [sender, receiver] = [new Sender(), new Receiver()];
+    const a = await sender.world.file('a', Buffer.from('first'));
+    const how = { append: false, killPrivileges: false };
+    for (const offset of [MIB, 2 * MIB])
+      await sender.world.fileSystem.write(a, offset, Buffer.from('more'), how, CONTEXT);
+    await sender.world.fileSystem.setAttributes(a, { mtime: 77n }, CONTEXT);
+    await sender.world.file('b', Buffer.from('last'));
+    sender.take('there');
+    let noted = (await takePart(receiver, (await frames(sender)).slice(0, -2)))!;
+    const note = async (at: StreamPosition): Promise<void> => {
+      noted = at;
+    };
+    const { fileSystem } = receiver.world;
+    const checkpoint = { bytes: 8 * MIB, note };
+    const target = { fileSystem, root: ROOT, checkpoint, onAttributeProblem: fail };
+    const goOn = async (resumedAt: StreamPosition, count?: number) =>
+      applyStream(
+        { ...target, resumedAt },
+        some((await frames(sender, resumedAt)).slice(0, count)),
+      );
+    // It writes to a again, and does not get to its time.
+    await expect(goOn({ inodes: 0, offset: MIB }, 4)).rejects.toThrow('damaged');
+    await goOn(noted);
+    await same(sender, 'there', receiver);
+  });
+
   it('is not taken for one that begins at the beginning, nor the other way round', async () => {
     const sender = new Sender();
     await sender.world.file('f', Buffer.from('bytes'));

@@ -28,7 +28,7 @@ export interface ApplyTarget {
   readonly hold?: NodeReference;
   /** Of a full stream that goes on: what it makes may be there, and the bytes before this position must be. */
   readonly resumedAt?: StreamPosition;
-  /** Of a full stream: told how far everything is stored, each time when so many bytes of files were. */
+  /** Of a full stream: told how far everything is stored, after so many bytes of files, and first when it goes on. */
   readonly checkpoint?: {
     readonly bytes: number;
     readonly note: (position: StreamPosition) => Promise<void>;
@@ -413,6 +413,8 @@ export async function applyStream(
 ): Promise<void> {
   const application = new Application(target);
   try {
+    // A later position may be noted. That does not hold while the files before it are written again.
+    if (target.resumedAt !== undefined) await target.checkpoint?.note(target.resumedAt);
     for await (const frame of frames) await application.frame(frame);
     await application.end();
   } catch (error) {
