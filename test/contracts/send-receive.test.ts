@@ -310,6 +310,18 @@ describe('a change of what is hard to tell', () => {
     }
   });
 
+  it('arrives for a further name of a file that comes out of a hidden directory', async () => {
+    const stage = '.holdfast-copy-0123456789ab';
+    for (const path of [stage, `${stage}/d`, 'elsewhere']) await make(path, 'directory');
+    const file = await make('elsewhere/first', 'file');
+    await sender.world.write(file, Buffer.from('content'));
+    const { parent, name } = await placeOf(sender.world, `${stage}/d/second`);
+    await sender.world.fileSystem.link(file, parent, name, CONTEXT);
+    await sent();
+    await move(`${stage}/d`, 'd');
+    await arrives();
+  });
+
   it('leaves out what is open and has no name', async () => {
     const { fileSystem } = sender.world;
     const [old, young] = [await make('old', 'file'), await make('young', 'file')];

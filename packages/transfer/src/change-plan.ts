@@ -197,6 +197,9 @@ class Planner {
     for (const [ino, isDirectory] of this.removed) if (isDirectory) wanted.add(ino);
     for (const { parent } of this.located.values()) wanted.add(parent);
     const scattered = new Set<number>();
+    // A file gets a name without a change of its own when a directory comes out of a hidden one.
+    for (const ino of this.gaining.keys())
+      if (!this.changed.has(ino) && !this.located.has(ino)) scattered.add(ino);
     while (wanted.size > 0) {
       const above = new Set<number>();
       for (const [parent, inos] of await this.#byParent(wanted, scattered)) {
