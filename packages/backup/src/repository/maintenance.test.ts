@@ -443,3 +443,12 @@ it.each([
     await expect(verify(away, { readData })).rejects.toMatchObject({ code: 'UNREACHABLE' });
   },
 );
+
+it('finds no damage in packs that it may not read', async () => {
+  await history(1);
+  const beforeGet = (key: string): void => {
+    if (key.startsWith('data/')) throw new HoldfastError('FORBIDDEN', 'the key has expired');
+  };
+  const closed = withStore(new WatchedStore(store, { beforeGet }));
+  await expect(verify(closed, { readData: 'all' })).rejects.toMatchObject({ code: 'FORBIDDEN' });
+});

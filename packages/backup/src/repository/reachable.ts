@@ -13,9 +13,9 @@ import type { Repository } from './repository.ts';
 /** Something wrong that was found, in words. */
 export type ReportProblem = (problem: string) => void;
 
-/** Why something cannot be read, in words. Throws an outage of the store, which says nothing of what is in it. */
+/** Why something cannot be read, in words. Throws when the store is away or denies access: that is no damage. */
 export function problemOf(error: unknown): string {
-  if (codeOf(error) === 'UNREACHABLE') throw error;
+  if (codeOf(error) === 'UNREACHABLE' || codeOf(error) === 'FORBIDDEN') throw error;
   return error instanceof Error ? error.message : String(error);
 }
 
