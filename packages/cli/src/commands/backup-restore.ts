@@ -32,7 +32,7 @@ import { withPlace } from '../place-options.ts';
 import { policyAsked, policyOption } from '../policy-options.ts';
 import { warningTo } from '../warnings.ts';
 import { collected } from './backup-keep.ts';
-import { ID_SHOWN, lockWait, type SharedReport, working } from './backup-work.ts';
+import { ID_SHOWN, lockWait, namingDamaged, type SharedReport, working } from './backup-work.ts';
 
 interface RestoreCommandOptions extends PlaceOptions {
   readonly to: string;
@@ -117,7 +117,9 @@ async function restoreHere(
   checkFilter(options);
   const { repository, place } = await openPlace(options, dataDirectory, warningTo(output));
   const clusterId = await ownClusterId(dataDirectory);
-  const snapshot = await chooseBackup(repository, id, { volume: options.volume, clusterId });
+  const snapshot = await namingDamaged(output, (onDamaged) =>
+    chooseBackup(repository, id, { volume: options.volume, clusterId, onDamaged }),
+  );
   const work = { repository, place, snapshot, target, options };
   const { counts, kept, policy } = await working(
     output,

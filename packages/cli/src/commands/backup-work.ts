@@ -21,6 +21,15 @@ export function damaged(warnings: Warnings): ReportDamaged {
   return (_, problem) => warnings.say(problem);
 }
 
+/** Chooses a backup, and warns of those that are skipped because they are damaged. */
+export function namingDamaged<T>(
+  output: Output,
+  choose: (onDamaged: ReportDamaged) => Promise<T>,
+): Promise<T> {
+  const warnings = new Warnings(output);
+  return choose(damaged(warnings)).finally(() => warnings.end());
+}
+
 /** What long work tells, whatever it counts. */
 export interface SharedReport extends Omit<WorkReport<never>, 'onProgress'> {
   readonly onDone: (done: Done) => void;

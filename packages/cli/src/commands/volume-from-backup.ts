@@ -8,7 +8,7 @@ import { timeText } from '@holdfast/volume-jobs/time-text';
 import type { CommandContext } from '../context.ts';
 import { warningTo } from '../warnings.ts';
 import { restoring } from './backup-restore.ts';
-import { ID_SHOWN, working } from './backup-work.ts';
+import { ID_SHOWN, namingDamaged, working } from './backup-work.ts';
 
 /** `holdfast volume create --from-backup`: a new volume with the content of a backup, all or nothing. */
 export async function createRestored(
@@ -29,7 +29,10 @@ export async function createRestored(
   const client = await connectToCluster(dataDirectory);
   try {
     const { repository } = await openPlace(place, dataDirectory, warningTo(output));
-    const snapshot = await chooseSource(repository, source, client.cluster.identity.clusterId);
+    const { clusterId } = client.cluster.identity;
+    const snapshot = await namingDamaged(output, (onDamaged) =>
+      chooseSource(repository, source, clusterId, onDamaged),
+    );
     const wanted = { name, policy, withPolicy, isForNew: true };
     const request = { snapshot, isExact: false, lockWaitMs: 0, ...wanted };
     const { counts, policy: came } = await working(output, `making ${name}`, place, (report) =>

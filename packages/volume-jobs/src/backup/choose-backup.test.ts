@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { DirectoryStore, initRepository } from '@holdfast/backup';
 import { expect, it, onTestFinished } from 'vitest';
 import { backupHost, snapshotTag } from './backup-volume.ts';
-import { chooseSource } from './choose-backup.ts';
+import { chooseBackup, chooseSource } from './choose-backup.ts';
 
 it.each(['latest', 'nightly'])(
   "asks which cluster's backup is meant by '%s', unless that is clear",
@@ -21,7 +21,7 @@ it.each(['latest', 'nightly'])(
         tags: [snapshotTag('nightly')],
       });
     const chosenBy = async (cluster: string) =>
-      (await chooseSource(repository, { volume: 'v', backup }, cluster)).id;
+      (await chooseSource(repository, { volume: 'v', backup }, cluster, () => {})).id;
     await made('a', 1);
     const ofA = await made('a', 2);
     await made('b', 3, 'other');
@@ -33,7 +33,7 @@ it.each(['latest', 'nightly'])(
   },
 );
 
-it('finds a backup beside one whose file is damaged', async () => {
+it('finds a backup beside one whose file is damaged, and names that one', async () => {
   const place = await mkdtemp(join(tmpdir(), 'holdfast-choose-'));
   onTestFinished(() => rm(place, { recursive: true }));
   const store = new DirectoryStore(place);
@@ -41,6 +41,12 @@ it('finds a backup beside one whose file is damaged', async () => {
   const good = { tree: '0'.repeat(64), paths: ['/volumes/v'], tags: [snapshotTag('nightly')] };
   const id = await repository.save('snapshots', good);
   await store.put(`snapshots/${'f'.repeat(64)}`, Buffer.from('damaged'));
-  for (const backup of [id, 'latest', 'nightly'])
-    expect(await chooseSource(repository, { volume: 'v', backup }, 'a')).toMatchObject({ id });
+  const named: string[] = [];
+  const onDamaged = (damaged: string): void => void named.push(damaged);
+  for (const backup of [id, 'latest', 'nightly']) {
+    const chosen = await chooseSource(repository, { volume: 'v', backup }, 'a', onDamaged);
+    expect([chosen.id, named.splice(0)]).toEqual([id, ['f'.repeat(64)]]);
+  }
+  expect(await chooseBackup(repository, 'latest', { onDamaged })).toMatchObject({ id });
+  expect(named).toEqual(['f'.repeat(64)]);
 });

@@ -3,6 +3,7 @@ import {
   type BackupSnapshot,
   findSnapshot,
   listSnapshots,
+  type ReportDamaged,
   type Repository,
 } from '@holdfast/backup';
 import { type BackupSource, codeOf, HoldfastError } from '@holdfast/protocol';
@@ -13,17 +14,19 @@ import { backupHost, snapshotTag, volumePath } from './backup-volume.ts';
 interface BackupAsked {
   readonly volume?: string | undefined;
   readonly clusterId?: string | undefined;
+  /** Told of each backup that is skipped because its file is damaged. It may have been the latest. */
+  readonly onDamaged?: ReportDamaged;
 }
 
 /** A backup by its id, or the latest of a volume. NOT_FOUND. BAD_REQUEST when it is not clear of which volume or cluster. */
 export async function chooseBackup(
   repository: Repository,
   id: string,
-  { volume, clusterId }: BackupAsked = {},
+  { volume, clusterId, onDamaged = () => {} }: BackupAsked = {},
 ): Promise<BackupSnapshot> {
   const filter = volume === undefined ? {} : { path: volumePath(volume) };
   const found = await (id === 'latest'
-    ? latestOf(repository, filter.path, clusterId)
+    ? latestOf(repository, filter.path, clusterId, onDamaged)
     : findSnapshot(repository, id, filter).catch((error: unknown) => {
         if (codeOf(error) !== 'NOT_FOUND') throw error;
         return undefined;
@@ -41,8 +44,9 @@ export async function chooseSource(
   repository: Repository,
   { volume, backup }: Pick<BackupSource, 'volume' | 'backup'>,
   clusterId: string,
+  onDamaged: ReportDamaged,
 ): Promise<BackupSnapshot> {
-  const named = (await listSnapshots(repository, undefined, () => {})).filter(
+  const named = (await listSnapshots(repository, undefined, onDamaged)).filter(
     ({ paths, tags }) => paths.includes(volumePath(volume)) && tags.includes(snapshotTag(backup)),
   );
   return newestOf(named, clusterId) ?? chooseBackup(repository, backup, { volume, clusterId });
@@ -52,8 +56,9 @@ async function latestOf(
   repository: Repository,
   path: string | undefined,
   clusterId: string | undefined,
+  onDamaged: ReportDamaged,
 ): Promise<BackupSnapshot | undefined> {
-  const all = await listSnapshots(repository, undefined, () => {});
+  const all = await listSnapshots(repository, undefined, onDamaged);
   const paths = new Set(all.map((backup) => backup.paths.join(', ')));
   if (path === undefined && paths.size > 1)
     throw new HoldfastError(

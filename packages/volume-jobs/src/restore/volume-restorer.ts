@@ -246,9 +246,11 @@ class Restorer {
   }
 
   async #request(repository: Repository, { source, backupId }: VolumeRestore, signal: AbortSignal) {
+    const onDamaged = (_: string, text: string): void =>
+      this.#report('restore.notice', { volume: this.#volume.name, text });
     const snapshot =
       backupId === undefined
-        ? await chooseSource(repository, source, this.#client.cluster.identity.clusterId)
+        ? await chooseSource(repository, source, this.#client.cluster.identity.clusterId, onDamaged)
         : await chooseBackup(repository, backupId);
     // Before anything is written: a later attempt must not go on with a backup that is the latest by then.
     if (backupId === undefined)
