@@ -9,6 +9,7 @@ import { EngineApi } from './engine-api.ts';
 import { STARTED_LATER } from './front/local-answers.ts';
 import { GivenUpContainers } from './given-up-containers.ts';
 import { KeyedQueue } from './keyed-queue.ts';
+import { LocalVolumes } from './local-volumes.ts';
 import { MountRoot } from './mount-root.ts';
 import { Mounts } from './mounts.ts';
 import { QuorumWatch } from './quorum-watch.ts';
@@ -56,6 +57,7 @@ describe('calls of the engine', () => {
       catalogue: new Catalogue(backend, quorum, [join(folder, 'volumes.json')], log),
       mounts,
       mountRoot: new SilentMount('/nowhere'),
+      localVolumes: new LocalVolumes(new EngineApi('/nowhere')),
       host: 'h1',
       queue,
       log,
@@ -163,6 +165,17 @@ describe('calls of the engine', () => {
       expect(unsettled).toBe(1);
     },
   );
+
+  it('go on after an import from a directory that never answers', async () => {
+    backend.trouble = 'none';
+    using look = vi.spyOn(LocalVolumes.prototype, 'directoryOf');
+    look.mockReturnValue(new Promise(() => {}));
+    driver.create('v', { import: 'old' }).catch(() => {});
+    await vi.advanceTimersByTimeAsync(ENGINE_MS);
+    const again = driver.create('v', {}).catch(String);
+    await vi.advanceTimersByTimeAsync(ENGINE_MS);
+    expect([look.mock.calls.length, await again]).toEqual([1, undefined]);
+  });
 
   it('say soon which hosts are missing, when the cluster can decide nothing', async () => {
     backend.missing = 'h2 and h3 cannot be reached';

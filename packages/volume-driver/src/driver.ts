@@ -172,7 +172,10 @@ export class VolumeDriver {
       throw new HoldfastError('BAD_REQUEST', "'import' needs the engine's socket (--engine)");
     const known = await catalogue.get(name).catch(() => undefined);
     if (known?.value === undefined || known.value.incomplete?.hasFailed === true)
-      await localVolumes.directoryOf(volume);
+      // Its directory may lie on a dead server, and all later calls of this name wait for this one.
+      await withDeadline(`local volume '${volume}'`, CALL_MS, () =>
+        localVolumes.directoryOf(volume),
+      );
     return localSource(volume, host);
   }
 
