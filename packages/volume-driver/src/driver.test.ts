@@ -139,7 +139,19 @@ describe('calls of the engine', () => {
     expect(mounts.count('used')).toBe(1);
   });
 
+  it('keep the count of a running container when `docker cp` comes behind a slow Unmount', async () => {
+    using _fuse = vi.spyOn(SilentMount.prototype, 'isFuse').mockResolvedValue(true);
+    for (const id of ['runs', 'stops']) mounts.add('v', id);
+    driver.unmount('v', 'stops').catch(() => {});
+    // The engine may send the Unmount after a refusal too.
+    const copy = driver.mount('v', 'runs').finally(() => driver.unmount('v', 'runs'));
+    copy.catch(() => {});
+    await vi.advanceTimersByTimeAsync(2 * ENGINE_MS);
+    expect(mounts.count('v')).toBe(1);
+  });
+
   it('refuse a Mount whose turn never came like any other in an outage', async () => {
+    using _fuse = vi.spyOn(SilentMount.prototype, 'isFuse').mockResolvedValue(true);
     mounts.add('v', 'a');
     mounts.engineGone();
     void queue.run('v', () => new Promise(() => {}));

@@ -208,10 +208,11 @@ export class VolumeDriver {
     checkedVolumeName(name);
     const time = new CallTime();
     const { engineChanges } = mounts;
+    // `docker cp` of a running container. After a refusal, Docker 20.10 would send no Unmount when that container stops.
+    // So it does not wait for a turn, which may never come.
+    const isAgain = mounts.has(name, id) && (await mountRoot.isFuse());
+    if (isAgain && mounts.addAgain(name, id)) return this.path(name);
     const granted = queue.run(name, async () => {
-      // `docker cp` of a running container. After a refusal, Docker 20.10 would send no Unmount when that container stops.
-      const isAgain = mounts.has(name, id) && (await mountRoot.isFuse());
-      if (isAgain && mounts.addAgain(name, id)) return this.path(name);
       const isFirst = mounts.count(name) === 0;
       try {
         if (isFirst || (await this.#isReleased(name))) await this.#attach(name, time);
