@@ -65,6 +65,20 @@ it('is in doubt after a detach that may have reached the registry, but not the s
   expect([backend.isInDoubt('v'), record.current]).toEqual([false, undefined]);
 });
 
+it('repeats a detach without attaching, which would keep other hosts out', async () => {
+  const record = new UseRecord();
+  const backend = backendOver(record);
+  await backend.attach('v', 'h');
+  const attach = vi.spyOn(record, 'attach');
+  const failing = (code: 'NO_QUORUM' | 'NOT_FOUND'): Promise<unknown> => {
+    vi.spyOn(record, 'detach').mockRejectedValueOnce(new HoldfastError(code));
+    return backend.detach('v', 'h').catch(() => backend.isInDoubt('v'));
+  };
+  expect([await failing('NO_QUORUM'), await failing('NO_QUORUM')]).toEqual([true, true]);
+  expect(attach).not.toHaveBeenCalled();
+  expect(await failing('NOT_FOUND')).toBe(false);
+});
+
 it('has ended its use of a volume that another host has taken over', async () => {
   const record = new UseRecord();
   record.attach = () => Promise.reject(new HoldfastError('EBUSY', '', { detail: { usedBy: 'g' } }));

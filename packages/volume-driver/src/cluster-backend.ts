@@ -106,9 +106,7 @@ export class ClusterBackend implements VolumeBackend {
       this.#doubted.delete(name);
       return use;
     } catch (error) {
-      const isRefused =
-        error instanceof HoldfastError && error.kind === 'refusal' && error.code !== 'EINTR';
-      if (isRefused) this.#doubted.delete(name);
+      if (isRefusal(error)) this.#doubted.delete(name);
       else this.#doubted.add(name);
       throw error;
     }
@@ -122,15 +120,33 @@ export class ClusterBackend implements VolumeBackend {
     for (let isAttached = true; isAttached; ) {
       // Without a number, as after a restart, it is attached anew: that shuts out what is still on its way.
       const use = this.#uses.get(name) ?? (await this.#useAnew(name, host, signal));
-      this.#uses.delete(name);
       if (use === undefined) return;
-      const detached = this.#client.volumes.detach(name, { host, use }, signal);
-      const { attachedTo } = await detached.catch((error: unknown) => {
-        // The registry hears of it first. If the shard does not, it keeps the volume for this host, and no list shows that.
-        this.#doubted.add(name);
-        throw error;
-      });
-      isAttached = attachedTo.includes(host);
+      isAttached = await this.#detach(name, { host, use }, signal);
+    }
+  }
+
+  /** Resolves to whether the host has the volume attached all the same. */
+  async #detach(
+    name: string,
+    { host, use }: { readonly host: string; readonly use: number },
+    signal?: AbortSignal,
+  ): Promise<boolean> {
+    // The registry hears of it first. If the shard does not, it keeps the volume for this host, and no list shows that.
+    // The number is kept for the next try: attaching anew would keep other hosts out.
+    this.#doubted.add(name);
+    this.#uses.set(name, use);
+    const answered = (): void => {
+      if (this.#uses.get(name) !== use) return; // a later attach has begun
+      this.#uses.delete(name);
+      this.#doubted.delete(name);
+    };
+    try {
+      const { attachedTo } = await this.#client.volumes.detach(name, { host, use }, signal);
+      answered();
+      return attachedTo.includes(host);
+    } catch (error) {
+      if (isRefusal(error)) answered();
+      throw error;
     }
   }
 
@@ -151,6 +167,10 @@ export class ClusterBackend implements VolumeBackend {
       throw error;
     }
   }
+}
+
+function isRefusal(error: unknown): boolean {
+  return error instanceof HoldfastError && error.kind === 'refusal' && error.code !== 'EINTR';
 }
 
 function incompleteBy(restore: VolumeRestore): IncompleteVolume {
