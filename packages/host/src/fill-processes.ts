@@ -26,14 +26,19 @@ export class FillProcesses {
     if (this.#running.has(volume) || performance.now() - endedAtMs < AGAIN_MS) return;
     const engine = ['--engine', this.#engineSocket];
     const args = ['--data', this.#dataDirectory, 'volume', 'fill', volume, ...engine];
-    const child = spawn(LAUNCHER, args, { stdio: ['ignore', 'ignore', 'inherit'] });
-    this.#running.set(volume, child);
     const ended = (): void => {
       this.#running.delete(volume);
       this.#endedAtMs.set(volume, performance.now());
     };
-    child.once('error', ended);
-    child.once('exit', ended);
+    try {
+      const child = spawn(LAUNCHER, args, { stdio: ['ignore', 'ignore', 'inherit'] });
+      this.#running.set(volume, child);
+      child.once('error', ended);
+      child.once('exit', ended);
+    } catch {
+      // spawn throws some errors instead of emitting them, ENOMEM among them.
+      ended();
+    }
   }
 
   /** Asks those that run to give their work back, and waits until they have. */
