@@ -41,6 +41,10 @@ it.each(['SIGINT', 'SIGHUP'])(
     onTestFinished(() => {
       if (!run.stdout.readableEnded) process.kill(group, 'SIGKILL');
     });
+    // Parts that it leaves behind would keep the pipe open.
+    run.once('exit', (_, how) => {
+      if (how !== null && how !== 'SIGKILL') process.kill(group, 'SIGKILL');
+    });
     const lines: string[] = [];
     for await (const line of createInterface({ input: run.stdout }))
       if (lines.push(line) === 2) process.kill(group, signal);
