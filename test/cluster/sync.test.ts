@@ -3,10 +3,12 @@ import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { spareIdentityPath } from '../../packages/client/src/cluster/spare-identity.ts';
 import { readMetrics } from '../../packages/fuse-mount/src/metrics-socket.ts';
+import { killMountDaemon } from '../../packages/host/src/mounts/keeper.ts';
 import { daemonPid, keeperPid, mountPoint } from '../../packages/host/src/mounts/mount-point.ts';
 import { syncFileSystem } from '../../packages/tree/src/system-calls.ts';
 import { Acknowledger, command } from '../applications/processes.ts';
@@ -85,7 +87,7 @@ beforeAll(async () => {
   // A volume is kept for the next daemon of a killed one, and a new leader begins that time anew.
   await cluster.peer(1).startMount('--wait', '240000');
   await cluster.untilSettled();
-  for (const name of ['a', 'b', 'c', 'open', 'bound', 'typed', 'lost'])
+  for (const name of ['a', 'b', 'c', 'open', 'bound', 'typed', 'lost', 'late'])
     fs.mkdirSync(inVolume(name));
 });
 afterAll(() => cluster?.close());
@@ -191,6 +193,37 @@ describe('the end of a mount', () => {
     await stopped;
     expect(daemonPid(mount)).toBeUndefined();
     expect(await fs.promises.readFile(inVolume('typed', 'left'), 'utf8')).toBe('last words');
+  });
+
+  it("does so when 'holdfast run' is stopped while the others are away for 26 s", {
+    tags: 'long',
+  }, async () => {
+    const { run, stopped, mountPath } = await startRun();
+    const mount = mountPoint(mountPath);
+    const file = await fs.promises.open(`/proc/${run.pid}/root${mountPath}/late/file`, 'w');
+    onTestFinished(() => file.close().catch(() => {})); // ENOTCONN
+    await until('the volume to be held', async () => {
+      await file.write('x', 0);
+      const metrics = (await readMetrics(mount.stateDirectory)) ?? '';
+      return /^holdfast_mount_held_volumes\S* 1$/m.test(metrics);
+    });
+    const signalOthers = (signal: NodeJS.Signals): void => {
+      for (const index of [0, 1]) process.kill(Number(cluster.peer(index).nodePid), signal);
+    };
+    onTestFinished(() => signalOthers('SIGCONT'));
+    await file.sync(); // with something old that is not sent, the write would wait
+    signalOthers('SIGSTOP');
+    // The first batch waits in their sockets, and is committed without the mount.
+    await file.write('first', 0);
+    await sleep(400);
+    await file.write('last words', 0);
+    run.kill('SIGTERM');
+    // As the end of its container or unit does.
+    const ended = stopped.then(() => killMountDaemon(mount));
+    await sleep(26_000);
+    signalOthers('SIGCONT');
+    await ended;
+    expect(await fs.promises.readFile(inVolume('late', 'file'), 'utf8')).toBe('last words');
   });
 
   it("does so when 'holdfast run' loses its terminal", { tags: 'long' }, async () => {

@@ -21,6 +21,8 @@ import { checkListen, parseListen } from '../listen-address.ts';
 import { parseUsers } from '../mount-users.ts';
 import { HOST_NOTE_FLAG } from './node.ts';
 
+/** Containers are cut off after 10 s. Then the mount may need 10 s for mapped pages, and waits 30 s for a quorum. */
+const MOUNT_STOP = { hurryMs: 10_000, stopMs: 50_000 };
 /** With --quick-stop, the mount has at least 6 of 10 s to send its changes. Driver and backups lose nothing when they are killed. */
 const QUICK_STOP = { mount: { hurryMs: 2_000 }, others: { stopMs: 1_000 } };
 
@@ -156,6 +158,7 @@ function startParts(
   if (mount !== undefined) {
     const unmark = markMounted(dataDirectory, report);
     part('mount', ['mount', ...mountArguments(options, volumes)], {
+      ...MOUNT_STOP,
       ...quick?.mount,
       hurry: 'SIGUSR2',
       endOrphans: (hurry) => endOrphanedMount(mount, hurry).then(unmark),
