@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { volumesInMountNamespaces } from './container-mounts.ts';
 import { MountRoot } from './mount-root.ts';
 import { fuseObstacle, mountFolders } from './testing/fuse-folders.ts';
@@ -61,6 +61,22 @@ describe('the mount root', () => {
       const [, , third] = await outcomes;
       expect((await outcomes).map(({ status }) => status)).toEqual(Array(3).fill('rejected'));
       expect(String((third as PromiseRejectedResult).reason)).toContain('does not answer');
+    } finally {
+      await mount.close();
+    }
+  });
+
+  it('flushes a volume while another one does not answer', async (context) => {
+    context.skip(fuseObstacle() !== undefined, fuseObstacle());
+    vi.stubEnv('UV_THREADPOOL_SIZE', '16'); // as bin/holdfast sets it
+    onTestFinished(() => void vi.unstubAllEnvs());
+    const mount = await mountFolders('v1');
+    try {
+      const root = new MountRoot(mount.path);
+      // The kernel looks new names of a directory up one at a time.
+      await root.requireFolder('v1');
+      await expect(root.flush('slow', 0)).rejects.toMatchObject({ code: 'DEADLINE' });
+      await expect(root.flush('v1', 20_000)).resolves.toBeUndefined();
     } finally {
       await mount.close();
     }

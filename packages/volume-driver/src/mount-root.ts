@@ -22,15 +22,19 @@ const ANSWER_MS = 20_000;
 /** Milliseconds for a look that nothing depends on. */
 const LOOK_MS = 1_000;
 
-/** Questions, and flushes, in flight: a mount that hangs must not take all threads of the process. */
+/** Questions in flight: a mount that hangs must not take all threads of the process. */
 const QUESTIONS_MAX = 2;
-const FLUSHES_MAX = 1;
+
+/** And flushes, a third of the threads: one that waits for its shard must not hold up those of other volumes. */
+function flushesMax(): number {
+  return Math.max(1, Math.floor((Number(process.env['UV_THREADPOOL_SIZE']) || 4) / 3));
+}
 
 /** The place where the cluster's volumes are folders for containers: a mount of its own, or /mnt/cluster. */
 export class MountRoot {
   readonly path: string;
   readonly #questions = new Turns(QUESTIONS_MAX);
-  readonly #flushes = new Turns(FLUSHES_MAX);
+  readonly #flushes = new Turns(flushesMax());
 
   constructor(path: string) {
     this.path = path;
