@@ -290,7 +290,7 @@ describe('a copy into a volume', () => {
     const fileSystem = new MemoryFileSystem();
     const place = volumePlace(fileSystem);
     await place.makeDirectory(LEFTOVER);
-    const { node } = await fileSystem.lookup(ROOT, LEFTOVER, CONTEXT);
+    const { node } = await fileSystem.lookup(ROOT, LEFTOVER);
     const file = { kind: 'file', mode: 0o644, rdev: 0, target: '', exclusive: true } as const;
     await fileSystem.create(node, 'f', file, CONTEXT);
     await rejection(volumePlace(killedAfter(fileSystem, 1)).begin({ name: 'd' }));
