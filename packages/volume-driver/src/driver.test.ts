@@ -144,7 +144,9 @@ describe('calls of the engine', () => {
     for (const id of ['runs', 'stops']) mounts.add('v', id);
     driver.unmount('v', 'stops').catch(() => {});
     // The engine may send the Unmount after a refusal too.
-    const copy = driver.mount('v', 'runs').finally(() => driver.unmount('v', 'runs'));
+    const copy = Promise.allSettled([driver.mount('v', 'runs')]).then(() =>
+      driver.unmount('v', 'runs'),
+    );
     copy.catch(() => {});
     await vi.advanceTimersByTimeAsync(2 * ENGINE_MS);
     expect(mounts.count('v')).toBe(1);
