@@ -55,4 +55,13 @@ describe('the place of a repository', () => {
   it('of a scheme that is not built in is refused as such', () => {
     expect(() => storeAt('gs:bucket:/', { surroundings })).toThrow(/built in/);
   });
+
+  it.each([
+    ['s3:https://id:secret@host/bucket', 's3:https://…@host/bucket is not'],
+    ['s3:id:se/c@r?et@host/bucket', 's3:…@host/bucket is not'],
+    ['https://host/container?sig=secret', 'https://host/container?… is not'],
+    ['rest:https://user:secret@host/', 'rest:https://…@host/: only'],
+  ])('%s is refused without its secret', (place, words) => {
+    expect(() => storeAt(place, { surroundings })).toThrow(words);
+  });
 });

@@ -9,10 +9,15 @@ import type { Store } from './store.ts';
 const FORMS =
   '/directory, local:/directory, s3:https://HOST/BUCKET/PREFIX, s3:HOST/BUCKET/PREFIX, azure:CONTAINER:/PREFIX or azure://CONTAINER/PREFIX';
 
+/** Without a user, password or query: errors go into logs and mails. */
+function shown(place: string): string {
+  return place.replace(/^(\w+:(?:https?:)?(?:\/\/)?).*@/s, '$1…@').replace(/\?.*/s, '?…');
+}
+
 function badPlace(place: string): HoldfastError {
   return new HoldfastError(
     'BAD_CONFIG',
-    `${place} is not a place for a repository; write ${FORMS}`,
+    `${shown(place)} is not a place for a repository; write ${FORMS}`,
   );
 }
 
@@ -55,6 +60,9 @@ export function storeAt(place: string, options: PlacedOptions): Store {
   const path = place.startsWith('local:') ? place.slice('local:'.length) : place;
   if (path.startsWith('/')) return new DirectoryStore(path);
   if (/^(?:gs|b2|rest|sftp|swift|rclone):/.test(place))
-    throw new HoldfastError('ENOTSUP', `${place}: only directories, S3 and Azure are built in`);
+    throw new HoldfastError(
+      'ENOTSUP',
+      `${shown(place)}: only directories, S3 and Azure are built in`,
+    );
   throw badPlace(place);
 }
