@@ -52,11 +52,12 @@ export function becomeKeeper(mount: MountPoint, args: readonly string[]): never 
   );
 }
 
-/** Starts the keeper in the background; resolves when the mount is there. CONFLICT, DEADLINE. */
+/** Starts the keeper in the background; resolves when the mount is there. CONFLICT; DEADLINE, and then the keeper goes on. */
 export async function startKeeper(mount: MountPoint, args: readonly string[]): Promise<void> {
   makeStateDirectory(mount);
   const log = openSync(join(mount.stateDirectory, 'log'), 'a');
   const keeper = spawn('/bin/sh', args, { detached: true, stdio: ['ignore', log, log] });
+  keeper.unref();
   let status: number | null = null;
   keeper.on('exit', (code) => {
     status = code ?? 1;
@@ -64,7 +65,7 @@ export async function startKeeper(mount: MountPoint, args: readonly string[]): P
   await until(
     // A keeper notes its number when it has mounted. A mount before that is one that a killed keeper left.
     () => status !== null || (keeperPid(mount) === keeper.pid && isMounted(mount.path)),
-    `${mount.path} does not appear`,
+    `${mount.path} does not appear; it still may: see ${join(mount.stateDirectory, 'log')}`,
     START_MS_MAX,
   );
   if (status !== null) {
@@ -73,7 +74,6 @@ export async function startKeeper(mount: MountPoint, args: readonly string[]): P
       `mounting at ${mount.path} failed; see ${join(mount.stateDirectory, 'log')}`,
     );
   }
-  keeper.unref();
 }
 
 /**
