@@ -1,7 +1,8 @@
 import { spawnSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, symlinkSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 
 const PLUGIN = join(import.meta.dirname, '../../docker/plugin');
 const NOTE = '/run/holdfast/plugin';
@@ -48,9 +49,31 @@ function withData(script: string): string {
 }
 
 it('the plugin keeps its data where the directory of the host is mounted', () => {
-  const lines = readFileSync(join(PLUGIN, 'entrypoint'), 'utf8').match(/^.*HOLDFAST_DATA.*$/gm);
+  const lines = readFileSync(join(PLUGIN, 'entrypoint'), 'utf8').match(
+    /^(lend|export) .*HOLDFAST_DATA.*$/gm,
+  );
   const script = ['lend() { echo "$1 at $2"; }', ...(lines ?? []), 'printenv HOLDFAST_DATA'];
   expect(withData(script.join('\n'))).toBe('/srv/data at /var/lib/holdfast\n/var/lib/holdfast\n');
+});
+
+it.each([
+  ['/srv/data', 0],
+  ['/relative-link/data', 0],
+  ['/absolute-link/data', 1],
+  ['/../data', 1],
+  ['data', 1],
+])('the plugin starts only with data that is on the host: %s', (data, status) => {
+  const plugin = realpathSync(mkdtempSync(join(tmpdir(), 'holdfast-plugin-')));
+  onTestFinished(() => rmSync(plugin, { recursive: true }));
+  const root = join(plugin, 'root');
+  mkdirSync(join(root, 'srv'), { recursive: true });
+  symlinkSync('srv', join(root, 'relative-link'));
+  symlinkSync(plugin, join(root, 'absolute-link'));
+  const [start = ''] = readFileSync(join(PLUGIN, 'entrypoint'), 'utf8').split('export NODE_');
+  const env = { ...process.env, HOLDFAST_DATA: data };
+  expect(spawnSync('sh', ['-c', start.replaceAll('/host/root', root)], { env }).status).toBe(
+    status,
+  );
 });
 
 it("the host's name for the data directory does not reach the plugin", () => {

@@ -9,6 +9,7 @@ import {
   SOCKET_HOST_CONFIG,
   startContainer,
 } from './holdfast-container.ts';
+import { startPlugin } from './managed-plugin.ts';
 
 vi.mock('node:fs', { spy: true });
 
@@ -72,4 +73,10 @@ it('binds the data directory that is asked for, as docker/compose.yaml does', as
       HostConfig: { Binds: expect.arrayContaining(['/srv/data:/var/lib/holdfast']) },
     },
   ]);
+});
+
+it.each([startContainer, startPlugin])('%o refuses a relative data directory', async (start) => {
+  await expect(start(new EngineApi(''), { HOLDFAST_DATA: 'data' })).rejects.toThrow(
+    'HOLDFAST_DATA must be an absolute path',
+  );
 });

@@ -73,6 +73,7 @@ export async function startContainer(
   api: EngineApi,
   environment: NodeJS.ProcessEnv,
 ): Promise<ContainerStart> {
+  checkData(environment);
   const own = await inspect(api, ownContainer());
   if (own === undefined) throw notInContainer();
   const present = await inspect(api, CONTAINER_NAME);
@@ -94,6 +95,15 @@ export async function startContainer(
   }
   await api.call('POST', `/containers/${CONTAINER_NAME}/start`);
   return { state: 'started', hasOtherImage: false };
+}
+
+/** Throws BAD_CONFIG for a relative HOLDFAST_DATA. Docker would take it for a local volume, which a prune deletes. */
+export function checkData({ HOLDFAST_DATA: data = '' }: NodeJS.ProcessEnv): void {
+  if (data === '' || data.startsWith('/')) return;
+  throw new HoldfastError(
+    'BAD_CONFIG',
+    `HOLDFAST_DATA must be an absolute path of the host, not '${data}'`,
+  );
 }
 
 /** With another directory of the host as the data directory, if one is given. */

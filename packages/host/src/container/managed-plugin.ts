@@ -12,7 +12,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { EngineApi } from '@holdfast/volume-driver/engine-api';
-import { hostSettings, requireContainer } from './holdfast-container.ts';
+import { checkData, hostSettings, requireContainer } from './holdfast-container.ts';
 
 const CONFIGURATION = fileURLToPath(
   new URL('../../../../docker/plugin/config.json', import.meta.url),
@@ -29,6 +29,7 @@ const ANSWER_SECONDS = 120;
 
 /** Makes the plugin, hands the settings on to it, and starts it. CONFLICT when the engine has it already. */
 export async function startPlugin(api: EngineApi, environment: NodeJS.ProcessEnv): Promise<void> {
+  checkData(environment);
   requireContainer();
   const folder = mkdtempSync(join(tmpdir(), 'holdfast-plugin-'));
   try {
