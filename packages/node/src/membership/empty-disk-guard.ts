@@ -85,6 +85,7 @@ export async function refuseLostMember(
     [
       `this host is a member of cluster ${clusterId}, but its data is not in ${dataDirectory}`,
       'if that disk is not mounted, mount it and run this again',
+      'if Holdfast was installed with HOLDFAST_DATA, install it with that again',
       `if it is lost, run 'holdfast token create' on another peer, then '${join_.join(' ')}' here`,
       `if the whole cluster is lost, remove ${path}, and begin a new one with 'holdfast init'`,
     ].join('; '),
