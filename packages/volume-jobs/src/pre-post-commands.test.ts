@@ -1,10 +1,10 @@
-import { spawn } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { HoldfastError } from '@holdfast/protocol';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { type SurroundingCommands, surrounded } from './pre-post-commands.ts';
 
 describe('commands around a step', () => {
@@ -49,7 +49,7 @@ describe('commands around a step', () => {
   });
 
   it('keep it from being taken when the first lasts too long, and end all of that', async () => {
-    const slow = around({ pre: 'sleep 60 & wait', waitMs: 100 });
+    const slow = around({ pre: 'trap wait TERM; sleep 60 & wait', waitMs: 100 });
     await expect(slow).rejects.toThrow('the command of --pre took more than 0.1 s');
     expect([steps, logged()]).toEqual([[], 'post\n']);
   });
@@ -94,36 +94,62 @@ describe('commands around a step', () => {
     await expect.poll(logged, { timeout: 240_000 }).toBe('pre\npost\n');
   });
 
+  /** Lets a first command go on that waits in {@link holding}. */
+  const release = 'echo 1<>"$LOG.go"';
+  /** Says something, waits to be released, and only then does its work. */
+  const holding = (says: string): string =>
+    `mkfifo "$LOG.go"; exec 3<>"$LOG.go"; ${says}; read -r _ <&3; echo pre >> "$LOG"`;
+  const post = `echo post >> "$LOG"; ${release}`;
+
   it('run the second only when all of a first that was stopped has ended', async () => {
     const stop = new AbortController();
-    const lingers = `trap "" TERM; echo began >> "$LOG"; until [ -e "$LOG.go" ]; do :; done; sleep 0.2; echo pre >> "$LOG"`;
-    const slow = around({ pre: `(${lingers}) & wait`, signal: stop.signal });
+    // It leaves its group at the end: process 1 may take its time to bury it.
+    const lingers = `trap "" TERM; ${holding('echo began >> "$LOG"')}; exec setsid true`;
+    const slow = around({ pre: `(${lingers}) & wait`, post, signal: stop.signal });
     await expect.poll(logged, { timeout: 240_000 }).toBe('began\n');
+    const kill = vi.spyOn(process, 'kill');
+    onTestFinished(() => kill.mockRestore());
     stop.abort(new HoldfastError('EINTR', 'stopped'));
-    writeFileSync(`${log}.go`, '');
-    await expect(slow).rejects.toThrow('stopped');
+    const ended = slow.catch(String);
+    const looks = (): number => kill.mock.calls.filter(([, signal]) => signal === 0).length;
+    await expect.poll(() => looks() > 1 || logged() !== 'began\n', { timeout: 240_000 }).toBe(true);
+    execFileSync('sh', ['-c', release], { env: { LOG: log } });
+    expect(await ended).toMatch('stopped');
     expect(logged()).toBe('began\npre\npost\n');
   });
 
+  const asks = 'kill -USR2 $PPID';
+  const never = 2 ** 31 - 1;
   it.each([
-    ['has ended', 'sleep 0.2', 60_000, 'pre\npost\n'],
-    ['has had its time', 'sleep 60', 100, 'post\n'],
+    { when: 'has ended', pre: holding(asks), waitMs: never, expected: 'pre\npost\n' },
+    { when: 'has had its time', pre: holding(`${asks}; /bin/sleep 600`), waitMs: 100 },
+    {
+      when: 'was told to end, and is killed',
+      pre: `(trap "" TERM; ${holding(asks)}) & wait`,
+      waitMs: never,
+      isStopped: true,
+    },
   ])(
-    'keep their order when this process is killed: the second runs when the first %s',
-    async (_, work, waitMs, expected) => {
-      const commands = {
-        pre: `kill -USR2 $PPID; ${work}; echo pre >> "$LOG"`,
-        post: 'echo post >> "$LOG"',
-        waitMs,
-        environment: { LOG: log },
-      };
+    'keep their order when this process is killed: the second runs when the first $when',
+    async ({ pre, waitMs, isStopped = false, expected = 'post\n' }) => {
+      // The first goes on as soon as the guard waits for it.
+      writeFileSync(join(directory, 'sleep'), `#!/bin/sh\n${release}`, { mode: 0o755 });
+      const environment = { LOG: log, PATH: `${directory}:${process.env['PATH']}` };
       const code = `
         import { surrounded } from ${JSON.stringify(join(import.meta.dirname, 'pre-post-commands.ts'))};
-        process.on('SIGUSR2', () => process.kill(process.pid, 'SIGKILL'));
-        const signal = new AbortController().signal;
-        await surrounded({ ...${JSON.stringify(commands)}, signal }, async () => {});`;
-      const child = spawn(process.execPath, ['--input-type=module', '-e', code]);
-      // All that it starts has its standard error, so this waits for them too.
+        const stop = new AbortController();
+        process.on('SIGUSR2', () => {
+          if (${isStopped}) stop.abort();
+          process.kill(process.pid, 'SIGKILL');
+        });
+        const commands = ${JSON.stringify({ pre, post, waitMs, environment })};
+        await surrounded({ ...commands, signal: stop.signal }, async () => {});`;
+      // As in a container without an init, process 1 buries nobody. It ends when all others have.
+      const init = 'mkfifo "$0"; "$@" 2>"$0" & exec cat "$0"';
+      const apart = [process.getuid?.() === 0 ? '-p' : '-rp', '--kill-child', '--mount-proc'];
+      const node = [process.execPath, '--input-type=module', '-e', code];
+      const child = spawn('unshare', [...apart, 'sh', '-c', init, `${log}.errors`, ...node]);
+      onTestFinished(() => void child.kill('SIGKILL'));
       await once(child, 'close');
       expect(logged()).toBe(expected);
     },

@@ -55,12 +55,14 @@ export async function surrounded<T>(
 const DISMISSED = 'done';
 /**
  * Its arguments: the second command, and how many looks the first may last. Other lines that it reads have the first
- * command's process while that runs. Of a parent that dies it reads nothing more.
+ * command's process while that runs, and its group (negative) once that is told to end. Of a parent that dies it reads
+ * nothing more. `kill -0` also finds a process that has ended, until somebody buries it.
  */
 const GUARD = `
 first= looks=$2
 while read -r said; do [ "$said" != ${DISMISSED} ] || exit 0; first=$said; done
-while [ -n "$first" ] && kill -0 "$first" 2>/dev/null; do
+case $first in -*) kill -9 "$first" 2>/dev/null; first= ;; esac
+while [ -n "$first" ] && kill -0 "$first" 2>/dev/null && ! grep -qs '^State:.Z' "/proc/$first/status"; do
   [ $((looks -= 1)) -ge 0 ] || { kill -9 "-$first" 2>/dev/null; break; }
   sleep ${LOOK_MS / 1_000}
 done
@@ -90,9 +92,14 @@ class Guard {
     return new Guard(child);
   }
 
-  /** Tells the process of the first command, or that there is none any more. What that does after the second, nobody undoes. */
+  /** Tells the process of the first command, or that there is none any more. The second must not run before its end. */
   waitFor(pid: number | undefined): void {
     this.#process.stdin?.write(`${pid ?? ''}\n`);
+  }
+
+  /** Tells that the first command is being ended. Should this process die, as at a second Ctrl-C, the guard kills the group. */
+  endsGroup(pid: number | undefined): void {
+    if (pid !== undefined) this.#process.stdin?.write(`-${pid}\n`);
   }
 
   /** Resolves when it has ended without doing anything. */
@@ -130,6 +137,7 @@ async function runCommand(
   const limit = AbortSignal.any([signal, AbortSignal.timeout(waitMs)]);
   let ending = Promise.resolve();
   const end = (): void => {
+    guard?.endsGroup(child.pid);
     ending = endGroup(child);
   };
   limit.addEventListener('abort', end, { once: true });
