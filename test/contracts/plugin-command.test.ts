@@ -71,9 +71,8 @@ it.each([
   symlinkSync(plugin, join(root, 'absolute-link'));
   const [start = ''] = readFileSync(join(PLUGIN, 'entrypoint'), 'utf8').split('export NODE_');
   const env = { ...process.env, HOLDFAST_DATA: data };
-  expect(spawnSync('sh', ['-c', start.replaceAll('/host/root', root)], { env }).status).toBe(
-    status,
-  );
+  const script = start.replaceAll('/host/root', root).replace(/exec sleep \d+/, 'exit 1');
+  expect(spawnSync('sh', ['-c', script], { env }).status).toBe(status);
 });
 
 it("the host's name for the data directory does not reach the plugin", () => {
