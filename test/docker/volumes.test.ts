@@ -16,6 +16,8 @@ const PROJECT = fileURLToPath(new URL('../..', import.meta.url));
 const COMPOSE = ['docker-compose', '-p', 'holdfast', '-f', join(PROJECT, 'docker/compose.yaml')];
 const BASE = 'holdfast-base:1';
 const IMAGE = 'holdfast:test';
+/** The second host keeps its data there. */
+const ELSEWHERE = { HOLDFAST_DATA: '/mnt/disk/data' };
 
 describe('Docker volumes on three hosts', () => {
   let lab: Lab;
@@ -33,6 +35,7 @@ describe('Docker volumes on three hosts', () => {
       HOLDFAST_IMAGE: IMAGE,
       HOLDFAST_ADDRESS: target.address,
       HOLDFAST_NAME: target.name,
+      ...(target.number === 2 && ELSEWHERE),
       ...more,
     };
     return target.exec([...COMPOSE, ...command], {
@@ -125,7 +128,8 @@ describe('Docker volumes on three hosts', () => {
     const advice = /PostgreSQL keeps .* set data access=single/;
     const inspect = ['volume', 'inspect', 'data'];
     await expect.poll(async () => (await host(2).docker(inspect)).stdout).toMatch(advice);
-    expect((await host(3).exec(['holdfast', ...inspect])).stdout).toMatch(advice);
+    const own = await host(2).exec(['holdfast', ...inspect], { env: ELSEWHERE });
+    expect(own.stdout).toMatch(advice);
     await host(1).exec(['rm', '/mnt/cluster/data/PG_VERSION']);
   });
 
