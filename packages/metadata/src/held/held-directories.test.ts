@@ -173,6 +173,16 @@ describe('a directory that one session holds', () => {
     expect(await held.view({ view: 'attributes', ino })).toBe('across');
   });
 
+  it('has the end of a directory sent before the shard is asked for a name in it', async () => {
+    const parent = shard.create('below', { parent: mine, kind: 'directory' }).ino;
+    shard.create('gone', { parent });
+    await execute({ op: 'unlink', parent, name: 'gone' });
+    await execute({ op: 'rmdir', parent: mine, name: 'below' });
+    const lookUp = (at: InodeNumber) => held.view({ view: 'lookup', parent: at, name: 'gone' });
+    expect(await lookUp(parent)).toBe('across');
+    for (const at of [ROOT_INODE, theirs]) expect(await lookUp(at)).toBe('outside');
+  });
+
   it('does not keep a removed file whose directory is removed too', async () => {
     const parent = shard.create('below', { parent: mine, kind: 'directory' }).ino;
     const { ino } = shard.create('temporary', { parent });

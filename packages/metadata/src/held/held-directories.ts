@@ -394,17 +394,21 @@ export function whereIs(context: Visitor, operation: Operation): Whereabouts {
  */
 export function whereIsSeen(context: Visitor, wanted: View): Whereabouts {
   const isInside = insideOf(context);
-  if (wanted.view === 'lookup' && !isInside(wanted.parent)) return 'outside';
+  if (wanted.view === 'lookup' && !isInside(wanted.parent))
+    return mayHaveLeft(context, wanted.parent) ? 'across' : 'outside';
   if (seenBy(context, wanted)?.every(isInside) === true) return 'inside';
-  if (!('ino' in wanted)) return 'across';
-  const record = inodeRecordOf(context, wanted.ino);
-  // What has no parent or no name may have been inside until a change that is not sent yet.
-  if (record === undefined || record.parent === 0 || record.nlink === 0) return 'across';
+  if (!('ino' in wanted) || mayHaveLeft(context, wanted.ino)) return 'across';
   if (listedWithAttributes(wanted) === undefined) return 'outside';
   const own = ownHold(context)?.directories ?? [];
   return own.some((one) => inodeRecordOf(context, one)?.parent === wanted.ino)
     ? 'across'
     : 'outside';
+}
+
+/** What has no parent or no name may have been inside until a change that is not sent yet. */
+function mayHaveLeft(context: InVolume, ino: InodeNumber): boolean {
+  const record = inodeRecordOf(context, ino);
+  return record === undefined || record.parent === 0 || record.nlink === 0;
 }
 
 /** Which of the directories that a session holds an operation changes, moves or removes. */
