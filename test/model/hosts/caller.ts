@@ -8,6 +8,7 @@ import type { Request, TestHost } from './host.ts';
 import type { KnownInodes } from './known-inodes.ts';
 import { nodeOf } from './mount.ts';
 import type { NameCall, NameChange, Place } from './name-rules.ts';
+import { inPages, pageOf } from './paged-listing.ts';
 import { pause } from './virtual-time.ts';
 
 const NAMES = ['a', 'b', 'c'];
@@ -142,8 +143,7 @@ export class Caller {
       else if (lot < 0.07) await this.#names({ op: 'rmdir', ...below });
       else if (lot < 0.12) await this.#names({ op: 'list', parent: 1 });
       else if (lot < 0.15) await this.#names({ op: 'links', ino: all });
-      else if (lot < 0.18)
-        for (const name of 'uvwx') await this.#names({ op: 'lookup', parent: all, name });
+      else if (lot < 0.18) await this.#search(all);
       else if (lot < 0.65) await this.#useFileIn(own);
       else {
         const place = lot < 0.97 ? below : { parent: all, name: random.pick(NAMES) };
@@ -151,6 +151,13 @@ export class Caller {
         if (!Number.isNaN(parent)) await this.#useFileIn(parent);
       }
     }
+  }
+
+  /** Begins a listing, misses enough names to have a page asked for ahead, and lists all. Nobody may change the names meanwhile. */
+  async #search(parent: number): Promise<void> {
+    await pageOf(this.#options.host, parent).catch(isRefused);
+    for (const name of 'uvwx') await this.#names({ op: 'lookup', parent, name });
+    await this.#names({ op: 'list', parent, isPaged: true });
   }
 
   /** Open files often get a second name here, or lose their last. */
@@ -361,9 +368,9 @@ export class Caller {
       return String(node.ino);
     }
     if (call.op === 'list') {
-      const { entries } = await host.request((fileSystem, context) =>
-        fileSystem.readDirectory(parent, 0, 100, { ...context, leavesHolds: true }),
-      );
+      const entries = call.isPaged
+        ? await inPages(host, call.parent)
+        : (await pageOf(host, call.parent, { count: 100 })).entries;
       for (const { node, attributes } of entries) notes.found.set(node.ino, attributes.kind);
       const names = entries.map(({ name, node }) => `${name}=${node.ino}`);
       return names.sort().join(' ');

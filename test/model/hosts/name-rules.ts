@@ -22,8 +22,8 @@ export type NameCall =
   | NameChange
   /** Answers an inode's number. */
   | (Place & { readonly op: 'lookup' })
-  /** Answers all names with their inodes, sorted. */
-  | { readonly op: 'list'; readonly parent: number }
+  /** Answers all names with their inodes, sorted. `isPaged`: in several requests. */
+  | { readonly op: 'list'; readonly parent: number; readonly isPaged?: true }
   /** Answers the target of a symbolic link. */
   | { readonly op: 'readlink'; readonly ino: number }
   /** Answers how many links an inode has. */
