@@ -58,6 +58,7 @@ describe('the place of a repository', () => {
 
   it.each([
     ['s3:https://id:secret@host/bucket', 's3:https://…@host/bucket is not'],
+    ['s3:https://:secret@host/bucket', 's3:https://…@host/bucket is not'],
     ['s3:id:se/c@r?et@host/bucket', 's3:…@host/bucket is not'],
     ['https://host/container?sig=secret', 'https://host/container?… is not'],
     ['rest:https://user:secret@host/', 'rest:https://…@host/: only'],

@@ -32,7 +32,7 @@ export function parseS3Place(place: string): Pick<S3Options, 'endpoint' | 'bucke
   const text = place.slice('s3:'.length);
   const address = /^https?:\/\//.test(text) ? text : `https://${text.replace(/^\/\//, '')}`;
   const url = URL.parse(address);
-  if (url === null || url.username !== '' || url.search !== '') throw badPlace(place);
+  if (url === null || url.username + url.password + url.search !== '') throw badPlace(place);
   const [bucket = '', ...prefix] = url.pathname.split('/').filter((part) => part !== '');
   if (bucket === '') throw badPlace(place);
   return { endpoint: url.origin, bucket, prefix: prefix.join('/') };
