@@ -3,7 +3,7 @@ import net, { type AddressInfo, type Server, Socket } from 'node:net';
 import { WIRE_LIMITS } from '@holdfast/wire';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { createAuthority } from './certificates.ts';
-import { RpcClient } from './client.ts';
+import { RpcClient, type RpcClientOptions } from './client.ts';
 import { RpcServer } from './server.ts';
 import { CLUSTER_ID, certificateFor } from './testing/certificate-for.ts';
 
@@ -14,6 +14,7 @@ describe('connecting to a peer', () => {
   let port: number;
   /** Stands before the server, and passes on only the connections that the test lets through. */
   let gate: Server;
+  let options: RpcClientOptions;
   let client: RpcClient;
 
   beforeEach(async () => {
@@ -25,12 +26,14 @@ describe('connecting to a peer', () => {
     await once(gate, 'listening');
     const address = `${host}:${(gate.address() as AddressInfo).port}`;
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
-    client = new RpcClient({ address, clusterId: CLUSTER_ID, tls });
+    options = { address, clusterId: CLUSTER_ID, tls };
+    client = new RpcClient(options);
   });
   afterEach(async () => {
     client.close();
     vi.useRealTimers();
     vi.restoreAllMocks();
+    vi.unstubAllEnvs();
     gate.close();
     await server.close();
   });
@@ -49,6 +52,14 @@ describe('connecting to a peer', () => {
     for (const side of [socket, onward]) side.on('error', () => {});
     socket.pipe(onward).pipe(socket);
   }
+
+  it('goes past the proxy that the environment names', async () => {
+    vi.stubEnv('https_proxy', 'http://127.0.0.1:1');
+    client.close();
+    client = new RpcClient(options);
+    gate.on('connection', letThrough);
+    expect(await ask()).toBe('answered');
+  });
 
   it('begins anew when a handshake is never answered, and closes its socket', async () => {
     const first = ask();

@@ -51,7 +51,8 @@ class WatchedClient {
 
   constructor(address: string, tls: ChannelCredentials, options: ClientOptions) {
     const watched = new WatchedCredentials(tls, (connector) => this.#watch(connector));
-    this.client = new Client(address, watched, options);
+    // Docker gives its `https_proxy` to every container. That is for the Internet, and seldom reaches the other hosts.
+    this.client = new Client(address, watched, { ...options, 'grpc.enable_http_proxy': 0 });
   }
 
   /** At each try grpc-js calls `waitForReady` first, and `connect` when TCP is through. */
