@@ -1,5 +1,6 @@
 /** Which storage account of Azure: from the names of restic, or a connection string of Azure's tools. */
 import { HoldfastError } from '@holdfast/protocol';
+import type { Environment } from './credentials.ts';
 import { endpointUrl } from './store-client.ts';
 
 /** A storage account, and what its requests are allowed by. */
@@ -12,8 +13,6 @@ export interface AzureAccount {
   /** A shared access signature, the query of a URL without its `?`; used where there is no key. */
   readonly sas?: string;
 }
-
-type Environment = Readonly<Record<string, string | undefined>>;
 
 const SUFFIX = 'core.windows.net';
 

@@ -23,7 +23,8 @@ const METADATA_IDLE_MS = 2000;
 const METADATA_SERVICE = 'http://169.254.169.254';
 const CONTAINER_SERVICE = 'http://169.254.170.2';
 
-type Environment = Readonly<Record<string, string | undefined>>;
+/** Variables of a process, as `process.env` has them. */
+export type Environment = Readonly<Record<string, string | undefined>>;
 
 /** Credentials that do not change. */
 export function fixedCredentials(credentials: S3Credentials): CredentialSource {

@@ -4,6 +4,7 @@ import {
   Agent as HttpAgent,
   request as httpRequest,
   type IncomingMessage,
+  type ProxyEnv,
 } from 'node:http';
 import { Agent as HttpsAgent, request as httpsRequest } from 'node:https';
 import type { LookupFunction } from 'node:net';
@@ -31,6 +32,8 @@ export interface HttpOptions {
   readonly ca?: string;
   /** Resolves names in place of the system. */
   readonly lookup?: LookupFunction;
+  /** As proxyFromEnvironment gives it. Absent: every request goes straight to its host. */
+  readonly proxy?: ProxyEnv;
   /** Milliseconds without a byte in either direction. */
   readonly idleMs: number;
   readonly connectionsMax: number;
@@ -48,12 +51,12 @@ export class HttpClient {
 
   constructor(options: HttpOptions) {
     this.#options = options;
-    const shared = { keepAlive: true, maxSockets: options.connectionsMax };
+    const shared = { keepAlive: true, maxSockets: options.connectionsMax, proxyEnv: options.proxy };
     const lookup = options.lookup === undefined ? {} : { lookup: options.lookup };
     const ca = options.ca === undefined ? {} : { ca: options.ca };
     this.#agents = [
       new HttpAgent({ ...shared, ...lookup }),
-      new HttpsAgent({ ...shared, ...lookup, ...ca }),
+      new TunnelClosingAgent({ ...shared, ...lookup, ...ca }),
     ];
   }
 
@@ -96,6 +99,16 @@ export class HttpClient {
       request.on('timeout', () => request.destroy(new Error('timed out')));
       request.on('error', reject);
       sendBody(request, body ?? new Uint8Array(0));
+    });
+  }
+}
+
+/** Node.js 24 leaves the socket open when a proxy refuses a tunnel. The process could not end, and a reset would crash it. */
+class TunnelClosingAgent extends HttpsAgent {
+  override createConnection(...[options, done]: Parameters<HttpsAgent['createConnection']>) {
+    return super.createConnection(options, (error, socket) => {
+      if (error) socket.destroy();
+      done?.(error, socket);
     });
   }
 }

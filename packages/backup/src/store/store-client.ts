@@ -2,6 +2,7 @@
 import { HoldfastError } from '@holdfast/protocol';
 import type { ByteRange } from '@holdfast/tree';
 import { type HttpAnswer, HttpClient, type HttpOptions, type HttpRequest } from './http.ts';
+import { proxyFromEnvironment } from './proxy.ts';
 import {
   RETRY_POLICY,
   type RetryPolicy,
@@ -66,6 +67,7 @@ export class StoreClient {
     this.#http = new HttpClient({
       idleMs: options.idleMs ?? IDLE_MS,
       connectionsMax: CONNECTIONS_MAX,
+      proxy: proxyFromEnvironment(),
       ...(options.ca === undefined ? {} : { ca: options.ca }),
       ...(options.lookup === undefined ? {} : { lookup: options.lookup }),
     });

@@ -1,0 +1,74 @@
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import type { Environment } from './credentials.ts';
+import { HttpClient } from './http.ts';
+import { proxyFromEnvironment } from './proxy.ts';
+
+/** What a proxy is asked for when `url` is fetched. `environment` is given the proxy's host:port. */
+async function askedOfProxy(url: string, environment: (proxy: string) => Environment) {
+  const asked: string[] = [];
+  const ends: Promise<unknown>[] = [];
+  const server = createServer((request, response) => {
+    asked.push(`GET ${request.url}`);
+    response.end();
+  });
+  server.on('connect', (request, socket) => {
+    asked.push(`CONNECT ${request.url}`);
+    // Like Squid, it leaves the closing to the client.
+    socket.write('HTTP/1.1 403 Forbidden\r\n\r\n');
+    ends.push(once(socket.resume(), 'end').then(() => socket.destroy()));
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const client = new HttpClient({
+    idleMs: 3_600_000,
+    connectionsMax: 1,
+    lookup: (_name, _options, done) => process.nextTick(done, new Error('no such name'), ''),
+    proxy: proxyFromEnvironment(environment(`127.0.0.1:${(server.address() as AddressInfo).port}`)),
+  });
+  onTestFinished(() => {
+    client.close();
+    server.close();
+  });
+  await Promise.allSettled([client.send({ method: 'GET', url: new URL(url), headers: {} })]);
+  await Promise.all(ends);
+  return asked;
+}
+
+describe('a proxy for object stores', () => {
+  it.each(['HOLDFAST_BACKUP_PROXY', 'HTTPS_PROXY', 'https_proxy'])(
+    'is named by %s',
+    async (name) => {
+      const asked = await askedOfProxy('https://s3.example/b', (proxy) => ({ [name]: proxy }));
+      expect(asked).toEqual(['CONNECT s3.example:443']);
+    },
+  );
+
+  it('is named by HTTP_PROXY for a store without TLS', async () => {
+    const asked = await askedOfProxy('http://s3.example/b', (proxy) => ({
+      HTTP_PROXY: `http://${proxy}`,
+    }));
+    expect(asked).toEqual(['GET http://s3.example/b']);
+  });
+
+  it.each([
+    ['https://bucket.s3.example/', 'other.example, s3.example'],
+    ['https://s3.example/', '*'],
+    ['https://localhost:1/', ''],
+    ['https://127.0.0.2:1/', ''],
+  ])('is not asked for %s with NO_PROXY=%s', async (url, NO_PROXY) => {
+    expect(await askedOfProxy(url, (proxy) => ({ HTTPS_PROXY: proxy, NO_PROXY }))).toEqual([]);
+  });
+
+  it('is not asked for the networks in NO_PROXY', () => {
+    const { NO_PROXY } = proxyFromEnvironment({ NO_PROXY: '172.17.0.1/12,10.1.2.3/32' });
+    expect(NO_PROXY).toContain(',172.16.0.0-172.31.255.255,10.1.2.3-10.1.2.3');
+  });
+
+  it('of another kind is refused, without showing its password', () => {
+    expect(() => proxyFromEnvironment({ https_proxy: 'socks5://me:secret@proxy' })).toThrow(
+      /^https_proxy must be a URL such as http:\/\/proxy.example:3128$/,
+    );
+  });
+});
