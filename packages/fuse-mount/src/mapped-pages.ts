@@ -211,7 +211,8 @@ export class MappedPages {
       this.suspect(node);
       if (!this.#options.isWritten(node)) return;
       await this.#delegated.freeze(node, freeze);
-      this.#journal.rewrite(node);
+      // A daemon that hands over still gives delegations back.
+      this.#journal.rewriteEvenIfClosed(node);
     };
     await forEachOf(this.#delegated.filesOf(volume), FREEZING_MAX, freezeFile, () => false);
   }

@@ -42,7 +42,8 @@ export interface PageJournalOptions {
  */
 export class PageJournal {
   readonly #options: PageJournalOptions;
-  #directory: string | undefined;
+  readonly #directory: string | undefined;
+  #isClosed = false;
   /** Names of the journals that exist. */
   readonly #names = new Set<string>();
   /** Bytes that each may still grow by. */
@@ -74,7 +75,7 @@ export class PageJournal {
 
   append(node: NodeReference, record: PageRecord): void {
     const name = nameOf(node);
-    if (this.#behind.has(name)) return;
+    if (this.#isClosed || this.#behind.has(name)) return;
     const room = this.#room.get(name) ?? GROWTH_BYTES;
     if (!this.#names.has(name) || room <= 0) this.rewrite(node);
     else {
@@ -86,6 +87,11 @@ export class PageJournal {
 
   /** Leaves only what still counts. Written aside and renamed, so that a kill leaves the old journal or the new one. */
   rewrite(node: NodeReference): void {
+    if (!this.#isClosed) this.rewriteEvenIfClosed(node);
+  }
+
+  /** As {@link rewrite}, but also after {@link close}: for what no request would tell the successor again. */
+  rewriteEvenIfClosed(node: NodeReference): void {
     this.#write(node, (path) => {
       const records = this.#options.living(node);
       if (records.length === 0) return this.#remove(nameOf(node));
@@ -97,9 +103,9 @@ export class PageJournal {
     });
   }
 
-  /** The journals stay as they are from now on. */
+  /** The journals are left to the next daemon. */
   close(): void {
-    this.#directory = undefined;
+    this.#isClosed = true;
     for (const timer of this.#behind.values()) clearTimeout(timer);
   }
 

@@ -133,6 +133,14 @@ describe.each([true, false])('a killed daemon; under a delegation: %s', (isCache
   });
 });
 
+it('undoes no write that a daemon lets in while it hands over', async () => {
+  mapping.mappedPages.close();
+  await mapping.writeElsewhere('B');
+  mapping.killDaemon();
+  await mapping.writeBack();
+  expect(mapping.letters).toBe('aB');
+});
+
 it('does not take up an old copy of pages that came again under a delegation', async () => {
   mapping.isCached = false;
   await mapping.pageIn();
