@@ -16,6 +16,7 @@ import { OPCODE } from './kernel/abi.ts';
 import { LOCK_IS_FLOCK, WRITE_FLAG } from './kernel/flags.ts';
 import { MOUNT_LIMITS } from './limits.ts';
 import { MountServer, type MountServerOptions } from './mount-server.ts';
+import { WriteLocks } from './write-locks.ts';
 
 const libc = koffi.load(null);
 const socketpair = libc.func('int socketpair(int domain, int type, int protocol, void *pair)');
@@ -183,10 +184,14 @@ describe.each([
       await server.stop();
       const fences = new VolumeFences(join(stateDirectory, 'volumes'));
       fences.raise(node.volume);
+      const inherited = vi.spyOn(WriteLocks.prototype, 'inherited');
+      onTestFinished(() => inherited.mockRestore());
       start(fileSystem, { stateDirectory, fences });
       kernel.send(request(OPCODE[op], 2n ** 63n + 4n, body));
       await expect.poll(() => kernel.receive().at(-1)?.errno).toBe(ERRNO['ESTALE']);
       expect(server.openFiles).toBe(0);
+      const writeLocks = inherited.mock.contexts[0] as WriteLocks;
+      expect(writeLocks.mayEnd(node, { type: 'unlock' } as never)).toBe(false);
     },
   );
 

@@ -22,6 +22,7 @@ import { Dispatcher, type MountObserver } from './dispatcher.ts';
 import { EndedLocks } from './ended-locks.ts';
 import type { VolumeFences } from './fences.ts';
 import { FreshEntries } from './fresh-entries.ts';
+import { forgetOpen } from './handlers/files.ts';
 import type { MountState } from './handlers/handler.ts';
 import { OpenHandles } from './handles.ts';
 import { Invalidator } from './invalidate.ts';
@@ -376,8 +377,7 @@ export class MountServer {
     const file = this.#handles.get(requestId);
     const open = file ?? this.#handles.directory(requestId);
     if (open === undefined) return;
-    this.#handles.closed(requestId);
-    if (!this.#handles.isOpen(open.node)) this.#mappedPages.closed(open.node);
+    forgetOpen(requestId, open.node, this.#requireState());
     fileSystem.release(open.node, { write: file?.write === true }).catch((error: unknown) => {
       observer.onProblem?.('release.failed', { error });
     });

@@ -7,6 +7,7 @@ import { MappedPages } from '../mapped-pages.ts';
 import { OwnerRights } from '../owner-rights.ts';
 import { PendingRequest } from '../pending-request.ts';
 import { UnlockedStores } from '../unlocked-stores.ts';
+import { WriteLocks } from '../write-locks.ts';
 import { WriteOrder } from '../write-order.ts';
 import { FILE_HANDLERS } from './files.ts';
 import type { MountState } from './handler.ts';
@@ -34,6 +35,7 @@ it('leaves nothing open when an open fails because stored pages cannot be writte
     mappedPages,
     ringPollers: new RingPollers(),
     unlockedStores: new UnlockedStores({} as never),
+    writeLocks: new WriteLocks(),
   } as unknown as MountState;
   const request = new PendingRequest({ node, requestId: 2, pid: 0 } as never, 'open', 0);
   const body = { op: 'open', openFlags: 0, killPrivileges: false } as const;
@@ -66,6 +68,7 @@ function openWhileVoided(op: 'open' | 'create', openFlags: number) {
     invalidator: { watchDrops: () => (answer: unknown) => answer, nameAnswered: () => {} },
     movedDirectories: { told: () => {} },
     ownerRights: new OwnerRights(),
+    writeLocks: new WriteLocks(),
   } as unknown as MountState;
   const request = new PendingRequest({ node, requestId: 2, pid: 0 } as never, op, 0);
   const body = { name: 'f', mode: 0o644, umask: 0, openFlags, killPrivileges: false };

@@ -172,7 +172,6 @@ export const FILE_HANDLERS: HandlerTable<Files> = {
       );
     }
     lockOwners.closed(handle);
-    state.writeLocks.closed(node, handle);
     await close(handle, state);
     return done();
   },
@@ -227,14 +226,20 @@ async function open(
 
 /** Counts a file as no longer open. */
 async function close(handle: number, state: MountState): Promise<void> {
-  const { fileSystem, handles, mappedPages } = state;
-  const file = handles.get(handle);
+  const file = state.handles.get(handle);
   if (file === undefined) return;
-  await fileSystem.release(file.node, { write: file.write });
+  await state.fileSystem.release(file.node, { write: file.write });
+  forgetOpen(handle, file.node, state);
+}
+
+/** Drops all that the mount keeps of a handle, and of its node if that was the last one. */
+export function forgetOpen(handle: number, node: NodeReference, state: MountState): void {
+  const { handles, mappedPages } = state;
   handles.closed(handle);
-  if (mappedPages.mayHave(file.node) && !handles.isOpen(file.node)) {
-    mappedPages.closed(file.node);
-    state.unlockedStores.closed(file.node);
+  state.writeLocks.closed(node, handle);
+  if (mappedPages.mayHave(node) && !handles.isOpen(node)) {
+    mappedPages.closed(node);
+    state.unlockedStores.closed(node);
   }
 }
 
