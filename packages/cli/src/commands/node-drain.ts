@@ -3,6 +3,7 @@ import { HoldfastError, holdingsText, isEmpty, isLeftVoting } from '@holdfast/pr
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
 import { Countdown } from '../countdown.ts';
+import { EXIT } from '../failures.ts';
 
 type Context = ReturnType<typeof contextOf>;
 
@@ -31,10 +32,14 @@ export function addDrain(node: Command): void {
         voting: `has given its data away, but no peer can take its shards: add a peer, or undo this with 'holdfast node activate ${name}'`,
         'under-way': "is being emptied; 'holdfast node ls' shows what is left",
         activated: 'was activated meanwhile, and gets data again',
+        unheard: "is not known to be draining, and may not be empty; see 'holdfast node ls'",
       }[outcome];
       output.result({ peer: name, number, isEmpty: outcome === 'empty' }, () => [
         `peer ${name} ${said}`,
       ]);
+      // A script stops the host next.
+      if (outcome === 'activated') process.exitCode = EXIT.conflict;
+      if (outcome === 'unheard') process.exitCode = EXIT.failure;
     });
   node
     .command('activate <peer>')
@@ -80,7 +85,7 @@ function waitsFor(nodes: readonly PeerStatus[]): string {
 async function untilEmpty(
   context: Context,
   number: number,
-): Promise<'empty' | 'voting' | 'activated' | 'under-way'> {
+): Promise<'empty' | 'voting' | 'activated' | 'unheard'> {
   const sinceMs = performance.now();
   const countdown = new Countdown();
   let isHeard = false;
@@ -99,7 +104,7 @@ async function untilEmpty(
       if (line !== told) context.output.progress(line);
       told = line;
     } else if (isHeard || performance.now() - sinceMs > HEARD_MS)
-      return isHeard ? 'activated' : 'under-way';
+      return isHeard ? 'activated' : 'unheard';
     await new Promise((resolve) => setTimeout(resolve, LOOK_MS));
   }
 }
