@@ -129,7 +129,9 @@ describe('a clone in another shard', { timeout: 300_000 }, () => {
 
   it('keeps its volume from being deleted until it is gone, and leaves nothing behind', async () => {
     await holdfast('volume', 'rm', 'v', '--force');
-    expect(await holdfast('trash', 'empty')).toMatch(/^0 volumes .*\nkept: .*has clones/);
+    await expect(holdfast('trash', 'empty')).rejects.toMatchObject({
+      cause: { code: 5, stdout: expect.stringMatching(/^0 volumes .*\nkept: .*has clones/) },
+    });
     for (const volume of ['near', 'back', 'c']) await holdfast('volume', 'rm', volume, '--force');
     expect(await holdfast('trash', 'empty')).toBe('4 volumes deleted for good\n');
     // What the shards have on disk, of a peer that has stopped.

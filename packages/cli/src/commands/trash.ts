@@ -7,6 +7,7 @@ import {
 } from '@holdfast/protocol';
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
+import { EXIT } from '../failures.ts';
 import { table } from '../output.ts';
 import { parseCount } from '../sizes.ts';
 
@@ -94,6 +95,7 @@ function addEmpty(trash: Command): void {
         `${countText(deleted.length, 'volume')} deleted for good`,
         ...kept.map(({ reason }) => `kept: ${reason}`),
       ]);
+      if (kept.length > 0) process.exitCode = EXIT.conflict;
     });
 }
 
