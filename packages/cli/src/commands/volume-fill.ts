@@ -26,7 +26,7 @@ export function addVolumeFill(volume: Command): void {
           signal: stopReason((signal) => `stopped by ${signal}`),
         });
         output.result({ volume: name, outcome }, () => [`volume ${name}: ${outcome}`]);
-        if (outcome === 'failed') process.exitCode = 1;
+        if (outcome !== 'done') process.exitCode = 1;
       } finally {
         await client.close();
         endSoon();
