@@ -18,6 +18,7 @@ export function addVolumeSet(volume: Command): void {
     .description(
       'change how a volume is kept, while it is in use: one or several of OPTION=VALUE, such as size=20G access=single',
     )
+    .allowUnknownOption() // --size is then refused as a setting, with the way to write one
     .addHelpText('after', settingsHelp)
     .action(async (name: string, settings: string[], _options: unknown, command: Command) => {
       const { admin, output } = contextOf(command);
@@ -34,7 +35,7 @@ export function addVolumeSet(volume: Command): void {
 }
 
 function nameAndValue(setting: string): [string, string] {
-  const [, name, value] = /^([^=]+)=(.*)$/s.exec(setting) ?? [];
+  const [, name, value] = /^(?!-)([^=]+)=(.*)$/s.exec(setting) ?? [];
   if (name !== undefined && value !== undefined) return [name, value];
   throw new HoldfastError('BAD_REQUEST', `'${setting}': give OPTION=VALUE, such as size=20G`);
 }
