@@ -12,9 +12,12 @@ export function addDockerSocket(program: Command): void {
     )
     .action(async (_options: object, command: Command) => {
       const socket = await openLastingSocket(contextOf(command).dataDirectory);
-      const check = await openCreateCheck();
-      await stopSignal();
-      check.close();
-      socket.close();
+      try {
+        const check = await openCreateCheck();
+        await stopSignal();
+        check.close();
+      } finally {
+        socket.close();
+      }
     });
 }
