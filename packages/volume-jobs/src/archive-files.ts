@@ -30,7 +30,8 @@ export function isOutputOnDisk(): boolean {
 
 /**
  * Writes an archive. A file appears under its name when it is complete and on disk; what is not a
- * regular file (a tape, a fifo) is written to as it is. BAD_REQUEST for a symbolic link to a file or to nothing.
+ * regular file (a tape, a fifo) is written to as it is, and a block device is synced.
+ * BAD_REQUEST for a symbolic link to a file or to nothing.
  */
 export async function writeArchive(path: string, bytes: AsyncIterable<Uint8Array>): Promise<void> {
   if (path === STANDARD_STREAM) {
@@ -45,7 +46,8 @@ export async function writeArchive(path: string, bytes: AsyncIterable<Uint8Array
   }
   const there = await stat(path).catch(() => undefined);
   if (there?.isDirectory()) throw new HoldfastError('BAD_REQUEST', `${path} is a directory`);
-  if (there !== undefined && !there.isFile()) return pipeline(bytes, createWriteStream(path));
+  if (there !== undefined && !there.isFile())
+    return pipeline(bytes, createWriteStream(path, { flush: there.isBlockDevice() }));
   // The rename would replace the link. To follow it would replace a file that nobody has named.
   if ((await lstat(path).catch(() => undefined))?.isSymbolicLink())
     throw new HoldfastError(
