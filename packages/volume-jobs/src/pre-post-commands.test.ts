@@ -94,6 +94,27 @@ describe('commands around a step', () => {
     await expect.poll(logged, { timeout: 240_000 }).toBe('pre\npost\n');
   });
 
+  it.each([
+    ['lives', ''],
+    ['is killed', "process.kill(process.pid, 'SIGKILL')"],
+  ])('run all of the second when nobody reads its output, and this process %s', async (_, step) => {
+    const code = `
+      import { surrounded } from ${JSON.stringify(join(import.meta.dirname, 'pre-post-commands.ts'))};
+      const post = 'echo thawing && echo post >> "$LOG"';
+      const { signal } = new AbortController();
+      await surrounded({ post, waitMs: 60_000, environment: {}, signal }, async () => { ${step} });`;
+    const unread = 'mkfifo "$LOG.out"; exec 4<>"$LOG.out" 2>"$LOG.out" 4<&-; exec "$@"';
+    const node = [process.execPath, '--input-type=module', '-e', code];
+    const child = spawn('sh', ['-c', unread, 'sh', ...node], { env: { ...process.env, LOG: log } });
+    await once(child, 'close');
+    await expect.poll(logged, { timeout: 240_000 }).toBe('post\n');
+  });
+
+  it('run the second only once when it fails and its output is read', async () => {
+    await expect(around({ post: 'echo post >> "$LOG"; exit 2' })).rejects.toThrow('status 2');
+    expect(logged()).toBe('pre db\npost\n');
+  });
+
   /** Lets a first command go on that waits in {@link holding}. */
   const release = 'echo 1<>"$LOG.go"';
   /** Says something, waits to be released, and only then does its work. */

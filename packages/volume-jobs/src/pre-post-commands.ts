@@ -1,6 +1,7 @@
 /** Runs commands before and after a snapshot, such as those that make a database hold still. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { writeSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { HoldfastError } from '@holdfast/protocol';
 
@@ -38,10 +39,8 @@ export async function surrounded<T>(
     return step();
   };
   const [outcome] = await Promise.allSettled([before()]);
-  // Whoever stops us now waits for it: a database that was told to hold still must be let go.
-  const never = { ...commands, signal: new AbortController().signal };
   const [after] = await Promise.allSettled([
-    post === undefined ? undefined : runCommand('--post', post, never),
+    post === undefined ? undefined : runPost(post, commands),
   ]);
   await guard?.dismiss();
   if (outcome.status === 'fulfilled' && after.status === 'fulfilled') return outcome.value;
@@ -51,12 +50,35 @@ export async function surrounded<T>(
   throw failed(`${wordsOf(outcome.reason)}; and then ${wordsOf(after.reason)}`);
 }
 
+/** A command may fail only because its output is lost: Ctrl-C also ends the `tee` that reads it. Then it runs again, without any. */
+async function runPost(post: string, commands: SurroundingCommands): Promise<void> {
+  // Whoever stops us now waits for it: a database that was told to hold still must be let go.
+  const never = { ...commands, signal: new AbortController().signal };
+  try {
+    await runCommand('--post', post, never);
+  } catch (error) {
+    if (takesOutput()) throw error;
+    await runCommand('--post', `exec >/dev/null 2>&1; ${post}`, never);
+  }
+}
+
+/** Whether standard error can be written. Of a pipe, only a write tells. */
+function takesOutput(): boolean {
+  try {
+    writeSync(2, '\n');
+    return true;
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code === 'EAGAIN';
+  }
+}
+
 /** What it says to the guard when nothing is left to do. */
 const DISMISSED = 'done';
 /**
  * Its arguments: the second command, and how many looks the first may last. Other lines that it reads have the first
  * command's process while that runs, and its group (negative) once that is told to end. Of a parent that dies it reads
- * nothing more. `kill -0` also finds a process that has ended, until somebody buries it.
+ * nothing more. `kill -0` also finds a process that has ended, until somebody buries it. The last line does as
+ * {@link runPost}.
  */
 const GUARD = `
 first= looks=$2
@@ -66,7 +88,7 @@ while [ -n "$first" ] && kill -0 "$first" 2>/dev/null && ! grep -qs '^State:.Z' 
   [ $((looks -= 1)) -ge 0 ] || { kill -9 "-$first" 2>/dev/null; break; }
   sleep ${LOOK_MS / 1_000}
 done
-exec /bin/sh -c "$1"`;
+/bin/sh -c "$1" || (echo) || exec /bin/sh -c "$1" >/dev/null 2>&1`;
 
 /** A process that runs the second command if this one is killed before it has. */
 class Guard {
