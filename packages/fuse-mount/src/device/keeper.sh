@@ -69,6 +69,7 @@ sending_seconds=60
 
 daemon=
 stopping=
+unmounting=
 replacing=
 failures=0
 # Times that the daemon ended without being asked to, for who looks after the host.
@@ -242,12 +243,17 @@ unmount() {
   ) 3>&- &
 }
 
-on_term() {
-  if [ -n "$stopping" ]; then
-    return
+# Between two daemons this is left until the next has started: that is the one which may have to be cut off.
+unmount_if_stopping() {
+  if [ -n "$stopping" ] && [ -n "$daemon" ] && [ -z "$unmounting" ]; then
+    unmounting=1
+    unmount "$daemon"
   fi
+}
+
+on_term() {
   stopping=1
-  unmount "${daemon:-0}"
+  unmount_if_stopping
 }
 
 on_usr2() {
@@ -294,12 +300,14 @@ echo $$ >"$state/keeper.pid"
 
 while :; do
   if [ -n "$stopping" ] && [ ! -e "$state/init.json" ]; then
-    # The signal came while this was being mounted, and may have found nothing to unmount. Nobody was served.
+    # The signal came while this was being mounted. Nobody was served.
     umount -l "$mountpoint" 2>/dev/null
     status=0
   else
     start_daemon "$@"
+    unmount_if_stopping
     wait_daemon
+    daemon=
     end_watcher
   fi
   if [ "$status" -ne 0 ] && [ -n "$stopping" ] && ! is_mounted; then
