@@ -158,10 +158,11 @@ it('takes nothing from a successor that comes while the loss of its logs is bein
   expect(sent).toMatchObject({ ok: true });
 });
 
-it('ends a dead session whose synced changes need a record that cannot be decoded', async () => {
-  let nowMs = 0;
+/** A session has synced a write to a file whose records cannot be decoded. */
+async function syncedOnDamage() {
+  const clock = { nowMs: 0 };
   const onSyncedLost = vi.fn<(loss: unknown) => void>();
-  const on = await start(1, { now: () => nowMs, leaseMs: 100, onSyncedLost });
+  const on = await start(1, { now: () => clock.nowMs, leaseMs: 100, onSyncedLost });
   const dead = await new VolumeSession(on, 'a').open();
   const { state } = (await on.cluster.leader(SHARD)).machines.get(SHARD) as VolumeShard;
   const keys = async () => {
@@ -179,9 +180,31 @@ it('ends a dead session whose synced changes need a record that cannot be decode
   await logs.begin(id);
   await dead.execute({ op: 'keep-intents', peers: [PEER], turn: 1 }, ROOT_VOLUME);
   await logs.append(id, { index: 1, settled: 1, intent: batchWith(FILE + 1) });
+  const service = on.shards.get(PEER)!.service(SHARD);
+  return { on, clock, dead, logs, service, onSyncedLost };
+}
 
-  nowMs = 200;
-  on.shards.get(PEER)!.service(SHARD).leases.sweep();
+it('ends a dead session whose synced changes need a record that cannot be decoded', async () => {
+  const { on, clock, logs, service, onSyncedLost } = await syncedOnDamage();
+  clock.nowMs = 200;
+  service.leases.sweep();
   await on.cluster.until(() => logs.sessions.length === 0);
+  expect(onSyncedLost.mock.calls).toMatchObject([[{ volume: VOLUME }]]);
+});
+
+it('takes a volume back from an ended process whose synced changes need such a record', async () => {
+  const { on, clock, dead, service, onSyncedLost } = await syncedOnDamage();
+  await dead.endProcess();
+  await on.cluster.until(() => service.leases.isSilent(dead.id));
+  while (clock.nowMs <= LIMITS.exclusiveReturnMs) {
+    clock.nowMs += SWEEP_MS;
+    service.leases.sweep();
+  }
+  // A second report means that the first try has left the hold as it was.
+  const look = new AbortController();
+  onSyncedLost.mockImplementationOnce(() => {}).mockImplementation(() => look.abort());
+  const view = { view: 'attributes', ino: ROOT_INODE } as const;
+  const seen = service.view({ session: INTERNAL_SESSION, volume: VOLUME, view }, look.signal);
+  expect(await seen).toMatchObject({ attributes: { ino: ROOT_INODE } });
   expect(onSyncedLost.mock.calls).toMatchObject([[{ volume: VOLUME }]]);
 });

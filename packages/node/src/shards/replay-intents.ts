@@ -93,13 +93,14 @@ export async function replayIntents(
   const keepsHold = wanted === undefined;
   for (const volume of volumes) {
     const batches = [...(synced.get(volume)?.values() ?? [])];
-    const result = await propose(
-      { op: 'replay-intents', of: session, turn, batches, keepsHold },
-      volume,
-    );
+    const replay = { op: 'replay-intents', of: session, turn, keepsHold } as const;
+    const result = await propose({ ...replay, batches }, volume);
     const refused = whyRefused(result);
     if (refused !== undefined && batches.length > 0)
       lost(`the shard refuses what it may have synced: ${refused}`, volume);
+    // That replay has stopped before it took the volume back, and so would every further one.
+    if (!result.ok && result.code === 'CORRUPT' && wanted?.isVacant() === true)
+      whyRefused(await propose({ ...replay, batches: [] }, volume));
   }
   return turn;
 }
