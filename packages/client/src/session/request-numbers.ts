@@ -83,7 +83,17 @@ export class RequestNumbers {
 
   /** See Command.answeredBelow. Requests to other shards do not count: one that is stuck would soon stop this shard too. */
   answeredBelow(shard: ShardId): number {
-    return this.#journal.answeredBelow((request) => (this.#shards.get(request) ?? shard) === shard);
+    return this.#journal.answeredBelow((request) => this.#mayGoTo(shard, request));
+  }
+
+  /** Those that have numbers. With a shard: only those that hold its {@link answeredBelow} back. */
+  requests(shard?: ShardId): readonly number[] {
+    const all = [...this.#journal.outstanding.keys()];
+    return shard === undefined ? all : all.filter((request) => this.#mayGoTo(shard, request));
+  }
+
+  #mayGoTo(shard: ShardId, request: number): boolean {
+    return (this.#shards.get(request) ?? shard) === shard;
   }
 
   /** The first number of a batch that is sent later. Throws OVERLOADED instead of waiting. */

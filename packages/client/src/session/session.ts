@@ -205,9 +205,9 @@ export class Session {
     if (!this.#closed) this.#numbers.resumed(isUnderWay);
   }
 
-  /** Those that have numbers, also from an earlier process. */
-  get requests(): Iterable<number> {
-    return this.#options.journal.outstanding.keys();
+  /** Those that have numbers, also from an earlier process. With a shard: only those that may go to it. */
+  requests(shard?: ShardId): readonly number[] {
+    return this.#numbers.requests(shard);
   }
 
   /** The number under which the batch of a request reaches a shard; it is set aside now. Throws OVERLOADED. */

@@ -1,5 +1,9 @@
+import { apply, intentLogsOf } from '@holdfast/metadata';
 import { HoldfastError, type Intent, type Operation, type PeerNumber } from '@holdfast/protocol';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { MemoryJournal } from '../session/journal.ts';
+import { Session } from '../session/session.ts';
+import { SessionShard, SHARD } from '../session/test-shard.ts';
 import { IntentLog } from './intent-log.ts';
 
 const INTENT = { volume: 7, sequence: 1, steps: [], nextInode: 2 } as unknown as Intent;
@@ -25,6 +29,7 @@ class Syncing {
       await new Promise((resolve) => setTimeout(resolve, ms));
     },
     session: {
+      requests: () => [],
       idWith: () => 'a' as never,
       internalContext: () => ({ uid: 0, gid: 0, pid: 0, requestId: -1 }),
       execute: async (_, operation) => {
@@ -85,4 +90,50 @@ it('gives logs on other peers another number, when the shard may have heard of t
   syncing.callMs = [1, DOWN, 1];
   expect(await syncing.goOn(3)).toEqual(['12', '12', '13']);
   expect(syncing.told.map(({ turn }) => turn)).toEqual([1, 1, 2]);
+});
+
+it('writes to no logs that the shard would forget when word of earlier ones arrives late', async () => {
+  const shard = new SessionShard();
+  const session = new Session({
+    cluster: shard,
+    journal: new MemoryJournal(),
+    host: 'h',
+    onNotice: () => {},
+    volumesOf: async () => [],
+    onEnded: async () => {},
+    onRolledBack: async () => {},
+    nowNs: () => 1n,
+  });
+  let [turn, down] = [0, 3];
+  const log = new IntentLog({
+    shard: SHARD,
+    session,
+    voters: () => [1, 2, 3] as PeerNumber[],
+    settle: async () => {},
+    newTurn: () => ++turn,
+    call: async (peer) => {
+      if (peer === down) throw new HoldfastError('UNREACHABLE');
+    },
+  });
+  const isReadySoon = async (): Promise<boolean> => {
+    for (let tries = 0; tries < 3 && !log.isReady; tries++)
+      await vi.advanceTimersByTimeAsync(1_000);
+    return log.isReady;
+  };
+  // While an older request is under way, the shard takes all later numbers, in any order.
+  const older = 2;
+  session.sequenceOf(older, SHARD);
+  shard.before = async () => {
+    shard.before = async () => {};
+    down = 2;
+    throw new HoldfastError('NO_QUORUM');
+  };
+  await isReadySoon();
+  session.answered(older);
+  expect(await isReadySoon()).toBe(true);
+
+  const late = shard.commands[0]!;
+  expect(late.operation).toMatchObject({ op: 'keep-intents', turn: 1 });
+  apply(shard.state, late);
+  expect(intentLogsOf(shard.state, late.session)).toEqual({ peers: [1, 3], turn: 2 });
 });

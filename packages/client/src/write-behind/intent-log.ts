@@ -21,7 +21,7 @@ export type IntentCall = (peer: PeerNumber, method: string, header: object) => P
 /** What {@link IntentLog} works with. */
 export interface IntentLogOptions {
   readonly shard: ShardId;
-  readonly session: Pick<Session, 'execute' | 'idWith' | 'internalContext'>;
+  readonly session: Pick<Session, 'execute' | 'idWith' | 'internalContext' | 'requests'>;
   readonly call: IntentCall;
   /** The peers that vote in the shard, the best first; none when it is not known. */
   readonly voters: () => readonly PeerNumber[];
@@ -66,6 +66,11 @@ export class IntentLog {
   #retryAtMs = 0;
   /** Of a log that was not begun everywhere, or that the shard may know. */
   #begun: { readonly turn: number; readonly toldPeers?: readonly PeerNumber[] } | undefined;
+  /**
+   * Requests that were under way when telling the shard failed. While one of them is, the shard would still take that
+   * command if it arrived late. It would then forget newer logs, and what is synced in them.
+   */
+  #beforeFailure: ReadonlySet<number> = new Set();
   readonly #slow = new SlowVoters(() => performance.now());
 
   constructor(options: IntentLogOptions) {
@@ -117,6 +122,7 @@ export class IntentLog {
   async #begin(): Promise<void> {
     const { shard, session, voters, settle } = this.#options;
     this.#retryAtMs = performance.now() + RETRY_MS;
+    if (session.requests(shard).some((request) => this.#beforeFailure.has(request))) return;
     const peers = this.#slow.choose(voters());
     if (peers.length === 0) return;
     try {
@@ -128,7 +134,12 @@ export class IntentLog {
       this.#begun = { turn, toldPeers: peers };
       const operation = { op: 'keep-intents', peers, turn } as const;
       const address = { shard, volume: ROOT_VOLUME };
-      await session.execute(address, operation, session.internalContext());
+      await session
+        .execute(address, operation, session.internalContext())
+        .catch((error: unknown) => {
+          this.#beforeFailure = new Set(session.requests(shard));
+          throw error;
+        });
       this.#begun = undefined;
       this.#retryAtMs = 0;
       this.#open = { id, peers, next: 1, unsettled: new Map(), volumes: new Set(), bytes: 0 };

@@ -103,7 +103,7 @@ export class WriteBehind {
   constructor(options: WriteBehindOptions) {
     this.#options = options;
     const { log, session } = options;
-    this.#repeats = new Set(log && [...session.requests, ...log.requests].filter(isOfKernel));
+    this.#repeats = new Set(log && [...session.requests(), ...log.requests].filter(isOfKernel));
     if (log !== undefined) log.sessionOf = (shard) => session.idWith(shard);
     if (log !== undefined && options.isForBulkOnly !== true)
       this.#late = new LateAnswers(session, log);
