@@ -129,6 +129,20 @@ describe('a peer that is drained', () => {
     expect(bench.try(posing)).toMatchObject({ code: 'CONFLICT' });
   });
 
+  it('was replaced: the used token admits nobody who poses as a peer that is out', () => {
+    const bench = begun();
+    for (const name of 'bc') bench.do({ op: 'register-peer', peer: facts(name), serial: name });
+    const replaces = { peer: numberOf(2), force: true };
+    const join = (name: string) =>
+      bench.try({ op: 'register-peer', peer: facts(name), serial: 'f', replaces });
+    expect([join('n').ok, join('n').ok]).toEqual([true, true]);
+    expect(join('c')).toMatchObject({ code: 'CONFLICT' });
+    // Nor as the new peer itself, when that has run.
+    for (const state of ['up', 'out'] as const)
+      bench.do({ op: 'set-peer-state', peer: numberOf(4), state });
+    expect(join('n')).toMatchObject({ code: 'CONFLICT' });
+  });
+
   it('is not forgotten while it has the only copies of a volume', () => {
     const bench = withPeers(4);
     bench.do({ op: 'create-volume', name: 'thin', policy: { replicas: 1 } });

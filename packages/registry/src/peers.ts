@@ -74,8 +74,8 @@ export function registerPeer(
   const same = records.peers
     .values()
     .find((known) => known.record.incarnation === peer.incarnation);
-  // Incarnations are no secret. A token for one host repeats only a join whose peer has not started.
-  if (same !== undefined && replaces !== undefined && same.record.state !== 'out')
+  // Incarnations are no secret. A token for one host repeats only its own join, until that peer has started.
+  if (same !== undefined && replaces !== undefined && same.replaces !== replaces.peer)
     return refuse('CONFLICT', `peer '${same.record.name}' has joined already`);
   if (same !== undefined) return registerAgain(records, same, peer, serial);
   const kept = replaces && whyNotReplaced(records, replaces);
@@ -89,7 +89,9 @@ export function registerPeer(
       return refuse('CONFLICT', `another peer has the name '${peer.name}': choose one with --name`);
     const replaced = records.peers.get(replaces.peer);
     if (replaced !== undefined) forgetPeer(records, replaced);
-    return done({ peer: addPeer(records, peer, serial, 'out') });
+    const record = addPeer(records, peer, serial, 'out');
+    records.putPeer({ record, serials: [serial], replaces: replaces.peer });
+    return done({ peer: record });
   }
   if (namesake === undefined && records.peers.size >= REGISTRY_LIMITS.peersMax) {
     return refuse('CONFLICT', `a cluster has at most ${REGISTRY_LIMITS.peersMax} peers`);
@@ -194,7 +196,8 @@ export function setPeerState(
   if (state === wanted || change.from?.includes(state) === false)
     return unchanged({ peer: peer.record });
   const record: PeerRecord = { ...peer.record, state: wanted };
-  putPeerState(records, peer, record);
+  const { replaces: _, ...started } = peer;
+  putPeerState(records, started, record);
   return done({ peer: record });
 }
 

@@ -45,6 +45,8 @@ export interface StoredPeer {
   readonly record: PeerRecord;
   /** Serials of the certificates it was given, newest last. */
   readonly serials: readonly string[];
+  /** The peer whose place it took, until its first sign of life: so long the token for that may repeat its join. */
+  readonly replaces?: PeerNumber;
   /** Present, even if empty, when others gave it up without having all its data. See lastKeeperOf. */
   readonly lastKeeperOf?: readonly number[];
 }
