@@ -46,12 +46,13 @@ export class RpcClient {
     this.#channel = new PeerChannel(options.address, tls, CHANNEL_OPTIONS);
   }
 
-  /** Throws the peer's own error; UNREACHABLE when there is no answer, DEADLINE when none in time. */
+  /** Throws the peer's own error; UNREACHABLE when there is no answer, DEADLINE when none in time, EINTR by the signal. */
   async call<T>(
     path: string,
     request: unknown,
     o: { deadlineMs?: number; signal?: AbortSignal } = {},
   ): Promise<T> {
+    if (o.signal?.aborted === true) throw new HoldfastError('EINTR');
     const identity = (bytes: Buffer): Buffer => bytes;
     const payload = Buffer.from(encode(request));
     const deadline = Date.now() + (o.deadlineMs ?? CALL_MS);

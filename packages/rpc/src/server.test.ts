@@ -51,6 +51,11 @@ describe('control calls', () => {
     expect(await client(member).call(MEMBERS, {})).toEqual({ number: 2 });
   });
 
+  it('are not sent when their signal was aborted before', async () => {
+    const call = client(member).call(MEMBERS, {}, { signal: AbortSignal.abort() });
+    await expect(call).rejects.toMatchObject({ code: 'EINTR' });
+  });
+
   const BY_DATE = {
     code: 'FORBIDDEN',
     message: expect.stringContaining('check the clocks'),
