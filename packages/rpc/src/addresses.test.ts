@@ -1,5 +1,6 @@
+import type { NetworkInterfaceInfo } from 'node:os';
 import { describe, expect, it } from 'vitest';
-import { checkOwnAddress } from './addresses.ts';
+import { checkOwnAddress, firstAddress } from './addresses.ts';
 
 describe("a host's own address", () => {
   it.each([
@@ -35,4 +36,24 @@ describe("a host's own address", () => {
   ])('is not %j', (address, message) => {
     expect(() => checkOwnAddress(address)).toThrow(message);
   });
+});
+
+it.each([
+  [{ eth0: ['fe80::2', 'fd00::2'], docker0: ['172.17.0.1'] }, 'fd00::2'],
+  [
+    { docker_gwbridge: ['172.18.0.1'], 'br-0123456789ab': ['172.19.0.1'], eth0: ['fd00::2'] },
+    'fd00::2',
+  ],
+  [{ docker0: ['172.17.0.1'], 'br-lan': ['fd00::2', '10.0.0.2'] }, '10.0.0.2'],
+  [{ eth0: ['fe80::2'], docker0: ['172.17.0.1'] }, '172.17.0.1'],
+  [{}, '127.0.0.1'],
+])('a host with %j tells others to dial %s', (host: Record<string, string[]>, expected) => {
+  const info = (address: string) =>
+    ({
+      address,
+      family: address.includes(':') ? 'IPv6' : 'IPv4',
+      internal: false,
+    }) as NetworkInterfaceInfo;
+  const interfaces = Object.entries(host).map(([name, all]) => [name, all.map(info)] as const);
+  expect(firstAddress(Object.fromEntries(interfaces))).toBe(expected);
 });

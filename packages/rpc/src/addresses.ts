@@ -94,12 +94,20 @@ export function multiaddrHost(host: string): string {
   return version === 0 ? `/dns/${host}` : `/ip${version}/${host}`;
 }
 
-/** The first address of this host that others may reach; the loopback when there is no other. */
-export function firstAddress(): string {
-  const all = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? []);
-  const outer = all.filter((address) => !address.internal && !address.address.startsWith('fe80'));
-  const chosen = outer.find((address) => address.family === 'IPv4') ?? outer[0];
-  return chosen?.address ?? '127.0.0.1';
+/** The bridges that Docker makes. Their addresses are the same on many hosts, and lead to none but this one. */
+const DOCKER_BRIDGE = /^(docker\d+|docker_gwbridge|br-[\da-f]{12})$/;
+
+/** The first address of this host that others may reach; when there is none, that of a bridge of Docker, or the loopback. */
+export function firstAddress(interfaces = networkInterfaces()): string {
+  const firstOf = (names: readonly string[]): string | undefined => {
+    const all = names.flatMap((name) => interfaces[name] ?? []);
+    const outer = all.filter(({ internal, address }) => !internal && !address.startsWith('fe80'));
+    return (outer.find(({ family }) => family === 'IPv4') ?? outer[0])?.address;
+  };
+  const names = Object.keys(interfaces);
+  return (
+    firstOf(names.filter((name) => !DOCKER_BRIDGE.test(name))) ?? firstOf(names) ?? '127.0.0.1'
+  );
 }
 
 /**
