@@ -150,7 +150,8 @@ export class WireConnection {
   /**
    * Calls the other side. The body belongs to the connection until the call is over. Throws the
    * other side's error, UNREACHABLE when the connection ends first (whether it took effect is then
-   * unknown), OTHER_VERSION, DEADLINE, EINTR by the signal, OVERLOADED with too many calls under way.
+   * unknown), OTHER_VERSION, DEADLINE, EINTR by the signal, OVERLOADED with too many calls under way,
+   * TOO_LARGE when the request is not sent for its length, INTERNAL when the answer is not.
    */
   call(
     method: string,
@@ -171,17 +172,15 @@ export class WireConnection {
     const id = this.#freeId();
     return new Promise((resolve, reject) => {
       const { signal, deadlineMs, tag } = options;
+      const payload = encode({ method, header });
+      const parts = bodyParts(options.body);
+      if (!fitsMessage(payload, parts))
+        throw new HoldfastError('TOO_LARGE', `${method}: the request does not fit a message`);
       const onAbort = (): void => this.#giveUp(id, new HoldfastError('EINTR'));
       signal?.addEventListener('abort', onAbort, { once: true });
       this.#calls.set(id, { method, deadlineMs, signal, tag, onAbort, resolve, reject });
       this.#deadlines.add(id, deadlineMs);
-      void this.#outbox.send(
-        FRAME.request,
-        id,
-        encode({ method, header }),
-        bodyParts(options.body),
-        options.checksums,
-      );
+      void this.#outbox.send(FRAME.request, id, payload, parts, options.checksums);
     });
   }
 
@@ -368,8 +367,13 @@ export class WireConnection {
       const { peer } = this;
       const { signal } = controller;
       answer = await serve({ method, header, body, checksums, peer, connection: this, signal });
-      if (this.isOpen && !signal.aborted)
-        await this.#outbox.send(FRAME.response, id, encode(answer.header), bodyParts(answer.body));
+      if (!this.isOpen || signal.aborted) return;
+      const encoded = encode(answer.header);
+      const parts = bodyParts(answer.body);
+      // Not a refusal: the call has taken effect.
+      if (!fitsMessage(encoded, parts))
+        throw new HoldfastError('INTERNAL', `${method}: the answer does not fit a message`);
+      await this.#outbox.send(FRAME.response, id, encoded, parts);
     } catch (error) {
       if (this.isOpen) void this.#outbox.send(FRAME.failure, id, encode(toWireError(error)));
     } finally {
@@ -437,6 +441,12 @@ export class WireConnection {
 const EMPTY = Buffer.alloc(0);
 /** Errors of a connection that the other host has ended, tcp(7). */
 const ENDED_THERE: ReadonlySet<string> = new Set(['ECONNRESET', 'EPIPE']);
+
+/** The other end takes a longer message for damage, and ends the connection with all calls on it. */
+function fitsMessage(payload: Uint8Array, parts: readonly Uint8Array[]): boolean {
+  const bodyBytes = parts.reduce((sum, part) => sum + part.length, 0);
+  return payload.length <= WIRE_LIMITS.headerBytesMax && bodyBytes <= WIRE_LIMITS.bodyBytesMax;
+}
 
 function bodyParts(body: Uint8Array | readonly Uint8Array[] | undefined): readonly Uint8Array[] {
   if (body === undefined) return [];

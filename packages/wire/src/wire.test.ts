@@ -107,6 +107,27 @@ describe('calls over mutual TLS', () => {
     expect(found).toBeUndefined();
   });
 
+  it.each([
+    ['header', 'request', 'TOO_LARGE'],
+    ['body', 'request', 'TOO_LARGE'],
+    ['header', 'answer', 'INTERNAL'],
+    ['body', 'answer', 'INTERNAL'],
+  ])('fails only the call with too long a %s in its %s', async (part, where, code) => {
+    const short = { header: {}, body: Buffer.alloc(0) };
+    const long = { ...short, [part]: Buffer.alloc(4 * 2 ** 20 + 1) };
+    const [request, answer] = where === 'request' ? [long, short] : [short, long];
+    const release = Promise.withResolvers<typeof short>();
+    server.handle('long', ['client'], any, async () => answer);
+    server.handle('wait', ['client'], any, () => release.promise);
+    const caller = client();
+    const other = caller.call('wait', {}).catch((error: unknown) => error);
+    const failure = await caller
+      .call('long', request.header, { body: request.body })
+      .catch((error: unknown) => error);
+    release.resolve(short);
+    expect([failure, await other]).toMatchObject([{ code }, { header: {} }]);
+  });
+
   it('keeps many bodies and small calls apart on one connection', async () => {
     const caller = client();
     const calls = Array.from({ length: 40 }, async (_, i) => {
