@@ -22,7 +22,7 @@ it.each([
   expect(list).toHaveBeenCalledTimes(listings);
 });
 
-it.each(['list', 'push', 'verify'])(
+it.each(['list', 'push', 'verify', 'the other copy', 'the other number'])(
   'comes back to a spare copy when %s has failed',
   async (step) => {
     const partition = 0 as PartitionId;
@@ -54,7 +54,12 @@ it.each(['list', 'push', 'verify'])(
       },
       transfer: {
         push: async () => (failing === 'push' ? 'failed' : 'stored'),
-        verified: async () => (failing === 'verify' ? failed() : 1),
+        verified: async () => {
+          if (failing === 'verify') return failed();
+          // The replica answers, but its copy has rotted, or it has not heard of the lower number.
+          if (failing === 'the other copy') return undefined;
+          return failing === 'the other number' ? 2 : 1;
+        },
       },
       metrics: { droppedChunks: { inc: () => {} } },
       log: { debug: () => {} },

@@ -77,12 +77,11 @@ export class HandOver {
   async run(partition: PartitionId, map: ClusterMap, isOver: () => boolean): Promise<void> {
     const { store, peers, log, self } = this.#parts;
     const replicas = map.partitions[partition]?.replicas ?? [];
-    const canCompare = (): boolean =>
-      replicas.every(
-        (replica) =>
-          replica === self || (peers.hasAnswered(replica) && peers.epochOf(replica) >= map.epoch),
-      );
-    if (replicas.length === 0 || !canCompare()) return;
+    const canCompare = replicas.every(
+      (replica) =>
+        replica === self || (peers.hasAnswered(replica) && peers.epochOf(replica) >= map.epoch),
+    );
+    if (replicas.length === 0 || !canCompare) return;
     // Saves a listing for nearly each new chunk of a young cluster, all of whose partitions have moved.
     if (
       store.digests.byCopies(partition).every(([copies]) => isKept(map, partition, self, copies))
@@ -93,11 +92,13 @@ export class HandOver {
     const stamp = this.#stamp(partition, map);
     const isForReturn = !isNamed(map, partition, self) && mayReturn(map, partition, self);
     let isHanded = true;
+    let found = 0;
     let dropped = 0;
     let after: ChunkId | '' = '';
     for (let end = false; !end && !isOver(); ) {
       const page: ChunkPage = await store.list(partition, after, REPAIR_LIMITS.pageCount);
       const chunks = page.chunks.filter(({ copies }) => !isKept(map, partition, self, copies));
+      found += chunks.length;
       if (chunks.length > 0) {
         const given = await this.#give(partition, map, { after, chunks }, isOver);
         isHanded &&= given.length === chunks.length;
@@ -106,8 +107,8 @@ export class HandOver {
       after = page.chunks.at(-1)?.chunk ?? '';
       end = page.end || after === '';
     }
-    // After a failure it is looked through again: nothing else would bring that on.
-    if (!isOver() && isHanded && canCompare()) this.#moved.delete(partition);
+    // While a spare copy is left, it is looked through again: nothing else would bring that on.
+    if (!isOver() && (isForReturn ? isHanded : dropped === found)) this.#moved.delete(partition);
     if (!isOver() && isHanded && isForReturn) this.#handed.set(partition, stamp);
     if (dropped > 0) log.debug({ event: 'repair.dropped', partition, chunks: dropped });
   }
