@@ -1,7 +1,6 @@
 /** Creates, lists, compares, rolls back to and removes snapshots. */
 import { randomInt } from 'node:crypto';
 import {
-  codeOf,
   HoldfastError,
   type InodeDifference,
   type InodeNumber,
@@ -99,19 +98,19 @@ export class Snapshots {
     return (await this.#call<Answer>('measure', { volume, name }, signal)).snapshot;
   }
 
-  /** Removes a snapshot; while it has clones, its space stays with them. NOT_FOUND, unless an earlier leader may have removed it. */
-  async remove(volume: MeantVolume, name: string, signal?: AbortSignal): Promise<void> {
-    let mayBeDone = false;
-    // Not for a peer that cannot be reached: while one is down, a mistyped name would count as removed.
-    const onDoubt = ({ code }: HoldfastError): void => {
-      mayBeDone ||= code === 'NOT_LEADER';
-    };
-    const header = { ...ofVolume(volume), name };
-    await this.#options.cluster
-      .callLeader(SYSTEM_SHARD, 'registry.snapshot-remove', header, signal, { onDoubt })
-      .catch((error: unknown) => {
-        if (!mayBeDone || codeOf(error) !== 'NOT_FOUND') throw error;
-      });
+  /** Removes the snapshot that has the name now; while it has clones, its space stays with them. NOT_FOUND. */
+  async remove(meant: MeantVolume, name: string, signal?: AbortSignal): Promise<void> {
+    // All tries name the same numbers: a later one must not remove what has these names by then.
+    const given = nameAndNumber(meant);
+    const volume = given.number === undefined ? await this.#record(given.name, signal) : given;
+    const { generation } = named(await this.list(volume, signal), volume.name, name);
+    await this.#call('remove', { ...ofVolume(volume), name, generation }, signal);
+  }
+
+  async #record(volume: string, signal: AbortSignal | undefined): Promise<VolumeRecord> {
+    const record = await this.#options.volumes.get(volume, signal);
+    if (record !== undefined) return record;
+    throw new HoldfastError('NOT_FOUND', `there is no volume '${volume}'`);
   }
 
   /**
@@ -147,9 +146,7 @@ export class Snapshots {
     { from, to }: { readonly from: string; readonly to?: string },
     signal?: AbortSignal,
   ): Promise<readonly NamedDifference[]> {
-    const record = await this.#options.volumes.get(volume, signal);
-    if (record === undefined)
-      throw new HoldfastError('NOT_FOUND', `there is no volume '${volume}'`);
+    const record = await this.#record(volume, signal);
     const all = await this.list(volume, signal);
     const older = named(all, volume, from).generation;
     const newer = to === undefined ? undefined : named(all, volume, to).generation;

@@ -219,21 +219,22 @@ describe('the cluster as a client sees it', () => {
     expect(await staying).toEqual({ header: {}, retried: false });
   });
 
-  it('has removed a snapshot that is gone after a try with an unknown outcome', async () => {
-    const refusals: HoldfastError[] = [];
-    server.handle('registry.snapshot-remove', ['client'], any, async () => {
-      throw refusals.pop() ?? new HoldfastError('NOT_FOUND', 'gone', { detail: { snapshot: 's' } });
+  it('removes no younger snapshot of the name when it has to ask again', async () => {
+    let snapshots = [{ name: 's', generation: 1 }];
+    const asked: unknown[] = [];
+    const volume = { name: 'v', number: 7, state: 'ready' };
+    server.handle('registry.volume', ['client'], any, async () => ({ header: { volume } }));
+    server.handle('registry.snapshots', ['client'], any, async () => ({ header: { snapshots } }));
+    server.handle('registry.snapshot-remove', ['client'], any, async ({ header }) => {
+      if (asked.push(header) > 1) return { header: {} };
+      snapshots = [{ name: 's', generation: 2 }];
+      throw new HoldfastError('NOT_LEADER', undefined, { detail: { isOutcomeUnknown: true } });
     });
-    const remove = (
-      detail: { isOutcomeUnknown: boolean },
-      code: HoldfastError['code'] = 'NOT_LEADER',
-    ): Promise<void> => {
-      refusals.push(new HoldfastError(code, undefined, { detail }));
-      return new Snapshots({ cluster } as never).remove('v', 's');
-    };
-    await expect(remove({ isOutcomeUnknown: false })).rejects.toMatchObject({ code: 'NOT_FOUND' });
-    await expect(remove({ isOutcomeUnknown: true }, 'UNREACHABLE')).rejects.toThrow('gone');
-    await expect(remove({ isOutcomeUnknown: true })).resolves.toBeUndefined();
+    const client = new Snapshots({ cluster, volumes: new Volumes(cluster) } as never);
+    await client.remove('v', 's');
+    const meant = { volume: 'v', number: 7, name: 's', generation: 1 };
+    expect(asked).toEqual([meant, meant]);
+    await expect(client.remove('v', 'other')).rejects.toMatchObject({ code: 'NOT_FOUND' });
   });
 
   it('says at once that its peers speak another version of the protocol', async () => {

@@ -181,14 +181,13 @@ export class Cluster {
    * for commands, which are exactly-once by (session, sequence). After {@link close}, also when it is
    * called meanwhile: UNREACHABLE or SHUTTING_DOWN. A `header` that is a function makes that of each try.
    * `isLongPoll`: the leader takes seconds on purpose, which a short bounded wait must not count as an outage.
-   * `onDoubt` is told of each failed try that may have taken effect.
    */
   async callLeader<T>(
     shard: ShardId,
     method: string,
     header: unknown,
     signal?: AbortSignal,
-    { isLongPoll = false, onDoubt = (_failure: HoldfastError): void => {} } = {},
+    { isLongPoll = false } = {},
   ): Promise<CallOutcome<T>> {
     await this.ready(signal);
     const waitMs = this.#outage?.leftOf(this.#waitMs, shard) ?? this.#waitMs;
@@ -209,10 +208,7 @@ export class Cluster {
         if (this.connections.isClosed) throw failure;
         this.#leaders.failed(shard, asked);
         this.#outage?.failed(shard);
-        if (!isUndone(failure)) {
-          retried = true;
-          onDoubt(failure);
-        }
+        if (!isUndone(failure)) retried = true;
         if (isRoundOver) await this.refresh();
       },
       atLast: (failure) => noQuorum(shard, failure),

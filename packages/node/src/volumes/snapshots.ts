@@ -205,7 +205,16 @@ export class VolumeSnapshots {
   async remove(volume: MeantVolume, meant: MeantSnapshot): Promise<Snapshot> {
     const record = await this.#volume(volume);
     const snapshot = await this.#get(record, meant);
-    const { name, generation } = snapshot;
+    await this.#remove(record, snapshot);
+    return snapshot;
+  }
+
+  /** As {@link remove}, but success when that snapshot is gone already. */
+  async removeListed(volume: MeantVolume, snapshot: ListedSnapshot): Promise<void> {
+    await this.#remove(await this.#volume(volume), snapshot);
+  }
+
+  async #remove(record: VolumeRecord, { name, generation }: ListedSnapshot): Promise<void> {
     try {
       const operation = { op: 'remove-snapshot', name, generation } as const;
       await this.#options.run(record.shard, record.number, operation);
@@ -214,7 +223,6 @@ export class VolumeSnapshots {
       // An earlier try, or someone else, has removed it. Or it is in the trash with its volume.
       if ((await this.#find(record, name))?.generation === generation) throw error;
     }
-    return snapshot;
   }
 
   /**
@@ -337,6 +345,9 @@ export class VolumeSnapshots {
 
 /** By its name, for which all are listed; or as it was listed before. */
 type MeantSnapshot = string | Snapshot;
+
+/** What tells a snapshot from all others that its volume had or will have. */
+type ListedSnapshot = Pick<Snapshot, 'name' | 'generation'>;
 
 /**
  * An outage after the shard was asked must not read as if nothing had happened. `shown`: the snapshot that is there if it

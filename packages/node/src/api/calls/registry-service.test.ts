@@ -1,26 +1,25 @@
 import type { PeerIdentity, WireHandler, WireRequest, WireServer } from '@holdfast/wire';
 import { describe, expect, it } from 'vitest';
 import { FallingCluster } from '../../testing/falling-cluster.ts';
+import { LossyShard } from '../../testing/lossy-shard.ts';
 import { type RegistryServiceOptions, serveRegistry } from './registry-service.ts';
+
+/** Calls a method as the client 'guest', on a leader that has these parts. */
+function call(parts: object, method: string, header: unknown): Promise<unknown> {
+  const handlers = new Map<string, WireHandler<unknown>>();
+  const handle: WireServer['handle'] = (name, _roles, shape, handler) =>
+    void handlers.set(name, (request) => handler({ ...request, header: shape(request.header) }));
+  const all = { registry: { assertLeader: () => {} }, map: { onChange: () => {} }, ...parts };
+  serveRegistry({ handle } as WireServer, all as unknown as RegistryServiceOptions);
+  const peer = { role: 'client', name: 'guest' } as PeerIdentity;
+  return (handlers.get(method) as WireHandler<unknown>)({ header, peer } as WireRequest);
+}
 
 describe('a host without a peer', () => {
   const importFrom = async (cluster: FallingCluster, host: string): Promise<unknown> => {
-    const handlers = new Map<string, WireHandler<unknown>>();
-    const handle: WireServer['handle'] = (method, _roles, shape, handler) =>
-      void handlers.set(method, (request) =>
-        handler({ ...request, header: shape(request.header) }),
-      );
-    const parts = {
-      registry: { assertLeader: () => {} },
-      map: { onChange: () => {} },
-      volumes: cluster.lifecycle(),
-    };
-    serveRegistry({ handle } as WireServer, parts as unknown as RegistryServiceOptions);
     const source = { repository: '', volume: 'local', backup: '', host };
     const header = { name: 'v', policy: {}, restore: { source, withPolicy: false } };
-    const peer = { role: 'client', name: 'guest' } as PeerIdentity;
-    const create = handlers.get('registry.volume-create') as WireHandler<unknown>;
-    return create({ header, peer } as WireRequest);
+    return call({ volumes: cluster.lifecycle() }, 'registry.volume-create', header);
   };
 
   it("cannot have another host's local Docker volume copied into the cluster", async () => {
@@ -34,4 +33,14 @@ describe('a host without a peer', () => {
     await importFrom(cluster, 'guest');
     expect(cluster.registry.volumeCount).toBe(1);
   });
+});
+
+it('spares a younger snapshot of the name when a removal is asked for again', async () => {
+  const { snapshots } = new LossyShard();
+  const { generation } = await snapshots.create('v', 's');
+  const header = { volume: 'v', number: 1, name: 's', generation };
+  await call({ snapshots }, 'registry.snapshot-remove', header);
+  const younger = await snapshots.create('v', 's');
+  await call({ snapshots }, 'registry.snapshot-remove', header);
+  expect(await snapshots.list('v')).toEqual([younger]);
 });

@@ -71,6 +71,8 @@ const ATTACH = ON_HOST.extend({
 const DETACH = ON_HOST.extend({ use: z.number().int().nonnegative() });
 const OF_VOLUME = z.object({ volume: z.string(), number: MEANT });
 const SNAPSHOT = OF_VOLUME.extend({ name: z.string() });
+/** With a generation only that snapshot is meant, whichever has its name by now. */
+const OLD_SNAPSHOT = SNAPSHOT.extend({ generation: z.int().min(1).optional() });
 const NEW_SNAPSHOT = OF_VOLUME.extend({
   name: z.string().optional(),
   timeNs: z.bigint(),
@@ -206,9 +208,11 @@ function serveSnapshots(on: RegisterMethod, { registry, snapshots }: RegistrySer
     registry.assertLeader();
     return { snapshot: await snapshots.rollBack({ name: volume, number }, name, wishes) };
   });
-  on('registry.snapshot-remove', SNAPSHOT, async ({ volume, number, name }) => {
+  on('registry.snapshot-remove', OLD_SNAPSHOT, async ({ volume, number, name, generation }) => {
     registry.assertLeader();
-    return { snapshot: await snapshots.remove({ name: volume, number }, name) };
+    if (generation === undefined) await snapshots.remove({ name: volume, number }, name);
+    else await snapshots.removeListed({ name: volume, number }, { name, generation });
+    return {};
   });
 }
 
