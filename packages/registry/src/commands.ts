@@ -133,8 +133,8 @@ export type RegistryChange =
     }
   /** The shard refused to make it: its name is free again. No change when it is ready. */
   | { readonly op: 'cancel-create'; readonly volume: VolumeNumber }
-  /** The volume's shard has it now. */
-  | { readonly op: 'volume-ready'; readonly volume: VolumeNumber }
+  /** The volume's shard has it now. `turn`: of its return from the trash, 0 for its making; without effect when that is over. */
+  | { readonly op: 'volume-ready'; readonly volume: VolumeNumber; readonly turn?: number }
   /**
    * Closes the volume to new attachments; it stays visible until `volume-destroyed`, since its shard
    * may still refuse (ENOTEMPTY). CONFLICT while a host has it attached. It

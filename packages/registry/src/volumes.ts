@@ -210,8 +210,9 @@ export function volumeReady(
 ): RegistryResult {
   const volume = records.volumes.get(change.volume);
   if (volume === undefined) return noVolume(`number ${change.volume}`);
-  if (volume.record.state !== 'creating') return unchanged({ volume: volume.record });
-  const { trash: _, ...rest } = volume.record;
+  const { trash, ...rest } = volume.record;
+  const isOver = change.turn !== undefined && change.turn !== (trash?.turn ?? 0);
+  if (rest.state !== 'creating' || isOver) return unchanged({ volume: volume.record });
   const record: VolumeRecord = { ...rest, state: 'ready' };
   records.putVolume({ ...volume, record });
   return done({ volume: record });

@@ -78,10 +78,14 @@ export class FallingCluster {
   /** Operations that are to wait, by name; each tells that it has come, and resolves when it may go on. */
   readonly #waits = new Map<string, () => Promise<void>>();
 
+  #wait(op: string): Promise<void> | undefined {
+    const wait = this.#waits.get(op);
+    this.#waits.delete(op);
+    return wait?.();
+  }
+
   readonly run: RunInShard = async (shard, volume, operation) => {
-    const wait = this.#waits.get(operation.op);
-    this.#waits.delete(operation.op);
-    await wait?.();
+    await this.#wait(operation.op);
     return this.#step(() => {
       if (shard === this.silent) throw new HoldfastError('NO_QUORUM');
       if (operation.op === this.refuse) throw new HoldfastError('ENOSPC');
@@ -89,9 +93,9 @@ export class FallingCluster {
     });
   };
 
-  /** Begins something, and holds up its operation of this name, as a recall does. What is answered lets it go on to its end. */
+  /** Begins something, and holds up its operation or change of this name, as a recall does. What is answered lets it go on to its end. */
   async heldUp(
-    op: Operation['op'],
+    op: Operation['op'] | RegistryChange['op'],
     action: (lifecycle: VolumeLifecycle) => Promise<unknown>,
   ): Promise<() => Promise<unknown>> {
     const [come, free] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
@@ -111,7 +115,10 @@ export class FallingCluster {
   lifecycle(): VolumeLifecycle {
     return new VolumeLifecycle({
       registry: {
-        execute: async (change, id) => this.#step(() => this.#change(change, id)),
+        execute: async (change, id) => {
+          await this.#wait(change.op);
+          return this.#step(() => this.#change(change, id));
+        },
         view: async (wanted) => {
           const name = wanted.view === 'volume' ? wanted.name : '';
           const volume = this.registry.volumeNamed(name)?.record;

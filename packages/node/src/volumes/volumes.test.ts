@@ -466,3 +466,17 @@ it('says that a volume whose shard has no room is made later', async () => {
   await cluster.rollForward();
   expect(cluster.registry.volumeNamed('new')?.record.state).toBe('ready');
 });
+
+it('brings a volume back from the trash although the end of its making comes late', async () => {
+  const cluster = await begun();
+  const made = 2 as VolumeNumber;
+  const goOn = await cluster.heldUp('volume-ready', (one) => one.create('w', {}, { shard: 1 }));
+  await cluster.rollForward();
+  await cluster.lifecycle().remove('w', true);
+  cluster.left = 1;
+  await expect(cluster.lifecycle().restore(made, 'w')).rejects.toThrow(/majority/);
+  await Promise.allSettled([goOn()]);
+  await cluster.rollForward();
+  const state = cluster.registry.volume(made)?.state;
+  expect([state, await cluster.isReached(made)]).toEqual(['ready', true]);
+});

@@ -121,8 +121,9 @@ export class VolumeLifecycle {
     return this.#ready(volume);
   }
 
-  async #ready({ number, name }: VolumeRecord): Promise<VolumeRecord> {
-    const ready = recordOf(await this.#registry.execute({ op: 'volume-ready', volume: number }));
+  async #ready({ number, name, trash }: VolumeRecord): Promise<VolumeRecord> {
+    const change = { op: 'volume-ready', volume: number, turn: trash?.turn ?? 0 } as const;
+    const ready = recordOf(await this.#registry.execute(change));
     if (ready.state === 'ready') return ready;
     throw new HoldfastError('CONFLICT', `volume '${name}' is being removed`);
   }
