@@ -187,7 +187,13 @@ export type RegistryChange =
       readonly force: boolean;
     }
   /** Answers `turn`. When anything has changed, the volume's shard is in doubt from then on, until `policy-told`. */
-  | { readonly op: 'set-policy'; readonly name: string; readonly policy: Partial<VolumePolicy> }
+  | {
+      readonly op: 'set-policy';
+      readonly name: string;
+      /** NOT_FOUND unless this is the volume that has the name. */
+      readonly number?: VolumeNumber;
+      readonly policy: Partial<VolumePolicy>;
+    }
   /** The volume's shard may have another policy, or is about to get one. Answers the volume and `turn`. NOT_FOUND. */
   | { readonly op: 'doubt-policy'; readonly volume: VolumeNumber }
   /** The shard has the policy of that turn. Without effect when there is a later doubt. */

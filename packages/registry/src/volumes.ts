@@ -362,6 +362,8 @@ export function setPolicy(
 ): RegistryResult {
   const volume = records.volumeNamed(change.name);
   if (volume === undefined) return noVolume(`'${change.name}'`);
+  if (change.number !== undefined && change.number !== volume.record.number)
+    return refuse('NOT_FOUND', replacedText(change.name));
   const policy = completePolicy(change.policy, volume.record.policy);
   if (typeof policy === 'string') return refuse('BAD_REQUEST', policy);
   const turn = records.present.answered;

@@ -285,10 +285,15 @@ export class VolumeLifecycle {
    * Changes a volume's policy; quota holds from now on, replicas for what is written from now on. When the registry has
    * the change and the shard cannot be told, the error says so, and the leader of the system shard tells it later.
    */
-  async update(name: string, policy: Partial<VolumePolicy>): Promise<VolumeRecord> {
-    const change = { op: 'set-policy', name, policy: writtenPolicy(policy) } as const;
+  async update(meant: MeantVolume, policy: Partial<VolumePolicy>): Promise<VolumeRecord> {
+    const change = {
+      op: 'set-policy',
+      ...nameAndNumber(meant),
+      policy: writtenPolicy(policy),
+    } as const;
+    const { name } = change;
     // First, since the shard may refuse it: whoever uses the volume alone has files open there.
-    const opened = change.policy.access === 'many' ? await this.#openToMany(name) : undefined;
+    const opened = change.policy.access === 'many' ? await this.#openToMany(meant) : undefined;
     const changed = await this.#registry.execute(change).catch(async (error: unknown) => {
       if (opened !== undefined) await this.#tellAgain(opened);
       throw error;
@@ -306,10 +311,12 @@ export class VolumeLifecycle {
    * Answers the volume's number when it was for one host at a time. EBUSY, with the name of the host, while
    * files are open in it.
    */
-  async #openToMany(name: string): Promise<VolumeNumber | undefined> {
+  async #openToMany(meant: MeantVolume): Promise<VolumeNumber | undefined> {
+    const { name, number: wanted } = nameAndNumber(meant);
     const { volume } = await this.#registry.view({ view: 'volume', name });
     if (volume?.policy.access !== 'single') return undefined;
     const { shard, number, attachedTo: attached } = volume;
+    if (wanted !== undefined && wanted !== number) return undefined;
     const { turn = 0 } = await this.#registry.execute({ op: 'doubt-policy', volume: number });
     await this.#run(shard, number, { op: 'set-access', access: 'many', attached, turn });
     return number;

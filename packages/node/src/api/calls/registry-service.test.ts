@@ -1,3 +1,4 @@
+import { codeOf } from '@holdfast/protocol';
 import type { PeerIdentity, WireHandler, WireRequest, WireServer } from '@holdfast/wire';
 import { describe, expect, it } from 'vitest';
 import { FallingCluster } from '../../testing/falling-cluster.ts';
@@ -43,4 +44,22 @@ it('spares a younger snapshot of the name when a removal is asked for again', as
   const younger = await snapshots.create('v', 's');
   await call({ snapshots }, 'registry.snapshot-remove', header);
   expect(await snapshots.list('v')).toEqual([younger]);
+});
+
+it('does not give the options of a backup to a new volume that has the name by then', async () => {
+  const cluster = new FallingCluster();
+  const volumes = cluster.lifecycle();
+  const restored = {
+    ...(await volumes.create('v', {}, { shard: 1 })),
+    restore: { claim: { by: 'filler' } },
+  };
+  const view = async (): Promise<unknown> => {
+    await volumes.remove('v', true);
+    await volumes.create('v', {}, { shard: 1 });
+    return { volumes: [restored] };
+  };
+  const parts = { registry: { assertLeader: () => {}, view }, volumes };
+  const header = { volume: restored.number, by: 'filler', policy: { quotaBytes: 100 } };
+  const outcome = await call(parts, 'registry.restore-policy', header).catch(codeOf);
+  expect([cluster.policies.registry.quotaBytes, outcome]).toEqual([0, 'NOT_FOUND']);
 });

@@ -83,6 +83,6 @@ export function serveRestores(
     const record = all.find(({ number }) => number === volume);
     if (record?.restore?.claim?.by !== by)
       throw new HoldfastError('CONFLICT', 'another process restores the volume');
-    return { volume: await volumes.update(record.name, given) };
+    return { volume: await volumes.update(record, given) };
   });
 }
