@@ -27,6 +27,11 @@ class Bench {
     return this.#registry.try({ op: 'remove-repository', name });
   }
 
+  verify(problems: number): RegistryResult {
+    const verification = { at: '2026-01-01T00:00:00.000Z', readShare: 1, problems };
+    return this.#registry.try({ op: 'note-verification', repository: '/srv/r', verification });
+  }
+
   get state(): RegistryState {
     return this.#registry.state;
   }
@@ -60,6 +65,19 @@ describe('repositories known by name', () => {
     expect(bench.state.repositories).toMatchObject([{ place: '/srv/s', credentialNames: [] }]);
     expect(bench.state.repositoryAccess('r')).toMatchObject({ secrets });
   });
+
+  it.each([{ id: 'cd'.repeat(32) }, { place: '/srv/copy' }])(
+    'stay damaged with new credentials, but not with %j',
+    (other) => {
+      const bench = new Bench();
+      bench.put();
+      bench.verify(2);
+      bench.put({}, { secrets: { ...SECRETS, credentials: { AWS_X: 'new' } }, replace: true });
+      expect(bench.state.repositories[0]?.lastVerification).toMatchObject({ problems: 2 });
+      bench.put(other, { replace: true });
+      expect(bench.state.repositories[0]).not.toHaveProperty('lastVerification');
+    },
+  );
 
   it('are forgotten with what opens them', () => {
     const bench = new Bench();

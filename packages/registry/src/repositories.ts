@@ -37,6 +37,9 @@ export function putRepository(
   if (present === undefined && records.repositories.size >= repositoriesMax)
     return refuse('CONFLICT', `a cluster knows at most ${repositoriesMax} repositories by name`);
   const { pruneSchedule, verifySchedule, pruneRuns, verifyRuns } = present?.repository ?? {};
+  const { id, place, lastVerification } = present?.repository ?? {};
+  // New credentials mend no damage.
+  const isSame = id === repository.id && place === repository.place;
   const record: RepositoryRecord = {
     ...repository,
     verifyParts: present?.repository.verifyParts ?? 0,
@@ -44,6 +47,7 @@ export function putRepository(
     ...(verifySchedule !== undefined && { verifySchedule }),
     ...(pruneRuns !== undefined && { pruneRuns }),
     ...(verifyRuns !== undefined && { verifyRuns }),
+    ...(isSame && lastVerification !== undefined && { lastVerification }),
     credentialNames: Object.keys(secrets.credentials).sort(),
     createdAt: present?.repository.createdAt ?? time,
   };
