@@ -1,6 +1,7 @@
 import { codeOf } from '@holdfast/protocol';
+import type { RegistryChange } from '@holdfast/registry';
 import type { PeerIdentity, WireHandler, WireRequest, WireServer } from '@holdfast/wire';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { FallingCluster } from '../../testing/falling-cluster.ts';
 import { LossyShard } from '../../testing/lossy-shard.ts';
 import { type RegistryServiceOptions, serveRegistry } from './registry-service.ts';
@@ -62,4 +63,29 @@ it('does not give the options of a backup to a new volume that has the name by t
   const header = { volume: restored.number, by: 'filler', policy: { quotaBytes: 100 } };
   const outcome = await call(parts, 'registry.restore-policy', header).catch(codeOf);
   expect([cluster.policies.registry.quotaBytes, outcome]).toEqual([0, 'NOT_FOUND']);
+});
+
+it('notes later backups and verifications after those of a host whose clock was ahead', async () => {
+  vi.useFakeTimers({ toFake: ['Date'] });
+  onTestFinished(() => void vi.useRealTimers());
+  const cluster = new FallingCluster();
+  const { number: volume } = await cluster.lifecycle().create('v', {});
+  const execute = async (change: RegistryChange): Promise<unknown> =>
+    cluster.registry.apply({ v: 1, id: `${change.op} ${Date.now()}`, time: '', change });
+  const parts = { registry: { assertLeader: () => {}, execute } };
+  const tell = async (now: string, at: string, problems: number): Promise<void> => {
+    vi.setSystemTime(now);
+    const counts = { files: 0, bytes: 0, bytesRead: 0, bytesSent: 0, tookMs: 0 };
+    const backup = { id: 'ab'.repeat(32), at, repository: '/r', ...counts };
+    await call(parts, 'registry.backup-note', { volume, backup });
+    const verification = { at, readShare: 1, problems };
+    await call(parts, 'registry.verification-note', { repository: '/r', verification });
+  };
+  const next = '2026-01-02T00:00:00.000Z';
+  await tell('2026-01-01T00:00:00.000Z', '2026-03-01T00:00:00.000Z', 0);
+  await tell('2026-01-02T00:05:00.000Z', next, 3);
+  expect(cluster.registry.volume(volume)).toMatchObject({
+    lastBackup: { at: next },
+    lastVerification: { at: next, problems: 3 },
+  });
 });

@@ -220,7 +220,11 @@ function serveSnapshots(on: RegisterMethod, { registry, snapshots }: RegistrySer
 function serveBackups(on: RegisterMethod, registry: Registry): void {
   on('registry.backup-note', BACKUP, async ({ volume, backup }) => {
     registry.assertLeader();
-    await registry.execute({ op: 'note-backup', volume: volume as VolumeNumber, backup });
+    await registry.execute({
+      op: 'note-backup',
+      volume: volume as VolumeNumber,
+      backup: notAhead(backup),
+    });
     return {};
   });
   on('registry.database-note', DATABASE, async ({ name, database }) => {
@@ -231,9 +235,19 @@ function serveBackups(on: RegisterMethod, registry: Registry): void {
   on('registry.repositories', z.unknown(), () => registry.viewHere({ view: 'repositories' }));
   on('registry.verification-note', VERIFICATION, async ({ repository, verification }) => {
     registry.assertLeader();
-    await registry.execute({ op: 'note-verification', repository, verification });
+    await registry.execute({
+      op: 'note-verification',
+      repository,
+      verification: notAhead(verification),
+    });
     return {};
   });
+}
+
+/** Its time is by the clock of who tells. One to come would shut out all later reports, and no backup would be overdue. */
+function notAhead<Report extends { readonly at: string }>(report: Report): Report {
+  const now = new Date();
+  return Date.parse(report.at) > now.getTime() ? { ...report, at: now.toISOString() } : report;
 }
 
 /** What opens repositories, and the runs of schedules that work with them. */
