@@ -1,6 +1,6 @@
 /** Copies the records of a snapshot in another shard to the clone that shows them. */
 import { nextCopy, type PartialClonesParts, partialRemoteBases } from '@holdfast/metadata';
-import type { Command, Operation } from '@holdfast/protocol';
+import type { Command, Operation, VolumeNumber } from '@holdfast/protocol';
 import { Rounds } from '@holdfast/waiting';
 
 /** What {@link BaseCopier} works with. */
@@ -13,8 +13,10 @@ export interface BaseCopierOptions extends Pick<PartialClonesParts, 'state' | 'l
 const PAGE_RECORDS = 512;
 /** Milliseconds between pages: about 10,000 records a second, so that both shards go on with their clients. */
 const BUSY_MS = 50;
-/** Milliseconds until the next look when there is nothing to copy, and after one that failed. */
+/** Milliseconds until the next look when there is nothing to copy, or all has failed. */
 const IDLE_MS = 5_000;
+/** Pages of the others after which a remote base that has failed is tried again: a try may take many seconds. */
+const PASSED_OVER_PAGES = 500;
 
 /**
  * Copies the records of snapshots in other shards that clones of this one rest on, while this peer leads:
@@ -26,6 +28,8 @@ export class BaseCopier {
   readonly #rounds = new Rounds(() => this.#round());
   /** Remote bases take turns. */
   #turn = 0;
+  /** Those that have failed, each with the turn from which it takes part again. */
+  readonly #failed = new Map<VolumeNumber, number>();
 
   constructor(options: BaseCopierOptions) {
     this.#options = options;
@@ -48,16 +52,21 @@ export class BaseCopier {
 
   async #round(): Promise<number> {
     const { state, look, propose } = this.#options;
-    try {
-      const remoteBases = await partialRemoteBases(state);
-      const remoteBase = remoteBases[this.#turn++ % Math.max(1, remoteBases.length)];
-      if (remoteBase === undefined) return IDLE_MS;
-      const page = await nextCopy({ state, look }, remoteBase, PAGE_RECORDS);
-      if (page !== undefined) await propose(page);
-      return BUSY_MS;
-    } catch {
-      // The other shard cannot be reached, or the clone is about to go: nothing is lost, a later round goes on.
+    const turn = this.#turn++;
+    const all = await partialRemoteBases(state).catch(() => []);
+    const due = all.filter((one) => (this.#failed.get(one) ?? 0) <= turn);
+    const remoteBase = due[turn % Math.max(1, due.length)];
+    if (remoteBase === undefined) {
+      this.#failed.clear();
       return IDLE_MS;
     }
+    try {
+      const page = await nextCopy({ state, look }, remoteBase, PAGE_RECORDS);
+      if (page !== undefined) await propose(page);
+    } catch {
+      // The other shard cannot be reached, or the clone is about to go: nothing is lost, a later round goes on.
+      this.#failed.set(remoteBase, turn + PASSED_OVER_PAGES);
+    }
+    return BUSY_MS;
   }
 }
