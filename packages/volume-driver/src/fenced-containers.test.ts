@@ -16,11 +16,11 @@ it('starts a container again that has ended only after its kill was given up', a
     },
     start: async () => void events.push('start'),
   } as unknown as EngineClient;
-  const volume = { name: 'data', lift: () => void events.push('lift') };
+  const volume = { names: ['data'], lift: () => void events.push('lift') };
   const containers = new FencedContainers({
     fenced: async () => (events.includes('lift') ? [] : [volume]),
     engine,
-    mounts: { count: () => 1 },
+    mounts: { count: () => 1, volumes: ['data'] },
     log: { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} },
   });
   containers.start();

@@ -11,15 +11,20 @@ const AGAIN_MS = 2_000;
 
 /** A volume in which nothing can be opened or changed on this host, until the fence is lifted. */
 export interface FencedVolume {
-  readonly name: string;
+  /** All by which containers may know it. */
+  readonly names: readonly string[];
   lift(): void;
 }
 
 /** What {@link FencedContainers} works with. */
 export interface FencedContainersParts {
-  readonly fenced: (signal: AbortSignal) => Promise<readonly FencedVolume[]>;
+  /** `mounted`: the volumes that containers of this host have. */
+  readonly fenced: (
+    signal: AbortSignal,
+    mounted: readonly string[],
+  ) => Promise<readonly FencedVolume[]>;
   readonly engine: EngineClient | undefined;
-  readonly mounts: Pick<Mounts, 'count'>;
+  readonly mounts: Pick<Mounts, 'count' | 'volumes'>;
   readonly log: DriverLog;
 }
 
@@ -44,9 +49,9 @@ export class FencedContainers {
   }
 
   async #round(signal: AbortSignal): Promise<number> {
-    const { fenced, log } = this.#parts;
+    const { fenced, mounts, log } = this.#parts;
     try {
-      const volumes = await fenced(signal);
+      const volumes = await fenced(signal, mounts.volumes);
       const ends = await Promise.allSettled(volumes.map((volume) => this.#clear(volume)));
       for (const end of ends) if (end.status === 'rejected') throw end.reason;
     } catch (error) {
@@ -60,14 +65,18 @@ export class FencedContainers {
   }
 
   async #clear(volume: FencedVolume): Promise<void> {
+    for (const name of volume.names) await this.#killUsers(name);
+    volume.lift();
+  }
+
+  async #killUsers(volume: string): Promise<void> {
     const { engine, mounts } = this.#parts;
-    const users = await engine?.usersOf(volume.name).catch((error: unknown) => {
+    const users = await engine?.usersOf(volume).catch((error: unknown) => {
       // A host may have no engine at all.
-      if (mounts.count(volume.name) > 0) throw error;
+      if (mounts.count(volume) > 0) throw error;
     });
     if (engine !== undefined && users !== undefined)
-      await Promise.all(users.map((id) => this.#kill(engine, id, volume.name)));
-    volume.lift();
+      await Promise.all(users.map((id) => this.#kill(engine, id, volume)));
   }
 
   async #kill(engine: EngineClient, id: string, volume: string): Promise<void> {
