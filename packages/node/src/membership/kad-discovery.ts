@@ -208,7 +208,10 @@ class KadDiscovery implements Discovery {
       for await (const event of this.#node.services.dht.get(keyBytes(clusterId, peer), {
         signal,
       })) {
-        const record = event.name === 'VALUE' ? tryRead(event.value, this.#options) : undefined;
+        // VALUE comes only when all have answered or failed, and one silent host outlasts the search.
+        const answer = event.name === 'PEER_RESPONSE' ? event.record?.value : undefined;
+        const value = event.name === 'VALUE' ? event.value : answer;
+        const record = value && tryRead(value, this.#options);
         if (record?.peer === peer && record.time > (best?.time ?? -1)) best = record;
       }
     } catch (error) {
