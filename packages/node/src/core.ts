@@ -149,7 +149,7 @@ export async function buildCore(input: CoreInput): Promise<Core> {
     wal: consensus.wal,
     stateGuard,
   });
-  const groups = new ShardGroups({ self, host, parts, map, log });
+  const groups = new ShardGroups({ self, host, parts, map, registry, log });
   teardown.add('shards', () => groups.close());
   return {
     ...input,

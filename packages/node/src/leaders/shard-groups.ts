@@ -3,6 +3,7 @@
 import type { ShardHost, StateMachine } from '@holdfast/consensus';
 import { HoldfastError, type PeerNumber, type ShardId, type ShardRecord } from '@holdfast/protocol';
 import type { MapCache } from '../membership/map-cache.ts';
+import type { Registry } from '../membership/registry.ts';
 import type { Log } from '../process/log.ts';
 
 /** What a peer keeps of a shard besides its log. */
@@ -19,6 +20,7 @@ export interface ShardGroupsOptions {
   readonly host: ShardHost;
   readonly parts: ShardParts;
   readonly map: MapCache;
+  readonly registry: Pick<Registry, 'refreshMap'>;
   readonly log: Log;
 }
 
@@ -73,26 +75,40 @@ export class ShardGroups {
     const { self, host } = this.#options;
     if (record.members.includes(self)) await this.open(record.shard, 'join');
     if (!this.#opened.has(record.shard)) return;
-    if (host.isLeader(record.shard)) this.#lead(record);
+    if (host.isLeader(record.shard)) this.#lead(record.shard);
   }
 
   /** The members wanted become the members; takes as long as a new one needs to catch up, so others go on. */
-  #lead(record: ShardRecord): void {
-    const { host, log } = this.#options;
-    const { shard, members } = record;
-    const membership = host.status(shard)?.membership;
-    if (membership === undefined || this.#changing.has(shard)) return;
-    const isSettled = membership.votersOutgoing.length === 0 && membership.learners.length === 0;
-    if (isSettled && sameMembers(membership.voters as readonly PeerNumber[], members)) return;
+  #lead(shard: ShardId): void {
+    if (this.#changing.has(shard) || this.#membersDue(shard) === undefined) return;
     this.#changing.add(shard);
-    log.info({ event: 'shard.changing', shard, from: membership.voters, to: members });
-    host
-      .changeMembers(shard, { voters: members, learners: [] })
-      .then(
-        () => log.info({ event: 'shard.changed', shard, voters: members }),
-        (error: unknown) => log.warn({ event: 'shard.unchanged', shard, error }),
-      )
+    this.#change(shard)
+      .catch((error: unknown) => this.#options.log.warn({ event: 'shard.unchanged', shard, error }))
       .finally(() => this.#changing.delete(shard));
+  }
+
+  async #change(shard: ShardId): Promise<void> {
+    const { host, registry, log } = this.#options;
+    const term = host.status(shard)?.term;
+    // An earlier leader may have followed a newer map. The voters of the old one may be gone for good.
+    await registry.refreshMap();
+    const status = host.status(shard);
+    const members = this.#membersDue(shard);
+    if (members === undefined || status?.term !== term) return;
+    log.info({ event: 'shard.changing', shard, from: status?.membership.voters, to: members });
+    await host.changeMembers(shard, { voters: members, learners: [] });
+    log.info({ event: 'shard.changed', shard, voters: members });
+  }
+
+  /** The members that the map wants, unless the shard has just these. */
+  #membersDue(shard: ShardId): readonly PeerNumber[] | undefined {
+    const { host, map } = this.#options;
+    const membership = host.status(shard)?.membership;
+    const members = map.current?.shards.find((record) => record.shard === shard)?.members;
+    if (membership === undefined || members === undefined) return undefined;
+    const isSettled = membership.votersOutgoing.length === 0 && membership.learners.length === 0;
+    const isDone = isSettled && sameMembers(membership.voters as readonly PeerNumber[], members);
+    return isDone ? undefined : members;
   }
 
   /** Closes all; the host itself is closed before. */

@@ -20,6 +20,7 @@ import {
 } from '@holdfast/registry';
 import {
   commandOf,
+  type MapAnswer,
   type Peers,
   type RegistryView,
   type RegistryViewAnswers,
@@ -112,6 +113,21 @@ export class Registry {
     return this.#withLeader<RegistryViewAnswers[V['view']]>(
       () => this.viewHere(view),
       (leader) => this.#ask(leader, RPC.view, view),
+    );
+  }
+
+  /** Makes this peer's map as new as any that existed at the call. Throws an outage after the bounded wait. */
+  async refreshMap(): Promise<void> {
+    const { map } = this.#options;
+    await this.#withLeader<unknown>(
+      () => this.read(),
+      async (leader) => {
+        // Any peer gives out its map. Only one that leads answers a view, when it has applied all.
+        await this.#ask(leader, RPC.view, { view: 'token', id: '' } satisfies RegistryView);
+        const sinceEpoch = map.current?.epoch ?? 0;
+        const answer = await this.#ask<MapAnswer>(leader, RPC.map, { sinceEpoch });
+        if (answer.map !== undefined) map.offer(answer.map);
+      },
     );
   }
 
