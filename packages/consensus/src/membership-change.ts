@@ -34,6 +34,11 @@ export class MembershipChange {
         `new members are still catching up: ${added.join(', ')}`,
       );
     }
+    // The entry counts once it is appended: without their majority nothing commits, not even a way back.
+    await this.#until(
+      (status) => isMajorityHeard(status, voters),
+      `too few of the wanted voters answer: ${voters.join(', ')}`,
+    );
     await this.#apply({ voters, learners });
   }
 
@@ -84,4 +89,12 @@ export class MembershipChange {
 function isNear(status: GroupStatus, id: PeerNumber): boolean {
   const follower = status.followers.find((candidate) => candidate.id === id);
   return follower !== undefined && follower.match + LAG_MAX >= status.commit && follower.match > 0;
+}
+
+/** True for no voters at all, which the group refuses. */
+function isMajorityHeard(status: GroupStatus, voters: readonly PeerNumber[]): boolean {
+  const heard = [status.id, ...status.followers.filter((one) => one.isActive).map(({ id }) => id)];
+  return (
+    voters.length === 0 || voters.filter((id) => heard.includes(id)).length > voters.length / 2
+  );
 }

@@ -122,8 +122,9 @@ export interface ShardHost {
   /** Stops taking part, keeps the log. Calls in flight end with SHUTTING_DOWN. */
   closeShard(shard: ShardId): Promise<void>;
   /**
-   * On the leader: new voters are first taken in as learners and waited for. Resolves when the change
-   * is committed. Throws NOT_LEADER, BAD_REQUEST, NO_QUORUM (it may still happen).
+   * On the leader: new voters are first taken in as learners and waited for, and a majority of all new
+   * voters must answer. Resolves when the change is committed.
+   * Throws NOT_LEADER, BAD_REQUEST, NO_QUORUM (it may still happen).
    */
   changeMembers(shard: ShardId, members: ShardMembers, o?: ShardCallOptions): Promise<void>;
   /** On the leader: hands leadership to a voter. Throws NOT_LEADER, BAD_REQUEST, NO_QUORUM. */
