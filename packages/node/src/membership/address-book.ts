@@ -22,15 +22,20 @@ export class AddressBook {
 
   constructor(map: MapCache) {
     this.#map = map;
+    // For good: the map may name the old address again, when the peer has moved back.
+    map.onChange(() => {
+      for (const [peer, { mapped }] of this.#found)
+        if (mapped !== this.#mapped(peer)) this.#found.delete(peer);
+    });
+  }
+
+  #mapped(peer: PeerNumber): string {
+    return this.#map.peer(peer)?.grpcAddress ?? '';
   }
 
   /** Host:port of one of the peer's services; undefined when nobody has told. */
   of(peer: PeerNumber, service: keyof PeerAddresses): string | undefined {
-    const record = this.#map.peer(peer);
-    const found = this.#found.get(peer);
-    if (found !== undefined && found.mapped === (record?.grpcAddress ?? ''))
-      return found.addresses[service];
-    return record?.[service];
+    return (this.#found.get(peer)?.addresses ?? this.#map.peer(peer))?.[service];
   }
 
   /** Takes what discovery found, to hold until the map itself changes. Answers whether it was news. */
@@ -38,8 +43,7 @@ export class AddressBook {
     const isNews =
       this.of(peer, 'grpcAddress') !== addresses.grpcAddress ||
       this.of(peer, 'wireAddress') !== addresses.wireAddress;
-    if (isNews)
-      this.#found.set(peer, { addresses, mapped: this.#map.peer(peer)?.grpcAddress ?? '' });
+    if (isNews) this.#found.set(peer, { addresses, mapped: this.#mapped(peer) });
     return isNews;
   }
 }
