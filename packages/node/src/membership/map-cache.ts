@@ -4,6 +4,9 @@ import { parseSealedJson, readIfPresent, sealedJson, writeDurably } from '@holdf
 import type { ClusterMap, PeerNumber, PeerRecord } from '@holdfast/protocol';
 import { DATA_NAMES } from './data-directory.ts';
 
+/** Milliseconds until a write that failed is tried again: the next map may be months away. */
+const RETRY_MS = 10_000;
+
 /** Told of every newer map. */
 export type MapListener = (map: ClusterMap) => void;
 
@@ -16,6 +19,7 @@ export class MapCache {
   #map: ClusterMap | undefined;
   #revoked: ReadonlySet<string> = new Set();
   #writing: Promise<void> | undefined;
+  #retry: NodeJS.Timeout | undefined;
   readonly #listeners = new Set<MapListener>();
   readonly #onWriteError: (error: unknown) => void;
 
@@ -72,6 +76,7 @@ export class MapCache {
 
   /** Writes until the file holds the newest map: while one write runs, newer ones gather. */
   async #write(): Promise<void> {
+    clearTimeout(this.#retry);
     try {
       for (
         let written: ClusterMap | undefined;
@@ -81,16 +86,20 @@ export class MapCache {
         await writeMap(this.#path, written);
       }
     } catch (error) {
+      this.#retry = setTimeout(() => {
+        this.#writing ??= this.#write();
+      }, RETRY_MS).unref();
       this.#onWriteError(error);
     } finally {
       this.#writing = undefined;
     }
   }
 
-  /** Resolves when the file is as new as the memory. */
+  /** Resolves when the file is as new as the memory, or its write has failed. */
   async close(): Promise<void> {
     this.#listeners.clear();
     await this.#writing;
+    clearTimeout(this.#retry);
   }
 }
 
