@@ -292,6 +292,11 @@ export function codeOf(error: unknown): string | undefined {
   return error instanceof HoldfastError ? error.code : undefined;
 }
 
+/** Whether the answer was no. EINTR is not: the caller has ended its own wait, and the call may still take effect. */
+export function isRefusal(error: unknown): boolean {
+  return error instanceof HoldfastError && error.kind === 'refusal' && error.code !== 'EINTR';
+}
+
 /** Whether a call of the file system failed because its name, inode, snapshot or volume is not there. */
 export function isGoneError(error: unknown): boolean {
   return ['ENOENT', 'ESTALE'].includes(codeOf(error) ?? '');

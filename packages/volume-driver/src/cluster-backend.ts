@@ -6,6 +6,7 @@ import {
   backupSourceText,
   type Database,
   HoldfastError,
+  isRefusal,
   type RemovedVolume,
   restoreText,
   type VolumeNumber,
@@ -167,10 +168,6 @@ export class ClusterBackend implements VolumeBackend {
       throw error;
     }
   }
-}
-
-function isRefusal(error: unknown): boolean {
-  return error instanceof HoldfastError && error.kind === 'refusal' && error.code !== 'EINTR';
 }
 
 function incompleteBy(restore: VolumeRestore): IncompleteVolume {

@@ -3,6 +3,7 @@ import {
   type ClusterMap,
   HoldfastError,
   isDead,
+  isRefusal,
   LIMITS,
   membersOf,
   type PeerNumber,
@@ -277,11 +278,6 @@ async function isSoon(any: Promise<true>, last: Promise<true>): Promise<boolean>
 
 function hasTimedOut(signal: AbortSignal | undefined): boolean {
   return signal?.reason instanceof DOMException && signal.reason.name === 'TimeoutError';
-}
-
-/** Whether the peer has said no. EINTR is the caller's own doing. */
-function isRefusal(error: unknown): boolean {
-  return error instanceof HoldfastError && error.kind === 'refusal' && error.code !== 'EINTR';
 }
 
 function isOtherVersion(error: unknown): error is HoldfastError {

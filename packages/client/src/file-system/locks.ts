@@ -275,7 +275,7 @@ export async function takeLock(
   try {
     await tryLock();
   } catch (error) {
-    if (!isRefusal(error) || (await isHeld())) throw error;
+    if (codeOf(error) !== 'EAGAIN' || (await isHeld())) throw error;
     await tryLock();
   }
 }
@@ -296,7 +296,7 @@ export async function waitForLock(
       await tryLock();
       return;
     } catch (error) {
-      if (!isRefusal(error)) throw error;
+      if (codeOf(error) !== 'EAGAIN') throw error;
       if (signal?.aborted === true) throw new HoldfastError('EINTR', undefined, { cause: error });
     }
     while (!(await look(Math.round(performance.now() - beganAtMs))).isFree);
@@ -312,8 +312,4 @@ async function isConfirmedSoon(confirm: () => Promise<void>): Promise<boolean> {
     if (codeOf(error) !== 'DEADLINE') throw error;
     return false;
   }
-}
-
-function isRefusal(error: unknown): boolean {
-  return error instanceof HoldfastError && error.code === 'EAGAIN';
 }

@@ -8,6 +8,7 @@ import { readIfPresent, writeDurably } from '@holdfast/durable';
 import {
   type ClusterMap,
   HoldfastError,
+  isRefusal,
   type PeerNumber,
   type TokenRole,
 } from '@holdfast/protocol';
@@ -291,8 +292,7 @@ async function ask(found: Found, message: JoinRequest, joiningPath: string): Pro
     return await client.call<JoinAnswer>(RPC.join, message, { deadlineMs: ANSWER_MS_MAX });
   } catch (error) {
     // A refusal is final: nothing was registered, nothing needs to be repeated.
-    if (error instanceof HoldfastError && error.kind === 'refusal')
-      await rm(joiningPath, { force: true });
+    if (isRefusal(error)) await rm(joiningPath, { force: true });
     throw error;
   } finally {
     client.close();

@@ -4,6 +4,7 @@ import {
   type BackupSource,
   describeFailure,
   HoldfastError,
+  isRefusal,
   type MeantVolume,
   nameAndNumber,
   type Operation,
@@ -366,8 +367,7 @@ export class VolumeLifecycle {
       await this.#setAccess(volume, turn);
       await this.#run(volume.shard, volume.number, { op: 'attach-volume', host, turn });
     } catch (error) {
-      const isRefused = error instanceof HoldfastError && error.kind === 'refusal';
-      if (isRefused) await this.detach(name, host, use);
+      if (isRefusal(error)) await this.detach(name, host, use);
       throw error;
     }
     return use;
@@ -416,7 +416,7 @@ export class VolumeLifecycle {
       } catch (error) {
         failures.push(error);
         // A shard that has no room for a new volume still removes others.
-        if (!(error instanceof HoldfastError) || error.kind !== 'refusal') silent.add(shards);
+        if (!isRefusal(error)) silent.add(shards);
       }
     }
     if (failures.length > 0) throw failures[0];
@@ -439,7 +439,7 @@ function unfinished(what: string, cause: HoldfastError): HoldfastError {
 
 /** Whoever asked is gone, and nobody is there to hear of a refusal. Throws all else. */
 function passRefusal(error: unknown): void {
-  if (!(error instanceof HoldfastError) || error.kind !== 'refusal') throw error;
+  if (!isRefusal(error)) throw error;
 }
 
 /** What makes the volume in its shard. */

@@ -6,6 +6,7 @@ import type { ClusterClient } from '@holdfast/client';
 import {
   describeFailure,
   HoldfastError,
+  isRefusal,
   type RepositoryAccess,
   type RestoreProgress,
   type VolumeRecord,
@@ -337,10 +338,7 @@ class Restorer {
         AbortSignal.timeout(NOTE_MS),
       );
     } catch (error) {
-      // EINTR is the end of our own wait, and no word of the cluster.
-      const isLost =
-        error instanceof HoldfastError && error.kind === 'refusal' && error.code !== 'EINTR';
-      if (isLost) this.#stop.abort(error);
+      if (isRefusal(error)) this.#stop.abort(error);
     }
   }
 
