@@ -446,8 +446,11 @@ interface Space {
   readonly freeBytes: number;
 }
 
-function cacheBytesMax(): number {
-  const part = Math.floor(totalmem() * CACHE_MEMORY_PART);
+/** Bytes of chunks that a client keeps in memory unless it is told otherwise. */
+export function cacheBytesMax(): number {
+  // The limit of a container or a service, which the host's memory does not show; 0 when it is not known.
+  const memory = Math.min(totalmem(), process.constrainedMemory() || Infinity);
+  const part = Math.floor(memory * CACHE_MEMORY_PART);
   return Math.min(CACHE_BYTES_MAX, Math.max(CACHE_BYTES_MIN, part));
 }
 
