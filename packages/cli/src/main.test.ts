@@ -42,6 +42,26 @@ describe('the command line', () => {
       "holdfast: unknown command 'creat' (Did you mean create?); see 'holdfast volume --help'\n",
     ],
     [
+      ['volume', 'clone', 'photos', 'c2'],
+      2,
+      "holdfast: unknown command 'clone'; a clone is made from a snapshot: 'holdfast snapshot create VOLUME@NAME', then 'holdfast volume create NEW --from VOLUME@NAME'; see 'holdfast volume --help'\n",
+    ],
+    [
+      ['snapshot', 'restore', 'photos@monday'],
+      2,
+      "holdfast: unknown command 'restore'; 'holdfast snapshot rollback VOLUME@NAME' puts the whole volume back, 'holdfast snapshot cp' copies files out; see 'holdfast snapshot --help'\n",
+    ],
+    [
+      ['volume', 'create', 'x', '-o', 'size=1G'],
+      2,
+      "holdfast: unknown option '-o'; write --size 1G here for Docker's -o size=1G; see 'holdfast volume create --help'\n",
+    ],
+    [
+      ['snapshot', 'create', 'photos', 'monday'],
+      2,
+      "holdfast: too many arguments for 'create'. Expected 1 argument but got 2: photos, monday; name one snapshot as VOLUME@NAME, such as photos@monday; see 'holdfast snapshot create --help'\n",
+    ],
+    [
       ['volume', 'rm'],
       2,
       "holdfast: missing required argument 'name'; see 'holdfast volume rm --help'\n",

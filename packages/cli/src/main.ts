@@ -4,6 +4,7 @@ import { describeFailure, HoldfastError } from '@holdfast/protocol';
 import { type Command, CommanderError } from 'commander';
 import { asKnown, EXIT, exitStatusOf, failureAsJson } from './failures.ts';
 import { makeProgram } from './program.ts';
+import { withHint } from './usage-hints.ts';
 
 /** Milliseconds after which a service has loaded the rest of its modules. */
 const LOADED_MS = 10_000;
@@ -41,7 +42,8 @@ function usageError({ message }: CommanderError): HoldfastError {
     .replace(/^error: /, '')
     .replace(/\.$/, '')
     .replaceAll('\n', ' ');
-  return new HoldfastError('BAD_REQUEST', `${text}; see '${named(program)} --help'`);
+  const command = named(program);
+  return new HoldfastError('BAD_REQUEST', `${withHint(command, text)}; see '${command} --help'`);
 }
 
 /** The command that the line names, as far as there is one: 'holdfast volume create'. */

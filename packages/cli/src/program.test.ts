@@ -1,6 +1,7 @@
 import type { Command } from 'commander';
 import { expect, it } from 'vitest';
 import { makeProgram } from './program.ts';
+import { runLine } from './testing/run-line.ts';
 
 function below(command: Command): Command[] {
   return command.commands.flatMap((sub) => [sub, ...below(sub)]);
@@ -51,4 +52,11 @@ it.each([
   const words = ['--data', '/nonexistent', ...line.split(' ')];
   const program = await makeProgram(words);
   await expect(program.parseAsync(words, { from: 'user' })).rejects.toThrow(text);
+});
+
+it.each([
+  ['photos.tar.zst copy', "the archive comes last: 'holdfast volume import copy photos.tar.zst'"],
+  ['copy photos.tar.zst', 'there is no file photos.tar.zst'],
+])("says what is wrong with 'volume import %s'", async (words, text) => {
+  await expect(runLine('/nonexistent', `volume import ${words}`)).rejects.toThrow(text);
 });

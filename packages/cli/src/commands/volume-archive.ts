@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import type { ArchiveCounts } from '@holdfast/archive';
 import { ARCHIVE_FORMATS, type ArchiveFormat, formatOfName } from '@holdfast/archive/format';
 import type { ClusterClient } from '@holdfast/client';
@@ -93,7 +94,7 @@ function addImport(volume: Command): void {
     .action(
       async (name: string, input: string, options: ImportCommandOptions, command: Command) => {
         const { dataDirectory, output } = contextOf(command);
-        if (input !== STANDARD_STREAM) await checkReadable(input);
+        if (input !== STANDARD_STREAM) await checkArchive(name, input);
         const { format, maxEntries, maxBytes, maxRatio } = options;
         const request = {
           name,
@@ -109,6 +110,16 @@ function addImport(volume: Command): void {
         output.result({ volume: name, ...counts }, () => [summary('imported', name, counts)]);
       },
     );
+}
+
+/** As {@link checkReadable}; BAD_REQUEST when volume and archive seem to be swapped. */
+async function checkArchive(name: string, input: string): Promise<void> {
+  if (formatOfName(name) !== undefined && formatOfName(input) === undefined && !existsSync(input))
+    throw new HoldfastError(
+      'BAD_REQUEST',
+      `there is no file ${input}; the archive comes last: 'holdfast volume import ${input} ${name}'`,
+    );
+  await checkReadable(input);
 }
 
 function given(options: Record<string, number | undefined>): Record<string, number> {
