@@ -244,7 +244,7 @@ describe('bad input', () => {
       const onHost = (...args: string[]): Promise<Ended> =>
         runProgram('unshare', [...host, ...args]);
       const run = ['run', '--no-driver', '--no-mount', '--no-backups'];
-      expectRefusal(await onHost(...run), 4, /holdfast init.*holdfast join/);
+      expectRefusal(await onHost(...run), 3, /holdfast init.*holdfast join/);
       expect(contents(directory)).toEqual({});
 
       const output = openSync(log, 'w');

@@ -90,6 +90,7 @@ describe('the command line', () => {
     [['token', 'create', '--role', 'king', '--json'], 2, 'BAD_REQUEST'],
     [['backup', 'schedule', 'set', 'v', '', '--json'], 2, 'BAD_REQUEST'],
     [['--json', 'volume', 'ls'], 3, 'UNREACHABLE'],
+    [['--json', 'run', '--no-mount'], 3, 'UNREACHABLE'],
   ] as const)('%j ends with status %i and one object', (args, status, code) => {
     const ended = holdfast(...args);
     expect(ended).toMatchObject({ status, out: '' });

@@ -57,9 +57,10 @@ function hex(value: number): string {
   return value.toString(16).padStart(2, '0');
 }
 
-/** Throws what a host that is no member is told: CONFLICT when it has lost its data, NOT_FOUND when it is new. */
+/** Throws what a host that is no member is told: CONFLICT when it has lost its data, UNREACHABLE when it is new. */
 export async function refuseStranger(dataDirectory: string): Promise<never> {
   const { refuseLostMember } = await import('@holdfast/node');
   await refuseLostMember(dataDirectory);
-  throw new HoldfastError('NOT_FOUND', noClusterIn(dataDirectory));
+  // Not NOT_FOUND: scripts take that for a volume or a snapshot that is not there.
+  throw new HoldfastError('UNREACHABLE', noClusterIn(dataDirectory));
 }

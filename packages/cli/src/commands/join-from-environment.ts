@@ -24,7 +24,7 @@ export async function joinFromEnvironment(
     await (token === '' ? refuseStranger : refuseLostMember)(dataDirectory);
   } catch (error) {
     const isStranger =
-      error instanceof HoldfastError && ['CONFLICT', 'NOT_FOUND'].includes(error.code);
+      error instanceof HoldfastError && ['CONFLICT', 'UNREACHABLE'].includes(error.code);
     if (options.wait !== true || !isStranger) throw error;
     console.error(JSON.stringify({ event: 'membership.awaited', reason: error.message }));
     while (!isMember(dataDirectory)) await sleep(MEMBER_LOOK_MS);
