@@ -22,6 +22,8 @@ holdfast volume set db size=20G replicas=2                          # later, whi
 curl … -X PATCH …/v1/volumes/db -d '{"policy": {"quotaBytes": 21474836480}}'
 \`\`\`
 
+A size needs its unit (K, M, G, T, P, or B for bytes). A number alone counts as bytes, and is refused below 1048576.
+
 The admin API has its own names for them, and takes plain numbers: bytes, and milliseconds for periods.
 
 ${markdownTable(['option', 'meaning', 'default', 'can be changed', 'in the API', 'Docker also takes'], rows)}

@@ -132,8 +132,13 @@ describe('the size of a volume', () => {
     for (const text of ['10G', '10g', '10GB', '10Gi', '10GiB', ' 10 GiB ']) {
       expect(sizeOf(text)).toBe(10_737_418_240);
     }
-    expect(sizeOf('4096')).toBe(4096);
+    expect(sizeOf('1048576')).toBe(1_048_576);
+    expect(sizeOf('4096B')).toBe(4096);
     expect(sizeOf('1.5K')).toBe(1536);
+  });
+
+  it.each(['10', '1.5', '1048575'])('takes %s for a number whose unit was forgotten', (text) => {
+    expect(() => sizeOf(text)).toThrow(`size '${text}' has no unit: write ${text}M or ${text}G`);
   });
 
   it.each(['0', '-1G', 'G', '10X', '10GG', '1e9', '0x10', '10 G B', '10i', '9999999P', 'NaN', '∞'])(
