@@ -21,7 +21,7 @@ export async function claimSocket(socketPath: string): Promise<void> {
   if (await isServed(socketPath)) {
     throw new HoldfastError(
       'PORT_IN_USE',
-      `another volume driver serves ${socketPath}: stop it first`,
+      `Holdfast is running already on this host (its volume driver serves ${socketPath}); see 'holdfast status', or stop that one before you start another`,
     );
   }
   rmSync(socketPath);

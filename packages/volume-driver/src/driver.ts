@@ -484,5 +484,9 @@ function localSource(volume: string, host: string): BackupSource {
 }
 
 function inUse(name: string, users: readonly string[]): HoldfastError {
-  return new HoldfastError('CONFLICT', `volume '${name}' is in use on ${users.join(', ')}`);
+  const next = `stop the containers that use it there, and try again; if a host is gone for good, run 'holdfast volume release ${name} --from HOST'`;
+  return new HoldfastError(
+    'CONFLICT',
+    `volume '${name}' is in use on ${users.join(', ')}; ${next}`,
+  );
 }

@@ -168,7 +168,9 @@ describe('the volume driver on its socket', () => {
     await start('h2');
     await ask('h1', 'Create', { Name: 'v1' });
     await ask('h1', 'Mount', { Name: 'v1', ID: 'a' });
-    expect((await ask('h2', 'Remove', { Name: 'v1' }))['Err']).toContain('in use on h1');
+    expect((await ask('h2', 'Remove', { Name: 'v1' }))['Err']).toMatch(
+      /in use on h1; stop the containers.*'holdfast volume release v1 --from HOST'/,
+    );
     await ask('h1', 'Unmount', { Name: 'v1', ID: 'a' });
     expect(await ask('h2', 'Remove', { Name: 'v1' })).toEqual({});
   });

@@ -57,7 +57,7 @@ describe('a volume that another host uses', () => {
   it('is refused with the time at which it is free when that host does not answer', async () => {
     await expect(want({ waitMs: 1 }).left).rejects.toMatchObject({
       code: 'EBUSY',
-      message: expect.stringMatching(/does not answer: it is free 10 s after/),
+      message: expect.stringMatching(/does not answer; try again in a minute: .* 10 s after/),
       detail: { usedBy: 'h1', isSilent: true },
     });
   });

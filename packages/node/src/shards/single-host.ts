@@ -43,7 +43,10 @@ export async function waitUntilLeft(
   } catch (error) {
     if (!late.aborted || signal?.aborted === true) throw error;
     const [dead, restarting] = [LIMITS.sessionLeaseMs / 1000, LIMITS.sessionReturnMs / 1000];
-    const when = `${dead} s after that host was last heard, or ${restarting} s when only its mount daemon is gone`;
-    throw busy(`which does not answer: it is free ${when}`, true);
+    const when = `${dead} s after a host has died, or ${restarting} s after only its mount daemon has`;
+    throw busy(
+      `which does not answer; try again in a minute: the volume becomes free by itself ${when}`,
+      true,
+    );
   }
 }

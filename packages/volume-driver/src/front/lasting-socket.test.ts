@@ -122,6 +122,8 @@ describe('the name at which Docker looks', () => {
 
   it('is not taken from another driver', async () => {
     await listen(paths.name);
-    await expect(new SocketName(paths, 'lasting').take()).rejects.toThrow('another volume driver');
+    await expect(new SocketName(paths, 'lasting').take()).rejects.toThrow(
+      'Holdfast is running already',
+    );
   });
 });
