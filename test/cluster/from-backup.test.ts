@@ -329,8 +329,10 @@ describe('a volume from a backup', () => {
     try {
       const early = ['early', '--from-backup', `${place}:v@before`];
       const unknown = await on(blank, 'volume', 'create', ...early);
-      expect(unknown.stdout).toMatch(/^came along: size 1 GiB, replicas 2, .*snapshot-schedule '/m);
-      expect(unknown.stdout).toMatch(/^did not come along: .* into 'r': .*backup repo add/m);
+      expect(unknown.stdout).toMatch(
+        /^options taken from the backup: size 1 GiB, replicas 2, .*snapshot-schedule '/m,
+      );
+      expect(unknown.stdout).toMatch(/^not taken from the backup: .* into 'r': .*backup repo add/m);
       const without = await on(blank, '--json', 'volume', 'inspect', 'early');
       expect(JSON.parse(without.stdout)).not.toHaveProperty('policy.backupSchedule');
       await add(blank);

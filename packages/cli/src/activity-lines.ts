@@ -8,12 +8,13 @@ export function activityLines(path: string, activity: MountActivity | null): str
   if (activity === null)
     return [`${path}: no figures yet; its daemon is being started, or does not answer`];
   const { operations, heldVolumes, heldDirectories, unsentChanges, dirtyBytes, recalls } = activity;
-  const parts = heldDirectories > 0 ? ` (held directories: ${heldDirectories})` : '';
+  const directories = countText(heldDirectories, 'directory', 'directories');
+  const parts = heldDirectories > 0 ? ` (some only in part: ${directories})` : '';
   const state = [
-    `${countText(heldVolumes, 'volume')} held exclusively${parts}`,
+    `${countText(heldVolumes, 'volume')} written by this host alone${parts}`,
     `${countText(unsentChanges, 'change')} not sent yet`,
     `${bytesText(dirtyBytes)} dirty`,
-    countText(recalls, 'recall'),
+    `${countText(recalls, 'handover')} to other hosts`,
   ];
   const rows = operations.map((operation) => [
     operation.operation,

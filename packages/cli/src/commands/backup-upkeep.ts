@@ -55,10 +55,14 @@ export function addVerify(backup: Command): void {
         }),
       );
       const { snapshots, packs, packsRead, bytesRead, problems } = result;
+      const read =
+        packsRead === 0
+          ? 'the contents of files were not read (--read-data reads them all)'
+          : `${packsRead} of ${countText(packs, 'pack')} of data (${bytesText(bytesRead)}) read and checked for damage`;
       await tell(dataDirectory, place, result).catch(untold(output));
       output.result(result, () => [
         ...problems.slice(0, PROBLEMS_SHOWN),
-        `${countText(snapshots, 'backup')} in ${countText(packs, 'pack')}; ${packsRead} of these read, ${bytesText(bytesRead)}; ${countText(problems.length, 'problem')}`,
+        `${countText(snapshots, 'backup')} checked for missing parts; ${read}; ${countText(problems.length, 'problem')}`,
       ]);
       if (problems.length > 0)
         throw new HoldfastError(

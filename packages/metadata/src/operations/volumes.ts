@@ -115,7 +115,7 @@ export function refuseContent(context: Context, snapshots: number): void {
   if (inodeOf(context, ROOT_INODE).record.children > 0)
     throw new HoldfastError(
       'ENOTEMPTY',
-      'the volume is not empty; --force removes it with its files, to the trash unless that is switched off',
+      'the volume is not empty; add --force to move it to the trash with its files (a volume with trash=none is deleted for good)',
     );
 }
 

@@ -17,7 +17,7 @@ describe('the policy of a volume that is made from a backup', () => {
     const policy = { ...others, ...backups };
     expect(await came(['nightly', 'other'])).toEqual({ policy });
     expect(policyLines({ policy })).toEqual([
-      "came along: size 1 GiB, replicas 3, min-replicas 2, backup-repository nightly, backup-schedule '0 3 * * *', backup-keep daily=7",
+      "options taken from the backup: size 1 GiB, replicas 3, min-replicas 2, backup-repository nightly, backup-schedule '0 3 * * *', backup-keep daily=7",
     ]);
   });
 
@@ -28,7 +28,7 @@ describe('the policy of a volume that is made from a backup', () => {
       left: expect.stringMatching(/'0 3.*'nightly'.*repo add/),
     });
     expect(policyLines(left)[1]).toMatch(
-      /^did not come along: its backups at '0 3 \* \* \*' into 'nightly'/,
+      /^not taken from the backup: its backups at '0 3 \* \* \*' into 'nightly'/,
     );
   });
 

@@ -49,7 +49,7 @@ export function policyLines(came: PolicyOfThen | undefined): string[] {
     (key) => `${policyField(key).option} ${valueText(key, policy[key])}`,
   );
   return [
-    `came along: ${parts.length === 0 ? 'no policy' : parts.join(', ')}`,
-    ...(left === undefined ? [] : [`did not come along: ${left}`]),
+    `options taken from the backup: ${parts.length === 0 ? 'none' : parts.join(', ')}`,
+    ...(left === undefined ? [] : [`not taken from the backup: ${left}`]),
   ];
 }
