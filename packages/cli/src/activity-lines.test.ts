@@ -16,7 +16,7 @@ describe('the activity of a mount', () => {
     const read = { operation: 'read', perSecond: 100, bytesPerSecond: 409_600 };
     const operations = [{ ...read, meanMs: 0.1, p99MsMax: 0.1 }];
     expect(activityLines('/mnt/cluster', { ...state, operations })).toEqual([
-      '/mnt/cluster: 1 volume written by this host alone (some only in part: 4 directories), 3 changes not sent yet, 2 KiB dirty, 2 handovers to other hosts',
+      '/mnt/cluster: 1 volume written by this host alone (some only in part: 4 directories), 3 changes not sent yet, 2 KiB dirty, 2 recalls by other hosts',
       'REQUEST  PER SECOND  BYTES PER SECOND  MEAN    99 % WITHIN',
       'read     100         400 KiB           0.1 ms  0.1 ms',
     ]);

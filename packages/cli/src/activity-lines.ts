@@ -14,7 +14,7 @@ export function activityLines(path: string, activity: MountActivity | null): str
     `${countText(heldVolumes, 'volume')} written by this host alone${parts}`,
     `${countText(unsentChanges, 'change')} not sent yet`,
     `${bytesText(dirtyBytes)} dirty`,
-    `${countText(recalls, 'handover')} to other hosts`,
+    `${countText(recalls, 'recall')} by other hosts`,
   ];
   const rows = operations.map((operation) => [
     operation.operation,

@@ -17,9 +17,9 @@ Without a path all mounts are shown, or with --data only those of that data dire
 The table counts answered requests. Those that have waited for a second or more are named above it.
 Calls that the kernel answers by itself are not counted. While this host alone writes a volume ("holds"
 it), its changes are sent within a second, and count as "not sent yet" and "dirty" until then.
-Synced changes count too: the peers have logged them safely, but not applied them yet. At a handover
-("recall") this host sends its changes or drops its cache, because another host uses the same volume:
-many handovers make both hosts slow.
+Synced changes count too: the peers have logged them safely, but not applied them yet. At a recall
+this host sends its changes or drops its cache, because another host uses the same volume:
+many recalls make both hosts slow.
 
 Examples:
   holdfast stats                       all mounts of this host, until Ctrl-C
