@@ -38,7 +38,7 @@ import { MapCache } from './membership/map-cache.ts';
 import { Registry } from './membership/registry.ts';
 import type { Log } from './process/log.ts';
 import type { Teardown } from './process/teardown.ts';
-import { ChunkPeers, type ChunkPeersOptions } from './repair/peers.ts';
+import { ChunkPeers, chunkPeersOf } from './repair/peers.ts';
 import { ChunkCollector } from './shards/chunk-collector.ts';
 import { type AskReplica, askReplicas, freedByAll } from './shards/replica-answers.ts';
 import { compareStates, type DigestsAnswer } from './shards/state-comparison.ts';
@@ -235,11 +235,7 @@ async function openVolumeShards(
   >,
   caller: Omit<ShardCallerOptions, 'here'>,
 ): Promise<VolumeShards> {
-  const peers: ChunkPeersOptions = {
-    clusterId: identity.clusterId,
-    tls: () => identity.tls,
-    addressOf: (peer) => book.of(peer, 'wireAddress'),
-  };
+  const peers = chunkPeersOf({ config, identity, book });
   const collector = new ChunkCollector({ ...peers, map: () => map.current });
   teardown.add('chunk collector', () => collector.close());
   const inline = openInlineDestination({

@@ -16,6 +16,8 @@ export interface WireClientOptions {
   readonly address: string;
   /** Tried before the address. */
   readonly local?: LocalSocket | undefined;
+  /** The peer runs on this host, so the loopback is tried before the address. Needs `expectPeer`. */
+  readonly isOnThisHost?: boolean;
   /** Only this peer's certificate is accepted. */
   readonly expectPeer?: PeerNumber;
   /**
@@ -43,6 +45,7 @@ export interface CallOptions {
 const CALL_MS_DEFAULT = 30_000;
 /** Milliseconds after a failed attempt during which calls fail at once instead of trying again. */
 const RETRY_AFTER_MS = 200;
+const LOOPBACK = '127.0.0.1';
 
 /** The calling side: connects when first used, and again after the connection broke. */
 export class WireClient {
@@ -143,21 +146,24 @@ export class WireClient {
   }
 
   async #connect(): Promise<WireConnection> {
-    const { local, onNotice } = this.#options;
-    if (local === undefined) return this.#connectByTls();
-    const socket = await connectLocally(local);
-    if (socket !== undefined)
-      return new WireConnection({ socket, peer: local.peer, ...(onNotice && { onNotice }) });
-    if (this.#state === 'closed')
-      throw new HoldfastError('UNREACHABLE', 'the connection was closed');
-    return this.#connectByTls();
-  }
-
-  #connectByTls(): Promise<WireConnection> {
-    const { address, tls, connectTimeoutMs } = this.#options;
+    const { address, local, isOnThisHost, onNotice } = this.#options;
+    if (local !== undefined) {
+      const socket = await connectLocally(local);
+      if (socket !== undefined)
+        return new WireConnection({ socket, peer: local.peer, ...(onNotice && { onNotice }) });
+    }
     const colon = address.lastIndexOf(':');
     const host = address.slice(0, colon).replace(/^\[(.*)\]$/, '$1');
     const port = Number(address.slice(colon + 1));
+    if (isOnThisHost !== true || host === LOOPBACK) return this.#connectByTls(host, port);
+    // The address is for other hosts: a NAT may not lead back here. But with --bind, the peer listens only there.
+    return this.#connectByTls(LOOPBACK, port).catch(() => this.#connectByTls(host, port));
+  }
+
+  #connectByTls(host: string, port: number): Promise<WireConnection> {
+    const { address, tls, connectTimeoutMs } = this.#options;
+    if (this.#state === 'closed')
+      return Promise.reject(new HoldfastError('UNREACHABLE', 'the connection was closed'));
     return new Promise((resolve, reject) => {
       const fail = (why: string, cause?: unknown): void => {
         clearTimeout(timer);

@@ -46,7 +46,8 @@ export class Connections {
   /** The connection to an address; with `peer` given, only that peer's certificate is accepted. */
   at(address: string, lane: Lane, peer?: PeerNumber): WireClient {
     const { tls, onNotice, local } = this.#options;
-    const isLocal = lane !== 'meta' && peer !== undefined && peer === local?.peer.number;
+    const isOnThisHost = peer !== undefined && peer === local?.peer.number;
+    const isLocal = isOnThisHost && lane !== 'meta';
     const key = `${peer ?? address}/${lane === 'intents' && !isLocal ? 'meta' : lane}`;
     const known = this.#open.get(key);
     if (known !== undefined && known.address === address && known.client.state !== 'closed') {
@@ -60,6 +61,7 @@ export class Connections {
       clusterId: this.#options.clusterId,
       address,
       local: isLocal ? local : undefined,
+      isOnThisHost,
       connectTimeoutMs: this.#options.connectTimeoutMs,
       ...(onNotice !== undefined && { onNotice }),
       ...(peer === undefined ? {} : { expectPeer: peer }),

@@ -10,15 +10,15 @@ import { TestAuthority } from './testing/test-authority.ts';
 
 const PEER = { clusterId: 'c0ffee', number: 1 as PeerNumber };
 
-/** A peer, and a mount beside it. `listensAs`: whose socket the peer has. */
-async function begin(listensAs = PEER) {
+/** A peer, and a mount beside it. `listensAs`: whose socket the peer has. `address`: where the map says that it is. */
+async function begin({ listensAs = PEER, bind = '127.0.0.1', address = '127.0.0.1' } = {}) {
   const directory = mkdtempSync('/tmp/holdfast-local-');
   const authority = new TestAuthority(PEER.clusterId);
   const tls = authority.issue('node', '1');
   const server = new WireServer({
     ...PEER,
     tls,
-    host: '127.0.0.1',
+    host: bind,
     port: 0,
     isRevoked: () => false,
   });
@@ -32,7 +32,7 @@ async function begin(listensAs = PEER) {
   const connections = new Connections({
     ...PEER,
     tls: () => tls,
-    addressOf: () => `127.0.0.1:${port}`,
+    addressOf: () => `${address}:${port}`,
     connectTimeoutMs: 5_000,
     local: localSocketOf(directory, PEER),
   });
@@ -57,10 +57,20 @@ it('takes chunks and intents to the peer of this host by a socket that nobody el
 it.each([{ clusterId: 'decaf' }, { number: 2 as PeerNumber }])(
   'does not take the socket of %o for it',
   async (other) => {
-    const { call } = await begin({ ...PEER, ...other });
+    const { call } = await begin({ listensAs: { ...PEER, ...other } });
     expect(await call('bulk')).toBe('TLS');
   },
 );
+
+it('reaches the peer of this host where its address leads elsewhere, as behind a NAT', async () => {
+  const { call } = await begin({ address: '127.0.0.9' });
+  expect(await call('meta')).toBe('TLS');
+});
+
+it('reaches the peer of this host that listens only at its address', async () => {
+  const { call } = await begin({ address: '127.0.0.9', bind: '127.0.0.9' });
+  expect(await call('meta')).toBe('TLS');
+});
 
 it('has no socket where its path would be cut short', () => {
   expect(localSocketOf(`/${'x'.repeat(100)}`, PEER)).toBeUndefined();

@@ -1,6 +1,14 @@
 /** Connections to other peers' chunk stores. */
 import { HoldfastError, type PeerNumber } from '@holdfast/protocol';
-import { type CallOptions, Connections, type TlsMaterial } from '@holdfast/wire';
+import {
+  type CallOptions,
+  Connections,
+  type LocalSocket,
+  localSocketOf,
+  type TlsMaterial,
+} from '@holdfast/wire';
+import type { AddressBook } from '../membership/address-book.ts';
+import type { Identity } from '../membership/identity.ts';
 
 /** Calls a method of another peer. Throws UNREACHABLE when it has no known address, and as WireClient does. */
 export type PeerCall = <T>(
@@ -17,6 +25,26 @@ export interface ChunkPeersOptions {
   readonly tls: () => TlsMaterial;
   /** host:port of a peer's framed protocol. */
   readonly addressOf: (peer: PeerNumber) => string | undefined;
+  /** Of this peer, which calls its own store like any other. Its address may not lead back here. */
+  readonly local?: LocalSocket | undefined;
+}
+
+/** How a peer reaches all chunk stores. */
+export function chunkPeersOf({
+  config,
+  identity,
+  book,
+}: {
+  readonly config: { readonly dataDirectory: string };
+  readonly identity: Pick<Identity, 'clusterId' | 'tls'> & { readonly number: PeerNumber };
+  readonly book: Pick<AddressBook, 'of'>;
+}): ChunkPeersOptions {
+  return {
+    clusterId: identity.clusterId,
+    tls: () => identity.tls,
+    addressOf: (peer) => book.of(peer, 'wireAddress'),
+    local: localSocketOf(config.dataDirectory, identity),
+  };
 }
 
 const CONNECT_MS_MAX = 3_000;

@@ -27,13 +27,13 @@ import { chunkRules } from './chunk-rules.ts';
 import { FreedChunkReview } from './freed-chunk-review.ts';
 import { REPAIR_LIMITS } from './limits.ts';
 import { Orphans } from './orphan-chunks.ts';
-import { ChunkPeers } from './peers.ts';
+import { ChunkPeers, chunkPeersOf } from './peers.ts';
 import { Repair } from './repair.ts';
 
 /** What of a peer its chunks need. */
 export interface ChunkParts {
   readonly self: PeerNumber;
-  readonly identity: Pick<Identity, 'clusterId' | 'tls'>;
+  readonly identity: Pick<Identity, 'clusterId' | 'tls'> & { readonly number: PeerNumber };
   readonly config: {
     readonly dataDirectory: string;
     /** 0: as large as the disk. */
@@ -70,7 +70,7 @@ interface OpenChunks {
  * Throws as ChunkStore.open.
  */
 export async function openChunks(parts: ChunkParts): Promise<OpenChunks> {
-  const { self, map, book, config, identity, registry, metrics, log, teardown, wire } = parts;
+  const { self, map, config, registry, metrics, log, teardown, wire } = parts;
   const holder: { repair?: Repair; store?: ChunkStore } = {};
   // Here too, when the map places them elsewhere: these may be the last bytes that there are.
   const freedChunkReview = openFreedChunkReview(parts, async (chunks) =>
@@ -97,11 +97,7 @@ export async function openChunks(parts: ChunkParts): Promise<OpenChunks> {
     store,
     chunkRules(self, () => map.current),
   );
-  const peers = new ChunkPeers({
-    clusterId: identity.clusterId,
-    tls: () => identity.tls,
-    addressOf: (peer) => book.of(peer, 'wireAddress'),
-  });
+  const peers = new ChunkPeers(chunkPeersOf(parts));
   teardown.add('chunk peers', () => peers.close());
   const repair = new Repair({
     self,
@@ -144,17 +140,9 @@ function volumeShardsOf({ map }: ChunkParts): readonly ShardId[] {
     .filter((shard) => shard !== SYSTEM_SHARD);
 }
 
-function openCollector(
-  { map, book, identity, teardown }: ChunkParts,
-  name: string,
-): ChunkCollector {
-  const collector = new ChunkCollector({
-    clusterId: identity.clusterId,
-    tls: () => identity.tls,
-    map: () => map.current,
-    addressOf: (peer) => book.of(peer, 'wireAddress'),
-  });
-  teardown.add(name, () => collector.close());
+function openCollector(parts: ChunkParts, name: string): ChunkCollector {
+  const collector = new ChunkCollector({ ...chunkPeersOf(parts), map: () => parts.map.current });
+  parts.teardown.add(name, () => collector.close());
   return collector;
 }
 

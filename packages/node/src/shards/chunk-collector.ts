@@ -6,7 +6,7 @@ import {
   partitionOf,
   placementOf,
 } from '@holdfast/protocol';
-import { Connections, type TlsMaterial } from '@holdfast/wire';
+import { Connections, type LocalSocket, type TlsMaterial } from '@holdfast/wire';
 import { CircuitBreaker } from './circuit-breaker.ts';
 
 /** Options of {@link ChunkCollector}. */
@@ -17,6 +17,8 @@ export interface ChunkCollectorOptions {
   readonly map: () => ClusterMap | undefined;
   /** host:port of a peer's framed protocol, as known now. */
   readonly addressOf: (peer: PeerNumber) => string | undefined;
+  /** Of this peer, which holds chunks too. */
+  readonly local?: LocalSocket | undefined;
 }
 
 /** Milliseconds for a connection, and for one call: files are deleted, nothing is moved. */
