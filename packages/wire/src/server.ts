@@ -70,7 +70,9 @@ export class WireServer {
       this.#strangers.add(socket);
       socket.once('close', () => this.#sockets.delete(socket));
     });
-    this.#server.on('tlsClientError', (error, socket) => {
+    this.#server.on('tlsClientError', (error: NodeJS.ErrnoException, socket) => {
+      // The caller has left by itself, as a health check does.
+      if (error.code === 'ECONNRESET') return;
       options.onProblem?.('wire.refused', { from: socket.remoteAddress, why: error.message });
     });
   }

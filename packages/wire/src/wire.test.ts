@@ -419,6 +419,18 @@ describe('calls over mutual TLS', () => {
     expect(problems).toContain('wire.refused');
   });
 
+  it('does not report who only looks whether the port is open', async () => {
+    problems.length = 0;
+    const knock = (text: string): Promise<unknown> => {
+      const socket = netConnect(Number(address.split(':')[1]), '127.0.0.1');
+      return once(socket.resume().end(text), 'close');
+    };
+    await knock('');
+    await knock('GET / HTTP/1.0\r\n\r\n');
+    await client().call('echo', {});
+    expect(problems).toEqual(['wire.refused']);
+  });
+
   it('tells its user when the called host speaks another protocol version', async () => {
     const newer = createTlsServer(authority.issue('node', '1'), (socket) => {
       socket.on('error', () => {});
