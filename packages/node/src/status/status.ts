@@ -18,6 +18,7 @@ import type { ScheduleStatus } from '../jobs/schedule-metrics.ts';
 import type { TrashStatus } from '../jobs/trash-metrics.ts';
 import { type AbsentData, absentText } from '../repair/absent-data.ts';
 import { BEHIND_ROOM_BYTES } from '../shards/disk-room.ts';
+import { type ClosedPort, closedPortReason, findClosedPorts } from './closed-ports.ts';
 import { type CopyChange, copyChanges, thinner } from './copy-changes.ts';
 import { failedDisks, fetchedMetadata, lostMetadata } from './disk-reasons.ts';
 import {
@@ -101,6 +102,7 @@ interface StatusInput {
   readonly tooFewPeers?: readonly StatusReason[];
   /** Peers that did not tell how they are. */
   readonly silent?: readonly PeerNumber[];
+  readonly closedPorts?: readonly ClosedPort[];
   /** What the others say who refuse this peer. */
   readonly refusal?: HoldfastError | undefined;
 }
@@ -111,13 +113,17 @@ export function describeCluster(input: StatusInput): ClusterStatus {
   const moving = map.partitions.filter((partition) => partition.previous !== undefined).length;
   const missed = unreadable(input.absentData ?? [], peers);
   const lost = lostMetadata(peers, shards);
+  const closed = input.closedPorts ?? [];
+  // Mounts can do without the chunks of one peer, but not without a leader.
+  const leads = ({ peer }: ClosedPort) => shards.some(({ leader }) => leader === peer.number);
   const errors =
     input.refusal === undefined
-      ? [...lost, ...leaderless(shards), ...missed]
+      ? [...lost, ...leaderless(shards), ...missed, ...closed.filter(leads).map(closedPortReason)]
       : [refused(input.refusal)];
   const warnings = [
     ...absent(peers, shards, missed.length > 0),
     ...unanswering(peers.filter(({ number }) => input.silent?.includes(number))),
+    ...closed.filter((port) => !leads(port)).map(closedPortReason),
     ...(input.tooFewPeers ?? []),
     ...growing(map, shards),
     ...thinLogs(peers, shards),
@@ -374,6 +380,7 @@ export async function clusterStatus(
   );
   const peers = peerStatuses(map, answers, shards);
   const goals = told.find((answer) => answer.copyGoals !== undefined)?.copyGoals ?? [];
+  const others = map.peers.filter(({ number }) => number !== parts.self && answers.has(number));
   return describeCluster({
     clusterName: parts.identity.clusterName,
     self: parts.self,
@@ -391,6 +398,7 @@ export async function clusterStatus(
     tooFewPeers: told.find((answer) => answer.tooFewPeers)?.tooFewPeers ?? [],
     behind: told.flatMap((answer) => answer.behind ?? []),
     silent: map.peers.map(({ number }) => number).filter((number) => !answers.has(number)),
+    closedPorts: await findClosedPorts(others),
     refusal: source.refusal(),
   });
 }

@@ -1,0 +1,52 @@
+/** Finds peers whose port for chunks and metadata is closed. Signs of life and Raft use another port, and notice nothing. */
+import { connect } from 'node:net';
+import type { PeerRecord } from '@holdfast/protocol';
+import { splitAddress } from '@holdfast/rpc';
+import type { StatusReason } from './volume-reasons.ts';
+
+/** A kernel answers within so many ticks, also if one packet is lost. They are counted, since this process may stand still. */
+const ANSWER_TICKS = 15;
+const TICK_MS = 100;
+
+/** A peer that runs, and why this host gets no connection to it. */
+export interface ClosedPort {
+  readonly peer: PeerRecord;
+  readonly why: string;
+}
+
+/** Tries the address that mounts use, of all these peers at once. Takes 1.5 s at most. */
+export async function findClosedPorts(peers: readonly PeerRecord[]): Promise<ClosedPort[]> {
+  const found = peers.map(async (peer) => {
+    // An address that is none is as bad as a closed port.
+    const why = await knock(peer.wireAddress).catch(String);
+    return why === undefined ? [] : [{ peer, why }];
+  });
+  return (await Promise.all(found)).flat();
+}
+
+/** Undefined when the connection is taken, which a kernel does however busy the peer is. */
+function knock(address: string): Promise<string | undefined> {
+  return new Promise((resolve) => {
+    const socket = connect(splitAddress(address));
+    let ticks = 0;
+    const timer = setInterval(() => {
+      if (++ticks >= ANSWER_TICKS) end('no answer');
+    }, TICK_MS);
+    const end = (why?: string): void => {
+      clearInterval(timer);
+      socket.destroy();
+      resolve(why);
+    };
+    socket.once('connect', () => end());
+    socket.on('error', (error: NodeJS.ErrnoException) => end(error.code ?? error.message));
+  });
+}
+
+/** What the status says of it. */
+export function closedPortReason({ peer, why }: ClosedPort): StatusReason {
+  return {
+    code: 'port.closed',
+    message: `peer ${peer.number} '${peer.name}' runs, but this host cannot reach its chunks and metadata at ${peer.wireAddress} (${why})`,
+    fix: 'open that port between all hosts; if the address is a name, check DNS; if the peer is starting or stopping, ask again',
+  };
+}
