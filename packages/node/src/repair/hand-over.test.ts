@@ -74,3 +74,35 @@ it.each(['list', 'push', 'verify', 'the other copy', 'the other number'])(
     expect(handOver.strays(holdingsOf(map, self))).toEqual([]);
   },
 );
+
+it('has a replica read its copy ever more seldom while that keeps a higher number', async () => {
+  const [partition, self] = [0 as PartitionId, 2 as PeerNumber];
+  const map = { epoch: 1, peers: [], partitions: [{ replicas: [1, 2] }] } as unknown as ClusterMap;
+  const page = { chunks: [{ chunk: '0'.repeat(32), length: 1, copies: 1 }], end: true };
+  const verified = vi.fn<() => Promise<number>>(async () => 2);
+  const handOver = new HandOver({
+    self,
+    map: () => map,
+    store: {
+      digests: { of: () => ({}), byCopies: () => [[1]], nonEmpty: () => [partition] },
+      list: async () => page,
+      release: async () => {},
+    },
+    peers: { hasAnswered: () => true, epochOf: () => 1 },
+    call: async () => ({ header: page }),
+    transfer: { verified },
+    metrics: { droppedChunks: { inc: () => {} } },
+  } as unknown as HandOverParts);
+  const readsIn = async (rounds: number): Promise<number> => {
+    verified.mockClear();
+    for (let round = 0; round < rounds; round++)
+      for (const stray of handOver.strays(holdingsOf(map, self)))
+        await handOver.run(stray, map, () => false);
+    return verified.mock.calls.length;
+  };
+  handOver.expect([partition]);
+  expect(await readsIn(512)).toBe(10);
+  expect(await readsIn(2_048)).toBe(4);
+  handOver.expect([partition]);
+  expect(await readsIn(2)).toBe(2);
+});

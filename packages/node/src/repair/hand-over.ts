@@ -24,6 +24,14 @@ interface Own {
   readonly chunks: readonly ListedChunk[];
 }
 
+/** Rounds from the last look through a partition to the next one, and the round of that. */
+interface Turn {
+  readonly rest: number;
+  readonly round: number;
+}
+
+const AT_ONCE: Turn = { rest: 0, round: 0 };
+
 /** What {@link HandOver} works with. */
 export interface HandOverParts {
   readonly self: PeerNumber;
@@ -46,8 +54,9 @@ export interface HandOverParts {
  */
 export class HandOver {
   readonly #parts: HandOverParts;
-  /** Partitions of ours that have moved, or have too many copies here, and were not looked through since. */
-  readonly #moved = new Set<PartitionId>();
+  /** Partitions of ours that have moved, or have too many copies here, and may still have spare copies. */
+  readonly #moved = new Map<PartitionId, Turn>();
+  #round = 0;
   /** Partitions that are kept because they may return, with their {@link #stamp} when the replicas had all of them. */
   readonly #handed = new Map<PartitionId, string>();
 
@@ -55,22 +64,24 @@ export class HandOver {
     this.#parts = parts;
   }
 
-  /** Partitions that may have chunks here which only others are to hold. */
+  /** Partitions that may have chunks here which only others are to hold. To be called once a round. */
   strays({ map, held }: Holdings): PartitionId[] {
     const { store, self } = this.#parts;
+    this.#round += 1;
     for (const { partition, move } of held.values())
-      if (move !== undefined) this.#moved.add(partition);
+      if (move !== undefined) this.#moved.set(partition, AT_ONCE);
     return [...store.digests.nonEmpty()].filter(
       (partition) =>
         (!isNamed(map, partition, self) &&
           this.#handed.get(partition) !== this.#stamp(partition, map)) ||
-        (this.#moved.has(partition) && held.get(partition)?.move === undefined),
+        ((this.#moved.get(partition)?.round ?? Infinity) <= this.#round &&
+          held.get(partition)?.move === undefined),
     );
   }
 
   /** Chunks of these partitions have copies here that are too many. */
   expect(partitions: Iterable<PartitionId>): void {
-    for (const partition of partitions) this.#moved.add(partition);
+    for (const partition of partitions) this.#moved.set(partition, AT_ONCE);
   }
 
   /** Drops them from one partition, as far as its replicas can be reached. Throws what the own store says. */
@@ -108,9 +119,20 @@ export class HandOver {
       end = page.end || after === '';
     }
     // While a spare copy is left, it is looked through again: nothing else would bring that on.
-    if (!isOver() && (isForReturn ? isHanded : dropped === found)) this.#moved.delete(partition);
+    if (!isOver() && isHanded) {
+      if (isForReturn || dropped === found) this.#moved.delete(partition);
+      else this.#putOff(partition);
+    }
     if (!isOver() && isHanded && isForReturn) this.#handed.set(partition, stamp);
     if (dropped > 0) log.debug({ event: 'repair.dropped', partition, chunks: dropped });
+  }
+
+  /** Each try has the replicas read whole chunks. And they may disagree for a day: nobody tells an orphan a new number. */
+  #putOff(partition: PartitionId): void {
+    const last = this.#moved.get(partition)?.rest;
+    if (last === undefined) return;
+    const rest = Math.min(Math.max(1, 2 * last), REPAIR_LIMITS.spareRoundsMax);
+    this.#moved.set(partition, { rest, round: this.#round + rest });
   }
 
   /** Changes with the map, and with the chunks here. */

@@ -44,6 +44,8 @@ export const REPAIR_LIMITS = {
   soonMs: 1_000,
   /** Milliseconds between two rounds at least, so that several new maps make one. */
   gapMs: 200,
+  /** Rounds between two tries to drop a spare copy that the replicas do not let go, at most: over an hour in an idle cluster. */
+  spareRoundsMax: 512,
   /** Milliseconds between two searches for chunks that nobody names: a quarter of their age, within bounds. */
   orphanIntervalMsMin: 1_000,
   orphanIntervalMsMax: 6 * 3_600_000,
