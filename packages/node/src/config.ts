@@ -11,7 +11,7 @@ import { parse as parseYaml } from 'yaml';
 import { z } from 'zod';
 import { DATA_NAMES } from './membership/data-directory.ts';
 import type { PeerSettings } from './membership/identity.ts';
-import type { Seed } from './membership/seeds.ts';
+import type { Seed } from './membership/peer-search.ts';
 import { REPAIR_DEFAULTS } from './repair/limits.ts';
 
 /** Where the file is looked for when nothing else is said. */

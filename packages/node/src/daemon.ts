@@ -45,8 +45,8 @@ import {
 import { copyIdentity } from './membership/identity-copy.ts';
 import { factsOf } from './membership/join.ts';
 import { Liveness } from './membership/liveness.ts';
+import { searchPeers } from './membership/peer-search.ts';
 import { extendIfEnded, renewPeer } from './membership/renewal.ts';
-import { askSeed } from './membership/seeds.ts';
 import { createToken } from './membership/tokens.ts';
 import { createLog, type Log } from './process/log.ts';
 import { Teardown } from './process/teardown.ts';
@@ -311,7 +311,7 @@ function beginHeartbeat(
       // A new cluster's first peer leads before there is a map to be in.
       if (registry.isLeader && map.current !== undefined) await liveness.heard(self, facts);
     },
-    search: () => searchPeers(core, discovery),
+    search: () => searchPeers(core.config.seeds, discovery, core),
   });
   heartbeat.start();
   core.teardown.add('heartbeat', () => heartbeat.close());
@@ -360,22 +360,6 @@ function beginDiscovery(core: Core): Discovery {
 function likelyDiscovery({ grpcAddress }: PeerRecord): string {
   const { host, port } = splitAddress(grpcAddress);
   return `${multiaddrHost(host)}/tcp/${port - PORT_OFFSETS.grpc + PORT_OFFSETS.discovery}`;
-}
-
-/** Asks where the members of the system shard are: one of them that answers is enough. */
-async function searchPeers(core: Core, discovery: Discovery): Promise<void> {
-  const { map, book, self, log, config } = core;
-  await Promise.all(config.seeds.map((seed) => askSeed(seed, core)));
-  const members = map.current?.shards.find(({ shard }) => shard === SYSTEM_SHARD)?.members ?? [];
-  const others = members.filter((other) => other !== self);
-  // At once: nobody's turn waits for one that nobody can find.
-  await Promise.all(
-    others.map(async (member) => {
-      const addresses = await discovery.find(member);
-      if (addresses !== undefined && book.note(member, addresses))
-        log.info({ event: 'discovery.found', peer: member, ...addresses });
-    }),
-  );
 }
 
 function adminOperations(

@@ -38,11 +38,16 @@ export class AddressBook {
     return (this.#found.get(peer)?.addresses ?? this.#map.peer(peer))?.[service];
   }
 
+  /** Whether these are other addresses than the peer is dialed at. */
+  isNews(peer: PeerNumber, { grpcAddress, wireAddress }: PeerAddresses): boolean {
+    return (
+      this.of(peer, 'grpcAddress') !== grpcAddress || this.of(peer, 'wireAddress') !== wireAddress
+    );
+  }
+
   /** Takes what discovery found, to hold until the map itself changes. Answers whether it was news. */
   note(peer: PeerNumber, addresses: PeerAddresses): boolean {
-    const isNews =
-      this.of(peer, 'grpcAddress') !== addresses.grpcAddress ||
-      this.of(peer, 'wireAddress') !== addresses.wireAddress;
+    const isNews = this.isNews(peer, addresses);
     if (isNews) this.#found.set(peer, { addresses, mapped: this.#mapped(peer) });
     return isNews;
   }
