@@ -212,10 +212,10 @@ wait_daemon() {
   [ "$again" -eq 127 ] || status=$again
 }
 
-# Whether a daemon is gone within so many seconds.
+# Whether a daemon and this keeper are gone within so many seconds.
 ends_within() {
   left=$2
-  while holds_device "$1"; do
+  while holds_device "$1" || holds_device $$; do
     [ "$left" -gt 0 ] || return 1
     sleep 1
     left=$((left - 1))
@@ -237,6 +237,8 @@ unmount() {
     umount -l "$mountpoint"
     hide_volumes
     ends_within "$1" "$linger_seconds" && exit 0
+    # A daemon that ended just before the unmount has a successor.
+    if holds_device $$; then set -- "$(cat "$state/daemon.pid")"; fi
     # Without the daemon and the keeper the connection ends, and with it the last open file.
     kill -USR2 "$1"
     ends_within "$1" "$sending_seconds" || kill -KILL "$1"

@@ -8,15 +8,18 @@ import { expect, it, onTestFinished } from 'vitest';
 const TOOLS = {
   // TERM comes during the first rest between two daemons.
   sleep: '[ "$1" != 0.2 ] || kill $PPID',
-  umount: `case $1$2 in -c*) exit 1 ;; -l*/mnt) echo $PPID >unmounter ;; esac
+  umount: `case $1$2 in -c*) : >tried; exit 1 ;; -l*/mnt) echo $PPID >unmounter ;; esac
     PATH=\${PATH#*:} umount -c "$@"`,
 };
 
-/** Dies three times. Then it serves until whoever unmounts has ended, and says so unless it is cut off. */
-const DAEMON = `: >state/init.json; echo >>starts; [ "$(wc -l <starts)" -gt 3 ] || exit 1
+/** Serves until whoever unmounts has ended, and says so unless it is cut off. */
+const LAST = `until [ "$(cat state/daemon.pid)" = $$ ]; do :; done
   read -r pid <unmounter; while [ -e "/proc/$pid/cwd" ]; do :; done; echo 'left alone'`;
 
-it('cuts off the next daemon when TERM comes while there is none', (context) => {
+it.for([
+  ['while there is none', '[ "$(wc -l <starts)" -gt 3 ] || exit 1'],
+  ['as one ends', '[ -e tried ] || { kill $PPID; until [ -e tried ]; do :; done; exit 1; }'],
+])('cuts off the next daemon when TERM comes %s', ([, earlier], context) => {
   context.skip(process.getuid?.() !== 0, 'only root can mount');
   const root = mkdtempSync(join(tmpdir(), 'holdfast-keeper-'));
   onTestFinished(() => rmSync(root, { recursive: true }));
@@ -24,8 +27,9 @@ it('cuts off the next daemon when TERM comes while there is none', (context) => 
   spawnSync('mkfifo', [join(root, 'unmounter')]);
   for (const [name, script] of Object.entries(TOOLS))
     writeFileSync(join(root, name), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
+  const daemon = `: >state/init.json; echo >>starts; ${earlier}; ${LAST}`;
   const keeper = [join(import.meta.dirname, 'keeper.sh'), join(root, 'mnt'), join(root, 'state')];
-  const { status, stdout } = spawnSync('unshare', ['-m', 'sh', ...keeper, 'sh', '-c', DAEMON], {
+  const { status, stdout } = spawnSync('unshare', ['-m', 'sh', ...keeper, 'sh', '-c', daemon], {
     cwd: root,
     env: { PATH: `${root}:${process.env['PATH']}` },
     encoding: 'utf8',
