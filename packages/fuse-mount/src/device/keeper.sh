@@ -185,9 +185,11 @@ start_daemon() {
   read_clock
   started=$now
   until command eval '"$@" &'; do rest 1; done
-  daemon=$!
-  until command eval '/bin/sh "$0" --watch "$daemon" >/dev/null 2>&1 3>&- 4>&- &'; do rest 1; done
+  child=$!
+  until command eval '/bin/sh "$0" --watch "$child" >/dev/null 2>&1 3>&- 4>&- &'; do rest 1; done
   watcher=$!
+  # Not sooner: from now on TERM starts a process, and so changes $!.
+  daemon=$child
   echo "$daemon" >"$state/daemon.pid"
 }
 
