@@ -8,7 +8,9 @@ import {
 } from 'node:http';
 import { Agent as HttpsAgent, request as httpsRequest } from 'node:https';
 import type { LookupFunction } from 'node:net';
+import type { Duplex } from 'node:stream';
 import { HoldfastError } from '@holdfast/protocol';
+import { Gate } from '../repository/gate.ts';
 
 /** A request that is ready to be sent. */
 export interface HttpRequest {
@@ -48,10 +50,13 @@ const PIECE_BYTES = 128 * 1024;
 export class HttpClient {
   readonly #options: HttpOptions;
   readonly #agents: readonly [HttpAgent, HttpsAgent];
+  /** In place of the agents' own queue, so that each connection is made for the request at hand. */
+  readonly #gate: Gate;
 
   constructor(options: HttpOptions) {
     this.#options = options;
-    const shared = { keepAlive: true, maxSockets: options.connectionsMax, proxyEnv: options.proxy };
+    this.#gate = new Gate(options.connectionsMax);
+    const shared = { keepAlive: true, proxyEnv: options.proxy };
     const lookup = options.lookup === undefined ? {} : { lookup: options.lookup };
     const ca = options.ca === undefined ? {} : { ca: options.ca };
     this.#agents = [
@@ -63,7 +68,7 @@ export class HttpClient {
   /** Sends; UNREACHABLE when no whole answer comes back. Never retries. */
   async send(request: HttpRequest): Promise<HttpAnswer> {
     try {
-      return await this.#send(request);
+      return await this.#gate.run(() => this.#send(request));
     } catch (cause) {
       request.signal?.throwIfAborted();
       if (cause instanceof HoldfastError) throw cause;
@@ -81,12 +86,17 @@ export class HttpClient {
   }
 
   #send({ method, url, headers, body, signal }: HttpRequest): Promise<HttpAnswer> {
+    signal?.throwIfAborted();
+    let connecting: Duplex | undefined;
     const isSecure = url.protocol === 'https:';
     const options = {
       method,
       headers: { ...headers, 'content-length': String(body?.length ?? 0) },
       agent: this.#agents[isSecure ? 1 : 0],
       timeout: this.#options.idleMs,
+      onConnecting: (socket: Duplex) => {
+        connecting = socket;
+      },
       ...(signal === undefined ? {} : { signal }),
     };
     return new Promise((resolve, reject) => {
@@ -96,6 +106,7 @@ export class HttpClient {
           reject(error);
         });
       });
+      if (connecting !== undefined) limitTunnel(request, connecting, options);
       request.on('timeout', () => request.destroy(new Error('timed out')));
       request.on('error', reject);
       sendBody(request, body ?? new Uint8Array(0));
@@ -106,11 +117,33 @@ export class HttpClient {
 /** Node.js 24 leaves the socket open when a proxy refuses a tunnel. The process could not end, and a reset would crash it. */
 class TunnelClosingAgent extends HttpsAgent {
   override createConnection(...[options, done]: Parameters<HttpsAgent['createConnection']>) {
-    return super.createConnection(options, (error, socket) => {
+    const connecting = super.createConnection(options, (error, socket) => {
       if (error) socket.destroy();
       done?.(error, socket);
     });
+    const { onConnecting } = options as { onConnecting?: (socket: Duplex) => void };
+    if (connecting) onConnecting?.(connecting);
+    return connecting;
   }
+}
+
+/**
+ * A request gets its socket only when the tunnel and its TLS handshake are done. Until then Node.js 24 does not heed the
+ * signal, and the handshake has no time limit.
+ */
+function limitTunnel(
+  request: ClientRequest,
+  socket: Duplex,
+  { timeout, signal }: { readonly timeout: number; readonly signal?: AbortSignal },
+): void {
+  const giveUp = (): void => void socket.destroy(new Error('no tunnel through the proxy in time'));
+  const timer = setTimeout(giveUp, timeout);
+  signal?.addEventListener('abort', giveUp);
+  const over = (): void => {
+    clearTimeout(timer);
+    signal?.removeEventListener('abort', giveUp);
+  };
+  request.once('socket', over).once('close', over);
 }
 
 /**

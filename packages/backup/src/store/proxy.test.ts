@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import type { AddressInfo, Socket } from 'node:net';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { Environment } from './credentials.ts';
 import { HttpClient } from './http.ts';
 import { proxyFromEnvironment } from './proxy.ts';
@@ -36,6 +36,42 @@ async function askedOfProxy(url: string, environment: (proxy: string) => Environ
   return asked;
 }
 
+/** Sends a request through a proxy that opens the tunnel, and passes nothing on. Resolves when TLS has begun. */
+async function intoSilentTunnel(idleMs: number, signal: AbortSignal) {
+  const server = createServer();
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => void server.close());
+  const HTTPS_PROXY = `127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const proxy = proxyFromEnvironment({ HTTPS_PROXY });
+  const failure = new HttpClient({ idleMs, connectionsMax: 1, proxy })
+    .send({ method: 'GET', url: new URL('https://s3.example/'), headers: {}, signal })
+    .catch((error: unknown) => error);
+  const [, socket] = (await once(server, 'connect')) as [unknown, Socket];
+  onTestFinished(() => void socket.destroy());
+  socket.write('HTTP/1.1 200 OK\r\n\r\n');
+  await once(socket, 'data');
+  return { failure, closed: once(socket.resume(), 'end') };
+}
+
+describe('a tunnel through which nothing comes', () => {
+  it('is given up after the idle time', async () => {
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+    onTestFinished(() => void vi.useRealTimers());
+    const { failure, closed } = await intoSilentTunnel(3_600_000, new AbortController().signal);
+    vi.advanceTimersByTime(3_600_000);
+    expect(await failure).toMatchObject({ code: 'UNREACHABLE' });
+    await closed;
+  });
+
+  it('is given up at the signal', async () => {
+    const stop = new AbortController();
+    const { failure, closed } = await intoSilentTunnel(3_600_000, stop.signal);
+    stop.abort('stopped');
+    expect(await failure).toBe('stopped');
+    await closed;
+  });
+});
+
 describe('a proxy for object stores', () => {
   it.each(['HOLDFAST_BACKUP_PROXY', 'HTTPS_PROXY', 'https_proxy'])(
     'is named by %s',
@@ -66,9 +102,12 @@ describe('a proxy for object stores', () => {
     expect(NO_PROXY).toContain(',172.16.0.0-172.31.255.255,10.1.2.3-10.1.2.3');
   });
 
-  it('of another kind is refused, without showing its password', () => {
-    expect(() => proxyFromEnvironment({ https_proxy: 'socks5://me:secret@proxy' })).toThrow(
-      /^https_proxy must be a URL such as http:\/\/proxy.example:3128$/,
-    );
-  });
+  it.each(['socks5://me:secret@proxy', 'http://me:100%secret@proxy'])(
+    '%s is refused, without showing its password',
+    (https_proxy) => {
+      expect(() => proxyFromEnvironment({ https_proxy })).toThrow(
+        /^https_proxy must be a URL such as http:\/\/proxy.example:3128$/,
+      );
+    },
+  );
 });

@@ -26,9 +26,19 @@ export function proxyFromEnvironment(env: Environment = process.env): ProxyEnv {
 /** Node.js would pass over what it does not understand, and connect directly. */
 function proxyUrl(name: string, value: string): string {
   const url = URL.parse(value.includes('://') ? value : `http://${value}`);
-  if (url !== null && /^https?:$/.test(url.protocol)) return url.href;
+  if (url !== null && /^https?:$/.test(url.protocol) && isDecodable(url.href)) return url.href;
   // Without the value, which may have a password.
   throw new HoldfastError('BAD_CONFIG', `${name} must be a URL such as http://proxy.example:3128`);
+}
+
+/** A % in a password must be written as %25. */
+function isDecodable(text: string): boolean {
+  try {
+    decodeURIComponent(text);
+    return true;
+  } catch {
+    return false;
+  }
 }
 
 /** For restic and curl a name includes those below it, and 10.0.0.0/8 is a network. Node.js spells both differently. */
