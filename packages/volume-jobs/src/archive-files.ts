@@ -1,5 +1,5 @@
 /** Opens archives: files and the standard streams. */
-import { createWriteStream, fstatSync, writeFileSync } from 'node:fs';
+import { createWriteStream, fstatSync, fsyncSync, writeFileSync } from 'node:fs';
 import { lstat, open, rename, rm, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { addAbortSignal } from 'node:stream';
@@ -42,6 +42,7 @@ export async function writeArchive(path: string, bytes: AsyncIterable<Uint8Array
       );
     if (!isOutputOnDisk()) return pipeline(bytes, process.stdout, { end: false });
     for await (const part of bytes) writeFileSync(process.stdout.fd, part);
+    if (fstatSync(process.stdout.fd).isBlockDevice()) fsyncSync(process.stdout.fd);
     return;
   }
   const there = await stat(path).catch(() => undefined);
