@@ -13,7 +13,9 @@ const PROBE_OFFSET = 4;
 /** Resolves when the address answers 200 to GET /healthz. */
 function answers(what: string, address: { port: number } | { socketPath: string }): Promise<void> {
   return new Promise((resolve, reject) => {
-    const asked = get({ host: '127.0.0.1', path: '/healthz', ...address }, (response) => {
+    // With NODE_USE_ENV_PROXY the global agent would ask the proxy.
+    const options = { host: '127.0.0.1', path: '/healthz', agent: false, ...address };
+    const asked = get(options, (response) => {
       response.resume();
       if (response.statusCode === 200) resolve();
       else reject(new Error(`${what}: status ${response.statusCode}`));

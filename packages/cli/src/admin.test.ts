@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { createServer } from 'node:http';
+import { createServer, setGlobalProxyFromEnv } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
@@ -42,4 +42,15 @@ it.each([
 it('does not take the end of an IPv6 address for a port', async () => {
   const target = { dataDirectory: '/nonexistent', host: 'fd00::1' };
   await expect(callAdmin(target, 'GET', '/v1/status')).rejects.toThrow(/IPv6 host in brackets/);
+});
+
+it('calls another host directly, though Node.js was told to use a proxy', async () => {
+  const dataDirectory = mkdtempSync(join(tmpdir(), 'holdfast-admin-'));
+  onTestFinished(() => rmSync(dataDirectory, { recursive: true }));
+  mkdirSync(join(dataDirectory, 'identity'));
+  for (const name of ['ca', 'cert', 'key'])
+    writeFileSync(join(dataDirectory, 'identity', `${name}.pem`), '');
+  onTestFinished(setGlobalProxyFromEnv({ https_proxy: 'http://127.0.0.1:1' }));
+  const failure = callAdmin({ dataDirectory, host: '127.0.0.1:2' }, 'GET', '/v1/status');
+  await expect(failure).rejects.toMatchObject({ cause: { port: 2 } });
 });

@@ -97,11 +97,11 @@ async function send(
   payload: string | undefined,
 ): Promise<{ status: number; text: string }> {
   const where = target.host ?? join(target.dataDirectory, 'admin.sock');
-  // No local connection is kept: it is cheap, and a kept one may be to a peer that has restarted since.
+  // Not the global agent: a kept connection may be to a peer that has restarted since, and NODE_USE_ENV_PROXY gives it a proxy.
   const complete =
     target.host === undefined
       ? { ...options, socketPath: where, agent: false }
-      : { ...options, ...(await remote(target.dataDirectory, target.host)) };
+      : { ...options, ...(await remote(target.dataDirectory, target.host)), agent: false };
   // An import of node:http would load Node's WebSocket client too, which takes longer than most calls.
   const { request: start } = process.getBuiltinModule(
     target.host === undefined ? 'node:http' : 'node:https',
