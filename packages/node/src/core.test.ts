@@ -1,5 +1,6 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { freePorts } from '@holdfast/rpc/testing/free-ports';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { loadConfig } from './config.ts';
 import { bindOf } from './core.ts';
@@ -25,6 +26,19 @@ it('says at its start that it dropped the end of its Raft log', async () => {
   cluster.running.set('n1', await startPeer(config, { log }));
 
   expect(log.warn).toHaveBeenCalledWith({ event: 'log.torn', bytes: expect.any(Number) });
+});
+
+it('stays where it was moved to, but not where it could not listen', async () => {
+  const cluster = await TestCluster.begin();
+  onTestFinished(() => cluster.close());
+  await cluster.stop('n1');
+  const moved = { address: '127.0.0.2', port: await freePorts() };
+  await cluster.start('n1', moved);
+  await cluster.stop('n1');
+  const failing = cluster.start('n1', { address: '127.0.0.3', bind: '203.0.113.22' });
+  await expect(failing).rejects.toThrow('cannot listen');
+
+  expect((await cluster.start('n1')).core.settings).toMatchObject(moved);
 });
 
 it.each([

@@ -37,6 +37,7 @@ import { HeartbeatSender } from './membership/heartbeat.ts';
 import {
   hasStarted,
   isFounding,
+  keepAddress,
   markStarted,
   type PeerIdentityFiles,
   type PeerSettings,
@@ -99,6 +100,7 @@ export async function startPeer(
     const { identity, settings } = await openDirectory(config, teardown);
     const core = await buildCore({ config, identity, settings, log, teardown, stopping, onFatal });
     await serve(core);
+    await keepAddress(config.dataDirectory, settings);
     await copyIdentity(config.dataDirectory);
     const { clusterId, name, number: peer } = identity;
     log.info({ event: 'peer.started', clusterId, peer, name, ports: core.ports });

@@ -47,7 +47,7 @@ const FOUNDING = z.object({
   ),
 });
 
-/** What was said at init or join, and holds until flags, environment or file say otherwise. */
+/** What was said at init or join, and holds until flags, environment or file say otherwise. See {@link keepAddress}. */
 export type PeerSettings = z.infer<typeof SETTINGS>;
 
 /** What the first peer still has to tell its new system shard. Gone once it has. */
@@ -217,6 +217,20 @@ export async function writeIdentity(dataDirectory: string, identity: Identity): 
 /** Puts a renewed certificate in place; the key stays. */
 export async function replaceCertificate(dataDirectory: string, cert: string): Promise<void> {
   await writeDurably(join(dataDirectory, DATA_NAMES.identity, FILES.cert), cert);
+}
+
+/**
+ * Notes, durably, where a peer runs now, for starts that name no address or port. The old ones may lead nowhere, and
+ * the peer would tell them to all others. Writes only what is new.
+ */
+export async function keepAddress(
+  dataDirectory: string,
+  { address, port }: PeerSettings,
+): Promise<void> {
+  const path = join(dataDirectory, DATA_NAMES.identity, FILES.identity);
+  const { settings, ...rest } = parse(IDENTITY, await readRequired(path), path);
+  if (settings === undefined || (settings.address === address && settings.port === port)) return;
+  await writeDurably(path, sealedJson({ ...rest, settings: { ...settings, address, port } }));
 }
 
 /** Whether the first peer has yet to tell its system shard what `init` decided. */
