@@ -60,7 +60,8 @@ export async function joinHere(
     role,
     ...peerFields(options),
   });
+  const member = `cluster ${joined.clusterId} as ${role} '${joined.name}'`;
   output.result(joined, () => [
-    `joined cluster ${joined.clusterId} as ${role} '${joined.name}'; start it with 'holdfast ${role === 'node' ? 'run' : 'mount'}', unless a service or a container does`,
+    `${joined.already ? `in ${member} already: nothing was changed` : `joined ${member}`}; start it with 'holdfast ${role === 'node' ? 'run' : 'mount'}', unless a service or a container does`,
   ]);
 }

@@ -205,16 +205,17 @@ describe('join', () => {
     const gate = createServer({ pauseOnConnect: true }).listen(0, LOOPBACK);
     onTestFinished(() => void gate.close());
     await once(gate, 'listening');
+    const port = await freePorts();
     const late = joinCluster({
       dataDirectory: cluster.data('twice'),
       token: cluster.made.tokens.node,
       peer: [`${LOOPBACK}:${(gate.address() as AddressInfo).port}`, cluster.made.grpcAddress],
       name: 'twice',
       address: LOOPBACK,
-      port: await freePorts(),
+      port,
     }).catch(String);
     const [held] = (await once(gate, 'connection')) as [Socket];
-    const { number } = await cluster.join('twice');
+    const { number } = await cluster.join('twice', { port });
     held.destroy();
     const outcome = await late;
     const { map } = cluster.peer('n1').core;
@@ -222,9 +223,27 @@ describe('join', () => {
     expect(outcome).toMatchObject({ number, already: true });
   });
 
+  it('is refused when it is repeated with another address or port, and says how to move', async () => {
+    const port = await freePorts();
+    await cluster.join('typo', { port, address: '127.0.0.22' });
+    await expect(cluster.join('typo', { port })).rejects.toThrow(
+      `at 127.0.0.22:${port}; to move it, start Holdfast here once with HOLDFAST_ADDRESS=${LOOPBACK}`,
+    );
+    await expect(cluster.join('typo', { port: 7500, address: '127.0.0.22' })).rejects.toThrow(
+      'once with HOLDFAST_PORT=7500',
+    );
+    const { tokens, grpcAddress: peer } = cluster.made;
+    const plain = { dataDirectory: cluster.data('typo'), token: tokens.node, peer, name: 'typo' };
+    expect(await joinCluster(plain)).toMatchObject({ already: true });
+  });
+
   it('may be repeated: done it changes nothing, cut short it keeps the number', async () => {
-    const first = await cluster.join('n2');
-    expect(await cluster.join('n2')).toMatchObject({ number: first.number, already: true });
+    const port = await freePorts();
+    const first = await cluster.join('n2', { port });
+    expect(await cluster.join('n2', { port })).toMatchObject({
+      number: first.number,
+      already: true,
+    });
     // As if the power had failed between the answer and the identity: number given, nothing kept but the intent.
     const identity = await readIdentity(cluster.data('n2'));
     const joining = { incarnation: identity?.incarnation, key: identity?.tls.key };

@@ -80,7 +80,7 @@ export async function joinCluster(options: JoinOptions): Promise<JoinResult> {
   if (peers.length === 0)
     throw new HoldfastError('BAD_REQUEST', 'name at least one peer with --peer HOST:PORT');
   const { name, settings } = peerSettings(options);
-  const member = await presentMember(dataDirectory, token, role);
+  const member = await presentMember(options, token, role);
   if (member !== undefined) return member;
   if (role === 'node') {
     checkSocketPath(join(dataDirectory, DATA_NAMES.adminSocket));
@@ -91,16 +91,17 @@ export async function joinCluster(options: JoinOptions): Promise<JoinResult> {
   return withClaimed(
     dataDirectory,
     // Another command may have made it a member while this one waited for a peer.
-    async () => (await presentMember(dataDirectory, token, role)) ?? joinThrough(found, joining),
+    async () => (await presentMember(options, token, role)) ?? joinThrough(found, joining),
   );
 }
 
 /** The present membership when it is the one asked for. Throws WRONG_CLUSTER or CONFLICT when it is another. */
 async function presentMember(
-  dataDirectory: string,
+  options: PeerOptions,
   token: Token,
   role: TokenRole,
 ): Promise<JoinResult | undefined> {
+  const { dataDirectory } = options;
   if ((await inspectDirectory(dataDirectory)) !== 'ours') return undefined;
   const identity = await readIdentity(dataDirectory);
   if (identity === undefined) return undefined;
@@ -125,7 +126,22 @@ async function presentMember(
       `the certificate in ${dataDirectory} ended at ${notAfter.toISOString()}; check the clock; if it is right, stop Holdfast here, empty that directory, and join again`,
     );
   }
+  if (identity.settings !== undefined) refuseMove(identity.settings, options);
   return { clusterId, name, role, ...(number === undefined ? {} : { number }), already: true };
+}
+
+/** Throws CONFLICT when a peer is given another address or port than it has: a join would not change them. */
+function refuseMove(present: PeerSettings, asked: PeerOptions): void {
+  const { address = present.address, port = present.port } = asked;
+  const variables = [
+    ...(address === present.address ? [] : [`HOLDFAST_ADDRESS=${address}`]),
+    ...(port === present.port ? [] : [`HOLDFAST_PORT=${port}`]),
+  ];
+  if (variables.length === 0) return;
+  throw new HoldfastError(
+    'CONFLICT',
+    `this host has joined already, at ${joinAddress(present.address, present.port)}; to move it, start Holdfast here once with ${variables.join(' ')}`,
+  );
 }
 
 interface Found {

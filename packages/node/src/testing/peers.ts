@@ -68,6 +68,8 @@ export class TestCluster {
       directory?: string;
       peer?: string;
       waitMs?: number;
+      address?: string;
+      port?: number;
     } = {},
   ): Promise<JoinResult> {
     return joinCluster({
@@ -75,8 +77,8 @@ export class TestCluster {
       token: o.token ?? this.made.tokens.node,
       peer: o.peer ?? this.made.grpcAddress,
       name,
-      address: LOOPBACK,
-      port: await freePorts(),
+      address: o.address ?? LOOPBACK,
+      port: o.port ?? (await freePorts()),
       role: o.role ?? 'node',
       ...(o.waitMs !== undefined && { waitMs: o.waitMs }),
     });
