@@ -1,7 +1,7 @@
 import { checkCertificate } from '@holdfast/host/doctor/certificate-check';
 import { checkContainers } from '@holdfast/host/doctor/containers-check';
 import { checkDriver } from '@holdfast/host/doctor/driver-check';
-import { type Finding, finding } from '@holdfast/host/doctor/finding';
+import { type Finding, finding, warning } from '@holdfast/host/doctor/finding';
 import { checkData, checkMachine } from '@holdfast/host/doctor/machine-check';
 import { checkMount } from '@holdfast/host/doctor/mount-check';
 import {
@@ -51,14 +51,17 @@ export function addDoctor(program: Command): void {
         await cluster(context, ofData),
         ...(await hiddenVolumes(context, options.engine)),
       ];
-      context.output.result(findings, () =>
-        findings.map(({ ok, check, message }) => `${ok ? 'ok  ' : 'FAIL'}  ${check}: ${message}`),
-      );
+      context.output.result(findings, () => findings.map(findingText));
       const failed = findings.filter(({ ok }) => !ok).length;
       if (failed === 0) return;
       context.output.progress(`${failed} of ${findings.length} checks failed`);
       process.exitCode = EXIT.failure;
     });
+}
+
+function findingText({ ok, isWarning, check, message }: Finding): string {
+  const mark = isWarning ? 'warn' : ok ? 'ok  ' : 'FAIL';
+  return `${mark}  ${check}: ${message.replaceAll('\n', '\n        ')}`;
 }
 
 function mountToCheck({ mountPath }: DoctorOptions, { dataDirectory }: CommandContext): MountPoint {
@@ -88,14 +91,11 @@ async function hiddenVolumes(context: CommandContext, engine: string): Promise<F
 
 async function cluster(context: CommandContext, earlier: readonly Finding[]): Promise<Finding> {
   try {
-    const status = await context.admin<ClusterStatus>('GET', '/v1/status');
-    const reasons = status.reasons.map(({ message, fix }) => `${message} (${fix})`).join('; ');
-    return finding(
-      'cluster',
-      status.health !== 'error',
-      `health ${status.health}${reasons === '' ? '' : `: ${reasons}`}`,
-      reasons,
-    );
+    const { health, reasons } = await context.admin<ClusterStatus>('GET', '/v1/status');
+    const lines = reasons.flatMap(({ message, fix }) => [message, `  next: ${fix}`]);
+    const text = [`health ${health}`, ...lines].join('\n');
+    if (health === 'warning') return warning('cluster', text);
+    return finding('cluster', health === 'ok', text, text);
   } catch (error) {
     if (!(error instanceof HoldfastError)) throw error;
     const same = earlier.find(({ message }) => message === error.message);
