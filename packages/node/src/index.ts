@@ -10,6 +10,7 @@ export {
   type PeerOptions,
 } from './membership/init.ts';
 export { type JoinOptions, type JoinResult, joinCluster } from './membership/join.ts';
+export { addressWarning } from './membership/own-address.ts';
 export { renewClient } from './membership/renewal.ts';
 export { createLog, type EventFields, type Log } from './process/log.ts';
 export { startPeer } from './start.ts';

@@ -110,6 +110,17 @@ export function firstAddress(interfaces = networkInterfaces()): string {
   );
 }
 
+/** What listening says of an address, or a name, that is not this host's. */
+const NOT_OWN = ['EADDRNOTAVAIL', 'ENOTFOUND', 'EAI_AGAIN'];
+
+/** False for an address that is on no interface of this host, and for a name that stands for such a one, or for none. */
+export function isOwnAddress(host: string): Promise<boolean> {
+  return tryListen(host, 0).then(
+    () => true,
+    ({ code = '' }: NodeJS.ErrnoException) => !NOT_OWN.includes(code),
+  );
+}
+
 /**
  * Throws PORT_IN_USE unless all can be listened on now, on the address that others will dial; on all
  * addresses when that one is not this host's own (a container, a NAT).
@@ -120,8 +131,7 @@ export async function checkPortsFree(host: string, ports: readonly number[]): Pr
       await tryListen(host, port);
     } catch (cause) {
       const code = (cause as NodeJS.ErrnoException).code ?? '';
-      if (!['EADDRNOTAVAIL', 'ENOTFOUND', 'EAI_AGAIN'].includes(code))
-        throw listenFailure(cause, host, port);
+      if (!NOT_OWN.includes(code)) throw listenFailure(cause, host, port);
       await tryListen('0.0.0.0', port).catch((error: unknown) => {
         throw listenFailure(error, '0.0.0.0', port);
       });

@@ -4,6 +4,7 @@ export {
   checkPortsFree,
   DEFAULT_PORT,
   firstAddress,
+  isOwnAddress,
   joinAddress,
   listenFailure,
   multiaddrHost,

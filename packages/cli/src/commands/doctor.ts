@@ -45,6 +45,7 @@ export function addDoctor(program: Command): void {
         ...checkMachine(),
         ...ofData,
         ...(await checkCertificate(context.dataDirectory, Date.now())),
+        ...(await ownAddress(context)),
         ...(await checkMount(mountToCheck(options, context))),
         ...(await checkContainers()),
         await checkDriver({ driver: options.socket, engine: options.engine }),
@@ -71,6 +72,14 @@ function mountToCheck({ mountPath }: DoctorOptions, { dataDirectory }: CommandCo
   if (isMounted(usual.path) && keeperPid(usual) === undefined) return usual;
   const own = mountsOf(dataDirectory);
   return own.find(({ path }) => path === usual.path) ?? own[0] ?? usual;
+}
+
+/** Only when it may be mistyped. */
+async function ownAddress({ dataDirectory }: CommandContext): Promise<Finding[]> {
+  const { addressWarning } = await import('@holdfast/node');
+  // The check of the certificate tells why the identity cannot be read.
+  const text = await addressWarning(dataDirectory).catch(() => undefined);
+  return text === undefined ? [] : [warning('address', text)];
 }
 
 /** Only when there are some. Docker makes a local volume of each name that a container wants and nobody has just then. */

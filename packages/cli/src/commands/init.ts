@@ -48,6 +48,15 @@ async function initHere(command: Command, options: PeerCommandOptions): Promise<
     'other hosts join with:',
     `  holdfast join ${made.tokens.node} --peer ${hostPortForShell(made.grpcAddress)}`,
   ]);
+  await warnOfAddress(command);
+}
+
+/** Says so if the new peer's address may be mistyped. */
+export async function warnOfAddress(command: Command): Promise<void> {
+  const { dataDirectory, output } = contextOf(command);
+  const { addressWarning } = await import('@holdfast/node');
+  const text = await addressWarning(dataDirectory);
+  if (text !== undefined) output.progress(`warning: ${text}`);
 }
 
 /** The fields of a new peer, with defaults from environment and host. */

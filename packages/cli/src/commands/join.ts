@@ -1,7 +1,7 @@
 import { HoldfastError } from '@holdfast/protocol';
 import { type Command, Option } from 'commander';
 import { contextOf } from '../context.ts';
-import { type PeerCommandOptions, peerFields, withPeerOptions } from './init.ts';
+import { type PeerCommandOptions, peerFields, warnOfAddress, withPeerOptions } from './init.ts';
 
 interface JoinOptions extends PeerCommandOptions {
   readonly peer: string;
@@ -64,4 +64,5 @@ export async function joinHere(
   output.result(joined, () => [
     `${joined.already ? `in ${member} already: nothing was changed` : `joined ${member}`}; start it with 'holdfast ${role === 'node' ? 'run' : 'mount'}', unless a service or a container does`,
   ]);
+  await warnOfAddress(command);
 }

@@ -219,6 +219,13 @@ export async function replaceCertificate(dataDirectory: string, cert: string): P
   await writeDurably(join(dataDirectory, DATA_NAMES.identity, FILES.cert), cert);
 }
 
+/** The settings alone; undefined unless the host is a peer. Mends nothing. Throws CORRUPT, and the file system's errors. */
+export async function readSettings(dataDirectory: string): Promise<PeerSettings | undefined> {
+  const path = join(dataDirectory, DATA_NAMES.identity, FILES.identity);
+  const text = await readIfPresent(path);
+  return text === undefined ? undefined : parse(IDENTITY, text, path).settings;
+}
+
 /**
  * Notes, durably, where a peer runs now, for starts that name no address or port. The old ones may lead nowhere, and
  * the peer would tell them to all others. Writes only what is new.
