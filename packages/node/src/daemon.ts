@@ -12,7 +12,7 @@ import {
   type ShardId,
   SYSTEM_SHARD,
 } from '@holdfast/protocol';
-import { multiaddrHost, PORT_OFFSETS, splitAddress } from '@holdfast/rpc';
+import { isOwnAddress, multiaddrHost, PORT_OFFSETS, splitAddress } from '@holdfast/rpc';
 import { authoritySecret, certificateDigest } from '@holdfast/rpc/certificates';
 import { sharingRuns, withDeadline } from '@holdfast/waiting';
 import { localSocketOf, type TlsMaterial } from '@holdfast/wire';
@@ -51,10 +51,17 @@ import { extendIfEnded, renewPeer } from './membership/renewal.ts';
 import { createToken } from './membership/tokens.ts';
 import { createLog, type Log } from './process/log.ts';
 import { Teardown } from './process/teardown.ts';
+import { ChunkPeers, chunkPeersOf } from './repair/peers.ts';
 import { openChunks } from './repair/start.ts';
 import { AbsentDataWatch } from './status/absent-data-watch.ts';
 import { observePeer } from './status/metrics.ts';
-import { answerHere, shardStatuses, volumeCountHere } from './status/peer-answer.ts';
+import {
+  answerHere,
+  type ConditionSource,
+  shardStatuses,
+  volumeCountHere,
+} from './status/peer-answer.ts';
+import { whoMisses } from './status/reachability.ts';
 import { type ClusterStatus, clusterStatus, notReady, peerSpaces } from './status/status.ts';
 
 /** Milliseconds between looks at our own certificate. */
@@ -243,7 +250,7 @@ async function serve(core: Core): Promise<void> {
     work.start();
     teardown.add(name, () => work.close());
   }
-  const operations = adminOperations(core, { heartbeat, status, rooms, store, findAbsent });
+  const operations = adminOperations(core, { heartbeat, source, rooms, store, findAbsent });
   observePeer(core.metrics, {
     map: () => map.current,
     shards: () => shardStatuses(core),
@@ -364,11 +371,22 @@ function likelyDiscovery({ grpcAddress }: PeerRecord): string {
   return `${multiaddrHost(host)}/tcp/${port - PORT_OFFSETS.grpc + PORT_OFFSETS.discovery}`;
 }
 
+/** With what others see of this peer. The status that they are asked for is without that, or two would ask each other for ever. */
+function statusForAdmins(core: Core, source: ConditionSource): () => Promise<ClusterStatus> {
+  const { self, map, settings, teardown } = core;
+  const others = new ChunkPeers(chunkPeersOf(core));
+  teardown.add('status of others', () => others.close());
+  const parts = { self, isOwn: isOwnAddress(settings.address), call: others.call };
+  return sharingRuns(() =>
+    clusterStatus(core, source, whoMisses({ ...parts, peers: map.current?.peers ?? [] })),
+  );
+}
+
 function adminOperations(
   core: Core,
   o: {
     readonly heartbeat: HeartbeatSender;
-    readonly status: () => Promise<ClusterStatus>;
+    readonly source: ConditionSource;
     readonly rooms: AdminOperations['rooms'];
     readonly store: ChunkStore;
     readonly findAbsent: AdminOperations['findAbsent'];
@@ -380,7 +398,7 @@ function adminOperations(
     registry,
     volumes,
     snapshots,
-    status: o.status,
+    status: statusForAdmins(core, o.source),
     rooms: o.rooms,
     findAbsent: o.findAbsent,
     map: () => {

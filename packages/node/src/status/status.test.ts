@@ -20,7 +20,7 @@ function peer(number: number, more: Partial<PeerStatus> & { state?: PeerState } 
   return {
     number: number as PeerNumber,
     name: `n${number}`,
-    grpcAddress: '',
+    grpcAddress: `10.0.0.${number}:7400`,
     wireAddress: '',
     adminAddress: '',
     discoveryAddress: '',
@@ -55,12 +55,14 @@ function lookAt({
   refusal,
   behind = [],
   silent = [],
+  missedBy,
   absentData = [],
   shards = [],
 }: {
   readonly shards?: ClusterStatus['shards'];
   readonly absentData?: readonly AbsentData[];
   readonly silent?: readonly PeerNumber[];
+  readonly missedBy?: string;
   readonly behind?: readonly LateMember[];
   readonly refusal?: HoldfastError;
   readonly schedules?: readonly ScheduleStatus[];
@@ -81,6 +83,7 @@ function lookAt({
   return describeCluster({
     behind,
     silent,
+    missedBy,
     absentData,
     clusterName: 'c',
     self: 1 as PeerNumber,
@@ -281,6 +284,25 @@ it('names a peer that is behind with metadata once, unless it is down', () => {
 it('is not ok while a peer that counts as up does not answer', () => {
   const status = lookAt({ silent: [2 as PeerNumber] });
   expect(status).toMatchObject({ health: 'warning', reasons: [{ code: 'peer.silent' }] });
+  expect(status.reasons[0]).toMatchObject({
+    message: "peer 2 'n2' is listed as up, but n1 gets no answer from it at 10.0.0.2:7400",
+    fix: expect.stringContaining('on n2 once with HOLDFAST_ADDRESS'),
+  });
+});
+
+it('names its own address when another peer gets no answer there', () => {
+  expect(lookAt({ missedBy: 'n3' }).reasons).toMatchObject([
+    { message: "peer 1 'n1' is listed as up, but n3 gets no answer from it at 10.0.0.1:7400" },
+  ]);
+});
+
+it('blames a leader that cannot be reached before the peers that it does not hear', () => {
+  const members = [1, 2, 3] as PeerNumber[];
+  const shards = [{ shard: 0, members, leader: 2 }] as unknown as ClusterStatus['shards'];
+  const peers = [peer(1, { state: 'down' }), peer(2), peer(3, { state: 'down' })];
+  const { reasons } = lookAt({ shards, peers, silent: members.slice(1) });
+  expect(reasons.map(({ code }) => code)).toEqual(['peer.silent', 'peer.down', 'peer.down']);
+  for (const { fix } of reasons.slice(1)) expect(fix).toMatch(/^see to n2 first/);
 });
 
 it('is not ok while synced writes are on too few voters', () => {

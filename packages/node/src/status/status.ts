@@ -31,6 +31,7 @@ import {
   type StatusParts,
   shardStatuses,
 } from './peer-answer.ts';
+import { leaderFirst, type Silences, unanswering } from './reachability.ts';
 import type { RestoreStatus } from './restore-status.ts';
 import { isNeededBy, mayHaveOnlyLog, mergeShards } from './shard-members.ts';
 import {
@@ -84,12 +85,10 @@ export interface ClusterStatus {
 }
 
 /** What {@link describeCluster} looks at. */
-interface StatusInput {
+interface StatusInput extends Silences {
   readonly clusterName: string;
-  readonly self: PeerNumber;
   readonly map: ClusterMap;
   readonly peers: readonly PeerStatus[];
-  readonly shards: readonly ShardStatus[];
   readonly volumes: number;
   readonly schedules: readonly ScheduleStatus[];
   readonly backups: readonly BackupStatus[];
@@ -100,8 +99,6 @@ interface StatusInput {
   readonly absentData?: readonly AbsentData[];
   readonly behind?: readonly LateMember[];
   readonly tooFewPeers?: readonly StatusReason[];
-  /** Peers that did not tell how they are. */
-  readonly silent?: readonly PeerNumber[];
   readonly closedPorts?: readonly ClosedPort[];
   /** What the others say who refuse this peer. */
   readonly refusal?: HoldfastError | undefined;
@@ -121,9 +118,9 @@ export function describeCluster(input: StatusInput): ClusterStatus {
       ? [...lost, ...leaderless(shards), ...missed, ...closed.filter(leads).map(closedPortReason)]
       : [refused(input.refusal)];
   const warnings = [
-    ...absent(peers, shards, missed.length > 0),
-    ...unanswering(peers.filter(({ number }) => input.silent?.includes(number))),
+    ...unanswering(input),
     ...closed.filter((port) => !leads(port)).map(closedPortReason),
+    ...absent(input, missed.length > 0),
     ...(input.tooFewPeers ?? []),
     ...growing(map, shards),
     ...thinLogs(peers, shards),
@@ -207,11 +204,8 @@ function unreadable(data: readonly AbsentData[], peers: readonly PeerStatus[]): 
   ];
 }
 
-function absent(
-  peers: readonly PeerStatus[],
-  shards: readonly ShardStatus[],
-  isDataAbsent: boolean,
-): StatusReason[] {
+function absent(input: StatusInput, isDataAbsent: boolean): StatusReason[] {
+  const { peers, shards } = input;
   return peers
     .filter((peer) => peer.state !== 'up')
     .map((peer) => ({
@@ -222,18 +216,7 @@ function absent(
         peer.left !== undefined &&
         isLeftVoting(peer.left, peers, shards)
           ? `add a peer, which takes its shards, or give it data again with 'holdfast node activate ${peer.name}'`
-          : wayOut(peer, isDataAbsent),
-    }));
-}
-
-/** Such a peer may have stopped a moment ago, or lack anything. */
-function unanswering(peers: readonly PeerStatus[]): StatusReason[] {
-  return peers
-    .filter(({ state }) => state === 'up')
-    .map(({ number, name }) => ({
-      code: 'peer.silent',
-      message: `peer ${number} '${name}' counts as up, but has not told how it is`,
-      fix: 'ask again before you stop another peer: it may be starting, very busy, or cut off from this host',
+          : wayOut(peer, isDataAbsent, leaderFirst(input)),
     }));
 }
 
@@ -242,9 +225,10 @@ function leftText({ left }: PeerStatus): string {
   return isEmpty(left) ? ', and empty' : `: ${holdingsText(left)} left`;
 }
 
-function wayOut(peer: PeerStatus, isDataAbsent: boolean): string {
+function wayOut(peer: PeerStatus, isDataAbsent: boolean, first: string | undefined): string {
   const { name, state, isDrained, left } = peer;
   if (peer.diskFailure !== undefined) return 'as for disk.failed';
+  if (first !== undefined && state !== 'draining') return first;
   const start = `start ${name}, or Holdfast there (its container, its service, or 'holdfast run')`;
   if (isDataAbsent && state !== 'draining') return start;
   if (isDrained === true && left !== undefined && isEmpty(left))
@@ -362,11 +346,12 @@ function crowded({ number, name, space }: PeerStatus): StatusReason[] {
 
 /**
  * The cluster as this peer sees it, quorum or not; of what it does not hold itself, as the peers that
- * are up tell. Throws NO_QUORUM before it has seen any map.
+ * are up tell. Throws NO_QUORUM before it has seen any map. `missedBy`: see whoMisses.
  */
 export async function clusterStatus(
   parts: StatusParts,
   source: ConditionSource,
+  missedBy?: Promise<string | undefined>,
 ): Promise<ClusterStatus> {
   const map = parts.map.current;
   if (map === undefined) {
@@ -399,6 +384,7 @@ export async function clusterStatus(
     behind: told.flatMap((answer) => answer.behind ?? []),
     silent: map.peers.map(({ number }) => number).filter((number) => !answers.has(number)),
     closedPorts: await findClosedPorts(others),
+    missedBy: await missedBy,
     refusal: source.refusal(),
   });
 }

@@ -1,0 +1,86 @@
+/** Finds and names peers that cannot be reached at their address. */
+import { type PeerNumber, type PeerRecord, SYSTEM_SHARD } from '@holdfast/protocol';
+import { withDeadline } from '@holdfast/waiting';
+import type { PeerCall } from '../repair/peers.ts';
+import type { ShardStatus } from './peer-answer.ts';
+import type { StatusReason } from './volume-reasons.ts';
+
+/** Milliseconds for the status of another peer, which itself waits a second for this one. */
+const VIEW_MS_MAX = 3_000;
+/** Peers asked: one may be dead. */
+const ASKED_MAX = 2;
+
+/** What {@link whoMisses} works with. */
+export interface OwnAddressParts {
+  readonly self: PeerNumber;
+  readonly peers: readonly PeerRecord[];
+  /** Whether this peer's address is on an interface of its host. */
+  readonly isOwn: Promise<boolean>;
+  readonly call: PeerCall;
+}
+
+/** Of another peer's status. A peer that has answered it has an epoch. */
+interface View {
+  readonly nodes: readonly (PeerRecord & { readonly epoch?: number })[];
+}
+
+/**
+ * The name of a peer that gets no answer from this one. A peer with a mistyped address reaches all others, so only
+ * they can tell it from one behind NAT. Asks nobody when the address is the host's own. Never throws.
+ */
+export function whoMisses({
+  self,
+  peers,
+  isOwn,
+  call,
+}: OwnAddressParts): Promise<string | undefined> {
+  // Also those that are down: if this peer leads, their signs of life do not reach it.
+  const others = peers
+    .filter(({ number }) => number !== self)
+    .toSorted((a, b) => Number(a.state !== 'up') - Number(b.state !== 'up'))
+    .slice(0, ASKED_MAX);
+  const ask = async ({ number, name }: PeerRecord): Promise<string | undefined> => {
+    const { header } = await call<View>(number, 'registry.status', {}, { deadlineMs: VIEW_MS_MAX });
+    const seen = header.nodes.find((node) => node.number === self);
+    return seen?.state === 'up' && seen.epoch === undefined ? name : undefined;
+  };
+  return withDeadline('the status of another peer', VIEW_MS_MAX, async () =>
+    (await isOwn) ? undefined : Promise.any(others.map(ask)),
+  ).catch(() => undefined);
+}
+
+/** Who is known not to reach whom. */
+export interface Silences {
+  readonly self: PeerNumber;
+  readonly peers: readonly PeerRecord[];
+  readonly shards: readonly ShardStatus[];
+  /** Peers that did not tell how they are. */
+  readonly silent?: readonly PeerNumber[];
+  /** See {@link whoMisses}. */
+  readonly missedBy?: string | undefined;
+}
+
+function unreached({ self, peers, silent, missedBy }: Silences): PeerRecord[] {
+  return peers.filter(
+    ({ number, state }) =>
+      state === 'up' && (number === self ? missedBy !== undefined : silent?.includes(number)),
+  );
+}
+
+/** Such a peer may have stopped a moment ago, lack anything, or have told a wrong address. */
+export function unanswering(input: Silences): StatusReason[] {
+  const { self, peers, missedBy } = input;
+  const here = peers.find(({ number }) => number === self)?.name ?? 'this host';
+  return unreached(input).map(({ number, name, grpcAddress }) => ({
+    code: 'peer.silent',
+    message: `peer ${number} '${name}' is listed as up, but ${number === self ? missedBy : here} gets no answer from it at ${grpcAddress}`,
+    fix: `if that address is wrong, start Holdfast on ${name} once with HOLDFAST_ADDRESS set to the right one; else ask again before you stop another peer: it may be starting, very busy, or behind a firewall`,
+  }));
+}
+
+/** What to do about peers that are down, while the one that waits for their signs of life cannot be reached. */
+export function leaderFirst(input: Silences): string | undefined {
+  const leader = input.shards.find(({ shard }) => shard === SYSTEM_SHARD)?.leader;
+  const name = unreached(input).find(({ number }) => number === leader)?.name;
+  return name && `see to ${name} first: it leads, and lists all peers as down that cannot reach it`;
+}
