@@ -234,9 +234,10 @@ function wayOut(peer: PeerStatus, isDataAbsent: boolean, first: string | undefin
   if (isDrained === true && left !== undefined && isEmpty(left))
     return `stop it, or have it forgotten with 'holdfast node rm ${name}'; 'holdfast node activate ${name}' gives it data again`;
   if (state === 'draining') return 'nothing: its data is being copied to others';
-  return isDrained === true
-    ? `${start}, and others get the rest; if it will not come back, 'holdfast node rm ${name}'`
-    : `${start}; if it will not come back, 'holdfast node replace ${name}'`;
+  if (isDrained === true)
+    return `${start}, and others get the rest; if it will not come back, 'holdfast node rm ${name}'`;
+  const orWait = state === 'out' ? ', or wait if it has just joined and is starting' : '';
+  return `${start}${orWait}; if it will not come back, 'holdfast node replace ${name}'`;
 }
 
 /** Shards that cannot lose as many peers as they should. */
