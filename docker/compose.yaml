@@ -21,6 +21,8 @@ services:
     # The mount looks at the programs that use it: whether they are being killed, have woken up from an answer,
     # or rename a file. The last needs SYS_PTRACE.
     pid: host
+    # An engine with 'userns-remap' refuses those two otherwise, and only the host's root may mount.
+    userns_mode: host
     init: true
     # Mounting needs these three. With LINUX_IMMUTABLE nobody can write
     # into /mnt/cluster while it is not mounted.
@@ -73,6 +75,7 @@ services:
     command: ["docker-socket"]
     restart: always
     network_mode: none
+    userns_mode: host
     healthcheck: { disable: true }
     volumes:
       - /run/docker/plugins:/run/docker/plugins

@@ -23,6 +23,9 @@ const CODES: Readonly<Record<number, ErrorCode>> = {
   409: 'CONFLICT',
 };
 
+/** Root of a container is a stranger to the engine's socket where the engine has 'userns-remap'. */
+const DENIED = "run it as root, and in a container add '--userns=host' to 'docker run'";
+
 /** The API of the Docker Engine on this host (docs.docker.com/reference/api/engine). */
 export class EngineApi {
   readonly #socketPath: string;
@@ -88,7 +91,9 @@ export class EngineApi {
       const options = { socketPath: this.#socketPath, method, path, signal, headers };
       const asked = request(options, resolve);
       asked.once('error', (cause) => {
-        const message = `the engine at ${this.#socketPath} does not answer (${cause.message}); is Docker running on this host?`;
+        const isDenied = (cause as NodeJS.ErrnoException).code === 'EACCES';
+        const advice = isDenied ? DENIED : 'is Docker running on this host?';
+        const message = `the engine at ${this.#socketPath} does not answer (${cause.message}); ${advice}`;
         reject(new HoldfastError('UNREACHABLE', message, { cause }));
       });
       if (body instanceof Readable) pipeline(body, asked, () => {});

@@ -29,6 +29,7 @@ it('uses of the host what docker/compose.yaml does', () => {
   expect(bindsOf(compose)).toEqual([...Binds].sort());
   expect(compose).toContain(`container_name: ${CONTAINER_NAME}\n`);
   expect(compose).toContain(`pid: ${CONTAINER_HOST_CONFIG.PidMode}\n`);
+  expect(compose).toContain(`userns_mode: ${CONTAINER_HOST_CONFIG.UsernsMode}\n`);
   expect(compose).toContain(`cpu_shares: ${CONTAINER_HOST_CONFIG.CpuShares}\n`);
   const inMemory = Object.entries(Tmpfs).map((entry) => entry.join(':'));
   expect(compose).toContain(`tmpfs: ["${inMemory.join('", "')}"]\n`);
@@ -42,6 +43,7 @@ it('uses of the host what docker/compose.yaml does', () => {
 it('has the socket that lives on beside it, as docker/compose.yaml has', () => {
   expect(bindsOf(socket)).toEqual([...SOCKET_HOST_CONFIG.Binds].sort());
   expect(socket).toContain(`container_name: ${SOCKET_CONTAINER}\n`);
+  expect(socket).toContain(`userns_mode: ${SOCKET_HOST_CONFIG.UsernsMode}\n`);
   expect(socket).toContain('command: ["docker-socket"]\n');
   expect(socket).toContain(`restart: ${SOCKET_HOST_CONFIG.RestartPolicy.Name}\n`);
 });

@@ -20,6 +20,7 @@ const HANDED_ON = /^HOLDFAST_/;
 export const CONTAINER_HOST_CONFIG = {
   NetworkMode: 'host',
   PidMode: 'host',
+  UsernsMode: 'host',
   Init: true,
   CpuShares: 25_600,
   RestartPolicy: { Name: 'always' },
@@ -43,6 +44,7 @@ export const CONTAINER_HOST_CONFIG = {
 /** The same for {@link SOCKET_CONTAINER}. */
 export const SOCKET_HOST_CONFIG = {
   NetworkMode: 'none',
+  UsernsMode: 'host',
   RestartPolicy: { Name: 'always' },
   Binds: ['/run/docker/plugins:/run/docker/plugins', '/var/lib/holdfast:/var/lib/holdfast:ro'],
 } as const;
