@@ -57,17 +57,32 @@ it('the plugin takes each setting that the compose file hands on', () => {
   expect(settings?.filter((name) => !plugin.includes(`"${name}"`))).toEqual([]);
 });
 
-it('binds the data directory that is asked for, as docker/compose.yaml does', async () => {
+/** The containers that an installation asks for, of an engine that tells `info` about itself. */
+async function madeBy(environment: NodeJS.ProcessEnv, info: object = {}): Promise<unknown[]> {
   const id = 'a'.repeat(64);
   vi.mocked(readFileSync).mockReturnValueOnce(`/containers/${id}/hostname`);
   const api = new EngineApi('');
   const { mock } = vi.spyOn(api, 'call').mockImplementation(async (method, path) => {
-    if (method !== 'GET' || path === '/info') return {};
+    if (method !== 'GET' || path === '/info') return info;
     if (!path.includes(id)) throw new HoldfastError('NOT_FOUND');
     return { Image: 'image', State: { Status: 'running' }, Config: { Image: 'holdfast' } };
   });
-  await startContainer(api, { HOLDFAST_DATA: '/srv/data', HOLDFAST_ZONE: 'rack1' });
-  const made = mock.calls.filter(([, path]) => path.includes('create')).map(([, , body]) => body);
+  await startContainer(api, environment);
+  return mock.calls.filter(([, path]) => path.includes('create')).map(([, , body]) => body);
+}
+
+it.each([
+  ['/var/lib/docker', ['/var/lib/docker/volumes:/var/lib/docker/volumes:ro']],
+  ['/mnt2/docker', ['/mnt2/docker/volumes:/mnt2/docker/volumes:ro']],
+  ['/mnt/disk/docker', []],
+])('sees the local volumes of an engine that keeps its data in %s', async (root, binds) => {
+  const [, made] = await madeBy({}, { DockerRootDir: root });
+  const { Binds } = (made as { HostConfig: { Binds: string[] } }).HostConfig;
+  expect(Binds.filter((bind) => bind.includes('docker/volumes'))).toEqual(binds);
+});
+
+it('binds the data directory that is asked for, as docker/compose.yaml does', async () => {
+  const made = await madeBy({ HOLDFAST_DATA: '/srv/data', HOLDFAST_ZONE: 'rack1' });
   expect(made).toMatchObject([
     { HostConfig: { Binds: expect.arrayContaining(['/srv/data:/var/lib/holdfast:ro']) } },
     {

@@ -16,6 +16,9 @@ const STOP_SECONDS = 90;
 /** Settings that are handed on from the environment of `holdfast install`. */
 const HANDED_ON = /^HOLDFAST_/;
 
+/** The bind of the engine's local volumes, where it usually keeps them. */
+const LOCAL_VOLUMES = '/var/lib/docker/volumes:/var/lib/docker/volumes:ro';
+
 /** What of the host the container uses; docker/compose.yaml says why. */
 export const CONTAINER_HOST_CONFIG = {
   NetworkMode: 'host',
@@ -36,7 +39,7 @@ export const CONTAINER_HOST_CONFIG = {
     '/run/docker/plugins:/run/docker/plugins',
     '/run/docker.sock:/run/docker.sock',
     '/etc/docker/plugins:/etc/docker/plugins',
-    '/var/lib/docker/volumes:/var/lib/docker/volumes:ro',
+    LOCAL_VOLUMES,
     '/usr/local/bin:/host/bin',
   ],
 } as const;
@@ -55,6 +58,7 @@ const containerSchema = z.object({
   Config: z.object({ Image: z.string() }),
 });
 const infoSchema = z.object({
+  DockerRootDir: z.string().default('/var/lib/docker'),
   Swarm: z
     .object({
       NodeAddr: z.string().nullish(),
@@ -92,7 +96,7 @@ export async function startContainer(
       Image: own.Config.Image,
       Env: await hostSettings(api, settings),
       StopTimeout: STOP_SECONDS,
-      HostConfig: withData(CONTAINER_HOST_CONFIG, data),
+      HostConfig: withData(await hostConfig(api), data),
     });
   }
   await api.call('POST', `/containers/${CONTAINER_NAME}/start`);
@@ -106,6 +110,18 @@ export function checkData({ HOLDFAST_DATA: data = '' }: NodeJS.ProcessEnv): void
     'BAD_CONFIG',
     `HOLDFAST_DATA must be an absolute path of the host, not '${data}'`,
   );
+}
+
+/** {@link CONTAINER_HOST_CONFIG} with the local volumes where this engine has them: `data-root` and `userns-remap` move them. */
+async function hostConfig(api: EngineApi): Promise<{ readonly Binds: readonly string[] }> {
+  const { DockerRootDir: root } = infoSchema.parse(await api.call('GET', '/info'));
+  const volumes = `${root}/volumes`;
+  // /mnt is seen already. It is shared, so a bind in there would make them read-only for the host too.
+  const binds = volumes.startsWith('/mnt/') ? [] : [`${volumes}:${volumes}:ro`];
+  const Binds = CONTAINER_HOST_CONFIG.Binds.flatMap((bind) =>
+    bind === LOCAL_VOLUMES ? binds : [bind],
+  );
+  return { ...CONTAINER_HOST_CONFIG, Binds };
 }
 
 /** With another directory of the host as the data directory, if one is given. */
