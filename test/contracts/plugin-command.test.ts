@@ -86,3 +86,15 @@ it("the host's name for the data directory does not reach the container", () => 
   expect(said).toMatch(/^exec -i .*holdfast holdfast\n$/);
   expect(said).not.toContain('HOLDFAST_DATA');
 });
+
+it.each([
+  ['Error: No such container: holdfast', 3, /^holdfast: .*removed.*holdfast install/],
+  ['Cannot connect to the Docker daemon', 1, /^Cannot connect/],
+])("the host's command for the container, when Docker says '%s'", (answer, status, said) => {
+  const command = readFileSync(join(PLUGIN, '../host-command'), 'utf8');
+  const script = `docker() { echo '${answer}' >&2; return 1; }\n${command.replace('exec docker', 'docker')}`;
+  expect(spawnSync('sh', ['-c', script], { encoding: 'utf8' })).toMatchObject({
+    status,
+    stderr: expect.stringMatching(said),
+  });
+});
