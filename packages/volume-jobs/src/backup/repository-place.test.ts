@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { HoldfastError } from '@holdfast/protocol';
 import { afterAll, describe, expect, it } from 'vitest';
-import { explained, passwordOf, placeOf } from './repository-place.ts';
+import { explained, passwordOf, placeOf, storeOptionsOf } from './repository-place.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'holdfast-place-'));
 afterAll(() => rmSync(directory, { recursive: true }));
@@ -63,5 +63,19 @@ describe('the place of a repository', () => {
     expect(explained(full, { repo: '/r' }, { isOpen: true })).toMatchObject({
       message: '/r: full',
     });
+  });
+});
+
+describe('an authority that cannot be read', () => {
+  const options = { retryLock: 0, s3Ca: join(directory, 'none') };
+
+  it.each(['/srv/backups', 'local:/srv/backups', 'azure:c:/'])('is nothing to %s', async (repo) => {
+    expect(await storeOptionsOf({ ...options, repo })).toEqual({});
+  });
+
+  it('is named with its variable for S3, unless that is empty', async () => {
+    const repo = 's3:https://host/bucket';
+    await expect(storeOptionsOf({ ...options, repo })).rejects.toThrow('AWS_CA_BUNDLE');
+    expect(await storeOptionsOf({ ...options, repo, s3Ca: '' })).toEqual({});
   });
 });

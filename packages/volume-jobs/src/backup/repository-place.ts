@@ -100,8 +100,9 @@ export function placeOf(text: string): string {
 /** The authority that is trusted for the store, where one is named for its kind. */
 async function authority({ repo, s3Ca, azureCa }: PlaceOptions): Promise<string | undefined> {
   const isAzure = repo.startsWith('azure:');
-  const [option, file] = isAzure ? ['--azure-ca', azureCa] : ['--s3-ca', s3Ca];
-  if (file === undefined) return undefined;
+  if (!isAzure && !repo.startsWith('s3:')) return undefined;
+  const [option, file] = isAzure ? ['--azure-ca', azureCa] : ['--s3-ca or AWS_CA_BUNDLE', s3Ca];
+  if (!file) return undefined;
   return readFile(file, 'utf8').catch((cause: unknown) => {
     throw new HoldfastError('BAD_CONFIG', `${option}: cannot read ${file}`, { cause });
   });
@@ -202,7 +203,7 @@ async function findPlace(options: PlaceOptions, dataDirectory: string): Promise<
       'NOT_FOUND',
       `the cluster knows no repository '${repo}' ('holdfast backup repo ls' lists them), and there is no directory ${placeOf(repo)}`,
     );
-  const given = await storeOptionsOf(options);
+  const given = await storeOptionsOf({ ...options, repo: access?.repository.place ?? repo });
   if (access === undefined)
     return { place: placeOf(repo), password: await passwordOf(options), ...given };
   const known = knownPlace(access);
