@@ -8,6 +8,7 @@ import { Lab } from '../lab/lab.ts';
 import { waitFor } from '../lab/processes.ts';
 import { packRootfs } from '../lab/rootfs.ts';
 import { expectDemoWorks } from './compose-demo.ts';
+import { expectOnlyHostPathsWritten } from './container-paths.ts';
 import { expectOtherOptionsRefused } from './other-options.ts';
 import { expectStartsAtBoot, expectStrandedFound } from './restarts.ts';
 import { expectTakeOver } from './take-over.ts';
@@ -93,12 +94,7 @@ describe('Docker volumes on three hosts', () => {
     });
     await lab.share(IMAGE, host(1));
     await composeUp(host(1), {});
-    const made = await host(1).exec(
-      [...COMPOSE, 'exec', '-T', 'holdfast', 'holdfast', 'token', 'create'],
-      {
-        env: { ...process.env, HOLDFAST_IMAGE: IMAGE },
-      },
-    );
+    const made = await compose(host(1), ['exec', '-T', 'holdfast', 'holdfast', 'token', 'create']);
     join_ = {
       HOLDFAST_JOIN_TOKEN: made.stdout.trim(),
       HOLDFAST_JOIN_PEER: `${host(1).address}:7400`,
@@ -170,6 +166,9 @@ describe('Docker volumes on three hosts', () => {
     await compose(host(1), ['exec', '-T', 'holdfast', 'holdfast', 'trash', 'restore', 'data']);
     expect((await inContainer(host(3), 'cat /data/greeting')).stdout).toBe('later\n');
   });
+
+  it('writes results to the host, and not into its own container', () =>
+    expectOnlyHostPathsWritten(host(1)));
 
   it('makes a volume from a backup, which a container gets when it is complete', {
     tags: 'long',

@@ -7,7 +7,7 @@ export { DirectorySink } from './directory-sink.ts';
 export { DirectorySource, isPathGone } from './directory-source.ts';
 export { DrySink } from './dry-sink.ts';
 export { type ByteRange, isSafeName, type TreeEntry, type Xattr } from './entry.ts';
-export { isWithin, ownMounts } from './mount-points.ts';
+export { isWithin, mountOf, ownMounts } from './mount-points.ts';
 export { bytesOf, withDirectory } from './open-directory.ts';
 export type {
   AttributeProblem,

@@ -17,6 +17,14 @@ export function isWithin(path: string, directory: string): boolean {
   );
 }
 
+/** The mount in which a path lies, which has no symbolic links. In a chroot there may be none. */
+export function mountOf(path: string, mounts: readonly MountEntry[]): MountEntry | undefined {
+  return mounts
+    .filter(({ mountPoint }) => isWithin(path, mountPoint))
+    .sort((a, b) => a.mountPoint.length - b.mountPoint.length)
+    .at(-1);
+}
+
 function mounted(where: string): HoldfastError {
   return new HoldfastError(
     'EBUSY',

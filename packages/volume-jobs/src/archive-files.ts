@@ -6,6 +6,7 @@ import { addAbortSignal } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { syncDirectory } from '@holdfast/durable/files';
 import { HoldfastError } from '@holdfast/protocol';
+import { refuseContainerPath, unseenNote } from './container-files.ts';
 
 /** The standard stream in place of a file. */
 export const STANDARD_STREAM = '-';
@@ -17,6 +18,12 @@ const STICKY = 0o1000;
 /** An output as the user named it, with the paths of standard output as {@link STANDARD_STREAM}. */
 export function outputOf(text: string): string {
   return ['/dev/stdout', '/dev/fd/1', '/proc/self/fd/1'].includes(text) ? STANDARD_STREAM : text;
+}
+
+/** Throws BAD_REQUEST for an output that would go with Holdfast's container; before anything else is begun. */
+export async function checkOutput(path: string): Promise<void> {
+  if (path !== STANDARD_STREAM)
+    await refuseContainerPath(path, "let the shell write the file: '-o - >FILE'");
 }
 
 /**
@@ -99,7 +106,7 @@ export async function checkReadable(path: string): Promise<void> {
   if ((await stat(path).catch(() => undefined))?.isFIFO()) return;
   const file = await open(path, 'r').catch((cause: NodeJS.ErrnoException) => {
     if (cause.code === 'ENOENT')
-      throw new HoldfastError('NOT_FOUND', `there is no file ${path}`, { cause });
+      throw new HoldfastError('NOT_FOUND', `there is no file ${path}${unseenNote()}`, { cause });
     throw new HoldfastError('BAD_REQUEST', `cannot read ${path}: ${textOf(cause)}`, { cause });
   });
   const isDirectory = (await file.stat()).isDirectory();

@@ -2,7 +2,7 @@
 import { lstat, realpath } from 'node:fs/promises';
 import { basename, dirname, join, relative, resolve } from 'node:path';
 import { FILE_SYSTEM_TYPE, type MountEntry } from '@holdfast/protocol';
-import { isWithin, ownMounts } from '@holdfast/tree';
+import { isWithin, mountOf, ownMounts } from '@holdfast/tree';
 
 /** The address of the root of all volumes. Our mounts have a device number each, but show the same files. */
 export const CLUSTER_ADDRESS = FILE_SYSTEM_TYPE;
@@ -22,10 +22,7 @@ export async function locationOf(
 ): Promise<FileLocation | undefined> {
   const path = await realpath(given).catch(() => undefined);
   if (path === undefined) return undefined;
-  const mount = mounts
-    .filter(({ mountPoint }) => isWithin(path, mountPoint))
-    .sort((a, b) => a.mountPoint.length - b.mountPoint.length)
-    .at(-1);
+  const mount = mountOf(path, mounts);
   if (mount === undefined) return { path, address: path }; // in a chroot
   const system = mount.type === FILE_SYSTEM_TYPE ? CLUSTER_ADDRESS : mount.device;
   return { path, address: join(system, mount.root, relative(mount.mountPoint, path), '.') };

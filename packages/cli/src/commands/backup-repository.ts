@@ -9,6 +9,7 @@ import {
   type RepositoryRecord,
 } from '@holdfast/protocol';
 import {
+  checkLasting,
   explained,
   openAt,
   openPlace,
@@ -19,6 +20,7 @@ import {
   storeOf,
   storeOptionsOf,
 } from '@holdfast/volume-jobs/backup/repository-place';
+import { unseenNote } from '@holdfast/volume-jobs/container-files';
 import { timeText } from '@holdfast/volume-jobs/time-text';
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
@@ -45,8 +47,10 @@ export function addRepository(backup: Command): void {
 
 /** Where the options say, whatever the cluster knows: for what is not a repository yet, or not known. */
 async function givenPlace(options: PlaceOptions): Promise<RepositoryPlace> {
+  const place = placeOf(options.repo);
+  await checkLasting(place);
   const password = await passwordOf(options);
-  return { place: placeOf(options.repo), password, ...(await storeOptionsOf(options)) };
+  return { place, password, ...(await storeOptionsOf(options)) };
 }
 
 async function initAt(at: RepositoryPlace): Promise<Repository> {
@@ -158,7 +162,11 @@ async function openOrInit(at: RepositoryPlace, mayMake: boolean): Promise<Reposi
 async function credentialsIn(file: string | undefined): Promise<Record<string, string>> {
   if (file === undefined) return {};
   const text = await readFile(file, 'utf8').catch((cause: unknown) => {
-    throw new HoldfastError('BAD_CONFIG', `--credentials-file: cannot read ${file}`, { cause });
+    throw new HoldfastError(
+      'BAD_CONFIG',
+      `--credentials-file: cannot read ${file}${unseenNote()}`,
+      { cause },
+    );
   });
   const lines = text.split(/\r?\n/).filter((line) => !/^\s*(#|$)/.test(line));
   return Object.fromEntries(

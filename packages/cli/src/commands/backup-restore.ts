@@ -1,3 +1,4 @@
+import { resolve } from 'node:path';
 import {
   type BackupSnapshot,
   type Overwrite,
@@ -19,6 +20,7 @@ import {
   type PlaceOptions,
   pathsOfPlace,
 } from '@holdfast/volume-jobs/backup/repository-place';
+import { refuseContainerPath } from '@holdfast/volume-jobs/container-files';
 import { policyLines } from '@holdfast/volume-jobs/restore/policy';
 import { previewRestore } from '@holdfast/volume-jobs/restore/preview';
 import { refuseHarm } from '@holdfast/volume-jobs/restore/refuse-harm';
@@ -115,6 +117,8 @@ async function restoreHere(
       'a restore works on this host and its cluster; leave out --host, or run it there',
     );
   checkFilter(options);
+  if (target.where === 'host')
+    await refuseContainerPath(resolve(target.directory), 'restore into a volume');
   const { repository, place } = await openPlace(options, dataDirectory, warningTo(output));
   const clusterId = await ownClusterId(dataDirectory);
   const snapshot = await namingDamaged(output, (onDamaged) =>

@@ -94,7 +94,8 @@ function addCreate(backup: Command): void {
           isForced: options.force ?? false,
           lockWaitMs: lockWait(options),
         };
-        const { repository, place } = await openPlace(options, dataDirectory, warningTo(output));
+        const opening = { ...warningTo(output), isForBackup: true };
+        const { repository, place } = await openPlace(options, dataDirectory, opening);
         const result = await working(output, `backup of ${text}`, options, async (report) => {
           const startedMs = performance.now();
           const client = await connectToCluster(dataDirectory);

@@ -1,5 +1,6 @@
 import { hostname } from 'node:os';
 import { hostPortForShell } from '@holdfast/protocol';
+import { refuseContainerPath } from '@holdfast/volume-jobs/container-files';
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
 import { parseCount } from '../sizes.ts';
@@ -37,9 +38,18 @@ export function addInit(program: Command): void {
   });
 }
 
+/** Throws BAD_REQUEST for a --data that would go with Holdfast's container. */
+export async function checkDataOption(command: Command): Promise<void> {
+  if (command.getOptionValueSourceWithGlobals('data') !== 'cli') return;
+  const instead =
+    "leave out --data: HOLDFAST_DATA of 'install' or Compose names the host's directory";
+  await refuseContainerPath(contextOf(command).dataDirectory, instead);
+}
+
 /** Begins a cluster in the data directory of the command line and prints the tokens. */
 async function initHere(command: Command, options: PeerCommandOptions): Promise<void> {
   const { dataDirectory, output } = contextOf(command);
+  await checkDataOption(command);
   const { initCluster, refuseLostMember } = await import('@holdfast/node');
   await refuseLostMember(dataDirectory);
   const made = await initCluster({ dataDirectory, ...peerFields(options) });

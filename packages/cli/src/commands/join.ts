@@ -1,7 +1,13 @@
 import { HoldfastError } from '@holdfast/protocol';
 import { type Command, Option } from 'commander';
 import { contextOf } from '../context.ts';
-import { type PeerCommandOptions, peerFields, warnOfAddress, withPeerOptions } from './init.ts';
+import {
+  checkDataOption,
+  type PeerCommandOptions,
+  peerFields,
+  warnOfAddress,
+  withPeerOptions,
+} from './init.ts';
 
 interface JoinOptions extends PeerCommandOptions {
   readonly peer: string;
@@ -51,6 +57,7 @@ export async function joinHere(
       'BAD_REQUEST',
       'no peer given; name one with --peer HOST:PORT or HOLDFAST_JOIN_PEER',
     );
+  await checkDataOption(command);
   const { joinCluster } = await import('@holdfast/node');
   const role = options.role ?? 'node';
   const joined = await joinCluster({

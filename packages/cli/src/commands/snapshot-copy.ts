@@ -1,6 +1,7 @@
 import { stopReason } from '@holdfast/host/stop-signal';
 import { bytesText, countText, HoldfastError } from '@holdfast/protocol';
 import type { CopyCounts } from '@holdfast/tree';
+import { refuseContainerPath } from '@holdfast/volume-jobs/container-files';
 import { connectToCluster } from '@holdfast/volume-jobs/this-host';
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
@@ -28,6 +29,7 @@ export function addCopy(snapshot: Command): void {
         );
         const from = parseCopySource(text);
         const to = parseCopyDestination(destination);
+        if (to.where === 'host') await refuseContainerPath(to.path, 'copy to VOLUME:/PATH');
         const line = new ProgressLine('copy', output);
         const warnings = new Warnings(output, () => line.end());
         const client = await connectToCluster(dataDirectory);

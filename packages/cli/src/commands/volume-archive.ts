@@ -4,7 +4,12 @@ import { ARCHIVE_FORMATS, type ArchiveFormat, formatOfName } from '@holdfast/arc
 import type { ClusterClient } from '@holdfast/client';
 import { stopReason } from '@holdfast/host/stop-signal';
 import { bytesText, countText, HoldfastError } from '@holdfast/protocol';
-import { checkReadable, outputOf, STANDARD_STREAM } from '@holdfast/volume-jobs/archive-files';
+import {
+  checkOutput,
+  checkReadable,
+  outputOf,
+  STANDARD_STREAM,
+} from '@holdfast/volume-jobs/archive-files';
 import type { TransferReport } from '@holdfast/volume-jobs/archive-volume';
 import { connectToCluster } from '@holdfast/volume-jobs/this-host';
 import { type Command, Option } from 'commander';
@@ -59,6 +64,7 @@ function addExport(volume: Command): void {
           'BAD_REQUEST',
           `'${options.output}' does not show the format; add --format with one of ${ARCHIVE_FORMATS.join(', ')}`,
         );
+      await checkOutput(options.output);
       const request = { name, output: options.output, format, sparse: options.sparse };
       const { exportVolume } = await import('@holdfast/volume-jobs/archive-volume');
       const counts = await transfer(dataDirectory, output, (client, report) =>

@@ -1,7 +1,12 @@
 import type { ClusterClient } from '@holdfast/client';
 import { stopReason } from '@holdfast/host/stop-signal';
 import { bytesText, countText, HoldfastError } from '@holdfast/protocol';
-import { checkReadable, outputOf, STANDARD_STREAM } from '@holdfast/volume-jobs/archive-files';
+import {
+  checkOutput,
+  checkReadable,
+  outputOf,
+  STANDARD_STREAM,
+} from '@holdfast/volume-jobs/archive-files';
 import type { ReceivedVolume, ReceiveReport } from '@holdfast/volume-jobs/receive/receive-volume';
 import type { SentVolume } from '@holdfast/volume-jobs/send-volume';
 import { connectToCluster } from '@holdfast/volume-jobs/this-host';
@@ -51,6 +56,7 @@ function addSend(volume: Command): void {
     .option('--limit-upload <size>', 'bytes a second of the stream at most, such as 10M', parseSize)
     .action(async (name: string, options: SendCommandOptions, command: Command) => {
       const { dataDirectory, output } = contextOf(command);
+      await checkOutput(options.output);
       const request = {
         name,
         output: options.output,

@@ -2,6 +2,7 @@
 import { mkdtempSync, rmSync, type Stats, statfsSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { bytesText, HoldfastError } from '@holdfast/protocol';
+import { unseenNote } from '@holdfast/volume-jobs/container-files';
 import { keeperPid, mountPoint } from '../mounts/mount-point.ts';
 import { isMounted } from '../mounts/mount-target.ts';
 
@@ -68,7 +69,7 @@ function lookAt(path: string): Stats {
   if (found !== undefined) return found;
   throw new HoldfastError(
     'ENOENT',
-    `there is no ${path}; name a directory, such as /mnt/cluster/VOLUME`,
+    `there is no ${path}; name a directory, such as /mnt/cluster/VOLUME${unseenNote()}`,
   );
 }
 

@@ -19,6 +19,7 @@ import {
   type RepositoryAccess,
   type RepositoryRecord,
 } from '@holdfast/protocol';
+import { refuseContainerPath, unseenNote } from '../container-files.ts';
 import { connectToCluster, isMember } from '../this-host.ts';
 
 /** Options of every command that works with a repository. */
@@ -57,15 +58,31 @@ function namedFile(env: Environment): string | undefined {
   return PASSWORD_FILES.map((name) => env[name]).find((file) => file);
 }
 
+/** The directory that a place names, if it is one. */
+function directoryOf(place: string): string | undefined {
+  const directory = place.replace(/^local:/, '');
+  return directory.startsWith('/') ? directory : undefined;
+}
+
+/** Throws BAD_REQUEST for a place where new backups would go with Holdfast's container. */
+export async function checkLasting(place: string): Promise<void> {
+  const directory = directoryOf(place);
+  if (directory === undefined) return;
+  await refuseContainerPath(
+    directory,
+    'use S3 or Azure; to save a repository that is there already, see "Paths in a container" in docs/operating.md',
+  );
+}
+
 /** The paths of this host without which a repository is lost, by what they are. */
 export function pathsOfPlace(
   place: string,
   { passwordFile }: Pick<PlaceOptions, 'passwordFile'>,
 ): Record<string, string> {
-  const directory = place.replace(/^local:/, '');
+  const directory = directoryOf(place);
   const file = passwordFile ?? namedFile(process.env);
   return {
-    ...(directory.startsWith('/') && { 'the repository': directory }),
+    ...(directory !== undefined && { 'the repository': directory }),
     ...(file !== undefined && { 'the password file': file }),
   };
 }
@@ -85,7 +102,9 @@ export async function passwordOf(
   if (file === undefined) return given ?? '';
   const text = await readFile(file, 'utf8').catch((cause: unknown) => {
     const why = cause instanceof Error ? cause.message : String(cause);
-    throw new HoldfastError('BAD_CONFIG', `cannot read the password: ${why}`, { cause });
+    throw new HoldfastError('BAD_CONFIG', `cannot read the password: ${why}${unseenNote()}`, {
+      cause,
+    });
   });
   const password = text.split(/\r?\n/, 1)[0] ?? '';
   if (password !== '') return password;
@@ -104,7 +123,9 @@ async function authority({ repo, s3Ca, azureCa }: PlaceOptions): Promise<string 
   const [option, file] = isAzure ? ['--azure-ca', azureCa] : ['--s3-ca or AWS_CA_BUNDLE', s3Ca];
   if (!file) return undefined;
   return readFile(file, 'utf8').catch((cause: unknown) => {
-    throw new HoldfastError('BAD_CONFIG', `${option}: cannot read ${file}`, { cause });
+    throw new HoldfastError('BAD_CONFIG', `${option}: cannot read ${file}${unseenNote()}`, {
+      cause,
+    });
   });
 }
 
@@ -162,6 +183,8 @@ interface Opening {
   readonly signal?: AbortSignal;
   /** Told of locks that could not be given back. */
   readonly warn?: (text: string) => void;
+  /** A backup will be made there: see {@link checkLasting}. For all else it opens anywhere, so that it can be saved. */
+  readonly isForBackup?: boolean;
 }
 
 /**
@@ -201,7 +224,7 @@ async function findPlace(options: PlaceOptions, dataDirectory: string): Promise<
   if (isWord && access === undefined && !existsSync(repo))
     throw new HoldfastError(
       'NOT_FOUND',
-      `the cluster knows no repository '${repo}' ('holdfast backup repo ls' lists them), and there is no directory ${placeOf(repo)}`,
+      `the cluster knows no repository '${repo}' ('holdfast backup repo ls' lists them), and there is no directory ${placeOf(repo)}${unseenNote()}`,
     );
   const given = await storeOptionsOf({ ...options, repo: access?.repository.place ?? repo });
   if (access === undefined)
@@ -250,8 +273,9 @@ export async function openPlace(
 /** Opens the repository at a place. NOT_FOUND, EACCES (a wrong password), UNREACHABLE. */
 export async function openAt(
   at: RepositoryPlace,
-  { signal, warn }: Opening = {},
+  { signal, warn, isForBackup = false }: Opening = {},
 ): Promise<Repository> {
+  if (isForBackup) await checkLasting(at.place);
   const store = storeOf(at);
   const surroundings = { ...ownSurroundings(), warn };
   try {
@@ -278,10 +302,12 @@ export function explained(
     new HoldfastError(as, text, { cause: error, ...(detail === undefined ? {} : { detail }) });
   if (detail?.['reason'] === 'NoSuchBucket' || detail?.['reason'] === 'ContainerNotFound')
     return said(`there is no bucket at ${repo}; make it with the tools of the store`, 'NOT_FOUND');
-  if (code === 'NOT_FOUND')
+  if (code === 'NOT_FOUND') {
+    const note = directoryOf(repo) === undefined ? '' : unseenNote();
     return said(
-      `there is no repository at ${repo}; make one with 'holdfast backup repo init --repo ${repo}'`,
+      `there is no repository at ${repo}; make one with 'holdfast backup repo init --repo ${repo}'${note}`,
     );
+  }
   if (code === 'EACCES')
     return said(`the password fits none of the keys of the repository at ${repo}`);
   if (code === 'EEXIST') return said(`there is a repository at ${repo} already`);

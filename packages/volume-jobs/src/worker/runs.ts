@@ -44,8 +44,9 @@ export interface RunParts {
 export async function doRun(order: JobOrder, parts: RunParts): Promise<void> {
   const { place } = order.repository;
   const warn = (text: string): void => parts.report('backup.warning', { place, text });
+  const isForBackup = order.job.kind === 'backup';
   const repository = await withDeadline(place, OPEN_MS, (late) =>
-    openKnown(order, { signal: AbortSignal.any([parts.signal, late]), warn }),
+    openKnown(order, { signal: AbortSignal.any([parts.signal, late]), warn, isForBackup }),
   );
   if (order.job.kind === 'backup') await backUp(order, repository, parts);
   else if (order.job.kind === 'prune') await pruneAll(order, repository, parts);
