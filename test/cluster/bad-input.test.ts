@@ -414,7 +414,7 @@ describe('bad input', () => {
     it('needs a cluster, a directory, and a place that is free', async () => {
       expectRefusal(
         await holdfast(['--data', fresh(), 'mount', join(scratch, 'mnt')]),
-        4,
+        3,
         /holdfast join/,
       );
       const file = join(scratch, 'file');
