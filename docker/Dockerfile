@@ -15,7 +15,8 @@ COPY --from=workspace /opt/holdfast /opt/holdfast
 # The version is asked for so that a base without the needed libraries fails here and not at night.
 RUN mkdir -p /usr/local/bin /mnt /var/lib /run && ln -s /opt/holdfast/bin/holdfast /usr/local/bin/holdfast && holdfast --version
 # With Docker's 'userns-remap' the image's files are not root's. A set-user-ID mount would run as their owner, and fail.
-RUN for program in mount umount; do chmod u-s "$(command -v $program)"; done
+# Not 'command -v': the shell of a static busybox answers with no path.
+RUN for file in /bin/mount /bin/umount /usr/bin/mount /usr/bin/umount; do if [ -u $file ]; then chmod u-s $file; fi; done
 # By this file commands know that most paths are not the host's, and refuse to write results there.
 RUN touch /.holdfast-image
 # Among the host's processes, Docker's init is not number 1: this has it bury ended processes all the same.
