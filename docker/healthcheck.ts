@@ -10,6 +10,14 @@ const DEFAULT_PORT = 7400;
 /** The port of /healthz is the fifth of a peer. */
 const PROBE_OFFSET = 4;
 
+/** The port of `init` or `join`, or the one that the peer was moved to since. */
+function keptPort(): number | undefined {
+  const path = `${process.env['HOLDFAST_DATA'] || '/var/lib/holdfast'}/identity/identity.json`;
+  if (!existsSync(path)) return undefined;
+  const { settings } = JSON.parse(readFileSync(path, 'utf8')) as { settings?: { port: number } };
+  return settings?.port;
+}
+
 /** Resolves when the address answers 200 to GET /healthz. */
 function answers(what: string, address: { port: number } | { socketPath: string }): Promise<void> {
   return new Promise((resolve, reject) => {
@@ -25,7 +33,7 @@ function answers(what: string, address: { port: number } | { socketPath: string 
 }
 
 try {
-  const port = Number(process.env['HOLDFAST_PORT'] || DEFAULT_PORT) + PROBE_OFFSET;
+  const port = Number(process.env['HOLDFAST_PORT'] || keptPort() || DEFAULT_PORT) + PROBE_OFFSET;
   await answers('peer', { port });
   if (existsSync(PLUGIN_SOCKET)) await answers('volume driver', { socketPath: PLUGIN_SOCKET });
   for (const line of readFileSync('/proc/self/mounts', 'utf8').split('\n')) {
