@@ -1,5 +1,6 @@
 /** The calling side of a connection, which reconnects by itself. */
 
+import { networkInterfaces } from 'node:os';
 import { connect, type TLSSocket } from 'node:tls';
 import { HoldfastError, type PeerNumber } from '@holdfast/protocol';
 import { WireConnection } from './connection.ts';
@@ -16,7 +17,7 @@ export interface WireClientOptions {
   readonly address: string;
   /** Tried before the address. */
   readonly local?: LocalSocket | undefined;
-  /** The peer runs on this host, so the loopback is tried before the address. Needs `expectPeer`. */
+  /** The peer runs on this host, so the loopback is tried before an address that is on no interface. Needs `expectPeer`. */
   readonly isOnThisHost?: boolean;
   /** Only this peer's certificate is accepted. */
   readonly expectPeer?: PeerNumber;
@@ -155,7 +156,9 @@ export class WireClient {
     const colon = address.lastIndexOf(':');
     const host = address.slice(0, colon).replace(/^\[(.*)\]$/, '$1');
     const port = Number(address.slice(colon + 1));
-    if (isOnThisHost !== true || host === LOOPBACK) return this.#connectByTls(host, port);
+    // Not the loopback without need: with --bind, any user may listen there and hold up each connection.
+    if (isOnThisHost !== true || host === LOOPBACK || isOnInterface(host))
+      return this.#connectByTls(host, port);
     // The address is for other hosts: a NAT may not lead back here. But with --bind, the peer listens only there.
     return this.#connectByTls(LOOPBACK, port).catch(() => this.#connectByTls(host, port));
   }
@@ -220,6 +223,14 @@ export class WireClient {
       );
     }
     return new WireConnection({ socket, peer, ...(onNotice === undefined ? {} : { onNotice }) });
+  }
+}
+
+function isOnInterface(host: string): boolean {
+  try {
+    return Object.values(networkInterfaces()).some((all) => all?.some((it) => it.address === host));
+  } catch {
+    return false; // a sandbox may forbid the question
   }
 }
 

@@ -1,12 +1,19 @@
 import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
 import { mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:net';
 import type { PeerNumber } from '@holdfast/protocol';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { Connections, type Lane } from './connections.ts';
 import { type LocalSocket, localSocketOf } from './local-socket.ts';
 import { WireServer } from './server.ts';
 import { nothing } from './shape.ts';
 import { TestAuthority } from './testing/test-authority.ts';
+
+vi.mock('node:os', async (original) => ({
+  ...(await original<object>()),
+  networkInterfaces: () => ({ eth0: [{ address: '127.0.0.8' }] }),
+}));
 
 const PEER = { clusterId: 'c0ffee', number: 1 as PeerNumber };
 
@@ -44,7 +51,7 @@ async function begin({ listensAs = PEER, bind = '127.0.0.1', address = '127.0.0.
   });
   const call = async (lane: Lane, method = 'way', body = new Uint8Array()): Promise<unknown> =>
     (await connections.to(PEER.number, lane)?.call(method, {}, { body }))?.header;
-  return { server, local, call };
+  return { server, local, call, port };
 }
 
 it('takes chunks and intents to the peer of this host by a socket that nobody else may open', async () => {
@@ -70,6 +77,17 @@ it('reaches the peer of this host where its address leads elsewhere, as behind a
 it('reaches the peer of this host that listens only at its address', async () => {
   const { call } = await begin({ address: '127.0.0.9', bind: '127.0.0.9' });
   expect(await call('meta')).toBe('TLS');
+});
+
+it('does not ask who has the port on the loopback when the address is on an interface', async () => {
+  const { call, port } = await begin({ address: '127.0.0.8', bind: '127.0.0.8' });
+  const stranger = createServer((socket) => socket.destroy()).listen(port, '127.0.0.1');
+  onTestFinished(() => void stranger.close());
+  await once(stranger, 'listening');
+  const asked = vi.fn<() => void>();
+  stranger.on('connection', asked);
+  expect(await call('meta')).toBe('TLS');
+  expect(asked).not.toHaveBeenCalled();
 });
 
 it('has no socket where its path would be cut short', () => {
