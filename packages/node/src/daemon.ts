@@ -106,9 +106,12 @@ export async function startPeer(
   try {
     const { identity, settings } = await openDirectory(config, teardown);
     const core = await buildCore({ config, identity, settings, log, teardown, stopping, onFatal });
-    await serve(core);
+    const renewAdmin = await serve(core);
+    await foundCluster(core);
     await keepAddress(config.dataDirectory, settings);
     await copyIdentity(config.dataDirectory);
+    // Not sooner: a renewal writes the same files.
+    keepCertificate(core, renewAdmin);
     const { clusterId, name, number: peer } = identity;
     log.info({ event: 'peer.started', clusterId, peer, name, ports: core.ports });
     return { clusterId, peer, name, core, failed, close: () => stop(core, stopper) };
@@ -194,7 +197,8 @@ function newLiveness({ config, rpc, map, registry }: Core): Liveness {
   });
 }
 
-async function serve(core: Core): Promise<void> {
+/** Answers as {@link listenAdmin}. */
+async function serve(core: Core): Promise<(tls: TlsMaterial) => void> {
   const { registry, map, rpc, wire, teardown, volumes, identity, config } = core;
   const { clusterId, clusterName, authority } = identity;
   const liveness = newLiveness(core);
@@ -257,9 +261,7 @@ async function serve(core: Core): Promise<void> {
     volumes: () => volumeCountHere(core) ?? 0,
     isHeard: () => heartbeat.isHeard,
   });
-  const renew = await listenAdmin(core, operations);
-  keepCertificate(core, renew);
-  await foundCluster(core);
+  return listenAdmin(core, operations);
 }
 
 async function foundCluster({
