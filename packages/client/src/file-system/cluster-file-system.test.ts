@@ -52,7 +52,7 @@ function bench(known: { readonly acls?: number; readonly hasXattrs?: true } = {}
     },
     internalContext: () => CONTEXT,
     moment: 0,
-    requests: [],
+    requests: () => [],
     giveUp: () => {},
     silences: () => 0,
     trustedUntilMs: () => Number.POSITIVE_INFINITY,
