@@ -91,6 +91,9 @@ describe('the command line', () => {
     [['backup', 'schedule', 'set', 'v', '', '--json'], 2, 'BAD_REQUEST'],
     [['--json', 'volume', 'ls'], 3, 'UNREACHABLE'],
     [['--json', 'run', '--no-mount'], 3, 'UNREACHABLE'],
+    [['--json', 'node'], 3, 'UNREACHABLE'],
+    [['--json', 'volume-driver'], 3, 'UNREACHABLE'],
+    [['--json', 'backup', 'worker'], 3, 'UNREACHABLE'],
   ] as const)('%j ends with status %i and one object', (args, status, code) => {
     const ended = holdfast(...args);
     expect(ended).toMatchObject({ status, out: '' });

@@ -2,6 +2,7 @@
 import { readdirSync, readFileSync, readlinkSync, type Stats, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { HoldfastError } from '@holdfast/protocol';
+import { isMember } from '@holdfast/volume-jobs/this-host';
 
 /** What a host is told that belongs to no cluster. */
 function noClusterIn(dataDirectory: string): string {
@@ -63,4 +64,9 @@ export async function refuseStranger(dataDirectory: string): Promise<never> {
   await refuseLostMember(dataDirectory);
   // Not NOT_FOUND: scripts take that for a volume or a snapshot that is not there.
   throw new HoldfastError('UNREACHABLE', noClusterIn(dataDirectory));
+}
+
+/** Resolves on a host that belongs to a cluster. On any other, it throws like {@link refuseStranger}. */
+export async function requireMember(dataDirectory: string): Promise<void> {
+  if (!isMember(dataDirectory)) await refuseStranger(dataDirectory);
 }

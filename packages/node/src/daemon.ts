@@ -85,7 +85,7 @@ export interface RunningPeer {
 
 /**
  * Starts the peer of a data directory made by initCluster or joinCluster. Resolves when it serves;
- * the cluster may still be without a quorum. Throws NOT_FOUND, BAD_CONFIG, DIRECTORY_IN_USE,
+ * the cluster may still be without a quorum. Throws UNREACHABLE (no cluster there), BAD_CONFIG, DIRECTORY_IN_USE,
  * NEWER_FORMAT, CORRUPT, PORT_IN_USE; then nothing runs and data is as it was.
  */
 export async function startPeer(
@@ -181,7 +181,7 @@ async function openDirectory(
 
 function noCluster(dataDirectory: string): HoldfastError {
   return new HoldfastError(
-    'NOT_FOUND',
+    'UNREACHABLE',
     `there is no cluster in ${dataDirectory}; run 'holdfast init' or 'holdfast join TOKEN'`,
   );
 }

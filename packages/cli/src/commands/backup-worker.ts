@@ -1,5 +1,6 @@
 import { setPriority } from 'node:os';
 import { ClusterClient } from '@holdfast/client';
+import { requireMember } from '@holdfast/host/data-directory';
 import { endSoon, stopReason } from '@holdfast/host/stop-signal';
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
@@ -17,6 +18,7 @@ export function addWorker(backup: Command): void {
     .option('--jobs <count>', 'runs at once', parseCount('--jobs', 1, JOBS_MAX), 1)
     .action(async ({ jobs: jobsMax }: { jobs: number }, command: Command) => {
       const { dataDirectory } = contextOf(command);
+      await requireMember(dataDirectory);
       const signal = stopReason((name) => `stopped by ${name}`);
       setPriority(NICE); // before it loads its modules: the peer starts at the same time
       const [{ createLog, renewClient }, { BackupWorker }] = await Promise.all([

@@ -2,6 +2,7 @@ import { mkdir } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 import { type ClientIdentity, ClusterClient, loadIdentity } from '@holdfast/client';
 import { voidFilesOf } from '@holdfast/fuse-mount/void-files';
+import { requireMember } from '@holdfast/host/data-directory';
 import {
   DRIVER_RUNTIME,
   DRIVER_SOCKET,
@@ -88,9 +89,8 @@ export function addVolumeDriver(program: Command): void {
  * the identity. Then nothing is made: `holdfast join` wants an empty data directory.
  */
 async function prepareDriver(dataDirectory: string, mountPath: string): Promise<ClientIdentity> {
-  const { refuseLostMember } = await import('@holdfast/node');
   try {
-    await refuseLostMember(dataDirectory);
+    await requireMember(dataDirectory);
     const identity = await loadIdentity(dataDirectory);
     await mkdir(driverStateDirectory(dataDirectory), { recursive: true });
     return identity;

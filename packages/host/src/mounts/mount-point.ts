@@ -5,8 +5,7 @@ import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { loadIdentity } from '@holdfast/client/identity';
 import { HoldfastError } from '@holdfast/protocol';
-import { isMember } from '@holdfast/volume-jobs/this-host';
-import { refuseStranger } from '../data-directory.ts';
+import { requireMember } from '../data-directory.ts';
 import { LAUNCHER } from '../launcher.ts';
 import {
   canonicalPath,
@@ -115,7 +114,7 @@ export async function checkCanMount(mount: MountPoint, dataDirectory: string): P
       "/dev/fuse is missing or closed; run 'modprobe fuse', or give the container --device /dev/fuse --cap-add SYS_ADMIN";
     throw new HoldfastError('ENOTSUP', message, { cause });
   }
-  if (!isMember(dataDirectory)) await refuseStranger(dataDirectory);
+  await requireMember(dataDirectory);
   await loadIdentity(dataDirectory);
   if (keeperPid(mount) !== undefined && isMounted(mount.path)) {
     throw new HoldfastError(

@@ -310,7 +310,7 @@ describe('join', () => {
 
 describe('start', () => {
   it('is refused in a directory without a cluster, of a client, in use, or whose log is gone', async () => {
-    await expect(cluster.start('nowhere')).rejects.toMatchObject({ code: 'NOT_FOUND' });
+    await expect(cluster.start('nowhere')).rejects.toMatchObject({ code: 'UNREACHABLE' });
     await expect(cluster.start('web')).rejects.toMatchObject({
       code: 'BAD_CONFIG',
       message: expect.stringContaining('client'),
