@@ -49,6 +49,7 @@ import { Liveness } from './membership/liveness.ts';
 import { searchPeers } from './membership/peer-search.ts';
 import { extendIfEnded, renewPeer } from './membership/renewal.ts';
 import { createToken } from './membership/tokens.ts';
+import { refuseTwin, serveTwinSearch } from './membership/twin-guard.ts';
 import { createLog, type Log } from './process/log.ts';
 import { Teardown } from './process/teardown.ts';
 import { ChunkPeers, chunkPeersOf } from './repair/peers.ts';
@@ -86,7 +87,7 @@ export interface RunningPeer {
 /**
  * Starts the peer of a data directory made by initCluster or joinCluster. Resolves when it serves;
  * the cluster may still be without a quorum. Throws UNREACHABLE (no cluster there), BAD_CONFIG, DIRECTORY_IN_USE,
- * NEWER_FORMAT, CORRUPT, PORT_IN_USE; then nothing runs and data is as it was.
+ * NEWER_FORMAT, CORRUPT, PORT_IN_USE, CONFLICT (see {@link refuseTwin}); then nothing runs and data is as it was.
  */
 export async function startPeer(
   config: PeerConfig,
@@ -105,7 +106,9 @@ export async function startPeer(
   setMaxListeners(0, stopping);
   try {
     const { identity, settings } = await openDirectory(config, teardown);
+    await refuseTwin(config, identity, log);
     const core = await buildCore({ config, identity, settings, log, teardown, stopping, onFatal });
+    serveTwinSearch(core);
     const renewAdmin = await serve(core);
     await foundCluster(core);
     await keepAddress(config.dataDirectory, settings);

@@ -34,6 +34,7 @@ export {
   type RegistryViewAnswers,
   type RenewAnswer,
   RPC,
+  type TwinAnswer,
 } from './messages.ts';
 export { PeerChannel } from './peer-channel.ts';
 export { Peers } from './peers.ts';

@@ -18,6 +18,7 @@ export const RPC = {
   renew: '/holdfast.v1.Membership/Renew',
   heartbeat: '/holdfast.v1.Membership/Heartbeat',
   map: '/holdfast.v1.Membership/Map',
+  twin: '/holdfast.v1.Membership/Twin',
   view: '/holdfast.v1.Membership/View',
   execute: '/holdfast.v1.Membership/Execute',
   run: '/holdfast.v1.Shards/Run',
@@ -97,6 +98,12 @@ export interface MapAnswer {
   /** Who answers. */
   readonly peer?: PeerNumber;
   readonly map?: ClusterMap;
+}
+
+/** Tells a peer that does not listen yet whether another process answers under its number. */
+export interface TwinAnswer {
+  /** host:port of that process; absent when none has answered. */
+  readonly address?: string;
 }
 
 const NAME = z.string().max(1_024);

@@ -20,6 +20,7 @@ export const DATA_NAMES = {
   identity: 'identity',
   joining: 'joining.json',
   map: 'map.json',
+  twin: 'TWIN',
   log: 'raft',
   state: 'state',
   chunks: 'chunks',

@@ -177,6 +177,7 @@ export function controlSamples(volume: number): readonly Sample[] {
     { method: RPC.renew, header: { request: 'r' } },
     { method: RPC.heartbeat, header: FACTS },
     { method: RPC.map, header: { sinceEpoch: 0 } },
+    { method: RPC.twin, header: {} },
     { method: RPC.view, header: { view: 'volume', name: VOLUME } },
     { method: RPC.execute, header: { command: registryCommand({ op: 'revoke-token', id: 'i' }) } },
     { method: RPC.run, header: { ...at, operation: { op: 'create-snapshot', name: 's' } } },
