@@ -8,6 +8,7 @@ import {
   type experimental,
 } from '@grpc/grpc-js';
 import { WIRE_LIMITS } from '@holdfast/wire';
+import { grpcTarget } from './name-resolver.ts';
 
 /** Milliseconds for the other host's kernel to answer. Its process, which may be busy, then has WIRE_LIMITS.handshakeMsMax. */
 const CONNECT_MS_MAX = 5_000;
@@ -52,7 +53,10 @@ class WatchedClient {
   constructor(address: string, tls: ChannelCredentials, options: ClientOptions) {
     const watched = new WatchedCredentials(tls, (connector) => this.#watch(connector));
     // Docker gives its `https_proxy` to every container. That is for the Internet, and seldom reaches the other hosts.
-    this.client = new Client(address, watched, { ...options, 'grpc.enable_http_proxy': 0 });
+    this.client = new Client(grpcTarget(address), watched, {
+      ...options,
+      'grpc.enable_http_proxy': 0,
+    });
   }
 
   /** At each try grpc-js calls `waitForReady` first, and `connect` when TCP is through. */

@@ -4,6 +4,7 @@ import { networkInterfaces } from 'node:os';
 import { connect, type TLSSocket } from 'node:tls';
 import { HoldfastError, type PeerNumber } from '@holdfast/protocol';
 import { WireConnection } from './connection.ts';
+import { lookUpPeer } from './host-names.ts';
 import { peerIdentity, type TlsMaterial } from './identity.ts';
 import { WIRE_LIMITS } from './limits.ts';
 import { connectLocally, type LocalSocket } from './local-socket.ts';
@@ -184,6 +185,7 @@ export class WireClient {
       const socket = connect({
         host,
         port,
+        lookup: lookUpPeer,
         ca,
         cert,
         key,

@@ -2,6 +2,7 @@ export { BodyBuffers, isBodyBuffer, RECEIVED_BODIES } from './body-buffers.ts';
 export { type CallOptions, WireClient, type WireClientOptions } from './client.ts';
 export type { WireAnswer, WireConnection, WireRequest } from './connection.ts';
 export { Connections } from './connections.ts';
+export { addressesOfName, lookUpPeer } from './host-names.ts';
 export type { PeerIdentity, PeerRole, TlsMaterial } from './identity.ts';
 export { WIRE_LIMITS } from './limits.ts';
 export { type LocalSocket, localSocketOf } from './local-socket.ts';

@@ -1,10 +1,11 @@
 import { randomBytes } from 'node:crypto';
+import dns from 'node:dns';
 import { once } from 'node:events';
 import { type AddressInfo, createServer, connect as netConnect, type Socket } from 'node:net';
 import { connect, createServer as createTlsServer } from 'node:tls';
 import { crc32 } from 'node:zlib';
 import { HoldfastError, type PeerNumber } from '@holdfast/protocol';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { WireClient } from './client.ts';
 import type { WireConnection } from './connection.ts';
 import { encodeHead, FRAME } from './frame.ts';
@@ -63,6 +64,14 @@ describe('calls over mutual TLS', () => {
     clients.push(made);
     return made;
   }
+
+  it('reaches a name at its last address while DNS is silent', async () => {
+    const named = { address: address.replace('127.0.0.1', 'localhost') };
+    await client(named).call('echo', {});
+    const silent = vi.spyOn(dns, 'lookup').mockImplementation(() => {});
+    onTestFinished(() => silent.mockRestore());
+    expect(await client(named).call('echo', 'again')).toMatchObject({ header: 'again' });
+  });
 
   it('carries headers and bodies of every size', async () => {
     const caller = client();

@@ -1,6 +1,7 @@
 /** Finds out why the cluster cannot decide anything: which hosts do not answer. */
 import { connect } from 'node:net';
 import { type ClusterMap, type PeerNumber, SYSTEM_SHARD } from '@holdfast/protocol';
+import { lookUpPeer } from '@holdfast/wire';
 
 /** A peer that runs answers within so many ticks. They are counted, since this process itself may stand still. */
 const ANSWER_TICKS = 12;
@@ -72,7 +73,7 @@ export async function missingPeers(
 function knock(address: string | undefined, signal: AbortSignal, onTaken: () => void): void {
   const [, host, port] = /^\[?(.+?)\]?:(\d+)$/.exec(address ?? '') ?? [];
   if (host === undefined) return;
-  const socket = connect({ host, port: Number(port), signal }, () => {
+  const socket = connect({ host, port: Number(port), lookup: lookUpPeer, signal }, () => {
     socket.destroy();
     onTaken();
   });

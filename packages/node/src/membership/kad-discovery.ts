@@ -9,13 +9,13 @@ import { yamux } from '@chainsafe/libp2p-yamux';
 import { writeBytesDurably } from '@holdfast/durable';
 import type { PeerNumber } from '@holdfast/protocol';
 import { multiaddrHost } from '@holdfast/rpc';
-import type { TlsMaterial } from '@holdfast/wire';
+import { lookUpPeer, type TlsMaterial } from '@holdfast/wire';
 import { generateKeyPair, privateKeyFromProtobuf, privateKeyToProtobuf } from '@libp2p/crypto/keys';
 import { identify } from '@libp2p/identify';
 import { type KadDHT, kadDHT, passthroughMapper } from '@libp2p/kad-dht';
 import { ping } from '@libp2p/ping';
 import { preSharedKey } from '@libp2p/pnet';
-import { tcp } from '@libp2p/tcp';
+import { type TCPSocketOptions, tcp } from '@libp2p/tcp';
 import { multiaddr } from '@multiformats/multiaddr';
 import { createLibp2p, type Libp2p } from 'libp2p';
 import type { Log } from '../process/log.ts';
@@ -73,13 +73,15 @@ async function createNode(options: KadOptions): Promise<Node> {
       throw new RangeError('record under a wrong key');
   };
   const psk = Buffer.from(`/key/swarm/psk/1.0.0/\n/base16/\n${secret.toString('hex')}`);
+  // The library hands these to `net.connect`, though its type lacks `lookup`.
+  const dialOpts = { lookup: lookUpPeer } as TCPSocketOptions;
   return createLibp2p({
     privateKey: await ownKey(options.directory),
     addresses: {
       listen: [`${multiaddrHost(bind)}/tcp/${port}`],
       announce: [`${multiaddrHost(address)}/tcp/${port}`],
     },
-    transports: [tcp()],
+    transports: [tcp({ dialOpts })],
     connectionEncrypters: [noise()],
     streamMuxers: [yamux()],
     connectionProtector: preSharedKey({ psk }),

@@ -2,6 +2,7 @@
 import { connect } from 'node:net';
 import type { PeerRecord } from '@holdfast/protocol';
 import { splitAddress } from '@holdfast/rpc';
+import { lookUpPeer } from '@holdfast/wire';
 import type { StatusReason } from './volume-reasons.ts';
 
 /** A kernel answers within so many ticks, also if one packet is lost. They are counted, since this process may stand still. */
@@ -27,7 +28,7 @@ export async function findClosedPorts(peers: readonly PeerRecord[]): Promise<Clo
 /** Undefined when the connection is taken, which a kernel does however busy the peer is. */
 function knock(address: string): Promise<string | undefined> {
   return new Promise((resolve) => {
-    const socket = connect(splitAddress(address));
+    const socket = connect({ ...splitAddress(address), lookup: lookUpPeer });
     let ticks = 0;
     const timer = setInterval(() => {
       if (++ticks >= ANSWER_TICKS) end('no answer');

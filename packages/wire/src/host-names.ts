@@ -1,0 +1,45 @@
+/** Finds the addresses of peers that are known by name, also while DNS does not answer. */
+import dns, { type LookupAddress } from 'node:dns';
+import type { LookupFunction } from 'node:net';
+
+/** Milliseconds from the start of a lookup until the last addresses are taken: far less than any caller has to connect. */
+const PATIENCE_MS = 250;
+
+type Addresses = readonly [LookupAddress, ...LookupAddress[]];
+
+/** Never forgotten: the names are those of a cluster's peers. */
+const lastFound = new Map<string, Addresses>();
+/** A lookup cannot be cancelled. It holds a thread of libuv's pool, and when half are so held, all other lookups wait. */
+const underWay = new Map<string, Promise<Addresses>>();
+
+/**
+ * Asks the system (getaddrinfo(3)), with one lookup of a name at a time in this process. When that fails or takes more than
+ * 250 ms, gives what the name last stood for. Another host may be there by now, so check its certificate.
+ * For a name that was never found, it waits as long as the system does, and throws the system's error.
+ */
+export async function addressesOfName(name: string): Promise<Addresses> {
+  const begun = underWay.get(name);
+  if (begun !== undefined) return begun;
+  const last = lastFound.get(name);
+  const { promise, resolve, reject } = Promise.withResolvers<Addresses>();
+  const timer = last && setTimeout(() => resolve(last), PATIENCE_MS);
+  dns.lookup(name, { all: true }, (error, found) => {
+    clearTimeout(timer);
+    underWay.delete(name);
+    const [first, ...more] = error === null ? found : [];
+    if (first !== undefined) lastFound.set(name, [first, ...more]);
+    const addresses = lastFound.get(name);
+    if (addresses === undefined) reject(error ?? new Error(`${name} has no address`));
+    else resolve(addresses);
+  });
+  underWay.set(name, promise);
+  return promise;
+}
+
+/** {@link addressesOfName} as the option `lookup` of `net.connect`, for a connection that may be of either family. */
+export const lookUpPeer: LookupFunction = (name, { all }, done) => {
+  addressesOfName(name).then(
+    (found) => (all ? done(null, [...found]) : done(null, found[0].address, found[0].family)),
+    (error: Error) => done(error, []),
+  );
+};
