@@ -1,10 +1,17 @@
-import { type InodeNumber, LIMITS, type View, type ViewAnswers } from '@holdfast/protocol';
+import {
+  HoldfastError,
+  type InodeNumber,
+  LIMITS,
+  type View,
+  type ViewAnswers,
+} from '@holdfast/protocol';
 import { type Context, volumeOf } from './context.ts';
 import { heldInodes } from './held/held-directories.ts';
 import { attributesOf, directoryOf } from './inodes.ts';
 import { inodeKey, type KeyRange, listingKey, parseKey } from './keys.ts';
 import { recordsAt } from './past-scan.ts';
 import { INODE, LISTING, type ListingRecord } from './records.ts';
+import { snapshotRecordOf } from './snapshots.ts';
 import type { StateSource } from './state.ts';
 import { withCachingOfMany } from './uncached.ts';
 
@@ -17,6 +24,7 @@ type Placed = readonly [key: Uint8Array, entry: ListingRecord];
 /**
  * Entries of a directory in the order in which they were made. One page shows the directory as it is at one moment: a file
  * that is renamed meanwhile is there once, under one of its names. Between pages, changes may show or not (readdir(3)).
+ * CORRUPT for a name without an inode; ESTALE or ENOENT when what it lists was given up meanwhile.
  */
 export async function listEntries(
   state: StateSource,
@@ -65,13 +73,22 @@ function entriesOf(
 ): Listing['entries'] {
   const { transaction, volume } = context;
   const withCaching = withCachingOfMany(context);
-  return page.flatMap(([key, { name, ino }]) => {
+  return page.map(([key, { name, ino }]) => {
     const record = transaction.read(INODE, inodeKey(volume, ino));
-    if (record === undefined) return [];
+    if (record === undefined) refuseWithoutInode(context, ino);
     const attributes = withCaching(attributesOf({ ino, record }), record.parent);
     const entry = { name, cookie: parseKey(key).number, attributes };
-    return [held?.has(ino) ? { ...entry, isHeld: true as const } : entry];
+    return held?.has(ino) ? { ...entry, isHeld: true as const } : entry;
   });
+}
+
+/** Inodes go before their names only in what nobody sees any more. Left out, the name would be missing from backups unnoticed. */
+function refuseWithoutInode(context: Context, ino: InodeNumber): never {
+  const { transaction, volume, at } = context;
+  if (at !== undefined) snapshotRecordOf(transaction, volume, at);
+  if (volumeOf(context).isClosed && at === undefined)
+    throw new HoldfastError('ESTALE', 'the volume was rolled back');
+  throw new HoldfastError('CORRUPT', 'a name without its inode', { detail: { volume, ino } });
 }
 
 async function* placesIn(
