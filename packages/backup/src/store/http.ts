@@ -46,6 +46,8 @@ const ANSWER_BYTES_MAX = 256 * 1024 * 1024;
 /** Bytes of a body that are written at once. */
 const PIECE_BYTES = 128 * 1024;
 
+const SWITCHED = 'it switches to another protocol (101)';
+
 /** Keeps connections for the requests of one store. */
 export class HttpClient {
   readonly #options: HttpOptions;
@@ -109,6 +111,11 @@ export class HttpClient {
       if (connecting !== undefined) limitTunnel(request, connecting, options);
       request.on('timeout', () => request.destroy(new Error('timed out')));
       request.on('error', reject);
+      // Without a listener, Node.js closes the connection and tells neither of an answer nor of an error.
+      request.on('upgrade', (_answer, socket) => {
+        socket.destroy();
+        reject(new Error(SWITCHED));
+      });
       sendBody(request, body ?? new Uint8Array(0));
     });
   }
@@ -162,6 +169,8 @@ function sendBody(request: ClientRequest, rest: Uint8Array): void {
 }
 
 async function collect(answer: IncomingMessage): Promise<HttpAnswer> {
+  // One that names no protocol comes as an answer, and callers take all below 300 for a success.
+  if (answer.statusCode === 101) throw new Error(SWITCHED);
   const parts: Buffer[] = [];
   let length = 0;
   // A body that is cut off makes this loop throw: node checks it against its length.
