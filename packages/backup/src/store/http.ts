@@ -28,14 +28,22 @@ export interface HttpAnswer {
   readonly body: Buffer;
 }
 
+/** The proxies of an environment. */
+export interface StoreProxies {
+  /** The `proxyEnv` of Node's agents (nodejs.org/api/http.html, "Built-in Proxy Support"). It has only HTTP proxies. */
+  readonly env: ProxyEnv;
+  /** Throws BAD_CONFIG when `url` is to be reached through another kind of proxy. Node.js would connect directly. */
+  check(url: URL): void;
+}
+
 /** How to connect. */
 export interface HttpOptions {
   /** PEM of further authorities to trust; the system's own are then not asked. */
   readonly ca?: string;
   /** Resolves names in place of the system. */
   readonly lookup?: LookupFunction;
-  /** As proxyFromEnvironment gives it. Absent: every request goes straight to its host. */
-  readonly proxy?: ProxyEnv;
+  /** Absent: every request goes straight to its host. */
+  readonly proxy?: StoreProxies;
   /** Milliseconds without a byte in either direction. */
   readonly idleMs: number;
   readonly connectionsMax: number;
@@ -58,7 +66,7 @@ export class HttpClient {
   constructor(options: HttpOptions) {
     this.#options = options;
     this.#gate = new Gate(options.connectionsMax);
-    const shared = { keepAlive: true, proxyEnv: options.proxy };
+    const shared = { keepAlive: true, proxyEnv: options.proxy?.env };
     const lookup = options.lookup === undefined ? {} : { lookup: options.lookup };
     const ca = options.ca === undefined ? {} : { ca: options.ca };
     this.#agents = [
@@ -67,7 +75,7 @@ export class HttpClient {
     ];
   }
 
-  /** Sends; UNREACHABLE when no whole answer comes back. Never retries. */
+  /** Sends; UNREACHABLE when no whole answer comes back, BAD_CONFIG for a proxy that cannot be used. Never retries. */
   async send(request: HttpRequest): Promise<HttpAnswer> {
     try {
       return await this.#gate.run(() => this.#send(request));
@@ -89,6 +97,7 @@ export class HttpClient {
 
   #send({ method, url, headers, body, signal }: HttpRequest): Promise<HttpAnswer> {
     signal?.throwIfAborted();
+    this.#options.proxy?.check(url);
     let connecting: Duplex | undefined;
     const isSecure = url.protocol === 'https:';
     const options = {

@@ -98,16 +98,29 @@ describe('a proxy for object stores', () => {
   });
 
   it('is not asked for the networks in NO_PROXY', () => {
-    const { NO_PROXY } = proxyFromEnvironment({ NO_PROXY: '172.17.0.1/12,10.1.2.3/32' });
+    const { NO_PROXY } = proxyFromEnvironment({ NO_PROXY: '172.17.0.1/12,10.1.2.3/32' }).env;
     expect(NO_PROXY).toContain(',172.16.0.0-172.31.255.255,10.1.2.3-10.1.2.3');
+  });
+
+  it.each([
+    ['.s3.example', 's3.example', 'as3.example'],
+    ['*.s3.example', 'b.s3.example', 's3.example'],
+    ['s3.example:443', 's3.example', 's3.example:9000'],
+    ['10.1.0.0/16', '10.1.255.255', '10.2.0.0'],
+    ['fd00::1', '[fd00::1]', '[fd00::2]'],
+  ])('of another kind does not matter with NO_PROXY=%s for %s', (NO_PROXY, covered, other) => {
+    const proxies = proxyFromEnvironment({ HTTPS_PROXY: 'socks5://proxy', NO_PROXY });
+    const check = (host: string) => () => proxies.check(new URL(`https://${host}`));
+    expect(check(covered)).not.toThrow();
+    expect(check(other)).toThrow('HTTPS_PROXY must be');
   });
 
   it.each(['socks5://me:secret@proxy', 'http://me:100%secret@proxy'])(
     '%s is refused, without showing its password',
     (https_proxy) => {
-      expect(() => proxyFromEnvironment({ https_proxy })).toThrow(
-        /^https_proxy must be a URL such as http:\/\/proxy.example:3128$/,
-      );
+      expect(() =>
+        proxyFromEnvironment({ https_proxy }).check(new URL('https://s3.example')),
+      ).toThrow(/^https_proxy must be a URL such as http:\/\/proxy.example:3128$/);
     },
   );
 });
