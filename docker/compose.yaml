@@ -48,6 +48,8 @@ services:
       - HOLDFAST_OPERATION_WAIT_MS
       - HOLDFAST_MOUNT_METRICS
       - HOLDFAST_BACKUP_PROXY
+      - NO_PROXY
+      - no_proxy
     volumes:
       # The parent of the mount, not the mount: a mount whose container was killed stays behind dead,
       # and a dead folder cannot be bound again. rshared: the mount shows on the host.

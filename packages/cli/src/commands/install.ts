@@ -34,7 +34,7 @@ export function addInstall(program: Command): void {
     .option('--token-file <path>', 'a new host joins with the token in this file')
     .addHelpText(
       'after',
-      '\ndocker run --rm -v /run/docker.sock:/run/docker.sock holdfast install\n\nVariables that begin with HOLDFAST_ are handed on to the container. HOLDFAST_DATA names the\ndata directory on the host, by an absolute path: give it again at each upgrade.',
+      '\ndocker run --rm -v /run/docker.sock:/run/docker.sock holdfast install\n\nNO_PROXY and variables that begin with HOLDFAST_ are handed on to the container. HOLDFAST_DATA\nnames the data directory on the host, by an absolute path: give it again at each upgrade.',
     )
     .action(async (options: InstallOptions, command: Command) => {
       const { output } = contextOf(command);

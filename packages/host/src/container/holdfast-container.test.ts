@@ -53,7 +53,7 @@ it('the plugin takes each setting that the compose file hands on', () => {
     new URL('../../../../docker/plugin/config.json', import.meta.url),
     'utf8',
   );
-  const settings = compose.match(/(?<=- )HOLDFAST_\w+/g);
+  const settings = compose.match(/(?<=- )(?:HOLDFAST_\w+|NO_PROXY|no_proxy)/g);
   expect(settings?.filter((name) => !plugin.includes(`"${name}"`))).toEqual([]);
 });
 
@@ -90,6 +90,11 @@ it('binds the data directory that is asked for, as docker/compose.yaml does', as
       HostConfig: { Binds: expect.arrayContaining(['/srv/data:/var/lib/holdfast']) },
     },
   ]);
+});
+
+it('hands on the exceptions from the proxy, but no proxy that Docker gives to all containers', async () => {
+  const [, made] = await madeBy({ NO_PROXY: 'a', no_proxy: 'b', HTTPS_PROXY: 'http://proxy' });
+  expect(made).toMatchObject({ Env: ['NO_PROXY=a', 'no_proxy=b'] });
 });
 
 it.each([startContainer, startPlugin])('%o refuses a relative data directory', async (start) => {

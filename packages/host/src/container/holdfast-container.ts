@@ -14,7 +14,7 @@ export const SOCKET_CONTAINER = 'holdfast-socket';
 const STOP_SECONDS = 90;
 
 /** Settings that are handed on from the environment of `holdfast install`. */
-const HANDED_ON = /^HOLDFAST_/;
+const HANDED_ON = /^(?:HOLDFAST_.*|NO_PROXY|no_proxy)$/;
 
 /** The bind of the engine's local volumes, where it usually keeps them. */
 const LOCAL_VOLUMES = '/var/lib/docker/volumes:/var/lib/docker/volumes:ro';
