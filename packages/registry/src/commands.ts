@@ -290,7 +290,7 @@ export type RegistryChange =
     }
   /** The job is due now. NOT_FOUND without a schedule. */
   | { readonly op: 'ask-job'; readonly job: JobName }
-  /** Forgets a repository and what opens it; what is in it stays. NOT_FOUND, EBUSY while volumes are backed up into it. */
+  /** Forgets a repository and what opens it; what is in it stays. NOT_FOUND, EBUSY while volumes are backed up into it or filled from it. */
   | { readonly op: 'remove-repository'; readonly name: string }
   /** CONFLICT when the peer that it `replaces` must not be replaced now. */
   | { readonly op: 'create-token'; readonly token: Omit<TokenRecord, 'revoked' | 'createdAt'> }

@@ -3,7 +3,7 @@ import { POLICY_TEXT_MAX, type RepositoryRecord, type RepositorySecrets } from '
 import { runsOf } from './backup-jobs.ts';
 import { type ChangeOf, REGISTRY_LIMITS, type RegistryResult } from './commands.ts';
 import { checkHostName, checkRepositoryName } from './names.ts';
-import type { RegistryRecords } from './records.ts';
+import type { RegistryRecords, StoredVolume } from './records.ts';
 import { changed, done, refuse } from './results.ts';
 
 /** Characters of a place, a region, a password, a credential; of an authority's certificates. */
@@ -65,22 +65,37 @@ export function removeRepository(
     ({ record }) => record.policy.backupRepository === name,
   );
   if (users.length > 0) {
-    const shown = users
-      .slice(0, USERS_SHOWN)
-      .map(({ record: { name: volume, state } }) =>
-        state === 'trashed' ? `${volume} in the trash` : volume,
-      );
-    const more = users.length > USERS_SHOWN ? ` and ${users.length - USERS_SHOWN} more` : '';
     const ofTrash = users.some(({ record }) => record.state === 'trashed')
       ? "; one in the trash needs 'holdfast trash restore NAME' first, or 'holdfast trash empty NAME' to delete it for good"
       : '';
     return refuse(
       'EBUSY',
-      `volumes are backed up into repository '${name}' by schedule: ${shown.join(', ')}${more}; see 'holdfast backup schedule rm'${ofTrash}`,
+      `volumes are backed up into repository '${name}' by schedule: ${namesOf(users)}; see 'holdfast backup schedule rm'${ofTrash}`,
     );
   }
+  // The process that fills a volume has what opens it. One that takes over has to ask.
+  const filled = [...records.volumes.values()].filter(
+    ({ record: { restore, state }, removal }) =>
+      restore?.state === 'restoring' &&
+      restore.source.repository === name &&
+      state !== 'trashed' &&
+      removal === undefined,
+  );
+  if (filled.length > 0)
+    return refuse(
+      'EBUSY',
+      `volumes are being restored from repository '${name}': ${namesOf(filled)}; wait for that, or remove them`,
+    );
   records.deleteRepository(name);
   return changed();
+}
+
+function namesOf(volumes: readonly StoredVolume[]): string {
+  const shown = volumes
+    .slice(0, USERS_SHOWN)
+    .map(({ record: { name, state } }) => (state === 'trashed' ? `${name} in the trash` : name));
+  const more = volumes.length > USERS_SHOWN ? ` and ${volumes.length - USERS_SHOWN} more` : '';
+  return `${shown.join(', ')}${more}`;
 }
 
 export function setUpkeep(

@@ -163,6 +163,23 @@ describe('a volume that is made from a backup', () => {
     expect(bench.create(SOURCE)).toMatchObject({ ok: true, answer: { changed: false } });
   });
 
+  const forget = { op: 'remove-repository', name: 'r' } as const;
+
+  it.each(['done', 'failed'] as const)('keeps its repository known until it is %s', (outcome) => {
+    const bench = new Bench().made();
+    expect(bench.try(forget)).toMatchObject(refused('EBUSY', /restored from repository 'r': n;/));
+    bench.claim('x');
+    expect(bench.try(forget)).toMatchObject(refused('EBUSY'));
+    bench.end('x', outcome);
+    expect(bench.try(forget)).toMatchObject({ ok: true });
+  });
+
+  it('does not keep its repository known once it is being removed', () => {
+    const bench = new Bench().made();
+    bench.do({ op: 'begin-remove', name: 'n', force: false });
+    expect(bench.try(forget)).toMatchObject({ ok: true });
+  });
+
   it('can be removed while it is filled, which the one who fills it hears of', () => {
     const bench = new Bench().made();
     bench.claim('x');
