@@ -288,6 +288,22 @@ describe('join', () => {
     rpc.close();
   });
 
+  it('keeps the number of a try whose answer was lost, through a refusal of the next', async () => {
+    const { registry, map } = cluster.peer('n1').core;
+    const execute = registry.execute.bind(registry);
+    const losing = vi.spyOn(registry, 'execute').mockImplementation(async (change, id) => {
+      const answer = await execute(change, id);
+      if (change.op === 'register-peer') throw new HoldfastError('NO_QUORUM');
+      return answer;
+    });
+    await expect(cluster.join('lost')).rejects.toMatchObject({ code: 'NO_QUORUM' });
+    losing.mockRestore();
+    const number = map.current?.peers.find(({ name }) => name === 'lost')?.number;
+    const { text } = await token('node', '2001-01-01T00:00:00.000Z');
+    await expect(cluster.join('lost', { token: text })).rejects.toThrow('expired');
+    expect(await cluster.join('lost')).toMatchObject({ number });
+  });
+
   it('with a certificate of another cluster gets nothing', async () => {
     const other = await TestCluster.begin();
     const stranger = (await readIdentity(other.data('n1')))!;

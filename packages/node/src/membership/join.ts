@@ -249,7 +249,7 @@ interface Joining {
 async function joinThrough(found: Found, joining: Joining): Promise<JoinResult> {
   const { dataDirectory, role, name, settings } = joining;
   const path = join(dataDirectory, DATA_NAMES.joining);
-  const { incarnation, key } = await remembered(path);
+  const { incarnation, key, isNew } = await remembered(path);
   const request = await renewalRequest(key);
   const facts = factsOf(name, settings, incarnation);
   const message: JoinRequest = {
@@ -259,7 +259,11 @@ async function joinThrough(found: Found, joining: Joining): Promise<JoinResult> 
     name,
     ...(role === 'node' ? { facts } : {}),
   };
-  const answer = await ask(found, message, path);
+  const answer = await ask(found, message).catch(async (error: unknown) => {
+    // A refusal says only that this try registered nothing. An earlier one may have.
+    if (isNew && isRefusal(error)) await rm(path, { force: true });
+    throw error;
+  });
   checkAnswer(answer, found);
   await saveMap(dataDirectory, answer.map);
   const identity: Identity = {
@@ -281,13 +285,15 @@ async function joinThrough(found: Found, joining: Joining): Promise<JoinResult> 
 }
 
 /** Key and incarnation of an earlier try, or new ones, kept before anyone hears of them. */
-async function remembered(path: string): Promise<{ incarnation: string; key: string }> {
+async function remembered(
+  path: string,
+): Promise<{ incarnation: string; key: string; isNew: boolean }> {
   const text = await readIfPresent(path);
   const parsed = text === undefined ? undefined : JOINING.safeParse(safeJson(text));
-  if (parsed?.success === true) return parsed.data;
+  if (parsed?.success === true) return { ...parsed.data, isNew: false };
   const made = { incarnation: randomBytes(16).toString('hex'), key: (await createRequest()).key };
   await writeDurably(path, `${JSON.stringify(made)}\n`, 0o600);
-  return made;
+  return { ...made, isNew: true };
 }
 
 function safeJson(text: string): unknown {
@@ -298,7 +304,7 @@ function safeJson(text: string): unknown {
   }
 }
 
-async function ask(found: Found, message: JoinRequest, joiningPath: string): Promise<JoinAnswer> {
+async function ask(found: Found, message: JoinRequest): Promise<JoinAnswer> {
   const client = new RpcClient({
     address: found.address,
     clusterId: found.clusterId,
@@ -306,10 +312,6 @@ async function ask(found: Found, message: JoinRequest, joiningPath: string): Pro
   });
   try {
     return await client.call<JoinAnswer>(RPC.join, message, { deadlineMs: ANSWER_MS_MAX });
-  } catch (error) {
-    // A refusal is final: nothing was registered, nothing needs to be repeated.
-    if (isRefusal(error)) await rm(joiningPath, { force: true });
-    throw error;
   } finally {
     client.close();
   }
