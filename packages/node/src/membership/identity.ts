@@ -210,6 +210,8 @@ export async function writeIdentity(dataDirectory: string, identity: Identity): 
     await writeDurably(join(staged, FILES.founding), sealedJson(founding));
   // That of another membership must never come back.
   await forgetIdentityCopy(dataDirectory);
+  // A new member has no twin.
+  await rm(join(dataDirectory, DATA_NAMES.twin), { force: true });
   await rename(staged, join(dataDirectory, DATA_NAMES.identity));
   await syncDirectory(dataDirectory);
 }

@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { cp, rm } from 'node:fs/promises';
+import { cp, readdir, rm } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { MAP, RPC, RpcServer } from '@holdfast/rpc';
@@ -56,6 +56,17 @@ describe('a copy of a data directory', () => {
 
     await rm(join(cluster.data('copy'), DATA_NAMES.twin));
     expect((await startCopy()).name).toBe('n1');
+  });
+
+  it('starts as a new peer, also when its note was not removed with its data', async () => {
+    const port = await copyOnlyPeer();
+    await expect(startCopy()).rejects.toMatchObject(refusal(port));
+    const left: readonly string[] = [DATA_NAMES.version, DATA_NAMES.twin];
+    for (const name of await readdir(cluster.data('copy')))
+      if (!left.includes(name)) await rm(join(cluster.data('copy'), name), { recursive: true });
+
+    await cluster.join('copy');
+    expect((await cluster.start('copy')).name).toBe('copy');
   });
 
   it('does not start when the original has moved since', async () => {
