@@ -4,10 +4,11 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { MAP, RPC, RpcServer } from '@holdfast/rpc';
 import { freePorts } from '@holdfast/rpc/testing/free-ports';
-import { shapeOf } from '@holdfast/wire/shape';
+import { nothing, shapeOf } from '@holdfast/wire/shape';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { eventually, LOOPBACK, TestCluster } from '../testing/peers.ts';
 import { DATA_NAMES } from './data-directory.ts';
+import { refuseTwin } from './twin-guard.ts';
 
 describe('a copy of a data directory', () => {
   let cluster: TestCluster;
@@ -100,6 +101,28 @@ describe('a copy of a data directory', () => {
     await once(silent.listen(port, LOOPBACK), 'listening');
     onTestFinished(() => void silent.close());
     expect((await startCopy()).name).toBe('n1');
+  });
+
+  it('starts when a peer that it asks answers with something that is no address', async () => {
+    await cluster.join('n2');
+    const { identity, ports } = (await cluster.start('n2')).core;
+    await cluster.stop('n2');
+    const witness = new RpcServer({
+      ...identity,
+      isRevoked: () => false,
+      host: LOOPBACK,
+      port: ports.grpc,
+    });
+    const answers = [null, '', 5, 'two\nlines:1'];
+    witness.handle(RPC.twin, ['node'], nothing, async () => ({ address: answers.pop() }));
+    await witness.listen();
+    onTestFinished(() => witness.cut());
+    const { config, identity: own, log } = cluster.peer('n1').core;
+    await cluster.stop('n1');
+    const seeds = [{ host: LOOPBACK, port: ports.grpc }];
+    for (let left = answers.length; left > 0; left--)
+      await refuseTwin({ ...config, seeds }, own, log);
+    expect(answers).toEqual([]);
   });
 
   it('takes a refusal by the original for a sign of life', async () => {

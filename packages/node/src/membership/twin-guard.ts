@@ -5,7 +5,14 @@
 import { join } from 'node:path';
 import { readIfPresent, writeDurably } from '@holdfast/durable';
 import { HoldfastError, membersOf, type PeerNumber, SYSTEM_SHARD } from '@holdfast/protocol';
-import { joinAddress, Peers, RPC, type RpcServer, type TwinAnswer } from '@holdfast/rpc';
+import {
+  joinAddress,
+  Peers,
+  RPC,
+  type RpcServer,
+  splitAddress,
+  type TwinAnswer,
+} from '@holdfast/rpc';
 import { nothing } from '@holdfast/wire/shape';
 import type { Log } from '../process/log.ts';
 import type { AddressBook } from './address-book.ts';
@@ -99,7 +106,11 @@ async function lookAt(
 async function askWitness(peers: Peers, witness: string): Promise<string | undefined> {
   const client = peers.at(witness);
   try {
-    return (await client.call<TwinAnswer>(RPC.twin, {}, { deadlineMs: WITNESS_MS_MAX })).address;
+    const { address } = await client.call<TwinAnswer>(RPC.twin, {}, { deadlineMs: WITNESS_MS_MAX });
+    if (address === undefined) return undefined;
+    // Throws for what is no address. A refusal lasts, so it must not rest on an answer that is not understood.
+    const { host, port } = splitAddress(address);
+    return joinAddress(host, port);
   } catch {
     // A peer has to start while all others are away.
     return undefined;
