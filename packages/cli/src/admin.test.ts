@@ -39,6 +39,20 @@ it.each([
   expect(await outcome).toMatch(said);
 });
 
+it('says why a peer was refused beside its twin, and does not wait for it', async () => {
+  const dataDirectory = mkdtempSync(join(tmpdir(), 'holdfast-admin-'));
+  onTestFinished(() => rmSync(dataDirectory, { recursive: true }));
+  mkdirSync(join(dataDirectory, 'identity'));
+  writeFileSync(join(dataDirectory, 'identity', 'identity.json'), '');
+  writeFileSync(join(dataDirectory, 'TWIN'), '10.0.0.3:7400\n');
+  for (const call of [callAdmin, callStartingAdmin]) {
+    await expect(call({ dataDirectory }, 'GET', '/v1/status')).rejects.toMatchObject({
+      code: 'UNREACHABLE',
+      message: expect.stringMatching(/another process ran as .* at 10.0.0.3:7400 .*TWIN exists/),
+    });
+  }
+});
+
 it('does not take the end of an IPv6 address for a port', async () => {
   const target = { dataDirectory: '/nonexistent', host: 'fd00::1' };
   await expect(callAdmin(target, 'GET', '/v1/status')).rejects.toThrow(/IPv6 host in brackets/);

@@ -83,12 +83,24 @@ export async function callStartingAdmin<T>(
   }
 }
 
-/** A host that has lost its disk must not be told to begin a new cluster. */
+/** A host that has lost its disk must not be told to begin a new cluster, nor a refused clone to wait for its peer. */
 async function explain(error: unknown, { dataDirectory, host }: AdminTarget): Promise<never> {
-  if (!(error instanceof NoPeer) || host !== undefined || isMember(dataDirectory)) throw error;
+  if (!(error instanceof NoPeer) || host !== undefined) throw error;
+  if (isMember(dataDirectory)) throw (await refusalBesideTwin(dataDirectory)) ?? error;
   return refuseStranger(dataDirectory).catch(({ message }: Error) => {
     throw new NoPeer('UNREACHABLE', message, { cause: error });
   });
+}
+
+/** What the note says that a peer leaves when it is refused, see docs/decisions/0027-twins.md. Undefined without one. */
+async function refusalBesideTwin(dataDirectory: string): Promise<HoldfastError | undefined> {
+  const note = join(dataDirectory, 'TWIN');
+  const address = await readFile(note, 'utf8').catch(() => undefined);
+  if (address === undefined) return undefined;
+  return new HoldfastError(
+    'UNREACHABLE',
+    `another process ran as this host's peer at ${address.trim()} when it started, as on a cloned host; it does not start while ${note} exists; if this is the copy, stop Holdfast here; read 'Never use an old copy of a data directory' in docs/operating.md`,
+  );
 }
 
 async function send(
