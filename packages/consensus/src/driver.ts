@@ -63,6 +63,8 @@ export interface DriverOptions {
   readonly random?: () => number;
   /** A shard is being handed over, because the disk here is an election timeout behind those of a majority. */
   readonly onSlowDisk?: (shard: ShardId, to: PeerNumber) => void;
+  /** Whether this peer should rather not lead: see GroupOptions.isReluctant. Never. */
+  readonly isReluctant?: () => boolean;
   /** The whole state of a shard begins to come in. */
   readonly onState?: (shard: ShardId, from: PeerNumber) => void;
   /** The timer of the ticks has fired, however late. */
@@ -136,6 +138,7 @@ export class ConsensusDriver implements ShardHost {
       proposalsMax: 4096,
       waitMs: LIMITS.operationWaitMs,
       observer: NO_OBSERVER,
+      isReluctant: () => false,
       isLeaving: () => false,
       needsFullFollower: () => false,
       ...options,
@@ -329,6 +332,7 @@ export class ConsensusDriver implements ShardHost {
         for (const listener of this.#listeners) listener(change);
       },
       isLeaving,
+      isReluctant: this.#options.isReluctant,
       needsFullFollower: this.#options.needsFullFollower,
       onSlowDisk: this.#options.onSlowDisk,
       wake: () => this.#wake(replica),

@@ -25,6 +25,8 @@ export interface ReplicaOptions {
   readonly send: (message: Message) => void;
   readonly sendState: (message: InstallSnapshot) => void;
   readonly onLeader: (change: LeaderChange) => void;
+  /** See DriverOptions.isReluctant. */
+  readonly isReluctant: () => boolean;
   /** See DriverOptions.isLeaving. */
   readonly isLeaving: (shard: ShardId) => boolean;
   /** See DriverOptions.needsFullFollower. */

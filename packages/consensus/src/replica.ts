@@ -67,6 +67,7 @@ export class ShardReplica {
       heartbeatTicks: options.heartbeatTicks,
       firstTick: options.firstTick,
       random,
+      isReluctant: options.isReluctant,
       leaseReads,
       limits: {
         entryBytesMax: Math.min(8 * 1024 * 1024, wal.entryBytesMax),

@@ -54,6 +54,11 @@ export interface GroupOptions {
   readonly firstTick?: number | undefined;
   /** Uniform in [0, 1). The group has no random source of its own. */
   readonly random: () => number;
+  /**
+   * While true, this replica waits twice as long before it campaigns, so that others come first. It votes as ever, and
+   * is elected when no other can be. Default: never.
+   */
+  readonly isReluctant?: (() => boolean) | undefined;
   readonly limits?: Partial<GroupLimits> | undefined;
   /**
    * Answer reads from the leader's lease where it holds. It needs clocks that run at the same speed

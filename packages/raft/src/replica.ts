@@ -16,6 +16,8 @@ import type { Entry, HardState, SnapshotMeta } from './storage.ts';
 
 /** Election timeouts that a replica without a state leaves to those that have one. */
 const STATELESS_PATIENCE = 4;
+/** The same for a reluctant one: its shortest wait is then longer than the longest of the others. */
+const RELUCTANT_PATIENCE = 2;
 
 /** A leadership transfer under way at the leader. */
 export interface LeaderTransfer {
@@ -31,6 +33,7 @@ export class Replica {
   readonly log: RaftLog;
   readonly memberships: MembershipHistory;
   readonly #random: () => number;
+  readonly #isReluctant: () => boolean;
 
   term: Term;
   vote: ReplicaId;
@@ -86,6 +89,7 @@ export class Replica {
     this.now = options.firstTick ?? 0;
     this.settings = settingsOf(options);
     this.#random = options.random;
+    this.#isReluctant = options.isReluctant ?? (() => false);
     checkRecovered(options);
     this.durable = { term: hardState?.term ?? 0, vote: hardState?.vote ?? 0 };
     ({ term: this.term, vote: this.vote } = this.durable);
@@ -227,7 +231,8 @@ export class Replica {
 
   /** Ticks without a leader after which this replica campaigns. */
   get patience(): number {
-    return this.electionTimeout * (this.isStateLost ? STATELESS_PATIENCE : 1);
+    if (this.isStateLost) return this.electionTimeout * STATELESS_PATIENCE;
+    return this.electionTimeout * (this.#isReluctant() ? RELUCTANT_PATIENCE : 1);
   }
 
   /** A snapshot replaces log and memberships. */
