@@ -36,7 +36,7 @@ describe('a host that was cut off', () => {
     network = await FarNetwork.make([port, port + 1]);
     const far = [2, 3].map((index) => {
       const mount = new LocalPeer(cluster.root, index, { port, discovery: false, dataDirectory });
-      mount.mountThrough = network.command;
+      mount.through = network.command;
       return mount;
     });
     mounts = [peer, ...far] as unknown as typeof mounts;

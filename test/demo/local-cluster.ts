@@ -55,8 +55,8 @@ export class LocalPeer {
   readonly dataDirectory: string;
   readonly mountPath: string;
   readonly port: number;
-  /** Put before the command that mounts, to run it in another network for example. */
-  mountThrough: readonly string[] = [];
+  /** Put before each of its commands, to run them in another network for example. */
+  through: readonly string[] = [];
   readonly #logPath: string;
   readonly #discovery: boolean;
   readonly #detached: boolean;
@@ -84,7 +84,7 @@ export class LocalPeer {
   /** Runs a holdfast command on this peer; resolves with its standard output. */
   async holdfast(...args: readonly string[]): Promise<string> {
     try {
-      const { stdout } = await run(LAUNCHER, ['--data', this.dataDirectory, ...args]);
+      const { stdout } = await run(...this.#commandLine(args));
       return stdout;
     } catch (error) {
       const { stderr } = error as { stderr?: string };
@@ -119,7 +119,7 @@ export class LocalPeer {
   /** Starts keeper and mount daemon, with options of its own; resolves when the namespace shows. */
   async startMount(...options: readonly string[]): Promise<void> {
     const args = ['mount', this.mountPath, '--foreground', ...options];
-    const child = this.#spawn('mount', args, {}, this.mountThrough);
+    const child = this.#spawn('mount', args);
     this.#mount = child;
     await until(`the mount of ${this.name}`, () => {
       if (child.exitCode !== null)
@@ -220,14 +220,13 @@ export class LocalPeer {
     return existsSync(path) ? readFileSync(path, 'utf8').split('\n').slice(-30).join('\n') : '';
   }
 
-  #spawn(
-    part: string,
-    args: readonly string[],
-    environment = {},
-    through: readonly string[] = [],
-  ): ChildProcess {
-    const [command = '', ...rest] = [...through, LAUNCHER, '--data', this.dataDirectory, ...args];
-    const child = spawn(command, rest, {
+  #commandLine(args: readonly string[]): [string, string[]] {
+    const [command, ...rest] = [...this.through, LAUNCHER, '--data', this.dataDirectory];
+    return [command, [...rest, ...args]];
+  }
+
+  #spawn(part: string, args: readonly string[], environment = {}): ChildProcess {
+    const child = spawn(...this.#commandLine(args), {
       stdio: ['ignore', 'pipe', 'pipe'],
       detached: this.#detached,
       env: { ...process.env, ...environment },
