@@ -24,6 +24,7 @@ describe('the leader of the system shard', () => {
       groups: { reconcile: async () => {} },
       leadership: {
         askFollowers: async () => {},
+        leaveUnreachablePeer: async () => {},
         leaveFullDisk: async () => {},
         spread: async () => {},
       },
@@ -66,7 +67,11 @@ describe('the leader of the system shard', () => {
       map: { current: map },
       liveness: new Liveness(limits as LivenessOptions),
       groups: { reconcile: async () => {} },
-      leadership: { askFollowers: async () => {}, leaveFullDisk: async () => {} },
+      leadership: {
+        askFollowers: async () => {},
+        leaveUnreachablePeer: async () => {},
+        leaveFullDisk: async () => {},
+      },
       log: { debug: () => {}, info: () => {}, warn: () => {} },
     } as unknown as ControllerOptions);
     controller.start();
@@ -90,7 +95,11 @@ it('a leader that was deposed and elected again within a round gives all a whole
     host: { status: () => ({ term }) },
     liveness: new Liveness(limits as LivenessOptions),
     groups: { reconcile: async () => {} },
-    leadership: { askFollowers: async () => {}, leaveFullDisk: async () => {} },
+    leadership: {
+      askFollowers: async () => {},
+      leaveUnreachablePeer: async () => {},
+      leaveFullDisk: async () => {},
+    },
     log: { info: () => {}, warn: () => {} },
   } as unknown as ControllerOptions);
   controller.start();

@@ -73,6 +73,7 @@ export class Controller {
     await groups.reconcile();
     // Not waited for: one of them may be silent.
     void leadership.askFollowers(performance.now());
+    await leadership.leaveUnreachablePeer();
     await leadership.leaveFullDisk();
     if (round % SPREAD_ROUNDS === 0) await leadership.spread();
     const { isLeader } = registry;

@@ -46,6 +46,7 @@ import { StateGuard } from './shards/state-guard.ts';
 import { SystemShard } from './shards/system-shard.ts';
 import { takeIntents } from './shards/take-intents.ts';
 import { VolumeShards } from './shards/volume-shards.ts';
+import { reaches } from './status/call-backs.ts';
 import { ask } from './status/peer-answer.ts';
 import { VolumeSnapshots } from './volumes/snapshots.ts';
 import { VolumeLifecycle } from './volumes/volumes.ts';
@@ -335,6 +336,7 @@ async function openConsensus(
     onTick: () => holder.leadership?.standstills.tick(),
     onSlowDisk: (shard, to) => holder.leadership?.leavesSlowDisk(shard, to),
     onState: (shard, from) => log.info({ event: 'shard.receives-state', shard, from }),
+    isReluctant: () => holder.leadership?.reach.isUnreachable ?? false,
     isLeaving: (shard) => holder.leadership?.isLeaving(shard) ?? false,
     needsFullFollower: (shard) => holder.leadership?.needsFullFollower(shard) ?? false,
   });
@@ -347,12 +349,13 @@ async function openConsensus(
 
 function leadershipOf(
   { config, identity, log }: CoreInput,
-  { wal, host, map, peers }: Pick<Core, 'wal' | 'host' | 'map' | 'peers'>,
+  { wal, host, map, peers, book }: Pick<Core, 'wal' | 'host' | 'map' | 'peers' | 'book'>,
 ): Pick<Core, 'leadership' | 'leaderRoom'> {
   const statePath = join(config.dataDirectory, DATA_NAMES.state);
   const roomHere = async (): Promise<LeaderRoom> => ({
     ...(await leaderRoom(wal, statePath)),
     isSlow: leadership.isSlow,
+    isUnreachable: leadership.reach.isUnreachable,
     unready: host.shards().filter((shard) => !host.mayLead(shard)),
   });
   const leadership: Leadership = new Leadership({
@@ -362,6 +365,7 @@ function leadershipOf(
     isDraining: () => map.peer(identity.number)?.state === 'draining',
     roomHere,
     roomAt: async (peer) => (await ask({ peers }, peer, { isBrief: true }))?.leaderRoom,
+    reaches: async (peer) => (await reaches({ book, peers }, peer)) === true,
     log,
   });
   return { leadership, leaderRoom: roomHere };

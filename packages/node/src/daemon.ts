@@ -55,6 +55,7 @@ import { Teardown } from './process/teardown.ts';
 import { ChunkPeers, chunkPeersOf } from './repair/peers.ts';
 import { openChunks } from './repair/start.ts';
 import { AbsentDataWatch } from './status/absent-data-watch.ts';
+import { serveCallBacks, watchOwnReach } from './status/call-backs.ts';
 import { observePeer } from './status/metrics.ts';
 import {
   answerHere,
@@ -241,6 +242,7 @@ async function serve(core: Core): Promise<(tls: TlsMaterial) => void> {
   const rooms: AdminOperations['rooms'] = async () => roomsOf(await peerSpaces(core, source));
   const trash = new TrashKeeper({ ...core, now: Date.now, rooms });
   serveShards(rpc, core.shardCalls, (how) => answerHere(core, source, how));
+  serveCallBacks(rpc, core);
   serveRegistry(wire, { registry, map, volumes, snapshots: core.snapshots, jobs, status });
   await rpc.listen();
   teardown.add('grpc', () => rpc.close());
@@ -250,6 +252,7 @@ async function serve(core: Core): Promise<(tls: TlsMaterial) => void> {
   repair.start();
   const discovery = beginDiscovery(core);
   heartbeat = beginHeartbeat(core, { liveness, discovery, store });
+  void watchOwnReach(core, core.leadership.reach);
   const controller = new Controller({ ...core, liveness });
   controller.start();
   teardown.add('controller', () => controller.close());

@@ -21,6 +21,7 @@ export const RPC = {
   twin: '/holdfast.v1.Membership/Twin',
   view: '/holdfast.v1.Membership/View',
   execute: '/holdfast.v1.Membership/Execute',
+  callBack: '/holdfast.v1.Membership/CallBack',
   run: '/holdfast.v1.Shards/Run',
   look: '/holdfast.v1.Shards/Look',
   replica: '/holdfast.v1.Shards/Replica',

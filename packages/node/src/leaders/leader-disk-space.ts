@@ -11,6 +11,8 @@ export interface LeaderRoom {
   readonly freeBytes: number;
   /** It has lately stood still, or given a shard away because it writes too slowly. */
   readonly isSlow?: boolean;
+  /** Other peers cannot connect to it: see OwnReach. */
+  readonly isUnreachable?: boolean;
   /** The shards that it could not serve at once: see ShardHost.mayLead. */
   readonly unready?: readonly ShardId[];
 }

@@ -1,10 +1,11 @@
-/** Chooses which voter leads a shard: leaders are spread over the peers, and leave one whose disk is full. */
+/** Chooses which voter leads a shard: leaders are spread over the peers, and leave one that is full or cannot be reached. */
 
 import type { ShardHost } from '@holdfast/consensus';
 import type { PeerNumber, ShardId } from '@holdfast/protocol';
 import type { Log } from '../process/log.ts';
 import { BEHIND_ROOM_BYTES } from '../shards/disk-room.ts';
 import type { LeaderRoom } from './leader-disk-space.ts';
+import { OwnReach } from './own-reach.ts';
 import { Standstills } from './standstills.ts';
 
 /** Bytes free, beside the reserve, on a peer that is given a shard for balance: below, chunks may soon take the rest. */
@@ -31,12 +32,15 @@ export interface LeadershipOptions {
   readonly roomHere: () => Promise<LeaderRoom>;
   /** Undefined when the peer does not say. */
   readonly roomAt: (peer: PeerNumber) => Promise<LeaderRoom | undefined>;
+  /** Whether this peer can connect to another as a mount would. */
+  readonly reaches: (peer: PeerNumber) => Promise<boolean>;
   readonly log: Log;
 }
 
 /** Hands over what this peer leads. */
 export class Leadership {
   readonly standstills: Standstills;
+  readonly reach = new OwnReach();
   readonly #options: LeadershipOptions;
   /** Shards led here though the disk is full, since no other voter has room. */
   readonly #stuck = new Set<ShardId>();
@@ -84,7 +88,8 @@ export class Leadership {
 
   /** A try with a peer that is not ready stops the shard's changes for a second. */
   #isReady(shard: ShardId, peer: PeerNumber, room: LeaderRoom | undefined): boolean {
-    if (room === undefined || room.unready?.includes(shard) === true) return false;
+    if (room === undefined || room.isUnreachable === true) return false;
+    if (room.unready?.includes(shard) === true) return false;
     return !this.#options.host.behind(shard).includes(peer);
   }
 
@@ -105,13 +110,37 @@ export class Leadership {
       );
       if (idle.length === 0 || this.#hasMemberBehind(shard)) continue;
       const rooms = await this.#roomsOf(new Set(idle));
-      const to = idle.find((peer) => rooms.get(peer)?.isSlow !== true);
+      const to = idle.find((peer) => !isLeftOut(rooms.get(peer)));
       if (to === undefined) continue;
       const room = rooms.get(to);
       if (!this.#isFit(shard, to, room)) continue;
       if (!isShort && !hasSpare(room)) continue;
       await this.#transfer(shard, to);
       return;
+    }
+  }
+
+  /**
+   * Hands over all that is led here while others cannot reach this peer, to voters that can be reached. One that is slow or
+   * full is still better, and does not hand it back. Without such a voter a shard stays.
+   */
+  async leaveUnreachablePeer(): Promise<void> {
+    if (!this.reach.isUnreachable) return;
+    const { host, reaches, log } = this.#options;
+    const led = this.#led();
+    // Also those that are down: their signs of life may have been meant for this peer.
+    const voters = new Set(led.flatMap((shard) => this.#voters(shard)));
+    const asked = [...voters].map(async (peer) => ((await reaches(peer)) ? [peer] : []));
+    const rooms = await this.#roomsOf(new Set((await Promise.all(asked)).flat()));
+    for (const shard of led) {
+      const ready = this.#voters(shard)
+        .filter((peer) => this.#isReady(shard, peer, rooms.get(peer)))
+        .sort((a, b) => rankOf(rooms.get(a)) - rankOf(rooms.get(b)));
+      for (const to of ready) {
+        if (!host.isLeader(shard)) break;
+        log.warn({ event: 'shard.leaves-unreachable-peer', shard, to });
+        await this.#transfer(shard, to);
+      }
     }
   }
 
@@ -216,7 +245,9 @@ export class Leadership {
     for (const shard of led) {
       const others = this.#others(shard);
       const roomy = others
-        .filter((peer) => rooms.get(peer)?.isFull === false)
+        .filter(
+          (peer) => rooms.get(peer)?.isFull === false && rooms.get(peer)?.isUnreachable !== true,
+        )
         .sort((a, b) => rankOf(rooms.get(a)) - rankOf(rooms.get(b)));
       const to = roomy.find((peer) => this.#isReady(shard, peer, rooms.get(peer))) ?? roomy[0];
       const isKnown = others.every((peer) => rooms.get(peer) !== undefined);
@@ -249,10 +280,15 @@ export class Leadership {
 
   /** The other voters of a shard that are up; those that lead least first. */
   #others(shard: ShardId): PeerNumber[] {
-    const { host, self, isUp } = this.#options;
+    return this.#voters(shard).filter((member) => this.#options.isUp(member));
+  }
+
+  /** The same, up or not. */
+  #voters(shard: ShardId): PeerNumber[] {
+    const { host, self } = this.#options;
     const voters = (host.status(shard)?.membership.voters ?? []) as readonly PeerNumber[];
     return voters
-      .filter((member) => member !== self && isUp(member))
+      .filter((member) => member !== self)
       .sort((a, b) => this.#leads(a) - this.#leads(b) || a - b);
   }
 
@@ -260,6 +296,11 @@ export class Leadership {
     const { host } = this.#options;
     return host.shards().filter((shard) => host.leaderOf(shard) === member).length;
   }
+}
+
+/** Whether a peer is passed over when leaders are spread. */
+function isLeftOut(room: LeaderRoom | undefined): boolean {
+  return room?.isSlow === true || room?.isUnreachable === true;
 }
 
 function hasSpare(room: LeaderRoom | undefined): boolean {

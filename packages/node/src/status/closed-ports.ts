@@ -18,16 +18,15 @@ export interface ClosedPort {
 /** Tries the address that mounts use, of all these peers at once. Takes 1.5 s at most. */
 export async function findClosedPorts(peers: readonly PeerRecord[]): Promise<ClosedPort[]> {
   const found = peers.map(async (peer) => {
-    // An address that is none is as bad as a closed port.
-    const why = await knock(peer.wireAddress).catch(String);
+    const why = await knock(peer.wireAddress);
     return why === undefined ? [] : [{ peer, why }];
   });
   return (await Promise.all(found)).flat();
 }
 
-/** Undefined when the connection is taken, which a kernel does however busy the peer is. */
-function knock(address: string): Promise<string | undefined> {
-  return new Promise((resolve) => {
+/** Why no connection to host:port is taken. Undefined when it is, which a kernel does however busy the peer is. Never throws. */
+export function knock(address: string): Promise<string | undefined> {
+  return new Promise<string | undefined>((resolve) => {
     const socket = connect({ ...splitAddress(address), lookup: lookUpPeer });
     let ticks = 0;
     const timer = setInterval(() => {
@@ -40,7 +39,7 @@ function knock(address: string): Promise<string | undefined> {
     };
     socket.once('connect', () => end());
     socket.on('error', (error: NodeJS.ErrnoException) => end(error.code ?? error.message));
-  });
+  }).catch(String); // an address that is none is as bad as a closed port
 }
 
 /** What the status says of it. */

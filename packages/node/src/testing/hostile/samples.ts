@@ -180,6 +180,7 @@ export function controlSamples(volume: number): readonly Sample[] {
     { method: RPC.twin, header: {} },
     { method: RPC.view, header: { view: 'volume', name: VOLUME } },
     { method: RPC.execute, header: { command: registryCommand({ op: 'revoke-token', id: 'i' }) } },
+    { method: RPC.callBack, header: {} },
     { method: RPC.run, header: { ...at, operation: { op: 'create-snapshot', name: 's' } } },
     { method: RPC.look, header: { ...at, view: { view: 'attributes', ino: 1 } } },
     { method: RPC.shards, header: {} },

@@ -1,0 +1,121 @@
+// @module-tag long
+/** A peer that reaches the others, but that they cannot reach. Each host has a network of its own. */
+import { mkdtempSync, readFileSync } from 'node:fs';
+import { readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { LocalCluster, LocalPeer, until } from '../demo/local-cluster.ts';
+import { RoutedNetwork } from './routed-network.ts';
+
+const PORT = 7400;
+const SHARDS = [0, 1, 2];
+
+/** Three peers with mounts, each of which leads a shard; and a volume in each volume shard. */
+async function start(): Promise<{ cluster: LocalCluster; network: RoutedNetwork }> {
+  const network = await RoutedNetwork.make(3);
+  const cluster = new LocalCluster(mkdtempSync('/var/tmp/holdfast-'), { peers: 3 });
+  onTestFinished(() => cluster.close().finally(() => network.close()));
+  for (const host of [1, 2, 3]) {
+    const peer = new LocalPeer(cluster.root, host, { port: PORT, discovery: false });
+    peer.through = network.commandOf(host);
+    cluster.peers.push(peer);
+    const place = ['--name', peer.name, '--address', network.addressOf(host)];
+    if (host === 1) {
+      const made = await peer.holdfast('--json', 'init', ...place);
+      cluster.token = (JSON.parse(made) as { tokens: { node: string } }).tokens.node;
+    } else await peer.holdfast('join', cluster.token, '--peer', network.addressOf(1), ...place);
+    peer.startNode();
+    await until(`peer ${peer.name}`, () => hasLogged(cluster, peer, 'peer.started'));
+  }
+  await cluster.untilThreeMembers();
+  await cluster.untilSettled();
+  await Promise.all(cluster.peers.map((peer) => peer.startMount()));
+  for (const name of ['v', 'w']) await cluster.volume(name);
+  await untilSpread(cluster);
+  return { cluster, network };
+}
+
+function hasLogged(cluster: LocalCluster, { name }: LocalPeer, event: string): boolean {
+  const log = readFileSync(join(cluster.root, name, 'node.log'), { encoding: 'utf8', flag: 'a+' });
+  return log.includes(`"${event}"`);
+}
+
+/** The leader of each shard as a peer knows it, by number; 0 for none. */
+function leadersAt(peer: LocalPeer): Promise<number[]> {
+  return Promise.all(SHARDS.map((shard) => peer.metric(`holdfast_shard_leader{shard="${shard}"}`)));
+}
+
+function untilSpread(cluster: LocalCluster): Promise<void> {
+  return until('a shard for each peer', async () => {
+    return (await leadersAt(cluster.peer(0))).toSorted((a, b) => a - b).join() === '1,2,3';
+  });
+}
+
+function untilLedByOthers(witness: LocalPeer, number: number): Promise<void> {
+  return until(`leaders other than peer ${number}`, async () =>
+    (await leadersAt(witness)).every((leader) => leader !== 0 && leader !== number),
+  );
+}
+
+/** A command works, and what one host writes into each volume the other reads. */
+async function expectWork(one: LocalPeer, other: LocalPeer, name: string): Promise<void> {
+  await one.holdfast('volume', 'create', name);
+  const bytes = Buffer.alloc(2 ** 20, name);
+  for (const volume of ['v', 'w', name]) {
+    await writeFile(join(one.mountPath, volume, name), bytes, { flush: true });
+    expect((await readFile(join(other.mountPath, volume, name))).equals(bytes)).toBe(true);
+  }
+}
+
+function split(cluster: LocalCluster, number: number): [LocalPeer, LocalPeer, LocalPeer] {
+  const peer = cluster.peer(number - 1);
+  return [peer, ...cluster.peers.filter((one) => one !== peer)] as ReturnType<typeof split>;
+}
+
+it('a leader behind a firewall hands over, and leads again when the firewall is open', async () => {
+  const { cluster, network } = await start();
+  const [number = 0] = await leadersAt(cluster.peer(0));
+  const [walled, one, other] = split(cluster, number);
+  const ports = `to ${network.addressOf(number)} ipproto tcp dport`;
+  // Raft goes on undisturbed, so there is no election that the peer might lose.
+  const openSecond = await network.drop(`${ports} ${PORT + 1}`);
+  await untilLedByOthers(one, number);
+  await expectWork(one, other, 'second-port');
+
+  const openFirst = await network.drop(`${ports} ${PORT}`);
+  await untilLedByOthers(one, number);
+  await expectWork(other, one, 'both-ports');
+  await expectWork(walled, one, 'from-behind');
+  expect(await leadersAt(one)).not.toContain(number);
+
+  await Promise.all([openFirst(), openSecond()]);
+  await untilSpread(cluster);
+  expect(hasLogged(cluster, walled, 'peer.reachable')).toBe(true);
+  for (const peer of [one, other]) expect(hasLogged(cluster, peer, 'peer.unreachable')).toBe(false);
+});
+
+it.each([
+  ['nobody', '10.78.9.9'],
+  ['another peer', '10.78.2.2'],
+])('a leader of all shards that has the address of %s hands them over', async (_, address) => {
+  const { cluster } = await start();
+  const [wrong, one, other] = split(cluster, 1);
+  // Only the first peer has the whole log, and so wins each election.
+  await one.stopNode();
+  await expectWork(wrong, other, 'before');
+  await other.stopNode();
+  await wrong.stopNode();
+  wrong.startNode({ HOLDFAST_ADDRESS: address });
+  one.startNode();
+  await until('the first peer leads all', async () => {
+    return (await leadersAt(wrong).catch(() => [])).join() === '1,1,1';
+  });
+  other.startNode();
+
+  await untilLedByOthers(wrong, 1);
+  await until('all peers up', async () => {
+    return (await wrong.status()).nodes.every(({ state }) => state === 'up');
+  });
+  await expectWork(one, other, 'after');
+  expect(await leadersAt(one)).not.toContain(1);
+});
