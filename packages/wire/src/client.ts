@@ -4,7 +4,7 @@ import { networkInterfaces } from 'node:os';
 import { connect, type TLSSocket } from 'node:tls';
 import { HoldfastError, type PeerNumber } from '@holdfast/protocol';
 import { WireConnection } from './connection.ts';
-import { lookUpPeer } from './host-names.ts';
+import { hostAndPortOf, lookUpPeer } from './host-names.ts';
 import { peerIdentity, type TlsMaterial } from './identity.ts';
 import { WIRE_LIMITS } from './limits.ts';
 import { connectLocally, type LocalSocket } from './local-socket.ts';
@@ -154,9 +154,7 @@ export class WireClient {
       if (socket !== undefined)
         return new WireConnection({ socket, peer: local.peer, ...(onNotice && { onNotice }) });
     }
-    const colon = address.lastIndexOf(':');
-    const host = address.slice(0, colon).replace(/^\[(.*)\]$/, '$1');
-    const port = Number(address.slice(colon + 1));
+    const { host, port } = hostAndPortOf(address);
     // Not the loopback without need: with --bind, any user may listen there and hold up each connection.
     if (isOnThisHost !== true || host === LOOPBACK || isOnInterface(host))
       return this.#connectByTls(host, port);
@@ -228,6 +226,7 @@ export class WireClient {
   }
 }
 
+/** False for a name. Unlike `isOwnAddress` of rpc, it waits for no DNS: this is asked before each connection. */
 function isOnInterface(host: string): boolean {
   try {
     return Object.values(networkInterfaces()).some((all) => all?.some((it) => it.address === host));

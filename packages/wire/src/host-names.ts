@@ -43,3 +43,10 @@ export const lookUpPeer: LookupFunction = (name, { all }, done) => {
     (error: Error) => done(error, []),
   );
 };
+
+/** Takes apart host:port as the cluster map has it, an IPv6 host in brackets. Checks nothing. */
+export function hostAndPortOf(address: string): { host: string; port: number } {
+  const colon = address.lastIndexOf(':');
+  const host = address.slice(0, colon).replace(/^\[(.*)\]$/, '$1');
+  return { host, port: Number(address.slice(colon + 1)) };
+}

@@ -1,7 +1,6 @@
 /** Finds out why the cluster cannot decide anything: which hosts do not answer. */
-import { connect } from 'node:net';
 import { type ClusterMap, type PeerNumber, SYSTEM_SHARD } from '@holdfast/protocol';
-import { lookUpPeer } from '@holdfast/wire';
+import { knock } from '@holdfast/wire';
 
 /** A peer that runs answers within so many ticks. They are counted, since this process itself may stand still. */
 const ANSWER_TICKS = 12;
@@ -50,11 +49,15 @@ export async function missingPeers(
   const silent = (): PeerNumber[] => members.filter((peer) => !answered.has(peer));
   const listening = new Set<PeerNumber>();
   const over = new AbortController();
+  const noteIfListening = async (peer: PeerNumber): Promise<void> => {
+    const address = recordOf(peer)?.wireAddress;
+    if (address !== undefined && (await knock(address, over.signal)) === undefined)
+      listening.add(peer);
+  };
   let ticks = 0;
   const timer = setInterval(() => {
     if (++ticks === KNOCK_TICKS && isPatient)
-      for (const peer of silent())
-        knock(recordOf(peer)?.wireAddress, over.signal, () => listening.add(peer));
+      for (const peer of silent()) void noteIfListening(peer); // it never rejects
     if (ticks >= (answered.union(listening).size >= needed ? BUSY_TICKS : ANSWER_TICKS))
       known.resolve();
   }, TICK_MS);
@@ -67,15 +70,4 @@ export async function missingPeers(
     `the cluster has no quorum: ${names.join(', ')} cannot be reached, and ${needed} of ${members.length} hosts must answer. ` +
     'Start Holdfast there, or mend the network; then it goes on by itself'
   );
-}
-
-/** The kernel of a host takes a connection for a peer however busy that is; not so when it is stopped, off, or cut off. */
-function knock(address: string | undefined, signal: AbortSignal, onTaken: () => void): void {
-  const [, host, port] = /^\[?(.+?)\]?:(\d+)$/.exec(address ?? '') ?? [];
-  if (host === undefined) return;
-  const socket = connect({ host, port: Number(port), lookup: lookUpPeer, signal }, () => {
-    socket.destroy();
-    onTaken();
-  });
-  socket.on('error', () => {}); // it is not there
 }

@@ -7,7 +7,7 @@ import type { CallBackResult, OwnReach } from '../leaders/own-reach.ts';
 import type { AddressBook } from '../membership/address-book.ts';
 import type { MapCache } from '../membership/map-cache.ts';
 import type { Log } from '../process/log.ts';
-import { knock } from './closed-ports.ts';
+import { knockBriefly } from './closed-ports.ts';
 
 /** Milliseconds between two rounds: while all is well, and else. */
 const CALM_MS = 5_000;
@@ -31,7 +31,7 @@ export interface ReachParts {
 export async function reaches(parts: ReachParts, peer: PeerNumber): Promise<CallBackResult> {
   const addresses = [parts.book.of(peer, 'grpcAddress'), parts.book.of(peer, 'wireAddress')];
   if (!addresses.every((address) => address !== undefined)) return undefined;
-  const knocks = addresses.map(async (address) => (await knock(address)) === undefined);
+  const knocks = addresses.map(async (address) => (await knockBriefly(address)) === undefined);
   return (await Promise.all([...knocks, mayBeThere(parts, peer)])).every(Boolean);
 }
 

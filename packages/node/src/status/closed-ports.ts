@@ -1,8 +1,6 @@
 /** Finds peers whose port for chunks and metadata is closed. Signs of life and Raft use another port, and notice nothing. */
-import { connect } from 'node:net';
 import type { PeerRecord } from '@holdfast/protocol';
-import { splitAddress } from '@holdfast/rpc';
-import { lookUpPeer } from '@holdfast/wire';
+import { knock } from '@holdfast/wire';
 import type { StatusReason } from './volume-reasons.ts';
 
 /** A kernel answers within so many ticks, also if one packet is lost. They are counted, since this process may stand still. */
@@ -18,28 +16,20 @@ export interface ClosedPort {
 /** Tries the address that mounts use, of all these peers at once. Takes 1.5 s at most. */
 export async function findClosedPorts(peers: readonly PeerRecord[]): Promise<ClosedPort[]> {
   const found = peers.map(async (peer) => {
-    const why = await knock(peer.wireAddress);
+    const why = await knockBriefly(peer.wireAddress);
     return why === undefined ? [] : [{ peer, why }];
   });
   return (await Promise.all(found)).flat();
 }
 
-/** Why no connection to host:port is taken. Undefined when it is, which a kernel does however busy the peer is. Never throws. */
-export function knock(address: string): Promise<string | undefined> {
-  return new Promise<string | undefined>((resolve) => {
-    const socket = connect({ ...splitAddress(address), lookup: lookUpPeer });
-    let ticks = 0;
-    const timer = setInterval(() => {
-      if (++ticks >= ANSWER_TICKS) end('no answer');
-    }, TICK_MS);
-    const end = (why?: string): void => {
-      clearInterval(timer);
-      socket.destroy();
-      resolve(why);
-    };
-    socket.once('connect', () => end());
-    socket.on('error', (error: NodeJS.ErrnoException) => end(error.code ?? error.message));
-  }).catch(String); // an address that is none is as bad as a closed port
+/** Like {@link knock}, within 1.5 s. */
+export function knockBriefly(address: string): Promise<string | undefined> {
+  const over = new AbortController();
+  let ticks = 0;
+  const timer = setInterval(() => {
+    if (++ticks >= ANSWER_TICKS) over.abort();
+  }, TICK_MS);
+  return knock(address, over.signal).finally(() => clearInterval(timer));
 }
 
 /** What the status says of it. */
