@@ -1,6 +1,7 @@
 import dns, { type LookupAddress } from 'node:dns';
+import os from 'node:os';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { addressesOfName } from './host-names.ts';
+import { addressesOfName, lookUpPeer } from './host-names.ts';
 
 type Answer = (error: Error | null, found?: LookupAddress[]) => void;
 
@@ -57,5 +58,21 @@ describe('the addresses of a name', () => {
     vi.advanceTimersByTime(60_000);
     expect(await Promise.all([first, answered(null, NEW)])).toEqual([NEW, NEW]);
     expect(asked).toEqual([]);
+  });
+
+  it.each([
+    { own: ['IPv4'], given: [4] },
+    { own: ['IPv6'], given: [6] },
+    { own: ['IPv4', 'IPv6'], given: [4, 6] },
+    { own: [], given: [4, 6] },
+  ])('are of the families $given for a connection from a host with $own', async (row) => {
+    const lo = ['IPv4', 'IPv6'].map((family) => ({ family, internal: true }));
+    const eth0 = row.own.map((family) => ({ family, internal: false }));
+    vi.spyOn(os, 'networkInterfaces').mockReturnValue({ lo, eth0 } as never);
+    const found = new Promise((resolve) =>
+      lookUpPeer(name, { all: true }, (_, all) => resolve(all)),
+    );
+    asked.shift()?.(null, [...OLD, { address: '2001:db8::1', family: 6 }]);
+    expect(await found).toMatchObject(row.given.map((family) => ({ family })));
   });
 });

@@ -1,6 +1,7 @@
 /** Finds the addresses of peers that are known by name, also while DNS does not answer. */
 import dns, { type LookupAddress } from 'node:dns';
 import type { LookupFunction } from 'node:net';
+import os from 'node:os';
 
 /** Milliseconds from the start of a lookup until the last addresses are taken: far less than any caller has to connect. */
 const PATIENCE_MS = 250;
@@ -38,10 +39,12 @@ export async function addressesOfName(name: string): Promise<Addresses> {
 
 /** {@link addressesOfName} as the option `lookup` of `net.connect`, for a connection that may be of either family. */
 export const lookUpPeer: LookupFunction = (name, { all }, done) => {
-  addressesOfName(name).then(
-    (found) => (all ? done(null, [...found]) : done(null, found[0].address, found[0].family)),
-    (error: Error) => done(error, []),
-  );
+  addressesOfName(name)
+    .then(ofOwnFamilies)
+    .then(
+      (found) => (all ? done(null, [...found]) : done(null, found[0].address, found[0].family)),
+      (error: Error) => done(error, []),
+    );
 };
 
 /** Takes apart host:port as the cluster map has it, an IPv6 host in brackets. Checks nothing. */
@@ -49,4 +52,21 @@ export function hostAndPortOf(address: string): { host: string; port: number } {
   const colon = address.lastIndexOf(':');
   const host = address.slice(0, colon).replace(/^\[(.*)\]$/, '$1');
   return { host, port: Number(address.slice(colon + 1)) };
+}
+
+/**
+ * Leaves out a family of which this host has no address, as Node.js does (AI_ADDRCONFIG), unless nothing would be left.
+ * Node.js gives each address but the last only a moment. So one that cannot work would make a slow connection fail.
+ */
+function ofOwnFamilies(found: Addresses): Addresses {
+  if (found.length === 1) return found;
+  try {
+    const own = Object.values(os.networkInterfaces()).flatMap((all) => all ?? []);
+    const [first, ...more] = found.filter(({ family }) =>
+      own.some((it) => !it.internal && it.family === `IPv${family}`),
+    );
+    return first === undefined ? found : [first, ...more];
+  } catch {
+    return found; // a sandbox may forbid the question
+  }
 }
