@@ -48,8 +48,9 @@ services:
       - HOLDFAST_OPERATION_WAIT_MS
       - HOLDFAST_MOUNT_METRICS
       - HOLDFAST_BACKUP_PROXY
-      - NO_PROXY
-      - no_proxy
+      # Not the bare names: unset, they would take away Docker's own 'noProxy', and leave its proxy.
+      # This spelling comes first where it is not empty.
+      - no_proxy=${NO_PROXY:-}
     volumes:
       # The parent of the mount, not the mount: a mount whose container was killed stays behind dead,
       # and a dead folder cannot be bound again. rshared: the mount shows on the host.

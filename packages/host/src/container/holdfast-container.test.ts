@@ -57,6 +57,10 @@ it('the plugin takes each setting that the compose file hands on', () => {
   expect(settings?.filter((name) => !plugin.includes(`"${name}"`))).toEqual([]);
 });
 
+it("the compose file hands NO_PROXY on, and leaves that of Docker's own proxy in place", () => {
+  expect(compose.match(/(?<=- )no_proxy.*/gi)).toEqual([`no_proxy=\${NO_PROXY:-}`]);
+});
+
 /** The containers that an installation asks for, of an engine that tells `info` about itself. */
 async function madeBy(environment: NodeJS.ProcessEnv, info: object = {}): Promise<unknown[]> {
   const id = 'a'.repeat(64);
