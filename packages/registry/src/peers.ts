@@ -123,7 +123,11 @@ function registerAgain(
   serial: string,
 ): RegistryResult {
   if (known.record.name !== facts.name) {
-    return refuse('CONFLICT', `this data directory belongs to peer '${known.record.name}'`);
+    const { name } = known.record;
+    return refuse(
+      'CONFLICT',
+      `an earlier try has made this data directory peer '${name}': join with --name ${name}, or run 'holdfast node rm ${name}' on another host and join again`,
+    );
   }
   const { number, state, isDrained } = known.record;
   const record: PeerRecord = { ...facts, number, state, ...(isDrained && { isDrained }) };

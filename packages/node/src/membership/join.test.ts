@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { copyFileSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { join } from 'node:path';
-import { HoldfastError } from '@holdfast/protocol';
+import { HoldfastError, type PeerNumber } from '@holdfast/protocol';
 import { type JoinAnswer, RPC, RpcClient } from '@holdfast/rpc';
 import { certificateDigest, createRequest, describeCertificate } from '@holdfast/rpc/certificates';
 import { freePorts } from '@holdfast/rpc/testing/free-ports';
@@ -288,7 +288,8 @@ describe('join', () => {
     rpc.close();
   });
 
-  it('keeps the number of a try whose answer was lost, through a refusal of the next', async () => {
+  /** Gives the number that the peer was registered with. */
+  async function joinAndLoseAnswer(lost: string) {
     const { registry, map } = cluster.peer('n1').core;
     const execute = registry.execute.bind(registry);
     const losing = vi.spyOn(registry, 'execute').mockImplementation(async (change, id) => {
@@ -296,12 +297,24 @@ describe('join', () => {
       if (change.op === 'register-peer') throw new HoldfastError('NO_QUORUM');
       return answer;
     });
-    await expect(cluster.join('lost')).rejects.toMatchObject({ code: 'NO_QUORUM' });
+    await expect(cluster.join(lost)).rejects.toMatchObject({ code: 'NO_QUORUM' });
     losing.mockRestore();
-    const number = map.current?.peers.find(({ name }) => name === 'lost')?.number;
+    return map.current?.peers.find(({ name }) => name === lost)?.number as PeerNumber;
+  }
+
+  it('keeps the number of a try whose answer was lost, through a refusal of the next', async () => {
+    const number = await joinAndLoseAnswer('lost');
     const { text } = await token('node', '2001-01-01T00:00:00.000Z');
     await expect(cluster.join('lost', { token: text })).rejects.toThrow('expired');
     expect(await cluster.join('lost')).toMatchObject({ number });
+  });
+
+  it('says how to take another name after a try whose answer was lost', async () => {
+    const peer = await joinAndLoseAnswer('first');
+    const rename = () => cluster.join('second', { directory: cluster.data('first') });
+    await expect(rename()).rejects.toThrow(/--name first.*'holdfast node rm first'/);
+    await cluster.peer('n1').core.registry.execute({ op: 'remove-peer', peer, force: false });
+    expect(await rename()).toMatchObject({ name: 'second' });
   });
 
   it('with a certificate of another cluster gets nothing', async () => {
