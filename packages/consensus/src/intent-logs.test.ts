@@ -134,6 +134,26 @@ describe('intent logs of a peer', () => {
     expect(wal.groups.size).toBe(2);
   });
 
+  it.each([
+    ['a higher', 9],
+    ['after a step of the clock, a lower', 5],
+  ])('stay when the first entry of an older log comes late, with %s turn', async (_, turn) => {
+    const newer = { ...ID, turn };
+    await logs.begin(newer);
+    await add(1);
+    await add(1, 1, newer);
+    expect(await taken(newer)).toEqual([1]);
+  });
+
+  it('keep their entries when an older log is begun again and written, both late', async () => {
+    const newer = { ...ID, turn: 9 };
+    await logs.begin(newer);
+    await add(1, 1, newer);
+    await logs.begin(ID);
+    await add(1);
+    expect(await taken(newer)).toEqual([1]);
+  });
+
   it('take no more than the shard lets them forget', async () => {
     const intent = new Uint8Array(30_000);
     const fill = async (): Promise<never> => {

@@ -122,8 +122,8 @@ export class IntentLogs {
     // The first entry is the one that it was begun with.
     if (log.lastIndex() !== index)
       throw new HoldfastError('CONFLICT', 'an entry of the intent log is missing');
-    if (index === 1) this.#dropOthers(id);
     const { group } = known;
+    if (index === 1) this.#dropOlder(id, group);
     const entries = [entryOf(id, index + 1, intent)];
     known.bytes.set(index + 1, intent.length);
     known.bytesSum += intent.length;
@@ -145,12 +145,16 @@ export class IntentLogs {
     }
   }
 
-  /** What the session had in logs before is in the shard: it has begun to use this one. */
-  #dropOthers(id: IntentLogId): void {
-    const name = keyOf(id);
+  /**
+   * What the session had in logs before is in the shard: it has begun to use this one. Calls of a killed daemon may come late,
+   * and turns follow a clock. So a log is older only if both its turn and its beginning here say so.
+   */
+  #dropOlder(id: IntentLogId, ownGroup: number): void {
     const common = prefixOf(id);
-    for (const [other, { group }] of this.#logs)
-      if (other !== name && other.startsWith(common)) this.#drop(other, group);
+    for (const [name, { group }] of this.#logs) {
+      if (group >= ownGroup || !name.startsWith(common)) continue;
+      if (Number(name.slice(common.length)) < id.turn) this.#drop(name, group);
+    }
   }
 
   /**
