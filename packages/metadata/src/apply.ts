@@ -66,6 +66,9 @@ export function outcomeOf(state: StateWriter, command: Command): Outcome {
         : first(run(state, command, NOBODY));
     if (op === 'open-session') return first(run(state, command, NOBODY));
     const session = new Transaction(state).read(SESSION, sessionKey(command.session));
+    // It could undo what the next process has done. `answeredBelow` does not keep it out while an older request is repeated.
+    if ((command.process ?? 0) < (session?.process ?? 0))
+      throw new HoldfastError('CONFLICT', 'a later process has taken over the session');
     // A session that closed itself may ask again.
     if (op === 'close-session' && session !== undefined) {
       return first(run(state, command, session));
@@ -150,7 +153,7 @@ const REPLAYED: CommandResult = {
 
 /** Applies a command of an open session unless its answer is known, and keeps the answer. */
 function applyOnce(state: StateWriter, command: Command, session: SessionRecord): Outcome {
-  const { sequence } = command;
+  const { sequence, process = 0 } = command;
   if (sequence < session.answeredBelow) {
     throw new HoldfastError('CONFLICT', 'the answer to this request was received before');
   }
@@ -180,7 +183,7 @@ function applyOnce(state: StateWriter, command: Command, session: SessionRecord)
     command.operation.op === 'keep-intents'
       ? openSessionOf(new Transaction(state), command.session)
       : session;
-  book.write(SESSION, sessionKey(command.session), { ...after, answeredBelow, kept });
+  book.write(SESSION, sessionKey(command.session), { ...after, answeredBelow, kept, process });
   book.commit(state);
   return { ...first(result), ...(steps.length > 0 && { steps }) };
 }

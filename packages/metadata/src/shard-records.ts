@@ -61,6 +61,8 @@ export interface SessionRecord {
   readonly answeredBelow: number;
   /** Sequences at or above it whose answers are kept, in the order of their commands. */
   readonly kept: readonly number[];
+  /** The latest of its processes that has sent a command: see Command.process. */
+  readonly process: number;
   /** Peers whose intent logs may have what the shard has not; and which of the session's logs, 0: none. */
   readonly intentPeers: readonly PeerNumber[];
   readonly intentTurn: number;
@@ -77,6 +79,7 @@ export const SESSION = recordType<SessionRecord>('session', {
   boot: { short: 'b', absent: '' },
   answeredBelow: { short: 'a', absent: 0 },
   kept: { short: 'k', absent: [] },
+  process: { short: 'r', absent: 0 },
   intentPeers: { short: 'p', absent: [] },
   intentTurn: { short: 't', absent: 0 },
   ended: { short: 'e', absent: false },

@@ -362,6 +362,7 @@ const COMMAND: ChecksOf<Command> = {
   session,
   sequence: whole(Number.MAX_SAFE_INTEGER, 1),
   answeredBelow: whole(Number.MAX_SAFE_INTEGER),
+  process: optional(whole(Number.MAX_SAFE_INTEGER)),
   timeNs: time,
   volume: whole(TREES_MAX),
   operation: any,

@@ -342,6 +342,11 @@ export interface Command {
   readonly sequence: number;
   /** The session has received every answer of this shard below this number: those may be forgotten. */
   readonly answeredBelow: number;
+  /**
+   * Which of the session's processes sends it: higher for each later one, absent for the first. Once the shard has taken a
+   * command of a later process, it refuses those of earlier ones (CONFLICT).
+   */
+  readonly process?: number;
   /** Nanoseconds since the epoch at the caller: the 'now' of this command. */
   readonly timeNs: bigint;
   readonly volume: VolumeNumber;

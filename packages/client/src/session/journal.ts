@@ -31,6 +31,8 @@ export interface Successor {
 export interface RequestJournal {
   /** Whether another process goes on with the session when this one has ended. */
   readonly hasSuccessor: boolean;
+  /** See Command.process; 0 for the first. It is above all numbers that earlier processes gave to requests. */
+  readonly process: number;
   /** The session that was begun first, with every shard; undefined when this is the first use. */
   readonly session: SessionId | undefined;
   /** That one, and the last one that has followed on it with each shard. */
@@ -67,6 +69,7 @@ export const REQUESTS_MAX = LIMITS.sessionRequestsMax / SEQUENCES_PER_REQUEST;
 /** Numbers of requests in flight, in memory: for programs whose restart ends their requests too. */
 export class MemoryJournal implements RequestJournal {
   readonly hasSuccessor = false;
+  readonly process = 0;
   session: SessionId | undefined;
   readonly successors = new Map<ShardId, Successor>();
   #next = SEQUENCES_PER_REQUEST;
@@ -170,6 +173,7 @@ const RESERVE = 1024 * SEQUENCES_PER_REQUEST;
 /** A journal in a file (best on tmpfs), for the mount daemon. */
 export class FileJournal implements RequestJournal {
   readonly hasSuccessor = true;
+  readonly process: number;
   readonly #memory = new MemoryJournal();
   readonly #descriptor: number;
   readonly #slots = new Map<number, number>();
@@ -188,6 +192,8 @@ export class FileJournal implements RequestJournal {
     this.#descriptor = openSync(path, 'r+', 0o600);
     for (let slot = SLOTS - 1; slot >= 0; slot--) this.#free.push(slot);
     this.#load(path);
+    // Opening a session takes a number, so each process that sends anything leaves a higher one.
+    this.process = this.#reservedUpTo;
   }
 
   get session(): SessionId | undefined {

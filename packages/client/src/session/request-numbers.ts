@@ -86,6 +86,11 @@ export class RequestNumbers {
     return this.#journal.answeredBelow((request) => this.#mayGoTo(shard, request));
   }
 
+  /** See RequestJournal.process. */
+  get process(): number {
+    return this.#journal.process;
+  }
+
   /** Those that have numbers. With a shard: only those that hold its {@link answeredBelow} back. */
   requests(shard?: ShardId): readonly number[] {
     const all = [...this.#journal.outstanding.keys()];

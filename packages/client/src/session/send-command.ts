@@ -19,9 +19,10 @@ export async function sendCommand(
   unsent: Omit<Command, 'answeredBelow'>,
 ): Promise<CallOutcome<CommandResult>> {
   const wait = new BoundedWait(cluster.operationWaitMs ?? 0);
+  const sender = numbers.process > 0 && { process: numbers.process };
   let retried = false;
   for (;;) {
-    const command: Command = { ...unsent, answeredBelow: numbers.answeredBelow(shard) };
+    const command: Command = { ...unsent, ...sender, answeredBelow: numbers.answeredBelow(shard) };
     const outcome = await cluster.callLeader<CommandResult>(shard, 'meta.execute', {
       shard,
       command,

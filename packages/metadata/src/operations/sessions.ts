@@ -61,6 +61,7 @@ export function openSession(
     boot,
     answeredBelow: 0,
     kept: [],
+    process: 0,
     intentPeers: [],
     intentTurn: 0,
     ended: false,
