@@ -71,6 +71,16 @@ const message: fc.Arbitrary<Message> = fc.oneof(
   }),
   record('heartbeat', { commit: number, round: number }),
   record('heartbeatReply', { round: number, needsState: fc.boolean() }),
+  record('heartbeat', {
+    commit: number,
+    round: number,
+    confirmed: fc.record({ index: number.filter((index) => index > 0), term: number }),
+  }),
+  record('heartbeatReply', {
+    round: number,
+    needsState: fc.boolean(),
+    hasLostTail: fc.constant(true),
+  }),
   record('installSnapshot', { snapshot: fc.record({ index: number, term: number, membership }) }),
   record('timeoutNow', {}),
 );

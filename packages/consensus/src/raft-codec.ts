@@ -118,11 +118,14 @@ function writeBody(writer: ProtobufWriter, message: Message): void {
       writer.uint(1, message.index);
       return;
     case 'heartbeat':
+      writer.uint(5, message.confirmed?.term ?? 0);
+      writer.uint(4, message.confirmed?.index ?? 0);
       writer.uint(3, message.keepFrom ?? 0);
       writer.uint(2, message.round);
       writer.uint(1, message.commit);
       return;
     case 'heartbeatReply':
+      writer.bool(3, message.hasLostTail === true);
       writer.bool(2, message.needsState);
       writer.uint(1, message.round);
       return;
@@ -211,9 +214,16 @@ function readBody(kind: MessageKind, envelope: Envelope, body: Uint8Array): Mess
         commit: at(1),
         round: at(2),
         ...(at(3) > 0 && { keepFrom: at(3) }),
+        ...(at(4) > 0 && { confirmed: { index: at(4), term: at(5) } }),
       };
     case 'heartbeatReply':
-      return { ...envelope, kind, round: at(1), needsState: at(2) !== 0 };
+      return {
+        ...envelope,
+        kind,
+        round: at(1),
+        needsState: at(2) !== 0,
+        ...(at(3) !== 0 && { hasLostTail: true }),
+      };
     case 'timeoutNow':
       return { ...envelope, kind };
   }

@@ -63,6 +63,7 @@ export class ShardReplica {
       membership: log.snapshot().membership,
       hardState: log.hardState.term > 0 ? log.hardState : undefined,
       applied: this.#applied,
+      mayHaveLostTail: wal.tornBytes > 0,
       electionTicks,
       heartbeatTicks: options.heartbeatTicks,
       firstTick: options.firstTick,

@@ -68,9 +68,13 @@ function takeOffice(replica: Replica): void {
   appendOwn(replica, 'normal', new Uint8Array(0));
 }
 
+/** Whether a candidate's log is at least as complete as ours is, and was. */
+function isComplete({ log, lostTail }: Replica, { lastIndex, lastTerm }: PreVote | Vote): boolean {
+  return log.isUpToDate(lastIndex, lastTerm) && lostTail.isCoveredBy(lastIndex, lastTerm);
+}
+
 export function handlePreVote(replica: Replica, message: PreVote): void {
-  const granted =
-    message.term > replica.term && replica.log.isUpToDate(message.lastIndex, message.lastTerm);
+  const granted = message.term > replica.term && isComplete(replica, message);
   replica.send(
     { kind: 'preVoteReply', to: message.from, granted },
     // A grant speaks of the asker's term; a refusal shows ours, which may be news to it.
@@ -87,7 +91,7 @@ export function handlePreVoteReply(replica: Replica, message: PreVoteReply): voi
 
 export function handleVote(replica: Replica, message: Vote): void {
   const isFree = replica.vote === message.from || (replica.vote === 0 && replica.leader === 0);
-  const granted = isFree && replica.log.isUpToDate(message.lastIndex, message.lastTerm);
+  const granted = isFree && isComplete(replica, message);
   if (granted) {
     replica.vote = message.from;
     replica.electionElapsed = 0;

@@ -1,6 +1,6 @@
 /** The messages that replicas of a group send each other. */
 import { HoldfastError } from '@holdfast/protocol';
-import type { LogIndex, ReplicaId, Term } from './numbers.ts';
+import type { LogIndex, LogPlace, ReplicaId, Term } from './numbers.ts';
 import type { Entry, SnapshotMeta } from './storage.ts';
 
 interface Envelope {
@@ -66,6 +66,8 @@ export interface Heartbeat extends Envelope {
   readonly round: number;
   /** The first entry that some member still needs. The driver sets and reads it, since the driver cuts the log. */
   readonly keepFrom?: LogIndex;
+  /** The last entry that the receiver has confirmed to this leader, if any. Its term is 0 when the leader has compacted it. */
+  readonly confirmed?: LogPlace;
 }
 
 export interface HeartbeatReply extends Envelope {
@@ -73,6 +75,8 @@ export interface HeartbeatReply extends Envelope {
   readonly round: number;
   /** The follower's log is whole, its state is lost: it wants the leader's. */
   readonly needsState: boolean;
+  /** The follower lacks what it had confirmed: the leader is to find out anew what it has. */
+  readonly hasLostTail?: boolean;
 }
 
 /**

@@ -6,3 +6,8 @@ export type Term = number;
 
 /** Position in the log, from 1; 0 is the empty log's end. */
 export type LogIndex = number;
+/** Names an entry, or where a log ends. */
+export interface LogPlace {
+  readonly index: LogIndex;
+  readonly term: Term;
+}

@@ -46,6 +46,11 @@ export interface GroupOptions {
   readonly hardState?: HardState | undefined;
   /** What the state machine has applied, durably or from its snapshot; 0: nothing. */
   readonly applied: LogIndex;
+  /**
+   * The last write was dropped as torn, so it may have been confirmed. If a leader says so, the replica fetches it again.
+   * Without this, a confirmed entry that is missing is a RaftBug: the disk may be an old copy. Default false.
+   */
+  readonly mayHaveLostTail?: boolean | undefined;
   /** Ticks without a leader after which an election may start (up to twice that); default 10. */
   readonly electionTicks?: number | undefined;
   /** Ticks between heartbeats; default 1. */

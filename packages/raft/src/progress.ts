@@ -146,6 +146,13 @@ export class Progress {
     return true;
   }
 
+  /** The follower has lost entries that it had confirmed: it counts for nothing until it confirms anew. */
+  forgetMatch(): void {
+    const { match } = this;
+    this.match = 0;
+    if (match > 0 && this.state !== 'snapshot') this.becomeProbe(match + 1);
+  }
+
   /** Something sent may have been lost. */
   unreachable(): void {
     if (this.state === 'replicate') this.becomeProbe(this.match + 1);

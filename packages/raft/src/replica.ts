@@ -5,6 +5,7 @@
 import { HoldfastError } from '@holdfast/protocol';
 import { assert } from './assert.ts';
 import { RaftLog } from './log.ts';
+import { LostTail } from './lost-tail.ts';
 import { decodeMembership, isVoter, MembershipHistory } from './membership.ts';
 import type { Message, Outgoing } from './messages.ts';
 import type { LogIndex, ReplicaId, Term } from './numbers.ts';
@@ -31,6 +32,7 @@ export class Replica {
   readonly id: ReplicaId;
   readonly settings: GroupSettings;
   readonly log: RaftLog;
+  readonly lostTail: LostTail;
   readonly memberships: MembershipHistory;
   readonly #random: () => number;
   readonly #isReluctant: () => boolean;
@@ -94,6 +96,7 @@ export class Replica {
     this.durable = { term: hardState?.term ?? 0, vote: hardState?.vote ?? 0 };
     ({ term: this.term, vote: this.vote } = this.durable);
     this.log = new RaftLog(storage, hardState?.commit ?? 0, applied);
+    this.lostTail = new LostTail(this.log, options.mayHaveLostTail === true);
     this.memberships = new MembershipHistory(storage.firstIndex() - 1, options.membership);
     // A torn write may leave entries and lose the hard state that came with them. Nobody has seen us in
     // their term, so we enter it as if we heard of it now.
@@ -126,9 +129,9 @@ export class Replica {
     return this.role === 'leader' || this.leaderElapsed < this.settings.electionTicks;
   }
 
-  /** May this replica be elected, by its state and the memberships it knows? */
+  /** May this replica be elected, by its state, its log and the memberships it knows? */
   get mayCampaign(): boolean {
-    if (!this.isStateTrusted) return false;
+    if (!this.isStateTrusted || !this.lostTail.isMadeUp) return false;
     const { latest, latestIndex, previous } = this.memberships;
     if (isVoter(latest, this.id)) return true;
     // Removed by an entry that is not known to be committed. If only removed voters have it, nobody

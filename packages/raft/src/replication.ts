@@ -134,7 +134,10 @@ export function sendHeartbeats(replica: Replica): void {
   const round = reads.begin(replica.now, hasCommittedInTerm(replica) ? log.commit : undefined);
   for (const progress of replica.progress.values()) {
     const commit = Math.min(log.commit, progress.match);
-    replica.send({ kind: 'heartbeat', to: progress.id, commit, round });
+    const term = log.term(progress.match);
+    const confirmed = { index: progress.match, term: typeof term === 'number' ? term : 0 };
+    const counted = progress.match > 0 && { confirmed };
+    replica.send({ kind: 'heartbeat', to: progress.id, commit, round, ...counted });
   }
   confirmRounds(replica);
 }
@@ -166,6 +169,7 @@ export function handleHeartbeatReply(replica: Replica, message: HeartbeatReply):
   const progress = replica.progress.get(message.from);
   if (!progress) return;
   assert(message.round <= replica.reads.round, 'a round was answered before it was sent');
+  if (message.hasLostTail === true) progress.forgetMatch();
   progress.heard(replica.log.lastIndex);
   progress.hasState = !message.needsState;
   if (message.needsState) sendState(replica, progress);
@@ -268,11 +272,13 @@ function confirm(replica: Replica, to: ReplicaId, index: LogIndex): void {
 
 export function handleHeartbeat(replica: Replica, message: Heartbeat): void {
   replica.hearLeader(message.from);
-  replica.log.commitTo(message.commit);
+  const hasLostTail = replica.lostTail.isShownBy(message);
+  if (!hasLostTail) replica.log.commitTo(message.commit);
   replica.isApplyDue = true;
   const { round } = message;
   const needsState = replica.isStateLost;
-  replica.send({ kind: 'heartbeatReply', to: message.from, round, needsState });
+  const loss = hasLostTail && { hasLostTail };
+  replica.send({ kind: 'heartbeatReply', to: message.from, round, needsState, ...loss });
 }
 
 export function handleInstallSnapshot(replica: Replica, message: InstallSnapshot): void {

@@ -43,7 +43,7 @@ export class TestReplica {
   }
 
   /** Starts (again) from what is durable. */
-  start(): void {
+  start(options: Partial<GroupOptions> = {}): void {
     this.view = this.durable.copy();
     this.underWay = [];
     this.group = new RaftGroup({
@@ -55,6 +55,7 @@ export class TestReplica {
       random: () => this.random,
       leaseReads: false,
       ...this.#options,
+      ...options,
     });
   }
 

@@ -1,0 +1,134 @@
+import { describe, expect, it } from 'vitest';
+import { membershipOf } from './membership.ts';
+import type { Message } from './messages.ts';
+import { bytes, RaftCluster } from './testing/test-cluster.ts';
+
+function led(...voters: number[]): RaftCluster {
+  const cluster = new RaftCluster(membershipOf(voters));
+  cluster.elect(1);
+  cluster.tickAll();
+  return cluster;
+}
+
+/** Replica 2 starts again without what it writes during `work`. */
+function loseWrite(cluster: RaftCluster, work: () => void, { isTorn = true } = {}): void {
+  const replica = cluster.at(2);
+  const { appliedIndex } = replica;
+  const [durable, applied] = [replica.durable.copy(), [...replica.applied]];
+  work();
+  Object.assign(replica, { durable, applied, appliedIndex });
+  replica.start({ mayHaveLostTail: isTorn });
+}
+
+/** One heartbeat of the leader gets to replica 2. Returns the answers, which are not delivered. */
+function heartbeat(cluster: RaftCluster): readonly Message[] {
+  cluster.tick(1);
+  for (const message of cluster.at(1).take().messages)
+    if (message.to === 2) cluster.deliver(message);
+  return cluster.at(2).take().messages;
+}
+
+const matchOf2 = (cluster: RaftCluster) =>
+  cluster
+    .at(1)
+    .group.status()
+    .followers.find(({ id }) => id === 2)?.match;
+
+describe('a follower that has lost a write which it had confirmed', () => {
+  it('gets it again from the same leader', () => {
+    const cluster = led(1, 2, 3);
+    loseWrite(cluster, () => cluster.propose(1, 'lost'));
+    cluster.tickAll(3);
+    expect(cluster.at(2).applied).toEqual(['lost']);
+    expect(cluster.at(1).group.status()).toMatchObject({ role: 'leader', term: 1 });
+  });
+
+  it('gets a state when the leader has cut its log meanwhile', () => {
+    const cluster = led(1, 2, 3);
+    loseWrite(cluster, () => cluster.propose(1, 'lost'));
+    cluster.isolate(2);
+    cluster.propose(1, 'later');
+    cluster.at(1).compact(3);
+    cluster.mend();
+    cluster.tickAll(3);
+    expect(cluster.at(2).appliedIndex).toBe(3);
+  });
+
+  it('does not count for a commit until it has it again', () => {
+    const cluster = led(1, 2, 3, 4, 5);
+    for (const away of [3, 4, 5]) cluster.isolate(away);
+    loseWrite(cluster, () => cluster.propose(1, 'lost'));
+    for (const answer of heartbeat(cluster)) cluster.deliver(answer);
+    cluster.mend();
+    for (const away of [2, 4, 5]) cluster.isolate(away);
+    cluster.tickAll(3);
+    expect(cluster.at(3).durable.lastIndex()).toBe(2);
+    expect(cluster.at(1).applied).toEqual([]);
+  });
+
+  it('elects nobody who lacks it, nor itself, once a leader has told it', () => {
+    const cluster = led(1, 2, 3);
+    cluster.isolate(3);
+    loseWrite(cluster, () => cluster.propose(1, 'committed'));
+    heartbeat(cluster);
+    cluster.mend();
+    cluster.isolate(1);
+    cluster.tickAll(50);
+    expect([2, 3].map((id) => cluster.at(id).group.status().term)).toEqual([1, 1]);
+    const vote = { kind: 'vote', from: 3, to: 2, term: 2, lastIndex: 1, lastTerm: 1 } as const;
+    cluster.deliver({ ...vote, transfer: true });
+    expect(cluster.at(2).take().hardState).toMatchObject({ term: 2, vote: 0 });
+
+    cluster.mend();
+    cluster.tickAll(50);
+    expect([1, 2, 3].map((id) => cluster.at(id).applied)).toEqual(Array(3).fill(['committed']));
+  });
+
+  /** Replica 2 has led, and has entries that nobody else got. The lost write replaced them. */
+  function loseReplacement(how: { isTorn: boolean }): RaftCluster {
+    const cluster = new RaftCluster(membershipOf([1, 2, 3]));
+    cluster.elect(2);
+    cluster.isolate(2);
+    for (const text of ['void', 'void']) cluster.at(2).group.propose(bytes(text));
+    cluster.tickAll(30);
+    cluster.propose(1, 'committed');
+    cluster.mend();
+    loseWrite(cluster, () => cluster.tickAll(3), how);
+    return cluster;
+  }
+
+  it('does not apply the entries that it had replaced with that write', () => {
+    const cluster = loseReplacement({ isTorn: true });
+    cluster.tickAll(3);
+    expect(cluster.at(2).applied).toEqual(['committed']);
+  });
+
+  it('is not set back for good by its own word that comes late', () => {
+    const cluster = led(1, 2, 3);
+    loseWrite(cluster, () => cluster.propose(1, 'lost'));
+    const late = heartbeat(cluster);
+    cluster.tickAll(3);
+    for (const answer of late) cluster.deliver(answer);
+    cluster.settle();
+    expect(matchOf2(cluster)).toBe(2);
+  });
+
+  it('stops when no torn write explains it, as with an old copy of its disk', () => {
+    const cluster = led(1, 2, 3);
+    loseWrite(cluster, () => cluster.propose(1, 'lost'), { isTorn: false });
+    expect(() => cluster.tickAll()).toThrow('were durable entries lost?');
+    expect(() => loseReplacement({ isTorn: false }).tickAll()).toThrow('durable entries lost?');
+  });
+
+  it('stops when a clone confirms for it, after its own log was found whole', () => {
+    const cluster = led(1, 2, 3);
+    loseWrite(cluster, () => {});
+    cluster.tickAll();
+    cluster.isolate(2);
+    cluster.propose(1, 'to the clone');
+    cluster.mend();
+    const hints = { rejected: false, hintIndex: 0, hintTerm: 0 };
+    cluster.deliver({ kind: 'appendReply', from: 2, to: 1, term: 1, index: 2, ...hints });
+    expect(() => cluster.tickAll()).toThrow('were durable entries lost?');
+  });
+});
