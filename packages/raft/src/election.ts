@@ -5,6 +5,21 @@ import { quorumVote } from './quorum.ts';
 import type { Replica } from './replica.ts';
 import { appendOwn, freshProgress, sendHeartbeats } from './replication.ts';
 
+/** Election timeouts by which a slow disk puts the next campaign off, at most. */
+const FLUSH_PATIENCE = 4;
+
+/**
+ * A tick passes for a replica that does not lead. An election takes two flushes in a row, the candidate's and then the voters'.
+ * On slow disks the next campaign would end it before. So time runs backwards while our own term or vote is being flushed:
+ * the others get as long as we took.
+ */
+export function countElectionTick(replica: Replica): void {
+  const { durable, term, vote, leader, settings } = replica;
+  const isFlushing = leader === 0 && (durable.term !== term || durable.vote !== vote);
+  const lowest = -FLUSH_PATIENCE * settings.electionTicks;
+  replica.electionElapsed = Math.max(lowest, replica.electionElapsed + (isFlushing ? -1 : 1));
+}
+
 /** Asks whether an election could be won, before it costs anyone a term. */
 export function startPreVote(replica: Replica): void {
   if (replica.role === 'leader' || !replica.mayCampaign) return;

@@ -1,6 +1,13 @@
 /** One Raft replica, as the driver sees it: input by method calls, output by `ready`. */
 import { assert } from './assert.ts';
-import { checkQuorum, continueTransfer, countOwnVote, resign, startPreVote } from './election.ts';
+import {
+  checkQuorum,
+  continueTransfer,
+  countElectionTick,
+  countOwnVote,
+  resign,
+  startPreVote,
+} from './election.ts';
 import {
   faultOf,
   type Membership,
@@ -72,12 +79,13 @@ export class RaftGroup {
   tick(): void {
     const replica = this.#replica;
     replica.now += 1;
-    replica.electionElapsed += 1;
     if (replica.role === 'leader') {
+      replica.electionElapsed += 1;
       this.#tickLeader();
       return;
     }
     replica.leaderElapsed += 1;
+    countElectionTick(replica);
     if (replica.electionElapsed < replica.patience) return;
     // Also one that cannot be elected: it would name a dead leader for good.
     replica.leader = 0;

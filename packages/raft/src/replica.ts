@@ -46,7 +46,10 @@ export class Replica {
 
   /** Ticks of the driver's clock: see GroupOptions.firstTick. */
   now: number;
-  /** Ticks since the last sign of a leader, vote given, or campaign; of a leader: since the quorum check. */
+  /**
+   * Ticks since the last sign of a leader, vote given, or campaign; of a leader: since the quorum check. Below zero
+   * after a slow flush: see countElectionTick.
+   */
   electionElapsed = 0;
   /** In [electionTicks, 2 * electionTicks), drawn anew with every change of role. */
   electionTimeout = 0;
