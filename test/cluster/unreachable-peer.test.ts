@@ -94,6 +94,23 @@ it('a leader behind a firewall hands over, and leads again when the firewall is 
   for (const peer of [one, other]) expect(hasLogged(cluster, peer, 'peer.unreachable')).toBe(false);
 });
 
+it('a peer behind a firewall hears of one with a lower number that has started again', async () => {
+  const { cluster, network } = await start();
+  const [walled, one, other] = split(cluster, 3);
+  await network.drop(`to ${network.addressOf(3)} ipproto tcp dport ${PORT}`);
+  await untilLedByOthers(one, 3);
+  await one.stopNode();
+  one.startNode();
+  await until('the first peer leads a shard', async () => {
+    return (await leadersAt(other)).includes(1);
+  });
+  await until(
+    'the same leaders behind the firewall',
+    async () => (await leadersAt(walled)).join() === (await leadersAt(other)).join(),
+    60_000,
+  );
+});
+
 it.each([
   ['nobody', '10.78.9.9'],
   ['another peer', '10.78.2.2'],

@@ -152,15 +152,55 @@ describe('link to a peer', () => {
     const [atLow, atHigh] = [new HeldStream(), new HeldStream()];
     low.link.accepted(atLow);
     high.link.accepted(atHigh);
-    expect([low.dialed[0]!.isEnded, atLow.isEnded]).toEqual([false, true]);
+    expect([low.dialed[0]!.isEnded, atLow.isEnded]).toEqual([false, false]);
     expect([high.dialed[0]!.isEnded, atHigh.isEnded]).toEqual([true, false]);
     high.link.closed(high.dialed[0]!);
-    high.link.send(heartbeat(2));
+    low.link.closed(atLow);
+    for (const { link } of [low, high]) link.send(heartbeat(2));
     await turn();
     expect(atHigh.frames.at(-1)).toEqual([heartbeat(2)]);
-    expect(high.events.unreachable).toBe(0);
+    expect(low.dialed[0]!.frames.at(-1)).toEqual([heartbeat(2)]);
+    expect([low.events.unreachable, high.events.unreachable]).toEqual([0, 0]);
     low.link.close();
     high.link.close();
+  });
+
+  it.each([1, 3])('of peer %i uses an accepted stream while its own dial hangs', async (self) => {
+    const { link, dialed, events } = linkOf(self, 2);
+    link.send(heartbeat(1));
+    await turn();
+    const accepted = new HeldStream();
+    link.accepted(accepted);
+    link.send(heartbeat(2));
+    await turn();
+    expect(accepted.frames).toEqual([[heartbeat(2)]]);
+    link.closed(dialed[0]!);
+    expect([accepted.isEnded, events.unreachable]).toEqual([false, 0]);
+    link.close();
+  });
+
+  it.each([1, 3])('of peer %i uses the newer of two accepted streams', async (self) => {
+    const { link } = linkOf(self, 2);
+    const [older, newer] = [new HeldStream(), new HeldStream()];
+    link.accepted(older);
+    link.accepted(newer);
+    link.send(heartbeat(1));
+    await turn();
+    expect([older.isEnded, newer.frames]).toEqual([true, [[heartbeat(1)]]]);
+    link.close();
+  });
+
+  it('does not go back to a stream that it has ended', async () => {
+    const { link, events } = linkOf(1, 2);
+    const [older, newer] = [new HeldStream(), new HeldStream()];
+    link.accepted(older);
+    link.accepted(newer);
+    link.closed(newer);
+    link.send(heartbeat(1));
+    await turn();
+    expect(older.frames).toEqual([]);
+    expect(events.unreachable).toBeGreaterThan(0);
+    link.close();
   });
 
   it('uses a stream that the peer opened instead of dialing', async () => {

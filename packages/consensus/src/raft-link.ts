@@ -36,7 +36,7 @@ export interface PeerLinkOptions {
  */
 export class PeerLink {
   readonly #options: PeerLinkOptions;
-  readonly #streams = new Map<LinkStream, 'dialed' | 'accepted'>();
+  readonly #streams = new Map<LinkStream, 'dialed' | 'accepted' | 'ended'>();
   #active: LinkStream | undefined;
   #urgent: GroupMessage[] = [];
   #appends: GroupMessage[] = [];
@@ -126,16 +126,17 @@ export class PeerLink {
     }
   }
 
+  /** The newest stream is used: one that was accepted is known to work, while our own dial may hang at a firewall. */
   #add(stream: LinkStream, origin: 'dialed' | 'accepted'): void {
-    this.#streams.set(stream, origin);
-    // When both sides dialed at once, both keep the one that the lower number dialed.
-    const preferred = this.#options.self < this.#options.peer ? 'dialed' : 'accepted';
-    for (const [other, otherOrigin] of this.#streams) {
-      if (other !== stream && otherOrigin === origin) other.end();
-      else if (other !== stream && otherOrigin !== preferred) other.end();
-      else if (other !== stream) stream.end();
+    // When both sides dialed at once, the higher number ends its own stream, and both go on with the other.
+    const keepsOwn = this.#options.self < this.#options.peer;
+    for (const [other, state] of this.#streams) {
+      if (state === 'ended' || (state === 'dialed' && keepsOwn)) continue;
+      this.#streams.set(other, 'ended');
+      other.end();
     }
-    if (this.#active === undefined || origin === preferred) this.#use(stream);
+    this.#streams.set(stream, origin);
+    this.#use(stream);
   }
 
   #use(stream: LinkStream): void {
@@ -156,7 +157,7 @@ export class PeerLink {
     if (!this.#streams.delete(stream) || stream !== this.#active) return;
     this.#active = undefined;
     this.#isWriting = false;
-    const [other] = this.#streams.keys();
+    const [other] = [...this.#streams].find(([, state]) => state !== 'ended') ?? [];
     if (other !== undefined) this.#use(other);
     else if (!this.#isClosed) this.#fail();
   }
