@@ -84,6 +84,34 @@ describe('a follower that has lost a write which it had confirmed', () => {
     expect([1, 2, 3].map((id) => cluster.at(id).applied)).toEqual(Array(3).fill(['committed']));
   });
 
+  it('asks no more of a candidate than was committed, when the leader has cut the entry', () => {
+    const cluster = new RaftCluster(membershipOf([1, 2, 3]), { limits: { messageBytesMax: 1 } });
+    cluster.elect(3);
+    cluster.isolate(2);
+    for (const text of ['lost', 'later']) cluster.propose(3, text);
+    cluster.tickAll();
+    cluster.mend();
+    // 1 takes over. 3 gets nothing of the new term, and 2 only the first entry that it lacks.
+    cluster.onMessage = ({ kind }) => {
+      if (kind === 'append') cluster.isolate(1);
+    };
+    cluster.at(3).group.transferLeadership(1);
+    cluster.settle();
+    cluster.mend();
+    cluster.isolate(3);
+    cluster.onMessage = ({ kind }) => {
+      if (kind === 'append' && cluster.at(2).durable.lastIndex() === 2) cluster.isolate(2);
+    };
+    loseWrite(cluster, () => cluster.tickAll());
+    cluster.onMessage = () => {};
+    cluster.at(1).compact(3);
+    cluster.mend();
+    expect(heartbeat(cluster)).toMatchObject([{ hasLostTail: true }]);
+    cluster.isolate(1);
+    cluster.tickAll(50);
+    expect(cluster.at(2).applied).toEqual(['lost', 'later']);
+  });
+
   /** Replica 2 has led, and has entries that nobody else got. The lost write replaced them. */
   function loseReplacement(how: { isTorn: boolean }): RaftCluster {
     const cluster = new RaftCluster(membershipOf([1, 2, 3]));

@@ -32,9 +32,9 @@ export class LostTail {
   }
 
   /** True when the log lacks what the leader counts on. Throws RaftBug when no torn write explains that. */
-  isShownBy({ confirmed, term: leaderTerm }: Heartbeat): boolean {
+  isShownBy({ confirmed }: Heartbeat): boolean {
     if (confirmed === undefined) return false;
-    const { index } = confirmed;
+    const { index, term } = confirmed;
     if (this.#has(confirmed)) {
       if (this.isMadeUp) this.#isPossible = false;
       return false;
@@ -43,8 +43,8 @@ export class LostTail {
       index,
       last: this.#log.lastIndex,
     });
-    const term = confirmed.term === 0 ? leaderTerm : confirmed.term;
-    if (this.isCoveredBy(index, term)) this.#end = { index, term };
+    // Without a term, the leader has cut a later entry. That was committed without us, so a majority of others has this one.
+    if (term > 0 && this.isCoveredBy(index, term)) this.#end = confirmed;
     return true;
   }
 
