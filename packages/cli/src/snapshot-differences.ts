@@ -23,13 +23,22 @@ export function differenceValues(found: readonly Difference[]): readonly ShownDi
   return found.map(shown).sort((a, b) => (a.path < b.path ? -1 : Number(a.path > b.path)));
 }
 
-/** The same for people: a sign, the path, and what it was called before. */
+/** The same for people: a sign, the path, and what it was called before. What was renamed and changed has two lines. */
 export function differenceLines(found: readonly Difference[]): string[] {
   const signs = { created: '+', removed: '-', changed: 'M', renamed: 'R' } as const;
-  return differenceValues(found).map(({ change, path, was }) => {
-    const before = was === undefined ? '' : `${printable(was)} -> `;
-    return `${signs[change]} ${before}${printable(path)}`;
+  const modified = new Set<number>(found.filter(isModified).map(({ ino }) => ino));
+  return differenceValues(found).flatMap(({ change, path, was, inode }) => {
+    if (was === undefined) return `${signs[change]} ${printable(path)}`;
+    const renamed = `${signs[change]} ${printable(was)} -> ${printable(path)}`;
+    return modified.has(inode) ? [renamed, `${signs.changed} ${printable(path)}`] : renamed;
   });
+}
+
+/** Whether it differs in what a rename does not change: contents, mode or owner. */
+function isModified(difference: Difference): boolean {
+  if (difference.kind !== 'changed') return false;
+  const { content, before, after } = difference;
+  return content || (['mode', 'uid', 'gid'] as const).some((key) => before[key] !== after[key]);
 }
 
 function shown(difference: Difference): ShownDifference {
