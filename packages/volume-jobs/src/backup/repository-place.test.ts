@@ -66,6 +66,42 @@ describe('the place of a repository', () => {
   });
 });
 
+describe('a store that cannot be used', () => {
+  const S3 = 's3:https://host/bucket';
+  const said = (error: HoldfastError, repo = S3): string =>
+    (explained(error, { repo }) as Error).message;
+  const refusal = (code: 'FORBIDDEN' | 'UNREACHABLE', status: number, reason = '') =>
+    new HoldfastError(code, 'refused', { detail: { key: 'config', status, reason } });
+
+  it('points to the credentials when it forbids a call', () => {
+    expect(said(refusal('FORBIDDEN', 403))).toMatch(/refused; check the credentials/);
+  });
+
+  it.each([
+    [400, ''],
+    [400, 'AuthorizationHeaderMalformed'],
+    [301, 'PermanentRedirect'],
+  ])('points to the region at %i %s', (status, reason) => {
+    expect(said(refusal('UNREACHABLE', status, reason))).toContain('--s3-region');
+    expect(said(refusal('UNREACHABLE', status, reason), 'azure:c:/')).toBe('azure:c:/: refused');
+  });
+
+  it('does not blame the region for another reason', () => {
+    expect(said(refusal('UNREACHABLE', 400, 'IncompleteBody'))).toBe(`${S3}: refused`);
+  });
+
+  it.each([
+    [S3, 'DEPTH_ZERO_SELF_SIGNED_CERT', '--s3-ca'],
+    ['azure:c:/', 'UNABLE_TO_VERIFY_LEAF_SIGNATURE', '--azure-ca'],
+  ])('names our option for an unknown authority, not that of Node.js: %s', (repo, code, option) => {
+    const cause = Object.assign(new Error('try running Node.js with --use-system-ca'), { code });
+    const options = { cause, detail: { store: 'host' } };
+    const text = said(new HoldfastError('UNREACHABLE', String(cause), options), repo);
+    expect(text).toContain(option);
+    expect(text).not.toContain('Node.js');
+  });
+});
+
 describe('an authority that cannot be read', () => {
   const options = { retryLock: 0, s3Ca: join(directory, 'none') };
 

@@ -295,7 +295,7 @@ export function explained(
   { isOpen }: { readonly isOpen: boolean } = { isOpen: false },
 ): unknown {
   if (!(error instanceof HoldfastError)) return error;
-  const { code, detail, message } = error;
+  const { code, detail } = error;
   const isOfStore = detail?.['key'] !== undefined || detail?.['store'] !== undefined;
   if (isOpen && (OF_OPENING.has(code) || !isOfStore)) return error;
   const said = (text: string, as = code): HoldfastError =>
@@ -312,6 +312,24 @@ export function explained(
     return said(`the password fits none of the keys of the repository at ${repo}`);
   if (code === 'EEXIST') return said(`there is a repository at ${repo} already`);
   if (code === 'UNREACHABLE' || code === 'FORBIDDEN' || code === 'ENOSPC')
-    return said(`${repo}: ${message}`);
+    return said(`${repo}: ${advised(error, repo)}`);
   return error;
+}
+
+/** OpenSSL's codes for a certificate whose authority is not among the trusted ones. */
+const UNKNOWN_AUTHORITY = /SELF_SIGNED_CERT|UNABLE_TO_VERIFY_LEAF|UNABLE_TO_GET_ISSUER/;
+/** How S3 refuses a request for another region. The answer to a HEAD says no reason. */
+const OTHER_REGION = /^(301 .*|400 (AuthorizationHeaderMalformed)?)$/;
+
+/** The message of a store's failure, with the setting to look at where there is one. */
+function advised({ message, detail, cause }: HoldfastError, repo: string): string {
+  const { status, reason, store } = detail ?? {};
+  if (status === 401 || status === 403)
+    return `${message}; check the credentials, and that they may list, read, write and delete there`;
+  if (repo.startsWith('s3:') && OTHER_REGION.test(`${String(status)} ${String(reason)}`))
+    return `${message}; check the bucket's region: --s3-region or AWS_REGION, us-east-1 by default`;
+  const { code = '' } = (cause ?? {}) as NodeJS.ErrnoException;
+  if (store === undefined || !UNKNOWN_AUTHORITY.test(code)) return message;
+  const option = repo.startsWith('azure:') ? '--azure-ca' : '--s3-ca or AWS_CA_BUNDLE';
+  return `the authority of the store's certificate is not trusted (${code}); name its PEM file with ${option}`;
 }
