@@ -333,6 +333,26 @@ describe('backups of volumes', () => {
     expect(await done('backup', 'verify', '--read-data', '--repo', bucket)).toMatch(/0 problems/);
   });
 
+  it('say how a restore into a directory goes on after Ctrl-C', { tags: 'long' }, async () => {
+    const directory = join(scratch, 'stopped');
+    const restore = ['restore', 'latest', '--volume', 'original', '--to', directory];
+    let isHeld = false;
+    s3.behaviour.fault = ({ method, key }) => {
+      if (method !== 'GET' || !key.startsWith('ours/data/') || !existsSync(directory))
+        return undefined;
+      isHeld = true;
+      return { what: 'slow', ms: 20_000 };
+    };
+    const stopped = start(cluster.peer(0).dataDirectory, ...restore);
+    const said = stopped.stderr?.setEncoding('utf8').toArray();
+    await until(() => isHeld);
+    stopped.kill('SIGINT');
+    expect((await said)?.join('')).toContain('run it again with --overwrite to go on');
+    s3.behaviour.fault = () => undefined;
+    await done('backup', ...restore, '--repo', bucket, '--overwrite');
+    expect(await treeOf(directory)).toEqual(await treeOf(mounted('original')));
+  });
+
   const moved = (): string => join(other.peer(0).mountPath, 'moved');
   const toOther = ['restore', 'latest', '--volume', 'original', '--to', 'moved'];
   /** Kills a restore to another cluster after it has made its volume and before it has any file. */

@@ -56,7 +56,7 @@ const OVERWRITE = ['always', 'if-changed', 'if-newer', 'never'] as const satisfi
 export function addRestore(backup: Command): void {
   withPlace(backup.command('restore <id|latest>'))
     .description(
-      'restore a backup into a new or empty volume, completely or not at all, or into a volume or directory that has files. If it is killed, run it again to go on',
+      'restore a backup into a new or empty volume, completely or not at all, or into a volume or directory that has files. If it is killed, run it again to go on; a directory then needs --overwrite',
     )
     .requiredOption(
       '--to <place>',
@@ -128,7 +128,10 @@ async function restoreHere(
   const { counts, kept, policy } = await working(
     output,
     `restore to ${options.to}`,
-    options,
+    {
+      ...options,
+      ...(needsOverwrite(target, options) && { again: 'run it again with --overwrite' }),
+    },
     (report) => restoreTo(work, restoring(report), dataDirectory),
   ).catch((error: unknown) => {
     throw explained(error, options);
@@ -145,6 +148,15 @@ async function restoreHere(
       'CORRUPT',
       `${problems} entries could not be restored, since the repository has lost parts of them; try them from another backup`,
     );
+}
+
+/** Whether the same command would be refused after a stop: only a whole volume is built aside. */
+function needsOverwrite(
+  target: RestoreTarget,
+  { overwrite, dryRun }: RestoreCommandOptions,
+): boolean {
+  const isInPlace = target.where === 'host' || target.names.length > 0;
+  return isInPlace && overwrite === undefined && dryRun !== true;
 }
 
 /** BAD_REQUEST for patterns that are none, or would have what they leave out removed. */

@@ -37,11 +37,11 @@ export interface SharedReport extends Omit<WorkReport<never>, 'onProgress'> {
   readonly onNotice: (text: string) => void;
 }
 
-/** Long work with progress and warnings; SIGINT, SIGTERM and SIGHUP stop it in order. */
+/** Long work with progress and warnings; SIGINT, SIGTERM and SIGHUP stop it in order. `again`: how it goes on then. */
 export async function working<T>(
   output: Output,
   what: string,
-  place: PlaceOptions,
+  { repo, again = 'run it again' }: Pick<PlaceOptions, 'repo'> & { readonly again?: string },
   run: (report: SharedReport) => Promise<T>,
 ): Promise<T> {
   const line = new ProgressLine(what, output);
@@ -52,10 +52,10 @@ export async function working<T>(
       onDone: (done) => line.update(done),
       onWarning: (path, text) => warnings.add(path, text),
       onNotice: (text) => warnings.say(text),
-      signal: stopReason((signal) => `stopped by ${signal}; run it again to go on`),
+      signal: stopReason((signal) => `stopped by ${signal}; ${again} to go on`),
     });
   } catch (error) {
-    throw explained(error, place, { isOpen: true });
+    throw explained(error, { repo }, { isOpen: true });
   } finally {
     line.end();
     warnings.end();
