@@ -201,6 +201,8 @@ describe('backups of volumes', () => {
       expect(ended.status, ended.stderr).toBe(0);
       return ended.stdout;
     };
+    const initAgain = await here('backup', 'repo', 'init', '--repo', 'nightly');
+    expect(initAgain.stderr).toContain(`there is a repository at ${at} already`);
     await named('create', 'original', '--repo', 'nightly');
     expect(await named('ls', '--repo', 'nightly')).toContain('/volumes/original');
     await named('restore', 'latest', '--repo', 'nightly', '--to', 'by-name');

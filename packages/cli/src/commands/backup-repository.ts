@@ -11,6 +11,7 @@ import {
 import {
   checkLasting,
   explained,
+  findPlace,
   openAt,
   openPlace,
   type PlaceOptions,
@@ -45,7 +46,7 @@ export function addRepository(backup: Command): void {
   addUpkeep(repository);
 }
 
-/** Where the options say, whatever the cluster knows: for what is not a repository yet, or not known. */
+/** Where the options say, whatever the cluster knows: for what is to be known. */
 async function givenPlace(options: PlaceOptions): Promise<RepositoryPlace> {
   const place = placeOf(options.repo);
   await checkLasting(place);
@@ -65,11 +66,12 @@ function addInit(repository: Command): void {
   withPlace(repository.command('init'))
     .description('make an empty repository; keep its password well, nothing can be read without it')
     .action(async (options: PlaceOptions, command: Command) => {
-      const { config } = await initAt(await givenPlace(options));
+      const { dataDirectory, output } = contextOf(command);
+      const at = await findPlace(options, dataDirectory, { mayBeNew: true });
+      await checkLasting(at.place);
+      const { config } = await initAt(at);
       const facts = { repo: options.repo, id: config.id, version: config.version };
-      contextOf(command).output.result(facts, () => [
-        `repository ${config.id.slice(0, 8)} is made at ${options.repo}`,
-      ]);
+      output.result(facts, () => [`repository ${config.id.slice(0, 8)} is made at ${at.place}`]);
     });
 }
 

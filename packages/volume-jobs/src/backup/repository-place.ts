@@ -215,13 +215,17 @@ export function knownPlace({ repository, secrets }: RepositoryAccess): Repositor
  * The place that the options name: a repository that the cluster of this host knows under the word, or
  * else a place. Of a known one the options change the limits and, by a file, the password; what the
  * cluster does not know of its store is filled in. NOT_FOUND, FORBIDDEN on a host that is but a client,
- * BAD_CONFIG without a password.
+ * BAD_CONFIG without a password. `mayBeNew`: an unknown word may name a directory that is not there yet.
  */
-async function findPlace(options: PlaceOptions, dataDirectory: string): Promise<RepositoryPlace> {
+export async function findPlace(
+  options: PlaceOptions,
+  dataDirectory: string,
+  { mayBeNew = false } = {},
+): Promise<RepositoryPlace> {
   const { repo, passwordFile } = options;
   const isWord = isRepositoryName(repo) && isMember(dataDirectory);
   const access = isWord ? await knownAccess(repo, dataDirectory) : undefined;
-  if (isWord && access === undefined && !existsSync(repo))
+  if (isWord && access === undefined && !mayBeNew && !existsSync(repo))
     throw new HoldfastError(
       'NOT_FOUND',
       `the cluster knows no repository '${repo}' ('holdfast backup repo ls' lists them), and there is no directory ${placeOf(repo)}${unseenNote()}`,
