@@ -1,4 +1,4 @@
-import { codeOf } from '@holdfast/protocol';
+import { codeOf, HoldfastError } from '@holdfast/protocol';
 import type { RegistryChange } from '@holdfast/registry';
 import type { PeerIdentity, WireHandler, WireRequest, WireServer } from '@holdfast/wire';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
@@ -6,15 +6,23 @@ import { FallingCluster } from '../../testing/falling-cluster.ts';
 import { LossyShard } from '../../testing/lossy-shard.ts';
 import { type RegistryServiceOptions, serveRegistry } from './registry-service.ts';
 
+/** The registry of a peer that leads. */
+const LEADING = { assertLeader: () => {}, read: async () => {} };
+
 /** Calls a method as the client 'guest', on a leader that has these parts. */
-function call(parts: object, method: string, header: unknown): Promise<unknown> {
+function call(
+  parts: object,
+  method: string,
+  header: unknown,
+  signal = new AbortController().signal,
+): Promise<unknown> {
   const handlers = new Map<string, WireHandler<unknown>>();
   const handle: WireServer['handle'] = (name, _roles, shape, handler) =>
     void handlers.set(name, (request) => handler({ ...request, header: shape(request.header) }));
-  const all = { registry: { assertLeader: () => {} }, map: { onChange: () => {} }, ...parts };
+  const all = { registry: LEADING, map: { onChange: () => {} }, ...parts };
   serveRegistry({ handle } as WireServer, all as unknown as RegistryServiceOptions);
   const peer = { role: 'client', name: 'guest' } as PeerIdentity;
-  return (handlers.get(method) as WireHandler<unknown>)({ header, peer } as WireRequest);
+  return (handlers.get(method) as WireHandler<unknown>)({ header, peer, signal } as WireRequest);
 }
 
 describe('a host without a peer', () => {
@@ -34,6 +42,40 @@ describe('a host without a peer', () => {
     const cluster = new FallingCluster();
     await importFrom(cluster, 'guest');
     expect(cluster.registry.volumeCount).toBe(1);
+  });
+});
+
+describe.each([
+  ['on a leader that does not know yet that it was deposed', 'NOT_LEADER'],
+  ['that its caller has given up', 'EINTR'],
+] as const)('a call %s', (_, code) => {
+  function callLate(parts: object, method: string, header: unknown): Promise<unknown> {
+    const caller = new AbortController();
+    const read = async (): Promise<void> => {
+      if (code === 'NOT_LEADER') throw new HoldfastError(code);
+      caller.abort();
+    };
+    const all = { ...parts, registry: { ...LEADING, read } };
+    return call(all, method, header, caller.signal).catch(codeOf);
+  }
+
+  it('does not roll a volume back, nor take a snapshot', async () => {
+    const { snapshots } = new LossyShard();
+    const base = await snapshots.create('v', 'base');
+    const header = { volume: 'v', name: 'base', force: true, timeNs: 1n };
+    expect(await callLate({ snapshots }, 'registry.snapshot-rollback', header)).toBe(code);
+    const other = { ...header, name: 'removed' };
+    expect(await callLate({ snapshots }, 'registry.snapshot-create', other)).toBe(code);
+    expect(await snapshots.list('v')).toEqual([base]);
+  });
+
+  it('does not make a volume, nor remove one', async () => {
+    const cluster = new FallingCluster();
+    const volumes = cluster.lifecycle();
+    const record = await volumes.create('v', {});
+    await callLate({ volumes }, 'registry.volume-create', { name: 'removed', policy: {} });
+    await callLate({ volumes }, 'registry.volume-remove', { name: 'v', force: true });
+    expect([...cluster.registry.volumes]).toEqual([{ record }]);
   });
 });
 
@@ -59,7 +101,7 @@ it('does not give the options of a backup to a new volume that has the name by t
     await volumes.create('v', {}, { shard: 1 });
     return { volumes: [restored] };
   };
-  const parts = { registry: { assertLeader: () => {}, view }, volumes };
+  const parts = { registry: { ...LEADING, view }, volumes };
   const header = { volume: restored.number, by: 'filler', policy: { quotaBytes: 100 } };
   const outcome = await call(parts, 'registry.restore-policy', header).catch(codeOf);
   expect([cluster.policies.registry.quotaBytes, outcome]).toEqual([0, 'NOT_FOUND']);
@@ -72,7 +114,7 @@ it('notes later backups and verifications after those of a host whose clock was 
   const { number: volume } = await cluster.lifecycle().create('v', {});
   const execute = async (change: RegistryChange): Promise<unknown> =>
     cluster.registry.apply({ v: 1, id: `${change.op} ${Date.now()}`, time: '', change });
-  const parts = { registry: { assertLeader: () => {}, execute } };
+  const parts = { registry: { ...LEADING, execute } };
   const tell = async (now: string, at: string, problems: number): Promise<void> => {
     vi.setSystemTime(now);
     const counts = { files: 0, bytes: 0, bytesRead: 0, bytesSent: 0, tookMs: 0 };

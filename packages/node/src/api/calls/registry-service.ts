@@ -133,6 +133,8 @@ export function serveRegistry(server: WireServer, options: RegistryServiceOption
   const { registry, map, volumes } = options;
   const on: RegisterMethod = (method, schema, work) =>
     server.handle(method, EVERYONE, shapeOf(schema), answering(work));
+  const onChange: RegisterMethod = (method, schema, work) =>
+    server.handle(method, EVERYONE, shapeOf(schema), unlessLate(registry, answering(work)));
   server.handle('registry.execute', ['node'], shapeOf(EXECUTE), async ({ header }) => ({
     header: await registry.executeHere(header.command),
   }));
@@ -142,31 +144,27 @@ export function serveRegistry(server: WireServer, options: RegistryServiceOption
       volumePage((await registry.viewHere({ view })).volumes, after),
     );
   on('registry.volume', NAMED, ({ name }) => registry.viewHere({ view: 'volume', name }));
-  on('registry.volume-create', CREATE, ({ name, policy, ...beginning }, peer) => {
+  onChange('registry.volume-create', CREATE, ({ name, policy, ...beginning }, peer) => {
     // The host that is named copies its local volume by itself, whoever has asked.
     const importer = beginning.restore?.source.host;
     if (importer !== undefined) checkActsFor(peer, importer, 'import the volume there');
-    registry.assertLeader();
     return created(volumes, name, { policy, beginning });
   });
-  on('registry.volume-remove', REMOVE, async ({ name, number, force, ...wishes }) => {
-    registry.assertLeader();
+  onChange('registry.volume-remove', REMOVE, async ({ name, number, force, ...wishes }) => {
     return volumes.remove({ name, number }, force, wishes);
   });
-  on('registry.volume-attach', ATTACH, async ({ name, host, attempt }, peer) => {
+  onChange('registry.volume-attach', ATTACH, async ({ name, host, attempt }, peer) => {
     checkActsFor(peer, host);
-    registry.assertLeader();
     return { use: await volumes.attach(name, host, attempt) };
   });
-  on('registry.volume-detach', DETACH, async ({ name, host, use }, peer) => {
+  onChange('registry.volume-detach', DETACH, async ({ name, host, use }, peer) => {
     checkActsFor(peer, host);
-    registry.assertLeader();
     return { volume: await volumes.detach(name, host, use) };
   });
   on('registry.status', z.unknown(), options.status);
-  serveSnapshots(on, options);
+  serveSnapshots(on, onChange, options);
   serveBackups(on, registry);
-  serveRestores(on, {
+  serveRestores(onChange, {
     registry,
     volumes,
     policy: ASKED_POLICY,
@@ -191,11 +189,18 @@ function checkActsFor(
   );
 }
 
-function serveSnapshots(on: RegisterMethod, { registry, snapshots }: RegistryServiceOptions): void {
-  on('registry.snapshot-create', NEW_SNAPSHOT, async ({ volume, number, name, ...wishes }) => {
-    registry.assertLeader();
-    return { snapshot: await snapshots.create({ name: volume, number }, name, wishes) };
-  });
+function serveSnapshots(
+  on: RegisterMethod,
+  onChange: RegisterMethod,
+  { registry, snapshots }: RegistryServiceOptions,
+): void {
+  onChange(
+    'registry.snapshot-create',
+    NEW_SNAPSHOT,
+    async ({ volume, number, name, ...wishes }) => {
+      return { snapshot: await snapshots.create({ name: volume, number }, name, wishes) };
+    },
+  );
   on('registry.snapshots', OF_VOLUME, async ({ volume, number }) => {
     registry.assertLeader();
     return { snapshots: await snapshots.list({ name: volume, number }) };
@@ -204,16 +209,18 @@ function serveSnapshots(on: RegisterMethod, { registry, snapshots }: RegistrySer
     registry.assertLeader();
     return { snapshot: await snapshots.measure({ name: volume, number }, name) };
   });
-  on('registry.snapshot-rollback', ROLLBACK, async ({ volume, number, name, ...wishes }) => {
-    registry.assertLeader();
+  onChange('registry.snapshot-rollback', ROLLBACK, async ({ volume, number, name, ...wishes }) => {
     return { snapshot: await snapshots.rollBack({ name: volume, number }, name, wishes) };
   });
-  on('registry.snapshot-remove', OLD_SNAPSHOT, async ({ volume, number, name, generation }) => {
-    registry.assertLeader();
-    if (generation === undefined) await snapshots.remove({ name: volume, number }, name);
-    else await snapshots.removeListed({ name: volume, number }, { name, generation });
-    return {};
-  });
+  onChange(
+    'registry.snapshot-remove',
+    OLD_SNAPSHOT,
+    async ({ volume, number, name, generation }) => {
+      if (generation === undefined) await snapshots.remove({ name: volume, number }, name);
+      else await snapshots.removeListed({ name: volume, number }, { name, generation });
+      return {};
+    },
+  );
 }
 
 /** Backups are made by clients; what they tell of them is noted. */
@@ -267,6 +274,18 @@ function serveJobs(on: RegisterMethod, { registry, jobs }: RegistryServiceOption
     await jobs.end(worker, { job: job as JobName, due }, why);
     return {};
   });
+}
+
+/**
+ * Lets a change begin only when a quorum has confirmed that this peer leads, and its caller still waits. A leader that stood
+ * still finds calls which its successor has answered long ago. It would send their steps on, and undo what was done since.
+ */
+function unlessLate<T>(registry: Registry, handler: WireHandler<T>): WireHandler<T> {
+  return async (request) => {
+    await registry.read();
+    if (request.signal.aborted) throw new HoldfastError('EINTR');
+    return handler(request);
+  };
 }
 
 function answering<T>(work: (header: T, peer: PeerIdentity) => Promise<unknown>): WireHandler<T> {

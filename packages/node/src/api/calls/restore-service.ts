@@ -43,7 +43,7 @@ const END = HELD.extend({
   trouble: z.string().optional(),
 });
 
-/** Adds the methods `registry.restore-*`. */
+/** Adds the methods `registry.restore-*`. `on` has to refuse them on a peer that does not lead. */
 export function serveRestores(
   on: RegisterMethod,
   {
@@ -61,24 +61,20 @@ export function serveRestores(
   const until = (): string => new Date(Date.now() + RESTORE_CLAIM_MS).toISOString();
   on('registry.restore-claim', CLAIM, async ({ volume, by, host }, peer) => {
     checkActsFor(peer, host);
-    registry.assertLeader();
     const change = { op: 'claim-restore', volume: volume as VolumeNumber, by, host } as const;
     return { volume: (await registry.execute({ ...change, until: until() })).volume };
   });
   on('registry.restore-note', NOTE, async ({ volume, ...note }) => {
-    registry.assertLeader();
     const change = { op: 'note-restore', volume: volume as VolumeNumber } as const;
     await registry.execute({ ...change, ...present(note), until: until() });
     return {};
   });
   on('registry.restore-end', END, async ({ volume, ...end }) => {
-    registry.assertLeader();
     const change = { op: 'end-restore', volume: volume as VolumeNumber } as const;
     await registry.execute({ ...change, ...present(end) });
     return {};
   });
   on('registry.restore-policy', HELD.extend({ policy }), async ({ volume, by, policy: given }) => {
-    registry.assertLeader();
     const all = (await registry.view({ view: 'volumes' })).volumes;
     const record = all.find(({ number }) => number === volume);
     if (record?.restore?.claim?.by !== by)
