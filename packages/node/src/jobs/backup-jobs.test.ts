@@ -45,8 +45,8 @@ class Bench {
     throw new HoldfastError(result.code, result.message);
   }
 
-  /** Another leads from now on. */
-  lead(): BackupJobs {
+  /** Another leads from now on. `isDeposed`: it only thinks so. */
+  lead({ isDeposed = false } = {}): BackupJobs {
     for (const one of this.#leaders) one.isLeader = false;
     const own = { isLeader: true };
     const registry = {
@@ -67,6 +67,10 @@ class Bench {
       execute: async (change: RegistryChange) => {
         await new Promise((resolve) => setImmediate(resolve)); // the log takes its time
         return this.do(change) as never;
+      },
+      executeAsLeader: async (change: RegistryChange): Promise<never> => {
+        if (isDeposed) throw new HoldfastError('NOT_LEADER');
+        return registry.execute(change);
       },
     };
     const jobs = new BackupJobs({
@@ -235,6 +239,16 @@ describe('the jobs of backup schedules', () => {
     expect(await after.take('w2', 'h2', [])).toBeUndefined();
     await after.end('w1', order);
     expect(bench.runs('v')).toMatchObject({ done: 1, failures: 0 });
+  });
+
+  it('are not taken from their workers by a leader that stood still and was deposed', async () => {
+    bench = new Bench('v');
+    const jobs = bench.lead({ isDeposed: true });
+    bench.nowMs = HOUR;
+    await jobs.take('w1', 'h1', []);
+    bench.clockMs += JOB_TIMES.claimMs + 1;
+    await bench.looked();
+    expect(bench.runs('v')).toMatchObject({ claim: { worker: 'w1' }, failures: 0 });
   });
 
   it('of a repository are alone in it when they prune, and say how they are', async () => {

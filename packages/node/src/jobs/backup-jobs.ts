@@ -43,7 +43,10 @@ const FORGET_WAITS_MS = 60_000;
 
 /** What {@link BackupJobs} works with. */
 export interface BackupJobsOptions {
-  readonly registry: Pick<Registry, 'isLeader' | 'assertLeader' | 'applied' | 'read' | 'execute'>;
+  readonly registry: Pick<
+    Registry,
+    'isLeader' | 'assertLeader' | 'applied' | 'read' | 'execute' | 'executeAsLeader'
+  >;
   /** Milliseconds since the epoch: what schedules are read with. */
   readonly now: () => number;
   /** Milliseconds that only grow: what tells of silence. */
@@ -313,7 +316,8 @@ export class BackupJobs {
       }
       if (clock() - lease.heardMs <= JOB_TIMES.claimMs) continue;
       const { due, worker, host } = claim;
-      await registry.execute({ op: 'void-claim', job: name, due, worker });
+      // If this peer stood still, the worker may have been heard by another leader all that time.
+      await registry.executeAsLeader({ op: 'void-claim', job: name, due, worker });
       this.#metrics.silenced.inc();
       log.warn({ event: 'backup.job.silent', job: key, due, host });
     }
