@@ -82,3 +82,15 @@ describe.each(['before', 'after'] as const)('an import that ends %s it moves its
     await expect(takeOver(await interrupted('unknown'))).rejects.toThrow('may have changed since');
   });
 });
+
+it('succeeds when the word of its end is sent again, since the answer was lost', async () => {
+  await mkdir(join(cluster.root, 'twice', 'below'), { recursive: true });
+  await writeLocal('twice', 'old');
+  const end = client.volumes.endRestore.bind(client.volumes);
+  vi.spyOn(client.volumes, 'endRestore').mockImplementationOnce(async (...told) => {
+    await end(...told);
+    await end(...told);
+  });
+  await takeOver('twice');
+  expect(await imported('twice')).toBe('old');
+});

@@ -71,7 +71,8 @@ export function serveRestores(
   });
   on('registry.restore-end', END, async ({ volume, ...end }) => {
     const change = { op: 'end-restore', volume: volume as VolumeNumber } as const;
-    await registry.execute({ ...change, ...present(end) });
+    // A claim ends once. A second try must get the first answer, and not hear that the claim is another's.
+    await registry.execute({ ...change, ...present(end) }, `restore-end-${volume}-${end.by}`);
     return {};
   });
   on('registry.restore-policy', HELD.extend({ policy }), async ({ volume, by, policy: given }) => {
