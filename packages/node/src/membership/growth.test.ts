@@ -56,6 +56,16 @@ describe('a cluster that grows', () => {
     ).toBeUndefined();
   });
 
+  it('shows a change of the map at once on the peer that was asked for it', async () => {
+    for (const name of ['n1', 'n2', 'n3']) {
+      for (const digit of ['4', '5', '6', '7']) {
+        const serial = `${digit}${name.slice(1)}`.padEnd(32, '0');
+        await cluster.peer(name).core.registry.changeMap({ op: 'revoke-certificate', serial });
+        expect(mapOn(name)?.revoked).toContain(serial);
+      }
+    }
+  });
+
   it('goes on without its founder: leaders move, a host joins by another peer, clients hear of each map', async () => {
     const { tls, clusterId } = (await readIdentity(cluster.data('n2')))!;
     const address = mapOn('n2')!.peers[1]!.wireAddress;
@@ -83,6 +93,7 @@ describe('a cluster that grows', () => {
   });
 
   it('replaces a peer that is removed, and lets it in no more', async () => {
+    const revokedBefore = mapOn('n3')!.revoked.length;
     await cluster
       .peer('n3')
       .core.registry.execute({ op: 'remove-peer', peer: 1 as PeerNumber, force: false });
@@ -92,7 +103,7 @@ describe('a cluster that grows', () => {
         () => votersOn(name).join(';') === '2,3,4;2,3,4;2,3,4',
       );
     }
-    expect(mapOn('n4')?.revoked).toHaveLength(1);
+    expect(mapOn('n4')?.revoked).toHaveLength(revokedBefore + 1);
     const { tls, clusterId } = (await readIdentity(cluster.data('n1')))!;
     for (const { grpcAddress } of mapOn('n4')!.peers) {
       const rpc = new RpcClient({ address: grpcAddress, clusterId, tls });

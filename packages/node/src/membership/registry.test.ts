@@ -42,3 +42,10 @@ it('says that a quorum is needed, also when the peer that it asked last is down'
   await vi.advanceTimersByTimeAsync(LIMITS.operationWaitMs);
   expect(await failure).toMatch(/no leader of the system shard .* more than half/);
 });
+
+it('reports a change of the map as done when this peer is refused from then on', async () => {
+  const call = vi.fn<() => Promise<unknown>>().mockResolvedValueOnce({ changed: true });
+  call.mockRejectedValue(new HoldfastError('FORBIDDEN'));
+  const change = { op: 'remove-peer', peer: 1 as PeerNumber, force: true } as const;
+  await expect(registryAsking(call).changeMap(change)).resolves.toBeUndefined();
+});

@@ -33,6 +33,8 @@ import type { MapCache } from './map-cache.ts';
 /** Milliseconds that a call waits for a leader (P4). Mounts and the volume driver ask again, or give up, by their own clocks. */
 const WAIT_MS = LIMITS.operationWaitMs;
 const TRY_MS = 5_000;
+/** Milliseconds that the answer to a change waits for the map that shows it. */
+const NEW_MAP_MS = 2_000;
 
 /** What {@link Registry} works with. */
 export interface RegistryOptions {
@@ -98,6 +100,13 @@ export class Registry {
     );
   }
 
+  /** As {@link execute}, for a change of the map: this peer then has the new one, so that the next status here shows it. */
+  async changeMap(change: RegistryChange): Promise<void> {
+    await this.execute(change);
+    // The change stands whatever happens now. A peer that has just removed itself gets no map any more.
+    await this.refreshMap(NEW_MAP_MS).catch(() => {});
+  }
+
   /** A change that follows from what this peer has seen as the leader: no other leader is asked. Throws as executeHere. */
   executeAsLeader(change: RegistryChange): Promise<RegistryAnswer> {
     return this.executeHere(commandOf(change, randomBytes(12).toString('hex'), Date.now()));
@@ -116,8 +125,8 @@ export class Registry {
     );
   }
 
-  /** Makes this peer's map as new as any that existed at the call. Throws an outage after the bounded wait. */
-  async refreshMap(): Promise<void> {
+  /** Makes this peer's map as new as any that existed at the call. Throws an outage when no leader is found within `waitMs`. */
+  async refreshMap(waitMs: number = WAIT_MS): Promise<void> {
     const { map } = this.#options;
     await this.#withLeader<unknown>(
       () => this.read(),
@@ -128,6 +137,7 @@ export class Registry {
         const answer = await this.#ask<MapAnswer>(leader, RPC.map, { sinceEpoch });
         if (answer.map !== undefined) map.offer(answer.map);
       },
+      waitMs,
     );
   }
 
@@ -147,21 +157,25 @@ export class Registry {
     throw new HoldfastError(result.code, result.message, { detail: result.detail ?? {} });
   }
 
-  #withLeader<T>(here: () => Promise<T>, there: (leader: PeerNumber) => Promise<T>): Promise<T> {
+  #withLeader<T>(
+    here: () => Promise<T>,
+    there: (leader: PeerNumber) => Promise<T>,
+    waitMs: number = WAIT_MS,
+  ): Promise<T> {
     const { self, map, stopping } = this.#options;
     const search: LeaderSearch = {
       leader: () => this.leader,
       members: () => membersOf(map.current, SYSTEM_SHARD),
-      wait: new BoundedWait(WAIT_MS, stopping, 'SHUTTING_DOWN'),
-      atLast: leaderless,
+      wait: new BoundedWait(waitMs, stopping, 'SHUTTING_DOWN'),
+      atLast: (error) => leaderless(error, waitMs),
     };
     return followLeader(search, (leader) => (leader === self ? here() : there(leader)));
   }
 }
 
 /** In the end nobody cares which peer did not lead, but that none does. */
-function leaderless(error: HoldfastError): HoldfastError {
-  const waited = `for ${WAIT_MS / 1000} s`;
+function leaderless(error: HoldfastError, waitMs: number): HoldfastError {
+  const waited = `for ${waitMs / 1000} s`;
   const advice =
     "more than half of its members must run and reach each other; 'holdfast status' shows which do";
   if (error.code === 'UNREACHABLE' || error.code === 'DEADLINE') {

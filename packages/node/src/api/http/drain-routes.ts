@@ -69,7 +69,7 @@ export function addDrains(
       refuseOverfilling(known, peer, new Set(volumes.map(({ policy }) => policy.replicas)));
       refuseWhileCopying(known, peer);
     }
-    await registry.execute({ op: 'drain-peer', peer, force });
+    await registry.changeMap({ op: 'drain-peer', peer, force });
     return {};
   });
   const activate = {
@@ -78,7 +78,7 @@ export function addDrains(
     response: answers(NOTHING),
   };
   api.post('/v1/nodes/:number/activate', { schema: activate, config }, async ({ params }) => {
-    await registry.execute({ op: 'activate-peer', peer: params.number as PeerNumber });
+    await registry.changeMap({ op: 'activate-peer', peer: params.number as PeerNumber });
     return {};
   });
   const replace = {

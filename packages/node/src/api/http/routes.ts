@@ -109,7 +109,7 @@ function addNodes(api: Api, { map, registry, status, findAbsent }: AdminOperatio
       if (force) refuseEndingMajority(await status(), peer);
       else
         await longCall(reply.raw, (gone) => refuseForgetting({ status, findAbsent }, peer, gone));
-      await registry.execute({ op: 'remove-peer', peer, force });
+      await registry.changeMap({ op: 'remove-peer', peer, force });
       return {};
     },
   );
@@ -130,7 +130,7 @@ function addNodes(api: Api, { map, registry, status, findAbsent }: AdminOperatio
           'NOT_FOUND',
           `no certificate has the serial number ${serial}: they have 32 hexadecimal digits, the first from 4 to 7`,
         );
-      await registry.execute({ op: 'revoke-certificate', serial });
+      await registry.changeMap({ op: 'revoke-certificate', serial });
       return {};
     },
   );
