@@ -33,7 +33,7 @@ import type { MapCache } from './map-cache.ts';
 /** Milliseconds that a call waits for a leader (P4). Mounts and the volume driver ask again, or give up, by their own clocks. */
 const WAIT_MS = LIMITS.operationWaitMs;
 const TRY_MS = 5_000;
-/** Milliseconds that the answer to a change waits for the map that shows it. */
+/** Milliseconds to find the leader again after a change, to fetch the new map. */
 const NEW_MAP_MS = 2_000;
 
 /** What {@link Registry} works with. */
@@ -100,10 +100,13 @@ export class Registry {
     );
   }
 
-  /** As {@link execute}, for a change of the map: this peer then has the new one, so that the next status here shows it. */
+  /**
+   * As {@link execute}, for a change of the map. It then fetches the new map, so that the next status here shows the change.
+   * If that fails, it succeeds all the same.
+   */
   async changeMap(change: RegistryChange): Promise<void> {
     await this.execute(change);
-    // The change stands whatever happens now. A peer that has just removed itself gets no map any more.
+    // A peer that has just removed itself gets no map any more.
     await this.refreshMap(NEW_MAP_MS).catch(() => {});
   }
 
@@ -125,7 +128,7 @@ export class Registry {
     );
   }
 
-  /** Makes this peer's map as new as any that existed at the call. Throws an outage when no leader is found within `waitMs`. */
+  /** Fetches the map, with all changes that were committed before the call. Throws an outage when no leader is found within `waitMs`. */
   async refreshMap(waitMs: number = WAIT_MS): Promise<void> {
     const { map } = this.#options;
     await this.#withLeader<unknown>(
