@@ -9,6 +9,7 @@ describe('the place of a repository', () => {
   it.each([
     ['s3:https://minio:9000/bucket/a/b', 'https://minio:9000', 'bucket', 'a/b'],
     ['s3:http://127.0.0.1:9000/bucket/', 'http://127.0.0.1:9000', 'bucket', ''],
+    ['s3://minio/bucket', 'https://minio', 'bucket', ''],
     ['s3:s3.amazonaws.com/bucket', 'https://s3.amazonaws.com', 'bucket', ''],
     [
       's3://s3.eu-central-1.amazonaws.com/bucket/x',
@@ -51,6 +52,20 @@ describe('the place of a repository', () => {
       expect(() => storeAt(place, { surroundings })).toThrow(/not a place|bucket/);
     },
   );
+
+  it.each(['s3://photos', 's3://photos/db', 's3:photos/Old_ones', 's3://photos.example.com/'])(
+    '%s is refused with how to name a bucket',
+    (place) => {
+      const written = `s3:https://HOST/${place.replace(/^s3:(\/\/)?/, '')}`;
+      expect(() => storeAt(place, { surroundings })).toThrow(
+        `if it is the bucket, write ${written}`,
+      );
+    },
+  );
+
+  it('has no host that is called https', () => {
+    expect(() => parseS3Place('s3://https://host/bucket')).toThrow('not a place');
+  });
 
   it('of a scheme that is not built in is refused as such', () => {
     expect(() => storeAt('gs:bucket:/', { surroundings })).toThrow(/built in/);

@@ -1,9 +1,10 @@
 /** Parses where a repository is, in restic's notation. */
+import { isIP } from 'node:net';
 import { HoldfastError } from '@holdfast/protocol';
 import { type AzureOptions, AzureStore } from './azure.ts';
 import { type AzureAccount, azureAccount } from './azure-account.ts';
 import { DirectoryStore } from './directory.ts';
-import { type S3Options, S3Store } from './s3.ts';
+import { isBucketName, type S3Options, S3Store } from './s3.ts';
 import type { Store } from './store.ts';
 
 const FORMS =
@@ -21,6 +22,16 @@ function badPlace(place: string): HoldfastError {
   );
 }
 
+/**
+ * What to write instead, if the host of a place may be meant as a bucket, as in the `s3://BUCKET/PREFIX` of AWS's tools.
+ * Only for a place that has failed: restic reads a host there, and `s3://minio/backups` may well be one.
+ */
+export function bucketAdvice(place: string): string | undefined {
+  const [, host = '', path = ''] = /^s3:(?:\/\/)?([^/]+)(\/[^@?]*)?$/.exec(place) ?? [];
+  if (!isBucketName(host) || isIP(host) !== 0 || /(^|\.)s3\./.test(host)) return undefined;
+  return `'${host}' is read as the host of the store, as restic does; if it is the bucket, write s3:https://HOST/${host}${path} (at AWS, HOST is s3.REGION.amazonaws.com)`;
+}
+
 /** What the stores at places are made with, beside the place. */
 export interface PlacedOptions extends Omit<S3Options, 'endpoint' | 'bucket' | 'prefix'> {
   /** Asked when the place is in Azure; without it the environment tells. */
@@ -30,10 +41,14 @@ export interface PlacedOptions extends Omit<S3Options, 'endpoint' | 'bucket' | '
 /** Endpoint, bucket and prefix of `s3:…`; BAD_CONFIG when malformed. */
 export function parseS3Place(place: string): Pick<S3Options, 'endpoint' | 'bucket' | 'prefix'> {
   const text = place.slice('s3:'.length);
+  if (/^\/\/https?:\/\//.test(text)) throw badPlace(place);
   const address = /^https?:\/\//.test(text) ? text : `https://${text.replace(/^\/\//, '')}`;
   const url = URL.parse(address);
   if (url === null || url.username + url.password + url.search !== '') throw badPlace(place);
   const [bucket = '', ...prefix] = url.pathname.split('/').filter((part) => part !== '');
+  const advice = isBucketName(bucket) ? undefined : bucketAdvice(place);
+  if (advice !== undefined)
+    throw new HoldfastError('BAD_CONFIG', `${place} names no bucket: ${advice}`);
   if (bucket === '') throw badPlace(place);
   return { endpoint: url.origin, bucket, prefix: prefix.join('/') };
 }

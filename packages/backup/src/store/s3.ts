@@ -158,9 +158,14 @@ export class S3Store implements Store {
   }
 }
 
+/** Whether S3 allows this name for a bucket. */
+export function isBucketName(name: string): boolean {
+  return /^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$/.test(name);
+}
+
 function baseOf({ endpoint, bucket, pathStyle }: S3Options): URL {
   const url = endpointUrl(endpoint);
-  if (!/^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$/.test(bucket))
+  if (!isBucketName(bucket))
     throw new HoldfastError('BAD_CONFIG', `${bucket} cannot be the name of a bucket`);
   const isPath = pathStyle ?? !url.hostname.endsWith('.amazonaws.com');
   if (isPath) url.pathname = `${url.pathname.replace(/\/$/, '')}/${bucket}/`;

@@ -41,6 +41,7 @@ describe('the place of a repository', () => {
     expect(placeOf('backups')).toBe(resolve('backups'));
     expect(placeOf('/srv/backups')).toBe('/srv/backups');
     expect(placeOf('s3:https://host/bucket')).toBe('s3:https://host/bucket');
+    expect(placeOf('S3://bucket/prefix')).toBe('S3://bucket/prefix');
   });
 
   it('is named in what goes wrong with it', () => {
@@ -84,6 +85,22 @@ describe('a store that cannot be used', () => {
   ])('points to the region at %i %s', (status, reason) => {
     expect(said(refusal('UNREACHABLE', status, reason))).toContain('--s3-region');
     expect(said(refusal('UNREACHABLE', status, reason), 'azure:c:/')).toBe('azure:c:/: refused');
+  });
+
+  const silence = new HoldfastError('UNREACHABLE', 'no answer', { detail: { store: 'photos' } });
+
+  it('says how to name a bucket that was taken for a host', () => {
+    expect(said(silence, 's3://photos/daily')).toContain('write s3:https://HOST/photos/daily');
+  });
+
+  it.each([S3, 's3:minio:9000/bucket', 's3:10.0.0.1/bucket', 's3://s3.amazonaws.com/bucket'])(
+    'does not take the host of %s for a bucket',
+    (repo) => expect(said(silence, repo)).toBe(`${repo}: no answer`),
+  );
+
+  it('does not doubt a host that has answered before', () => {
+    const told = explained(silence, { repo: 's3://minio/bucket' }, { isOpen: true });
+    expect(told).toMatchObject({ message: 's3://minio/bucket: no answer' });
   });
 
   it('does not blame the region for another reason', () => {

@@ -5,6 +5,7 @@ import { resolve } from 'node:path';
 import {
   azureAccount,
   type Bandwidth,
+  bucketAdvice,
   credentialChain,
   limitBandwidth,
   openRepository,
@@ -113,7 +114,7 @@ export async function passwordOf(
 
 /** A place with a relative directory made absolute. */
 export function placeOf(text: string): string {
-  return /^[a-z0-9]+:/.test(text) ? text : resolve(text);
+  return /^[a-z0-9]+:|^\w+:\/\//.test(text) ? text : resolve(text);
 }
 
 /** The authority that is trusted for the store, where one is named for its kind. */
@@ -316,7 +317,7 @@ export function explained(
     return said(`the password fits none of the keys of the repository at ${repo}`);
   if (code === 'EEXIST') return said(`there is a repository at ${repo} already`);
   if (code === 'UNREACHABLE' || code === 'FORBIDDEN' || code === 'ENOSPC')
-    return said(`${repo}: ${advised(error, repo)}`);
+    return said(`${repo}: ${advised(error, repo, isOpen)}`);
   return error;
 }
 
@@ -326,14 +327,18 @@ const UNKNOWN_AUTHORITY = /SELF_SIGNED_CERT|UNABLE_TO_VERIFY_LEAF|UNABLE_TO_GET_
 const OTHER_REGION = /^(301 .*|400 (AuthorizationHeaderMalformed)?)$/;
 
 /** The message of a store's failure, with the setting to look at where there is one. */
-function advised({ message, detail, cause }: HoldfastError, repo: string): string {
+function advised({ message, detail, cause }: HoldfastError, repo: string, isOpen: boolean): string {
   const { status, reason, store } = detail ?? {};
   if (status === 401 || status === 403)
     return `${message}; check the credentials, and that they may list, read, write and delete there`;
   if (repo.startsWith('s3:') && OTHER_REGION.test(`${String(status)} ${String(reason)}`))
     return `${message}; check the bucket's region: --s3-region or AWS_REGION, us-east-1 by default`;
   const { code = '' } = (cause ?? {}) as NodeJS.ErrnoException;
-  if (store === undefined || !UNKNOWN_AUTHORITY.test(code)) return message;
+  if (store === undefined) return message;
+  if (!UNKNOWN_AUTHORITY.test(code)) {
+    const advice = isOpen ? undefined : bucketAdvice(repo);
+    return advice === undefined ? message : `${message}; ${advice}`;
+  }
   const option = repo.startsWith('azure:') ? '--azure-ca' : '--s3-ca or AWS_CA_BUNDLE';
   return `the authority of the store's certificate is not trusted (${code}); name its PEM file with ${option}`;
 }
