@@ -11,7 +11,7 @@ import {
   S3Store,
   type Store,
 } from '@holdfast/backup';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { startTestAzure } from '../azure/server.ts';
 import { sharedAccessSignature } from '../azure/signature.ts';
 import { makeCertificate } from '../object-stores/certificate.ts';
@@ -286,6 +286,16 @@ describe.each(KINDS)('an object store $name', (kind) => {
 });
 
 describe('a bucket of S3', () => {
+  async function opened(): Promise<{ server: ObjectServer; store: Store }> {
+    const server = await startTestS3({ bucket: BUCKET, ...KEYS });
+    const store = s3(server, {});
+    onTestFinished(() => {
+      store.close();
+      return server.close();
+    });
+    return { server, store };
+  }
+
   it('without conditional puts looks before it writes', async () => {
     const server = await startTestS3({ bucket: BUCKET, ...KEYS });
     server.behaviour.isConditional = false;
@@ -294,6 +304,33 @@ describe('a bucket of S3', () => {
     expect(await store.put('a', Buffer.from('2'))).toBe('exists');
     store.close();
     await server.close();
+  });
+
+  it('without conditional puts takes several first puts at once', async () => {
+    const { server, store } = await opened();
+    server.behaviour.isConditional = false;
+    const puts = ['a', 'b'].map((key) => store.put(key, Buffer.from('1')));
+    expect(await Promise.all(puts)).toEqual(['created', 'created']);
+  });
+
+  it.each([
+    [400, 'IncompleteBody', 'may be full'],
+    [500, 'InternalError', 'may be full'],
+    [507, 'XMinioStorageFull', 'is full'],
+    [400, 'XMinioAdminBucketQuotaExceeded', 'is full'],
+  ])('that refuses a put with %i %s is said to lack room', async (status, code, words) => {
+    const { server, store } = await opened();
+    server.behaviour.fault = ({ method }) =>
+      method === 'PUT' ? { what: 'status', status, code } : undefined;
+    await expect(store.put('a', Buffer.from('1'))).rejects.toMatchObject({
+      message: expect.stringMatching(`${status} ${code} for a; .*${words}.*room`),
+      detail: { key: 'a', status },
+    });
+    // With room again it is one conditional put, not a look and a put that could overwrite.
+    server.behaviour.fault = () => undefined;
+    const before = server.requests.length;
+    await store.put('a', Buffer.from('1'));
+    expect(server.requests.slice(before)).toMatchObject([{ method: 'PUT' }]);
   });
 });
 

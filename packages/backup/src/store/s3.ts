@@ -10,6 +10,7 @@ import { storageIdOf } from '../format/ids.ts';
 import { type CredentialSource, credentialChain } from './credentials.ts';
 import { errorCodeOf, parseBucketListing } from './documents.ts';
 import type { HttpAnswer, HttpRequest } from './http.ts';
+import { withRoomAdvice } from './lack-of-room.ts';
 import type { PutOptions, Store, StoredObject } from './store.ts';
 import {
   type ConnectionOptions,
@@ -31,6 +32,12 @@ export interface S3Options extends ConnectionOptions {
   /** `https://endpoint/bucket/key` (default but for AWS itself) or `https://bucket.endpoint/key`. */
   readonly pathStyle?: boolean;
   readonly credentials?: CredentialSource;
+}
+
+interface ObjectToPut extends PutOptions {
+  readonly key: string;
+  readonly bytes: Uint8Array;
+  readonly sha256: string;
 }
 
 const EMPTY_SHA256 = storageIdOf(new Uint8Array(0));
@@ -82,7 +89,7 @@ class S3Dialect implements StoreDialect {
 export class S3Store implements Store {
   readonly #client: StoreClient;
   readonly #prefix: string;
-  /** Unset until the store refused `If-None-Match`. */
+  /** Unset until the store refused `If-None-Match`, and took the put without it. */
   #isUnconditional = false;
 
   constructor(options: S3Options) {
@@ -95,20 +102,26 @@ export class S3Store implements Store {
     bytes: Uint8Array,
     options: PutOptions = {},
   ): Promise<'created' | 'exists'> {
-    const sha256 = options.sha256 ?? storageIdOf(bytes);
-    const signal = options.signal === undefined ? {} : { signal: options.signal };
-    if (this.#isUnconditional && (await this.size(key, options.signal)) !== undefined)
-      return 'exists';
+    const object = { ...options, sha256: options.sha256 ?? storageIdOf(bytes), key, bytes };
+    try {
+      return await this.#put(object, !this.#isUnconditional);
+    } catch (error) {
+      throw withRoomAdvice(error);
+    }
+  }
+
+  async #put(object: ObjectToPut, isConditional: boolean): Promise<'created' | 'exists'> {
+    const { key, bytes, sha256, signal } = object;
+    if (!isConditional && (await this.size(key, signal)) !== undefined) return 'exists';
     let attempts = 0;
-    const conditional = this.#isUnconditional ? {} : { headers: { 'if-none-match': '*' } };
     const call: StoreCall = {
       method: 'PUT',
       key,
       body: bytes,
       sha256,
       accept: [400, 412, 501],
-      ...conditional,
-      ...signal,
+      ...(isConditional && { headers: { 'if-none-match': '*' } }),
+      ...(signal && { signal }),
     };
     const answer = await this.#client.call(call, () => attempts++);
     if (answer.status === 412) {
@@ -117,9 +130,11 @@ export class S3Store implements Store {
       return isOurs ? 'created' : 'exists';
     }
     if (answer.status < 300) return 'created';
-    if (this.#isUnconditional) throw this.#client.refusal(answer, key);
+    if (!isConditional) throw this.#client.refusal(answer, key);
+    const result = await this.#put(object, false);
+    // Not before: a store that is full answers 400, too.
     this.#isUnconditional = true;
-    return this.put(key, bytes, { ...options, sha256 });
+    return result;
   }
 
   get(key: string, range?: ByteRange, signal?: AbortSignal): Promise<Uint8Array> {

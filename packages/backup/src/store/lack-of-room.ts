@@ -1,0 +1,18 @@
+/** Recognizes the answers of an S3 store that has no room for a put. Few of them say so. */
+import { HoldfastError } from '@holdfast/protocol';
+
+/** What MinIO answers, by its version and disk, when that fills up in the middle of a put. Both have other causes, too. */
+const MAYBE_FULL: ReadonlySet<unknown> = new Set(['IncompleteBody', 'InternalError']);
+
+/** The failure of a put, with what to do if it may be for lack of room. Its code and detail stay. */
+export function withRoomAdvice(error: unknown): unknown {
+  if (!(error instanceof HoldfastError)) return error;
+  const { code, message, detail } = error;
+  const said = (advice: string): HoldfastError =>
+    new HoldfastError(code, `${message}; ${advice}`, { cause: error, detail });
+  if (code === 'ENOSPC' || detail['reason'] === 'XMinioAdminBucketQuotaExceeded')
+    return said("its disk or the bucket's quota is full: give it more room");
+  if (MAYBE_FULL.has(detail['reason']))
+    return said("its disk may be full: see that it has room, and if it has, read the store's log");
+  return error;
+}
