@@ -4,7 +4,7 @@ import { CoverageReporter } from './scripts/coverage-reporter.ts';
 import { SlowFilesFirst } from './scripts/slow-files-first.ts';
 import { TallyReporter } from './scripts/tally-reporter.ts';
 
-const realParts = {
+const patience = {
   hookTimeout: 300_000,
   // Only what never comes is waited for so long: a busy machine is no failure.
   expect: { poll: { timeout: 240_000 } },
@@ -26,7 +26,7 @@ export default defineConfig({
           ],
           // Only what hangs waits for so long: a busy machine is no failure.
           testTimeout: 300_000,
-          hookTimeout: 300_000,
+          ...patience,
           // One more than there are cores: many wait for sockets, disks and elections.
           maxWorkers: availableParallelism() + 1,
           sequence: { groupOrder: 0 },
@@ -37,7 +37,7 @@ export default defineConfig({
           name: 'cluster',
           include: ['test/{cluster,posix,applications}/**/*.test.ts'],
           testTimeout: 420_000,
-          ...realParts,
+          ...patience,
           // Most of their time is spent waiting: for elections, leases, rounds of repair.
           maxWorkers: 3,
           sequence: { groupOrder: 1 },
@@ -48,7 +48,7 @@ export default defineConfig({
           name: 'docker',
           include: ['test/docker/**/*.test.ts'],
           testTimeout: 300_000,
-          ...realParts,
+          ...patience,
           fileParallelism: false,
           sequence: { groupOrder: 2 },
         },
