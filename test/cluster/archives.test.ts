@@ -259,10 +259,16 @@ describe('volumes as archives', () => {
     child.kill('SIGKILL');
     await once(child, 'exit');
     expect(volumeNames('killed')).toEqual([expect.stringMatching(/^\.holdfast-import-[0-9a-f]+$/)]);
+    const inspect = async (): Promise<string> => (await here('volume', 'inspect', 'killed')).stdout;
+    expect(await inspect()).not.toMatch(/^state: +ready$/m);
+    await expect
+      .poll(inspect, { interval: 1_000 })
+      .toMatch(/^state: +incomplete\n.*was killed; do it again/m);
     // Until its session has ended, the import may be alive for all that the others know.
     const again = async (): Promise<number | null> =>
       (await here('volume', 'import', 'killed', join(scratch, 'original.tar.zst'))).status;
     await expect.poll(again, { interval: 1_000 }).toBe(0);
     expect(readdirSync(mounted('killed'))).toEqual(readdirSync(mounted('copy')));
+    await expect.poll(inspect).toMatch(/^state: +ready$/m);
   });
 });

@@ -19,6 +19,7 @@ import {
 } from '@holdfast/protocol';
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
+import { type Completeness, completenessOf } from '../incomplete-volume.ts';
 import { table } from '../output.ts';
 import { addPolicyOptions, policyAsked } from '../policy-options.ts';
 import { parseCount } from '../sizes.ts';
@@ -84,8 +85,10 @@ export function addVolume(program: Command): void {
       const copying = copyChanges.find(({ volume: changed }) => changed === name);
       const { number } = found;
       const voidFiles = voidFilesOf(mountsDirectory(), resolve(dataDirectory), number);
-      output.result({ ...found, ...(copying && { copying }), snapshots, voidFiles }, () => [
-        ...describe(found),
+      const completeness = await completenessOf(admin, name);
+      const all = { ...found, ...completeness, ...(copying && { copying }), snapshots, voidFiles };
+      output.result(all, () => [
+        ...describe(found, completeness),
         ...(copying === undefined ? [] : [copyingText(copying)]),
         ...(voidFiles === 0 ? [] : [`${'void:'.padEnd(FACT_COLUMNS)}${voidFilesText(voidFiles)}`]),
         `${snapshots.length || 'no'} snapshots`,
@@ -217,14 +220,14 @@ function originText({ volumeName, snapshot, shard }: VolumeOrigin): string {
   return `${volumeName}@${snapshot}${where}`;
 }
 
-function describe(volume: VolumeRecord): string[] {
+function describe(volume: VolumeRecord, completeness: Completeness): string[] {
   const { name, number, shard, createdAt, attachedTo, policy, from, database } = volume;
   const isAtRisk = database !== undefined && policy.access !== 'single';
   const facts = {
     name,
     number: String(number),
     shard: String(shard),
-    state: stateText(volume),
+    ...stateFacts(volume, completeness),
     created: createdAt,
     ...(volume.restore !== undefined && { 'made from': backupSourceText(volume.restore.source) }),
     ...(volume.restore?.trouble !== undefined && { trouble: volume.restore.trouble }),
@@ -238,6 +241,17 @@ function describe(volume: VolumeRecord): string[] {
     ),
   };
   return Object.entries(facts).map(([fact, value]) => `${`${fact}:`.padEnd(FACT_COLUMNS)}${value}`);
+}
+
+function stateFacts(
+  volume: VolumeRecord,
+  { incomplete, unchecked }: Completeness,
+): Record<string, string> {
+  const state = stateText(volume);
+  if (state !== 'ready') return { state };
+  if (incomplete !== undefined) return { state: 'incomplete', why: incomplete };
+  if (unchecked === undefined) return { state };
+  return { state: `ready, unless it is incomplete, which could not be checked: ${unchecked}` };
 }
 
 function stateText({ state, restore }: VolumeRecord): string {

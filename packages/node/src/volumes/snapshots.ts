@@ -93,6 +93,11 @@ export class VolumeSnapshots {
     return (await incompletenessOf(this.#options.look, record))?.message;
   }
 
+  /** As {@link whyIncomplete}. Throws NOT_FOUND, too. */
+  async whyIncompleteByName(name: string): Promise<string | undefined> {
+    return this.whyIncomplete(await this.#volume(name));
+  }
+
   async #refuseIncomplete(record: VolumeRecord): Promise<void> {
     const found = await incompletenessOf(this.#options.look, record);
     if (found !== undefined) throw incompleteError(found);

@@ -11,6 +11,7 @@ import type { VolumeSnapshots } from '../../volumes/snapshots.ts';
 import type { VolumeLifecycle } from '../../volumes/volumes.ts';
 import type { Api } from './api.ts';
 import { addAttachments } from './attachment-routes.ts';
+import { addCompleteness } from './completeness-route.ts';
 import { addDrains, refuseEndingMajority, refuseForgetting } from './drain-routes.ts';
 import { longCall } from './long-call.ts';
 import { addProbes, type ProbeOperations } from './probes.ts';
@@ -42,6 +43,7 @@ export async function addRoutes(api: Api, operations: AdminOperations): Promise<
   addDrains(api, operations);
   addVolumes(api, operations);
   addAttachments(api, operations.volumes);
+  addCompleteness(api, operations.snapshots);
   addSnapshots(api, operations.snapshots);
   addTrash(api, operations);
   addRepositories(api, operations.registry);

@@ -1,0 +1,36 @@
+import { DEFAULT_POLICY } from '@holdfast/protocol';
+import { expect, it } from 'vitest';
+import { answering, runLine } from './testing/run-line.ts';
+
+const volume = {
+  name: 'v',
+  number: 1,
+  shard: 1,
+  state: 'ready',
+  attachedTo: [],
+  policy: DEFAULT_POLICY,
+};
+
+async function inspect(line: string, completeness: object): Promise<string> {
+  const others = [{ volume }, { snapshots: [], left: 0 }, { copyChanges: [] }];
+  return (await runLine(await answering(...others, completeness), line)).out;
+}
+
+it.each([
+  [{}, /^state: +ready\ncreated:/m],
+  [{ incomplete: 'it was killed' }, /^state: +incomplete\nwhy: +it was killed$/m],
+  [
+    { code: 'DEADLINE', message: 'no answer' },
+    /^state: +ready, unless it is incomplete.*no answer$/m,
+  ],
+])(
+  "'volume inspect' tells the state of a volume of which the peer says %j",
+  async (said, state) => {
+    expect(await inspect('volume inspect v', said)).toMatch(state);
+  },
+);
+
+it('programs are told, too', async () => {
+  const out = await inspect('--json volume inspect v', { incomplete: 'it was killed' });
+  expect(JSON.parse(out)).toMatchObject({ name: 'v', incomplete: 'it was killed' });
+});
