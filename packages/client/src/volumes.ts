@@ -18,6 +18,7 @@ import {
   type VolumeRecord,
 } from '@holdfast/protocol';
 import { interruptible } from '@holdfast/waiting';
+import { askAnew } from './ask-anew.ts';
 import type { Cluster } from './cluster/cluster.ts';
 
 /** Milliseconds after which a policy in use is asked for again: early enough that a busy writer never waits for it. */
@@ -173,13 +174,17 @@ export class Volumes {
   }
 
   async #make(header: object, signal: AbortSignal | undefined): Promise<VolumeRecord> {
-    const { volume } = await this.#call<{ volume: VolumeRecord }>(
-      'registry.volume-create',
-      header,
-      signal,
-    );
+    const { volume } = await askAnew(async () => {
+      const asked = { ...header, since: await this.#turn(signal) };
+      return this.#call<{ volume: VolumeRecord }>('registry.volume-create', asked, signal);
+    });
     this.#remember(volume);
     return volume;
+  }
+
+  /** Sent with all tries of a change, so that one which is held up undoes nothing that was done since. */
+  async #turn(signal: AbortSignal | undefined): Promise<number> {
+    return (await this.#call<{ turn: number }>('registry.turn', {}, signal)).turn;
   }
 
   /**
@@ -192,8 +197,9 @@ export class Volumes {
     { force, forGood = false }: { readonly force: boolean; readonly forGood?: boolean },
     signal?: AbortSignal,
   ): Promise<RemovedVolume> {
+    const since = await this.#turn(signal);
     // The same in all tries: a later one must not remove what has the name by then.
-    const header = { ...nameAndNumber(volume), force, forGood, request: randomUUID() };
+    const header = { ...nameAndNumber(volume), force, forGood, request: randomUUID(), since };
     const removed = await this.#call<RemovedVolume>('registry.volume-remove', header, signal);
     this.#forget(header.name);
     return removed;

@@ -130,6 +130,8 @@ export type RegistryChange =
       readonly restore?: { readonly source: BackupSource; readonly withPolicy: boolean };
       /** Which shard keeps it; chosen when absent. */
       readonly shard?: ShardId;
+      /** CONFLICT when the name is free, but was a volume's in this turn or later: late-changes.ts. */
+      readonly since?: number;
     }
   /** The shard refused to make it: its name is free again. No change when it is ready. */
   | { readonly op: 'cancel-create'; readonly volume: VolumeNumber }
@@ -148,6 +150,8 @@ export type RegistryChange =
       readonly number?: VolumeNumber;
       readonly force: boolean;
       readonly forGood?: boolean;
+      /** NOT_FOUND when the volume was made or brought back in this turn or later: late-changes.ts. */
+      readonly since?: number;
     }
   | TrashChange
   /** The shard refused: the volume is as before. `turn`: of the removal; without effect when that is over. */

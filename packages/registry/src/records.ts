@@ -62,6 +62,8 @@ export interface StoredVolume {
     readonly by: string;
     readonly count: number;
   }[];
+  /** The turn in which it was made, or last brought back: late-changes.ts. */
+  readonly cameTurn?: number;
   /** Present from begin-remove on. */
   readonly removal?: Removal;
   /** The turn since which its shard may hold it to another quota or access than its policy says: policy-turns.ts. */
@@ -244,6 +246,19 @@ export class RegistryRecords {
 
   answerOf(id: string): RegistryResult | undefined {
     return this.#answers.get(id)?.result;
+  }
+
+  /** The results of all commands from this turn on; undefined when some are not kept any more. */
+  answersSince(turn: number): RegistryResult[] | undefined {
+    const results: RegistryResult[] = [];
+    const { answered } = this.present;
+    if (answered - turn > REGISTRY_LIMITS.answersMax) return undefined;
+    for (let next = turn; next < answered; next++) {
+      const result = this.answerOf(this.#answerIds[next % REGISTRY_LIMITS.answersMax] ?? '');
+      if (result === undefined) return undefined;
+      results.push(result);
+    }
+    return results;
   }
 
   keepAnswer(id: string, result: RegistryResult): void {

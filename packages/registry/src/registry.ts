@@ -51,6 +51,11 @@ export class RegistryState {
     return this.#records.cluster;
   }
 
+  /** The turn of the next command: how many were answered so far. */
+  get turn(): number {
+    return this.#records.cluster?.answered ?? 0;
+  }
+
   /** The present map; the same object until the epoch changes. Undefined before init-cluster. */
   get map(): ClusterMap | undefined {
     return this.#records.map;

@@ -1,6 +1,6 @@
 import type { VolumeNumber } from '@holdfast/protocol';
 
-/** Changes of what is in the trash. */
+/** Changes of what is in the trash. `since`: NOT_FOUND for a volume that was removed in this turn or later (late-changes.ts). */
 export type TrashChange =
   /** The shard has made the volume unreachable: it is in the trash, and its name is free again. */
   | {
@@ -18,9 +18,19 @@ export type TrashChange =
    * Takes a volume out of the trash, under this name: it is 'creating' until its shard has it back. EEXIST when
    * another volume has the name, NOT_FOUND when it is not in the trash (any more).
    */
-  | { readonly op: 'restore-trash'; readonly volume: VolumeNumber; readonly name: string }
+  | {
+      readonly op: 'restore-trash';
+      readonly volume: VolumeNumber;
+      readonly name: string;
+      readonly since?: number;
+    }
   /**
    * Begins to delete a volume of the trash for good; `isDue`: only when its time is over. NOT_FOUND; EBUSY while
    * it has clones, in the trash or not.
    */
-  | { readonly op: 'delete-trash'; readonly volume: VolumeNumber; readonly isDue: boolean };
+  | {
+      readonly op: 'delete-trash';
+      readonly volume: VolumeNumber;
+      readonly isDue: boolean;
+      readonly since?: number;
+    };

@@ -7,6 +7,7 @@ import {
   type VolumeRecord,
 } from '@holdfast/protocol';
 import type { RegistryResult } from './commands.ts';
+import { cameNow, refuseLateInTrash } from './late-changes.ts';
 import type { RegistryRecords, StoredVolume } from './records.ts';
 import { changed, done, refuse, unchanged } from './results.ts';
 import type { TrashChange } from './trash-change.ts';
@@ -66,15 +67,15 @@ function measureTrash(
   return changed();
 }
 
-function restoreTrash(
-  records: RegistryRecords,
-  { volume: number, name }: Of<'restore-trash'>,
-): RegistryResult {
+function restoreTrash(records: RegistryRecords, change: Of<'restore-trash'>): RegistryResult {
+  const { volume: number, name } = change;
   const volume = records.volumes.get(number);
   // Asked for before: the answer was lost.
   const isBack = volume?.record.name === name && volume.record.trash !== undefined;
   if (isBack && volume?.record.state === 'creating') return unchanged({ volume: volume.record });
   if (volume?.record.state !== 'trashed' || volume.removal !== undefined) return notInTrash(number);
+  const late = refuseLateInTrash(volume, change);
+  if (late !== undefined) return late;
   const wrong = checkVolumeName(name);
   if (wrong !== undefined) return refuse('EINVAL', wrong);
   if (records.volumeNamed(name) !== undefined)
@@ -90,7 +91,7 @@ function restoreTrash(
     state: 'creating',
     ...(trash !== undefined && { trash: { ...trash, turn } }),
   };
-  records.putVolume({ ...volume, record });
+  records.putVolume({ ...volume, record, ...cameNow(records, change) });
   renameInClones(records, record);
   return done({ volume: record });
 }
@@ -109,16 +110,17 @@ function renameInClones(records: RegistryRecords, { number, name }: VolumeRecord
 
 function deleteTrash(
   records: RegistryRecords,
-  { volume: number, isDue }: Of<'delete-trash'>,
+  change: Of<'delete-trash'>,
   time: string,
 ): RegistryResult {
+  const { volume: number, isDue } = change;
   const volume = records.volumes.get(number);
   if (volume?.record.state !== 'trashed') return notInTrash(number);
   const { record, removal } = volume;
   if (removal !== undefined) return unchanged({ volume: record, removal });
   if (isDue && time < (record.trash?.until ?? '')) return unchanged({ volume: record });
-  const inUse = whyInUse(records, record);
-  if (inUse !== undefined) return inUse;
+  const refusal = refuseLateInTrash(volume, change) ?? whyInUse(records, record);
+  if (refusal !== undefined) return refusal;
   const begun = { force: true, keepMs: 0, turn: records.present.answered };
   records.putVolume({ ...volume, removal: begun });
   return done({ volume: record, removal: begun });

@@ -20,6 +20,7 @@ import {
 import { runsAnew as backupRunsAnew, runsOf } from './backup-jobs.ts';
 import { type ChangeOf, REGISTRY_LIMITS, type RegistryResult } from './commands.ts';
 import { noteCopies } from './copy-goals.ts';
+import { cameNow, refuseLateCreate, refuseLateRemove } from './late-changes.ts';
 import { checkHostName } from './names.ts';
 import { basisOfComparison, completePolicy, inheritedPolicy } from './policy.ts';
 import type { RegistryRecords, StoredVolume } from './records.ts';
@@ -41,6 +42,7 @@ export function createVolume(
   const policy = completePolicy(change.policy, parent && inheritedPolicy(parent.record.policy));
   if (typeof policy === 'string') return refuse('BAD_REQUEST', policy);
   const refusal =
+    refuseLateCreate(records, change) ??
     refuseSource(records, change) ??
     unknownRepository(records, policy) ??
     (change.from === undefined ? undefined : checkParent(parent, change));
@@ -74,7 +76,7 @@ export function createVolume(
     }),
   };
   records.setCluster({ nextVolume: (nextVolume + 1) as VolumeNumber });
-  records.putVolume({ record });
+  records.putVolume({ record, ...cameNow(records, change) });
   noteCopies(records, record, 0);
   return done({ volume: record });
 }
@@ -227,6 +229,8 @@ export function beginRemove(
   const { record } = volume;
   if (change.number !== undefined && change.number !== record.number)
     return refuse('NOT_FOUND', replacedText(change.name));
+  const late = refuseLateRemove(volume, change);
+  if (late !== undefined) return late;
   if (record.state === 'creating') {
     return refuse('CONFLICT', `volume '${record.name}' is still being made; try again in a moment`);
   }

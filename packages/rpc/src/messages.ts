@@ -118,6 +118,7 @@ export const REGISTRY_VIEW = z.discriminatedUnion('view', [
   z.strictObject({ view: z.literal('repositories') }),
   z.strictObject({ view: z.literal('trash') }),
   z.strictObject({ view: z.literal('copy-goals') }),
+  z.strictObject({ view: z.literal('turn') }),
 ]);
 
 /** See {@link REGISTRY_VIEW}. */
@@ -133,6 +134,8 @@ export interface RegistryViewAnswers {
   /** Those that were removed last first. */
   trash: { readonly volumes: readonly VolumeRecord[] };
   'copy-goals': { readonly goals: readonly CopyGoal[] };
+  /** What a change of volumes takes as `since`. */
+  turn: { readonly turn: number };
 }
 
 /** A change to be made by the leader of the system shard; answered by a RegistryAnswer, refusals travel as errors. */

@@ -9,6 +9,7 @@ import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
 import { EXIT } from '../failures.ts';
 import { table } from '../output.ts';
+import { sinceTurn } from '../since.ts';
 import { parseCount } from '../sizes.ts';
 
 /** A removed volume as the API shows it. */
@@ -57,7 +58,7 @@ function addRestore(trash: Command): void {
     .action(async (name: string, options: Choice & { as?: string }, command: Command) => {
       const { admin, output } = contextOf(command);
       const [chosen] = chooseFrom(await listTrash(admin), name, options);
-      const path = `/v1/trash/${chosen.number}/restore`;
+      const path = `/v1/trash/${chosen.number}/restore${await sinceTurn(admin)}`;
       const body = { name: options.as ?? name };
       const { volume } = await admin<{ volume: VolumeRecord }>('POST', path, body);
       output.result(volume, () => [
@@ -129,12 +130,13 @@ async function deleteAll(
   kept: readonly { volume: TrashedVolume; reason: string }[];
 }> {
   const deleted: TrashedVolume[] = [];
+  const since = await sinceTurn(admin);
   let left = chosen;
   for (;;) {
     const kept: { volume: TrashedVolume; reason: string }[] = [];
     for (const volume of left) {
       try {
-        await admin('DELETE', `/v1/trash/${volume.number}`);
+        await admin('DELETE', `/v1/trash/${volume.number}${since}`);
         deleted.push(volume);
       } catch (error) {
         if (!(error instanceof HoldfastError) || error.code !== 'EBUSY') throw error;

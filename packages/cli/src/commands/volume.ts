@@ -22,6 +22,7 @@ import { contextOf } from '../context.ts';
 import { type Completeness, completenessOf } from '../incomplete-volume.ts';
 import { table } from '../output.ts';
 import { addPolicyOptions, policyAsked } from '../policy-options.ts';
+import { sinceTurn } from '../since.ts';
 import { parseCount } from '../sizes.ts';
 import { listSnapshots } from '../snapshots.ts';
 import { tellOfTooFewPeers } from '../too-few-peers.ts';
@@ -101,7 +102,7 @@ export function addVolume(program: Command): void {
     .option('--force', 'also when it has files or snapshots, which are removed too')
     .action(async (name: string, options: { force?: boolean }, command: Command) => {
       const { admin, output } = contextOf(command);
-      const query = options.force === true ? '?force=true' : '';
+      const query = `${await sinceTurn(admin)}${options.force === true ? '&force=true' : ''}`;
       const path = `/v1/volumes/${encodeURIComponent(name)}${query}`;
       const removed = await admin<RemovedVolume>('DELETE', path);
       output.result({ removed: name, ...removed }, () => removedLines(name, removed));
@@ -172,7 +173,8 @@ function addCreate(volume: Command): void {
     if (options.fromBackup !== undefined) return createFromBackup(name, options, command);
     const { admin, startingAdmin, output } = contextOf(command);
     const policy = policyAsked(options);
-    const { volume: made } = await startingAdmin<{ volume: VolumeRecord }>('POST', '/v1/volumes', {
+    const path = `/v1/volumes${await sinceTurn(startingAdmin)}`;
+    const { volume: made } = await startingAdmin<{ volume: VolumeRecord }>('POST', path, {
       name,
       policy,
       ...(options.from !== undefined && { from: options.from }),

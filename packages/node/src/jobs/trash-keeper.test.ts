@@ -77,8 +77,9 @@ class World {
     throw new HoldfastError(result.code, result.message);
   }
 
-  #delete(volume: VolumeNumber, { isDue = false } = {}): boolean {
-    if (this.do({ op: 'delete-trash', volume, isDue }).removal === undefined) return false;
+  #delete(volume: VolumeNumber, options: object = {}): boolean {
+    if (this.do({ op: 'delete-trash', volume, isDue: false, ...options }).removal === undefined)
+      return false;
     this.do({ op: 'volume-destroyed', volume });
     this.do({ op: 'finish-remove', volume });
     return true;

@@ -173,9 +173,7 @@ export class TrashKeeper {
   }
 
   async #deleteEarly(volume: VolumeRecord): Promise<void> {
-    const { number, policy, trash } = volume;
-    // Since it was listed it may have been brought back and removed again: then its time has begun anew.
-    if (this.#options.registry.applied().volume(number)?.trash?.turn !== trash?.turn) return;
+    const { policy, trash } = volume;
     if (!(await this.#delete(volume, { isDue: false }))) return;
     const deletion = { bytes: trash?.bytes ?? 0, replicas: policy.replicas };
     this.#early = [...this.#early, { ...deletion, atMs: this.#options.now() }];
@@ -185,8 +183,10 @@ export class TrashKeeper {
   async #delete(volume: VolumeRecord, { isDue }: { readonly isDue: boolean }): Promise<boolean> {
     const { volumes, log } = this.#options;
     const { name, number, trash } = volume;
+    // Since it was listed it may have been brought back and removed again: then its time has begun anew.
+    const since = (trash?.turn ?? 0) + 1;
     try {
-      if (!(await volumes.deleteTrashed(number, { isDue }))) return false;
+      if (!(await volumes.deleteTrashed(number, { isDue, since }))) return false;
       const fields = { volume: name, number, removedAt: trash?.removedAt };
       if (isDue) log.info({ event: 'trash.deleted', ...fields });
       else log.warn({ event: 'trash.deleted-early', ...fields, reason: 'space is short' });

@@ -33,8 +33,14 @@ export interface VolumeLifecycleParts {
   readonly snapshots: Pick<VolumeSnapshots, 'origin'>;
 }
 
+/** When a change was asked for. */
+export interface AskedSince {
+  /** The registry's turn before the caller's first try; else it is read now. What has come or gone since stays so. */
+  readonly since?: number | undefined;
+}
+
 /** What a new volume begins with. */
-export interface VolumeBeginning {
+export interface VolumeBeginning extends AskedSince {
   /** VOLUME@SNAPSHOT, to be a clone of. */
   readonly from?: string | undefined;
   /** A backup, that it is filled from behind this. */
@@ -66,8 +72,9 @@ export class VolumeLifecycle {
   async create(
     name: string,
     policy: Partial<VolumePolicy>,
-    { from, restore, shard }: VolumeBeginning = {},
+    { from, restore, shard, ...when }: VolumeBeginning = {},
   ): Promise<VolumeRecord> {
+    const since = await this.#since(when);
     const asked = writtenPolicy(policy);
     const origin = from === undefined ? undefined : await this.#origin(name, from);
     const made = recordOf(
@@ -75,12 +82,17 @@ export class VolumeLifecycle {
         op: 'create-volume',
         name,
         policy: asked,
+        since,
         ...(origin !== undefined && { from: origin }),
         ...(restore !== undefined && { restore }),
         ...(shard !== undefined && { shard: shard as ShardId }),
       }),
     );
     return made.state === 'creating' ? this.#finishCreate(made) : made;
+  }
+
+  async #since({ since }: AskedSince): Promise<number> {
+    return since ?? (await this.#registry.view({ view: 'turn' })).turn;
   }
 
   async #origin(name: string, from: string): Promise<Omit<VolumeOrigin, 'volumeName'>> {
@@ -165,9 +177,14 @@ export class VolumeLifecycle {
     {
       forGood = false,
       request,
-    }: { readonly forGood?: boolean | undefined; readonly request?: string | undefined } = {},
+      ...when
+    }: AskedSince & {
+      readonly forGood?: boolean | undefined;
+      readonly request?: string | undefined;
+    } = {},
   ): Promise<RemovedVolume> {
-    const change = { op: 'begin-remove', ...nameAndNumber(meant), force, forGood } as const;
+    const since = await this.#since(when);
+    const change = { op: 'begin-remove', ...nameAndNumber(meant), force, forGood, since } as const;
     // Whoever asks chooses it, and must not get the answer of another kind of command.
     const id = request === undefined ? undefined : `remove-${request}`;
     const { volume, removal } = await this.#registry.execute(change, id);
@@ -198,8 +215,9 @@ export class VolumeLifecycle {
    * Brings a volume back from the trash, under its name or another one. NOT_FOUND when it is not there, EEXIST when
    * there is another volume of the name.
    */
-  async restore(volume: VolumeNumber, name: string): Promise<VolumeRecord> {
-    const { volume: back } = await this.#registry.execute({ op: 'restore-trash', volume, name });
+  async restore(volume: VolumeNumber, name: string, when: AskedSince = {}): Promise<VolumeRecord> {
+    const change = { op: 'restore-trash', volume, name, since: await this.#since(when) } as const;
+    const { volume: back } = await this.#registry.execute(change);
     if (back === undefined) throw new HoldfastError('INTERNAL', 'the registry answered nothing');
     return back.state === 'creating' ? this.#finishCreate(back) : back;
   }
@@ -208,8 +226,12 @@ export class VolumeLifecycle {
    * Deletes a volume of the trash for good; with `isDue` only if its time is over. False: it is not. NOT_FOUND, EBUSY
    * while it has clones.
    */
-  async deleteTrashed(number: VolumeNumber, { isDue = false } = {}): Promise<boolean> {
-    const change = { op: 'delete-trash', volume: number, isDue } as const;
+  async deleteTrashed(
+    number: VolumeNumber,
+    { isDue = false, ...when }: AskedSince & { readonly isDue?: boolean } = {},
+  ): Promise<boolean> {
+    const since = await this.#since(when);
+    const change = { op: 'delete-trash', volume: number, isDue, since } as const;
     const { volume, removal } = await this.#registry.execute(change);
     if (removal !== undefined) await this.#remove(volume, removal);
     return removal !== undefined;

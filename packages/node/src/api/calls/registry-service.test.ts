@@ -75,7 +75,7 @@ describe.each([
     const record = await volumes.create('v', {});
     await callLate({ volumes }, 'registry.volume-create', { name: 'removed', policy: {} });
     await callLate({ volumes }, 'registry.volume-remove', { name: 'v', force: true });
-    expect([...cluster.registry.volumes]).toEqual([{ record }]);
+    expect([...cluster.registry.volumes]).toMatchObject([{ record }]);
   });
 });
 

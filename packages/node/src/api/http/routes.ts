@@ -41,6 +41,7 @@ export async function addRoutes(api: Api, operations: AdminOperations): Promise<
   addCluster(api, operations);
   addNodes(api, operations);
   addDrains(api, operations);
+  addTurn(api, operations);
   addVolumes(api, operations);
   addAttachments(api, operations.volumes);
   addCompleteness(api, operations.snapshots);
@@ -138,6 +139,16 @@ function addNodes(api: Api, { map, registry, status, findAbsent }: AdminOperatio
   );
 }
 
+function addTurn(api: Api, { registry }: AdminOperations): void {
+  const schema = {
+    summary: "The registry's turn, for 'since' of a change of volumes",
+    tags: ['volumes'],
+    querystring: schemas.NO_QUERY,
+    response: schemas.answers(schemas.TURN),
+  };
+  api.get('/v1/turn', { schema }, () => registry.view({ view: 'turn' }));
+}
+
 function addVolumes(api: Api, { registry, volumes, rooms }: AdminOperations): void {
   const tags = ['volumes'];
   const querystring = schemas.NO_QUERY;
@@ -160,13 +171,15 @@ function addVolumes(api: Api, { registry, volumes, rooms }: AdminOperations): vo
   const create = {
     summary: 'Make a volume; success when it exists with the same policy and origin',
     tags,
-    querystring,
+    querystring: schemas.SINCE_TURN,
     body: schemas.NEW_VOLUME,
     response,
   };
   api.post('/v1/volumes', { schema: create }, async (request) => {
     const { name, policy, ...beginning } = request.body;
-    return { volume: await volumes.create(name, defined(policy), beginning) };
+    return {
+      volume: await volumes.create(name, defined(policy), { ...beginning, ...request.query }),
+    };
   });
   const update = {
     summary: "Change a volume's policy",
@@ -187,12 +200,13 @@ function addVolumes(api: Api, { registry, volumes, rooms }: AdminOperations): vo
     summary: 'Remove a volume: it goes to the trash, with its snapshots',
     tags,
     params,
-    querystring: schemas.FORCE,
+    querystring: schemas.FORCE.extend(schemas.SINCE_TURN.shape),
     response: schemas.answers(schemas.REMOVED),
   };
   api.delete('/v1/volumes/:name', { schema: remove }, async (request) => {
     const nowMs = Date.now();
-    const removed = await volumes.remove(request.params.name, request.query.force);
+    const { force, since } = request.query;
+    const removed = await volumes.remove(request.params.name, force, { since });
     // It is removed, whether or not the peers tell their room.
     return withRisk(removed, await rooms().catch(() => []), nowMs);
   });

@@ -36,6 +36,19 @@ export const NUMBER = z.object({ number: z.coerce.number().int().min(1) });
 export const SERIAL = z.object({ serial: z.string() });
 /** Path of a token. */
 export const ID = z.object({ id: z.string() });
+/** How many commands the registry has answered. */
+export const TURN = z.object({ turn: z.int().min(0) });
+/** Query of what makes, removes or brings back a volume. */
+export const SINCE_TURN = z.strictObject({
+  since: z.coerce
+    .number()
+    .int()
+    .min(0)
+    .optional()
+    .describe(
+      'from GET /v1/turn: should this call be held up, it undoes nothing that was done since',
+    ),
+});
 /** Query of what can be forced. */
 export const FORCE = z.strictObject({ force: z.stringbool().default(false) });
 

@@ -4,7 +4,7 @@ import { z } from 'zod';
 import type { Registry } from '../../membership/registry.ts';
 import type { VolumeLifecycle } from '../../volumes/volumes.ts';
 import type { Api } from './api.ts';
-import { answers, NO_QUERY, NOTHING, NUMBER, ONE_VOLUME } from './schemas.ts';
+import { answers, NO_QUERY, NOTHING, NUMBER, ONE_VOLUME, SINCE_TURN } from './schemas.ts';
 
 const COUNT = z.int().min(0);
 const TRASHED = z
@@ -48,23 +48,25 @@ export function addTrash(
     ...about,
     summary: 'Bring a removed volume back, with all that it had',
     params: NUMBER,
+    querystring: SINCE_TURN,
     body: RESTORE,
     response: answers(ONE_VOLUME),
   };
-  api.post('/v1/trash/:number/restore', { schema: restore }, async ({ params, body }) => {
+  api.post('/v1/trash/:number/restore', { schema: restore }, async ({ params, query, body }) => {
     const { volumes: removed } = await registry.view({ view: 'trash' });
     const name = body.name ?? removed.find(({ number }) => number === params.number)?.name ?? '';
-    return { volume: await volumes.restore(params.number as VolumeNumber, name) };
+    return { volume: await volumes.restore(params.number as VolumeNumber, name, query) };
   });
   const remove = {
     ...about,
     summary: 'Delete a removed volume for good; refused while clones show its data',
     params: NUMBER,
+    querystring: SINCE_TURN,
     response: answers(NOTHING),
   };
   const config = { roles: ['node', 'admin'] as const };
-  api.delete('/v1/trash/:number', { schema: remove, config }, async ({ params }) => {
-    await volumes.deleteTrashed(params.number as VolumeNumber);
+  api.delete('/v1/trash/:number', { schema: remove, config }, async ({ params, query }) => {
+    await volumes.deleteTrashed(params.number as VolumeNumber, query);
     return {};
   });
 }

@@ -120,6 +120,7 @@ export function wireSamples(volume: number): readonly Sample[] {
     on('registry.volume-create', { name: 'other', policy: { quotaBytes: 1, mode: 0o755 } }),
     on('registry.volume-remove', { name: 'other', force: true }),
     on('registry.trash', {}),
+    on('registry.turn', {}),
     on('registry.volume-attach', { name: VOLUME, host: 'h' }),
     on('registry.volume-detach', { name: VOLUME, host: 'h', use: 1 }),
     on('registry.status', {}),

@@ -1,0 +1,13 @@
+/**
+ * A peer that stands still may do a call long after the command has given up. So a command first reads where the cluster
+ * stands, and sends that along: see docs/decisions/0028-late-changes.md.
+ */
+import type { CommandContext } from './context.ts';
+
+type Admin = CommandContext['admin'];
+
+/** The query of a call that makes, removes or brings back a volume. */
+export async function sinceTurn(admin: Admin): Promise<string> {
+  const { turn } = await admin<{ turn: number }>('GET', '/v1/turn');
+  return `?since=${turn}`;
+}

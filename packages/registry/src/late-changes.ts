@@ -1,0 +1,63 @@
+/**
+ * Refuses changes that were held up while others went on. Their caller has read the registry's turn before its first try,
+ * and sends it as `since`. Commands of older logs have none: they are not refused, and leave nothing new in the state.
+ * See docs/decisions/0028-late-changes.md.
+ */
+import type { RegistryResult } from './commands.ts';
+import type { RegistryRecords, StoredVolume } from './records.ts';
+import { refuse } from './results.ts';
+
+interface Asked {
+  readonly since?: number;
+}
+
+/** What a volume remembers of the change that makes it, or brings it back. */
+export function cameNow(
+  records: RegistryRecords,
+  { since }: Asked,
+): Pick<StoredVolume, 'cameTurn'> {
+  return since === undefined ? {} : { cameTurn: records.present.answered };
+}
+
+/** For a name that is free. A volume that was deleted for good leaves no record, so the kept answers are searched. */
+export function refuseLateCreate(
+  records: RegistryRecords,
+  { name, since }: Asked & { readonly name: string },
+): RegistryResult | undefined {
+  if (since === undefined) return undefined;
+  const results = records.answersSince(since);
+  if (results === undefined) {
+    const message = `too much has happened since volume '${name}' was asked for; ask again`;
+    return refuse('CONFLICT', message, { mayBeLate: true });
+  }
+  const hadName = results.some((result) => {
+    const volume = result.ok ? result.answer.volume : undefined;
+    return volume?.name === name && (volume.state === 'creating' || volume.state === 'ready');
+  });
+  if (!hadName) return undefined;
+  return refuse('CONFLICT', `volume '${name}' was removed after it was asked for; ask again`);
+}
+
+/** For the volume that has the name now. */
+export function refuseLateRemove(
+  { record, cameTurn }: StoredVolume,
+  { since }: Asked,
+): RegistryResult | undefined {
+  if (since === undefined || cameTurn === undefined || cameTurn < since) return undefined;
+  return refuse(
+    'NOT_FOUND',
+    `volume '${record.name}' was made or brought back after its removal was asked for, so it stays`,
+  );
+}
+
+/** For a volume in the trash, which is to be brought back or deleted. */
+export function refuseLateInTrash(
+  { record: { name, trash } }: StoredVolume,
+  { since }: Asked,
+): RegistryResult | undefined {
+  if (since === undefined || trash === undefined || trash.turn < since) return undefined;
+  return refuse(
+    'NOT_FOUND',
+    `volume '${name}' was removed after this was asked for, so it stays in the trash`,
+  );
+}

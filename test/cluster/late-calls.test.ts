@@ -1,0 +1,117 @@
+/** A call that reaches a peer only after others have gone on: as if that peer had stood still with it in its socket. */
+import { once } from 'node:events';
+import { mkdtemp } from 'node:fs/promises';
+import { connect, createServer } from 'node:net';
+import { join } from 'node:path';
+import { ClusterClient } from '@holdfast/client';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { type LocalCluster, startLocalCluster } from '../demo/local-cluster.ts';
+import { holdfast } from './command-line.ts';
+
+let cluster: LocalCluster;
+let client: ClusterClient;
+beforeAll(async () => {
+  cluster = await startLocalCluster({ peers: 1 });
+  client = await ClusterClient.connect({ dataDirectory: cluster.peer(0).dataDirectory });
+});
+afterAll(async () => {
+  await client?.close();
+  await cluster?.close();
+});
+
+/** Lets the call go on; answers whether it has succeeded. */
+type GoOn = () => Promise<boolean>;
+
+/** Starts something, and resolves when it has come to `wait`. */
+async function held(start: (wait: () => Promise<void>) => Promise<boolean>): Promise<GoOn> {
+  const [come, free] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  const outcome = start(() => {
+    come.resolve();
+    return free.promise;
+  });
+  const isHeld = await Promise.race([come.promise.then(() => true), outcome.then(() => false)]);
+  if (!isHeld) throw new Error('it has ended without asking for a change');
+  return () => {
+    free.resolve();
+    return outcome;
+  };
+}
+
+/** Runs a command, whose calls that change something are held back. */
+function heldCommand(line: string): Promise<GoOn> {
+  return held(async (wait) => {
+    const data = await mkdtemp(join(cluster.root, 'd'));
+    const proxy = createServer((socket) => {
+      socket.once('data', (first) => {
+        socket.pause().unshift(first);
+        void (String(first).startsWith('GET') ? Promise.resolve() : wait()).then(() =>
+          socket.pipe(connect(join(cluster.peer(0).dataDirectory, 'admin.sock'))).pipe(socket),
+        );
+      });
+    });
+    onTestFinished(() => void proxy.close());
+    await once(proxy.listen(join(data, 'admin.sock')), 'listening');
+    return (await holdfast([...line.split(' '), '--data', data])).status === 0;
+  });
+}
+
+/** Holds back the first call of the client that changes something. */
+function heldCall(action: () => Promise<unknown>): Promise<GoOn> {
+  return held((wait) => {
+    const call = client.cluster.callLeader.bind(client.cluster);
+    const spy = vi.spyOn(client.cluster, 'callLeader');
+    spy.mockImplementation(async (shard, method, ...rest) => {
+      if (/-(create|remove|rollback)$/.test(method)) {
+        spy.mockRestore();
+        await wait();
+      }
+      return call(shard, method, ...rest);
+    });
+    return action().then(
+      () => true,
+      () => false,
+    );
+  });
+}
+
+async function run(line: string): Promise<void> {
+  const data = cluster.peer(0).dataDirectory;
+  expect(await holdfast([...line.split(' '), '--data', data])).toMatchObject({ status: 0 });
+}
+
+let names = 0;
+const newName = (): string => `v${++names}`;
+const FORCE = { force: true };
+
+describe.each(['command', 'client'] as const)('a late call of a %s', (who) => {
+  const late = (line: string, action: () => Promise<unknown>): Promise<GoOn> =>
+    who === 'command' ? heldCommand(line) : heldCall(action);
+
+  it('does not remove a new volume of the name', async () => {
+    const [{ volumes }, v] = [client, newName()];
+    await volumes.create(v);
+    const goOn = await late(`volume rm --force ${v}`, () => volumes.remove(v, FORCE));
+    await volumes.remove(v, FORCE);
+    const made = await volumes.create(v);
+    expect([await goOn(), await volumes.get(v)]).toEqual([false, made]);
+  });
+
+  it('does not make a volume again that was removed', async () => {
+    const [{ volumes }, v] = [client, newName()];
+    const goOn = await late(`volume create ${v}`, () => volumes.create(v));
+    await volumes.create(v);
+    await volumes.remove(v, { ...FORCE, forGood: true });
+    expect([await goOn(), await volumes.get(v)]).toEqual([false, undefined]);
+  });
+});
+
+it.each(['empty', 'restore'])('a late trash %s spares what was removed anew', async (what) => {
+  const [{ volumes }, v] = [client, newName()];
+  await volumes.create(v);
+  await volumes.remove(v, FORCE);
+  const goOn = await heldCommand(`trash ${what} ${v}`);
+  await run(`trash restore ${v}`);
+  await volumes.remove(v, FORCE);
+  expect(await goOn()).toBe(false);
+  expect((await volumes.trash()).map(({ name }) => name)).toContain(v);
+});
