@@ -60,12 +60,12 @@ function heldCall(action: () => Promise<unknown>): Promise<GoOn> {
   return held((wait) => {
     const call = client.cluster.callLeader.bind(client.cluster);
     const spy = vi.spyOn(client.cluster, 'callLeader');
-    spy.mockImplementation(async (shard, method, ...rest) => {
-      if (/-(create|remove|rollback)$/.test(method)) {
-        spy.mockRestore();
-        await wait();
-      }
-      return call(shard, method, ...rest);
+    spy.mockImplementation(async (shard, method, header, signal) => {
+      if (!/-(create|remove|rollback)$/.test(method)) return call(shard, method, header, signal);
+      spy.mockRestore();
+      await wait();
+      // It is on its way, even if its caller gives up.
+      return call(shard, method, header);
     });
     return action().then(
       () => true,
@@ -82,6 +82,22 @@ async function run(line: string): Promise<void> {
 let names = 0;
 const newName = (): string => `v${++names}`;
 const FORCE = { force: true };
+
+async function withSnapshot(volume = newName()): Promise<string> {
+  await client.volumes.create(volume);
+  await client.snapshots.create(volume, 's');
+  return volume;
+}
+
+async function takeAnew(volume: string): Promise<unknown> {
+  await client.snapshots.remove(volume, 's');
+  return client.snapshots.create(volume, 's');
+}
+
+async function makeAnew(volume: string): Promise<unknown> {
+  await client.volumes.remove(volume, FORCE);
+  return withSnapshot(volume);
+}
 
 describe.each(['command', 'client'] as const)('a late call of a %s', (who) => {
   const late = (line: string, action: () => Promise<unknown>): Promise<GoOn> =>
@@ -103,6 +119,47 @@ describe.each(['command', 'client'] as const)('a late call of a %s', (who) => {
     await volumes.remove(v, { ...FORCE, forGood: true });
     expect([await goOn(), await volumes.get(v)]).toEqual([false, undefined]);
   });
+
+  it('does not take a snapshot again that was removed', async () => {
+    const [{ volumes, snapshots }, v] = [client, newName()];
+    await volumes.create(v);
+    const giveUp = new AbortController();
+    const { signal } = giveUp;
+    const goOn = await late(`snapshot create ${v}@s`, () => snapshots.create(v, 's', { signal }));
+    await snapshots.create(v, 's');
+    await snapshots.remove(v, 's');
+    giveUp.abort();
+    expect([await goOn(), await snapshots.list(v)]).toEqual([false, []]);
+  });
+
+  it('does not remove a new snapshot of the name', async () => {
+    const [{ snapshots }, v] = [client, await withSnapshot()];
+    const goOn = await late(`snapshot rm ${v}@s`, () => snapshots.remove(v, 's'));
+    await snapshots.remove(v, 's');
+    const made = await snapshots.create(v, 's');
+    await goOn();
+    expect(await snapshots.list(v)).toEqual([made]);
+  });
+
+  it.each([
+    ['again', (v: string) => client.snapshots.rollBack(v, 's', FORCE)],
+    ['to a new snapshot of the name', takeAnew],
+    ['a new volume of the name', makeAnew],
+  ])('does not roll back %s', async (_, meanwhile) => {
+    const [{ snapshots }, v] = [client, await withSnapshot()];
+    const goOn = await late(`snapshot rollback ${v}@s`, () => snapshots.rollBack(v, 's', FORCE));
+    await meanwhile(v);
+    const before = await snapshots.list(v);
+    expect([await goOn(), await snapshots.list(v)]).toEqual([false, before]);
+  });
+});
+
+it('a client that still waits gets its snapshot, although another has come and gone', async () => {
+  const v = await withSnapshot();
+  const goOn = await heldCall(() => client.snapshots.create(v, 'mine'));
+  await client.snapshots.create(v, 'other');
+  await client.snapshots.remove(v, 'other');
+  expect(await goOn()).toBe(true);
 });
 
 it.each(['empty', 'restore'])('a late trash %s spares what was removed anew', async (what) => {

@@ -11,3 +11,10 @@ export async function sinceTurn(admin: Admin): Promise<string> {
   const { turn } = await admin<{ turn: number }>('GET', '/v1/turn');
   return `?since=${turn}`;
 }
+
+/** The query of a call that takes or removes a snapshot of this volume, or rolls back to one. */
+export async function sinceGeneration(admin: Admin, volume: string): Promise<string> {
+  const path = `/v1/volumes/${encodeURIComponent(volume)}/since`;
+  const { number, since } = await admin<{ number: number; since: number }>('GET', path);
+  return `?number=${number}&since=${since}`;
+}

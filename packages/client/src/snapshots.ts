@@ -12,8 +12,10 @@ import {
   SYSTEM_SHARD,
   type View,
   type ViewAnswers,
+  type VolumeNumber,
   type VolumeRecord,
 } from '@holdfast/protocol';
+import { askAnew } from './ask-anew.ts';
 import type { Cluster } from './cluster/cluster.ts';
 import type { Volumes } from './volumes.ts';
 
@@ -67,13 +69,28 @@ export class Snapshots {
     // Tells this request, however often it is sent, from others for the same name.
     const timeNs = BigInt(Date.now()) * 1_000_000n + BigInt(randomInt(1_000_000));
     const header = {
-      ...ofVolume(volume),
       timeNs,
       ...(name !== undefined && { name }),
       ...(origin !== undefined && { origin }),
       ...(byFiller !== undefined && { byFiller }),
     };
-    return (await this.#call<{ snapshot: Snapshot }>('create', header, signal)).snapshot;
+    let meant = volume;
+    return askAnew(async () => {
+      const where = await this.#since(meant, signal);
+      meant = { name: where.volume, number: where.number };
+      const asked = { ...where, ...header };
+      return (await this.#call<{ snapshot: Snapshot }>('create', asked, signal)).snapshot;
+    });
+  }
+
+  /** Sent with all tries of a change, so that one which is held up undoes nothing that was done since. */
+  async #since(
+    meant: MeantVolume,
+    signal: AbortSignal | undefined,
+  ): Promise<{ volume: string; number: VolumeNumber; since: number }> {
+    const volume = ofVolume(meant);
+    type Answer = { number: VolumeNumber; since: number };
+    return { ...volume, ...(await this.#call<Answer>('since', volume, signal)) };
   }
 
   /** All snapshots of a volume, oldest first. NOT_FOUND. */
@@ -116,7 +133,7 @@ export class Snapshots {
   /**
    * Shows a volume as a snapshot of it again; answers the snapshot that keeps what it was until now.
    * Files that are open in it are void then, on every host. NOT_FOUND; CONFLICT while hosts have it
-   * attached and it is not forced, or somebody fills it who is not asking (`byFiller`); ENOSPC, EINVAL.
+   * attached and it is not forced, or somebody fills it who is not asking (`byFiller`), and when it may be late; ENOSPC, EINVAL.
    */
   async rollBack(
     volume: MeantVolume,
@@ -125,7 +142,8 @@ export class Snapshots {
     signal?: AbortSignal,
   ): Promise<Snapshot> {
     const timeNs = BigInt(Date.now()) * 1_000_000n + BigInt(randomInt(1_000_000));
-    const header = { ...ofVolume(volume), name, force, byFiller, timeNs };
+    // Never asked anew: it is better refused than done twice.
+    const header = { ...(await this.#since(volume, signal)), name, force, byFiller, timeNs };
     return (await this.#call<{ snapshot: Snapshot }>('rollback', header, signal)).snapshot;
   }
 

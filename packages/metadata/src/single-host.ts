@@ -44,6 +44,7 @@ export function isSeenOutside(view: View): boolean {
   switch (view.view) {
     case 'space':
     case 'snapshots':
+    case 'generation':
       return true;
     case 'attributes':
     case 'xattr':

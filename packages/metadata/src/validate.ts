@@ -159,7 +159,12 @@ const OPERATIONS: {
   'destroy-volume': { force: flag, turn: optional(quota) },
   'trash-volume': { force: flag, turn: quota },
   'untrash-volume': { name: latin1(LIMITS.volumeNameBytesMax), turn: quota },
-  'create-snapshot': { name, origin: optional(latin1(128)) },
+  'create-snapshot': {
+    name,
+    origin: optional(latin1(128)),
+    since: optional(generation),
+    unlessRestoring: optional(flag),
+  },
   'remove-snapshot': { name, generation: optional(generation) },
   'clone-volume': {
     name: latin1(LIMITS.volumeNameBytesMax),
@@ -192,7 +197,12 @@ const OPERATIONS: {
     chunks: list(borrowedChunk, KEYS_MAX),
     copied: optional(object({ from: bytes(KEY_BYTES_MAX), to: bytes(KEY_BYTES_MAX) })),
   },
-  'rollback-volume': { snapshot: name, generation: optional(generation), keep: name },
+  'rollback-volume': {
+    snapshot: name,
+    generation: optional(generation),
+    keep: name,
+    since: optional(generation),
+  },
   'acknowledge-rollback': {},
   create: {
     ...place,
@@ -319,6 +329,7 @@ const VIEWS: {
   'wait-for-lock': { ino, lock, waitedMs: whole(Number.MAX_SAFE_INTEGER) },
   space: {},
   'stored-bytes': {},
+  generation: {},
   parent: { ino },
   'snapshot-space': {},
   difference: { from: generation, after: latin1(KEY_BYTES_MAX * 2), count },

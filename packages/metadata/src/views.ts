@@ -80,6 +80,7 @@ const BESIDE_EXCLUSIVE: ReadonlySet<View['view']> = new Set<View['view']>([
   'space',
   'stored-bytes',
   'snapshots',
+  'generation',
   'known-chunks',
   'chunks',
 ]);
@@ -229,6 +230,8 @@ function answerOf(
       return changedRanges(state, context, wanted);
     case 'snapshots':
       return listSnapshots(state, context.home, wanted);
+    case 'generation':
+      return { generation: volumeOf(context).generation };
     case 'test-lock': {
       if (context.at !== undefined) return {};
       const conflict = conflictingLock(context, wanted.ino, wanted.lock);

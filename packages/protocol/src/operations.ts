@@ -65,7 +65,15 @@ export type Operation =
    * a letter or digit, then letters, digits, '_', '.', '-', at most 255. EINVAL, ENAMETOOLONG; EEXIST;
    * ENOSPC above LIMITS.snapshotsMax. `origin`: see {@link Snapshot}.
    */
-  | { readonly op: 'create-snapshot'; readonly name: string; readonly origin?: string }
+  | {
+      readonly op: 'create-snapshot';
+      readonly name: string;
+      readonly origin?: string;
+      /** CONFLICT when a snapshot of this generation or a later one was removed: an earlier try may have taken it. */
+      readonly since?: number;
+      /** CONFLICT while somebody has the lock at RESTORES_AT. */
+      readonly unlessRestoring?: boolean;
+    }
   /**
    * Gives a snapshot up; what nobody else shows is given back in slices. ENOENT, also when the name
    * is that of another snapshot than `generation`: so a late repetition cannot remove a younger one.
@@ -99,6 +107,8 @@ export type Operation =
       readonly snapshot: string;
       readonly generation?: number;
       readonly keep: string;
+      /** As with create-snapshot; CONFLICT also after a rollback in this generation or a later one. */
+      readonly since?: number;
     }
   /**
    * The session has heard that the volume was rolled back, or given to another host, and given up what it had open there:

@@ -70,6 +70,8 @@ type LookAt =
   | { readonly view: 'parent'; readonly ino: InodeNumber }
   /** Snapshots in the order in which they were made, after a generation (0: from the first). */
   | { readonly view: 'snapshots'; readonly after: number; readonly count: number }
+  /** The generation that the next snapshot gets. */
+  | { readonly view: 'generation' }
   /** What removing the snapshot `at` would give back. */
   | { readonly view: 'snapshot-space' }
   /**
@@ -145,6 +147,7 @@ export interface ViewAnswers {
   'stored-bytes': { readonly bytes: number };
   parent: { readonly parent: InodeNumber };
   snapshots: { readonly snapshots: readonly Snapshot[]; readonly end: boolean };
+  generation: { readonly generation: number };
   'snapshot-space': {
     /** Bytes of chunks that nobody else shows. */
     readonly chunkBytes: number;

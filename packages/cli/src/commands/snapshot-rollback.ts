@@ -1,6 +1,7 @@
 import { parseWholeSnapshotName } from '@holdfast/protocol';
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
+import { sinceGeneration } from '../since.ts';
 import type { ShownSnapshot } from '../snapshots.ts';
 
 /** `holdfast snapshot rollback` */
@@ -21,7 +22,7 @@ export function addRollback(snapshot: Command): void {
         const path = `/v1/volumes/${encodeURIComponent(volume)}/snapshots/${encodeURIComponent(name)}`;
         const { snapshot: kept } = await admin<{ snapshot: ShownSnapshot }>(
           'POST',
-          `${path}/rollback`,
+          `${path}/rollback${await sinceGeneration(admin, volume)}`,
           { force },
         );
         output.result({ rolledBackTo: `${volume}@${name}`, kept }, () => [

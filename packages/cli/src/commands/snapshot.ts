@@ -10,6 +10,7 @@ import type { Command } from 'commander';
 import { between, type CommandOptions, withCommands } from '../command-options.ts';
 import { contextOf } from '../context.ts';
 import { table } from '../output.ts';
+import { sinceGeneration } from '../since.ts';
 import { differenceLines, differenceValues } from '../snapshot-differences.ts';
 import { listSnapshots, ownText, type ShownSnapshot, snapshotRow } from '../snapshots.ts';
 import { addCopy } from './snapshot-copy.ts';
@@ -46,8 +47,10 @@ function addCreate(snapshot: Command): void {
       const { admin, output } = contextOf(command);
       const { volume, name } = parseSnapshotName(text);
       const path = `/v1/volumes/${encodeURIComponent(volume)}/snapshots`;
-      const take = (): Promise<{ snapshot: { name: string } }> =>
-        admin('POST', path, { ...(name !== undefined && { name }) });
+      const take = async (): Promise<{ snapshot: { name: string } }> =>
+        admin('POST', `${path}${await sinceGeneration(admin, volume)}`, {
+          ...(name !== undefined && { name }),
+        });
       const signal = (): AbortSignal =>
         stopReason((name) => `stopped by ${name}; no snapshot is taken`);
       const { snapshot: made } = await between(options, { volume, signal }, take);
@@ -84,7 +87,8 @@ function addRemove(snapshot: Command): void {
       const { admin, output } = contextOf(command);
       const { volume, name } = parseWholeSnapshotName(text);
       const path = `/v1/volumes/${encodeURIComponent(volume)}/snapshots/${encodeURIComponent(name)}`;
-      const { snapshot: gone } = await admin<{ snapshot: ShownSnapshot }>('DELETE', path);
+      const query = await sinceGeneration(admin, volume);
+      const { snapshot: gone } = await admin<{ snapshot: ShownSnapshot }>('DELETE', path + query);
       output.result({ removed: `${volume}@${name}`, clones: gone.clones }, () => [
         `snapshot ${volume}@${name} removed`,
         ...(gone.clones === 0

@@ -24,6 +24,7 @@ import { snapshotOf } from '../snapshots.ts';
 import { allTrees, clientOf, treeAt, treesOf } from '../trees.ts';
 import { useIn } from '../use-record.ts';
 import { holdSnapshot } from './clones.ts';
+import { refuseLateRollback } from './late-snapshots.ts';
 import { markClosed } from './release.ts';
 import { createSnapshot, generationOf } from './snapshots.ts';
 import { checkDelegation } from './volumes.ts';
@@ -46,6 +47,7 @@ export function rollbackVolume(
     const snapshot = snapshotOf(transaction, tree, kept.generation);
     if (snapshot.timeNs === nowNs && tree !== volume) return { created: false, snapshot };
   }
+  refuseLateRollback(context, operation.since);
   checkDelegation(context);
   const generation = generationOf(context, { ...operation, name: operation.snapshot });
   const former = treesOf(transaction, home)?.former ?? [];

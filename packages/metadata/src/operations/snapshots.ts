@@ -1,11 +1,20 @@
 /** Operations that make and remove snapshots. */
-import { HoldfastError, LIMITS, type Operation, type OperationAnswer } from '@holdfast/protocol';
+import {
+  HoldfastError,
+  LIMITS,
+  type Operation,
+  type OperationAnswer,
+  RESTORES_AT,
+  ROOT_INODE,
+} from '@holdfast/protocol';
 import { type Context, changeVolume, volumeOf } from '../context.ts';
 import { pinsKey, snapshotKey, snapshotNameKey } from '../keys.ts';
 import { pinsOf } from '../pins.ts';
 import { PINS, SNAPSHOT, SNAPSHOT_NAME } from '../records.ts';
 import { snapshotOf, snapshotRecordOf } from '../snapshots.ts';
 import { treeAt } from '../trees.ts';
+import { refuseLateSnapshot } from './late-snapshots.ts';
+import { conflictingLock } from './locks.ts';
 import { unpinUnused } from './release.ts';
 
 type Of<Name extends Operation['op']> = Extract<Operation, { op: Name }>;
@@ -21,16 +30,30 @@ function checkSnapshotName(name: string): void {
   );
 }
 
+/** A restore leaves no mark in the files, so nobody could tell later what the snapshot shows. */
+function refuseRestoring(context: Context): void {
+  const range = { start: RESTORES_AT, end: RESTORES_AT + 1 };
+  const lock = { family: 'posix', type: 'write', ...range, owner: '0', pid: 0 } as const;
+  if (conflictingLock(context, ROOT_INODE, lock) === undefined) return;
+  throw new HoldfastError(
+    'CONFLICT',
+    'something is being restored into the volume; try again when that has ended',
+    { detail: { incomplete: true } },
+  );
+}
+
 /** Pins the present generation and begins a new one: no record of the volume's content is touched. */
 export function createSnapshot(
   context: Context,
-  { name, origin = '' }: Of<'create-snapshot'>,
+  { name, origin = '', since, unlessRestoring = false }: Of<'create-snapshot'>,
 ): OperationAnswer {
   const { transaction, volume, nowNs } = context;
   checkSnapshotName(name);
   if (transaction.read(SNAPSHOT_NAME, snapshotNameKey(volume, name)) !== undefined) {
     throw new HoldfastError('EEXIST', 'the volume has a snapshot of this name');
   }
+  refuseLateSnapshot(context, since);
+  if (unlessRestoring) refuseRestoring(context);
   const pins = pinsOf(transaction, volume);
   if (pins.length >= LIMITS.snapshotsMax) {
     throw new HoldfastError('ENOSPC', `a volume has at most ${LIMITS.snapshotsMax} snapshots`);

@@ -26,8 +26,11 @@ export class LossyShard {
   readonly #meanwhile: (() => void)[] = [];
   attachedTo: readonly string[] = [];
   restore: VolumeRecord['restore'];
+  snapshotRuns: VolumeRecord['snapshotRuns'];
   /** What others do at the moment before the next operation. */
   before: () => void = () => {};
+  /** What the next operation waits for. */
+  #wait: (() => Promise<void>) | undefined;
 
   constructor() {
     const quotas = { quotaBytes: 0, quotaInodes: 0 };
@@ -35,8 +38,13 @@ export class LossyShard {
   }
 
   get record(): VolumeRecord {
-    const { attachedTo, restore } = this;
-    return { ...RECORD, attachedTo, ...(restore !== undefined && { restore }) };
+    const { attachedTo, restore, snapshotRuns } = this;
+    return {
+      ...RECORD,
+      attachedTo,
+      ...(restore && { restore }),
+      ...(snapshotRuns && { snapshotRuns }),
+    };
   }
 
   do(operation: Operation, timeNs = 1n, by: Partial<Command> = {}): OperationAnswer {
@@ -52,11 +60,29 @@ export class LossyShard {
     };
     const result = apply(this.#state, command);
     if (result.ok) return result.answer;
-    throw new HoldfastError(result.code as ErrorCode, result.message);
+    throw new HoldfastError(result.code as ErrorCode, result.message, {
+      detail: result.detail ?? {},
+    });
   }
 
   loseAnswer(meanwhile: () => void = () => {}): void {
     this.#meanwhile.push(meanwhile);
+  }
+
+  /** Begins something, and holds up its first operation. What is answered lets it go on to its end. */
+  async heldUp(action: () => Promise<unknown>): Promise<() => Promise<unknown>> {
+    const [come, free] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+    this.#wait = () => {
+      this.#wait = undefined;
+      come.resolve();
+      return free.promise;
+    };
+    const outcome = action();
+    await Promise.race([come.promise, outcome]);
+    return () => {
+      free.resolve();
+      return outcome;
+    };
   }
 
   readonly snapshots = new VolumeSnapshots({
@@ -64,6 +90,7 @@ export class LossyShard {
       view: async () => ({ volume: this.record }) as never,
     },
     run: async (_shard, _volume, operation, timeNs) => {
+      await this.#wait?.();
       this.before();
       for (let lost = this.#meanwhile.shift(); lost !== undefined; ) {
         this.do(operation, timeNs);

@@ -108,6 +108,24 @@ describe('a volume that is incomplete', () => {
     expect(await shard.names).toHaveLength(2);
   });
 
+  it('by a restore keeps the snapshot from before, although a try to take that comes late', async () => {
+    const shard = new Filled();
+    const take = (): Promise<unknown> => shard.snapshots.create('v', 'before', { timeNs: 5n });
+    const goOn = await shard.heldUp(take);
+    await take();
+    shard.lock('write', RESTORES_AT, 'posix');
+    await Promise.allSettled([goOn()]);
+    expect(await shard.names).toEqual(['whole', 'before']);
+  });
+
+  it('by a restore that has begun at the last moment is not snapshotted', async () => {
+    const shard = new Filled();
+    const goOn = await shard.heldUp(() => shard.snapshots.create('v', 's'));
+    shard.lock('write', RESTORES_AT, 'posix');
+    await expect(goOn()).rejects.toMatchObject(half(/being restored/));
+    expect(await shard.names).toEqual(['whole']);
+  });
+
   it('from a backup is not snapshotted before it is complete', async () => {
     const shard = new Filled();
     const source = { repository: 'r', volume: 'v', backup: 'latest' };

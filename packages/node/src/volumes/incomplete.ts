@@ -75,7 +75,7 @@ export async function showsIncomplete(
 }
 
 /** Whether somebody restores into the volume as it is. */
-export async function restoring(
+async function restoring(
   look: LookInShard,
   record: VolumeRecord,
 ): Promise<Incompleteness | undefined> {

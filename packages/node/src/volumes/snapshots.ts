@@ -7,19 +7,21 @@ import {
   type LockRequest,
   type MeantVolume,
   nameAndNumber,
+  type Operation,
   ROLLBACK_SNAPSHOTS,
   ROOT_INODE,
   replacedText,
   SNAPSHOT_HOLDS_AT,
   type Snapshot,
   type ViewAnswers,
+  type VolumeNumber,
   type VolumeOrigin,
   type VolumeRecord,
 } from '@holdfast/protocol';
 import { scheduledName, scheduledTime } from '@holdfast/schedule';
 import type { LookInShard, RunInShard } from '../leaders/shard-calls.ts';
 import type { Registry } from '../membership/registry.ts';
-import { incompleteError, incompletenessOf, restoring, showsIncomplete } from './incomplete.ts';
+import { incompleteError, incompletenessOf, showsIncomplete } from './incomplete.ts';
 
 /** Snapshots asked for at once. */
 const PAGE = 1_024;
@@ -42,6 +44,8 @@ export interface SnapshotWishes {
   readonly origin?: string | undefined;
   /** Who asks is filling the volume, and knows what it shows. */
   readonly byFiller?: boolean | undefined;
+  /** The volume's generation before the caller's first try; else it is read now. What was done since is not undone. */
+  readonly since?: number | undefined;
 }
 
 /** A snapshot and what removing it would give back, in bytes. */
@@ -55,17 +59,27 @@ export class VolumeSnapshots {
     this.#options = options;
   }
 
+  /** What a caller sends with each try of a change: the volume that it means, and its generation now. NOT_FOUND. */
+  async since(volume: MeantVolume): Promise<{ number: VolumeNumber; since: number }> {
+    const record = await this.#volume(volume);
+    return { number: record.number, since: await this.#generation(record) };
+  }
+
+  async #generation({ shard, number }: VolumeRecord): Promise<number> {
+    return (await this.#options.look(shard, number, { view: 'generation' })).generation;
+  }
+
   /**
    * Pins a volume as it is at one moment between call and answer: all that was acknowledged to anyone
    * before the call is in it. `name`: its time by default. `timeNs` tells one request from another:
    * again with the same one is success, else a name that is taken is EEXIST. `origin` is kept with it.
    * Throws NOT_FOUND, EINVAL (also for the names that schedules give), ENAMETOOLONG, ENOSPC, or an outage;
-   * CONFLICT while the volume is incomplete, but for who fills it.
+   * CONFLICT while the volume is incomplete, but for who fills it, and when it may be late.
    */
   async create(
     volume: MeantVolume,
     name?: string,
-    { timeNs = nowNs(), origin, byFiller = false }: SnapshotWishes = {},
+    { timeNs = nowNs(), origin, byFiller = false, since: given }: SnapshotWishes = {},
   ): Promise<Snapshot> {
     if (name !== undefined && scheduledTime(name) !== undefined) {
       throw new HoldfastError(
@@ -74,10 +88,13 @@ export class VolumeSnapshots {
       );
     }
     const record = await this.#volume(volume);
+    const since = given ?? (await this.#generation(record));
     const wanted = name ?? nameOf(timeNs);
     if (!byFiller) await this.#refuseIncomplete(record);
     try {
-      const taken = await this.#take(record, wanted, { timeNs, origin });
+      const came = origin === undefined ? {} : { origin };
+      const asked = { name: wanted, ...came, since, unlessRestoring: !byFiller };
+      const taken = await this.#take(record, { op: 'create-snapshot', ...asked }, timeNs);
       if (!byFiller) await this.#dropIncomplete(record, taken);
       return taken;
     } catch (error) {
@@ -106,11 +123,8 @@ export class VolumeSnapshots {
   /** What is being filled since it was looked at: a snapshot that shows it goes again. */
   async #dropIncomplete(record: VolumeRecord, { name, generation }: Snapshot): Promise<void> {
     const { look, run } = this.#options;
-    const [isIncomplete, restore] = await Promise.all([
-      showsIncomplete(look, record, generation),
-      restoring(look, record),
-    ]);
-    if (!isIncomplete && restore === undefined) return;
+    // Only by what it shows: another try may have answered long ago, and the volume may be filled by now.
+    if (!(await showsIncomplete(look, record, generation))) return;
     const operation = { op: 'remove-snapshot', name, generation } as const;
     await run(record.shard, record.number, operation);
     await this.#refuseIncomplete(record);
@@ -120,13 +134,11 @@ export class VolumeSnapshots {
 
   async #take(
     record: VolumeRecord,
-    wanted: string,
-    { timeNs, origin }: { readonly timeNs: bigint; readonly origin: string | undefined },
+    operation: Extract<Operation, { op: 'create-snapshot' }>,
+    timeNs: bigint,
   ): Promise<Snapshot> {
-    const volume = record.name;
+    const [volume, wanted] = [record.name, operation.name];
     try {
-      const came = origin === undefined ? {} : { origin };
-      const operation = { op: 'create-snapshot', name: wanted, ...came } as const;
       const { snapshot } = await this.#options.run(record.shard, record.number, operation, timeNs);
       if (snapshot !== undefined) return snapshot;
       throw new HoldfastError('INTERNAL', 'the shard answered without a snapshot');
@@ -144,14 +156,18 @@ export class VolumeSnapshots {
   }
 
   /**
-   * The snapshot of a schedule that is due then, in milliseconds; success when it is there. ENOSPC, CONFLICT
+   * The snapshot of a schedule that is due then, in milliseconds; success when it is or was there. ENOSPC, CONFLICT
    * while the volume is incomplete, or an outage.
    */
   async createScheduled(record: VolumeRecord, dueMs: number): Promise<void> {
     const { shard, number } = record;
     const name = scheduledName(dueMs);
+    const since = await this.#generation(record);
+    // In this order: another leader that has done the run has noted it by now, or takes its snapshot from `since` on.
+    const { snapshotRuns } = await this.#volume(record);
+    if (snapshotRuns?.due !== undefined && Date.parse(snapshotRuns.due) >= dueMs) return;
     await this.#refuseIncomplete(record);
-    const operation = { op: 'create-snapshot', name } as const;
+    const operation = { op: 'create-snapshot', name, since, unlessRestoring: true } as const;
     let made: Snapshot | undefined;
     try {
       made = (await this.#options.run(shard, number, operation, nowNs())).snapshot;
@@ -205,11 +221,12 @@ export class VolumeSnapshots {
 
   /**
    * Gives a snapshot up; its space comes back behind that, or, while it has clones, with the last of
-   * them. Answers what it was. NOT_FOUND; ENOENT when the volume is removed meanwhile.
+   * them. Answers what it was. NOT_FOUND, also for one that was taken `since`; ENOENT when the volume is removed meanwhile.
    */
-  async remove(volume: MeantVolume, meant: MeantSnapshot): Promise<Snapshot> {
+  async remove(volume: MeantVolume, meant: MeantSnapshot, since?: number): Promise<Snapshot> {
     const record = await this.#volume(volume);
     const snapshot = await this.#get(record, meant);
+    refuseYounger(record, snapshot, since);
     await this.#remove(record, snapshot);
     return snapshot;
   }
@@ -232,7 +249,7 @@ export class VolumeSnapshots {
 
   /**
    * Shows a volume as a snapshot of it again; answers the snapshot that keeps what it was until now.
-   * Files that are open in it are void then. `timeNs` as with create. Throws NOT_FOUND, CONFLICT while
+   * Files that are open in it are void then. `timeNs` and `since` as with create. Throws NOT_FOUND, CONFLICT when it is late, while
    * hosts have the volume attached and it is not forced, while somebody fills it, or when the snapshot is of
    * an incomplete volume; ENOSPC, EINVAL too many upon each other, or an outage.
    */
@@ -243,13 +260,16 @@ export class VolumeSnapshots {
       force,
       timeNs = nowNs(),
       byFiller = false,
-    }: Pick<SnapshotWishes, 'timeNs' | 'byFiller'> & { readonly force: boolean },
+      since: given,
+    }: Omit<SnapshotWishes, 'origin'> & { readonly force: boolean },
   ): Promise<Snapshot> {
     const record = await this.#volume(volume);
+    const since = given ?? (await this.#generation(record));
     const keep = `${ROLLBACK_SNAPSHOTS}${nameOf(timeNs)}`;
     const done = await this.#find(record, keep);
     if (done?.timeNs === timeNs) return done; // by an earlier try, whose answer was lost
     const { generation } = await this.#getWhole(record, name);
+    refuseYounger(record, { name, generation }, since);
     const found = byFiller ? undefined : await incompletenessOf(this.#options.look, record);
     // Of what was killed in the middle it is the way out.
     if (found?.isUnderWay === true) throw incompleteError(found);
@@ -262,7 +282,7 @@ export class VolumeSnapshots {
         { detail: { attachedTo } },
       );
     }
-    const operation = { op: 'rollback-volume', snapshot: name, generation, keep } as const;
+    const operation = { op: 'rollback-volume', snapshot: name, generation, keep, since } as const;
     const { snapshot } = await this.#options
       .run(record.shard, record.number, operation, timeNs)
       .catch((error: unknown) => {
@@ -353,6 +373,19 @@ type MeantSnapshot = string | Snapshot;
 
 /** What tells a snapshot from all others that its volume had or will have. */
 type ListedSnapshot = Pick<Snapshot, 'name' | 'generation'>;
+
+/** Who asked for a snapshot by its name did not mean one that got that name later. */
+function refuseYounger(
+  volume: VolumeRecord,
+  { name, generation }: ListedSnapshot,
+  since: number | undefined,
+): void {
+  if (since === undefined || generation < since) return;
+  throw new HoldfastError(
+    'NOT_FOUND',
+    `snapshot '${name}' of volume '${volume.name}' was taken after this was asked for`,
+  );
+}
 
 /**
  * An outage after the shard was asked must not read as if nothing had happened. `shown`: the snapshot that is there if it

@@ -77,13 +77,17 @@ const OF_VOLUME = z.object({ volume: z.string(), number: MEANT });
 const SNAPSHOT = OF_VOLUME.extend({ name: z.string() });
 /** With a generation only that snapshot is meant, whichever has its name by now. */
 const OLD_SNAPSHOT = SNAPSHOT.extend({ generation: z.int().min(1).optional() });
+/** The volume's generation before the caller's first try. */
+const GENERATION = z.int().min(1).optional();
 const NEW_SNAPSHOT = OF_VOLUME.extend({
+  since: GENERATION,
   name: z.string().optional(),
   timeNs: z.bigint(),
   origin: z.string().max(128).optional(),
   byFiller: z.boolean().optional(),
 });
 const ROLLBACK = SNAPSHOT.extend({
+  since: GENERATION,
   force: z.boolean(),
   timeNs: z.bigint(),
   byFiller: z.boolean().optional(),
@@ -206,6 +210,10 @@ function serveSnapshots(
       return { snapshot: await snapshots.create({ name: volume, number }, name, wishes) };
     },
   );
+  on('registry.snapshot-since', OF_VOLUME, async ({ volume, number }) => {
+    registry.assertLeader();
+    return snapshots.since({ name: volume, number });
+  });
   on('registry.snapshots', OF_VOLUME, async ({ volume, number }) => {
     registry.assertLeader();
     return { snapshots: await snapshots.list({ name: volume, number }) };

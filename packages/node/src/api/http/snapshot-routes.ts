@@ -1,5 +1,10 @@
 /** Routes of the admin API for the snapshots of volumes. */
-import { BACKUP_SNAPSHOTS, RECEIVE_SNAPSHOTS, type Snapshot } from '@holdfast/protocol';
+import {
+  BACKUP_SNAPSHOTS,
+  RECEIVE_SNAPSHOTS,
+  type Snapshot,
+  type VolumeNumber,
+} from '@holdfast/protocol';
 import { scheduledTime } from '@holdfast/schedule';
 import { z } from 'zod';
 import type { VolumeSnapshots } from '../../volumes/snapshots.ts';
@@ -39,6 +44,17 @@ const ONE = z.object({ snapshot: SNAPSHOT });
 const PATH = z.object({ name: z.string(), snapshot: z.string() });
 const NEW = z.strictObject({
   name: z.string().optional().describe('its time in UTC when absent'),
+});
+
+const SINCE = z.object({ number: z.int(), since: z.int() });
+const GIVEN = z.coerce.number().int().min(1);
+const SINCE_QUERY = z.strictObject({
+  number: GIVEN.transform((number) => number as VolumeNumber)
+    .optional()
+    .describe('from GET /v1/volumes/{name}/since: no other volume of the name is meant'),
+  since: GIVEN.optional().describe(
+    'from there too: should this call be held up, it undoes nothing that was done since',
+  ),
 });
 
 const ROLLBACK = z.strictObject({
@@ -81,33 +97,54 @@ export function addSnapshots(api: Api, snapshots: VolumeSnapshots): void {
     ...about,
     summary: 'Snapshot a volume: all that was acknowledged before is in it',
     params: NAME,
+    querystring: SINCE_QUERY,
     body: NEW,
     response: answers(ONE),
   };
-  api.post(all, { schema: create }, async ({ params, body }) => ({
-    snapshot: shown(await snapshots.create(params.name, body.name)),
-  }));
+  api.post(
+    all,
+    { schema: create },
+    async ({ params: { name }, query: { number, since }, body }) => ({
+      snapshot: shown(await snapshots.create({ name, number }, body.name, { since })),
+    }),
+  );
+  addSince(api, snapshots);
   addSizes(api, snapshots);
   const rollback = {
     ...about,
     summary: 'Show the volume as the snapshot again; answers the snapshot that keeps what it was',
     params: PATH,
+    querystring: SINCE_QUERY,
     body: ROLLBACK,
     response: answers(ONE),
   };
-  api.post(`${all}/:snapshot/rollback`, { schema: rollback }, async ({ params, body }) => {
-    const { force } = body;
-    return { snapshot: shown(await snapshots.rollBack(params.name, params.snapshot, { force })) };
+  api.post(`${all}/:snapshot/rollback`, { schema: rollback }, async ({ params, query, body }) => {
+    const volume = { name: params.name, number: query.number };
+    const wishes = { force: body.force, since: query.since };
+    return { snapshot: shown(await snapshots.rollBack(volume, params.snapshot, wishes)) };
   });
   const remove = {
     ...about,
     summary: 'Remove a snapshot; while it has clones, its space stays with them',
     params: PATH,
+    querystring: SINCE_QUERY,
     response: answers(ONE),
   };
-  api.delete(`${all}/:snapshot`, { schema: remove }, async ({ params }) => {
-    return { snapshot: shown(await snapshots.remove(params.name, params.snapshot)) };
+  api.delete(`${all}/:snapshot`, { schema: remove }, async ({ params, query }) => {
+    const volume = { name: params.name, number: query.number };
+    return { snapshot: shown(await snapshots.remove(volume, params.snapshot, query.since)) };
   });
+}
+
+function addSince(api: Api, snapshots: VolumeSnapshots): void {
+  const schema = {
+    tags: ['snapshots'],
+    summary: "The volume's number and its generation now, for the query of a change of snapshots",
+    params: NAME,
+    querystring: NO_QUERY,
+    response: answers(SINCE),
+  };
+  api.get('/v1/volumes/:name/since', { schema }, ({ params }) => snapshots.since(params.name));
 }
 
 /** Adds the routes that tell what removing snapshots would give back. */

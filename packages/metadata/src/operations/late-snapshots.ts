@@ -1,0 +1,36 @@
+/**
+ * Refuses snapshots and rollbacks that were held up while others went on. Their caller has read the volume's generation before
+ * its first try, and sends it as `since`. Commands of older logs have none. See docs/decisions/0028-late-changes.md.
+ */
+import { HoldfastError } from '@holdfast/protocol';
+import { type Context, volumeOf } from '../context.ts';
+import { snapshotKey } from '../keys.ts';
+import { SNAPSHOT } from '../records.ts';
+import { treeAt, treesOf } from '../trees.ts';
+
+/** An earlier try is known by the snapshot that it has taken. CONFLICT when that may be gone. */
+export function refuseLateSnapshot(context: Context, since: number | undefined): void {
+  if (since === undefined) return;
+  const { transaction, home } = context;
+  const { generation: next } = volumeOf(context);
+  // Each generation was ended by a snapshot.
+  for (let generation = since; generation < next; generation++) {
+    const key = snapshotKey(treeAt(transaction, home, generation), generation);
+    if (transaction.read(SNAPSHOT, key)?.removed === false) continue;
+    throw new HoldfastError(
+      'CONFLICT',
+      'a snapshot of the volume was taken and removed after this was asked for; ask again',
+      { detail: { mayBeLate: true } },
+    );
+  }
+}
+
+/** Likewise; and CONFLICT when another rollback has come first. */
+export function refuseLateRollback(context: Context, since: number | undefined): void {
+  if (since === undefined) return;
+  const last = treesOf(context.transaction, context.home)?.former.at(-1)?.last ?? 0;
+  if (last >= since)
+    throw new HoldfastError('CONFLICT', 'the volume was rolled back after this was asked for');
+  // A former tree is forgotten only after the snapshot that its rollback has kept.
+  refuseLateSnapshot(context, since);
+}
