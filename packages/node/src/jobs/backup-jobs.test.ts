@@ -45,8 +45,8 @@ class Bench {
     throw new HoldfastError(result.code, result.message);
   }
 
-  /** Another leads from now on. `isDeposed`: it only thinks so. */
-  lead({ isDeposed = false } = {}): BackupJobs {
+  /** Another leads from now on. While `isDeposed`, it only thinks so. */
+  lead({ isDeposed = (): boolean => false } = {}): BackupJobs {
     for (const one of this.#leaders) one.isLeader = false;
     const own = { isLeader: true };
     const registry = {
@@ -69,7 +69,7 @@ class Bench {
         return this.do(change) as never;
       },
       executeAsLeader: async (change: RegistryChange): Promise<never> => {
-        if (isDeposed) throw new HoldfastError('NOT_LEADER');
+        if (isDeposed()) throw new HoldfastError('NOT_LEADER');
         return registry.execute(change);
       },
     };
@@ -241,12 +241,17 @@ describe('the jobs of backup schedules', () => {
     expect(bench.runs('v')).toMatchObject({ done: 1, failures: 0 });
   });
 
-  it('are not taken from their workers by a leader that stood still and was deposed', async () => {
+  it.each([
+    ['was deposed', Number.POSITIVE_INFINITY],
+    ['was deposed, and leads again at its next look', 1],
+  ])('are not taken from their workers by a leader that stood still and %s', async (_, times) => {
     bench = new Bench('v');
-    const jobs = bench.lead({ isDeposed: true });
+    let verdicts = 0;
+    const jobs = bench.lead({ isDeposed: () => verdicts++ < times });
     bench.nowMs = HOUR;
     await jobs.take('w1', 'h1', []);
     bench.clockMs += JOB_TIMES.claimMs + 1;
+    await bench.looked();
     await bench.looked();
     expect(bench.runs('v')).toMatchObject({ claim: { worker: 'w1' }, failures: 0 });
   });

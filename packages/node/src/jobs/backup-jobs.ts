@@ -294,6 +294,8 @@ export class BackupJobs {
     } catch (error) {
       // Lost leadership or quorum: the next round, or the next leader, does it.
       log.debug({ event: 'backup.jobs.round.failed', error });
+      // This peer may lead again by then, and another may have heard the workers in between.
+      this.#leases.clear();
     }
     return this.#options.lookMs ?? LOOK_MS;
   }
