@@ -1,4 +1,4 @@
-import { LIMITS, type VolumeNumber, type VolumeRecord } from '@holdfast/protocol';
+import { HoldfastError, LIMITS, type VolumeNumber, type VolumeRecord } from '@holdfast/protocol';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import type { Cluster } from './cluster/cluster.ts';
 import { Volumes } from './volumes.ts';
@@ -31,6 +31,20 @@ it('lists once for many unknown numbers, and again for a volume that is newer th
   expect(await Promise.all(all.map(({ number }) => volumes.byNumber(number)))).toEqual(all);
   expect(await killed).toMatchObject({ code: 'EINTR' });
   expect(callLeader).toHaveBeenCalledTimes(2);
+});
+
+it.each([
+  ['cannot tell whether that is late', { mayBeLate: true }, [1, 2]],
+  ['knows that it is late', {}, [1]],
+])('asks anew for a volume, or not, when the registry %s', async (_, detail, expected) => {
+  const sent: unknown[] = [];
+  const callLeader = async (_shard: unknown, method: string, { since }: { since?: number }) => {
+    if (method === 'registry.turn') return { header: { turn: sent.length + 1 } };
+    if (sent.push(since) === 1) throw new HoldfastError('CONFLICT', undefined, { detail });
+    return { header: { volume: record(FIRST, 'v', 3) } };
+  };
+  await Promise.allSettled([new Volumes({ callLeader } as unknown as Cluster).create('v')]);
+  expect(sent).toEqual(expected);
 });
 
 describe('a volume that came out of the trash under another name', () => {
