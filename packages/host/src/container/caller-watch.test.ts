@@ -1,17 +1,20 @@
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { readlinkSync } from 'node:fs';
+import { readFileSync, readlinkSync } from 'node:fs';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { watchCaller } from './caller-watch.ts';
 
-const HERE = readlinkSync('/proc/self/ns/pid');
+const NAMESPACE = readlinkSync('/proc/self/ns/pid');
+const BOOT = readFileSync('/proc/sys/kernel/random/boot_id', 'latin1').trim();
+const HERE = `${NAMESPACE}@${BOOT}`;
 const ENDED = spawnSync('true').pid;
 
 it.each([
   ['has ended', `${ENDED}@${HERE}`, 1],
   ['lives', `${process.pid}@${HERE}`, 0],
-  ['is in another namespace', `${ENDED}@pid:[1]`, 0],
-  ['could not tell its namespace', `${ENDED}@`, 0],
+  ['is in another namespace', `${ENDED}@pid:[1]@${BOOT}`, 0],
+  ['is on another machine', `${ENDED}@${NAMESPACE}@another-boot`, 0],
+  ['could not tell its namespace', `${ENDED}@@${BOOT}`, 0],
 ])('a caller that %s is taken for gone only if that is sure', (_name, caller, times) => {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());

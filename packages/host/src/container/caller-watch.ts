@@ -9,7 +9,7 @@ const LOOK_MS = 200;
 
 /**
  * Calls `onGone` once, when the process has ended that docker/host-command names in HOLDFAST_CALLER, as
- * `PID@NAMESPACE`. Never without one, or if its number is of another PID namespace. Keeps no process alive.
+ * `PID@NAMESPACE@BOOT_ID`. Never without one, or if its number is of another PID namespace or machine. Keeps no process alive.
  */
 export function watchCaller(onGone: () => void, env = process.env): void {
   const [, pid, namespace] = /^(\d+)@(.+)$/.exec(env['HOLDFAST_CALLER'] ?? '') ?? [];
@@ -23,9 +23,11 @@ export function watchCaller(onGone: () => void, env = process.env): void {
   }, LOOK_MS).unref();
 }
 
+/** With the id of this boot: the first namespace has the same name on every machine, and DOCKER_HOST may lead to another. */
 function ownNamespace(): string | undefined {
   try {
-    return readlinkSync('/proc/self/ns/pid');
+    const boot = readFileSync('/proc/sys/kernel/random/boot_id', 'latin1').trim();
+    return `${readlinkSync('/proc/self/ns/pid')}@${boot}`;
   } catch {
     return undefined;
   }
