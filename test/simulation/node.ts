@@ -23,6 +23,8 @@ export interface Ground {
   readonly observer: Observer;
   /** Replaced when the world is healed. */
   settings: Settings;
+  /** Called just before a node steps a message. */
+  readonly beforeStep?: (node: SimNode, message: Message) => void;
 }
 
 const EMPTY: AppliedState = { index: 0, term: 0, hash: 0 };
@@ -198,6 +200,7 @@ export class SimNode {
         }
         this.#received.set(index, base);
       }
+      this.#ground.beforeStep?.(this, message);
       this.group.step(message);
     });
   }

@@ -2,20 +2,28 @@
  * Many seeds, or one with its whole story:
  *   node test/simulation/run.ts [--first N] [--count N]   seeds N, N+1, ...; stops at the first failure
  *   node test/simulation/run.ts --seed N [--trace]        one seed
+ *   --fault NAME                                          with one of EXTRA_FAULTS
  *   --keep-going                                          report every failing seed
  */
 import { parseArgs } from 'node:util';
-import { type RunOutcome, simulate } from './world.ts';
+import { EXTRA_FAULTS, type RunOutcome, simulate } from './world.ts';
 
 const { values } = parseArgs({
   options: {
     seed: { type: 'string' },
     first: { type: 'string', default: '1' },
     count: { type: 'string', default: '10000' },
+    fault: { type: 'string' },
     trace: { type: 'boolean', default: false },
     'keep-going': { type: 'boolean', default: false },
   },
 });
+
+const fault = EXTRA_FAULTS.find((name) => name === values.fault);
+if (fault !== values.fault) {
+  console.error(`--fault: '${values.fault}' is none of ${EXTRA_FAULTS.join(', ')}`);
+  process.exit(2);
+}
 
 function wholeNumber(name: string, text: string): number {
   const value = Number(text);
@@ -26,7 +34,7 @@ function wholeNumber(name: string, text: string): number {
 
 function runOne(seed: number): RunOutcome | undefined {
   try {
-    return simulate(seed, values.trace ? console.log : undefined);
+    return simulate(seed, { fault, print: values.trace ? console.log : undefined });
   } catch (error) {
     console.error(error instanceof Error ? error.message : error);
     if (values.trace) console.error(error instanceof Error ? error.cause : error);

@@ -27,6 +27,16 @@ describe('groups of replicas under faults', () => {
     expect(simulate(seed).entries).toBeGreaterThan(0);
   });
 
+  it('refuse wrong messages of every kind, and go on exactly as without them', () => {
+    const kinds = new Set<string>();
+    for (let seed = 1; seed <= 100; seed += 1) {
+      const { hash, counts } = simulate(seed, { fault: 'wrong-messages' });
+      expect(hash, `seed ${seed}`).toBe(simulate(seed).hash);
+      for (const name of Object.keys(counts)) if (name.startsWith('wrong')) kinds.add(name);
+    }
+    expect(kinds.size).toBe(10);
+  });
+
   it('do the same again for the same seed, to the last event', () => {
     for (let seed = 1; seed <= 20; seed += 1) expect(simulate(seed)).toEqual(simulate(seed));
   });

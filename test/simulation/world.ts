@@ -1,5 +1,5 @@
 /** One seed, one world: first everything goes wrong, then nothing does and all must come together. */
-import type { ReplicaId } from '@holdfast/raft';
+import type { Message, ReplicaId } from '@holdfast/raft';
 import { CheckFailed } from './checkers/check.ts';
 import { SimulatedClock, TICK } from './clock.ts';
 import { CALM_NETWORK, Network } from './network.ts';
@@ -8,6 +8,7 @@ import { Observer } from './observer.ts';
 import { Random } from './random.ts';
 import { calmed, drawSettings } from './settings.ts';
 import { isQuorumWithout, SimulatedClients } from './workload.ts';
+import { slipWrongMessage } from './wrong-messages.ts';
 
 /** How long faults last. */
 const FAULTY_TICKS = 400;
@@ -15,6 +16,16 @@ const FAULTY_TICKS = 400;
 const HEALED_TICKS = 200;
 /** How long it may take to work off what is left. A backlog of entries that travel one by one is slow. */
 const SETTLE_TICKS_MAX = 3000;
+
+/** Faults beyond Raft's own model. A world has at most one of them, and only when asked. */
+export const EXTRA_FAULTS = ['wrong-messages'] as const;
+
+/** Options of {@link simulate}. */
+export interface WorldOptions {
+  readonly fault?: (typeof EXTRA_FAULTS)[number] | undefined;
+  /** Gets every event. */
+  readonly print?: ((line: string) => void) | undefined;
+}
 
 /** How a run ended, when it ended well. */
 export interface RunOutcome {
@@ -30,22 +41,21 @@ export interface RunOutcome {
 class SimulationFailed extends Error {
   readonly seed: number;
 
-  constructor(seed: number, cause: unknown) {
+  constructor(seed: number, { fault }: WorldOptions, cause: unknown) {
     const reason = cause instanceof Error ? cause.message : String(cause);
-    super(`seed ${seed}: ${reason}\n  replay: node test/simulation/run.ts --seed ${seed} --trace`, {
-      cause,
-    });
+    const flags = `--seed ${seed}${fault ? ` --fault ${fault}` : ''} --trace`;
+    super(`seed ${seed}: ${reason}\n  replay: node test/simulation/run.ts ${flags}`, { cause });
     this.name = 'SimulationFailed';
     this.seed = seed;
   }
 }
 
 /** Runs one world to its end. Throws SimulationFailed. */
-export function simulate(seed: number, print?: (line: string) => void): RunOutcome {
+export function simulate(seed: number, options: WorldOptions = {}): RunOutcome {
   try {
-    return new World(seed, print).run();
+    return new World(seed, options).run();
   } catch (cause) {
-    throw new SimulationFailed(seed, cause);
+    throw new SimulationFailed(seed, options, cause);
   }
 }
 
@@ -59,7 +69,7 @@ class World {
   /** No clients after the faults. */
   #isSilent = false;
 
-  constructor(seed: number, print: ((line: string) => void) | undefined) {
+  constructor(seed: number, { fault, print }: WorldOptions) {
     this.#random = new Random(seed);
     const settings = drawSettings(this.#random.fork());
     this.#observer = new Observer<SimNode>(this.#clock, print);
@@ -68,13 +78,29 @@ class World {
       this.#nodes.get(packet.message.to)?.receive(packet),
     );
     network.faults = settings.network;
-    this.#ground = { clock: this.#clock, network, observer: this.#observer, settings };
+    this.#ground = {
+      clock: this.#clock,
+      network,
+      observer: this.#observer,
+      settings,
+      ...(fault === 'wrong-messages' && { beforeStep: this.#wrongMessages(new Random(~seed)) }),
+    };
     const membership = firstMembership(settings.voters);
     for (const id of membership.voters) {
       this.#nodes.set(id, new SimNode(id, membership, this.#ground, this.#random.fork()));
     }
     this.#workload = new SimulatedClients(this.#ground, this.#random.fork(), this.#nodes);
     print?.(JSON.stringify(settings));
+  }
+
+  /** With random numbers of its own and without a trace: the world must go on exactly as it does without them. */
+  #wrongMessages(random: Random): (node: SimNode, real: Message) => void {
+    const { counts } = this.#observer;
+    return (node, real) => {
+      if (!random.chance(0.05)) return;
+      const name = `wrong ${slipWrongMessage(node, real, random)}`;
+      counts[name] = (counts[name] ?? 0) + 1;
+    };
   }
 
   run(): RunOutcome {

@@ -47,6 +47,7 @@ export interface ConsensusObserver {
   proposed(shard: ShardId, seconds: number): void;
   applied(shard: ShardId, entries: number, seconds: number): void;
   readBarrier(shard: ShardId, seconds: number): void;
+  refused(shard: ShardId): void;
 }
 
 /** Options of {@link ConsensusDriver}. */
@@ -67,6 +68,8 @@ export interface DriverOptions {
   readonly isReluctant?: () => boolean;
   /** The whole state of a shard begins to come in. */
   readonly onState?: (shard: ShardId, from: PeerNumber) => void;
+  /** A message was dropped because it cannot be true. Told once a minute for a shard and sender; the observer counts all. */
+  readonly onRefused?: (shard: ShardId, from: PeerNumber, reason: string) => void;
   /** The timer of the ticks has fired, however late. */
   readonly onTick?: () => void;
   /** Milliseconds of one tick. 100. */
@@ -101,7 +104,14 @@ const DEFAULT_COMPACTION: CompactionLimits = {
 };
 /** Ticks made up for at once when the process was held up: more would only bring on elections. */
 const LATE_TICKS_MAX = 2;
-const NO_OBSERVER: ConsensusObserver = { proposed() {}, applied() {}, readBarrier() {} };
+/** Milliseconds between two calls of `onRefused` for one shard and sender. */
+const REFUSED_EVERY_MS = 60_000;
+const NO_OBSERVER: ConsensusObserver = {
+  proposed() {},
+  applied() {},
+  readBarrier() {},
+  refused() {},
+};
 
 type Settings = Required<Omit<DriverOptions, 'compaction'>> & {
   readonly compaction: CompactionLimits;
@@ -117,6 +127,8 @@ export class ConsensusDriver implements ShardHost {
   readonly #sender: StateSender;
   /** Groups for which a state is coming in. */
   readonly #incoming = new Set<ShardId>();
+  /** When `onRefused` was last called, by shard and sender. */
+  readonly #refusedAt = new Map<string, number>();
   readonly #stopTicks: () => void;
   #lastTick: number;
   /** Ticks that the groups were given. */
@@ -130,6 +142,7 @@ export class ConsensusDriver implements ShardHost {
       random: Math.random,
       onSlowDisk: () => {},
       onState: () => {},
+      onRefused: () => {},
       onTick: () => {},
       tickMs: 100,
       heartbeatTicks: 2,
@@ -224,6 +237,15 @@ export class ConsensusDriver implements ShardHost {
     this.#turn();
   }
 
+  #refused(shard: ShardId, from: PeerNumber, reason: string): void {
+    const { clock, observer, onRefused } = this.#options;
+    observer.refused(shard);
+    const key = `${shard} ${from}`;
+    if (clock.now() - (this.#refusedAt.get(key) ?? -Infinity) < REFUSED_EVERY_MS) return;
+    this.#refusedAt.set(key, clock.now());
+    onRefused(shard, from, reason);
+  }
+
   #unreachable(peer: PeerNumber): void {
     for (const replica of this.#replicas.values()) replica.group.reportUnreachable(peer);
   }
@@ -235,6 +257,8 @@ export class ConsensusDriver implements ShardHost {
     if (replica === undefined || this.#incoming.has(shard) || this.#isStopped) {
       throw new HoldfastError('CONFLICT', 'the state cannot be taken now');
     }
+    // Before it is spooled: after a crash, a spooled state can take the place of the log.
+    if (!replica.admits(message)) throw new HoldfastError('BAD_REQUEST', 'the state is wrong');
     this.#incoming.add(shard);
     replica.leaderCommit = message.snapshot.index;
     this.#options.onState(shard, message.from as PeerNumber);
@@ -335,6 +359,7 @@ export class ConsensusDriver implements ShardHost {
       isReluctant: this.#options.isReluctant,
       needsFullFollower: this.#options.needsFullFollower,
       onSlowDisk: this.#options.onSlowDisk,
+      onRefused: (from, reason) => this.#refused(shard, from, reason),
       wake: () => this.#wake(replica),
       onFatal: (error) => this.#fatal(error),
       onApplied: (entries, seconds) => observer.applied(shard, entries, seconds),

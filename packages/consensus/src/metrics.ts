@@ -26,6 +26,7 @@ export class ConsensusMetrics implements ConsensusObserver {
   readonly #apply: Histogram<'shard'>;
   readonly #read: Histogram<'shard'>;
   readonly #entries: Counter<'shard'>;
+  readonly #refused: Counter<'shard'>;
   readonly #flush: Histogram;
   readonly #flushedBytes: Counter;
   readonly #flushedRecords: Counter;
@@ -60,6 +61,12 @@ export class ConsensusMetrics implements ConsensusObserver {
       labelNames: ['shard'] as const,
       registers: [registry],
     });
+    this.#refused = new Counter({
+      name: 'holdfast_raft_refused_messages_total',
+      help: 'Messages of other peers that were dropped because they cannot be true',
+      labelNames: ['shard'] as const,
+      registers: [registry],
+    });
     const ofFlushes = { registers: [registry], collect: () => this.#countFlushes() };
     this.#flush = new Histogram({
       name: 'holdfast_wal_flush_seconds',
@@ -90,6 +97,10 @@ export class ConsensusMetrics implements ConsensusObserver {
 
   readBarrier(shard: ShardId, seconds: number): void {
     this.#read.observe({ shard }, seconds);
+  }
+
+  refused(shard: ShardId): void {
+    this.#refused.inc({ shard });
   }
 
   /** For {@link WalOptions}. */

@@ -7,6 +7,7 @@ import {
   type Message,
   RaftGroup,
   type Ready,
+  refuseMessage,
   type SnapshotMeta,
 } from '@holdfast/raft';
 import { APPLY_BYTES_MAX, ApplyPace } from './apply-pace.ts';
@@ -234,17 +235,35 @@ export class ShardReplica {
       this.#options.onSlowDisk(this.shard, to as PeerNumber);
   }
 
-  /** A peer's message; what a correct peer would not send is dropped. */
+  /** A peer's message; what a correct peer would not send is dropped, and reported. */
   step(message: Message): void {
     if (this.#isClosed) return;
     try {
+      if (message.kind === 'append' && !this.#options.wal.takes(message.entries))
+        refuseMessage(message, 'an entry is larger than the log takes');
       this.group.step(message);
       if (message.kind === 'append') this.leaderCommit = message.commit;
       if (message.kind === 'heartbeat' && message.from === this.#leader)
         this.#followerLag.heard(message);
     } catch (error) {
-      if (!(error instanceof HoldfastError) || error.code !== 'BAD_REQUEST') throw error;
+      this.#refused(message, error);
     }
+  }
+
+  /** Whether a state that begins with this message can be true. If not, that is reported. */
+  admits(message: InstallSnapshot): boolean {
+    try {
+      this.group.check(message);
+      return true;
+    } catch (error) {
+      this.#refused(message, error);
+      return false;
+    }
+  }
+
+  #refused({ from }: Message, error: unknown): void {
+    if (!(error instanceof HoldfastError) || error.code !== 'BAD_REQUEST') throw error;
+    this.#options.onRefused(from as PeerNumber, error.message);
   }
 
   /**

@@ -183,6 +183,11 @@ export class Wal {
     return this.#options.segmentBytes - SEGMENT_SLACK_BYTES;
   }
 
+  /** Whether each of these entries fits into a segment. */
+  takes(entries: readonly { readonly data: Uint8Array }[]): boolean {
+    return entries.every(({ data }) => data.byteLength <= this.entryBytesMax);
+  }
+
   /** A new group whose first members are known; durable when it resolves. */
   async create(group: number, membership: Membership): Promise<GroupLog> {
     if (this.#groups.has(group)) {
@@ -209,8 +214,7 @@ export class Wal {
    */
   append(request: WalRequest): Promise<void> {
     const log = this.#groups.get(request.group);
-    const isTooLong = request.entries?.some(({ data }) => data.byteLength > this.entryBytesMax);
-    if (log === undefined || isTooLong === true) {
+    if (log === undefined || !this.takes(request.entries ?? [])) {
       const what = log === undefined ? 'an unknown group' : 'an entry that fits no segment';
       return Promise.reject(new HoldfastError('INTERNAL', `write-ahead log: ${what}`));
     }

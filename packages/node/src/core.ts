@@ -336,6 +336,7 @@ async function openConsensus(
     onTick: () => holder.leadership?.standstills.tick(),
     onSlowDisk: (shard, to) => holder.leadership?.leavesSlowDisk(shard, to),
     onState: (shard, from) => log.info({ event: 'shard.receives-state', shard, from }),
+    onRefused: (shard, from, reason) => log.warn({ event: 'raft.refused', shard, from, reason }),
     isReluctant: () => holder.leadership?.reach.isUnreachable ?? false,
     isLeaving: (shard) => holder.leadership?.isLeaving(shard) ?? false,
     needsFullFollower: (shard) => holder.leadership?.needsFullFollower(shard) ?? false,

@@ -15,7 +15,8 @@ import {
   sameMembership,
   toward,
 } from './membership.ts';
-import type { Message } from './messages.ts';
+import { checkFit } from './message-fit.ts';
+import type { InstallSnapshot, Message } from './messages.ts';
 import type { LogIndex, ReplicaId } from './numbers.ts';
 import type { GroupOptions } from './options.ts';
 import type { Ready, SoftState } from './ready.ts';
@@ -52,7 +53,7 @@ const FOLLOWER_APPLIES_MAX = 256;
  * One replica of one replicated log: a value machine. Input by `step`, `tick`, `propose` and their
  * like, which return at once and do no I/O; output by `ready`; what the driver owes in return is
  * told at {@link Ready}. Not reentrant. Throws RaftBug when an invariant breaks (stop the process) and
- * BAD_REQUEST from `step` for a malformed message (drop it; nothing has changed).
+ * BAD_REQUEST from `step` for a message that cannot be true (drop it; nothing has changed).
  */
 export class RaftGroup {
   readonly #replica: Replica;
@@ -124,6 +125,11 @@ export class RaftGroup {
   /** A message has arrived; in any order, any number of times. */
   step(message: Message): void {
     stepMessage(this.#replica, message);
+  }
+
+  /** Throws BAD_REQUEST as `step` would, and changes nothing: for a snapshot, before its bytes are taken. */
+  check(message: InstallSnapshot): void {
+    checkFit(this.#replica, message);
   }
 
   /**

@@ -11,14 +11,8 @@ export {
   membershipOf,
   membersOf,
 } from './membership.ts';
-export {
-  type Append,
-  checkMessage,
-  type Heartbeat,
-  type InstallSnapshot,
-  type Message,
-  type MessageKind,
-} from './messages.ts';
+export { refuseMessage } from './message-form.ts';
+export type { Append, Heartbeat, InstallSnapshot, Message, MessageKind } from './messages.ts';
 export type { LogIndex, ReplicaId, Term } from './numbers.ts';
 export { DEFAULT_LIMITS, type GroupLimits, type GroupOptions, leaseTicksOf } from './options.ts';
 export type { ProgressState, ProgressStatus } from './progress.ts';

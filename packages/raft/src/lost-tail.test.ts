@@ -28,6 +28,12 @@ function heartbeat(cluster: RaftCluster): readonly Message[] {
   return cluster.at(2).take().messages;
 }
 
+/** Replica 2 refuses two heartbeats, which could be wrong, and stops at the third. */
+function expectStop(cluster: RaftCluster): void {
+  for (const word of ['is not here', 'is not here', 'were durable entries lost?'])
+    expect(() => cluster.tickAll()).toThrow(word);
+}
+
 const matchOf2 = (cluster: RaftCluster) =>
   cluster
     .at(1)
@@ -144,8 +150,8 @@ describe('a follower that has lost a write which it had confirmed', () => {
   it('stops when no torn write explains it, as with an old copy of its disk', () => {
     const cluster = led(1, 2, 3);
     loseWrite(cluster, () => cluster.propose(1, 'lost'), { isTorn: false });
-    expect(() => cluster.tickAll()).toThrow('were durable entries lost?');
-    expect(() => loseReplacement({ isTorn: false }).tickAll()).toThrow('durable entries lost?');
+    expectStop(cluster);
+    expectStop(loseReplacement({ isTorn: false }));
   });
 
   it('stops when a clone confirms for it, after its own log was found whole', () => {
@@ -157,6 +163,23 @@ describe('a follower that has lost a write which it had confirmed', () => {
     cluster.mend();
     const hints = { rejected: false, hintIndex: 0, hintTerm: 0 };
     cluster.deliver({ kind: 'appendReply', from: 2, to: 1, term: 1, index: 2, ...hints });
-    expect(() => cluster.tickAll()).toThrow('were durable entries lost?');
+    expectStop(cluster);
+  });
+});
+
+describe('a follower that has lost nothing', () => {
+  const confirmed = { index: 9, term: 1 };
+  const wrong = { kind: 'heartbeat', from: 1, to: 2, term: 1, commit: 9, confirmed } as const;
+
+  it.each<[string, (cluster: RaftCluster) => void, number]>([
+    ['between true ones', (cluster) => cluster.tickAll(), 1],
+    ['that come all at once', () => {}, 1],
+    ['that are the same one', (cluster) => cluster.tick(2), 0],
+  ])('does not stop at heartbeats that say it has, %s', (_, between, step) => {
+    const cluster = led(1, 2, 3);
+    for (let i = 0; i < 5; i += 1) {
+      expect(() => cluster.deliver({ ...wrong, round: 100 + i * step })).toThrow('is not here');
+      between(cluster);
+    }
   });
 });

@@ -1,8 +1,29 @@
 /** What a replica knows of entries that it had confirmed, and that its disk has lost with the last write. */
 import { assert } from './assert.ts';
 import type { RaftLog } from './log.ts';
+import { refuseMessage } from './message-form.ts';
 import type { Heartbeat } from './messages.ts';
 import type { LogIndex, LogPlace, Term } from './numbers.ts';
+
+/** Heartbeats in a row that miss an entry before the replica stops. A real loss shows in each, a wrong message only once. */
+const MISSES_MAX = 3;
+
+/** Counts heartbeats in a row that say the same. One that is repeated counts once, and so do all of one tick. */
+class Streak {
+  length = 0;
+  #last: { tick: number; round: number } | undefined;
+
+  add(tick: number, round: number): void {
+    if (this.#last?.tick === tick || this.#last?.round === round) return;
+    this.#last = { tick, round };
+    this.length += 1;
+  }
+
+  end(): void {
+    this.length = 0;
+    this.#last = undefined;
+  }
+}
 
 /**
  * A leader may have committed such entries on this replica's word. So once it knows of them, it helps to elect only a log that
@@ -13,6 +34,7 @@ export class LostTail {
   #isPossible: boolean;
   /** Where the log ended before the loss, at least. */
   #end: LogPlace = { index: 0, term: 0 };
+  readonly #misses = new Streak();
 
   /** See GroupOptions.mayHaveLostTail. */
   constructor(log: RaftLog, isPossible: boolean) {
@@ -31,7 +53,26 @@ export class LostTail {
     return this.isCoveredBy(this.#log.lastIndex, this.#log.lastTerm);
   }
 
-  /** True when the log lacks what the leader counts on. Throws RaftBug when no torn write explains that. */
+  /**
+   * Looks at a heartbeat before it is handled. If it counts on an entry that is missing, and no torn write explains that,
+   * either the message or our disk is wrong. Throws BAD_REQUEST then, and RaftBug when the leader keeps saying so.
+   */
+  check(message: Heartbeat, tick: number): void {
+    const { confirmed, round } = message;
+    if (this.#isPossible || confirmed === undefined || this.#has(confirmed)) {
+      this.#misses.end();
+      return;
+    }
+    this.#misses.add(tick, round);
+    assert(
+      this.#misses.length < MISSES_MAX,
+      'a confirmed entry is missing: were durable entries lost?',
+      { index: confirmed.index, last: this.#log.lastIndex },
+    );
+    refuseMessage(message, `it counts on entry ${confirmed.index}, which is not here`);
+  }
+
+  /** True when the log lacks what the leader counts on. For a heartbeat that has passed {@link check}. */
   isShownBy({ confirmed }: Heartbeat): boolean {
     if (confirmed === undefined) return false;
     const { index, term } = confirmed;
@@ -39,10 +80,6 @@ export class LostTail {
       if (this.isMadeUp) this.#isPossible = false;
       return false;
     }
-    assert(this.#isPossible, 'a confirmed entry is missing: were durable entries lost?', {
-      index,
-      last: this.#log.lastIndex,
-    });
     // Without a term, the leader has cut a later entry. That was committed without us, so a majority of others has this one.
     if (term > 0 && this.isCoveredBy(index, term)) this.#end = confirmed;
     return true;

@@ -70,6 +70,17 @@ export function faultOf(target: MembershipTarget): string | undefined {
   return undefined;
 }
 
+/** Whether a leader can have made it: see {@link Membership}. */
+export function isWellFormed(membership: Membership): boolean {
+  const { voters, votersOutgoing, learners, learnersNext } = membership;
+  return (
+    voters.length > 0 &&
+    [voters, votersOutgoing, learners, learnersNext].every(isIdList) &&
+    !learners.some((id) => isVoter(membership, id)) &&
+    learnersNext.every((id) => votersOutgoing.includes(id) && !voters.includes(id))
+  );
+}
+
 /**
  * The membership to append on the way to `target`: joint when the voters differ, final when only
  * learners do (they are in no quorum). `current` must not be joint.

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { membershipOf } from './membership.ts';
-import { checkMessage, type Message } from './messages.ts';
+import { EMPTY_MEMBERSHIP, membershipOf } from './membership.ts';
+import { checkMessage } from './message-form.ts';
+import type { Message } from './messages.ts';
 import { RaftCluster } from './testing/test-cluster.ts';
 
 const heartbeat = { kind: 'heartbeat', from: 2, to: 1, term: 1, commit: 0, round: 1 } as const;
@@ -41,6 +42,12 @@ describe('a message', () => {
     const { group } = new RaftCluster(membershipOf([1, 2, 3])).at(1);
     expect(() => group.step(message)).toThrow(expect.objectContaining({ code: 'BAD_REQUEST' }));
     expect(group.hasReady()).toBe(false);
+  });
+
+  it('with a state from before the first members that its sender knows passes', () => {
+    const snapshot = { index: 3, term: 1, membership: EMPTY_MEMBERSHIP };
+    const message = { kind: 'installSnapshot', from: 2, to: 1, term: 2, snapshot } as const;
+    expect(() => checkMessage(message, 1)).not.toThrow();
   });
 
   it('that is well formed passes', () => {

@@ -1,5 +1,4 @@
 /** The messages that replicas of a group send each other. */
-import { HoldfastError } from '@holdfast/protocol';
 import type { LogIndex, LogPlace, ReplicaId, Term } from './numbers.ts';
 import type { Entry, SnapshotMeta } from './storage.ts';
 
@@ -113,41 +112,3 @@ export type MessageKind = Message['kind'];
 type WithoutEnvelope<M> = M extends Message ? Omit<M, 'from' | 'term'> : never;
 /** A message before its sender and term are filled in. */
 export type Outgoing = WithoutEnvelope<Message>;
-
-/**
- * Throws BAD_REQUEST when a message could not have been sent by a correct peer: it is refused before
- * it touches any state, so that a peer's fault does not become ours.
- */
-export function checkMessage(message: Message, receiver: ReplicaId): void {
-  if (message.to !== receiver) refuse(message, `for replica ${message.to}, not ${receiver}`);
-  if (!isPositive(message.from) || message.from === receiver)
-    refuse(message, 'its sender is wrong');
-  if (!isPositive(message.term)) refuse(message, `term ${message.term} is not positive`);
-  if (message.kind === 'append') checkEntries(message);
-  if (message.kind === 'installSnapshot') {
-    const { index, term } = message.snapshot;
-    if (!isPositive(index) || !isPositive(term) || term > message.term) {
-      refuse(message, 'its snapshot is wrong');
-    }
-  }
-}
-
-function checkEntries(message: Append): void {
-  let { prevIndex: index, prevTerm: term } = message;
-  for (const entry of message.entries) {
-    index += 1;
-    if (entry.index !== index) refuse(message, 'its entries have a gap');
-    if (entry.term < term || entry.term > message.term) refuse(message, 'its terms do not ascend');
-    term = entry.term;
-  }
-}
-
-function isPositive(value: number): boolean {
-  return Number.isSafeInteger(value) && value > 0;
-}
-
-function refuse(message: Message, why: string): never {
-  throw new HoldfastError('BAD_REQUEST', `raft message ${message.kind}: ${why}`, {
-    detail: { from: message.from, to: message.to, term: message.term },
-  });
-}

@@ -384,7 +384,7 @@ describe('membership changes (paper section 6, thesis chapter 4)', () => {
     const cluster = new RaftCluster(THREE);
     cluster.elect(2);
     const follower = cluster.at(1);
-    follower.group.step(vote(99, 99, 99, 3));
+    follower.group.step(vote(99, 99, 98, 3));
     expect(follower.group.status()).toMatchObject({ term: 1, leader: 2 });
     expect(words(follower)).toEqual([]);
   });

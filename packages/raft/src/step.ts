@@ -9,7 +9,8 @@ import {
   handOverWithoutState,
   resign,
 } from './election.ts';
-import { checkMessage, type Message } from './messages.ts';
+import { checkFit } from './message-fit.ts';
+import type { Message } from './messages.ts';
 import type { Replica } from './replica.ts';
 import {
   advanceCommit,
@@ -24,11 +25,12 @@ import {
 
 /** See `RaftGroup.step`. */
 export function stepMessage(replica: Replica, message: Message): void {
-  checkMessage(message, replica.id);
+  checkFit(replica, message);
   if (message.term < replica.term) {
     answerStale(replica, message);
     return;
   }
+  if (message.kind === 'heartbeat') replica.lostTail.check(message, replica.now);
   // Neither our vote nor our term for anyone while a leader may count on us (thesis section 4.2.3).
   const isElection = message.kind === 'preVote' || message.kind === 'vote';
   const isWanted = message.kind === 'vote' && message.transfer;
