@@ -120,7 +120,6 @@ function againstCommitted({ status, envelope, random }: Scene, disk: LogStorage)
   return [
     { ...append, prevIndex: index - 1, prevTerm, entries: [entryAt(index, term)] },
     { ...append, prevIndex: index, prevTerm: term, entries: [] },
-    { ...envelope, kind: 'heartbeat', round: 1, commit: index, confirmed: { index, term } },
     { ...envelope, kind: 'installSnapshot', snapshot: { index, term, membership: SOMEBODY } },
   ];
 }

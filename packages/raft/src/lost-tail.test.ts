@@ -147,6 +147,40 @@ describe('a follower that has lost a write which it had confirmed', () => {
     expect(matchOf2(cluster)).toBe(2);
   });
 
+  it('gets it again though heartbeats from before the write arrive first', () => {
+    const cluster = led(1, 2, 3);
+    cluster.tick(1, 5);
+    const late = cluster.at(1).take().messages;
+    loseWrite(cluster, () => cluster.propose(1, 'lost'));
+    for (const message of late) cluster.deliver(message);
+    cluster.tickAll(3);
+    expect(cluster.at(2).applied).toEqual(['lost']);
+  });
+
+  it('stops when its state has the write, and its log what that had replaced', () => {
+    const cluster = loseReplacement({ isTorn: true });
+    cluster.at(2).appliedIndex = 3;
+    cluster.at(2).start({ mayHaveLostTail: true });
+    expectStop(cluster);
+  });
+
+  it('waits for entries that nobody has any more, until it is started again', () => {
+    const cluster = led(1, 2);
+    loseWrite(cluster, () => {
+      cluster.at(1).group.propose(bytes('not flushed by the leader'));
+      for (const message of cluster.at(1).take().messages) cluster.deliver(message);
+      cluster.at(2).take();
+      for (const answer of cluster.at(2).flush()) cluster.deliver(answer);
+    });
+    heartbeat(cluster);
+    cluster.at(1).start();
+    cluster.tickAll(100);
+    expect(cluster.at(1).group.status().leader).toBe(0);
+    cluster.at(2).start();
+    cluster.tickAll(50);
+    expect(cluster.at(1).group.status().leader).not.toBe(0);
+  });
+
   it('stops when no torn write explains it, as with an old copy of its disk', () => {
     const cluster = led(1, 2, 3);
     loseWrite(cluster, () => cluster.propose(1, 'lost'), { isTorn: false });
@@ -157,7 +191,7 @@ describe('a follower that has lost a write which it had confirmed', () => {
   it('stops when a clone confirms for it, after its own log was found whole', () => {
     const cluster = led(1, 2, 3);
     loseWrite(cluster, () => {});
-    cluster.tickAll();
+    cluster.tickAll(20);
     cluster.isolate(2);
     cluster.propose(1, 'to the clone');
     cluster.mend();
@@ -165,6 +199,17 @@ describe('a follower that has lost a write which it had confirmed', () => {
     cluster.deliver({ kind: 'appendReply', from: 2, to: 1, term: 1, index: 2, ...hints });
     expectStop(cluster);
   });
+});
+
+it('a learner does not confirm other entries for those that the only voter has committed and lost', () => {
+  const cluster = new RaftCluster(membershipOf([2], [1]));
+  cluster.elect(2);
+  loseWrite(cluster, () => {
+    cluster.propose(2, 'lost');
+    cluster.tickAll();
+  });
+  expect(() => cluster.elect(2)).toThrow('it contradicts the log');
+  expect(cluster.at(1).applied).toEqual(['lost']);
 });
 
 describe('a follower that has lost nothing', () => {

@@ -7,6 +7,11 @@ import type { LogIndex, LogPlace, Term } from './numbers.ts';
 
 /** Heartbeats in a row that miss an entry before the replica stops. A real loss shows in each, a wrong message only once. */
 const MISSES_MAX = 3;
+/**
+ * Heartbeats in a row that miss nothing before the log counts as whole. The first may have been sent before the lost write
+ * was confirmed, and have waited for this start. Too few can only stop the replica.
+ */
+const FITS_MIN = 20;
 
 /** Counts heartbeats in a row that say the same. One that is repeated counts once, and so do all of one tick. */
 class Streak {
@@ -35,6 +40,7 @@ export class LostTail {
   /** Where the log ended before the loss, at least. */
   #end: LogPlace = { index: 0, term: 0 };
   readonly #misses = new Streak();
+  readonly #fits = new Streak();
 
   /** See GroupOptions.mayHaveLostTail. */
   constructor(log: RaftLog, isPossible: boolean) {
@@ -59,10 +65,15 @@ export class LostTail {
    */
   check(message: Heartbeat, tick: number): void {
     const { confirmed, round } = message;
-    if (this.#isPossible || confirmed === undefined || this.#has(confirmed)) {
+    if (confirmed === undefined || this.#has(confirmed)) {
       this.#misses.end();
+      if (confirmed !== undefined && this.isMadeUp) this.#fits.add(tick, round);
+      if (this.#fits.length >= FITS_MIN) this.#isPossible = false;
       return;
     }
+    this.#fits.end();
+    // What is committed here cannot be replaced.
+    if (this.#isPossible && confirmed.index > this.#log.commit) return;
     this.#misses.add(tick, round);
     assert(
       this.#misses.length < MISSES_MAX,
@@ -74,12 +85,8 @@ export class LostTail {
 
   /** True when the log lacks what the leader counts on. For a heartbeat that has passed {@link check}. */
   isShownBy({ confirmed }: Heartbeat): boolean {
-    if (confirmed === undefined) return false;
+    if (confirmed === undefined || this.#has(confirmed)) return false;
     const { index, term } = confirmed;
-    if (this.#has(confirmed)) {
-      if (this.isMadeUp) this.#isPossible = false;
-      return false;
-    }
     // Without a term, the leader has cut a later entry. That was committed without us, so a majority of others has this one.
     if (term > 0 && this.isCoveredBy(index, term)) this.#end = confirmed;
     return true;
@@ -88,7 +95,7 @@ export class LostTail {
   /** The lost write may have replaced entries, which are back now: the length of the log says nothing then. */
   #has({ index, term }: LogPlace): boolean {
     const log = this.#log;
-    if (index <= log.commit) return true;
-    return term === 0 ? !this.#isPossible && index <= log.lastIndex : log.has(index, term);
+    if (term === 0) return index <= (this.#isPossible ? log.commit : log.lastIndex);
+    return log.term(index) === 'compacted' || log.has(index, term);
   }
 }

@@ -49,8 +49,11 @@ function faultOfLeader(
 ): string | undefined {
   if (message.kind === 'timeoutNow')
     return message.term > term ? 'nothing was confirmed in that term' : undefined;
-  if (message.kind === 'heartbeat' && !message.confirmed && message.commit > log.lastIndex)
-    return 'it commits more than was confirmed';
+  if (message.kind === 'heartbeat') {
+    // An entry that it counts on is for LostTail to look at: our own log may be what is wrong.
+    const isBeyond = !message.confirmed && message.commit > log.lastIndex;
+    return isBeyond ? 'it commits more than was confirmed' : undefined;
+  }
   // A leader has all that is committed (paper section 5.4), and all up to an entry of its own (5.3).
   const shared = log.lastTerm === message.term ? log.lastIndex : log.commit;
   return namesOtherLog(message, log, shared)
@@ -58,11 +61,7 @@ function faultOfLeader(
     : undefined;
 }
 
-function namesOtherLog(
-  message: Append | Heartbeat | InstallSnapshot,
-  log: RaftLog,
-  shared: LogIndex,
-): boolean {
+function namesOtherLog(message: Append | InstallSnapshot, log: RaftLog, shared: LogIndex): boolean {
   const differs = (index: LogIndex, term: Term): boolean => {
     if (index > shared) return term < log.termOf(shared);
     const own = log.term(index);
@@ -70,12 +69,6 @@ function namesOtherLog(
   };
   if (message.kind === 'installSnapshot')
     return differs(message.snapshot.index, message.snapshot.term);
-  if (message.kind === 'heartbeat') {
-    const { confirmed } = message;
-    return (
-      confirmed !== undefined && confirmed.term > 0 && differs(confirmed.index, confirmed.term)
-    );
-  }
   return (
     differs(message.prevIndex, message.prevTerm) ||
     message.entries.some(({ index, term }) => index <= shared && differs(index, term))
