@@ -1,7 +1,7 @@
 /**
  * The log of one replica on a disk that forgets what was not flushed: a crash keeps a prefix, chosen by
  * chance, of what was written since the last flush, down to a part of the entries of one write. What was
- * flushed is never lost: that is the fault model (a replica that loses flushed data is a new replica).
+ * flushed is never lost: that is Raft's fault model. For a disk that breaks it, see lost-writes.ts.
  */
 import type { Entry, HardState, LogStorage, Membership, Ready, SnapshotMeta } from '@holdfast/raft';
 import { chain } from './hash.ts';
@@ -86,6 +86,8 @@ export class SimDisk implements LogStorage {
   readonly view: LogImage;
   /** What a crash leaves for certain. */
   readonly durable: LogImage;
+  /** What is left if the last flush is lost; undefined when it cannot be, or was not remembered. */
+  beforeLastFlush: LogImage | undefined;
   readonly #snapshot: () => SnapshotMeta;
   #queue: Write[] = [];
 
@@ -136,10 +138,16 @@ export class SimDisk implements LogStorage {
     put(this.view, write);
   }
 
+  /** A flush is about to end. */
+  rememberDurable(): void {
+    this.beforeLastFlush = this.durable.copy();
+  }
+
   /** The oldest write is on the platter. */
   settle(): Write {
     const write = this.#queue.shift()!;
     put(this.durable, write);
+    if (write.base) this.beforeLastFlush = undefined;
     return write;
   }
 
@@ -152,6 +160,7 @@ export class SimDisk implements LogStorage {
   compact(base: Base): void {
     this.view.compact(base);
     this.durable.compact(base);
+    this.beforeLastFlush = undefined;
   }
 
   /** Power off. What the platter holds afterwards. */

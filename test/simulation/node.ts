@@ -11,6 +11,7 @@ import {
 import { type SimulatedClock, TICK } from './clock.ts';
 import { type AppliedState, type Base, LogImage, SimDisk, type Write } from './disk.ts';
 import { chain } from './hash.ts';
+import type { LostWrites } from './lost-writes.ts';
 import type { Network, Packet } from './network.ts';
 import type { Observer } from './observer.ts';
 import type { Random } from './random.ts';
@@ -23,6 +24,8 @@ export interface Ground {
   readonly observer: Observer;
   /** Replaced when the world is healed. */
   settings: Settings;
+  /** In a world whose disks can lose a flushed write. */
+  readonly lostWrites?: LostWrites | undefined;
   /** Called just before a node steps a message. */
   readonly beforeStep?: (node: SimNode, message: Message) => void;
 }
@@ -82,6 +85,7 @@ export class SimNode {
       membership: durable.base.membership,
       hardState: durable.hardState,
       applied: state.index,
+      mayHaveLostTail: this.#badDisk?.isTorn,
       electionTicks: settings.electionTicks,
       heartbeatTicks: settings.heartbeatTicks,
       random: this.#random.unit,
@@ -96,10 +100,25 @@ export class SimNode {
     this.#setTurn();
   }
 
+  /** Of the replica whose disk loses writes. */
+  get #badDisk(): LostWrites | undefined {
+    const { lostWrites } = this.#ground;
+    return lostWrites?.victim === this.id ? lostWrites : undefined;
+  }
+
+  /** The log without its last write, if this crash loses that. Never when the state is sure to be ahead of it. */
+  #loseWrite(): LogImage | undefined {
+    const before = this.disk.beforeLastFlush;
+    const fitting = this.#checkpoints.filter(({ index, hash }) => before?.hashAt(index) === hash);
+    if (!this.#badDisk?.strikes(this.disk, fitting.length > 0)) return undefined;
+    this.#checkpoints = fitting;
+    return before;
+  }
+
   /** Power off: memory is gone, the disk keeps what it must. */
   crash(): void {
     if (!this.isUp) return;
-    const durable = this.disk.crash(this.#random);
+    const durable = this.#loseWrite() ?? this.disk.crash(this.#random);
     // A snapshot that came through brought its state with it.
     const isInstalled = durable.base.index > this.state.index;
     // A void state begins anew: from the log where that is whole, else from another's.
@@ -175,7 +194,7 @@ export class SimNode {
     }
     this.#deliverTicks();
     run();
-    this.#setTurn();
+    if (this.isUp) this.#setTurn();
   }
 
   #deliverTicks(): void {
@@ -201,7 +220,8 @@ export class SimNode {
         this.#received.set(index, base);
       }
       this.#ground.beforeStep?.(this, message);
-      this.group.step(message);
+      if (this.#badDisk) this.#badDisk.step(this, message);
+      else this.group.step(message);
     });
   }
 
@@ -225,6 +245,7 @@ export class SimNode {
     const base = ready.snapshot && this.#received.get(ready.snapshot.index);
     if (ready.snapshot && !base) throw new Error('a snapshot that never came is to be installed');
     this.disk.write({ ready, base });
+    this.#ground.lostWrites?.onReady(this, ready);
     observer.onReady(this, ready);
     if (base) this.#toApply = [];
     this.#toApply.push(...ready.committed);
@@ -252,6 +273,7 @@ export class SimNode {
     this.#later(this.#random.around(mean), () => {
       this.do(() => {
         this.#isFlushing = false;
+        if (this.#badDisk) this.disk.rememberDurable();
         for (let i = 0; i < count; i += 1) this.#settle();
         if (!this.disk.isIdle) this.#setFlush();
       });

@@ -12,7 +12,7 @@ import type { AppliedState, SimDisk } from './disk.ts';
 import { fold } from './hash.ts';
 
 /** A node as far as it is looked at. */
-interface ObservedNode {
+export interface ObservedNode {
   readonly id: ReplicaId;
   readonly disk: SimDisk;
   readonly group: RaftGroup;
@@ -33,6 +33,9 @@ export class Observer<Node extends ObservedNode = ObservedNode> {
   hash = 0;
   /** Nodes that lead, and the term, as of their last Ready. */
   readonly #leading = new Map<ReplicaId, number>();
+
+  /** Whether a replica has lost an entry that it had flushed. */
+  hasLost: (id: ReplicaId, index: number, hash: number) => boolean = () => false;
 
   constructor(clock: SimulatedClock, print?: (line: string) => void) {
     this.#clock = clock;
@@ -93,6 +96,7 @@ export class Observer<Node extends ObservedNode = ObservedNode> {
     checkDurableQuorum(commit, [latest, at], (id) => {
       const durable = this.nodes.get(id)?.disk.durable;
       if (!durable) return false;
+      if (this.hasLost(id, commit, hash)) return true;
       return durable.base.index > commit || durable.hashAt(commit) === hash;
     });
   }

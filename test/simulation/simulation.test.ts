@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { FAILED_ONCE } from './seeds/failed-once.ts';
+import { FAILED_ONCE, FAILED_ONCE_WITH_LOST_WRITES } from './seeds/failed-once.ts';
 import { simulate } from './world.ts';
 
 const BATCHES = Array.from({ length: 12 }, (_, batch) => batch * 100 + 1);
@@ -36,6 +36,28 @@ describe('groups of replicas under faults', () => {
     }
     expect(kinds.size).toBe(10);
   });
+
+  it.each([1, 101])(
+    'keep within their limits when a disk loses writes, 100 seeds from %i',
+    (first) => {
+      let [told, atLimit] = [0, 0];
+      for (let seed = first; seed < first + 100; seed += 1) {
+        const { counts } = simulate(seed, { fault: 'lost-writes' });
+        told += counts['told of a loss'] ?? 0;
+        if (Object.keys(counts).some((name) => name.startsWith('limit'))) atLimit += 1;
+      }
+      expect(told).toBeGreaterThan(10);
+      // A world that runs into a limit proves nothing.
+      expect(atLimit).toBeLessThan(25);
+    },
+  );
+
+  it.each(FAILED_ONCE_WITH_LOST_WRITES)(
+    'get over lost writes with seed %i, which failed once',
+    (seed) => {
+      expect(simulate(seed, { fault: 'lost-writes' }).counts['lost write']).toBeGreaterThan(0);
+    },
+  );
 
   it('do the same again for the same seed, to the last event', () => {
     for (let seed = 1; seed <= 20; seed += 1) expect(simulate(seed)).toEqual(simulate(seed));

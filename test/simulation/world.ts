@@ -2,6 +2,7 @@
 import type { Message, ReplicaId } from '@holdfast/raft';
 import { CheckFailed } from './checkers/check.ts';
 import { SimulatedClock, TICK } from './clock.ts';
+import { LostWrites } from './lost-writes.ts';
 import { CALM_NETWORK, Network } from './network.ts';
 import { firstMembership, type Ground, SimNode } from './node.ts';
 import { Observer } from './observer.ts';
@@ -18,7 +19,7 @@ const HEALED_TICKS = 200;
 const SETTLE_TICKS_MAX = 3000;
 
 /** Faults beyond Raft's own model. A world has at most one of them, and only when asked. */
-export const EXTRA_FAULTS = ['wrong-messages'] as const;
+export const EXTRA_FAULTS = ['wrong-messages', 'lost-writes'] as const;
 
 /** Options of {@link simulate}. */
 export interface WorldOptions {
@@ -78,11 +79,17 @@ class World {
       this.#nodes.get(packet.message.to)?.receive(packet),
     );
     network.faults = settings.network;
+    const lostWrites =
+      fault === 'lost-writes'
+        ? new LostWrites(this.#clock, this.#observer, new Random(~seed), settings.voters)
+        : undefined;
+    if (lostWrites) this.#observer.hasLost = (...entry) => lostWrites.hasLost(...entry);
     this.#ground = {
       clock: this.#clock,
       network,
       observer: this.#observer,
       settings,
+      lostWrites,
       ...(fault === 'wrong-messages' && { beforeStep: this.#wrongMessages(new Random(~seed)) }),
     };
     const membership = firstMembership(settings.voters);
@@ -104,6 +111,18 @@ class World {
   }
 
   run(): RunOutcome {
+    try {
+      this.#live();
+    } catch (error) {
+      const limit = this.#ground.lostWrites?.limit;
+      if (limit === undefined) throw error;
+      this.#observer.count(`limit: ${limit}`);
+    }
+    const { elections, states, reads, counts, hash } = this.#observer;
+    return { hash, terms: elections.count, entries: states.count, reads: reads.answered, counts };
+  }
+
+  #live(): void {
     this.#clock.runUntil(FAULTY_TICKS * TICK);
     this.#heal();
     const entriesBefore = this.#observer.states.count;
@@ -115,16 +134,15 @@ class World {
       if (this.#clock.now > end) throw new CheckFailed('convergence', this.#describe());
       this.#clock.runUntil(this.#clock.now + TICK);
     }
-    const { elections, states, reads, counts, hash } = this.#observer;
-    if (!this.#isSilent && states.count === entriesBefore)
+    if (!this.#isSilent && this.#observer.states.count === entriesBefore)
       throw new CheckFailed('liveness', 'nothing was committed');
-    return { hash, terms: elections.count, entries: states.count, reads: reads.answered, counts };
   }
 
   #heal(): void {
     this.#observer.trace(0, 'heal');
     this.#workload.isOver = true;
-    const { network } = this.#ground;
+    const { network, lostWrites } = this.#ground;
+    if (lostWrites) lostWrites.isOver = true;
     network.mend();
     network.faults = CALM_NETWORK;
     this.#ground.settings = calmed(this.#ground.settings);

@@ -10,3 +10,9 @@ export const FAILED_ONCE: readonly number[] = [
   // A lost state was replaced by one whose last entry was not durable here yet: refused as corrupt after a crash.
   750,
 ];
+
+/** The same with the fault `lost-writes`. */
+export const FAILED_ONCE_WITH_LOST_WRITES: readonly number[] = [
+  // A heartbeat from before the lost write made the log count as whole: the next ones stopped the replica.
+  432, 985,
+];
