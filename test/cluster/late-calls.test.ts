@@ -4,6 +4,7 @@ import { mkdtemp } from 'node:fs/promises';
 import { connect, createServer } from 'node:net';
 import { join } from 'node:path';
 import { ClusterClient } from '@holdfast/client';
+import { codeOf } from '@holdfast/protocol';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { type LocalCluster, startLocalCluster } from '../demo/local-cluster.ts';
 import { holdfast } from './command-line.ts';
@@ -37,8 +38,8 @@ async function held(start: (wait: () => Promise<void>) => Promise<boolean>): Pro
   };
 }
 
-/** Runs a command, whose calls that change something are held back. */
-function heldCommand(line: string): Promise<GoOn> {
+/** Runs a command, whose calls that change something are held back. After `giveUp` it gets no further calls through. */
+function heldCommand(line: string, giveUp?: AbortSignal): Promise<GoOn> {
   return held(async (wait) => {
     const data = await mkdtemp(join(cluster.root, 'd'));
     const proxy = createServer((socket) => {
@@ -50,6 +51,7 @@ function heldCommand(line: string): Promise<GoOn> {
       });
     });
     onTestFinished(() => void proxy.close());
+    giveUp?.addEventListener('abort', () => proxy.close());
     await once(proxy.listen(join(data, 'admin.sock')), 'listening');
     return (await holdfast([...line.split(' '), '--data', data])).status === 0;
   });
@@ -82,6 +84,8 @@ async function run(line: string): Promise<void> {
 let names = 0;
 const newName = (): string => `v${++names}`;
 const FORCE = { force: true };
+/** By the registry; refusals count too. */
+const ANSWERS_KEPT = 1_024;
 
 async function withSnapshot(volume = newName()): Promise<string> {
   await client.volumes.create(volume);
@@ -100,8 +104,11 @@ async function makeAnew(volume: string): Promise<unknown> {
 }
 
 describe.each(['command', 'client'] as const)('a late call of a %s', (who) => {
-  const late = (line: string, action: () => Promise<unknown>): Promise<GoOn> =>
-    who === 'command' ? heldCommand(line) : heldCall(action);
+  const late = (
+    line: string,
+    action: () => Promise<unknown>,
+    giveUp?: AbortSignal,
+  ): Promise<GoOn> => (who === 'command' ? heldCommand(line, giveUp) : heldCall(action));
 
   it('does not remove a new volume of the name', async () => {
     const [{ volumes }, v] = [client, newName()];
@@ -125,11 +132,29 @@ describe.each(['command', 'client'] as const)('a late call of a %s', (who) => {
     await volumes.create(v);
     const giveUp = new AbortController();
     const { signal } = giveUp;
-    const goOn = await late(`snapshot create ${v}@s`, () => snapshots.create(v, 's', { signal }));
+    const take = (): Promise<unknown> => snapshots.create(v, 's', { signal });
+    const goOn = await late(`snapshot create ${v}@s`, take, signal);
     await snapshots.create(v, 's');
     await snapshots.remove(v, 's');
     giveUp.abort();
     expect([await goOn(), await snapshots.list(v)]).toEqual([false, []]);
+  });
+
+  it('that still waits gets its snapshot, although another has come and gone', async () => {
+    const [{ snapshots }, v] = [client, await withSnapshot()];
+    const goOn = await late(`snapshot create ${v}@mine`, () => snapshots.create(v, 'mine'));
+    await snapshots.create(v, 'other');
+    await snapshots.remove(v, 'other');
+    expect(await goOn()).toBe(true);
+  });
+
+  it('that still waits gets its volume, although the registry has forgotten what was done since', async () => {
+    const [{ volumes }, v] = [client, newName()];
+    const goOn = await late(`volume create ${v}`, () => volumes.create(v));
+    const refused = () => volumes.noteDatabase('none', 'MySQL').catch(codeOf);
+    for (let done = 0; done <= ANSWERS_KEPT; done += 32)
+      await Promise.all(Array.from({ length: 32 }, refused));
+    expect(await goOn()).toBe(true);
   });
 
   it('does not remove a new snapshot of the name', async () => {
@@ -152,14 +177,6 @@ describe.each(['command', 'client'] as const)('a late call of a %s', (who) => {
     const before = await snapshots.list(v);
     expect([await goOn(), await snapshots.list(v)]).toEqual([false, before]);
   });
-});
-
-it('a client that still waits gets its snapshot, although another has come and gone', async () => {
-  const v = await withSnapshot();
-  const goOn = await heldCall(() => client.snapshots.create(v, 'mine'));
-  await client.snapshots.create(v, 'other');
-  await client.snapshots.remove(v, 'other');
-  expect(await goOn()).toBe(true);
 });
 
 it.each(['empty', 'restore'])('a late trash %s spares what was removed anew', async (what) => {

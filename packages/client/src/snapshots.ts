@@ -1,6 +1,7 @@
 /** Creates, lists, compares, rolls back to and removes snapshots. */
 import { randomInt } from 'node:crypto';
 import {
+  askAnew,
   HoldfastError,
   type InodeDifference,
   type InodeNumber,
@@ -15,7 +16,6 @@ import {
   type VolumeNumber,
   type VolumeRecord,
 } from '@holdfast/protocol';
-import { askAnew } from './ask-anew.ts';
 import type { Cluster } from './cluster/cluster.ts';
 import type { Volumes } from './volumes.ts';
 

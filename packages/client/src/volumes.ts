@@ -2,6 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import type { Database } from '@holdfast/protocol';
 import {
+  askAnew,
   type BackupSource,
   HoldfastError,
   type LastBackup,
@@ -18,7 +19,6 @@ import {
   type VolumeRecord,
 } from '@holdfast/protocol';
 import { interruptible } from '@holdfast/waiting';
-import { askAnew } from './ask-anew.ts';
 import type { Cluster } from './cluster/cluster.ts';
 
 /** Milliseconds after which a policy in use is asked for again: early enough that a busy writer never waits for it. */

@@ -1,4 +1,5 @@
 export * from './access-times.ts';
+export { askAnew } from './ask-anew.ts';
 export type { Attributes, FileKind } from './attributes.ts';
 export * from './backup-jobs.ts';
 export * from './cluster.ts';

@@ -1,5 +1,6 @@
 import { stopReason } from '@holdfast/host/stop-signal';
 import {
+  askAnew,
   countText,
   HoldfastError,
   parseSnapshotName,
@@ -47,10 +48,9 @@ function addCreate(snapshot: Command): void {
       const { admin, output } = contextOf(command);
       const { volume, name } = parseSnapshotName(text);
       const path = `/v1/volumes/${encodeURIComponent(volume)}/snapshots`;
-      const take = async (): Promise<{ snapshot: { name: string } }> =>
-        admin('POST', `${path}${await sinceGeneration(admin, volume)}`, {
-          ...(name !== undefined && { name }),
-        });
+      const body = name === undefined ? {} : { name };
+      const take = (): Promise<{ snapshot: { name: string } }> =>
+        askAnew(async () => admin('POST', `${path}${await sinceGeneration(admin, volume)}`, body));
       const signal = (): AbortSignal =>
         stopReason((name) => `stopped by ${name}; no snapshot is taken`);
       const { snapshot: made } = await between(options, { volume, signal }, take);

@@ -3,6 +3,7 @@ import { voidFilesOf, voidFilesText } from '@holdfast/fuse-mount/void-files';
 import { mountsDirectory } from '@holdfast/host/mounts/mount-target';
 import type { ClusterStatus } from '@holdfast/node';
 import {
+  askAnew,
   backupSourceText,
   bytesText,
   countText,
@@ -173,13 +174,15 @@ function addCreate(volume: Command): void {
     if (options.fromBackup !== undefined) return createFromBackup(name, options, command);
     const { admin, startingAdmin, output } = contextOf(command);
     const policy = policyAsked(options);
-    const path = `/v1/volumes${await sinceTurn(startingAdmin)}`;
-    const { volume: made } = await startingAdmin<{ volume: VolumeRecord }>('POST', path, {
+    const body = {
       name,
       policy,
       ...(options.from !== undefined && { from: options.from }),
       ...(options.shard !== undefined && { shard: options.shard }),
-    });
+    };
+    const { volume: made } = await askAnew<{ volume: VolumeRecord }>(async () =>
+      startingAdmin('POST', `/v1/volumes${await sinceTurn(startingAdmin)}`, body),
+    );
     output.result(made, () => [
       `volume ${made.name} is ready (number ${made.number}, shard ${made.shard})`,
     ]);

@@ -104,12 +104,14 @@ class Peer {
       snapshots: {
         list: async () => [...world.snapshots],
         isHeld: async (_volume, snapshot) => world.held.has((snapshot as Snapshot).name),
-        createScheduled: async ({ number }, dueMs) => {
+        createScheduled: async ({ number, snapshotRuns }, dueMs) => {
           await world.stalls.get(number);
           step('create');
+          if (world.state.volume(number)?.snapshotRuns?.since !== snapshotRuns?.since) return false;
           // As the shard's answer to a name that is taken.
           if (!world.names.includes(scheduledName(dueMs))) world.take(scheduledName(dueMs));
           step('created');
+          return true;
         },
         remove: async (_volume, snapshot) => {
           step('remove');
@@ -219,6 +221,21 @@ describe('snapshot schedules', () => {
     world.nowMs += HOUR;
     await eventually('the next run', isDone(world, '2026-11-23T21:00'));
     expect(world.made).toEqual(['auto-2026-11-23T20-00Z', 'auto-2026-11-23T21-00Z']);
+  });
+
+  it('remove nothing for a snapshot that is not made, because its schedule was changed', async () => {
+    const world = new World({ ...HOURLY, snapshotKeep: 'last=1' });
+    world.take('auto-2026-11-01T00-00Z');
+    const changed = Promise.withResolvers<void>();
+    world.before = () => {
+      world.change({ op: 'set-policy', name: 'v', policy: { snapshotSchedule: '0 0 * * *' } });
+      changed.resolve();
+    };
+    const peer = start(world, 'a');
+    world.nowMs += HOUR;
+    await changed.promise;
+    await peer.schedules.close();
+    expect(world.names).toEqual(['auto-2026-11-01T00-00Z']);
   });
 
   it('make up the newest that was missed in a long outage', async () => {

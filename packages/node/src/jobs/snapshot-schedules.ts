@@ -215,16 +215,19 @@ export class SnapshotSchedules {
     const plan = planRun({ ...progress, keep }, now(), present);
     if (plan === undefined) return undefined;
     // Also one that a leader made who died before it had seen that it is whole.
-    await snapshots.createScheduled(record, plan.dueMs).catch(async (error: unknown) => {
-      // Room for the next try. What only the new snapshot would replace stays.
-      if (codeOf(error) === 'ENOSPC') {
-        const remove = unkeptAmong(present, keep).flatMap(({ name, isHeld }) =>
-          isHeld ? [] : name,
-        );
-        await this.#removeAll(record, { ...plan, remove, held: [] }, listed);
-      }
-      throw error;
-    });
+    const isMade = await snapshots
+      .createScheduled(record, plan.dueMs)
+      .catch(async (error: unknown) => {
+        // Room for the next try. What only the new snapshot would replace stays.
+        if (codeOf(error) === 'ENOSPC') {
+          const remove = unkeptAmong(present, keep).flatMap(({ name, isHeld }) =>
+            isHeld ? [] : name,
+          );
+          await this.#removeAll(record, { ...plan, remove, held: [] }, listed);
+        }
+        throw error;
+      });
+    if (!isMade) return undefined; // its schedule was changed: what it would replace stays
     if (plan.create !== undefined) this.#metrics.made.inc();
     const snapshot = scheduledName(plan.dueMs);
     await registry.execute({

@@ -41,7 +41,9 @@ describe('a snapshot that is held up', () => {
 
   it('by a schedule does not come back either', async () => {
     const shard = new LossyShard();
-    const take = (): Promise<void> => shard.snapshots.createScheduled(RECORD, Date.parse(DUE));
+    shard.snapshotRuns = { since: '' };
+    const { record } = shard;
+    const take = (): Promise<unknown> => shard.snapshots.createScheduled(record, Date.parse(DUE));
     const goOn = await shard.heldUp(take);
     await take();
     shard.snapshotRuns = { since: '', due: DUE };
@@ -51,6 +53,27 @@ describe('a snapshot that is held up', () => {
     // Nor by a leader that stood still before it had asked anything.
     await take();
     expect(await namesIn(shard)).toEqual([]);
+  });
+
+  it.each([undefined, { since: DUE }])('nor when its schedule has become %o', async (runs) => {
+    const shard = new LossyShard();
+    shard.snapshotRuns = { since: '' };
+    const { record } = shard;
+    const take = (): Promise<unknown> => shard.snapshots.createScheduled(record, Date.parse(DUE));
+    const goOn = await shard.heldUp(take);
+    await take();
+    shard.snapshotRuns = runs;
+    await shard.snapshots.remove('v', SCHEDULED);
+    expect([await goOn(), await take(), await namesIn(shard)]).toEqual([false, false, []]);
+  });
+
+  it('by a schedule is taken although that of an export has come and gone', async () => {
+    const shard = new LossyShard();
+    const goOn = await shard.heldUp(() => shard.snapshots.createScheduled(RECORD, Date.parse(DUE)));
+    await shard.snapshots.create('v', 'export');
+    await shard.snapshots.remove('v', 'export');
+    await goOn();
+    expect(await namesIn(shard)).toEqual([SCHEDULED]);
   });
 });
 

@@ -1,6 +1,7 @@
 /** Makes, lists and removes snapshots by the names of volume and snapshot, from any peer. */
 import { randomInt } from 'node:crypto';
 import {
+  askAnew,
   codeOf,
   describeFailure,
   HoldfastError,
@@ -156,16 +157,22 @@ export class VolumeSnapshots {
   }
 
   /**
-   * The snapshot of a schedule that is due then, in milliseconds; success when it is or was there. ENOSPC, CONFLICT
-   * while the volume is incomplete, or an outage.
+   * The snapshot of a schedule that is due then, in milliseconds; true when it is or was there, false when the
+   * schedule is not that of `record` any more. ENOSPC, CONFLICT while the volume is incomplete, or an outage.
    */
-  async createScheduled(record: VolumeRecord, dueMs: number): Promise<void> {
+  createScheduled(record: VolumeRecord, dueMs: number): Promise<boolean> {
+    // Nobody waits for it, but the registry tells each try whether it is still wanted.
+    return askAnew(() => this.#takeScheduled(record, dueMs));
+  }
+
+  async #takeScheduled(record: VolumeRecord, dueMs: number): Promise<boolean> {
     const { shard, number } = record;
     const name = scheduledName(dueMs);
     const since = await this.#generation(record);
     // In this order: another leader that has done the run has noted it by now, or takes its snapshot from `since` on.
     const { snapshotRuns } = await this.#volume(record);
-    if (snapshotRuns?.due !== undefined && Date.parse(snapshotRuns.due) >= dueMs) return;
+    if (snapshotRuns?.since !== record.snapshotRuns?.since) return false;
+    if (snapshotRuns?.due !== undefined && Date.parse(snapshotRuns.due) >= dueMs) return true;
     await this.#refuseIncomplete(record);
     const operation = { op: 'create-snapshot', name, since, unlessRestoring: true } as const;
     let made: Snapshot | undefined;
@@ -177,6 +184,7 @@ export class VolumeSnapshots {
       made = await this.#find(record, name);
     }
     if (made !== undefined) await this.#dropIncomplete(record, made);
+    return true;
   }
 
   /** All snapshots of a volume, oldest first. NOT_FOUND. */

@@ -1,5 +1,5 @@
 /** Asks anew for a change that the cluster has refused only because it cannot tell whether it is late. */
-import { HoldfastError } from '@holdfast/protocol';
+import { HoldfastError } from './errors.ts';
 
 const TIMES_MAX = 10;
 
