@@ -133,7 +133,7 @@ export class Snapshots {
   /**
    * Shows a volume as a snapshot of it again; answers the snapshot that keeps what it was until now.
    * Files that are open in it are void then, on every host. NOT_FOUND; CONFLICT while hosts have it
-   * attached and it is not forced, or somebody fills it who is not asking (`byFiller`), and when it may be late; ENOSPC, EINVAL.
+   * attached and it is not forced, or somebody fills it who is not asking (`byFiller`), and when another rollback comes first; ENOSPC, EINVAL.
    */
   async rollBack(
     volume: MeantVolume,
@@ -142,7 +142,6 @@ export class Snapshots {
     signal?: AbortSignal,
   ): Promise<Snapshot> {
     const timeNs = BigInt(Date.now()) * 1_000_000n + BigInt(randomInt(1_000_000));
-    // Never asked anew: it is better refused than done twice.
     const header = { ...(await this.#since(volume, signal)), name, force, byFiller, timeNs };
     return (await this.#call<{ snapshot: Snapshot }>('rollback', header, signal)).snapshot;
   }

@@ -211,6 +211,8 @@ export interface TreesRecord {
   /** Clients with a lower origin, older than the last rollback, are fenced until they acknowledge. */
   readonly fenced: number;
   readonly acknowledged: readonly Acknowledgement[];
+  /** The generation that the last rollback ended, also when its tree is forgotten; 0: not noted. */
+  readonly rolledBackIn: number;
 }
 
 /** {@link TreesRecord} in bytes. */
@@ -230,6 +232,7 @@ export const TREES = recordType<TreesRecord>('trees', {
     unpack: (stored: [number, number, number][]) =>
       stored.map(([client, ordinal, sequence]) => ({ client, ordinal, sequence })),
   },
+  rolledBackIn: { short: 'r', absent: 0 },
 });
 
 /** A closed tree whose tables, and heads that no snapshot shows, are not deleted yet. */

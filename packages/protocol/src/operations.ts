@@ -107,7 +107,7 @@ export type Operation =
       readonly snapshot: string;
       readonly generation?: number;
       readonly keep: string;
-      /** As with create-snapshot; CONFLICT also after a rollback in this generation or a later one. */
+      /** CONFLICT after a rollback in this generation or a later one. */
       readonly since?: number;
     }
   /**

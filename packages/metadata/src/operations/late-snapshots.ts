@@ -25,12 +25,10 @@ export function refuseLateSnapshot(context: Context, since: number | undefined):
   }
 }
 
-/** Likewise; and CONFLICT when another rollback has come first. */
+/** CONFLICT when another rollback has come first: it may have been an earlier try. */
 export function refuseLateRollback(context: Context, since: number | undefined): void {
   if (since === undefined) return;
-  const last = treesOf(context.transaction, context.home)?.former.at(-1)?.last ?? 0;
+  const last = treesOf(context.transaction, context.home)?.rolledBackIn ?? 0;
   if (last >= since)
     throw new HoldfastError('CONFLICT', 'the volume was rolled back after this was asked for');
-  // A former tree is forgotten only after the snapshot that its rollback has kept.
-  refuseLateSnapshot(context, since);
 }

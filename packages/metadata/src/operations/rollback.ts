@@ -18,7 +18,7 @@ import { changeCounters, countersOf } from '../counters.ts';
 import { perInodeKey, snapshotKey, snapshotNameKey, treesKey, volumeKey } from '../keys.ts';
 import { pinsOf } from '../pins.ts';
 import { SNAPSHOT, SNAPSHOT_NAME, VOLUME } from '../records.ts';
-import { LOCKS, TREES, type TreesRecord } from '../shard-records.ts';
+import { LOCKS, TREES } from '../shard-records.ts';
 import { acknowledgeDisplacement } from '../single-host.ts';
 import { snapshotOf } from '../snapshots.ts';
 import { allTrees, clientOf, treeAt, treesOf } from '../trees.ts';
@@ -97,13 +97,13 @@ export function rollbackVolume(
   changeVolume(context, { isClosed: true, holders: [], isExclusive: false, heldDirectories: [] });
   markClosed(context);
   const last = present.generation - 1;
-  const record: TreesRecord = {
+  transaction.write(TREES, treesKey(home), {
     present: tree,
     former: [...former, { tree: volume, last }],
     fenced: countersOf(transaction).nextOrdinal,
     acknowledged: [],
-  };
-  transaction.write(TREES, treesKey(home), record);
+    rolledBackIn: operation.since === undefined ? 0 : last, // older logs store nothing new
+  });
   return { created: true, ...(snapshot !== undefined && { snapshot }) };
 }
 

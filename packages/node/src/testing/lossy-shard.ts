@@ -1,5 +1,5 @@
 /** One volume in a shard of memory, for tests of what asks shards. */
-import { apply, MemoryState, view } from '@holdfast/metadata';
+import { apply, MemoryState, planReclaim, view } from '@holdfast/metadata';
 import {
   type Command,
   type ErrorCode,
@@ -63,6 +63,14 @@ export class LossyShard {
     throw new HoldfastError(result.code as ErrorCode, result.message, {
       detail: result.detail ?? {},
     });
+  }
+
+  /** Deletes all garbage. */
+  async reclaim(): Promise<void> {
+    for (let plan = await planReclaim(this.#state, 99); plan !== undefined; ) {
+      this.do(plan, 1n, { volume: 0 as VolumeNumber });
+      plan = await planReclaim(this.#state, 99);
+    }
   }
 
   loseAnswer(meanwhile: () => void = () => {}): void {

@@ -100,6 +100,23 @@ describe('a rollback that is held up', () => {
     expect([await namesIn(shard), outcome]).toEqual([['s', kept.name], 'CONFLICT']);
   });
 
+  it('nor when no snapshot is left of the tree that the other rollback has closed', async () => {
+    const { shard, rollBack, goOn: first } = await begun();
+    await first();
+    const goOn = await shard.heldUp(() => rollBack(5_000_000n));
+    await shard.snapshots.remove('v', (await rollBack(5_000_000n)).name);
+    await shard.reclaim();
+    await expect(goOn()).rejects.toMatchObject({ code: 'CONFLICT' });
+  });
+
+  it('is done although the snapshot of an export has come and gone', async () => {
+    const { shard, goOn } = await begun();
+    await shard.snapshots.create('v', 'export');
+    await shard.snapshots.remove('v', 'export');
+    await goOn();
+    expect(await namesIn(shard)).toHaveLength(2);
+  });
+
   it('answers as another try has', async () => {
     const { rollBack, goOn } = await begun();
     const kept = await rollBack(1n);
