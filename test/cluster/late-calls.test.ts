@@ -179,6 +179,35 @@ describe.each(['command', 'client'] as const)('a late call of a %s', (who) => {
   });
 });
 
+it('a late volume set spares a new volume of the name', async () => {
+  const v = await withSnapshot();
+  const goOn = await heldCommand(`volume set ${v} size=1M`);
+  await makeAnew(v);
+  expect([await goOn(), (await client.volumes.get(v))?.policy.quotaBytes]).toEqual([false, 0]);
+});
+
+it.each([
+  ['has given up leaves what was set since', true, 2 << 20],
+  ['still waits is done', false, 1 << 20],
+])('a late volume set that %s', async (_, givesUp, quotaBytes) => {
+  const [v, giveUp] = [await withSnapshot(), new AbortController()];
+  const goOn = await heldCommand(`volume set ${v} size=1M`, giveUp.signal);
+  await run(`volume set ${v} size=2M`);
+  if (givesUp) giveUp.abort();
+  expect(await goOn()).toBe(!givesUp);
+  expect((await client.volumes.get(v))?.policy).toMatchObject({ quotaBytes });
+});
+
+it('a late volume release spares a host that has come back', async () => {
+  const [{ volumes }, v] = [client, await withSnapshot()];
+  await volumes.attach(v, 'h');
+  const line = `volume release ${v} --from h --force`;
+  const goOn = await heldCommand(line);
+  await run(line);
+  await volumes.attach(v, 'h');
+  expect([await goOn(), (await volumes.get(v))?.attachedTo]).toEqual([false, ['h']]);
+});
+
 it.each(['empty', 'restore'])('a late trash %s spares what was removed anew', async (what) => {
   const [{ volumes }, v] = [client, newName()];
   await volumes.create(v);

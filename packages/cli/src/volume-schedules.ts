@@ -1,7 +1,8 @@
 /** What the commands for schedules share. */
-import type { VolumePolicy, VolumeRecord } from '@holdfast/protocol';
+import { askAnew, type VolumePolicy, type VolumeRecord } from '@holdfast/protocol';
 import type { Command } from 'commander';
 import { type CommandContext, contextOf } from './context.ts';
+import { sinceTurn } from './since.ts';
 
 /** The route of a volume in the admin API. */
 export function volumeRoute(volume: string): string {
@@ -14,7 +15,10 @@ export async function changePolicy(
   name: string,
   policy: Partial<VolumePolicy>,
 ): Promise<VolumeRecord> {
-  return (await admin<{ volume: VolumeRecord }>('PATCH', volumeRoute(name), { policy })).volume;
+  const { volume } = await askAnew<{ volume: VolumeRecord }>(async () =>
+    admin('PATCH', `${volumeRoute(name)}${await sinceTurn(admin)}`, { policy }),
+  );
+  return volume;
 }
 
 /** A kind of schedule, as its commands show and remove it. */

@@ -1,5 +1,6 @@
 /** Releases volumes from hosts that are gone. */
 import type { ChangeOf, RegistryResult } from './commands.ts';
+import { refuseLateRelease } from './late-changes.ts';
 import { checkHostName } from './names.ts';
 import type { RegistryRecords } from './records.ts';
 import { refuse } from './results.ts';
@@ -18,6 +19,8 @@ export function release(records: RegistryRecords, change: ChangeOf<'release'>): 
     const message = `host '${host}' does not use volume '${name}'; ${users}`;
     return refuse('NOT_FOUND', message, { attachedTo });
   }
+  const late = refuseLateRelease(volume, change);
+  if (late !== undefined) return late;
   const reason = force ? undefined : whyPerhapsAlive(records, host);
   if (reason !== undefined) return refuse('CONFLICT', `${reason}, or force it`, { host });
   return detach(records, { op: 'detach', name, host });

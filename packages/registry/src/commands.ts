@@ -182,13 +182,14 @@ export type RegistryChange =
     }
   /**
    * A detach in the name of a host that is gone. CONFLICT, unless `force`, when that host is a peer
-   * that is up or draining, or no peer at all; NOT_FOUND when it does not use the volume.
+   * that is up or draining, or no peer at all; NOT_FOUND when it does not use the volume, or has attached it `since`.
    */
   | {
       readonly op: 'release';
       readonly name: string;
       readonly host: string;
       readonly force: boolean;
+      readonly since?: number;
     }
   /** Answers `turn`. When anything has changed, the volume's shard is in doubt from then on, until `policy-told`. */
   | {
@@ -197,9 +198,16 @@ export type RegistryChange =
       /** NOT_FOUND unless this is the volume that has the name. */
       readonly number?: VolumeNumber;
       readonly policy: Partial<VolumePolicy>;
+      /** Refused when it would undo what was done from this turn on: late-changes.ts. */
+      readonly since?: number;
     }
   /** The volume's shard may have another policy, or is about to get one. Answers the volume and `turn`. NOT_FOUND. */
-  | { readonly op: 'doubt-policy'; readonly volume: VolumeNumber }
+  | {
+      readonly op: 'doubt-policy';
+      readonly volume: VolumeNumber;
+      /** Of a change of access that the shard is to hear of first: refused as that will be. */
+      readonly since?: number;
+    }
   /** The shard has the policy of that turn. Without effect when there is a later doubt. */
   | { readonly op: 'policy-told'; readonly volume: VolumeNumber; readonly turn: number }
   /**

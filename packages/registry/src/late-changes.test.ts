@@ -56,5 +56,6 @@ it('stores nothing new for the commands of an older log', () => {
   bench.do({ op: 'volume-ready', volume });
   trash(bench);
   bench.do({ op: 'restore-trash', volume, name: 'v' });
+  bench.do({ op: 'set-policy', name: 'v', policy: { quotaBytes: 0 } });
   expect([...bench.state.volumes].flatMap(Object.keys)).toEqual(['record']);
 });

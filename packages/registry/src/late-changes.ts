@@ -3,6 +3,7 @@
  * and sends it as `since`. Commands of older logs have none: they are not refused, and leave nothing new in the state.
  * See docs/decisions/0028-late-changes.md.
  */
+import { POLICY_KEYS, type PolicyKey, policyField, type VolumePolicy } from '@holdfast/protocol';
 import type { RegistryResult } from './commands.ts';
 import type { RegistryRecords, StoredVolume } from './records.ts';
 import { refuse } from './results.ts';
@@ -47,6 +48,49 @@ export function refuseLateRemove(
   return refuse(
     'NOT_FOUND',
     `volume '${record.name}' was made or brought back after its removal was asked for, so it stays`,
+  );
+}
+
+/** What a volume remembers of options that are set, also to the value that they have. */
+export function setNow(
+  records: RegistryRecords,
+  { setTurns }: StoredVolume,
+  { since, policy }: Asked & { readonly policy: Partial<VolumePolicy> },
+): Pick<StoredVolume, 'setTurns'> {
+  if (since === undefined) return {};
+  const turns = { ...setTurns };
+  for (const key of POLICY_KEYS) if (key in policy) turns[key] = records.present.answered;
+  return { setTurns: turns };
+}
+
+/** For the options that would change. */
+export function refuseLateSet(
+  { record: { name }, cameTurn = -1, setTurns = {} }: StoredVolume,
+  { since }: Asked,
+  keys: readonly PolicyKey[],
+): RegistryResult | undefined {
+  if (since === undefined) return undefined;
+  if (cameTurn >= since)
+    return refuse(
+      'NOT_FOUND',
+      `volume '${name}' was made or brought back after this was asked for`,
+    );
+  const key = keys.find((one) => (setTurns[one] ?? -1) >= since);
+  if (key === undefined) return undefined;
+  const message = `${policyField(key).option} of volume '${name}' was set after this was asked for; ask again`;
+  return refuse('CONFLICT', message, { mayBeLate: true });
+}
+
+/** The number of a use is the turn of its attach. */
+export function refuseLateRelease(
+  { record: { name }, uses = [] }: StoredVolume,
+  { host, since }: Asked & { readonly host: string },
+): RegistryResult | undefined {
+  const use = uses.find((one) => one.host === host)?.use;
+  if (since === undefined || use === undefined || use < since) return undefined;
+  return refuse(
+    'NOT_FOUND',
+    `host '${host}' has attached volume '${name}' after its release was asked for, so it keeps it`,
   );
 }
 

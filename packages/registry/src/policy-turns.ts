@@ -3,6 +3,7 @@
  * in doubt here, so that the leader can tell the shard when whoever changed the policy is gone.
  */
 import type { ChangeOf, RegistryResult } from './commands.ts';
+import { refuseLateSet } from './late-changes.ts';
 import type { RegistryRecords } from './records.ts';
 import { changed, done, refuse, unchanged } from './results.ts';
 
@@ -14,6 +15,8 @@ export function doubtPolicy(
   const volume = records.volumes.get(change.volume);
   if (volume === undefined)
     return refuse('NOT_FOUND', `there is no volume number ${change.volume}`);
+  const late = refuseLateSet(volume, change, ['access']);
+  if (late !== undefined) return late;
   const turn = records.present.answered;
   records.putVolume({ ...volume, doubtTurn: turn });
   return done({ volume: volume.record, turn });

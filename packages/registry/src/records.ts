@@ -7,6 +7,7 @@ import {
   type PartitionPlacement,
   type PeerNumber,
   type PeerRecord,
+  type PolicyKey,
   type RepositoryAccess,
   type ShardId,
   type ShardRecord,
@@ -64,6 +65,8 @@ export interface StoredVolume {
   }[];
   /** The turn in which it was made, or last brought back: late-changes.ts. */
   readonly cameTurn?: number;
+  /** The turn in which each option was last set: late-changes.ts. */
+  readonly setTurns?: Readonly<Partial<Record<PolicyKey, number>>>;
   /** Present from begin-remove on. */
   readonly removal?: Removal;
   /** The turn since which its shard may hold it to another quota or access than its policy says: policy-turns.ts. */

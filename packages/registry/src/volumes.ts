@@ -20,7 +20,13 @@ import {
 import { runsAnew as backupRunsAnew, runsOf } from './backup-jobs.ts';
 import { type ChangeOf, REGISTRY_LIMITS, type RegistryResult } from './commands.ts';
 import { noteCopies } from './copy-goals.ts';
-import { cameNow, refuseLateCreate, refuseLateRemove } from './late-changes.ts';
+import {
+  cameNow,
+  refuseLateCreate,
+  refuseLateRemove,
+  refuseLateSet,
+  setNow,
+} from './late-changes.ts';
 import { checkHostName } from './names.ts';
 import { basisOfComparison, completePolicy, inheritedPolicy } from './policy.ts';
 import type { RegistryRecords, StoredVolume } from './records.ts';
@@ -371,8 +377,14 @@ export function setPolicy(
   const policy = completePolicy(change.policy, volume.record.policy);
   if (typeof policy === 'string') return refuse('BAD_REQUEST', policy);
   const turn = records.present.answered;
-  if (differingFields(policy, volume.record.policy).length === 0)
+  const differing = differingFields(policy, volume.record.policy);
+  const late = refuseLateSet(volume, change, differing);
+  if (late !== undefined) return late;
+  const noted = { ...volume, ...setNow(records, volume, change) };
+  if (differing.length === 0) {
+    if (change.since !== undefined) records.putVolume(noted);
     return unchanged({ volume: volume.record, turn });
+  }
   const refusal =
     changesRoot(volume, policy) ?? unknownRepository(records, policy) ?? usedByMany(volume, policy);
   if (refusal !== undefined) return refusal;
@@ -387,7 +399,7 @@ export function setPolicy(
     ...(snapshotRuns !== undefined && { snapshotRuns }),
     ...(backupRuns !== undefined && { backupRuns }),
   };
-  records.putVolume({ ...volume, record, doubtTurn: turn });
+  records.putVolume({ ...noted, record, doubtTurn: turn });
   noteCopies(records, record, volume.record.policy.replicas);
   return done({ volume: record, turn });
 }

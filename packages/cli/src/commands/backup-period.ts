@@ -10,6 +10,7 @@ import {
 } from '@holdfast/protocol';
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
+import { changePolicy } from '../volume-schedules.ts';
 
 /** `holdfast backup period` */
 export function addPeriod(backup: Command): void {
@@ -22,9 +23,10 @@ export function addPeriod(backup: Command): void {
       const { admin, output } = contextOf(command);
       const path = `/v1/volumes/${encodeURIComponent(name)}`;
       const policy = text === undefined ? undefined : { backupPeriodMs: parsePeriod(text) };
-      const { volume } = await (policy === undefined
-        ? admin<{ volume: VolumeRecord }>('GET', path)
-        : admin<{ volume: VolumeRecord }>('PATCH', path, { policy }));
+      const volume =
+        policy === undefined
+          ? (await admin<{ volume: VolumeRecord }>('GET', path)).volume
+          : await changePolicy(admin, name, policy);
       const { lastBackup, lastVerification } = volume;
       const facts = { periodMs: volume.policy.backupPeriodMs ?? 0, lastBackup, lastVerification };
       output.result({ volume: name, ...facts }, () => [`${name}: ${backupText(volume)}`]);

@@ -1,4 +1,4 @@
-import { codeOf, type VolumeNumber } from '@holdfast/protocol';
+import { codeOf, type VolumeNumber, type VolumePolicy } from '@holdfast/protocol';
 import { describe, expect, it } from 'vitest';
 import { begun, FallingCluster } from '../testing/falling-cluster.ts';
 
@@ -80,6 +80,37 @@ describe.each(WAYS)('the making of a volume that is held up, %o', (policy) => {
     await cluster.lifecycle().create('other', policy);
     await cluster.lifecycle().remove('other', true);
     await expect(goOn()).resolves.toMatchObject({ name: 'v', state: 'ready' });
+  });
+});
+
+describe('a change of options that is held up', () => {
+  const set = (cluster: FallingCluster, policy: Partial<VolumePolicy>) =>
+    cluster.lifecycle().update('v', policy, {});
+  const held = (cluster: FallingCluster, policy: Partial<VolumePolicy>) =>
+    cluster.heldUp('set-policy', (late) => late.update('v', policy, {}));
+
+  it.each([200, 0])('leaves an option that was set since, to %i', async (quotaBytes) => {
+    const cluster = await begun();
+    const goOn = await held(cluster, { quotaBytes: 100 });
+    await set(cluster, { quotaBytes });
+    expect(await goOn().catch(codeOf)).toBe('CONFLICT');
+    expect(cluster.policies.registry).toMatchObject({ quotaBytes });
+  });
+
+  it.each([{ quotaInodes: 9 }, { quotaBytes: 100 }])('is done after %o', async (policy) => {
+    const cluster = await begun();
+    const goOn = await held(cluster, { quotaBytes: 100 });
+    await set(cluster, policy);
+    await expect(goOn()).resolves.toMatchObject({ policy: { ...policy, quotaBytes: 100 } });
+  });
+
+  it('does not open a volume to many hosts, not even for a moment', async () => {
+    const cluster = await begun();
+    const since = cluster.registry.turn;
+    await set(cluster, { access: 'single' });
+    cluster.refuse = 'set-access';
+    const late = cluster.lifecycle().update('v', { access: 'many' }, { since });
+    expect(await late.catch(codeOf)).toBe('CONFLICT');
   });
 });
 

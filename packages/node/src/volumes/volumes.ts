@@ -307,16 +307,24 @@ export class VolumeLifecycle {
   /**
    * Changes a volume's policy; quota holds from now on, replicas for what is written from now on. When the registry has
    * the change and the shard cannot be told, the error says so, and the leader of the system shard tells it later.
+   * Without `when` it never counts as late.
    */
-  async update(meant: MeantVolume, policy: Partial<VolumePolicy>): Promise<VolumeRecord> {
+  async update(
+    meant: MeantVolume,
+    policy: Partial<VolumePolicy>,
+    when?: AskedSince,
+  ): Promise<VolumeRecord> {
+    const asked = when === undefined ? {} : { since: await this.#since(when) };
     const change = {
       op: 'set-policy',
       ...nameAndNumber(meant),
       policy: writtenPolicy(policy),
+      ...asked,
     } as const;
     const { name } = change;
     // First, since the shard may refuse it: whoever uses the volume alone has files open there.
-    const opened = change.policy.access === 'many' ? await this.#openToMany(meant) : undefined;
+    const opened =
+      change.policy.access === 'many' ? await this.#openToMany(meant, asked) : undefined;
     const changed = await this.#registry.execute(change).catch(async (error: unknown) => {
       if (opened !== undefined) await this.#tellAgain(opened);
       throw error;
@@ -334,13 +342,20 @@ export class VolumeLifecycle {
    * Answers the volume's number when it was for one host at a time. EBUSY, with the name of the host, while
    * files are open in it.
    */
-  async #openToMany(meant: MeantVolume): Promise<VolumeNumber | undefined> {
+  async #openToMany(
+    meant: MeantVolume,
+    asked: { readonly since?: number },
+  ): Promise<VolumeNumber | undefined> {
     const { name, number: wanted } = nameAndNumber(meant);
     const { volume } = await this.#registry.view({ view: 'volume', name });
     if (volume?.policy.access !== 'single') return undefined;
     const { shard, number, attachedTo: attached } = volume;
     if (wanted !== undefined && wanted !== number) return undefined;
-    const { turn = 0 } = await this.#registry.execute({ op: 'doubt-policy', volume: number });
+    const { turn = 0 } = await this.#registry.execute({
+      op: 'doubt-policy',
+      volume: number,
+      ...asked,
+    });
     await this.#run(shard, number, { op: 'set-access', access: 'many', attached, turn });
     return number;
   }
@@ -402,8 +417,13 @@ export class VolumeLifecycle {
   }
 
   /** Forgets that a host, which is gone for good, uses the volume; see the registry's change. */
-  async release(name: string, host: string, force: boolean): Promise<VolumeRecord> {
-    const change = { op: 'release', name, host, force } as const;
+  async release(
+    name: string,
+    host: string,
+    force: boolean,
+    when: AskedSince = {},
+  ): Promise<VolumeRecord> {
+    const change = { op: 'release', name, host, force, since: await this.#since(when) } as const;
     return this.#detached(await this.#registry.execute(change), host);
   }
 

@@ -9,14 +9,14 @@ export function addAttachments(api: Api, volumes: VolumeLifecycle): void {
     summary: 'Forget that a host uses a volume; refused unless that host is known to be down',
     tags: ['volumes'],
     params: schemas.ATTACHMENT,
-    querystring: schemas.FORCE,
+    querystring: schemas.FORCE.extend(schemas.SINCE_TURN.shape),
     response: schemas.answers(schemas.ONE_VOLUME),
   };
   api.delete(
     '/v1/volumes/:name/attachments/:host',
     { schema: release, config: { roles: ['node', 'admin'] } },
-    async ({ params: { name, host }, query: { force } }) => {
-      return { volume: await volumes.release(name, host, force) };
+    async ({ params: { name, host }, query: { force, since } }) => {
+      return { volume: await volumes.release(name, host, force, { since }) };
     },
   );
 }

@@ -184,7 +184,7 @@ function addVolumes(api: Api, { registry, volumes, rooms }: AdminOperations): vo
   const update = {
     summary: "Change a volume's policy",
     tags,
-    querystring,
+    querystring: schemas.SINCE_TURN,
     params,
     body: schemas.VOLUME_CHANGE,
     response,
@@ -192,8 +192,8 @@ function addVolumes(api: Api, { registry, volumes, rooms }: AdminOperations): vo
   api.patch(
     '/v1/volumes/:name',
     { schema: update, config: { roles: ADMINS } },
-    async (request) => ({
-      volume: await volumes.update(request.params.name, defined(request.body.policy)),
+    async ({ params: { name }, query, body }) => ({
+      volume: await volumes.update(name, defined(body.policy), query),
     }),
   );
   const remove = {

@@ -38,7 +38,7 @@ export const SERIAL = z.object({ serial: z.string() });
 export const ID = z.object({ id: z.string() });
 /** How many commands the registry has answered. */
 export const TURN = z.object({ turn: z.int().min(0) });
-/** Query of what makes, removes or brings back a volume. */
+/** Query of what makes, changes, releases, removes or brings back a volume. */
 export const SINCE_TURN = z.strictObject({
   since: z.coerce
     .number()
