@@ -39,11 +39,13 @@ export interface RunReport {
   readonly progress?: RunProgress;
 }
 
-/** What came of a run that is not done; nothing of one that is. */
+/** What came of a run: without `failure` and `waits` it is done. */
 export interface RunEnd {
   readonly failure?: string | undefined;
   /** The volume is incomplete: its time has not come, and it is no failure. */
   readonly waits?: boolean | undefined;
+  /** A UUID, the same each time that this end is told: then it is answered as the first time. */
+  readonly request?: string | undefined;
 }
 
 /** Times of claims on jobs, milliseconds. */

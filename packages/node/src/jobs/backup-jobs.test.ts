@@ -16,6 +16,8 @@ class Bench {
   readonly state = new RegistryState();
   nowMs = START;
   clockMs = 0;
+  /** Of the last leader. */
+  metrics = new MetricsRegistry();
   /** Volumes that are incomplete. */
   readonly filling = new Set<string>();
   #next = 0;
@@ -38,15 +40,16 @@ class Bench {
     }
   }
 
-  do(change: RegistryChange): object {
+  do(change: RegistryChange, id = `c${this.#next++}`): object {
     const time = new Date(this.nowMs).toISOString();
-    const result = this.state.apply({ v: 1, id: `c${this.#next++}`, time, change });
+    const result = this.state.apply({ v: 1, id, time, change });
     if (result.ok) return result.answer;
     throw new HoldfastError(result.code, result.message);
   }
 
   /** Another leads from now on. While `isDeposed`, it only thinks so. */
   lead({ isDeposed = (): boolean => false } = {}): BackupJobs {
+    this.metrics = new MetricsRegistry();
     for (const one of this.#leaders) one.isLeader = false;
     const own = { isLeader: true };
     const registry = {
@@ -64,9 +67,9 @@ class Bench {
         registry.assertLeader();
         return this.state;
       },
-      execute: async (change: RegistryChange) => {
+      execute: async (change: RegistryChange, id?: string) => {
         await new Promise((resolve) => setImmediate(resolve)); // the log takes its time
-        return this.do(change) as never;
+        return this.do(change, id) as never;
       },
       executeAsLeader: async (change: RegistryChange): Promise<never> => {
         if (isDeposed()) throw new HoldfastError('NOT_LEADER');
@@ -77,7 +80,7 @@ class Bench {
       registry,
       now: () => this.nowMs,
       clock: () => this.clockMs,
-      metrics: new MetricsRegistry(),
+      metrics: this.metrics,
       log: createLog('silent'),
       snapshots: {
         whyIncomplete: async ({ name }) =>
@@ -124,6 +127,21 @@ describe('the jobs of backup schedules', () => {
     await jobs.end('w1', one as JobOrder);
     expect(bench.runs('v')).toMatchObject({ done: 1, due: one?.due });
     expect(await jobs.take('w1', 'h1', [])).toBeUndefined();
+  });
+
+  it('end once, however often that is told, also when the worker has the run again', async () => {
+    bench = new Bench('v');
+    const jobs = bench.lead();
+    bench.nowMs = HOUR;
+    const order = (await jobs.take('w1', 'h1', [])) as JobOrder;
+    const end = (): Promise<void> => jobs.end('w1', order, { failure: 'full', request: 'r1' });
+    await end();
+    await end();
+    const counted = bench.metrics.getSingleMetric('holdfast_backup_run_failures_total');
+    expect((await counted?.get())?.values).toContainEqual({ labels: { kind: 'backup' }, value: 1 });
+    bench.do({ op: 'begin-job', job: order.job, due: order.due, worker: 'w1', host: 'h1' });
+    await end();
+    expect(bench.runs('v')).toMatchObject({ failures: 1, claim: { worker: 'w1' } });
   });
 
   it('all get their turn when one of them takes longer than the time between two runs', async () => {

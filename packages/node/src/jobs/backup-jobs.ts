@@ -193,12 +193,16 @@ export class BackupJobs {
   async end(
     worker: string,
     { job, due }: RunReport,
-    { failure, waits = false }: RunEnd = {},
+    { failure, waits = false, request }: RunEnd = {},
   ): Promise<void> {
     const { registry, log } = this.#options;
-    registry.assertLeader();
     const why = { ...(failure !== undefined && { failure }), ...(waits && { waits }) };
-    await registry.execute({ op: 'end-job', job, due, worker, ...why });
+    const known = this.#jobs(await registry.read(), 0).find(({ key }) => key === jobKey(job));
+    const claim = known?.runs.claim;
+    const isOver = known !== undefined && (claim?.worker !== worker || claim.due !== due);
+    const id = request === undefined ? undefined : `job-end-${request}`;
+    await registry.execute({ op: 'end-job', job, due, worker, ...why }, id);
+    if (isOver) return; // told before, and counted then
     this.#leases.delete(jobKey(job));
     const kind = { kind: job.kind };
     if (waits) this.#waits.delete(jobKey(job));

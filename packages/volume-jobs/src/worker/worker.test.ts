@@ -1,5 +1,5 @@
 import type { ClusterClient } from '@holdfast/client';
-import { HoldfastError, type JobOrder, jobKey } from '@holdfast/protocol';
+import { HoldfastError, type JobOrder, jobKey, type RunEnd } from '@holdfast/protocol';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { BackupWorker } from './worker.ts';
 
@@ -28,4 +28,25 @@ it("says that a run is lost when it is another's by its end, before any sign of 
     signal: stop.signal,
   }).run();
   expect(events).toEqual(['backup.begun', 'backup.lost', 'backup.failed']);
+});
+
+it('names the end of a run, so that the cluster knows it when it is told again', async () => {
+  const stop = new AbortController();
+  const requests: unknown[] = [];
+  const jobs = {
+    take: async () => ORDER,
+    renew: async () => [],
+    end: async (_worker: string, _order: JobOrder, { request }: RunEnd) => {
+      stop.abort();
+      if (requests.push(request) === 1) throw new HoldfastError('NO_QUORUM');
+    },
+  };
+  await new BackupWorker({
+    client: { jobs, cluster: { identity: { name: 'h1' } } } as unknown as ClusterClient,
+    dataDirectory: '/nonexistent',
+    jobsMax: 1,
+    report: () => {},
+    signal: stop.signal,
+  }).run();
+  expect(requests).toEqual([expect.any(String), requests[0]]);
 });

@@ -1,5 +1,5 @@
 /** Asks the cluster for scheduled backup runs, and does them. */
-import { randomBytes } from 'node:crypto';
+import { randomBytes, randomUUID } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
 import { ClusterClient } from '@holdfast/client';
 import {
@@ -124,9 +124,10 @@ export class BackupWorker {
   /** Tells of the end until the cluster knows (true), or the run is lost: then another finds what was done. */
   async #end(order: JobOrder, held: HeldRun, end: RunEnd): Promise<boolean> {
     const { client, report } = this.#options;
+    const told = { ...end, request: randomUUID() };
     while (!held.isLost) {
       try {
-        await client.jobs.end(this.#worker, order, end, held.signal);
+        await client.jobs.end(this.#worker, order, told, held.signal);
         return true;
       } catch (error) {
         if (error instanceof HoldfastError && error.kind === 'outage') {

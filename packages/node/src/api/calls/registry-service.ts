@@ -132,6 +132,7 @@ const END = z.object({
   due: z.string(),
   failure: z.string().optional(),
   waits: z.boolean().optional(),
+  request: z.uuid().optional(),
 });
 const PAGE = z.object({ after: z.number().optional() });
 const SINCE = z.object({ sinceEpoch: z.number() });
