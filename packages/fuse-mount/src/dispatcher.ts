@@ -55,7 +55,11 @@ export class Dispatcher implements ChannelListener {
   readonly #admission = new Admission((admitted) => this.#start(admitted));
   readonly #payloads = new BodyBuffers();
   readonly #copyOf = (bytes: Uint8Array): Uint8Array => this.#payloads.copyOf(bytes);
-  readonly #busyWait = new BusyWait({ nowMs: () => performance.now(), nextTurn: setImmediate });
+  readonly #busyWait = new BusyWait({
+    nowMs: () => performance.now(),
+    nextTurn: setImmediate,
+    readNext: () => this.#channel.readNext(),
+  });
   readonly #lockWaits = new Set<PendingRequest>();
   /** Requests of an earlier daemon, until all of them are read. */
   readonly #resent: Admitted[] = [];
@@ -232,10 +236,10 @@ export class Dispatcher implements ChannelListener {
   #start(admitted: Admitted): void {
     void this.#work(admitted.request, admitted.body).then(() => {
       this.#admission.finished(admitted);
-      if (this.#admission.running === 0) this.#busyWait.answered();
       if (this.#onIdle !== undefined) {
         if (this.#admission.running === 0) this.#onIdle();
       } else if (this.#admission.hasRoom) this.#channel.resume();
+      if (this.#admission.running === 0) this.#busyWait.answered();
     });
   }
 

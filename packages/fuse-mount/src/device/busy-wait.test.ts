@@ -1,50 +1,81 @@
 import { beforeEach, expect, it } from 'vitest';
 import { BusyWait } from './busy-wait.ts';
 
-const TURN_MS = 0.01;
+/** What a look for a request takes, directly or by a turn of the loop. */
+const LOOK_MS = 0.01;
 let nowMs: number;
+/** When the next request comes; undefined once it is read. */
+let requestAtMs: number | undefined;
 let next: (() => void) | undefined;
+let looks: number;
+let turnsAtMs: number[];
 let wait: BusyWait;
 
 beforeEach(() => {
   nowMs = 1;
   next = undefined;
+  turnsAtMs = [];
   wait = new BusyWait({
     nowMs: () => nowMs,
     nextTurn: (call) => {
       if (next !== undefined) throw new RangeError('two turns at once');
       next = call;
     },
+    readNext: look,
   });
 });
 
-/** Answers a request, and gets the next one after `gapMs`. Gives the turns for which the loop stayed awake. */
-function turnsUntilRequest(gapMs: number): number {
-  wait.answered();
-  const atMs = nowMs + gapMs;
-  let turns = 0;
-  for (; next !== undefined && nowMs + TURN_MS <= atMs; turns++) {
-    const call = next;
-    next = undefined;
-    nowMs += TURN_MS;
-    call();
-  }
-  nowMs = atMs;
+function look(): boolean {
+  looks += 1;
+  nowMs += LOOK_MS;
+  if (requestAtMs === undefined || nowMs < requestAtMs) return false;
+  requestAtMs = undefined;
   wait.requested();
-  return turns;
+  return true;
 }
 
-/** How many of so many replies the loop stayed awake after. */
+/** Answers a request, and gets the next one after `gapMs`. Gives how often it was looked for, before it came or the loop slept. */
+function looksUntilRequest(gapMs: number): number {
+  looks = 0;
+  requestAtMs = nowMs + gapMs;
+  wait.answered();
+  while (requestAtMs !== undefined && next !== undefined) {
+    const call = next;
+    next = undefined;
+    turnsAtMs.push(nowMs);
+    look();
+    call();
+  }
+  if (requestAtMs !== undefined) {
+    nowMs = requestAtMs;
+    wait.requested();
+  }
+  return looks;
+}
+
+/** How many of so many replies the mount stayed awake after. */
 function waitsOf(replies: number, gapMs: number): number {
-  return Array.from({ length: replies }, () => turnsUntilRequest(gapMs)).filter(Boolean).length;
+  return Array.from({ length: replies }, () => looksUntilRequest(gapMs)).filter(Boolean).length;
 }
 
 it('stays awake after each reply while requests come at once', () => {
   expect(waitsOf(100, 0.035)).toBe(100);
 });
 
+it('reads most of such requests without a turn of the loop', () => {
+  waitsOf(100, 0.035);
+  expect(turnsAtMs.length).toBeLessThan(20);
+});
+
+it('lets the loop turn at least every 0.6 ms, however many requests come', () => {
+  waitsOf(1_000, 0);
+  const timesMs = [1, ...turnsAtMs, nowMs];
+  const gapsMs = timesMs.slice(1).map((atMs, i) => atMs - (timesMs[i] ?? 0));
+  expect(Math.max(...gapsMs)).toBeLessThan(0.6);
+});
+
 it('lets the loop sleep when no request comes', () => {
-  expect(turnsUntilRequest(1_000)).toBeLessThan(10);
+  expect(looksUntilRequest(1_000)).toBeLessThan(12);
   expect(next).toBeUndefined();
 });
 

@@ -1,7 +1,9 @@
-/** Keeps the event loop awake for a moment after a reply: most programs send their next request at once. */
+/** Looks for requests for a moment after a reply, instead of sleeping: most programs send their next request at once. */
 
 /** Milliseconds for a program to wake up and send its next request. */
 const AWAKE_MS = 0.08;
+/** Milliseconds for which requests are read one after the other, while sockets and timers wait for the event loop. */
+const WITHOUT_TURN_MS = 0.5;
 /** Replies after which it is tried again at the latest, when requests do not come in time. */
 const SKIPPED_MAX = 64;
 
@@ -11,6 +13,8 @@ export interface BusyWaitOptions {
   readonly nowMs: () => number;
   /** Calls back in the next turn of the event loop, which does not sleep until then: setImmediate. */
   readonly nextTurn: (call: () => void) => void;
+  /** Reads a request, if there is one now, and starts the work on it. False: there is none yet. */
+  readonly readNext: () => boolean;
 }
 
 /**
@@ -22,6 +26,8 @@ export class BusyWait {
   /** 0: no request is expected. */
   #untilMs = 0;
   #isTurning = false;
+  /** From then on, nothing more is read before the event loop has turned. */
+  #turnDueMs = 0;
   #toSkip = 0;
   #skipped = 0;
 
@@ -29,16 +35,17 @@ export class BusyWait {
     this.#options = options;
   }
 
-  /** The last request under way was answered. */
+  /** The last request under way was answered. The next one may be read before this returns: that is cheaper than a turn. */
   answered(): void {
     if (this.#skipped < this.#toSkip) {
       this.#skipped += 1;
       return;
     }
-    this.#untilMs = this.#options.nowMs() + AWAKE_MS;
-    if (this.#isTurning) return;
-    this.#isTurning = true;
-    this.#options.nextTurn(this.#turn);
+    const { nowMs, readNext } = this.#options;
+    this.#untilMs = nowMs() + AWAKE_MS;
+    if (!this.#isTurning) this.#askForTurn();
+    const endMs = Math.min(this.#untilMs, this.#turnDueMs);
+    while (nowMs() <= endMs) if (readNext()) return;
   }
 
   /** A request has come. */
@@ -49,10 +56,15 @@ export class BusyWait {
     this.#untilMs = 0;
   }
 
+  #askForTurn(): void {
+    this.#isTurning = true;
+    this.#turnDueMs = this.#options.nowMs() + WITHOUT_TURN_MS;
+    this.#options.nextTurn(this.#turn);
+  }
+
   readonly #turn = (): void => {
-    const { nowMs, nextTurn } = this.#options;
-    this.#isTurning = nowMs() <= this.#untilMs;
-    if (this.#isTurning) nextTurn(this.#turn);
+    this.#isTurning = false;
+    if (this.#options.nowMs() <= this.#untilMs) this.#askForTurn();
     else if (this.#untilMs !== 0) this.#inVain();
   };
 

@@ -131,6 +131,15 @@ export class Channel {
     });
   }
 
+  /** Reads a request at once, without waiting for the event loop. False: there is none, or reading has stopped. */
+  readNext(): boolean {
+    if (this.#isPaused || this.#isEnded) return false;
+    const length = readInto(this.#descriptor, this.#buffer);
+    // A device that has failed is readable: the event loop's own read then ends the connection.
+    if (length > 0) this.#drain(length);
+    return length > 0;
+  }
+
   #drainSoon(): void {
     setImmediate(() => {
       if (!this.#isPaused && !this.#isEnded) this.#drain(0);
