@@ -57,6 +57,8 @@ export class Channel {
   #isPaused = false;
   #isEnded = false;
   #notifying = 0;
+  /** Whether the last {@link readNext} found nothing. */
+  #wasEmpty = false;
   /** Told when a read finds nothing. */
   #waitingForEnd: (() => void)[] = [];
 
@@ -135,9 +137,14 @@ export class Channel {
   readNext(): boolean {
     if (this.#isPaused || this.#isEnded) return false;
     const length = readInto(this.#descriptor, this.#buffer);
+    const hasJustCome = this.#wasEmpty;
     // A device that has failed is readable: the event loop's own read then ends the connection.
-    if (length > 0) this.#drain(length);
-    return length > 0;
+    this.#wasEmpty = length <= 0;
+    if (this.#wasEmpty) return false;
+    // Hardly ever is there a second one behind it then, and looking would make its caller wait.
+    if (hasJustCome) this.#received(this.#buffer.subarray(0, length));
+    else this.#drain(length);
+    return true;
   }
 
   #drainSoon(): void {
