@@ -12,6 +12,11 @@ const MISSES_MAX = 3;
  * was confirmed, and have waited for this start. Too few can only stop the replica.
  */
 const FITS_MIN = 20;
+/**
+ * Election timeouts for which a miss counts when no other heartbeat follows. Not for good: after a wrong one, the group may
+ * need this replica's vote to get a leader that could clear it.
+ */
+const DOUBT_TIMEOUTS = 10;
 
 /** Counts heartbeats in a row that say the same. One that is repeated counts once, and so do all of one tick. */
 class Streak {
@@ -22,6 +27,11 @@ class Streak {
     if (this.#last?.tick === tick || this.#last?.round === round) return;
     this.#last = { tick, round };
     this.length += 1;
+  }
+
+  /** Ticks since the last one; infinite without any. */
+  age(tick: number): number {
+    return tick - (this.#last?.tick ?? -Infinity);
   }
 
   end(): void {
@@ -36,6 +46,7 @@ class Streak {
  */
 export class LostTail {
   readonly #log: RaftLog;
+  readonly #doubtTicks: number;
   #isPossible: boolean;
   /** Where the log ended before the loss, at least. */
   #end: LogPlace = { index: 0, term: 0 };
@@ -43,8 +54,9 @@ export class LostTail {
   readonly #fits = new Streak();
 
   /** See GroupOptions.mayHaveLostTail. */
-  constructor(log: RaftLog, isPossible: boolean) {
+  constructor(log: RaftLog, isPossible: boolean, electionTicks: number) {
     this.#log = log;
+    this.#doubtTicks = DOUBT_TIMEOUTS * electionTicks;
     this.#isPossible = isPossible;
   }
 
@@ -57,6 +69,11 @@ export class LostTail {
   /** Whether our own log is. */
   get isMadeUp(): boolean {
     return this.isCoveredBy(this.#log.lastIndex, this.#log.lastTerm);
+  }
+
+  /** Whether the last heartbeat said that this is an old copy of the disk. It takes no part in elections then. */
+  isInDoubt(tick: number): boolean {
+    return this.#misses.age(tick) < this.#doubtTicks;
   }
 
   /**
@@ -74,13 +91,19 @@ export class LostTail {
     this.#fits.end();
     // What is committed here cannot be replaced.
     if (this.#isPossible && confirmed.index > this.#log.commit) return;
-    this.#misses.add(tick, round);
+    this.miss(message, tick, `it counts on entry ${confirmed.index}, which is not here`);
+  }
+
+  /** Refuses a heartbeat that counts on a confirmation of which this replica knows nothing. Throws as {@link check} does. */
+  miss(message: Heartbeat, tick: number, why: string): never {
+    if (!this.isInDoubt(tick)) this.#misses.end();
+    this.#misses.add(tick, message.round);
     assert(
       this.#misses.length < MISSES_MAX,
       'a confirmed entry is missing: were durable entries lost?',
-      { index: confirmed.index, last: this.#log.lastIndex },
+      { index: message.confirmed?.index ?? 0, last: this.#log.lastIndex },
     );
-    refuseMessage(message, `it counts on entry ${confirmed.index}, which is not here`);
+    refuseMessage(message, why);
   }
 
   /** True when the log lacks what the leader counts on. For a heartbeat that has passed {@link check}. */

@@ -37,10 +37,16 @@ function faultOf(replica: Replica, message: Message): string | undefined {
       return (isAhead || isLeader) && message.round > roundMax ? UNASKED : undefined;
     }
     default:
-      if (!isAhead && replica.leader !== 0 && replica.leader !== message.from)
-        return `replica ${replica.leader} leads that term`;
-      return faultOfLeader(replica, message);
+      // What it counts on is for LostTail to look at: our own disk may be what is wrong.
+      if (message.kind === 'heartbeat' && message.confirmed) return undefined;
+      return faultOfSender(replica, message) ?? faultOfLeader(replica, message);
   }
+}
+
+/** For a message that only a leader sends: whether its term has another one. */
+export function faultOfSender({ term, leader }: Replica, message: Message): string | undefined {
+  const isSecond = message.term === term && leader !== 0 && leader !== message.from;
+  return isSecond ? `replica ${leader} leads that term` : undefined;
 }
 
 function faultOfLeader(
@@ -49,11 +55,8 @@ function faultOfLeader(
 ): string | undefined {
   if (message.kind === 'timeoutNow')
     return message.term > term ? 'nothing was confirmed in that term' : undefined;
-  if (message.kind === 'heartbeat') {
-    // An entry that it counts on is for LostTail to look at: our own log may be what is wrong.
-    const isBeyond = !message.confirmed && message.commit > log.lastIndex;
-    return isBeyond ? 'it commits more than was confirmed' : undefined;
-  }
+  if (message.kind === 'heartbeat')
+    return message.commit > log.lastIndex ? 'it commits more than was confirmed' : undefined;
   // A leader has all that is committed (paper section 5.4), and all up to an entry of its own (5.3).
   const shared = log.lastTerm === message.term ? log.lastIndex : log.commit;
   return namesOtherLog(message, log, shared)

@@ -99,7 +99,11 @@ export class Replica {
     this.durable = { term: hardState?.term ?? 0, vote: hardState?.vote ?? 0 };
     ({ term: this.term, vote: this.vote } = this.durable);
     this.log = new RaftLog(storage, hardState?.commit ?? 0, applied);
-    this.lostTail = new LostTail(this.log, options.mayHaveLostTail === true);
+    this.lostTail = new LostTail(
+      this.log,
+      options.mayHaveLostTail === true,
+      this.settings.electionTicks,
+    );
     this.memberships = new MembershipHistory(storage.firstIndex() - 1, options.membership);
     // A torn write may leave entries and lose the hard state that came with them. Nobody has seen us in
     // their term, so we enter it as if we heard of it now.
@@ -135,6 +139,7 @@ export class Replica {
   /** May this replica be elected, by its state, its log and the memberships it knows? */
   get mayCampaign(): boolean {
     if (!this.isStateTrusted || !this.lostTail.isMadeUp) return false;
+    if (this.lostTail.isInDoubt(this.now)) return false;
     const { latest, latestIndex, previous } = this.memberships;
     if (isVoter(latest, this.id)) return true;
     // Removed by an entry that is not known to be committed. If only removed voters have it, nobody

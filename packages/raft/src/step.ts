@@ -9,8 +9,8 @@ import {
   handOverWithoutState,
   resign,
 } from './election.ts';
-import { checkFit } from './message-fit.ts';
-import type { Message } from './messages.ts';
+import { checkFit, faultOfSender } from './message-fit.ts';
+import type { Heartbeat, Message } from './messages.ts';
 import type { Replica } from './replica.ts';
 import {
   advanceCommit,
@@ -30,13 +30,23 @@ export function stepMessage(replica: Replica, message: Message): void {
     answerStale(replica, message);
     return;
   }
-  if (message.kind === 'heartbeat') replica.lostTail.check(message, replica.now);
+  if (message.kind === 'heartbeat') checkConfirmed(replica, message);
   // Neither our vote nor our term for anyone while a leader may count on us (thesis section 4.2.3).
   const isElection = message.kind === 'preVote' || message.kind === 'vote';
   const isWanted = message.kind === 'vote' && message.transfer;
   if (isElection && !isWanted && replica.isBoundToLeader) return;
+  const isBallot = message.kind === 'preVoteReply' || message.kind === 'voteReply';
+  if ((isElection || isBallot) && replica.lostTail.isInDoubt(replica.now)) return;
   if (message.term > replica.term) followTerm(replica, message);
   dispatch(replica, message);
+}
+
+/** Throws when the sender counts on a confirmation that this replica does not remember. */
+function checkConfirmed(replica: Replica, message: Heartbeat): void {
+  // Nobody confirms anything to a second leader. But an old copy of a disk, from when it was the only voter, elects itself.
+  const fault = faultOfSender(replica, message);
+  if (fault !== undefined) replica.lostTail.miss(message, replica.now, fault);
+  replica.lostTail.check(message, replica.now);
 }
 
 /** Someone is behind us; if it asks for something it should learn the term. */
