@@ -74,6 +74,13 @@ it('lets the loop turn at least every 0.6 ms, however many requests come', () =>
   expect(Math.max(...gapsMs)).toBeLessThan(0.6);
 });
 
+it('lets the loop turn although the clock stands still', () => {
+  let reads = 0;
+  const readNext = (): boolean => ++reads > 10_000;
+  new BusyWait({ nowMs: () => 1, nextTurn: () => {}, readNext }).answered();
+  expect(reads).toBe(1_000);
+});
+
 it('lets the loop sleep when no request comes', () => {
   expect(looksUntilRequest(1_000)).toBeLessThan(12);
   expect(next).toBeUndefined();

@@ -4,6 +4,8 @@
 const AWAKE_MS = 0.08;
 /** Milliseconds for which requests are read one after the other, while sockets and timers wait for the event loop. */
 const WITHOUT_TURN_MS = 0.5;
+/** Reads in that time at most, also those in vain: a coarse clock can stand still for longer. */
+const READS_MAX = 1_000;
 /** Replies after which it is tried again at the latest, when requests do not come in time. */
 const SKIPPED_MAX = 64;
 
@@ -28,6 +30,7 @@ export class BusyWait {
   #isTurning = false;
   /** From then on, nothing more is read before the event loop has turned. */
   #turnDueMs = 0;
+  #readsLeft = 0;
   #toSkip = 0;
   #skipped = 0;
 
@@ -45,7 +48,7 @@ export class BusyWait {
     this.#untilMs = nowMs() + AWAKE_MS;
     if (!this.#isTurning) this.#askForTurn();
     const endMs = Math.min(this.#untilMs, this.#turnDueMs);
-    while (nowMs() <= endMs) if (readNext()) return;
+    while (nowMs() <= endMs && this.#readsLeft-- > 0) if (readNext()) return;
   }
 
   /** A request has come. */
@@ -59,6 +62,7 @@ export class BusyWait {
   #askForTurn(): void {
     this.#isTurning = true;
     this.#turnDueMs = this.#options.nowMs() + WITHOUT_TURN_MS;
+    this.#readsLeft = READS_MAX;
     this.#options.nextTurn(this.#turn);
   }
 
