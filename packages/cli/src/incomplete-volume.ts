@@ -2,7 +2,7 @@
 import { describeFailure } from '@holdfast/protocol';
 import type { CommandContext } from './context.ts';
 
-/** Nothing of a volume that is whole. */
+/** Whether a volume is whole. If it is, both fields are absent. */
 export interface Completeness {
   /** Why it is not, and what to do. */
   readonly incomplete?: string;

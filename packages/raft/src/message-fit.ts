@@ -1,6 +1,6 @@
 /**
  * Refuses a message that cannot be true, given what its receiver knows for certain. That guards against accidents, not
- * against liars: a message that could be true is believed.
+ * against liars: a message that could be true is accepted.
  */
 import type { RaftLog } from './log.ts';
 import { checkMessage, refuseMessage } from './message-form.ts';

@@ -4,7 +4,7 @@
 const AWAKE_MS = 0.08;
 /** Milliseconds for which requests are read one after the other, while sockets and timers wait for the event loop. */
 const WITHOUT_TURN_MS = 0.5;
-/** Reads in that time at most, also those in vain: a coarse clock can stand still for longer. */
+/** The most reads between two turns, counting those that find nothing. It ends the wait even if the clock stands still. */
 const READS_MAX = 1_000;
 /** Replies after which it is tried again at the latest, when requests do not come in time. */
 const SKIPPED_MAX = 64;

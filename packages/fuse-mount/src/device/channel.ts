@@ -141,7 +141,7 @@ export class Channel {
     // A device that has failed is readable: the event loop's own read then ends the connection.
     this.#wasEmpty = length <= 0;
     if (this.#wasEmpty) return false;
-    // Hardly ever is there a second one behind it then, and looking would make its caller wait.
+    // A request that has just come seldom has another behind it, and looking for one would delay the reply.
     if (hasJustCome) this.#received(this.#buffer.subarray(0, length));
     else this.#drain(length);
     return true;

@@ -227,7 +227,7 @@ export class SnapshotSchedules {
         }
         throw error;
       });
-    if (!isMade) return undefined; // its schedule was changed: what it would replace stays
+    if (!isMade) return undefined; // the schedule has changed, so no old snapshot is removed
     if (plan.create !== undefined) this.#metrics.made.inc();
     const snapshot = scheduledName(plan.dueMs);
     await registry.execute({
