@@ -95,3 +95,13 @@ describe('a leader that is told by another leader of its term what it has confir
     expect(rolesOf(cluster)[0]).toBe('leader');
   });
 });
+
+it('a follower that one wrong heartbeat has told of another leader finds back to the real one', () => {
+  const cluster = new DroppingCluster(membershipOf([1, 2, 3]));
+  cluster.elect(1);
+  cluster.at(3).start();
+  cluster.deliver({ kind: 'heartbeat', from: 2, to: 3, term: 1, commit: 0, round: 1 });
+  cluster.propose(1, 'a');
+  cluster.tickAll(30);
+  expect(cluster.at(3).applied).toEqual(['a']);
+});

@@ -10,6 +10,7 @@ import {
   resign,
 } from './election.ts';
 import { checkFit, faultOfSender } from './message-fit.ts';
+import { refuseMessage } from './message-form.ts';
 import type { Heartbeat, Message } from './messages.ts';
 import type { Replica } from './replica.ts';
 import {
@@ -43,10 +44,18 @@ export function stepMessage(replica: Replica, message: Message): void {
 
 /** Throws when the sender counts on a confirmation that this replica does not remember. */
 function checkConfirmed(replica: Replica, message: Heartbeat): void {
-  // Nobody confirms anything to a second leader. But an old copy of a disk, from when it was the only voter, elects itself.
   const fault = faultOfSender(replica, message);
-  if (fault !== undefined) replica.lostTail.miss(message, replica.now, fault);
-  replica.lostTail.check(message, replica.now);
+  if (fault === undefined) replica.lostTail.check(message, replica.now);
+  else if (mayLeadByOldCopy(replica)) replica.lostTail.miss(message, replica.now, fault);
+  else refuseMessage(message, fault);
+}
+
+/**
+ * For a heartbeat of a second leader. An old copy of a disk, from when it was the only voter, elects itself. A follower
+ * may just have heard the wrong one first, which says nothing of its disk.
+ */
+function mayLeadByOldCopy({ role }: Replica): boolean {
+  return role === 'leader';
 }
 
 /** Someone is behind us; if it asks for something it should learn the term. */
