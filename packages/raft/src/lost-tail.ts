@@ -94,7 +94,7 @@ export class LostTail {
     this.miss(message, tick, `it counts on entry ${confirmed.index}, which is not here`);
   }
 
-  /** Refuses a heartbeat that counts on a confirmation of which this replica knows nothing. Throws as {@link check} does. */
+  /** Refuses a heartbeat that is wrong, unless this replica has forgotten something. Throws as {@link check} does. */
   miss(message: Heartbeat, tick: number, why: string): never {
     if (!this.isInDoubt(tick)) this.#misses.end();
     this.#misses.add(tick, message.round);

@@ -36,9 +36,10 @@ function faultOf(replica: Replica, message: Message): string | undefined {
       const roundMax = isAhead ? 0 : replica.reads.round;
       return (isAhead || isLeader) && message.round > roundMax ? UNASKED : undefined;
     }
+    case 'heartbeat':
+      // Its sender, and what it counts on, are looked at in step.ts: our own disk may be what is wrong.
+      return message.confirmed ? undefined : faultOfLeader(replica, message);
     default:
-      // What it counts on is for LostTail to look at: our own disk may be what is wrong.
-      if (message.kind === 'heartbeat' && message.confirmed) return undefined;
       return faultOfSender(replica, message) ?? faultOfLeader(replica, message);
   }
 }

@@ -96,6 +96,52 @@ describe('a leader that is told by another leader of its term what it has confir
   });
 });
 
+describe('an old copy of the only voter, whose term was won by another while it was away', () => {
+  function twoLeaders(learners: number[]): RaftCluster {
+    const cluster = new DroppingCluster({ ...membershipOf([1]), learners });
+    const { group } = cluster.elect(1);
+    const goBack = copyOf(cluster.at(1));
+    for (const id of [2, 3]) if (!learners.includes(id)) cluster.add(id);
+    group.proposeMembership({ voters: [1, 2, 3], learners: [] });
+    cluster.tickAll(3);
+    cluster.isolate(1);
+    cluster.tickAll(40);
+    goBack();
+    cluster.elect(1);
+    cluster.mend();
+    expect(rolesOf(cluster)).toEqual(['leader', 'leader', 'follower']);
+    return cluster;
+  }
+
+  /** As a peer is started again when it has stopped. Returns how often. */
+  function runWithRestarts(cluster: RaftCluster): number {
+    let stops = 0;
+    for (let tick = 0; tick < 100; tick += 1) {
+      try {
+        cluster.tickAll();
+      } catch (error) {
+        if (!String(error).includes('were durable entries lost?')) throw error;
+        stops += 1;
+        cluster.at(1).start();
+        cluster.at(1).group.campaign();
+      }
+    }
+    return stops;
+  }
+
+  it('stops, although it has confirmed nothing to that one, and leads no more after its next start', () => {
+    const cluster = twoLeaders([]);
+    expect(runWithRestarts(cluster)).toBe(1);
+    expect(rolesOf(cluster)).toEqual(['follower', 'leader', 'follower']);
+  });
+
+  it('does not take the others from their leader, when it knows them as learners', () => {
+    const cluster = twoLeaders([2, 3]);
+    runWithRestarts(cluster);
+    expect(cluster.at(3).group.status().leader).toBe(2);
+  });
+});
+
 it('a follower that one wrong heartbeat has told of another leader finds back to the real one', () => {
   const cluster = new DroppingCluster(membershipOf([1, 2, 3]));
   cluster.elect(1);

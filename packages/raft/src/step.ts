@@ -42,11 +42,11 @@ export function stepMessage(replica: Replica, message: Message): void {
   dispatch(replica, message);
 }
 
-/** Throws when the sender counts on a confirmation that this replica does not remember. */
+/** Throws when the sender is a second leader, or counts on a confirmation that this replica does not remember. */
 function checkConfirmed(replica: Replica, message: Heartbeat): void {
   const fault = faultOfSender(replica, message);
   if (fault === undefined) replica.lostTail.check(message, replica.now);
-  else if (mayLeadByOldCopy(replica)) replica.lostTail.miss(message, replica.now, fault);
+  else if (mayLeadByOldCopy(replica, message)) replica.lostTail.miss(message, replica.now, fault);
   else refuseMessage(message, fault);
 }
 
@@ -54,8 +54,9 @@ function checkConfirmed(replica: Replica, message: Heartbeat): void {
  * For a heartbeat of a second leader. An old copy of a disk, from when it was the only voter, elects itself. A follower
  * may just have heard the wrong one first, which says nothing of its disk.
  */
-function mayLeadByOldCopy({ role }: Replica): boolean {
-  return role === 'leader';
+function mayLeadByOldCopy({ role, progress }: Replica, { confirmed }: Heartbeat): boolean {
+  // Who knows no other member needs no more proof. One with learners would come back in a later term, and they would follow it.
+  return role === 'leader' && (confirmed !== undefined || progress.size === 0);
 }
 
 /** Someone is behind us; if it asks for something it should learn the term. */
