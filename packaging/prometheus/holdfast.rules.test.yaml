@@ -1,4 +1,4 @@
-# Which series raise which alerts of backups and snapshots, and when: promtool test rules holdfast.rules.test.yaml
+# Which series raise which alerts of backups, snapshots and refused messages, and when: promtool test rules holdfast.rules.test.yaml
 rule_files: [holdfast.rules.yaml]
 evaluation_interval: 1m
 tests:
@@ -85,3 +85,24 @@ tests:
             exp_annotations:
               summary: volume db has had no scheduled snapshot for two periods
               description: "'holdfast status' says why: a shard without a leader, a full disk, or 4,096 snapshots"
+  - name: the first refused message of a shard, and another one much later
+    interval: 1m
+    input_series:
+      - {
+          series: 'holdfast_raft_refused_messages_total{shard="1",instance="a"}',
+          values: "_x10 1x90 2x90",
+        }
+    alert_rule_test:
+      - { alertname: HoldfastMessagesRefused, eval_time: 5m, exp_alerts: [] }
+      - alertname: HoldfastMessagesRefused
+        eval_time: 12m
+        exp_alerts: &refused
+          - exp_labels: { severity: critical, shard: "1", instance: a }
+            exp_annotations:
+              summary: peer a got messages for shard 1 that cannot be true
+              description: >-
+                the log event raft.refused names the sender; look on both hosts for a clone, an old copy of a
+                data directory, or bad memory
+      - { alertname: HoldfastMessagesRefused, eval_time: 90m, exp_alerts: [] }
+      - { alertname: HoldfastMessagesRefused, eval_time: 110m, exp_alerts: *refused }
+      - { alertname: HoldfastMessagesRefused, eval_time: 180m, exp_alerts: [] }

@@ -24,6 +24,15 @@ groups:
         annotations:
           summary: "{{ $value }} peers are down"
           description: bring them back before the next one fails; 'holdfast status' names them
+      - alert: HoldfastMessagesRefused
+        # A shard's series begins with its first refusal, which is no increase.
+        expr: >-
+          increase(holdfast_raft_refused_messages_total[1h]) > 0
+          or (holdfast_raft_refused_messages_total unless holdfast_raft_refused_messages_total offset 1h)
+        labels: { severity: critical }
+        annotations:
+          summary: "peer {{ $labels.instance }} got messages for shard {{ $labels.shard }} that cannot be true"
+          description: the log event raft.refused names the sender; look on both hosts for a clone, an old copy of a data directory, or bad memory
       - alert: HoldfastLogFull
         expr: holdfast_wal_full == 1
         labels: { severity: critical }

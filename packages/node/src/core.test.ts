@@ -1,11 +1,22 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { SYSTEM_SHARD } from '@holdfast/protocol';
 import { freePorts } from '@holdfast/rpc/testing/free-ports';
-import { expect, it, onTestFinished, vi } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 import { loadConfig } from './config.ts';
 import { bindOf } from './core.ts';
 import { startPeer } from './daemon.ts';
-import { LOOPBACK, TestCluster } from './testing/peers.ts';
+import { eventually, LOOPBACK, TestCluster } from './testing/peers.ts';
+
+/** Starts n1. What it logs as a warning is added to the answer. */
+async function startWatched(cluster: TestCluster): Promise<readonly { event: string }[]> {
+  const warnings: { event: string }[] = [];
+  const warn = (fields: { event: string }): void => void warnings.push(fields);
+  const log = { debug: () => {}, info: () => {}, warn, error: () => {} };
+  const flags = { data: cluster.data('n1'), bind: LOOPBACK, discovery: false };
+  cluster.running.set('n1', await startPeer(loadConfig({ flags }), { log }));
+  return warnings;
+}
 
 it('says at its start that it dropped the end of its Raft log', async () => {
   const cluster = await TestCluster.begin();
@@ -16,16 +27,27 @@ it('says at its start that it dropped the end of its Raft log', async () => {
   const bytes = await readFile(path);
   await writeFile(path, bytes.fill(7, bytes.length - 512));
 
-  const log = {
-    debug: () => {},
-    info: () => {},
-    warn: vi.fn<(fields: unknown) => void>(),
-    error: () => {},
-  };
-  const config = loadConfig({ flags: { data, bind: LOOPBACK, discovery: false } });
-  cluster.running.set('n1', await startPeer(config, { log }));
+  const warnings = await startWatched(cluster);
 
-  expect(log.warn).toHaveBeenCalledWith({ event: 'log.torn', bytes: expect.any(Number) });
+  expect(warnings).toContainEqual({ event: 'log.torn', bytes: expect.any(Number) });
+});
+
+it('says who has sent it a Raft message that cannot be true, and why', async () => {
+  const cluster = await TestCluster.begin();
+  onTestFinished(() => cluster.close());
+  await cluster.stop('n1');
+  const warnings = await startWatched(cluster);
+  await cluster.join('n2');
+  const { core, peer: from } = await cluster.start('n2');
+  const to = cluster.peer('n1').peer;
+  await eventually('n2 knows n1', () => core.book.of(to, 'grpcAddress') !== undefined);
+
+  const message = { kind: 'voteReply', from, to, term: 99, granted: true } as const;
+  core.transport.send({ group: SYSTEM_SHARD, message });
+
+  await eventually('a warning', () => warnings.some(({ event }) => event === 'raft.refused'));
+  const reason = 'raft message voteReply: it answers what was never asked';
+  expect(warnings).toContainEqual({ event: 'raft.refused', shard: SYSTEM_SHARD, from, reason });
 });
 
 it('stays where it was moved to, but not where it could not listen', async () => {
