@@ -8,6 +8,7 @@ const patience = {
   hookTimeout: 300_000,
   // Only what never comes is waited for so long: a busy machine is no failure.
   expect: { poll: { timeout: 240_000 } },
+  setupFiles: ['scripts/patient-waits.ts'],
 };
 
 export default defineConfig({

@@ -132,13 +132,13 @@ describe('the volume driver on its socket', () => {
     await ask('h1', 'Create', { Name: 'v1' });
     // The look that follows every start must not be the one that settles this.
     const lists = (): string[] => backend.calls.filter((call) => call === 'list');
-    await vi.waitFor(() => expect(lists()).toHaveLength(2), 10_000); // the first is the catalogue's
+    await vi.waitFor(() => expect(lists()).toHaveLength(2)); // the first is the catalogue's
     expect((await ask('h1', 'Mount', { Name: 'v1', ID: 'a' }))['Err']).toContain(
       'nothing is mounted at',
     );
     expect(await ask('h1', 'Path', { Name: 'v1' })).toEqual({ Mountpoint: '' });
     // The attach that came before is taken back.
-    await vi.waitFor(() => expect(backend.volumes.get('v1')?.users.size).toBe(0), 10_000);
+    await vi.waitFor(() => expect(backend.volumes.get('v1')?.users.size).toBe(0));
   });
 
   it('leads a container through its life: get, mount, unmount, remove', async (context) => {
@@ -214,7 +214,7 @@ describe('the volume driver on its socket', () => {
     await ask('h1', 'Unmount', { Name: 'v1', ID: 'a' });
     expect(await ask('h1', 'Unmount', { Name: 'v1', ID: 'b' })).toEqual({});
     backend.trouble = 'none';
-    await vi.waitFor(() => expect(backend.volumes.get('v1')?.users.size).toBe(0), 10_000);
+    await vi.waitFor(() => expect(backend.volumes.get('v1')?.users.size).toBe(0));
   });
 
   it('answers in seconds when the cluster says nothing, and other volumes do not wait', async (context) => {
@@ -285,11 +285,11 @@ describe('the volume driver on its socket', () => {
     await start('h1', join(folder, 'docker.sock'));
     await ask('h1', 'Create', { Name: 'v1' });
     await ask('h1', 'Mount', { Name: 'v1', ID: 'a' });
-    await vi.waitFor(() => expect(engine.asked.join()).toContain('/events'), 10_000);
+    await vi.waitFor(() => expect(engine.asked.join()).toContain('/events'));
     const counts = (): string => readFileSync(join(folder, 'h1', 'mounts.json'), 'utf8');
     expect(counts()).not.toContain('suspicion');
     await engine.stop();
-    await vi.waitFor(() => expect(counts()).toContain('suspicion'), 10_000);
+    await vi.waitFor(() => expect(counts()).toContain('suspicion'));
   });
 
   it('introduces itself to every engine that comes up', async () => {
@@ -298,11 +298,11 @@ describe('the volume driver on its socket', () => {
     const looked = (engine: FakeEngine): boolean => engine.asked.includes('/volumes');
     const first = new FakeEngine(engineSocket, 'holdfast');
     await first.start();
-    await vi.waitFor(() => expect(looked(first)).toBe(true), 10_000);
+    await vi.waitFor(() => expect(looked(first)).toBe(true));
     await first.stop();
     const second = new FakeEngine(engineSocket, 'holdfast');
     await second.start();
-    await vi.waitFor(() => expect(looked(second)).toBe(true), 20_000);
+    await vi.waitFor(() => expect(looked(second)).toBe(true));
     await second.stop();
   });
 });

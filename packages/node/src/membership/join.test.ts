@@ -115,7 +115,7 @@ describe('join', () => {
     const looks = vi.spyOn(registry, 'view');
     const joined = cluster.join('early', { token: early.text, role: 'client' });
     joined.catch(() => {}); // looked at below
-    await vi.waitFor(() => expect(looks).toHaveBeenCalled(), 60_000);
+    await vi.waitFor(() => expect(looks).toHaveBeenCalled());
     expect(await looks.mock.results[0]?.value).toEqual({});
     await registry.execute({ op: 'create-token', token: early.record });
     await expect(joined).resolves.toMatchObject({ role: 'client' });

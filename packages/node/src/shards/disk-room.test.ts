@@ -74,7 +74,7 @@ describe('state on a disk that others fill', () => {
     const look = vi.spyOn(DiskRoom.prototype, 'isThere');
     const replaced = store.replace(SHARD, head, { applied: 7, stream: packPairs(pairs()) });
     try {
-      const refused = vi.waitFor(() => expect(look).toHaveResolvedWith(false), 30_000);
+      const refused = vi.waitFor(() => expect(look).toHaveResolvedWith(false));
       await Promise.race([replaced, refused]);
       giveBack();
       expect((await replaced).applied).toBe(7);
