@@ -1,5 +1,5 @@
 import type { ClusterClient } from '@holdfast/client';
-import { HoldfastError, type JobOrder, jobKey, type RunEnd } from '@holdfast/protocol';
+import { HoldfastError, JOB_TIMES, type JobOrder, jobKey, type RunEnd } from '@holdfast/protocol';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { BackupWorker } from './worker.ts';
 
@@ -50,3 +50,38 @@ it('names the end of a run, so that the cluster knows it when it is told again',
   }).run();
   expect(requests).toEqual([expect.any(String), requests[0]]);
 });
+
+it.each([
+  ['knows that end', undefined, []],
+  ['has given the run to another', new HoldfastError('CONFLICT'), ['backup.lost']],
+  ['does not answer in time', new HoldfastError('EINTR'), ['backup.untold']],
+])(
+  'asks again when a sign of life finds the run gone after an unanswered end, and the cluster %s',
+  async (_what, second, said) => {
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+    onTestFinished(() => void vi.useRealTimers());
+    const stop = new AbortController();
+    const events: string[] = [];
+    const jobs = {
+      take: async () => ORDER,
+      renew: async () => [jobKey(ORDER.job)],
+      end: async (_worker: string, _order: JobOrder, _end: RunEnd, signal: AbortSignal) => {
+        signal.throwIfAborted();
+        if (!stop.signal.aborted) {
+          stop.abort();
+          await vi.advanceTimersByTimeAsync(JOB_TIMES.renewMs);
+          throw new HoldfastError('NO_QUORUM');
+        }
+        if (second !== undefined) throw second;
+      },
+    };
+    await new BackupWorker({
+      client: { jobs, cluster: { identity: { name: 'h1' } } } as unknown as ClusterClient,
+      dataDirectory: '/nonexistent',
+      jobsMax: 1,
+      report: (event) => events.push(event),
+      signal: stop.signal,
+    }).run();
+    expect(events).toEqual(['backup.begun', ...said, 'backup.failed']);
+  },
+);

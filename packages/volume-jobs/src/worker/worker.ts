@@ -86,9 +86,7 @@ export class BackupWorker {
     report('backup.begun', { job: key, due: order.due });
     try {
       const end = await this.#attempt(order, held);
-      const isTold = await this.#end(order, held, end);
-      if (!isTold && held.isLost)
-        report('backup.lost', { job: key, reason: reasonOf(held.signal.reason) });
+      await this.#end(order, held, end);
       const { failure: reason, waits = false } = end;
       if (reason !== undefined)
         report(waits ? 'backup.waits' : 'backup.failed', { job: key, reason });
@@ -121,28 +119,47 @@ export class BackupWorker {
     }
   }
 
-  /** Tells of the end until the cluster knows (true), or the run is lost: then another finds what was done. */
-  async #end(order: JobOrder, held: HeldRun, end: RunEnd): Promise<boolean> {
-    const { client, report } = this.#options;
+  /** Tells of the end, and logs when the cluster has not taken it: then another finds what was done. */
+  async #end(order: JobOrder, held: HeldRun, end: RunEnd): Promise<void> {
+    const { report } = this.#options;
+    const job = jobKey(order.job);
+    try {
+      held.signal.throwIfAborted();
+      await this.#tell(order, held, end);
+    } catch (error) {
+      // A worker that stood still may come here before its next sign of life has told it that the run is another's.
+      if (!held.isLost) await held.confirm().catch(() => {});
+      // Without an answer nobody knows whether the end has arrived.
+      if (held.isLost && (error === held.signal.reason || saysGone(error)))
+        report('backup.lost', { job, reason: reasonOf(held.signal.reason) });
+      else report('backup.untold', { job, error: reasonOf(error) });
+    }
+  }
+
+  /** Tries until the cluster answers, or the run is gone. Throws its refusal, or why it did not answer. */
+  async #tell(order: JobOrder, held: HeldRun, end: RunEnd): Promise<void> {
     const told = { ...end, request: randomUUID() };
+    const tell = (signal: AbortSignal): Promise<void> =>
+      this.#options.client.jobs.end(this.#worker, order, told, signal);
     while (!held.isLost) {
       try {
-        await client.jobs.end(this.#worker, order, told, held.signal);
-        return true;
+        return await tell(held.signal);
       } catch (error) {
-        if (error instanceof HoldfastError && error.kind === 'outage') {
-          await this.#pause(ASK_MS);
-          continue;
-        }
-        // A worker that stood still may come here before its next sign of life has told it that the run is another's.
-        await held.confirm().catch(() => {});
-        if (!held.isLost)
-          report('backup.untold', { job: jobKey(order.job), error: reasonOf(error) });
-        return false;
+        if (held.isLost) break;
+        if (!(error instanceof HoldfastError) || error.kind !== 'outage') throw error;
+        await this.#pause(ASK_MS);
       }
     }
-    return false;
+    // It is gone also when a try has ended it whose answer got lost. Only the answer to the same request tells.
+    await tell(AbortSignal.timeout(UNANSWERED_MS));
   }
+}
+
+/** Whether the cluster answers that the run is another's, or that its schedule is gone. */
+function saysGone(error: unknown): boolean {
+  return (
+    error instanceof HoldfastError && (error.code === 'CONFLICT' || error.code === 'NOT_FOUND')
+  );
 }
 
 function reasonOf(error: unknown): string {
