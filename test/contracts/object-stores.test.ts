@@ -318,6 +318,7 @@ describe('a bucket of S3', () => {
     [500, 'InternalError', 'may be full'],
     [507, 'XMinioStorageFull', 'is full'],
     [400, 'XMinioAdminBucketQuotaExceeded', 'is full'],
+    [403, 'QuotaExceeded', 'is full'],
   ])('that refuses a put with %i %s is said to lack room', async (status, code, words) => {
     const { server, store } = await opened();
     server.behaviour.fault = ({ method }) =>
@@ -325,6 +326,8 @@ describe('a bucket of S3', () => {
     await expect(store.put('a', Buffer.from('1'))).rejects.toMatchObject({
       message: expect.stringMatching(`${status} ${code} for a; .*${words}.*room`),
       detail: { key: 'a', status },
+      // By this code a prune knows that it can only delete, and a restore that it gets no lock.
+      code: words === 'is full' ? 'ENOSPC' : 'UNREACHABLE',
     });
     // With room again it is one conditional put, not a look and a put that could overwrite.
     server.behaviour.fault = () => undefined;

@@ -2,6 +2,7 @@
 import { HoldfastError } from '@holdfast/protocol';
 import type { ByteRange } from '@holdfast/tree';
 import { type HttpAnswer, HttpClient, type HttpOptions, type HttpRequest } from './http.ts';
+import { saysFull } from './lack-of-room.ts';
 import { proxyFromEnvironment } from './proxy.ts';
 import {
   RETRY_POLICY,
@@ -114,9 +115,9 @@ export class StoreClient {
     const why = reason === '' ? status : `${status} ${reason}`;
     const text = `the object store answers ${why} for ${key || 'its root'}`;
     if (status === 404) return new HoldfastError('NOT_FOUND', text, options);
+    if (saysFull(status, reason)) return new HoldfastError('ENOSPC', text, options);
     if (status === 401 || status === 403) return new HoldfastError('FORBIDDEN', text, options);
     if (status === 416) return new HoldfastError('CORRUPT', text, options);
-    if (status === 507) return new HoldfastError('ENOSPC', text, options);
     return new HoldfastError('UNREACHABLE', text, options);
   }
 

@@ -71,11 +71,15 @@ describe('a store that cannot be used', () => {
   const S3 = 's3:https://host/bucket';
   const said = (error: HoldfastError, repo = S3): string =>
     (explained(error, { repo }) as Error).message;
-  const refusal = (code: 'FORBIDDEN' | 'UNREACHABLE', status: number, reason = '') =>
+  const refusal = (code: 'FORBIDDEN' | 'UNREACHABLE' | 'ENOSPC', status: number, reason = '') =>
     new HoldfastError(code, 'refused', { detail: { key: 'config', status, reason } });
 
   it('points to the credentials when it forbids a call', () => {
     expect(said(refusal('FORBIDDEN', 403))).toMatch(/refused; check the credentials/);
+  });
+
+  it('does not when its quota is full', () => {
+    expect(said(refusal('ENOSPC', 403, 'QuotaExceeded'))).toBe(`${S3}: refused`);
   });
 
   it.each([

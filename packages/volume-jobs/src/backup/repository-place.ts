@@ -316,8 +316,9 @@ export function explained(
   if (code === 'EACCES')
     return said(`the password fits none of the keys of the repository at ${repo}`);
   if (code === 'EEXIST') return said(`there is a repository at ${repo} already`);
-  if (code === 'UNREACHABLE' || code === 'FORBIDDEN' || code === 'ENOSPC')
+  if (code === 'UNREACHABLE' || code === 'FORBIDDEN')
     return said(`${repo}: ${advised(error, repo, isOpen)}`);
+  if (code === 'ENOSPC') return said(`${repo}: ${error.message}`);
   return error;
 }
 
