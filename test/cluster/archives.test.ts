@@ -264,11 +264,15 @@ describe('volumes as archives', () => {
     await expect
       .poll(inspect, { interval: 1_000 })
       .toMatch(/^state: +incomplete\n.*was killed; do it again/m);
+    const status = async (): Promise<string> => (await here('status')).stdout;
+    await expect.poll(status, { interval: 1_000 }).toMatch(/volume 'killed' was killed/);
+    expect(await done('volume', 'ls')).toMatch(/^killed .* incomplete /m);
     // Until its session has ended, the import may be alive for all that the others know.
     const again = async (): Promise<number | null> =>
       (await here('volume', 'import', 'killed', join(scratch, 'original.tar.zst'))).status;
     await expect.poll(again, { interval: 1_000 }).toBe(0);
     expect(readdirSync(mounted('killed'))).toEqual(readdirSync(mounted('copy')));
     await expect.poll(inspect).toMatch(/^state: +ready$/m);
+    await expect.poll(status, { interval: 1_000 }).not.toMatch(/was killed/);
   });
 });

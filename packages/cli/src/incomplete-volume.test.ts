@@ -34,3 +34,11 @@ it('programs are told, too', async () => {
   const out = await inspect('--json volume inspect v', { incomplete: 'it was killed' });
   expect(JSON.parse(out)).toMatchObject({ name: 'v', incomplete: 'it was killed' });
 });
+
+it.each([
+  [{ leftVolumes: [{ volume: 'v', why: 'it was killed' }] }, /^v .* incomplete .*\nw .* ready /m],
+  [{ code: 'DEADLINE', message: 'no answer' }, /^v .* ready .*\nw .* ready /m],
+])("'volume ls' tells the states when the status says %j", async (said, states) => {
+  const volumes = [volume, { ...volume, name: 'w' }];
+  expect((await runLine(await answering({ volumes }, said), 'volume ls')).out).toMatch(states);
+});

@@ -88,6 +88,8 @@ export interface Core extends CoreInput {
   /** What the cluster itself does in volume shards, wherever they are led. */
   readonly runInShard: RunInShard;
   readonly lookInShard: LookInShard;
+  /** See VolumeShards.glance. */
+  readonly glance: LookInShard;
   readonly askReplica: AskReplica;
   readonly intentPeers: VolumeShards['intentPeers'];
   /** The system shard on this peer, if it is a member or has been one. */
@@ -207,7 +209,7 @@ function ownWork(
   caller: Omit<ShardCallerOptions, 'here'>,
 ): Pick<
   Core,
-  'volumes' | 'snapshots' | 'shardCalls' | 'runInShard' | 'lookInShard' | 'askReplica'
+  'volumes' | 'snapshots' | 'shardCalls' | 'runInShard' | 'lookInShard' | 'glance' | 'askReplica'
 > {
   const shardCalls = callsOf(shards);
   const options = { ...caller, here: shardCalls };
@@ -216,7 +218,8 @@ function ownWork(
   const snapshots = new VolumeSnapshots({ registry, run, look });
   const volumes = new VolumeLifecycle({ registry, run, snapshots });
   const askReplica = replicaAsker(options);
-  return { volumes, snapshots, shardCalls, runInShard: run, lookInShard: look, askReplica };
+  const glance = shards.glance.bind(shards);
+  return { volumes, snapshots, shardCalls, runInShard: run, lookInShard: look, glance, askReplica };
 }
 
 async function openVolumeShards(

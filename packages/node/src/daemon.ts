@@ -56,6 +56,7 @@ import { ChunkPeers, chunkPeersOf } from './repair/peers.ts';
 import { openChunks } from './repair/start.ts';
 import { AbsentDataWatch } from './status/absent-data-watch.ts';
 import { serveCallBacks, watchOwnReach } from './status/call-backs.ts';
+import { LeftVolumesWatch } from './status/left-volumes-watch.ts';
 import { observePeer } from './status/metrics.ts';
 import {
   answerHere,
@@ -224,11 +225,13 @@ async function serve(core: Core): Promise<(tls: TlsMaterial) => void> {
   const jobs = new BackupJobs({ ...core, now: Date.now, clock: () => performance.now() });
   const backups = new BackupWatch({ ...core, now: Date.now, jobs });
   const absent = new AbsentDataWatch({ ...core, findAbsent, badCopies: () => store.damaged.size });
+  const left = new LeftVolumesWatch(core);
   let heartbeat: HeartbeatSender | undefined;
   const source = {
     repair: () => repair.status(),
     copies: () => copies.progress(),
     absentData: () => absent.status(),
+    leftVolumes: () => left.status(),
     space: () => store.space(),
     diskFailure: () => store.failure,
     refusal: () => heartbeat?.refusal,
@@ -254,12 +257,7 @@ async function serve(core: Core): Promise<(tls: TlsMaterial) => void> {
   heartbeat = beginHeartbeat(core, { liveness, discovery, store });
   void watchOwnReach(core, core.leadership.reach);
   const controller = new Controller({ ...core, liveness });
-  controller.start();
-  teardown.add('controller', () => controller.close());
-  for (const [name, work] of Object.entries({ schedules, jobs, trash, orphans, copies, absent })) {
-    work.start();
-    teardown.add(name, () => work.close());
-  }
+  startAll(teardown, { controller, schedules, jobs, trash, orphans, copies, absent, left });
   const operations = adminOperations(core, { heartbeat, source, rooms, store, findAbsent });
   observePeer(core.metrics, {
     map: () => map.current,
@@ -268,6 +266,16 @@ async function serve(core: Core): Promise<(tls: TlsMaterial) => void> {
     isHeard: () => heartbeat.isHeard,
   });
   return listenAdmin(core, operations);
+}
+
+function startAll(
+  teardown: Teardown,
+  all: Record<string, { start(): void; close(): Promise<void> }>,
+): void {
+  for (const [name, work] of Object.entries(all)) {
+    work.start();
+    teardown.add(name, () => work.close());
+  }
 }
 
 async function foundCluster({

@@ -46,6 +46,7 @@ const status: ClusterStatus = {
   backups: [],
   repositories: [],
   restores: [],
+  leftVolumes: [],
   copyChanges: [],
 };
 

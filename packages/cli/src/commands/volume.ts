@@ -20,7 +20,7 @@ import {
 } from '@holdfast/protocol';
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
-import { type Completeness, completenessOf } from '../incomplete-volume.ts';
+import { type Completeness, completenessOf, withCompleteness } from '../incomplete-volume.ts';
 import { table } from '../output.ts';
 import { addPolicyOptions, policyAsked } from '../policy-options.ts';
 import { sinceTurn } from '../since.ts';
@@ -68,8 +68,9 @@ export function addVolume(program: Command): void {
     .action(async (_options: unknown, command: Command) => {
       const { admin, output } = contextOf(command);
       const { volumes } = await admin<{ volumes: VolumeRecord[] }>('GET', '/v1/volumes');
-      output.result(volumes, () =>
-        table(['NAME', 'SHARD', 'REPLICAS', 'QUOTA', 'STATE', 'USED ON'], volumes.map(row)),
+      const all = await withCompleteness(admin, volumes);
+      output.result(all, () =>
+        table(['NAME', 'SHARD', 'REPLICAS', 'QUOTA', 'STATE', 'USED ON'], all.map(row)),
       );
     });
   volume
@@ -264,13 +265,13 @@ function stateText({ state, restore }: VolumeRecord): string {
   return state === 'ready' && !isComplete ? restoreText(restore) : state;
 }
 
-function row(volume: VolumeRecord): string[] {
+function row(volume: VolumeRecord & Completeness): string[] {
   return [
     volume.name,
     String(volume.shard),
     String(volume.policy.replicas),
     bytesText(volume.policy.quotaBytes, 'none'),
-    stateText(volume),
+    volume.incomplete === undefined ? stateText(volume) : 'incomplete',
     volume.attachedTo.join(',') || '-',
   ];
 }

@@ -319,6 +319,13 @@ export class VolumeShards {
     return this.service(shard).view({ session: INTERNAL_SESSION, volume, view }, signal);
   }
 
+  /** What the replica here has of a volume. It may be old, and lack what hosts hold, but it disturbs nobody. Throws the view's refusals. */
+  async glance<V extends View>(shard: ShardId, volume: VolumeNumber, wanted: V) {
+    const state = this.#open.get(shard)?.machine.state;
+    if (state === undefined) throw new HoldfastError('NOT_LEADER');
+    return view(state, { session: INTERNAL_SESSION, volume, view: wanted });
+  }
+
   async #execute({
     header: { shard, command },
     signal,

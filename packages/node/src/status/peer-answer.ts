@@ -25,6 +25,7 @@ import type { AbsentData } from '../repair/absent-data.ts';
 import type { RepairStatus } from '../repair/metrics.ts';
 import type { MetadataCondition, StateGuard } from '../shards/state-guard.ts';
 import type { SystemShard } from '../shards/system-shard.ts';
+import type { LeftVolume } from './left-volumes-watch.ts';
 import { type RestoreStatus, restoreStatuses } from './restore-status.ts';
 import { tooFewPeers } from './too-few-peers.ts';
 import type { StatusReason } from './volume-reasons.ts';
@@ -154,6 +155,8 @@ export interface PeerAnswer {
   readonly tooFewPeers?: readonly StatusReason[];
   /** What this peer's last search found. */
   readonly absentData?: readonly AbsentData[];
+  /** Of the shards that this peer leads. */
+  readonly leftVolumes?: readonly LeftVolume[];
 }
 
 /** Where a peer's condition comes from. */
@@ -169,6 +172,7 @@ export interface ConditionSource {
   readonly repositories: () => readonly RepositoryStatus[];
   readonly trash: () => TrashStatus | undefined;
   readonly absentData: () => readonly AbsentData[];
+  readonly leftVolumes: () => readonly LeftVolume[];
   readonly copies: () => readonly CopyProgress[];
 }
 
@@ -196,6 +200,7 @@ export async function answerHere(
       parts.host.behind(shard).map((peer) => ({ shard, peer })),
     ),
     absentData: source.absentData().slice(0, TOLD_MAX),
+    leftVolumes: source.leftVolumes().slice(0, TOLD_MAX),
     ...(volumes === undefined ? {} : { volumes }),
     ...(space === undefined
       ? {}

@@ -21,6 +21,7 @@ import { BEHIND_ROOM_BYTES } from '../shards/disk-room.ts';
 import { type ClosedPort, closedPortReason, findClosedPorts } from './closed-ports.ts';
 import { type CopyChange, copyChanges, thinner } from './copy-changes.ts';
 import { failedDisks, fetchedMetadata, lostMetadata } from './disk-reasons.ts';
+import type { LeftVolume } from './left-volumes-watch.ts';
 import {
   askAll,
   type ConditionSource,
@@ -39,6 +40,7 @@ import {
   failing,
   incomplete,
   late,
+  leftIncomplete,
   type StatusReason,
   shortened,
   unbacked,
@@ -78,6 +80,8 @@ export interface ClusterStatus {
   readonly repositories: readonly RepositoryStatus[];
   /** Volumes that are being filled from a backup, failed ones first, the first of them; none while nobody leads. */
   readonly restores: readonly RestoreStatus[];
+  /** Volumes that were left incomplete, as of the last search, the first of them. */
+  readonly leftVolumes: readonly LeftVolume[];
   /** Volumes whose data does not have the number of copies yet that was asked for, the first of them. */
   readonly copyChanges: readonly CopyChange[];
   /** Removed volumes that can be brought back; absent while nobody leads. */
@@ -96,6 +100,7 @@ interface StatusInput extends Silences {
   readonly restores: readonly RestoreStatus[];
   readonly copyChanges: readonly CopyChange[];
   readonly trash?: TrashStatus | undefined;
+  readonly leftVolumes?: readonly LeftVolume[];
   readonly absentData?: readonly AbsentData[];
   readonly behind?: readonly LateMember[];
   readonly tooFewPeers?: readonly StatusReason[];
@@ -110,6 +115,8 @@ export function describeCluster(input: StatusInput): ClusterStatus {
   const moving = map.partitions.filter((partition) => partition.previous !== undefined).length;
   const missed = unreadable(input.absentData ?? [], peers);
   const lost = lostMetadata(peers, shards);
+  // The last leader of a shard and the new one may tell of the same.
+  const leftVolumes = [...new Map(input.leftVolumes?.map((one) => [one.volume, one])).values()];
   const closed = input.closedPorts ?? [];
   // Mounts can do without the chunks of one peer, but not without a leader.
   const leads = ({ peer }: ClosedPort) => shards.some(({ leader }) => leader === peer.number);
@@ -137,6 +144,7 @@ export function describeCluster(input: StatusInput): ClusterStatus {
     ...unbacked(input.backups),
     ...failing(input.backups, input.repositories),
     ...incomplete(input.restores),
+    ...leftIncomplete(leftVolumes),
     ...shortened('copies.changing', thinner(input.copyChanges)),
     ...crowdedOut(trash),
   ];
@@ -156,6 +164,7 @@ export function describeCluster(input: StatusInput): ClusterStatus {
     backups: input.backups,
     repositories: input.repositories,
     restores: input.restores,
+    leftVolumes,
     copyChanges: input.copyChanges,
     ...(trash !== undefined && { trash }),
   };
@@ -378,6 +387,7 @@ export async function clusterStatus(
     backups: told.find((answer) => answer.backups !== undefined)?.backups ?? [],
     repositories: told.find((answer) => answer.repositories !== undefined)?.repositories ?? [],
     restores: told.find((answer) => answer.restores !== undefined)?.restores ?? [],
+    leftVolumes: told.flatMap((answer) => answer.leftVolumes ?? []),
     copyChanges: copyChanges(goals, peers),
     trash: told.find((answer) => answer.trash !== undefined)?.trash,
     absentData: told.find((answer) => answer.absentData?.length)?.absentData ?? [],

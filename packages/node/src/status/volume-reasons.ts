@@ -5,6 +5,7 @@ import type { RepositoryStatus } from '../jobs/job-status.ts';
 import type { BackupStatus } from '../jobs/overdue-backups.ts';
 import type { ScheduleStatus } from '../jobs/schedule-metrics.ts';
 import type { TrashStatus } from '../jobs/trash-metrics.ts';
+import type { LeftVolume } from './left-volumes-watch.ts';
 import type { RestoreStatus } from './restore-status.ts';
 
 /** Something an operator should know. */
@@ -95,6 +96,17 @@ export function incomplete(restores: readonly RestoreStatus[]): readonly StatusR
       message: `volume '${volume}' could not be filled from ${from}: ${trouble}`,
       fix: `create it again with the same options to have it tried once more, or remove it with all that is in it: 'holdfast volume rm --force ${volume}'`,
     }));
+  return shortened(code, reasons);
+}
+
+/** Volumes whose import, restore or receive has ended before it was done. */
+export function leftIncomplete(volumes: readonly LeftVolume[]): readonly StatusReason[] {
+  const code = 'volume.incomplete';
+  const reasons = volumes.map(({ volume, why }) => ({
+    code,
+    message: why,
+    fix: `as the message says, or remove the volume with all that is in it: 'holdfast volume rm --force ${volume}'`,
+  }));
   return shortened(code, reasons);
 }
 

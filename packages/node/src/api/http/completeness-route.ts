@@ -8,7 +8,7 @@ import { answers, NAME, NO_QUERY } from './schemas.ts';
 /** Milliseconds for the look. It would wait for the lease of a host that holds the volume and is silent. */
 const LOOK_MS = 5_000;
 
-/** Adds it. It is no part of a volume's record or of the status: the look makes hosts hand in what they hold of the root. */
+/** Adds it. It is no part of a volume's record: the look makes hosts hand in what they hold of the root. */
 export function addCompleteness(api: Api, snapshots: VolumeSnapshots): void {
   const incomplete = z.string().optional().describe('why, and what to do; absent when it is whole');
   const schema = {

@@ -280,6 +280,10 @@ export const STATUS = z
       .describe(
         'volumes that are being filled from a backup, failed ones first, at most 256; empty while nobody leads',
       ),
+    leftVolumes: z
+      .array(z.object({ volume: z.string(), why: z.string() }))
+      .readonly()
+      .describe('left incomplete by an import, a restore or a receive; at most 256 from each peer'),
     copyChanges: z
       .array(
         z.object({

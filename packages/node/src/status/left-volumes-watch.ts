@@ -1,0 +1,102 @@
+/** Knows for the status which volumes were left incomplete: only a volume itself shows that, and there may be thousands. */
+import type { ShardHost } from '@holdfast/consensus';
+import { SYSTEM_SHARD, type VolumeRecord } from '@holdfast/protocol';
+import { Rounds, withDeadline } from '@holdfast/waiting';
+import type { LookInShard } from '../leaders/shard-calls.ts';
+import type { Registry } from '../membership/registry.ts';
+import type { Log } from '../process/log.ts';
+import { incompletenessOf } from '../volumes/incomplete.ts';
+
+/** A volume whose import, restore or receive has ended before it was done. */
+export interface LeftVolume {
+  readonly volume: string;
+  /** For people: what happened, and what to do. */
+  readonly why: string;
+}
+
+/** What {@link LeftVolumesWatch} works with. */
+export interface LeftVolumesWatchParts {
+  readonly registry: Pick<Registry, 'view'>;
+  readonly host: Pick<ShardHost, 'shards' | 'isLeader'>;
+  /** See VolumeShards.glance. */
+  readonly glance: LookInShard;
+  readonly lookInShard: LookInShard;
+  readonly log: Pick<Log, 'debug'>;
+}
+
+/** Milliseconds between searches, at least. */
+const REST_MS = 10_000;
+/** The rest is so many times as long as the glances took: a peer with many volumes has other work. */
+const REST_FACTOR = 100;
+/** Milliseconds for a look. It would wait for the lease of a host that holds the volume and is silent. */
+const LOOK_MS = 5_000;
+
+/** Each peer searches the shards that it leads. It disturbs the hosts of a volume only if that seems to be left. */
+export class LeftVolumesWatch {
+  readonly #parts: LeftVolumesWatchParts;
+  readonly #rounds = new Rounds((signal) => this.search(signal));
+  #found: readonly LeftVolume[] = [];
+
+  constructor(parts: LeftVolumesWatchParts) {
+    this.#parts = parts;
+  }
+
+  start(): void {
+    this.#rounds.start();
+  }
+
+  /** What the last search found. */
+  status(): readonly LeftVolume[] {
+    return this.#found;
+  }
+
+  /** Answers the milliseconds until the next search. Does not reject. */
+  async search(signal: AbortSignal): Promise<number> {
+    const { glance, lookInShard } = this.#parts;
+    const found: LeftVolume[] = [];
+    let glancedMs = 0;
+    for (const record of await this.#volumes()) {
+      if (signal.aborted) break;
+      const beganMs = performance.now();
+      const seemsLeft = (await this.#whyLeft(glance, record)) !== undefined;
+      glancedMs += performance.now() - beganMs;
+      // A host may not have told yet that it has taken the lock, or removed the mark.
+      const why = seemsLeft ? await this.#whyLeft(lookInShard, record) : undefined;
+      if (why !== undefined) found.push({ volume: record.name, why });
+    }
+    this.#found = found;
+    return Math.max(REST_MS, glancedMs * REST_FACTOR);
+  }
+
+  /** Ends after the question that is under way. */
+  async close(): Promise<void> {
+    await this.#rounds.stop();
+  }
+
+  async #volumes(): Promise<readonly VolumeRecord[]> {
+    const { registry, host } = this.#parts;
+    const led = host.shards().filter((shard) => shard !== SYSTEM_SHARD && host.isLeader(shard));
+    if (led.length === 0) return [];
+    const all = await this.#tried('the list of volumes', () => registry.view({ view: 'volumes' }));
+    // Of a filling that the registry knows, the status tells already.
+    return (all?.volumes ?? []).filter(
+      ({ shard, state, restore }) =>
+        led.includes(shard) && state === 'ready' && (restore?.state ?? 'done') === 'done',
+    );
+  }
+
+  async #whyLeft(look: LookInShard, record: VolumeRecord): Promise<string | undefined> {
+    const found = await this.#tried(`volume '${record.name}'`, () =>
+      incompletenessOf(look, record),
+    );
+    return found?.isUnderWay === false ? found.message : undefined;
+  }
+
+  /** Undefined when nobody can tell now: the next search asks again. */
+  #tried<T>(what: string, ask: () => Promise<T>): Promise<T | undefined> {
+    return withDeadline(what, LOOK_MS, ask).catch((error: unknown) => {
+      this.#parts.log.debug({ event: 'completeness.unchecked', what, error });
+      return undefined;
+    });
+  }
+}
