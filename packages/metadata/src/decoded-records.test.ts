@@ -24,7 +24,7 @@ function counted(): { readonly type: RecordType<Note>; readonly calls: string[] 
     calls.push('decode');
     return NOTE.decode(bytes);
   };
-  return { type: { ...NOTE, encode, decode }, calls };
+  return { type: { ...NOTE, encode, encodeBriefly: encode, decode }, calls };
 }
 
 function stateWithValues(): {

@@ -7,6 +7,7 @@ const READ_OVERHEAD_BYTES = 256;
 
 /** Where records go as bytes. */
 interface Target {
+  /** Has to copy `value` before it encodes anything. */
   put(key: Uint8Array, value: Uint8Array): void;
   delete(key: Uint8Array): void;
 }
@@ -77,7 +78,7 @@ export class DecodedRecords {
     this.forget();
     for (const { key, type, record } of changes) {
       if (record === undefined) state.delete(key);
-      else state.put(key, type.encode(record));
+      else state.put(key, type.encodeBriefly(record));
     }
   }
 

@@ -1,5 +1,5 @@
 /** Encodes and decodes records by a table of their fields. */
-import { decode, encode, HoldfastError } from '@holdfast/protocol';
+import { decode, encode, encodeBriefly, HoldfastError } from '@holdfast/protocol';
 
 /** How one field of a record is stored. */
 export interface Field<V> {
@@ -22,6 +22,8 @@ export type Fields<T> = { readonly [K in keyof T]-?: Field<T[K]> };
 export interface RecordType<T> {
   readonly name: string;
   readonly encode: (record: T) => Uint8Array;
+  /** The same bytes, to be copied before anything else is encoded. */
+  readonly encodeBriefly: (record: T) => Uint8Array;
   /** A copy of the record as it comes back from its bytes: every field there, none besides. */
   readonly normal: (record: T) => T;
   /** Throws CORRUPT when the bytes are not such a record, NEWER_FORMAT for a later version. */
@@ -72,6 +74,7 @@ export function recordType<T extends object>(name: string, fields: Fields<T>): R
   return {
     name,
     encode: (record) => encode(stored(record)),
+    encodeBriefly: (record) => encodeBriefly(stored(record)),
     normal: compiled<T, T>(table, `return { ${table.map(normalField).join()} };`),
     decode: (bytes) => loaded(parse(name, bytes)),
   };

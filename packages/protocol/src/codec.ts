@@ -3,13 +3,21 @@
  * with plain maps, so that equal values written by the same code are equal bytes on every replica.
  * Numbers are safe integers or doubles; 64-bit times are bigint; undefined fields must be left out.
  */
-import { Packr } from 'msgpackr';
+import { Packr, RESERVE_START_SPACE, RESET_BUFFER_MODE } from 'msgpackr';
 
 const packr = new Packr({ useRecords: false, mapsAsObjects: true });
 
 /** Value to bytes. The caller owns them; they may be a view of a larger buffer, see ownBytes. */
 export function encode(value: unknown): Uint8Array {
   return packr.pack(value);
+}
+
+/**
+ * As {@link encode}, for bytes that are copied or written at once: the next call of either overwrites them. They take no new
+ * memory. The first `headBytes` (0 to 255) come before the value, and are for the caller to fill.
+ */
+export function encodeBriefly(value: unknown, headBytes = 0): Buffer {
+  return packr.pack(value, RESET_BUFFER_MODE | RESERVE_START_SPACE | headBytes);
 }
 
 /** Bytes to value; byte strings in it may be views of `bytes`. Throws on malformed input. */

@@ -3,7 +3,7 @@ import { crc32 } from 'node:zlib';
 import {
   type BatchStep,
   decode,
-  encode,
+  encodeBriefly,
   type OperationAnswer,
   type ShardId,
   type VolumeNumber,
@@ -52,19 +52,13 @@ function withShortAnswer([kind, shard, volume, step]: StepRecord): StepRecord {
   return [kind, shard, volume, { ...step, answer }];
 }
 
-/** For the record that is being written. */
-let frame = Buffer.alloc(0);
-
-/** A record as it lies in the file; until the next call. */
+/** A record as it lies in the file; until anything else is encoded. */
 export function framed(record: LogRecord): Uint8Array {
-  const body = encode(record[0] === 'step' ? withShortAnswer(record) : record);
-  const length = HEAD_BYTES + body.length;
-  if (length > frame.length) frame = Buffer.allocUnsafeSlow(2 * length);
-  const bytes = frame.subarray(0, length);
+  const bytes = encodeBriefly(record[0] === 'step' ? withShortAnswer(record) : record, HEAD_BYTES);
+  const body = bytes.subarray(HEAD_BYTES);
   bytes.writeInt32LE(body.length);
   bytes.writeInt32LE(~body.length, 4);
   bytes.writeUInt32LE(crc32(body), 8);
-  bytes.set(body, HEAD_BYTES);
   return bytes;
 }
 

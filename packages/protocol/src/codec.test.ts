@@ -1,0 +1,31 @@
+import { describe, expect, it } from 'vitest';
+import { decode, encode, encodeBriefly } from './codec.ts';
+
+/** Each is more than the encoder has room for after the one before. */
+const SIZES = [0, 4096, 100_000, 3_000_000];
+
+function sample(bytes: number): unknown {
+  return { timeNs: 2n ** 60n, bytes: Buffer.alloc(bytes, bytes % 251) };
+}
+
+describe('encodeBriefly', () => {
+  it.each(SIZES)('gives what encode gives for %i bytes, behind the head', (size) => {
+    const brief = Buffer.from(encodeBriefly(sample(size), 12).subarray(12));
+    expect(brief.equals(encode(sample(size)))).toBe(true);
+  });
+
+  it('uses the same memory again', () => {
+    const first = encodeBriefly(sample(4096));
+    const second = encodeBriefly(sample(4096));
+    expect(second.buffer === first.buffer && second.byteOffset === first.byteOffset).toBe(true);
+  });
+
+  it('leaves alone what encode has given, before and after it', () => {
+    const kept: Uint8Array[] = [];
+    for (const size of SIZES) {
+      kept.push(encode({ size }));
+      encodeBriefly(sample(size), 12).fill(0xff);
+    }
+    expect(kept.map((bytes) => decode(bytes))).toEqual(SIZES.map((size) => ({ size })));
+  });
+});
