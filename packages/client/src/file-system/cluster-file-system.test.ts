@@ -42,13 +42,16 @@ function bench(known: { readonly acls?: number; readonly hasXattrs?: true } = {}
     execute: async (_: unknown, operation: Operation): Promise<OperationAnswer> => {
       const { op } = operation;
       asked.push('directory' in operation ? `${op} ${operation.directory}` : op);
+      if (operation.op === 'unlink') return { orphan: Number(operation.name) as InodeNumber };
       return op === 'acquire-delegation' ? { delegation: { granted: true } } : {};
     },
-    view: async (_: unknown, { view }: View) => {
+    view: async (_: unknown, wanted: View) => {
+      const { view } = wanted;
+      const ino = view === 'lookup' ? Number(wanted.name) : ROOT_INODE;
       asked.push(view);
       return view === 'space'
         ? { usedBytes: 0, usedInodes: 0, quotaBytes: 0, quotaInodes: 0 }
-        : { attributes: { ino: ROOT_INODE, ...known }, value: new Uint8Array(1) };
+        : { attributes: { ino, ...known }, value: new Uint8Array(1) };
     },
     internalContext: () => CONTEXT,
     moment: 0,
@@ -74,7 +77,7 @@ function bench(known: { readonly acls?: number; readonly hasXattrs?: true } = {}
       nowNs: () => 1n,
     }),
     volumes: volumes as never,
-    data: { forget: () => {} } as never,
+    data: { forget: () => {}, write: async () => ({}) } as never,
     clusterSpace: async () => ({ totalBytes: 1, freeBytes: 1 }),
     close: async () => {},
   });
@@ -164,6 +167,31 @@ describe('a delegation', () => {
     await fileSystem.releaseLocks(ROOT, 'posix', '1');
     await fileSystem.space(ROOT, CONTEXT);
     expect(asked).toEqual(['set-lock', 'test-lock', 'release-locks', 'space']);
+  });
+});
+
+describe('files that were removed in a row', () => {
+  afterEach(() => vi.useRealTimers());
+
+  it.each<[string, (fileSystem: ClusterFileSystem) => Promise<unknown>]>([
+    ['`df`', (fileSystem) => fileSystem.space(ROOT, CONTEXT)],
+    ['a write', (fileSystem) => fileSystem.writeBack(ROOT, [], CONTEXT)],
+    ['another change', (fileSystem) => fileSystem.removeXattr(ROOT, 'user.a', CONTEXT)],
+  ])('are released by %s, which may count on their room', async (_, next) => {
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+    const { asked, fileSystem } = bench();
+    const releases = async (): Promise<number> => {
+      await new Promise(setImmediate);
+      return asked.filter((op) => op === 'release-orphans').length;
+    };
+    for (const name of ['5', '6', '7']) {
+      const { node } = await fileSystem.lookup(ROOT, name, CONTEXT);
+      await fileSystem.unlink(ROOT, name, CONTEXT);
+      fileSystem.forgotten(node, 1);
+    }
+    expect(await releases()).toBe(1);
+    await next(fileSystem);
+    expect(await releases()).toBe(2);
   });
 });
 

@@ -294,6 +294,7 @@ export class ClusterFileSystem implements FileSystem {
     context: RequestContext,
   ): Promise<OperationAnswer> {
     const { moment, hasRepeats } = this.#session;
+    this.#inUse.changing(node.volume, 'write-extents');
     const volume = await this.#metadata.volume(node, context);
     return this.#metadata.withRoom(volume, context, (index) => {
       const commit = (operation: Operation, by: RequestContext): Promise<OperationAnswer> =>
@@ -387,6 +388,7 @@ export class ClusterFileSystem implements FileSystem {
   async space(node: NodeReference, context: RequestContext): Promise<SpaceAnswer> {
     const cluster = await this.#options.clusterSpace();
     if (isRoot(node)) return spaceOfCluster(cluster);
+    await this.#inUse.releaseGathered(node.volume, context);
     const volume = await this.#metadata.volumeBeside(node, context);
     return spaceOfVolume(await this.#session.space(addressOf(volume), context.signal), cluster);
   }
@@ -467,6 +469,7 @@ export class ClusterFileSystem implements FileSystem {
     moment: number = this.#session.moment,
   ): Promise<OperationAnswer> {
     if (isRoot(node)) throw new HoldfastError('EPERM', 'the list of volumes holds only volumes');
+    this.#inUse.changing(node.volume, operation.op);
     const volume = await this.#metadata.volumeFor(operation, node, context);
     const ino = contentsChangedBy(operation);
     const act = (): Promise<OperationAnswer> =>

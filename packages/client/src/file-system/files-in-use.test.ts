@@ -6,6 +6,7 @@ import {
 } from '@holdfast/protocol';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { FilesInUse, FOUND_MS, RELEASES_MAX } from './files-in-use.ts';
+import { GATHER_MS } from './gathered-orphans.ts';
 
 const V = 7 as VolumeNumber;
 const F: NodeReference = { volume: V, ino: 5 as InodeNumber };
@@ -222,6 +223,62 @@ describe('many files that lose their last names at once', () => {
     expect(releases.slice(RELEASES_MAX)).toEqual([]);
     await files.closed({ volume: V, ino });
     expect(releases.slice(RELEASES_MAX)).toEqual([[ino]]);
+  });
+});
+
+describe('files that this host removes one after the other', () => {
+  function removing() {
+    vi.useFakeTimers();
+    onTestFinished(() => void vi.useRealTimers());
+    const releases: (readonly number[])[] = [];
+    const files = new FilesInUse({
+      release: async (_, inos) => void releases.push(inos),
+      nowMs: () => 0,
+    });
+    const remove = async (inos: readonly number[], volume = V): Promise<void> => {
+      for (const ino of inos as InodeNumber[]) {
+        await files.finding(KERNEL, async () => ({ node: { volume, ino } }));
+        files.changing(volume, 'unlink');
+        files.orphaned(volume, [ino], { isOwn: true });
+        files.forgotten({ volume, ino }, 1);
+      }
+    };
+    return { files, releases, remove };
+  }
+
+  it('are released together, but the first after a pause at once', async () => {
+    const { releases, remove } = removing();
+    await remove([1, 2, 3]);
+    expect(releases).toEqual([[1]]);
+    await vi.advanceTimersByTimeAsync(GATHER_MS);
+    await remove([4, 5]);
+    expect(releases).toEqual([[1], [2, 3]]);
+    await vi.advanceTimersByTimeAsync(2 * GATHER_MS);
+    await remove([6]);
+    expect(releases).toEqual([[1], [2, 3], [4, 5], [6]]);
+  });
+
+  it('are released before another kind of change in their volume', async () => {
+    const { files, releases, remove } = removing();
+    await remove([1, 2]);
+    await remove([3, 4], 8 as VolumeNumber);
+    files.changing(V, 'write-extents');
+    expect(releases).toEqual([[1], [3], [2]]);
+  });
+
+  it('stay when they are opened meanwhile', async () => {
+    const { files, releases, remove } = removing();
+    await remove([1, F.ino, G.ino]);
+    files.opened(F);
+    await files.releaseGathered(V, {});
+    expect(releases).toEqual([[1], [G.ino]]);
+  });
+
+  it('leave no timer behind at the end', async () => {
+    const { files, remove } = removing();
+    await remove([1, 2]);
+    files.close();
+    expect(vi.getTimerCount()).toBe(0);
   });
 });
 

@@ -4,9 +4,12 @@ import {
   LIMITS,
   type NodeReference,
   nodeKey,
+  type Operation,
   type RequestContext,
   type VolumeNumber,
 } from '@holdfast/protocol';
+import { interruptible } from '@holdfast/waiting';
+import { GatheredOrphans } from './gathered-orphans.ts';
 
 /**
  * Milliseconds for which an inode that was found by its name may still be opened; twice that at most.
@@ -18,6 +21,8 @@ export const FOUND_MS = 5_000;
  * another host announces a thousand at once, and a session has numbers for 128 requests.
  */
 export const RELEASES_MAX = 4;
+
+const REMOVALS: ReadonlySet<Operation['op']> = new Set(['unlink', 'rmdir', 'release-orphans']);
 
 /** What {@link FilesInUse} works with. */
 export interface FilesInUseOptions {
@@ -67,6 +72,7 @@ export class FilesInUse {
   /** Orphans to which a lookup under way may lead. */
   readonly #undecided = new Set<string>();
   readonly #lanes = new Map<string, Lane>();
+  readonly #gathered = new GatheredOrphans((keys) => this.#releaseUnused(keys));
   /** Numbers of the lookups under way, the oldest first. */
   readonly #lookups = new Set<number>();
   #lastLookup = 0;
@@ -144,7 +150,22 @@ export class FilesInUse {
     const orphan = this.#orphans.get(key);
     if (orphan === undefined) return;
     orphan.mayBeOpen = false;
-    void this.#releaseUnused([key]);
+    if (orphan.isOwn) this.#gathered.add(node.volume, key);
+    else void this.#releaseUnused([key]);
+  }
+
+  /** To be called before a change. Only removals let orphans gather: another change may need their room. */
+  changing(volume: VolumeNumber, op: Operation['op']): void {
+    if (!REMOVALS.has(op)) void this.#gathered.release(volume);
+  }
+
+  /** Resolves when the orphans that have gathered are released, as {@link closed} does. EINTR by the signal. */
+  async releaseGathered(
+    volume: VolumeNumber,
+    caller: Pick<RequestContext, 'signal'>,
+  ): Promise<void> {
+    const releasing = this.#gathered.release(volume);
+    if (releasing !== undefined) await interruptible(releasing, caller.signal);
   }
 
   /** These inodes lost their last name: they are released as soon as they are not in use. */
@@ -173,6 +194,7 @@ export class FilesInUse {
   /** Stops looking after orphans: the session ends, or its successor will hear of them. */
   close(): void {
     clearTimeout(this.#timer);
+    this.#gathered.close();
     this.#orphans.clear();
   }
 

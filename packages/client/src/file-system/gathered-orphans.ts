@@ -1,0 +1,44 @@
+/** Gathers the files that a program removes one after the other, so that one step releases many. */
+import type { VolumeNumber } from '@holdfast/protocol';
+
+/** Milliseconds for which orphans gather. `rm -rf` removes some dozen in that time. */
+export const GATHER_MS = 10;
+
+/** Releases orphans, by their keys. */
+type Release = (keys: readonly string[]) => Promise<void>;
+
+/** The first orphan after a pause is released at once, and those behind it every {@link GATHER_MS}. */
+export class GatheredOrphans {
+  readonly #release: Release;
+  /** Only volumes that are gathering. */
+  readonly #volumes = new Map<VolumeNumber, { keys: string[]; readonly timer: NodeJS.Timeout }>();
+
+  constructor(release: Release) {
+    this.#release = release;
+  }
+
+  add(volume: VolumeNumber, key: string): void {
+    const gathering = this.#volumes.get(volume);
+    if (gathering !== undefined) {
+      gathering.keys.push(key);
+      return;
+    }
+    const timer = setTimeout(() => {
+      if (this.release(volume) === undefined) this.#volumes.delete(volume);
+      else timer.refresh();
+    }, GATHER_MS).unref();
+    this.#volumes.set(volume, { keys: [], timer });
+    void this.#release([key]);
+  }
+
+  /** Releases now what has gathered. Undefined: nothing has. */
+  release(volume: VolumeNumber): Promise<void> | undefined {
+    const keys = this.#volumes.get(volume)?.keys;
+    return keys === undefined || keys.length === 0 ? undefined : this.#release(keys.splice(0));
+  }
+
+  close(): void {
+    for (const { timer } of this.#volumes.values()) clearTimeout(timer);
+    this.#volumes.clear();
+  }
+}
