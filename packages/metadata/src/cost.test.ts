@@ -140,6 +140,20 @@ describe('cost', () => {
     expect(last.bytes).toBeLessThan(5000);
   });
 
+  it('of a write and a release includes extended attributes only if the file has some', () => {
+    const shard = new TestShard();
+    const [plain, marked] = ['plain', 'marked'].map((name) => {
+      const { ino } = shard.create(name);
+      if (name === 'marked')
+        shard.do({ op: 'set-xattr', ino, name: 'user.a', value: new Uint8Array(1), mode: 'set' });
+      const how = { ino, extents: [inlineExtent(0, 'x')], append: false, killPrivileges: false };
+      const write = costOf(shard, { op: 'write-extents', ...how });
+      shard.do({ op: 'unlink', parent: ROOT_INODE, name });
+      return [write.reads, costOf(shard, { op: 'release-orphans', inos: [ino] }).reads];
+    });
+    expect(plain?.map((reads) => reads + 1)).toEqual(marked);
+  });
+
   it('of a new file does not depend on how many rollbacks lie below it', () => {
     const reads = [1, 4].map((depth) => {
       const shard = new TestShard();

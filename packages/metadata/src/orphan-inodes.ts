@@ -76,7 +76,8 @@ function bury(context: Context, { ino, record }: Inode): void {
   const { transaction, volume } = context;
   const death = outOfSight(record);
   removeHead(transaction, INODE, { volume, key: inodeKey(volume, ino), ...death });
-  removeHead(transaction, XATTRS, { volume, key: xattrsKey(volume, ino), ...death });
+  if (record.hasXattrs)
+    removeHead(transaction, XATTRS, { volume, key: xattrsKey(volume, ino), ...death });
   transaction.remove(ORPHAN, perInodeKey('orphan', volume, ino));
   transaction.remove(LOCKS, perInodeKey('locks', volume, ino));
   if (record.inlineBytes > 0) transaction.remove(MARK, perInodeKey('inlineFile', volume, ino));

@@ -39,6 +39,7 @@ const CAPABILITIES = 'security.capability';
 
 /** Takes the capabilities of a file away. */
 export function dropCapabilities(context: Context, inode: Inode): void {
+  if (!inode.record.hasXattrs) return; // saves each replica a look at its disk
   const entries = xattrsOf(context, inode.ino);
   const left = withoutXattr(entries, CAPABILITIES);
   if (left.length < entries.length) putXattrs(context, inode, left);
