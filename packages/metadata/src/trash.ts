@@ -25,9 +25,11 @@ export function checkReachable(context: InVolume, op?: Operation['op']): void {
   );
 }
 
-/** ENOENT for a volume that is asked for by a name that it had before it was in the trash. */
+/** ENOENT for a volume that is asked for by a name that it gave up when it went into the trash. */
 export function checkVolumeName(context: InVolume, name: string | undefined): void {
-  if (name === undefined || name === volumeOf(context).name) return;
+  if (name === undefined) return;
+  checkReachable(context);
+  if (name === volumeOf(context).name) return;
   throw new HoldfastError('ENOENT', 'the volume has another name by now');
 }
 

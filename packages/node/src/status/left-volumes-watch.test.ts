@@ -1,7 +1,15 @@
-import { HoldfastError, RECEIVING_NAME, type View, type VolumeRecord } from '@holdfast/protocol';
-import { expect, it, vi } from 'vitest';
+import {
+  HoldfastError,
+  RECEIVING_NAME,
+  ROOT_INODE,
+  ROOT_VOLUME,
+  type SessionId,
+  type View,
+  type VolumeRecord,
+} from '@holdfast/protocol';
+import { describe, expect, it, vi } from 'vitest';
 import type { LookInShard } from '../leaders/shard-calls.ts';
-import { RECORD } from '../testing/lossy-shard.ts';
+import { LossyShard, RECORD } from '../testing/lossy-shard.ts';
 import { LeftVolumesWatch } from './left-volumes-watch.ts';
 
 type Seen = 'whole' | 'being filled' | 'left' | 'no answer';
@@ -18,20 +26,25 @@ function shardThatShows(seen: () => Seen) {
   );
 }
 
-function bench(world: { here: Seen; asked: Seen }, record: VolumeRecord = RECORD) {
-  const look = shardThatShows(() => world.asked);
-  const watch = new LeftVolumesWatch({
+function watchOf(glance: LookInShard, lookInShard: LookInShard, record: VolumeRecord) {
+  return new LeftVolumesWatch({
     registry: { view: async () => ({ volumes: [record] }) as never },
     host: { shards: () => [RECORD.shard], isLeader: () => true },
-    glance: shardThatShows(() => world.here) as LookInShard,
-    lookInShard: look as LookInShard,
+    glance,
+    lookInShard,
     log: { debug: () => {} },
   });
+}
+
+function bench(world: { here: Seen; asked: Seen }, record: VolumeRecord = RECORD) {
+  const look = shardThatShows(() => world.asked);
+  const glance = shardThatShows(() => world.here);
+  const watch = watchOf(glance as LookInShard, look as LookInShard, record);
   const search = async () => {
     await watch.search(new AbortController().signal);
     return watch.status();
   };
-  return { look, search };
+  return { look, search, watch };
 }
 
 it(`tells of a volume that has ${RECEIVING_NAME} and no lock, until it is whole`, async () => {
@@ -65,3 +78,33 @@ it.for([{ shard: 2 }, { state: 'trashed' }, { restore: { state: 'failed', source
     expect(await bench({ here: 'left', asked: 'left' }, record).search()).toEqual([]);
   },
 );
+
+describe('before the next search, a volume is no longer told of', () => {
+  it.for(['whole', 'being filled'] as const)('when it is %s', async (now) => {
+    const world: { here: Seen; asked: Seen } = { here: 'left', asked: 'left' };
+    const { search, watch } = bench(world);
+    expect(await search()).toHaveLength(1);
+    world.here = now;
+    expect(await watch.status()).toEqual([]);
+  });
+
+  const TRASH = { op: 'trash-volume', force: true, turn: 1 } as const;
+  // Another volume may have its name then, and the advice is to remove that.
+  it.for([
+    ['is in the trash', [TRASH]],
+    ['is back under another name', [TRASH, { op: 'untrash-volume', name: 'w', turn: 2 }]],
+    ['is deleted', [{ op: 'destroy-volume', force: true, turn: 1 }]],
+  ] as const)('when it %s', async ([, operations]) => {
+    const shard = new LossyShard();
+    const owner = { uid: 0, gid: 0, mode: 0o700, rdev: 0, target: '', exclusive: true };
+    const by = { session: '00000000000000aa' as SessionId };
+    shard.do({ op: 'open-session', host: 'h' }, 1n, { ...by, volume: ROOT_VOLUME });
+    const mark = { parent: ROOT_INODE, name: RECEIVING_NAME, kind: 'directory' } as const;
+    shard.do({ op: 'create', ...mark, ...owner }, 1n, { ...by, sequence: 2 });
+    const watch = watchOf(shard.look, shard.look, RECORD);
+    await watch.search(new AbortController().signal);
+    expect(await watch.status()).toHaveLength(1);
+    for (const operation of operations) shard.do(operation);
+    expect(await watch.status()).toEqual([]);
+  });
+});

@@ -1,6 +1,6 @@
 /** Knows for the status which volumes were left incomplete: only a volume itself shows that, and there may be thousands. */
 import type { ShardHost } from '@holdfast/consensus';
-import { SYSTEM_SHARD, type VolumeRecord } from '@holdfast/protocol';
+import { ROOT_INODE, SYSTEM_SHARD, type VolumeRecord } from '@holdfast/protocol';
 import { Rounds, withDeadline } from '@holdfast/waiting';
 import type { LookInShard } from '../leaders/shard-calls.ts';
 import type { Registry } from '../membership/registry.ts';
@@ -35,7 +35,7 @@ const LOOK_MS = 5_000;
 export class LeftVolumesWatch {
   readonly #parts: LeftVolumesWatchParts;
   readonly #rounds = new Rounds((signal) => this.search(signal));
-  #found: readonly LeftVolume[] = [];
+  #found: readonly VolumeRecord[] = [];
 
   constructor(parts: LeftVolumesWatchParts) {
     this.#parts = parts;
@@ -45,15 +45,21 @@ export class LeftVolumesWatch {
     this.#rounds.start();
   }
 
-  /** What the last search found. */
-  status(): readonly LeftVolume[] {
-    return this.#found;
+  /** Those of the last search that are still left, the first `countMax`. Does not reject. */
+  async status(countMax = Number.POSITIVE_INFINITY): Promise<readonly LeftVolume[]> {
+    const told = this.#found.slice(0, countMax).map(async (record) => {
+      // The advice is to remove it: by now it may be whole, or its name another volume's.
+      const why = await this.#whyLeft(this.#parts.glance, record);
+      const isStillLeft = why !== undefined && (await this.#hasItsName(record));
+      return isStillLeft ? [{ volume: record.name, why }] : [];
+    });
+    return (await Promise.all(told)).flat();
   }
 
   /** Answers the milliseconds until the next search. Does not reject. */
   async search(signal: AbortSignal): Promise<number> {
     const { glance, lookInShard } = this.#parts;
-    const found: LeftVolume[] = [];
+    const found: VolumeRecord[] = [];
     let glancedMs = 0;
     for (const record of await this.#volumes()) {
       if (signal.aborted) break;
@@ -61,8 +67,7 @@ export class LeftVolumesWatch {
       const seemsLeft = (await this.#whyLeft(glance, record)) !== undefined;
       glancedMs += performance.now() - beganMs;
       // A host may not have told yet that it has taken the lock, or removed the mark.
-      const why = seemsLeft ? await this.#whyLeft(lookInShard, record) : undefined;
-      if (why !== undefined) found.push({ volume: record.name, why });
+      if (seemsLeft && (await this.#whyLeft(lookInShard, record)) !== undefined) found.push(record);
     }
     this.#found = found;
     return Math.max(REST_MS, glancedMs * REST_FACTOR);
@@ -90,6 +95,14 @@ export class LeftVolumesWatch {
       incompletenessOf(look, record),
     );
     return found?.isUnderWay === false ? found.message : undefined;
+  }
+
+  async #hasItsName({ shard, number, name }: VolumeRecord): Promise<boolean> {
+    const view = { view: 'attributes', ino: ROOT_INODE, volumeName: name } as const;
+    const root = await this.#tried(`volume '${name}'`, () =>
+      this.#parts.glance(shard, number, view),
+    );
+    return root !== undefined;
   }
 
   /** Undefined when nobody can tell now: the next search asks again. */

@@ -172,7 +172,7 @@ export interface ConditionSource {
   readonly repositories: () => readonly RepositoryStatus[];
   readonly trash: () => TrashStatus | undefined;
   readonly absentData: () => readonly AbsentData[];
-  readonly leftVolumes: () => readonly LeftVolume[];
+  readonly leftVolumes: (countMax: number) => Promise<readonly LeftVolume[]>;
   readonly copies: () => readonly CopyProgress[];
 }
 
@@ -200,7 +200,7 @@ export async function answerHere(
       parts.host.behind(shard).map((peer) => ({ shard, peer })),
     ),
     absentData: source.absentData().slice(0, TOLD_MAX),
-    leftVolumes: source.leftVolumes().slice(0, TOLD_MAX),
+    leftVolumes: isBrief ? [] : await source.leftVolumes(TOLD_MAX),
     ...(volumes === undefined ? {} : { volumes }),
     ...(space === undefined
       ? {}

@@ -93,6 +93,13 @@ export class LossyShard {
     };
   }
 
+  readonly look = async <W extends View>(_shard: ShardId, volume: VolumeNumber, wanted: W) =>
+    (await view(this.#state, {
+      session: INTERNAL_SESSION,
+      volume,
+      view: wanted,
+    })) as ViewAnswers[W['view']];
+
   readonly snapshots = new VolumeSnapshots({
     registry: {
       view: async () => ({ volume: this.record }) as never,
@@ -107,11 +114,6 @@ export class LossyShard {
       }
       return this.do(operation, timeNs);
     },
-    look: async <W extends View>(_shard: ShardId, volume: VolumeNumber, wanted: W) =>
-      (await view(this.#state, {
-        session: INTERNAL_SESSION,
-        volume,
-        view: wanted,
-      })) as ViewAnswers[W['view']],
+    look: this.look,
   });
 }
