@@ -135,7 +135,8 @@ describe('the jobs of backup schedules', () => {
     bench.nowMs = HOUR;
     const order = (await jobs.take('w1', 'h1', [])) as JobOrder;
     const end = (): Promise<void> => jobs.end('w1', order, { failure: 'full', request: 'r1' });
-    await end();
+    // The second comes while the first is in the log, the third after it.
+    await Promise.all([end(), end()]);
     await end();
     const counted = bench.metrics.getSingleMetric('holdfast_backup_run_failures_total');
     expect((await counted?.get())?.values).toContainEqual({ labels: { kind: 'backup' }, value: 1 });

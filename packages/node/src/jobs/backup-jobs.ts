@@ -80,6 +80,8 @@ export class BackupJobs {
   readonly #rounds = new Rounds((signal) => this.#round(signal));
   /** By key of the job. A leader that is new to it takes every claim as just heard of. */
   readonly #leases = new Map<string, Lease>();
+  /** Claims whose end is counted: it may be told again while the first try is still in the log. */
+  readonly #counted = new WeakSet<JobClaim>();
   /** Jobs whose volumes were incomplete when they were last looked at, by key. */
   readonly #waits = new Map<string, { readonly why: string; readonly atMs: number }>();
   readonly #metrics: BackupJobMetrics;
@@ -202,7 +204,8 @@ export class BackupJobs {
     const isOver = known !== undefined && (claim?.worker !== worker || claim.due !== due);
     const id = request === undefined ? undefined : `job-end-${request}`;
     await registry.execute({ op: 'end-job', job, due, worker, ...why }, id);
-    if (isOver) return; // told before, and counted then
+    if (isOver || (claim && this.#counted.has(claim))) return; // told before, and counted then
+    if (claim) this.#counted.add(claim);
     this.#leases.delete(jobKey(job));
     const kind = { kind: job.kind };
     if (waits) this.#waits.delete(jobKey(job));
