@@ -10,7 +10,7 @@ import {
 } from '@holdfast/protocol';
 import { describe, expect, it } from 'vitest';
 import { apply } from './apply.ts';
-import { deadContentKey, shardKindRange } from './keys.ts';
+import { deadContentKey, regionKey, shardKindRange } from './keys.ts';
 import type { StateWriter } from './state.ts';
 import { chunkExtent, inlineExtent, TestShard } from './test-shard.ts';
 import { view } from './views.ts';
@@ -209,6 +209,22 @@ describe('cost', () => {
     shard.do({ op: 'unlink', parent: ROOT_INODE, name: 'c' });
     const deleted = costOf(shard, { op: 'release-orphans', inos: [ino] });
     expect(deleted.reads + deleted.writes).toBeLessThan(20);
+  });
+
+  it('of deleting many small files that are in many pieces is bounded, and the rest follows', async () => {
+    const shard = new TestShard();
+    const inos = Array.from({ length: 64 }, (_, file) => {
+      const { ino } = shard.create('f');
+      const piece = (_: unknown, at: number) => chunkExtent(2 * at, 1, 256 * file + at + 1);
+      shard.write(ino, ...Array.from({ length: 256 }, piece));
+      shard.do({ op: 'unlink', parent: ROOT_INODE, name: 'f' });
+      return ino;
+    });
+    const left = () => inos.filter((ino) => shard.state.get(regionKey(shard.volume, ino, 0)));
+    expect(costOf(shard, { op: 'release-orphans', inos }).writes).toBeLessThan(10_000);
+    expect(left()).toEqual(inos.slice(16));
+    await shard.reclaimAll();
+    expect(left()).toEqual([]);
   });
 
   it('of a file that was cut short is that of a short file: nothing is left for later', () => {

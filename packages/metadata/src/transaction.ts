@@ -27,6 +27,8 @@ export class Transaction {
   readonly #staged = new Map<string, Staged>();
   /** While a batch is applied: what to look at when all of it is done. */
   #later: (() => void)[] | undefined;
+  /** Pieces of the files that have died in this command, as far as they were counted: see content/dead-content.ts. */
+  droppedPieces = 0;
 
   constructor(state: StateReader) {
     this.#state = state;

@@ -16,6 +16,8 @@ import { tallyOf } from './pieces.ts';
 
 /** Regions that the command which drops a content deletes by itself; more are deleted in slices. */
 const RELEASED_REGIONS_MAX = 8;
+/** The same for pieces, of all contents that one command drops: these can be a thousand, and the peer does nothing else meanwhile. */
+const RELEASED_PIECES_MAX = 4_096;
 
 /** When a content died, and what had been cut off before. */
 type Drop = Omit<DeadContentRecord, 'timeNs'>;
@@ -43,13 +45,23 @@ export function dropContent(context: Context, inode: InodeRecord): void {
   if (inode.kind !== 'file' || (inode.regionEnd === 0 && inode.cuts.length === 0)) return;
   const { cuts, unlinked } = inode;
   const generation = unlinked === 0 ? volumeOf(context).generation : unlinked;
-  if (inode.regionEnd > RELEASED_REGIONS_MAX || cuts.length > 0) {
+  if (inode.regionEnd > RELEASED_REGIONS_MAX || cuts.length > 0 || !mayRelease(context, inode)) {
     markDead(context, inode.content, { generation, cuts });
     return;
   }
   for (let index = 0; index < inode.regionEnd; index++) {
     releaseRegion(context, inode.content, index, { generation, cuts });
   }
+}
+
+/** Counts the pieces of a content against what one command may delete; tells whether they are within that. */
+function mayRelease({ transaction, volume }: Context, inode: InodeRecord): boolean {
+  const isWithin = (): boolean => transaction.droppedPieces <= RELEASED_PIECES_MAX;
+  for (let index = 0; index < inode.regionEnd && isWithin(); index++) {
+    const region = transaction.read(REGION, regionKey(volume, inode.content, index));
+    transaction.droppedPieces += region?.pieces.count ?? 1; // a hole costs a look too
+  }
+  return isWithin();
 }
 
 /** Marks a content for deletion in slices. */
