@@ -13,8 +13,8 @@ export function encode(value: unknown): Uint8Array {
 }
 
 /**
- * As {@link encode}, for bytes that are copied or written at once: the next call of either overwrites them. They take no new
- * memory. The first `headBytes` (0 to 255) come before the value, and are for the caller to fill.
+ * As {@link encode}, for bytes that are copied or written at once: they take no new memory, and the next call of
+ * either function overwrites them. The first `headBytes` (0 to 255) come before the value, and are for the caller to fill.
  */
 export function encodeBriefly(value: unknown, headBytes = 0): Buffer {
   return packr.pack(value, RESET_BUFFER_MODE | RESERVE_START_SPACE | headBytes);

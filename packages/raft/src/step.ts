@@ -51,11 +51,11 @@ function checkConfirmed(replica: Replica, message: Heartbeat): void {
 }
 
 /**
- * For a heartbeat of a second leader. An old copy of a disk, from when it was the only voter, elects itself. A follower
- * may just have heard the wrong one first, which says nothing of its disk.
+ * Whether the heartbeat of a second leader suggests that this replica runs from an old copy of its disk. Such a copy elects
+ * itself if it was the only voter then. A follower is not suspected: it may just have heard the wrong leader first.
  */
 function mayLeadByOldCopy({ role, progress }: Replica, { confirmed }: Heartbeat): boolean {
-  // Who knows no other member needs no more proof. One with learners would come back in a later term, and they would follow it.
+  // A leader with learners needs the proof of a confirmation. If stopped, it would restart in a later term, and they would follow it.
   return role === 'leader' && (confirmed !== undefined || progress.size === 0);
 }
 

@@ -16,7 +16,7 @@ import { tallyOf } from './pieces.ts';
 
 /** Regions that the command which drops a content deletes by itself; more are deleted in slices. */
 const RELEASED_REGIONS_MAX = 8;
-/** The same for pieces, of all contents that one command drops: these can be a thousand, and the peer does nothing else meanwhile. */
+/** Pieces that one command deletes by itself, of all its files together. It may free a thousand files, and blocks the peer meanwhile. */
 const RELEASED_PIECES_MAX = 4_096;
 
 /** When a content died, and what had been cut off before. */

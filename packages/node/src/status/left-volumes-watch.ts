@@ -45,7 +45,7 @@ export class LeftVolumesWatch {
     this.#rounds.start();
   }
 
-  /** Those of the last search that are still left, the first `countMax`. Does not reject. */
+  /** Up to `countMax` of the volumes that the last search found, if they are still incomplete. Does not reject. */
   async status(countMax = Number.POSITIVE_INFINITY): Promise<readonly LeftVolume[]> {
     const told = this.#found.slice(0, countMax).map(async (record) => {
       // The advice is to remove it: by now it may be whole, or its name another volume's.
@@ -83,7 +83,7 @@ export class LeftVolumesWatch {
     const led = host.shards().filter((shard) => shard !== SYSTEM_SHARD && host.isLeader(shard));
     if (led.length === 0) return [];
     const all = await this.#tried('the list of volumes', () => registry.view({ view: 'volumes' }));
-    // Of a filling that the registry knows, the status tells already.
+    // The status already tells of restores that the registry knows.
     return (all?.volumes ?? []).filter(
       ({ shard, state, restore }) =>
         led.includes(shard) && state === 'ready' && (restore?.state ?? 'done') === 'done',

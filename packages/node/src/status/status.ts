@@ -80,7 +80,7 @@ export interface ClusterStatus {
   readonly repositories: readonly RepositoryStatus[];
   /** Volumes that are being filled from a backup, failed ones first, the first of them; none while nobody leads. */
   readonly restores: readonly RestoreStatus[];
-  /** Volumes that were left incomplete, as far as the last search found them, the first of them. */
+  /** Volumes that the last search found left incomplete; at most 256 from each peer. */
   readonly leftVolumes: readonly LeftVolume[];
   /** Volumes whose data does not have the number of copies yet that was asked for, the first of them. */
   readonly copyChanges: readonly CopyChange[];

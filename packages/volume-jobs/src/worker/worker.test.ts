@@ -5,28 +5,38 @@ import { BackupWorker } from './worker.ts';
 
 const ORDER = { job: { kind: 'backup', volume: 1 }, due: '2026-01-01T00:00:00.000Z' } as JobOrder;
 
-it("says that a run is lost when it is another's by its end, before any sign of life has told so", async () => {
-  // No sign of life comes due, however long the run takes to load.
+/** No sign of life comes due by itself, however long the run takes to load. */
+function stopTimers(): void {
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
   onTestFinished(() => void vi.useRealTimers());
-  const stop = new AbortController();
+}
+
+/** What a worker logs that takes ORDER and gets these answers, until the signal stops it. */
+async function eventsOfRun(answers: object, signal: AbortSignal): Promise<string[]> {
   const events: string[] = [];
-  const jobs = {
-    take: async () => ORDER,
-    renew: async () => [jobKey(ORDER.job)],
-    end: async () => {
-      stop.abort();
-      throw new HoldfastError('CONFLICT', "this backup is not the worker's any more");
-    },
-  };
+  const jobs = { take: async () => ORDER, ...answers };
   await new BackupWorker({
     client: { jobs, cluster: { identity: { name: 'h1' } } } as unknown as ClusterClient,
     // So that the run fails at once.
     dataDirectory: '/nonexistent',
     jobsMax: 1,
     report: (event) => events.push(event),
-    signal: stop.signal,
+    signal,
   }).run();
+  return events;
+}
+
+it("says that a run is lost when it is another's by its end, before any sign of life has told so", async () => {
+  stopTimers();
+  const stop = new AbortController();
+  const jobs = {
+    renew: async () => [jobKey(ORDER.job)],
+    end: async () => {
+      stop.abort();
+      throw new HoldfastError('CONFLICT', "this backup is not the worker's any more");
+    },
+  };
+  const events = await eventsOfRun(jobs, stop.signal);
   expect(events).toEqual(['backup.begun', 'backup.lost', 'backup.failed']);
 });
 
@@ -34,20 +44,13 @@ it('names the end of a run, so that the cluster knows it when it is told again',
   const stop = new AbortController();
   const requests: unknown[] = [];
   const jobs = {
-    take: async () => ORDER,
     renew: async () => [],
     end: async (_worker: string, _order: JobOrder, { request }: RunEnd) => {
       stop.abort();
       if (requests.push(request) === 1) throw new HoldfastError('NO_QUORUM');
     },
   };
-  await new BackupWorker({
-    client: { jobs, cluster: { identity: { name: 'h1' } } } as unknown as ClusterClient,
-    dataDirectory: '/nonexistent',
-    jobsMax: 1,
-    report: () => {},
-    signal: stop.signal,
-  }).run();
+  await eventsOfRun(jobs, stop.signal);
   expect(requests).toEqual([expect.any(String), requests[0]]);
 });
 
@@ -58,12 +61,9 @@ it.each([
 ])(
   'asks again when a sign of life finds the run gone after an unanswered end, and the cluster %s',
   async (_what, second, said) => {
-    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
-    onTestFinished(() => void vi.useRealTimers());
+    stopTimers();
     const stop = new AbortController();
-    const events: string[] = [];
     const jobs = {
-      take: async () => ORDER,
       renew: async () => [jobKey(ORDER.job)],
       end: async (_worker: string, _order: JobOrder, _end: RunEnd, signal: AbortSignal) => {
         signal.throwIfAborted();
@@ -75,13 +75,7 @@ it.each([
         if (second !== undefined) throw second;
       },
     };
-    await new BackupWorker({
-      client: { jobs, cluster: { identity: { name: 'h1' } } } as unknown as ClusterClient,
-      dataDirectory: '/nonexistent',
-      jobsMax: 1,
-      report: (event) => events.push(event),
-      signal: stop.signal,
-    }).run();
+    const events = await eventsOfRun(jobs, stop.signal);
     expect(events).toEqual(['backup.begun', ...said, 'backup.failed']);
   },
 );
