@@ -3,8 +3,11 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { command } from '../applications/processes.ts';
 
-/** `pathOn`: the path of a file in one volume, on the host with this index. */
-export function describeAsyncIo(pathOn: (host: number) => string): void {
+/** `pathOn`: the path of a file in one volume, on the host with this index. `newVolume`: makes one with a quota of 1 MiB. */
+export function describeAsyncIo(
+  pathOn: (host: number) => string,
+  newVolume: (name: string) => Promise<string>,
+): void {
   let files = 0;
   /** Runs Python, where `here` and `there` are the paths of one new file on two hosts. Resolves to what it prints. */
   async function python(...lines: string[]): Promise<string> {
@@ -52,6 +55,23 @@ export function describeAsyncIo(pathOn: (host: number) => string): void {
         'pages[3000] = 1; pages.flush(); print(os.pread(other.fileno(), 2, 0))',
       );
       expect(printed).toBe("b'BB'\n");
+    },
+  );
+
+  // The kernel keeps the last page locked until the answer, if it has not read it and the write fills only a part.
+  it.each([8192, 5000])(
+    'a refused write of %i bytes through the page cache is not read afterwards',
+    async (length) => {
+      const printed = await python(
+        `os.chdir('${await newVolume(`full-${length}`)}')`,
+        'ring = Ring(polled=True)',
+        "fd = os.open('f', os.O_RDWR | os.O_CREAT); os.write(fd, b'o' * 4096); os.ftruncate(fd, 8192)",
+        "os.posix_fallocate(os.open('filler', os.O_WRONLY | os.O_CREAT), 0, 2**20 - 4096)",
+        `try: os.pwrite(fd, b'X' * ${length}, 0)`,
+        'except OSError as error: print(error.strerror)',
+        "print(os.pread(fd, 8192, 0).count(b'X'))",
+      );
+      expect(printed).toBe('No space left on device\n0\n');
     },
   );
 

@@ -63,7 +63,7 @@ describe('a file that hosts have mapped', () => {
   });
 
   // Like mappings, it depends on what the kernel remembers of a file.
-  describeAsyncIo(pathOn);
+  describeAsyncIo(pathOn, (name) => cluster.volume(name, 0, '--size=1M'));
 
   const writes = () =>
     cluster.peer(0).mountMetric('holdfast_mount_request_seconds_count{op="write"}');

@@ -345,9 +345,9 @@ export class LocalCluster {
     return peer;
   }
 
-  /** Makes a volume and answers its path on a peer's mount. */
-  async volume(name: string, peer = 0): Promise<string> {
-    await this.peer(0).holdfast('volume', 'create', name);
+  /** Makes a volume, with options of `volume create`, and answers its path on a peer's mount. */
+  async volume(name: string, peer = 0, ...options: readonly string[]): Promise<string> {
+    await this.peer(0).holdfast('volume', 'create', name, ...options);
     return join(this.peer(peer).mountPath, name);
   }
 

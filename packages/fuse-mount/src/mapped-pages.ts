@@ -8,7 +8,7 @@ import {
   type ReadFrozen,
   type VolumeNumber,
 } from '@holdfast/protocol';
-import { forEachOf } from '@holdfast/waiting';
+import { forEachOf, pause } from '@holdfast/waiting';
 import { DelegatedPages, FREEZING_MAX, type ReadNow } from './delegated-pages.ts';
 import { PageJournal, type PageRecord } from './page-journal.ts';
 import { PageOriginals } from './page-originals.ts';
@@ -21,6 +21,9 @@ export const UNPROTECTED_MS_MAX = 1_000;
 export const ORIGINALS_BYTES_MAX = 32 * 2 ** 20;
 /** The smallest share, so that a program can use the pages that it has just read. */
 const SHARE_BYTES_MIN = 2 ** 20;
+
+/** Milliseconds that the answer to a failed write waits for its pages to be dropped. */
+const FAILED_DROP_MS_MAX = 100;
 
 /** Files whose pages the kernel keeps when they are closed; of others it reads them anew. */
 const KEPT_MAX = 65_536;
@@ -129,6 +132,18 @@ export class MappedPages {
       this.#note(node, { what: 'copy', ...page });
     this.#keepWithinShare(node);
     return result;
+  }
+
+  /**
+   * Drops the pages of a {@link writeThrough} that has failed: Linux 7.3 keeps them, with bytes that the file does not have.
+   * The wait is bounded, since the kernel may keep the last page locked until the answer. Nobody can read that one. Never rejects.
+   */
+  async writeFailed(node: NodeReference, range: ByteSpan): Promise<void> {
+    const dropped = new AbortController();
+    void this.drop(node, range)
+      .catch(() => this.suspect(node))
+      .finally(() => dropped.abort());
+    await pause(FAILED_DROP_MS_MAX, dropped.signal);
   }
 
   #isDelegated(node: NodeReference): boolean {

@@ -117,11 +117,14 @@ export const FILE_HANDLERS: HandlerTable<Files> = {
     };
     if (isThroughPages(body, state)) {
       const through = () => state.mappedPages.writeThrough(request.node, { offset, bytes }, write);
-      await writeOrder.writePages(
-        request.node,
-        { start: offset, end: offset + bytes.length },
-        through,
-      );
+      const range = { start: offset, end: offset + bytes.length };
+      try {
+        await writeOrder.writePages(request.node, range, through);
+      } catch (error) {
+        // Not inside `writePages`: the drop may need a read or a write-back, and these wait for it.
+        await state.mappedPages.writeFailed(request.node, range);
+        throw error;
+      }
     } else
       await writeOrder.write(
         request.node,
