@@ -123,3 +123,20 @@ it("heartbeats go out by the driver's count of ticks, so that those of all group
   expect(beats(0)).toEqual([false, true, false, true]);
   expect(beats(7)).toEqual([true, false, true, false]);
 });
+
+it('a leader that hands over to an only voter has no lease: that one elects itself at its start', () => {
+  const cluster = new RaftCluster(membershipOf([1, 2]), { leaseReads: true });
+  const { group } = cluster.elect(1);
+  cluster.tickAll();
+  expect(group.status().isLeaseValid).toBe(true);
+  cluster.onReady = (replica) => {
+    if (replica.id === 2 && replica.group.status().lastIndex === 3) cluster.isolate(1);
+  };
+  group.proposeMembership({ voters: [2], learners: [] });
+  cluster.settle();
+  cluster.at(2).start();
+  cluster.elect(2);
+  cluster.propose(2, 'a');
+  expect(cluster.at(2).applied).toEqual(['a']);
+  expect(group.status()).toMatchObject({ role: 'leader', isLeaseValid: false });
+});

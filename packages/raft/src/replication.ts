@@ -160,6 +160,8 @@ export function isLeaseValid(replica: Replica): boolean {
   const { settings, reads, transfer } = replica;
   if (replica.role !== 'leader' || !hasCommittedInTerm(replica)) return false;
   if (transfer || replica.isLeaseForfeited || !settings.leaseReads) return false;
+  // If one voter is left, it does not wait for our lease when it starts.
+  if (!isVoter(replica.memberships.latest, replica.id)) return false;
   return reads.confirmedAge(replica.now) < settings.leaseTicks;
 }
 
