@@ -57,6 +57,8 @@ const membership = fc.record({
   learnersNext: ids,
 });
 
+const positive = number.filter((value) => value > 0);
+
 const message: fc.Arbitrary<Message> = fc.oneof(
   append,
   record('preVote', { lastIndex: number, lastTerm: number }),
@@ -74,12 +76,18 @@ const message: fc.Arbitrary<Message> = fc.oneof(
   record('heartbeat', {
     commit: number,
     round: number,
-    confirmed: fc.record({ index: number.filter((index) => index > 0), term: number }),
+    confirmed: fc.record({ index: positive, term: number }),
   }),
   record('heartbeatReply', {
     round: number,
     needsState: fc.boolean(),
     hasLostTail: fc.constant(true),
+  }),
+  record('heartbeat', { commit: number, round: number, asksFrom: positive }),
+  record('heartbeatReply', {
+    round: number,
+    needsState: fc.boolean(),
+    committed: fc.record({ index: positive, term: number, isByMany: fc.boolean() }),
   }),
   record('installSnapshot', { snapshot: fc.record({ index: number, term: number, membership }) }),
   record('timeoutNow', {}),

@@ -118,6 +118,7 @@ function writeBody(writer: ProtobufWriter, message: Message): void {
       writer.uint(1, message.index);
       return;
     case 'heartbeat':
+      writer.uint(6, message.asksFrom ?? 0);
       writer.uint(5, message.confirmed?.term ?? 0);
       writer.uint(4, message.confirmed?.index ?? 0);
       writer.uint(3, message.keepFrom ?? 0);
@@ -125,6 +126,9 @@ function writeBody(writer: ProtobufWriter, message: Message): void {
       writer.uint(1, message.commit);
       return;
     case 'heartbeatReply':
+      writer.bool(6, message.committed?.isByMany === true);
+      writer.uint(5, message.committed?.term ?? 0);
+      writer.uint(4, message.committed?.index ?? 0);
       writer.bool(3, message.hasLostTail === true);
       writer.bool(2, message.needsState);
       writer.uint(1, message.round);
@@ -215,6 +219,7 @@ function readBody(kind: MessageKind, envelope: Envelope, body: Uint8Array): Mess
         round: at(2),
         ...(at(3) > 0 && { keepFrom: at(3) }),
         ...(at(4) > 0 && { confirmed: { index: at(4), term: at(5) } }),
+        ...(at(6) > 0 && { asksFrom: at(6) }),
       };
     case 'heartbeatReply':
       return {
@@ -223,6 +228,7 @@ function readBody(kind: MessageKind, envelope: Envelope, body: Uint8Array): Mess
         round: at(1),
         needsState: at(2) !== 0,
         ...(at(3) !== 0 && { hasLostTail: true }),
+        ...(at(4) > 0 && { committed: { index: at(4), term: at(5), isByMany: at(6) !== 0 } }),
       };
     case 'timeoutNow':
       return { ...envelope, kind };

@@ -116,9 +116,7 @@ export class RaftGroup {
    */
   campaign(): void {
     const replica = this.#replica;
-    const { voters, votersOutgoing } = replica.memberships.latest;
-    const isAlone = voters.length === 1 && voters[0] === replica.id && votersOutgoing.length === 0;
-    if (replica.isBoundToLeader && !isAlone) return;
+    if (replica.isBoundToLeader && !replica.isOnlyVoter) return;
     startPreVote(replica);
   }
 

@@ -2,7 +2,7 @@
 import { assert } from './assert.ts';
 import type { RaftLog } from './log.ts';
 import { refuseMessage } from './message-form.ts';
-import type { Heartbeat } from './messages.ts';
+import type { Heartbeat, HeartbeatReply } from './messages.ts';
 import type { LogIndex, LogPlace, Term } from './numbers.ts';
 
 /** Heartbeats in a row that miss an entry before the replica stops. A real loss shows in each, a wrong message only once. */
@@ -94,14 +94,14 @@ export class LostTail {
     this.miss(message, tick, `it counts on entry ${confirmed.index}, which is not here`);
   }
 
-  /** Refuses a heartbeat that is wrong, unless this replica has forgotten something. Throws as {@link check} does. */
-  miss(message: Heartbeat, tick: number, why: string): never {
+  /** Refuses a heartbeat or an answer that is wrong, unless this replica has forgotten something. Throws as {@link check} does. */
+  miss(message: Heartbeat | HeartbeatReply, tick: number, why: string): never {
     if (!this.isInDoubt(tick)) this.#misses.end();
     this.#misses.add(tick, message.round);
     assert(
       this.#misses.length < MISSES_MAX,
-      'a confirmed entry is missing: were durable entries lost?',
-      { index: message.confirmed?.index ?? 0, last: this.#log.lastIndex },
+      'a confirmed entry is missing: were durable entries lost? This may be an old copy of the data directory',
+      { from: message.from, why, last: this.#log.lastIndex },
     );
     refuseMessage(message, why);
   }

@@ -51,6 +51,11 @@ export function isVoter(membership: Membership, id: ReplicaId): boolean {
   return membership.voters.includes(id) || membership.votersOutgoing.includes(id);
 }
 
+/** True when that replica needs nobody else to be elected, or to commit. */
+export function isOnlyVoter(membership: Membership, id: ReplicaId): boolean {
+  return !isJoint(membership) && sameIds(membership.voters, [id]);
+}
+
 /** Voters of both halves, ascending, each once. */
 export function votersOf(membership: Membership): ReplicaId[] {
   return ascending([...membership.voters, ...membership.votersOutgoing]);

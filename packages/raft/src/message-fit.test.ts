@@ -84,6 +84,8 @@ function anyMessage(to: number, pick: Pick): Message {
     data: pick(bytes('x'), bytes('[2]'), encodeMembership(membership)),
   }));
   const confirmed = flag() && { confirmed: { index: index(), term: term() } };
+  const question = flag() && { asksFrom: index() };
+  const answer = flag() && { committed: { index: index(), term: term(), isByMany: flag() } };
   const end = { ...envelope, lastIndex: index(), lastTerm: term() };
   const hint = { hintIndex: index(), hintTerm: term() };
   const wishes = { needsState: flag(), hasLostTail: flag() };
@@ -93,8 +95,8 @@ function anyMessage(to: number, pick: Pick): Message {
     { ...envelope, kind: pick('preVoteReply', 'voteReply'), granted: flag() },
     { ...envelope, kind: 'append', prevIndex, prevTerm: term(), entries, commit: index() },
     { ...envelope, kind: 'appendReply', index: index(), rejected: flag(), ...hint },
-    { ...envelope, kind: 'heartbeat', commit: index(), round: index(), ...confirmed },
-    { ...envelope, kind: 'heartbeatReply', round: index(), ...wishes },
+    { ...envelope, kind: 'heartbeat', commit: index(), round: index(), ...confirmed, ...question },
+    { ...envelope, kind: 'heartbeatReply', round: index(), ...wishes, ...answer },
     {
       ...envelope,
       kind: 'installSnapshot',

@@ -37,6 +37,11 @@ function faultOfBody(message: Message): string | undefined {
       return faultOfAppend(message);
     case 'heartbeat':
       return faultOfHeartbeat(message);
+    case 'heartbeatReply': {
+      const { committed, term } = message;
+      const isRight = committed === undefined || isPlace(committed.index, committed.term, term);
+      return isRight ? undefined : 'no log has what it calls committed';
+    }
     case 'installSnapshot': {
       const { index, term, membership } = message.snapshot;
       // The first members are in no entry: who joined later knows none before the first change.

@@ -67,6 +67,14 @@ export interface Heartbeat extends Envelope {
   readonly keepFrom?: LogIndex;
   /** The last entry that the receiver has confirmed to this leader, if any. Its term is 0 when the leader has compacted it. */
   readonly confirmed?: LogPlace;
+  /** The first index of the sender's log, when it asks what is committed at the receiver: see only-voter.ts. */
+  readonly asksFrom?: LogIndex;
+}
+
+/** The last entry that a replica knows to be committed. */
+export interface CommittedPlace extends LogPlace {
+  /** The membership there has several voters, and is not joint. */
+  readonly isByMany: boolean;
 }
 
 export interface HeartbeatReply extends Envelope {
@@ -76,6 +84,8 @@ export interface HeartbeatReply extends Envelope {
   readonly needsState: boolean;
   /** The follower lacks what it had confirmed: the leader is to find out anew what it has. */
   readonly hasLostTail?: boolean;
+  /** Answers `asksFrom`. The sender does not follow yet, and `term` is its own. */
+  readonly committed?: CommittedPlace;
 }
 
 /**

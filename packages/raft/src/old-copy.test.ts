@@ -26,6 +26,27 @@ class DroppingCluster extends RaftCluster {
 const rolesOf = (cluster: RaftCluster) =>
   [...cluster.replicas.values()].map(({ group }) => group.status().role);
 
+function restartFirst(cluster: RaftCluster): RaftCluster {
+  cluster.at(1).start();
+  cluster.at(1).group.campaign();
+  return cluster;
+}
+
+/** As a peer is started again when it has stopped. Returns how often. */
+function runWithRestarts(cluster: RaftCluster): number {
+  let stops = 0;
+  for (let tick = 0; tick < 100; tick += 1) {
+    try {
+      cluster.tickAll();
+    } catch (error) {
+      if (!String(error).includes('were durable entries lost?')) throw error;
+      stops += 1;
+      restartFirst(cluster);
+    }
+  }
+  return stops;
+}
+
 describe('an old copy of a disk that one heartbeat has found out, before the leader went away', () => {
   /** Only the leader, 1, has the last entry. `old` had confirmed it. */
   function foundOut(old: number, other: number): RaftCluster {
@@ -113,26 +134,10 @@ describe('an old copy of the only voter, whose term was won by another while it 
     return cluster;
   }
 
-  /** As a peer is started again when it has stopped. Returns how often. */
-  function runWithRestarts(cluster: RaftCluster): number {
-    let stops = 0;
-    for (let tick = 0; tick < 100; tick += 1) {
-      try {
-        cluster.tickAll();
-      } catch (error) {
-        if (!String(error).includes('were durable entries lost?')) throw error;
-        stops += 1;
-        cluster.at(1).start();
-        cluster.at(1).group.campaign();
-      }
-    }
-    return stops;
-  }
-
-  it('stops, although it has confirmed nothing to that one, and leads no more after its next start', () => {
+  it('stops, although it has confirmed nothing to that one, and again after each start', () => {
     const cluster = twoLeaders([]);
-    expect(runWithRestarts(cluster)).toBe(1);
-    expect(rolesOf(cluster)).toEqual(['follower', 'leader', 'follower']);
+    expect(runWithRestarts(cluster)).toBeGreaterThan(10);
+    expect(cluster.at(2).group.status()).toMatchObject({ role: 'leader', term: 2 });
   });
 
   it('does not take the others from their leader, when it knows them as learners', () => {
@@ -150,4 +155,130 @@ it('a follower that one wrong heartbeat has told of another leader finds back to
   cluster.propose(1, 'a');
   cluster.tickAll(30);
   expect(cluster.at(3).applied).toEqual(['a']);
+});
+
+describe('an old copy of the only voter that knows the others as learners, in the latest term', () => {
+  /** 2 leads `voters`, and has committed 'new'. The copy of 1 has led for some terms out of reach. */
+  function apart(voters: number[], learners: number[] = []): RaftCluster {
+    const cluster = new DroppingCluster(membershipOf([1], [2, 3]));
+    const { group } = cluster.elect(1);
+    const goBack = copyOf(cluster.at(1));
+    group.proposeMembership({ voters: [1, 2, 3], learners: [] });
+    cluster.tickAll(3);
+    group.transferLeadership(2);
+    cluster.tickAll(3);
+    cluster.at(2).group.proposeMembership({ voters, learners });
+    cluster.propose(2, 'new');
+    cluster.tickAll(3);
+    cluster.isolate(1);
+    goBack();
+    for (let starts = 0; starts < 3; starts += 1) restartFirst(cluster).settle();
+    return cluster;
+  }
+
+  /** The copy writes more than the others did, and cuts its log: it has a whole state to send. */
+  function outgrow(cluster: RaftCluster): void {
+    for (let i = 0; i < 9; i += 1) cluster.propose(1, 'old');
+    cluster.at(1).compact(cluster.at(1).appliedIndex);
+  }
+
+  function expectUndisturbed(cluster: RaftCluster): void {
+    expect(cluster.at(2).group.status()).toMatchObject({ role: 'leader', term: 2 });
+    cluster.propose(2, 'newer');
+    runWithRestarts(cluster);
+    for (const id of [2, 3]) expect(cluster.at(id).applied).toEqual(['new', 'newer']);
+  }
+
+  it.each([0, 9])('stops at each start, and deposes nobody (%i writes of its own)', (writes) => {
+    const cluster = apart([1, 2, 3]);
+    for (let i = 0; i < writes; i += 1) cluster.propose(1, 'old');
+    cluster.mend();
+    expect(runWithRestarts(cluster)).toBeGreaterThan(10);
+    expectUndisturbed(cluster);
+  });
+
+  it('stops while the others have no leader, and does not replace what they have later', () => {
+    const cluster = apart([1, 2, 3]);
+    cluster.mend();
+    cluster.isolate(2);
+    expect(() => cluster.tickAll(3)).toThrow('an old copy');
+    restartFirst(cluster);
+    runWithRestarts(cluster);
+    expect(cluster.at(3).group.status().leader).not.toBe(1);
+  });
+
+  it('stops when only a leader that it does not know reaches it', () => {
+    const cluster = apart([1, 2, 3]);
+    cluster.at(1).group.proposeMembership({ voters: [1], learners: [] });
+    cluster.settle();
+    cluster.mend();
+    expect(runWithRestarts(cluster)).toBeGreaterThan(10);
+    expectUndisturbed(cluster);
+  });
+
+  it('is not followed by members that it adds', () => {
+    const cluster = apart([2, 3]);
+    for (const learners of [[], [2, 3]]) {
+      cluster.at(1).group.proposeMembership({ voters: [1], learners });
+      cluster.settle();
+    }
+    cluster.mend();
+    runWithRestarts(cluster);
+    expectUndisturbed(cluster);
+  });
+
+  it('deposes nobody before it has elected itself', () => {
+    const cluster = apart([1, 2, 3]);
+    cluster.at(1).start();
+    cluster.mend();
+    cluster.tickAll(3);
+    expectUndisturbed(cluster);
+  });
+
+  it('sends no state to those that have a leader, when its log is cut too far to compare', () => {
+    const cluster = apart([1, 2, 3]);
+    outgrow(cluster);
+    cluster.mend();
+    runWithRestarts(cluster);
+    expectUndisturbed(cluster);
+  });
+
+  it.each([0, 2, 3])('does no harm to one that is the only voter by now (%i restarts)', (count) => {
+    const cluster = apart([2], [1, 3]);
+    for (let starts = 0; starts < count; starts += 1) {
+      cluster.at(2).start();
+      cluster.elect(2);
+    }
+    cluster.mend();
+    expect(runWithRestarts(cluster)).toBe(0);
+    expect(rolesOf(cluster)[1]).toBe('leader');
+    expect(cluster.at(3).group.status().leader).toBe(2);
+  });
+});
+
+it.each([false, true])(
+  'a member that missed how its leader became the only voter follows it (log cut: %s)',
+  (isCut) => {
+    const cluster = new RaftCluster(membershipOf([1, 2, 3]));
+    const first = cluster.elect(1);
+    cluster.tickAll(3);
+    cluster.isolate(3);
+    first.group.proposeMembership({ voters: [1], learners: [3] });
+    cluster.propose(1, 'a');
+    if (isCut) first.compact(first.appliedIndex);
+    cluster.mend();
+    restartFirst(cluster).tickAll(15);
+    expect(cluster.at(3).appliedIndex).toBe(first.appliedIndex);
+  },
+);
+
+it('a learner that knows of no other voter follows the only one without comparing logs', () => {
+  const cluster = new DroppingCluster(membershipOf([1], [2]));
+  cluster.elect(1);
+  const goBack = copyOf(cluster.at(1));
+  cluster.propose(1, 'lost');
+  cluster.tickAll(3);
+  goBack({ mayHaveLostTail: true });
+  cluster.elect(1);
+  expect(cluster.at(2).group.status()).toMatchObject({ leader: 1, term: 2 });
 });

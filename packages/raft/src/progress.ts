@@ -86,6 +86,8 @@ export class Progress {
   isPaused = false;
   /** Send an append, empty if need be: the answer tells whether something on the way was lost. */
   isNudged = false;
+  /** It gets only heartbeats, until the leader is known to have what is committed there: see only-voter.ts. */
+  isAsked = false;
   #matchAtHeartbeat: LogIndex = 0;
   #isProbed = false;
 
@@ -97,7 +99,7 @@ export class Progress {
 
   /** May an append be sent, when the log ends at `lastIndex`? */
   maySend(lastIndex: LogIndex): boolean {
-    if (this.state === 'snapshot' || this.isPaused) return false;
+    if (this.state === 'snapshot' || this.isPaused || this.isAsked) return false;
     if (this.isNudged) return true;
     // A probe asks where the logs agree, also when there is nothing more to send.
     if (this.state === 'probe') return this.match < lastIndex;
@@ -151,6 +153,11 @@ export class Progress {
     const { match } = this;
     this.match = 0;
     if (match > 0 && this.state !== 'snapshot') this.becomeProbe(match + 1);
+  }
+
+  /** It has answered the question, or follows without. */
+  pass(): void {
+    this.isAsked = false;
   }
 
   /** Something sent may have been lost. */

@@ -6,7 +6,7 @@ import { HoldfastError } from '@holdfast/protocol';
 import { assert } from './assert.ts';
 import { RaftLog } from './log.ts';
 import { LostTail } from './lost-tail.ts';
-import { decodeMembership, isVoter, MembershipHistory } from './membership.ts';
+import { decodeMembership, isOnlyVoter, isVoter, MembershipHistory } from './membership.ts';
 import type { Message, Outgoing } from './messages.ts';
 import type { LogIndex, ReplicaId, Term } from './numbers.ts';
 import { type GroupOptions, type GroupSettings, settingsOf } from './options.ts';
@@ -134,6 +134,11 @@ export class Replica {
   /** True while an election must not be helped: a leader may count on our silence for its lease. */
   get isBoundToLeader(): boolean {
     return this.role === 'leader' || this.leaderElapsed < this.settings.electionTicks;
+  }
+
+  /** By the membership in force. */
+  get isOnlyVoter(): boolean {
+    return isOnlyVoter(this.memberships.latest, this.id);
   }
 
   /** May this replica be elected, by its state, its log and the memberships it knows? */

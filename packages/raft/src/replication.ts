@@ -31,10 +31,12 @@ export function freshProgress(replica: Replica): Map<ReplicaId, Progress> {
 
 function newProgress(replica: Replica, id: ReplicaId): Progress {
   const { inflightMessagesMax, inflightBytesMax } = replica.settings.limits;
-  return new Progress(id, replica.log.lastIndex + 1, {
+  const progress = new Progress(id, replica.log.lastIndex + 1, {
     messagesMax: inflightMessagesMax,
     bytesMax: inflightBytesMax,
   });
+  progress.isAsked = replica.isOnlyVoter;
+  return progress;
 }
 
 /** The leader appends an entry of its own; followers get it with the next Ready. */
@@ -51,7 +53,6 @@ export function appendOwn(replica: Replica, kind: Entry['kind'], data: Uint8Arra
 /** The leader appends a membership, which is in force from now on. */
 export function appendMembership(replica: Replica, membership: Membership): Entry {
   const entry = appendOwn(replica, 'membership', encodeMembership(membership));
-  replica.adoptMembership(entry);
   const members = new Set(membersOf(membership));
   for (const id of replica.progress.keys()) {
     if (!members.has(id)) replica.progress.delete(id);
@@ -63,6 +64,9 @@ export function appendMembership(replica: Replica, membership: Membership): Entr
     progress.isActive = true;
     replica.progress.set(id, progress);
   }
+  // Only now: whether newcomers are asked depends on the voters of before.
+  replica.adoptMembership(entry);
+  if ([...replica.progress.values()].some(({ isAsked }) => isAsked)) sendHeartbeats(replica);
   return entry;
 }
 
@@ -137,7 +141,8 @@ export function sendHeartbeats(replica: Replica): void {
     const term = log.term(progress.match);
     const confirmed = { index: progress.match, term: typeof term === 'number' ? term : 0 };
     const counted = progress.match > 0 && { confirmed };
-    replica.send({ kind: 'heartbeat', to: progress.id, commit, round, ...counted });
+    const question = progress.isAsked && { asksFrom: log.firstIndex };
+    replica.send({ kind: 'heartbeat', to: progress.id, commit, round, ...counted, ...question });
   }
   confirmRounds(replica);
 }
@@ -171,6 +176,7 @@ export function handleHeartbeatReply(replica: Replica, message: HeartbeatReply):
   const progress = replica.progress.get(message.from);
   if (!progress) return;
   assert(message.round <= replica.reads.round, 'a round was answered before it was sent');
+  if (message.round > 0) progress.pass();
   if (message.hasLostTail === true) progress.forgetMatch();
   progress.heard(replica.log.lastIndex);
   progress.hasState = !message.needsState;

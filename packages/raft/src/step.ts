@@ -12,6 +12,7 @@ import {
 import { checkFit, faultOfSender } from './message-fit.ts';
 import { refuseMessage } from './message-form.ts';
 import type { Heartbeat, Message } from './messages.ts';
+import { answerOnlyVoter, compareCommitted } from './only-voter.ts';
 import type { Replica } from './replica.ts';
 import {
   advanceCommit,
@@ -27,11 +28,18 @@ import {
 /** See `RaftGroup.step`. */
 export function stepMessage(replica: Replica, message: Message): void {
   checkFit(replica, message);
+  if (message.kind === 'heartbeatReply' && message.committed) {
+    compareCommitted(replica, message, message.committed);
+    return;
+  }
   if (message.term < replica.term) {
     answerStale(replica, message);
     return;
   }
-  if (message.kind === 'heartbeat') checkConfirmed(replica, message);
+  if (message.kind === 'heartbeat') {
+    if (answerOnlyVoter(replica, message)) return;
+    checkConfirmed(replica, message);
+  }
   // Neither our vote nor our term for anyone while a leader may count on us (thesis section 4.2.3).
   const isElection = message.kind === 'preVote' || message.kind === 'vote';
   const isWanted = message.kind === 'vote' && message.transfer;
@@ -55,7 +63,7 @@ function checkConfirmed(replica: Replica, message: Heartbeat): void {
  * itself if it was the only voter then. A follower is not suspected: it may just have heard the wrong leader first.
  */
 function mayLeadByOldCopy({ role, progress }: Replica, { confirmed }: Heartbeat): boolean {
-  // A leader with learners needs the proof of a confirmation. If stopped, it would restart in a later term, and they would follow it.
+  // A leader with learners needs the proof of a confirmation. If stopped, it would restart in a later term, and those that are behind would follow it.
   return role === 'leader' && (confirmed !== undefined || progress.size === 0);
 }
 
@@ -72,10 +80,18 @@ function answerStale(replica: Replica, message: Message): void {
     case 'append':
     case 'heartbeat':
     case 'installSnapshot':
-      replica.send({ kind: 'heartbeatReply', to, round: 0, needsState: false });
+      if (replica.isOnlyVoter) askStaleLeader(replica, message);
+      else replica.send({ kind: 'heartbeatReply', to, round: 0, needsState: false });
       return;
     default:
   }
+}
+
+/** The term of an old copy would depose a true leader. One that is really stale has no quorum, and steps down by itself. */
+function askStaleLeader(replica: Replica, { kind, from: to }: Message): void {
+  const { role, reads, log } = replica;
+  if (role !== 'leader' || kind !== 'heartbeat') return;
+  replica.send({ kind: 'heartbeat', to, commit: 0, round: reads.round, asksFrom: log.firstIndex });
 }
 
 /** Someone is ahead of us. */
