@@ -272,6 +272,18 @@ it.each([false, true])(
   },
 );
 
+it('an only voter takes back the members that it was left by, with the logs that they kept', () => {
+  const cluster = new RaftCluster(membershipOf([1, 2, 3]));
+  cluster.elect(2).group.proposeMembership({ voters: [1], learners: [] });
+  cluster.tickAll(30);
+  cluster.propose(1, 'alone');
+  cluster.at(1).group.proposeMembership({ voters: [1], learners: [2, 3] });
+  // No tick: the question must not wait for the next heartbeat.
+  cluster.settle();
+  const { lastIndex, followers } = cluster.at(1).group.status();
+  expect(followers.map(({ match }) => match)).toEqual([lastIndex, lastIndex]);
+});
+
 it('a learner that knows of no other voter follows the only one without comparing logs', () => {
   const cluster = new DroppingCluster(membershipOf([1], [2]));
   cluster.elect(1);
