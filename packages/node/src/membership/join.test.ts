@@ -200,6 +200,16 @@ describe('join', () => {
     expect(existsSync(cluster.data('x'))).toBe(false);
   });
 
+  it('names the MTU when a connection is taken, but nothing comes back', async () => {
+    await using silent = createServer((socket) => socket.resume()).listen(0, LOOPBACK);
+    await once(silent, 'listening');
+    const peer = `${LOOPBACK}:${(silent.address() as AddressInfo).port}`;
+    await expect(cluster.join('x', { peer, waitMs: 0 })).rejects.toMatchObject({
+      code: 'UNREACHABLE',
+      message: expect.stringMatching(/takes a connection.*MTU/),
+    });
+  });
+
   it('leaves a directory alone that became a member while it looked for a peer', async () => {
     // Holds the first connection back, as a peer does that is slow to come up.
     const gate = createServer({ pauseOnConnect: true }).listen(0, LOOPBACK);

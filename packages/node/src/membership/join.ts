@@ -202,18 +202,15 @@ function shownAuthority(peer: { host: string; port: number }, address: string): 
       ALPNProtocols: ['h2'],
       timeout: CONNECT_MS_MAX,
     });
-    const fail = (cause?: Error): void => {
+    const nobody = `no peer answers at ${address}; correct --peer, or start that peer`;
+    // The handshake has the first large packets.
+    const stalled = `${address} takes a connection, but then does not answer; if that peer runs and is not very busy, the network may drop large packets: check the MTU`;
+    const fail = (message: string, cause?: Error): void => {
       socket.destroy();
-      reject(
-        new HoldfastError(
-          'UNREACHABLE',
-          `no peer answers at ${address}; correct --peer, or start that peer`,
-          { cause },
-        ),
-      );
+      reject(new HoldfastError('UNREACHABLE', message, { cause }));
     };
-    socket.once('error', fail);
-    socket.once('timeout', () => fail());
+    socket.once('error', (cause: Error) => fail(nobody, cause));
+    socket.once('timeout', () => fail(socket.connecting ? nobody : stalled));
     socket.once('secureConnect', () => {
       const { issuerCertificate } = socket.getPeerCertificate(true);
       const speaksGrpc = socket.alpnProtocol === 'h2';
