@@ -60,6 +60,16 @@ export class RoutedNetwork {
     return () => this.#run(0, `ip rule del ${selector} blackhole`);
   }
 
+  /** Silently drops packets above 1,300 bytes to and from a host, until the function in the answer is called. */
+  async dropLarge(host: number): Promise<() => Promise<void>> {
+    const rules = (verb: string): string[] =>
+      ['-i', '-o'].map(
+        (way) => `iptables ${verb} FORWARD ${way} to${host} -m length --length 1301: -j DROP`,
+      );
+    await this.#run(0, ...rules('-A'));
+    return () => this.#run(0, ...rules('-D'));
+  }
+
   close(): void {
     for (const holder of this.#holders) holder.stdin?.end();
   }

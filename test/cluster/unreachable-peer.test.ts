@@ -94,6 +94,25 @@ it('a leader behind a firewall hands over, and leads again when the firewall is 
   for (const peer of [one, other]) expect(hasLogged(cluster, peer, 'peer.unreachable')).toBe(false);
 });
 
+it('a leader whose link drops large packets hands over, and the status names the cause', async () => {
+  const { cluster, network } = await start();
+  const [, number = 0] = await leadersAt(cluster.peer(0));
+  const [narrow, one, other] = split(cluster, number);
+  // Nothing is written yet: a large entry would stop Raft's connection, and bring on an election.
+  const mend = await network.dropLarge(number);
+  await until('a hand-over', () => hasLogged(cluster, narrow, 'peer.unreachable'), 60_000);
+  await untilLedByOthers(one, number);
+  expect((await one.status()).reasons.filter(({ code }) => code === 'packets.dropped')).toEqual([
+    expect.objectContaining({ message: expect.stringContaining(`'${narrow.name}'`) }),
+  ]);
+  await expectWork(one, other, 'narrow');
+
+  await mend();
+  await untilSpread(cluster);
+  await expectWork(narrow, one, 'mended');
+  for (const peer of [one, other]) expect(hasLogged(cluster, peer, 'peer.unreachable')).toBe(false);
+});
+
 it('a peer behind a firewall hears of one with a lower number that has started again', async () => {
   const { cluster, network } = await start();
   const [walled, one, other] = split(cluster, 3);

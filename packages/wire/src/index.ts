@@ -5,6 +5,7 @@ export { Connections } from './connections.ts';
 export { addressesOfName, lookUpPeer } from './host-names.ts';
 export type { PeerIdentity, PeerRole, TlsMaterial } from './identity.ts';
 export { knock } from './knock.ts';
+export { dropsLargePackets } from './large-packets.ts';
 export { WIRE_LIMITS } from './limits.ts';
 export { type LocalSocket, localSocketOf } from './local-socket.ts';
 export { type ShapeOf, type WireHandler, WireServer, type WireServerOptions } from './server.ts';

@@ -7,7 +7,7 @@ import type { CallBackResult, OwnReach } from '../leaders/own-reach.ts';
 import type { AddressBook } from '../membership/address-book.ts';
 import type { MapCache } from '../membership/map-cache.ts';
 import type { Log } from '../process/log.ts';
-import { knockBriefly } from './closed-ports.ts';
+import { knockBriefly, tryWirePort } from './closed-ports.ts';
 
 /** Milliseconds between two rounds: while all is well, and else. */
 const CALM_MS = 5_000;
@@ -28,10 +28,16 @@ export interface ReachParts {
  * Whether both ports of a peer take a new connection, and no other host answers in its place. A peer that is only busy
  * counts as reached. Undefined when its address is not known. Takes 1.5 s at most, and never throws.
  */
-export async function reaches(parts: ReachParts, peer: PeerNumber): Promise<CallBackResult> {
-  const addresses = [parts.book.of(peer, 'grpcAddress'), parts.book.of(peer, 'wireAddress')];
-  if (!addresses.every((address) => address !== undefined)) return undefined;
-  const knocks = addresses.map(async (address) => (await knockBriefly(address)) === undefined);
+export async function reaches(
+  parts: ReachParts,
+  peer: PeerNumber,
+  trySecondPort = knockBriefly,
+): Promise<CallBackResult> {
+  const [first, second] = [parts.book.of(peer, 'grpcAddress'), parts.book.of(peer, 'wireAddress')];
+  if (first === undefined || second === undefined) return undefined;
+  const knocks = [knockBriefly(first), trySecondPort(second)].map(
+    async (why) => (await why) === undefined,
+  );
   return (await Promise.all([...knocks, mayBeThere(parts, peer)])).every(Boolean);
 }
 
@@ -53,7 +59,9 @@ interface CallBackAnswer {
 /** Adds the call to the server. Only the caller itself is tried, at the address that the cluster knows. */
 export function serveCallBacks(server: RpcServer, parts: ReachParts): void {
   server.handle(RPC.callBack, ['node'], nothing, async ({ peer }): Promise<CallBackAnswer> => {
-    const isReached = peer?.number === undefined ? undefined : await reaches(parts, peer.number);
+    // Large packets count only here: a peer whose own link drops them must still find somebody to hand over to.
+    const isReached =
+      peer?.number === undefined ? undefined : await reaches(parts, peer.number, tryWirePort);
     return isReached === undefined ? {} : { isReached };
   });
 }

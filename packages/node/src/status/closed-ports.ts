@@ -1,11 +1,14 @@
-/** Finds peers whose port for chunks and metadata is closed. Signs of life and Raft use another port, and notice nothing. */
+/** Finds peers whose port for chunks and metadata is closed, or gets no large packets. Signs of life notice neither. */
 import type { PeerRecord } from '@holdfast/protocol';
-import { knock } from '@holdfast/wire';
+import { dropsLargePackets, knock } from '@holdfast/wire';
 import type { StatusReason } from './volume-reasons.ts';
 
 /** A kernel answers within so many ticks, also if one packet is lost. They are counted, since this process may stand still. */
 const ANSWER_TICKS = 15;
 const TICK_MS = 100;
+/** Ticks after which large packets are late, and small ones are tried. */
+const LATE_TICKS = 5;
+const DROPS = 'drops large packets';
 
 /** A peer that runs, and why this host gets no connection to it. */
 export interface ClosedPort {
@@ -16,7 +19,7 @@ export interface ClosedPort {
 /** Tries the address that mounts use, of all these peers at once. Takes 1.5 s at most. */
 export async function findClosedPorts(peers: readonly PeerRecord[]): Promise<ClosedPort[]> {
   const found = peers.map(async (peer) => {
-    const why = await knockBriefly(peer.wireAddress);
+    const why = await tryWirePort(peer.wireAddress);
     return why === undefined ? [] : [{ peer, why }];
   });
   return (await Promise.all(found)).flat();
@@ -24,16 +27,43 @@ export async function findClosedPorts(peers: readonly PeerRecord[]): Promise<Clo
 
 /** Like {@link knock}, within 1.5 s. */
 export function knockBriefly(address: string): Promise<string | undefined> {
+  return briefly(({ signal }) => knock(address, signal));
+}
+
+/** Like {@link knockBriefly}, but large packets must get there too. */
+export async function tryWirePort(address: string): Promise<string | undefined> {
+  const [why, drops] = await Promise.all([
+    knockBriefly(address),
+    briefly((times) => dropsLargePackets(address, times)),
+  ]);
+  return drops ? DROPS : why;
+}
+
+function briefly<T>(
+  attempt: (times: { late: Promise<void>; signal: AbortSignal }) => Promise<T>,
+): Promise<T> {
   const over = new AbortController();
+  const late = Promise.withResolvers<void>();
   let ticks = 0;
   const timer = setInterval(() => {
-    if (++ticks >= ANSWER_TICKS) over.abort();
+    if (++ticks >= LATE_TICKS) late.resolve();
+    if (ticks >= ANSWER_TICKS) over.abort();
   }, TICK_MS);
-  return knock(address, over.signal).finally(() => clearInterval(timer));
+  return attempt({ late: late.promise, signal: over.signal }).finally(() => {
+    clearInterval(timer);
+    over.abort();
+  });
 }
 
 /** What the status says of it. */
 export function closedPortReason({ peer, why }: ClosedPort): StatusReason {
+  if (why === DROPS) {
+    return {
+      code: 'packets.dropped',
+      message: `small packets from this host reach peer ${peer.number} '${peer.name}' at ${peer.wireAddress}, but large ones do not`,
+      fix: 'lower the MTU of the hosts to what the network between them carries, or correct that of the tunnel or switch',
+    };
+  }
   return {
     code: 'port.closed',
     message: `peer ${peer.number} '${peer.name}' runs, but this host cannot reach its chunks and metadata at ${peer.wireAddress} (${why})`,
