@@ -8,7 +8,7 @@ const RECORD_HEAD = Buffer.from([22, 3, 1, 0x40, 0]);
 const LARGE = Buffer.concat([RECORD_HEAD], 9_216);
 
 /**
- * Whether the server got a few bytes twice before `signal`, but not the many that were sent first. So false for a busy
+ * Whether the server got a few bytes twice before `signal`, but never the many that were sent before them. So false for a busy
  * process and for a closed port. The few follow when `late` resolves. Only the way to the server is tried. Never throws.
  */
 export async function dropsLargePackets(
@@ -17,10 +17,14 @@ export async function dropsLargePackets(
 ): Promise<boolean> {
   const large = send(address, LARGE, signal);
   if ((await Promise.race([large, late.then(() => 'late')])) !== 'late') return false;
+  const tries = [large];
   // A process that wakes up may end one small connection before the large one, but not two in turn.
-  for (let count = 0; count < 2; count++)
+  for (let count = 0; count < 2; count++) {
+    // A full queue drops large packets first, and TCP then waits ever longer. A new connection has a new chance.
+    tries.push(send(address, LARGE, signal));
     if ((await send(address, RECORD_HEAD, signal)) !== 'arrived') return false;
-  return (await large) === 'waiting';
+  }
+  return (await Promise.race(tries)) === 'waiting';
 }
 
 /** The end of the stream cannot overtake its bytes. So they have all arrived when the server hangs up in turn. */
