@@ -10,6 +10,7 @@ import {
 } from '@holdfast/protocol';
 import { forEachOf, pause } from '@holdfast/waiting';
 import { DelegatedPages, FREEZING_MAX, type ReadNow } from './delegated-pages.ts';
+import { FailedWrites } from './failed-writes.ts';
 import { PageJournal, type PageRecord } from './page-journal.ts';
 import { PageOriginals } from './page-originals.ts';
 import { type ByteSpan, WHOLE_FILE } from './write-order.ts';
@@ -68,6 +69,9 @@ export class MappedPages {
   readonly #originals = new Map<string, PageOriginals>();
   readonly #delegated: DelegatedPages;
   readonly #journal: PageJournal;
+  readonly #failed = new FailedWrites((node, range) =>
+    this.drop(node, range).catch(() => this.suspect(node)),
+  );
   /** The change time that the kernel's last check of an open file found, and until when that counts as new. */
   readonly #checked = new Map<string, { readonly ctimeNs: bigint; readonly newUntilMs: number }>();
   /** Files whose pages are being dropped. */
@@ -140,9 +144,7 @@ export class MappedPages {
    */
   async writeFailed(node: NodeReference, range: ByteSpan): Promise<void> {
     const dropped = new AbortController();
-    void this.drop(node, range)
-      .catch(() => this.suspect(node))
-      .finally(() => dropped.abort());
+    void this.#failed.drop(node, range).then(() => dropped.abort());
     await pause(FAILED_DROP_MS_MAX, dropped.signal);
   }
 
