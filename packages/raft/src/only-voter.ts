@@ -8,7 +8,7 @@ import { refuseMessage } from './message-form.ts';
 import type { CommittedPlace, Heartbeat, HeartbeatReply } from './messages.ts';
 import type { Replica } from './replica.ts';
 
-/** For a heartbeat of our term or a later one. False when it is to be handled as any other. */
+/** For a heartbeat of our term or a later one. False when it needs no such answer, and is handled as usual. */
 export function answerOnlyVoter(replica: Replica, { from, round, asksFrom }: Heartbeat): boolean {
   const { log, memberships } = replica;
   if (asksFrom === undefined || log.commit === 0) return false;
