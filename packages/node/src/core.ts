@@ -266,6 +266,7 @@ async function openVolumeShards(
       const question = { shard, chunks: [], freed };
       return freedByAll(await askReplicas(holder.ask as AskReplica, question, 'majority'));
     },
+    isPeerDown: (name) => isPeerDown(map.current, name),
     needsShortFollower: (shard) => leadership.needsShortFollower(shard),
     deleteChunks: (chunks) => collector.delete(chunks),
     onSyncedLost: (loss) => log.error({ event: 'synced.lost', ...loss }),
@@ -277,6 +278,12 @@ async function openVolumeShards(
   holder.ask = replicaAsker(calls);
   teardown.add('volume shards', () => shards.close());
   return shards;
+}
+
+/** False for a client, which has no peer. */
+function isPeerDown(map: ClusterMap | undefined, host: string): boolean {
+  const state = map?.peers.find(({ name }) => name === host)?.state;
+  return state === 'down' || state === 'out';
 }
 
 /** Whether some shard has no other member; also before the cluster has a map. */

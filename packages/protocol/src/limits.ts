@@ -46,7 +46,7 @@ export const LIMITS = {
   /** Milliseconds without a sign of life after which a session is fenced. */
   sessionLeaseMs: 10_000,
   /**
-   * The same for a mount whose process has ended on a host that lives: its programs still have their files
+   * The same for a mount whose process has ended, unless its host's peer is down too: its programs still have their files
    * open, and another process goes on with the session. At a load of 30 one took 11 s to start.
    */
   sessionReturnMs: 60_000,

@@ -24,12 +24,13 @@ const LEASE_MS = 10_000;
 /** A shard's leader whose clock the test holds. With `replay` it ends sessions as a real one does. */
 function leader(replay?: Pick<ReplayOptions, 'propose' | 'take'>) {
   const state = new MemoryState();
-  const world = { now: 1000, expired: [] as SessionId[], isReachable: true };
+  const world = { now: 1000, expired: [] as SessionId[], isReachable: true, down: '' };
   const leases = new SessionLeases({
     shard: 1 as ShardId,
     state,
     now: () => world.now,
     leaseMs: LEASE_MS,
+    isPeerDown: (host) => host === world.down,
     expire: async (session) => {
       world.expired.push(session);
       if (replay !== undefined)
@@ -121,6 +122,28 @@ describe('session leases', () => {
     expect(leases.isSilent(A)).toBe(true);
     expect(world.expired).toEqual([B, C, A]);
   });
+
+  it.each([false, true])(
+    "are not longer when the host's peer is down too (new leader: %s)",
+    async (isNewLeader) => {
+      const { world, leases, run, pass } = leader();
+      leases.lead();
+      for (const session of [A, B]) {
+        run(session, { ...OPEN, host: session });
+        const heard = channel();
+        await leases.heard(session, heard, { hasSuccessor: true });
+        leases.left(heard, { isHostAlive: true });
+      }
+      pass(SWEEP_MS);
+      if (isNewLeader) leases.lead();
+      await expect(leases.heard(C, channel(), ALONE)).rejects.toThrow(HoldfastError);
+      world.down = A;
+      pass(LEASE_MS - SWEEP_MS);
+      expect(world.expired).toEqual([]);
+      pass(2 * SWEEP_MS);
+      expect(world.expired).toEqual([A]);
+    },
+  );
 
   it('are the longer ones under the next leader too, until the successor is heard', async () => {
     const { world, leases, run, pass } = leader();

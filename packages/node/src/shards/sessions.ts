@@ -28,6 +28,8 @@ export interface SessionNoticeHeader {
 }
 
 interface Lease {
+  /** The name of the session's host. */
+  readonly host: string;
   /** On the leader's clock, milliseconds. */
   heardAt: number;
   /** When it was last told of all its orphans, on the same clock. */
@@ -56,6 +58,8 @@ export interface SessionLeasesOptions {
   readonly note: (session: SessionId, isAway: boolean) => Promise<unknown>;
   /** Notices reach a session again; those of the time before are lost. */
   readonly onConnected?: (session: SessionId) => void;
+  /** Whether a host has a peer, and the cluster has judged that peer down. Default: never. */
+  readonly isPeerDown?: ((host: string) => boolean) | undefined;
   readonly leaseMs?: number;
   /** Milliseconds of silence for a session whose process has ended and has a successor. */
   readonly returnMs?: number;
@@ -104,18 +108,18 @@ export class SessionLeases {
   async #load(): Promise<void> {
     const leases = this.#leases;
     const open = await openSessions(this.#options.state);
-    for (const { session, isAway } of open) {
+    for (const { session, host, isAway } of open) {
       if (!this.#endedMeanwhile.has(session) && !leases.has(session)) {
-        leases.set(session, { ...this.#fresh(), isAway, isNotedAway: isAway });
+        leases.set(session, { ...this.#fresh(host), isAway, isNotedAway: isAway });
       }
     }
     this.#endedMeanwhile.clear();
   }
 
-  #fresh(): Lease {
+  #fresh(host: string): Lease {
     const heardAt = this.#options.now();
     const now = { isExpiring: false, hasSuccessor: false, isAway: false, isNotedAway: false };
-    return { heardAt, announcedAt: heardAt, channel: undefined, isDoomed: false, ...now };
+    return { host, heardAt, announcedAt: heardAt, channel: undefined, isDoomed: false, ...now };
   }
 
   /** Leadership is over: nobody is judged here any more. */
@@ -215,7 +219,7 @@ export class SessionLeases {
     if (this.#loading === undefined) return;
     const { operation, session, volume } = command;
     if (operation.op === 'open-session' && !this.#leases.has(session)) {
-      this.#leases.set(session, this.#fresh());
+      this.#leases.set(session, this.#fresh(operation.host));
     }
     if (operation.op === 'close-session') this.#ended(session);
     if (operation.op === 'expire-session') {
@@ -262,7 +266,9 @@ export class SessionLeases {
     for (const [session, lease] of this.#leases) {
       lease.heardAt += stoodStillMs;
       this.#note(session, lease);
-      const silenceMs = lease.isAway ? this.#returnMs : this.#leaseMs;
+      // A host that dies may still close its connections. Its peer's silence tells that from a restart of the daemon.
+      const isRestarting = lease.isAway && this.#options.isPeerDown?.(lease.host) !== true;
+      const silenceMs = isRestarting ? this.#returnMs : this.#leaseMs;
       const isDue = lease.isDoomed || now - lease.heardAt > silenceMs;
       if (lease.isExpiring || !isDue) continue;
       lease.isExpiring = true;

@@ -28,6 +28,8 @@ export interface VolumeServiceOptions {
   readonly now?: () => number;
   /** Nanoseconds since the epoch. */
   readonly nowNs?: () => bigint;
+  /** See SessionLeasesOptions. */
+  readonly isPeerDown?: (host: string) => boolean;
   readonly leaseMs?: number;
   readonly collectGraceMs?: number;
   /** Milliseconds that a request waits for a delegation to come back. LIMITS.operationWaitMs. */

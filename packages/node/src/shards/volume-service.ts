@@ -98,6 +98,7 @@ export class VolumeService {
       now: this.#now,
       note: (of, isAway) => this.#propose({ op: 'note-absence', of, isAway }),
       expire: (session) => expireSilent(session, replay),
+      isPeerDown: options.isPeerDown,
       onConnected: (session) => this.#recalls.askAgain(session),
       ...(leaseMs !== undefined && { leaseMs }),
     });
