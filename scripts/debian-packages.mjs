@@ -28,6 +28,7 @@ const PROGRAMS = {
   postgresql: '/usr/lib/postgresql/*/bin/initdb',
   procps: 'ps',
   python3: 'python3',
+  'python3-lmdb': '/usr/lib/*/dist-packages/lmdb',
   restic: 'restic',
   sqlite3: 'sqlite3',
   strace: 'strace',

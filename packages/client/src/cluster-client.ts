@@ -13,6 +13,7 @@ import {
   type SessionId,
   type SessionNotice,
   type ShardId,
+  type SharedMemoryUse,
   SYSTEM_SHARD,
   type VolumeNumber,
 } from '@holdfast/protocol';
@@ -72,6 +73,8 @@ export interface ClusterClientOptions {
   readonly onChangesLost?: (volume: VolumeNumber, reason: unknown) => void;
   /** Told where the unsent changes of an earlier process are damaged. They are lost, and open files are void. */
   readonly onChangesDamaged?: (where: string) => void;
+  /** Told that a program was refused a shared memory file which another host uses; at most once a minute for each file. */
+  readonly onSharedMemoryRefused?: (volume: string, use: SharedMemoryUse) => void;
 }
 
 /** Options of {@link ClusterClient.watchCertificate}. */
@@ -315,6 +318,7 @@ export class ClusterClient {
       }),
       clusterSpace: cachedFor(SPACE_VALID_MS, () => this.space()),
       close: () => this.close(),
+      onSharedMemoryRefused: this.#options.onSharedMemoryRefused,
       ...(this.#options.listAccess !== undefined && { listAccess: this.#options.listAccess }),
     });
     this.#snapshots = new SnapshotNumbers(journalDirectory && join(journalDirectory, 'snapshots'));

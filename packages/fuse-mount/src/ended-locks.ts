@@ -1,5 +1,10 @@
 /** Releases locks of programs that have ended, and tries again while the cluster cannot be reached. */
-import { type FileSystem, HoldfastError, type NodeReference } from '@holdfast/protocol';
+import {
+  type FileSystem,
+  HoldfastError,
+  type LockFamily,
+  type NodeReference,
+} from '@holdfast/protocol';
 import { LineJournal } from './line-journal.ts';
 
 /** Milliseconds between tries to tell the cluster. */
@@ -8,7 +13,7 @@ const AGAIN_MS = 5_000;
 /** All locks of one family that an owner had on a file. */
 interface LocksOfOwner {
   readonly node: NodeReference;
-  readonly family: 'posix' | 'flock';
+  readonly family: LockFamily;
   readonly owner: string;
 }
 
@@ -137,7 +142,7 @@ export class EndedLocks {
   }
 
   #apply(line: string): void {
-    const match = /^([+-])((\d+) (\d+) (posix|flock) (\d+))$/.exec(line);
+    const match = /^([+-])((\d+) (\d+) (posix|flock|open) (\d+))$/.exec(line);
     if (match === null) {
       const message = `'${line.slice(0, 40)}' is not a line of a journal of ended locks; unmount and mount again`;
       throw new HoldfastError('CORRUPT', message);
@@ -145,7 +150,7 @@ export class EndedLocks {
     const [, sign, key = '', volume, ino, family, owner = ''] = match;
     const node = { volume: Number(volume), ino: Number(ino) } as NodeReference;
     if (sign === '-') this.#left.delete(key);
-    else this.#left.set(key, { node, family: family as LocksOfOwner['family'], owner });
+    else this.#left.set(key, { node, family: family as LockFamily, owner });
   }
 }
 

@@ -18,6 +18,8 @@ export class LockOwners {
   readonly #releasing = new Map<string, symbol>();
   /** Handles through which flock(2) was called. */
   readonly #flocked = new Set<number>();
+  /** Handles that keep a shared memory file for this host, by a lock of the family 'open'. */
+  readonly #keeping = new Set<number>();
   readonly #journal: LineJournal | undefined;
 
   /** As for OpenHandles. */
@@ -53,6 +55,17 @@ export class LockOwners {
   /** Whether an open file may hold a lock of flock(2). */
   mayHoldFlock(handle: number): boolean {
     return this.#flocked.has(handle);
+  }
+
+  /** To be called before a lock of the family 'open' is asked for. */
+  keeping(handle: number): void {
+    this.#keeping.add(handle);
+    this.#journal?.append(`*${handle}`);
+  }
+
+  /** Whether an open file may hold a lock of the family 'open'. */
+  mayKeep(handle: number): boolean {
+    return this.#keeping.has(handle);
   }
 
   /** Whether the owner may hold a lock on the node. */
@@ -92,7 +105,8 @@ export class LockOwners {
 
   /** The handle has been closed for the last time. */
   closed(handle: number): void {
-    if (!this.#owners.has(handle) && !this.#flocked.has(handle)) return;
+    if (!this.#owners.has(handle) && !this.#flocked.has(handle) && !this.#keeping.has(handle))
+      return;
     this.#removeHandle(handle);
     this.#journal?.retract(`-${handle}`);
   }
@@ -116,25 +130,28 @@ export class LockOwners {
     for (const key of this.#owners.get(handle) ?? []) removeFrom(this.#handles, key, handle);
     this.#owners.delete(handle);
     this.#flocked.delete(handle);
+    this.#keeping.delete(handle);
   }
 
   #lines(): string[] {
     const owners = [...this.#handles].flatMap(([key, handles]) =>
       [...handles].map((handle) => `+${key} ${handle}`),
     );
-    return [...owners, ...[...this.#flocked].map((handle) => `+${handle}`)];
+    const flocked = [...this.#flocked].map((handle) => `+${handle}`);
+    return [...owners, ...flocked, ...[...this.#keeping].map((handle) => `*${handle}`)];
   }
 
   #apply(line: string): void {
-    const match = /^(?:\+(\d+ \d+ \d+) (\d+)|-(\d+ \d+ \d+)|\+(\d+)|-(\d+))$/.exec(line);
+    const match = /^(?:\+(\d+ \d+ \d+) (\d+)|-(\d+ \d+ \d+)|\+(\d+)|\*(\d+)|-(\d+))$/.exec(line);
     if (match === null) {
       const message = `'${line.slice(0, 40)}' is not a line of a journal of locks; unmount and mount again`;
       throw new HoldfastError('CORRUPT', message);
     }
-    const [, added, handle, removed, flocked, closed] = match;
+    const [, added, handle, removed, flocked, keeping, closed] = match;
     if (added !== undefined) this.#add(added, Number(handle));
     else if (removed !== undefined) this.#remove(removed);
     else if (flocked !== undefined) this.#flocked.add(Number(flocked));
+    else if (keeping !== undefined) this.#keeping.add(Number(keeping));
     else this.#removeHandle(Number(closed));
   }
 }

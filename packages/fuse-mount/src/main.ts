@@ -10,7 +10,13 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { flushCompileCache } from 'node:module';
 import { join } from 'node:path';
 import { ClusterClient } from '@holdfast/client';
-import { codeOf, HoldfastError, LIMITS, type VolumeNumber } from '@holdfast/protocol';
+import {
+  codeOf,
+  HoldfastError,
+  LIMITS,
+  sharedMemoryText,
+  type VolumeNumber,
+} from '@holdfast/protocol';
 import { logOutput, withDeadline } from '@holdfast/waiting';
 import pino, { type Logger } from 'pino';
 import { type DaemonOptions, parseDaemonOptions } from './daemon-options.ts';
@@ -103,6 +109,8 @@ async function run(options: DaemonOptions): Promise<number> {
     onChangesLost: (volume, error) =>
       log.error({ event: 'changes.lost', volume, ...describe({ error }) }),
     onChangesDamaged: (where) => log.error({ event: 'changes.damaged', where, message: DAMAGED }),
+    onSharedMemoryRefused: (volume, use) =>
+      log.warn({ event: 'shared-memory.refused', volume, ...use, message: sharedMemoryText(use) }),
     listAccess: options.listAccess,
     ...(options.operationWaitMs !== undefined && { operationWaitMs: options.operationWaitMs }),
   });

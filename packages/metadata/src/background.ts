@@ -26,7 +26,7 @@ import { ReclaimPlaces } from './reclaim-places.ts';
 import { FREED_CHUNK, INODE, REGION, VOLUME } from './records.ts';
 import { restsOnPart } from './remote-bases.ts';
 import { entriesOf, marksOfLiving } from './scans.ts';
-import { DEAD_VOLUME, LOCKS, ORPHAN, SESSION, SESSION_ID } from './shard-records.ts';
+import { allLocks, DEAD_VOLUME, LOCKS, ORPHAN, SESSION, SESSION_ID } from './shard-records.ts';
 import type { StateReader, StateSource } from './state.ts';
 import { homeOf } from './trees.ts';
 import { recordAt } from './versions.ts';
@@ -170,8 +170,7 @@ async function planSessions(state: StateSource, keys: Uint8Array[], count: numbe
   if (ended.length === 0) return;
   const isOver = (ordinal: number): boolean => !isOpenOrdinal(state, ordinal);
   for await (const [key, bytes] of entriesOf(state, shardKindRange('locks'))) {
-    const { posix, flock } = LOCKS.decode(bytes);
-    if ([...posix, ...flock].some(({ holder }) => isOver(holder))) keys.push(key);
+    if (allLocks(LOCKS.decode(bytes)).some(({ holder }) => isOver(holder))) keys.push(key);
     if (keys.length >= count) return;
   }
   for await (const [key, bytes] of entriesOf(state, shardKindRange('orphan'))) {

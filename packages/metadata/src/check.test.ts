@@ -114,7 +114,10 @@ const BREAKS: readonly [string, (state: Sound) => void][] = [
     (s) => {
       const one = { holder: 1, owner: 'A', pid: 1, type: 'write', start: 0, end: 9 } as const;
       const posix = [one, { ...one, owner: 'B' }];
-      s.shard.state.put(perInodeKey('locks', V, s.ino), LOCKS.encode({ posix, flock: [] }));
+      s.shard.state.put(
+        perInodeKey('locks', V, s.ino),
+        LOCKS.encode({ posix, flock: [], open: [] }),
+      );
     },
   ],
   ['a session off the list', (s) => s.shard.state.delete(liveSessionsKey())],

@@ -1,5 +1,5 @@
 /** Names in directories. Each is stored twice: by name for lookups, and by its place in the listing. */
-import { HoldfastError, type InodeNumber, LIMITS } from '@holdfast/protocol';
+import { HoldfastError, type InodeNumber, isSharedMemoryName, LIMITS } from '@holdfast/protocol';
 import type { Context, InVolume } from './context.ts';
 import { putHead, removeHead } from './history.ts';
 import { changeInode, type Inode } from './inodes.ts';
@@ -35,8 +35,12 @@ export function entryOf(context: Context, place: Place): DentryRecord {
   return entry;
 }
 
-function putEntry(context: Context, { parent, name }: Place, ino: InodeNumber, cookie: number) {
+function putEntry(context: Context, { parent, name }: Place, target: Inode, cookie: number) {
   const { transaction, volume } = context;
+  const { ino, record } = target;
+  // Locks go by inode, so the inode has to remember what its name says.
+  if (record.kind === 'file' && isSharedMemoryName(name))
+    changeInode(context, ino, { isSharedMemory: true });
   const listing = { volume, key: listingKey(volume, parent, cookie) };
   putHead(transaction, LISTING, listing, { name, ino });
   putHead(
@@ -58,7 +62,7 @@ function linksOf({ record }: Inode): number {
 /** Adds a name that does not exist, last in the listing; the directory's times change. */
 export function addEntry(context: Context, directory: Inode, name: string, target: Inode): void {
   const { ino: parent, record } = directory;
-  putEntry(context, { parent, name }, target.ino, record.nextCookie);
+  putEntry(context, { parent, name }, target, record.nextCookie);
   changeInode(context, parent, {
     children: record.children + 1,
     nextCookie: record.nextCookie + 1,
@@ -92,7 +96,7 @@ export function replaceEntry(
 ): void {
   const { ino: parent, record } = directory;
   const { cookie } = entryOf(context, { parent, name });
-  putEntry(context, { parent, name }, change.to.ino, cookie);
+  putEntry(context, { parent, name }, change.to, cookie);
   changeInode(context, parent, {
     nlink: record.nlink + linksOf(change.to) - linksOf(change.from),
     mtimeNs: context.nowNs,

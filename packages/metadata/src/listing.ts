@@ -2,13 +2,14 @@ import {
   HoldfastError,
   type InodeNumber,
   LIMITS,
+  ROOT_INODE,
   type View,
   type ViewAnswers,
 } from '@holdfast/protocol';
 import { type Context, volumeOf } from './context.ts';
 import { heldInodes } from './held/held-directories.ts';
 import { attributesOf, directoryOf } from './inodes.ts';
-import { inodeKey, type KeyRange, listingKey, parseKey } from './keys.ts';
+import { inodeKey, type KeyRange, listingKey, listingRange, parseKey } from './keys.ts';
 import { recordsAt } from './past-scan.ts';
 import { INODE, LISTING, type ListingRecord } from './records.ts';
 import { snapshotRecordOf } from './snapshots.ts';
@@ -64,6 +65,46 @@ export async function listEntries(
   if (present.length === 0)
     return listEntries(state, now, { ...view, after: parseKey(keys.at(-1) as Uint8Array).number });
   return { entries, end: false, nextCookie: directoryOf(now, ino).record.nextCookie };
+}
+
+/** Entries of one directory that {@link pathOf} reads before it gives up. */
+const SEARCHED_ENTRIES_MAX = 65_536;
+
+/**
+ * A path of an inode as latin1, relative to the volume's root. It is meant for messages: a concurrent rename may show in part.
+ * Undefined when the inode has no name, does not know its directory, or lies below a very large one.
+ */
+export async function pathOf(
+  state: StateSource,
+  context: Context,
+  ino: InodeNumber,
+): Promise<string | undefined> {
+  const { transaction, volume } = context;
+  const names: string[] = [];
+  for (let child = ino; child !== ROOT_INODE; ) {
+    const parent = transaction.read(INODE, inodeKey(volume, child))?.parent ?? 0;
+    if (parent === 0 || names.length > LIMITS.directoryDepthMax) return undefined;
+    const name = await nameIn(state, context, parent as InodeNumber, child);
+    if (name === undefined) return undefined;
+    names.unshift(name);
+    child = parent as InodeNumber;
+  }
+  return names.join('/');
+}
+
+async function nameIn(
+  state: StateSource,
+  context: Context,
+  directory: InodeNumber,
+  ino: InodeNumber,
+): Promise<string | undefined> {
+  const range = listingRange(context.volume, directory);
+  let searched = 0;
+  for await (const [, entry] of placesIn(state, context, range, SEARCHED_ENTRIES_MAX)) {
+    if (entry.ino === ino) return entry.name;
+    if (++searched === SEARCHED_ENTRIES_MAX) break;
+  }
+  return undefined;
 }
 
 function entriesOf(

@@ -63,9 +63,10 @@ describe('record types', () => {
       start: 0,
       end: 9,
     } as const;
-    expect(LOCKS.decode(LOCKS.encode({ posix: [lock], flock: [] }))).toEqual({
+    expect(LOCKS.decode(LOCKS.encode({ posix: [lock], flock: [], open: [] }))).toEqual({
       posix: [lock],
       flock: [],
+      open: [],
     });
     const entries = [['user.\xff', Uint8Array.of(1, 2)]] as const;
     const [entry] = XATTRS.decode(XATTRS.encode({ birth: 1, entries })).entries;

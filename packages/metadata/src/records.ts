@@ -159,6 +159,8 @@ export interface InodeRecord extends HeadRecord {
   readonly acls: number;
   /** Whether there are extended attributes, ACLs among them. */
   readonly hasXattrs: boolean;
+  /** File: it has or had the name of a shared memory file (isSharedMemoryName). */
+  readonly isSharedMemory: boolean;
   /** Symbolic link: its target as latin1. */
   readonly target: string;
   /** The directory with all its names; the root holds itself. 0, never for a directory: see `parents`. */
@@ -216,6 +218,7 @@ export const INODE = recordType<InodeRecord>('inode', {
   rdev: { short: 'r', absent: 0 },
   acls: { short: 'ac', absent: 0 },
   hasXattrs: { short: 'x', absent: false },
+  isSharedMemory: { short: 'sm', absent: false },
   target: { short: 't', absent: '' },
   parent: { short: 'p', absent: 0 as InodeNumber },
   children: { short: 'c', absent: 0 },

@@ -4,6 +4,7 @@ import {
   decode,
   encode,
   LIMITS,
+  type LockFamily,
   type PeerNumber,
   type SessionId,
   type ShardId,
@@ -120,10 +121,12 @@ export interface HeldLock {
   readonly end: number;
 }
 
-/** Locks on one inode. */
-export interface LocksRecord {
-  readonly posix: readonly HeldLock[];
-  readonly flock: readonly HeldLock[];
+/** Locks on one inode, by family. */
+export type LocksRecord = Readonly<Record<LockFamily, readonly HeldLock[]>>;
+
+/** The locks of all families. */
+export function allLocks({ posix, flock, open }: LocksRecord): readonly HeldLock[] {
+  return [...posix, ...flock, ...open];
 }
 
 type StoredLock = [number, string, number, 0 | 1, number, number];
@@ -152,6 +155,7 @@ const unpackLocks = (stored: StoredLock[]): HeldLock[] =>
 export const LOCKS = recordType<LocksRecord>('locks', {
   posix: { short: 'p', absent: [], pack: packLocks, unpack: unpackLocks },
   flock: { short: 'f', absent: [], pack: packLocks, unpack: unpackLocks },
+  open: { short: 'o', absent: [], pack: packLocks, unpack: unpackLocks },
 });
 
 /** An inode without names. */

@@ -42,7 +42,7 @@ const ino = whole(LIMITS.inodesMax, 1);
 const name = latin1(65_536);
 const uint32 = whole(UINT32_MAX);
 const quota = whole(Number.MAX_SAFE_INTEGER);
-const lockFamily = oneOf('posix', 'flock');
+const lockFamily = oneOf('posix', 'flock', 'open');
 const lockOwner = latin1(64);
 
 const lock = object({
@@ -328,6 +328,7 @@ const VIEWS: {
   'test-lock': { ino, lock, confirmed: optional(flag) },
   'wait-for-lock': { ino, lock, waitedMs: whole(Number.MAX_SAFE_INTEGER) },
   space: {},
+  'shared-memory': { ino: optional(ino) },
   'stored-bytes': {},
   generation: {},
   parent: { ino },

@@ -27,6 +27,7 @@ import { exclusiveHolder } from './operations/volumes.ts';
 import { PastReader } from './past.ts';
 import { VOLUME } from './records.ts';
 import { SESSION } from './shard-records.ts';
+import { sharedMemoryUses } from './shared-memory.ts';
 import { isOutside, isSeenOutside, refuseDisplaced } from './single-host.ts';
 import { snapshotSpace } from './snapshot-space.ts';
 import { listSnapshots, snapshotRecordOf } from './snapshots.ts';
@@ -78,6 +79,7 @@ export function lockHolders(
 /** Looks that need not know what the exclusive holder of a volume has not told yet. */
 const BESIDE_EXCLUSIVE: ReadonlySet<View['view']> = new Set<View['view']>([
   'space',
+  'shared-memory',
   'stored-bytes',
   'snapshots',
   'generation',
@@ -234,13 +236,17 @@ function answerOf(
       return { generation: volumeOf(context).generation };
     case 'test-lock': {
       if (context.at !== undefined) return {};
-      const conflict = conflictingLock(context, wanted.ino, wanted.lock);
-      if (conflict === undefined) return {};
+      const found = conflictingLock(context, wanted.ino, wanted.lock);
+      if (found.conflict === undefined) return {};
       const isOwn = holdersOf(context, wanted).every(({ session }) => session === context.session);
-      return isOwn ? { conflict, isOwn } : { conflict };
+      return isOwn ? { ...found, isOwn } : found;
     }
-    case 'wait-for-lock':
-      return { isFree: conflictingLock(context, wanted.ino, wanted.lock) === undefined };
+    case 'wait-for-lock': {
+      const { conflict, isOnOtherHost } = conflictingLock(context, wanted.ino, wanted.lock);
+      return { isFree: conflict === undefined || isOnOtherHost === true };
+    }
+    case 'shared-memory':
+      return sharedMemoryUses(state, context, wanted);
     case 'base-records':
       return baseRecords(state, context, wanted);
     case 'base-range':

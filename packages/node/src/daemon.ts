@@ -414,6 +414,7 @@ function adminOperations(
     registry,
     volumes,
     snapshots,
+    look: core.lookInShard,
     status: statusForAdmins(core, o.source),
     rooms: o.rooms,
     findAbsent: o.findAbsent,

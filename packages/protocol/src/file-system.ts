@@ -4,7 +4,7 @@
  */
 import type { Attributes, FileKind } from './attributes.ts';
 import type { InodeNumber, VolumeNumber } from './ids.ts';
-import type { LockRequest } from './lock-request.ts';
+import type { LockAnswer, LockFamily, LockRequest } from './lock-request.ts';
 import type { Extent } from './operations.ts';
 import type { RenameFlag, TimeStamp } from './owner-operations.ts';
 import type { ViewAnswers } from './views.ts';
@@ -271,14 +271,14 @@ export interface FileSystem {
     lock: LockRequest,
     context: RequestContext,
   ): Promise<LockRequest | undefined>;
-  /** `wait`: until granted, or EINTR by the signal; else EAGAIN. */
+  /** `wait`: until granted, or EINTR by the signal; else EAGAIN. Nobody waits for a shared memory file that another host uses. */
   setLock(
     node: NodeReference,
     lock: LockRequest,
     options: { wait: boolean },
     context: RequestContext,
-  ): Promise<void>;
-  releaseLocks(node: NodeReference, family: 'posix' | 'flock', owner: string): Promise<void>;
+  ): Promise<LockAnswer>;
+  releaseLocks(node: NodeReference, family: LockFamily, owner: string): Promise<void>;
   space(node: NodeReference, context: RequestContext): Promise<SpaceAnswer>;
   /**
    * The answer of a request has left, or nobody waits for it any more: what would be needed to answer

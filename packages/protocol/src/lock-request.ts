@@ -1,16 +1,29 @@
 /** File locks, as programs ask for them. */
 import type { InodeNumber } from './ids.ts';
 
-/** A byte range lock of fcntl(2) or a whole-file lock of flock(2). */
+/**
+ * 'posix': a byte range lock of fcntl(2). 'flock': a whole-file lock of flock(2). 'open': a whole-file read lock that a
+ * mount takes by itself, to keep a shared memory file for its host until the last close (shared-memory.ts).
+ * Locks of different families do not conflict.
+ */
+export type LockFamily = 'posix' | 'flock' | 'open';
+
+/** A lock that is wanted, held or released. */
 export interface LockRequest {
-  readonly family: 'posix' | 'flock';
+  readonly family: LockFamily;
   readonly type: 'read' | 'write' | 'unlock';
-  /** First byte; end is exclusive, Number.MAX_SAFE_INTEGER stands for the end of file. flock: 0 … max. */
+  /** First byte; end is exclusive, Number.MAX_SAFE_INTEGER stands for the end of file. Whole-file locks: 0 … max. */
   readonly start: number;
   readonly end: number;
-  /** Unique within the session; decimal text. Of a mount the kernel's number of the owner, for flock the file's handle. */
+  /** Unique within the session; decimal text. Of a mount the kernel's number of the owner, for whole-file locks the file's handle. */
   readonly owner: string;
   readonly pid: number;
+}
+
+/** What is known when a lock has been granted. */
+export interface LockAnswer {
+  /** The file is a shared memory file, and belongs to this host for as long as the host has any lock on it. */
+  readonly isSharedMemory?: boolean;
 }
 
 /** A lock that a program waits for. */

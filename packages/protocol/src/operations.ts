@@ -3,7 +3,7 @@
 import type { AccessOperation } from './access-times.ts';
 import type { Attributes, FileKind } from './attributes.ts';
 import type { ChunkId, InodeNumber, PeerNumber, SessionId, ShardId, VolumeNumber } from './ids.ts';
-import type { AwaitedLock, LockRequest } from './lock-request.ts';
+import type { AwaitedLock, LockAnswer, LockFamily, LockRequest } from './lock-request.ts';
 import type { OwnerOperation } from './owner-operations.ts';
 import type { HeldSnapshot, RemoteCloneOperation } from './remote-clones.ts';
 import type { UseOperation } from './single-host.ts';
@@ -198,7 +198,8 @@ export type Operation =
   | UseOperation
   | UncachedOperation
   /**
-   * Never waits: EAGAIN with the holder in detail (`session`, `lock`) when it conflicts. As in
+   * Never waits: EAGAIN with the holder in detail (`session`, `lock`) when it conflicts, and with
+   * `isOnOtherHost` when another session uses this shared memory file. As in
    * flock(2), a refused conversion of a flock has given up the lock held before.
    */
   | { readonly op: 'set-lock'; readonly ino: InodeNumber; readonly lock: LockRequest }
@@ -206,7 +207,7 @@ export type Operation =
   | {
       readonly op: 'release-locks';
       readonly ino: InodeNumber;
-      readonly family: 'posix' | 'flock';
+      readonly family: LockFamily;
       readonly owner: string;
     }
   /** The session holds none of these orphans open (any more). */
@@ -364,7 +365,7 @@ export interface Command {
 }
 
 /** What an operation answers when it is not refused. Unused fields are absent. */
-export interface OperationAnswer {
+export interface OperationAnswer extends LockAnswer {
   /** Of the inode made, changed, moved or unlinked, after the change. */
   readonly attributes?: Attributes;
   readonly created?: boolean;

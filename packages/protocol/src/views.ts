@@ -5,6 +5,7 @@ import type { KnownChunks } from './known-chunks.ts';
 import type { LockRequest, LockView } from './lock-request.ts';
 import type { Extent, Operation, Snapshot } from './operations.ts';
 import type { BaseRecords, BaseView } from './remote-clones.ts';
+import type { SharedMemoryUse, SharedMemoryView } from './shared-memory.ts';
 
 /** One name in a directory. A listing goes on after its `cookie`, which is above 0 and above those before it. */
 export interface DirectoryEntry {
@@ -64,6 +65,7 @@ type LookAt =
       readonly length: number;
     }
   | LockView
+  | SharedMemoryView
   | { readonly view: 'space' }
   /** What deleting the volume with all its snapshots would give back. Costs as much as it has chunks. */
   | { readonly view: 'stored-bytes' }
@@ -136,13 +138,18 @@ export interface ViewAnswers {
     readonly ranges: readonly { readonly offset: number; readonly length: number }[];
     readonly next?: number;
   };
-  /** `isOwn`: all locks in the way are those of the session that asks. `isSilent`: all their sessions may be dead. */
   'test-lock': {
     readonly conflict?: LockRequest;
+    /** All locks in the way are those of the session that asks. */
     readonly isOwn?: boolean;
+    /** All sessions with a lock in the way may be dead. */
     readonly isSilent?: boolean;
+    /** Another session uses this shared memory file. The conflict is then a write lock on the whole file. */
+    readonly isOnOtherHost?: boolean;
   };
+  /** `isFree`: another try is worth it. */
   'wait-for-lock': { readonly isFree: boolean };
+  'shared-memory': { readonly files: readonly SharedMemoryUse[] };
   space: VolumeSpace;
   'stored-bytes': { readonly bytes: number };
   parent: { readonly parent: InodeNumber };

@@ -7,6 +7,8 @@ import {
   type InodeNumber,
   type Invalidation,
   type ListedEntry,
+  type LockAnswer,
+  type LockFamily,
   type LockRequest,
   type NodeAnswer,
   type NodeReference,
@@ -401,7 +403,7 @@ export class MemoryFileSystem implements FileSystem {
     lock: LockRequest,
     options: { wait: boolean },
     context: RequestContext,
-  ): Promise<void> {
+  ): Promise<LockAnswer> {
     const inode = this.#inode(node);
     while (lock.type !== 'unlock' && inode.locks.some((held) => conflicts(held, lock))) {
       if (!options.wait) throw new HoldfastError('EAGAIN');
@@ -412,9 +414,10 @@ export class MemoryFileSystem implements FileSystem {
       (held) => held.owner !== lock.owner || held.family !== lock.family,
     );
     if (lock.type !== 'unlock') inode.locks.push(lock);
+    return {};
   }
 
-  async releaseLocks(node: NodeReference, family: 'posix' | 'flock', owner: string): Promise<void> {
+  async releaseLocks(node: NodeReference, family: LockFamily, owner: string): Promise<void> {
     const inode = this.#inode(node);
     this.lockReleases += 1;
     inode.locks = inode.locks.filter((held) => held.family !== family || held.owner !== owner);

@@ -14,6 +14,8 @@ import {
   policyField,
   type RemovedVolume,
   restoreText,
+  type SharedMemoryUse,
+  sharedMemoryText,
   type VolumeOrigin,
   type VolumeRecord,
   valueText,
@@ -73,6 +75,21 @@ export function addVolume(program: Command): void {
         table(['NAME', 'SHARD', 'REPLICAS', 'QUOTA', 'STATE', 'USED ON'], all.map(row)),
       );
     });
+  addInspect(volume);
+  volume
+    .command('rm <name>')
+    .description('move a volume to the trash; refused while it is used or not empty')
+    .option('--force', 'also when it has files or snapshots, which are removed too')
+    .action(async (name: string, options: { force?: boolean }, command: Command) => {
+      const { admin, output } = contextOf(command);
+      const query = `${await sinceTurn(admin)}${options.force === true ? '&force=true' : ''}`;
+      const path = `/v1/volumes/${encodeURIComponent(name)}${query}`;
+      const removed = await admin<RemovedVolume>('DELETE', path);
+      output.result({ removed: name, ...removed }, () => removedLines(name, removed));
+    });
+}
+
+function addInspect(volume: Command): void {
   volume
     .command('inspect <name>')
     .description('show one volume, with its snapshots')
@@ -89,25 +106,29 @@ export function addVolume(program: Command): void {
       const { number } = found;
       const voidFiles = voidFilesOf(mountsDirectory(), resolve(dataDirectory), number);
       const completeness = await completenessOf(admin, name);
-      const all = { ...found, ...completeness, ...(copying && { copying }), snapshots, voidFiles };
+      // A shard that has just not answered is not asked again: the other facts are still wanted.
+      const sharedMemory =
+        completeness.unchecked === undefined
+          ? (await admin<{ files: SharedMemoryUse[] }>('GET', `${path}/shared-memory`)).files
+          : [];
+      const all = {
+        ...found,
+        ...completeness,
+        ...(copying && { copying }),
+        snapshots,
+        voidFiles,
+        sharedMemory,
+      };
       output.result(all, () => [
         ...describe(found, completeness),
         ...(copying === undefined ? [] : [copyingText(copying)]),
         ...(voidFiles === 0 ? [] : [`${'void:'.padEnd(FACT_COLUMNS)}${voidFilesText(voidFiles)}`]),
+        ...sharedMemory.map(
+          (use) => `${'shared memory:'.padEnd(FACT_COLUMNS)}${sharedMemoryText(use)}`,
+        ),
         `${snapshots.length || 'no'} snapshots`,
         ...snapshotLines(snapshots),
       ]);
-    });
-  volume
-    .command('rm <name>')
-    .description('move a volume to the trash; refused while it is used or not empty')
-    .option('--force', 'also when it has files or snapshots, which are removed too')
-    .action(async (name: string, options: { force?: boolean }, command: Command) => {
-      const { admin, output } = contextOf(command);
-      const query = `${await sinceTurn(admin)}${options.force === true ? '&force=true' : ''}`;
-      const path = `/v1/volumes/${encodeURIComponent(name)}${query}`;
-      const removed = await admin<RemovedVolume>('DELETE', path);
-      output.result({ removed: name, ...removed }, () => removedLines(name, removed));
     });
 }
 

@@ -7,6 +7,8 @@ import {
   type InodeNumber,
   type Invalidation,
   type ListedPage,
+  type LockAnswer,
+  type LockFamily,
   type LockRequest,
   type NodeAnswer,
   type NodeReference,
@@ -30,7 +32,7 @@ import { attributesOf, staleWhenGone } from './answers.ts';
 import { addressOf, type FileData, type WriteOptions } from './file-data.ts';
 import { FilesInUse } from './files-in-use.ts';
 import { Invalidations } from './invalidations.ts';
-import { Locks } from './locks.ts';
+import { Locks, type LocksOptions } from './locks.ts';
 import { type ClusterSpace, spaceOfCluster, spaceOfVolume } from './space.ts';
 import { VolumeLeaving } from './volume-leaving.ts';
 import { isRoot, type ListAccess, ROOT_NODE, refuseAcross, VolumeList } from './volume-list.ts';
@@ -46,6 +48,7 @@ export interface ClusterFileSystemOptions {
   readonly close: () => Promise<void>;
   /** Default: everybody. */
   readonly listAccess?: ListAccess;
+  readonly onSharedMemoryRefused?: LocksOptions['onRefused'];
 }
 
 /**
@@ -85,6 +88,7 @@ export class ClusterFileSystem implements FileSystem {
       use: (node, context) => this.#metadata.volume(node, context),
       confirm: (node) => this.lockWanted(node),
       change: (...how) => this.#change(...how),
+      onRefused: options.onSharedMemoryRefused,
     });
     this.#list = new VolumeList(
       options.volumes,
@@ -377,11 +381,11 @@ export class ClusterFileSystem implements FileSystem {
     lock: LockRequest,
     options: { wait: boolean },
     context: RequestContext,
-  ): Promise<void> {
-    await this.#locks.set(node, lock, options, context);
+  ): Promise<LockAnswer> {
+    return this.#locks.set(node, lock, options, context);
   }
 
-  async releaseLocks(node: NodeReference, family: 'posix' | 'flock', owner: string): Promise<void> {
+  async releaseLocks(node: NodeReference, family: LockFamily, owner: string): Promise<void> {
     await this.#locks.release(node, family, owner);
   }
 

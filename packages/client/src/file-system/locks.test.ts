@@ -38,7 +38,7 @@ describe('a lock that is refused', () => {
       if (confirmed) throw new HoldfastError('NO_QUORUM');
       return { conflict: HELD };
     };
-    expect(await confirmedConflict(look, CONTEXT)).toEqual(HELD);
+    expect(await confirmedConflict(look, CONTEXT)).toEqual({ conflict: HELD });
     const signal = AbortSignal.abort();
     const isInterrupted = expect.objectContaining({ code: 'NO_QUORUM' });
     await expect(confirmedConflict(look, { ...CONTEXT, signal })).rejects.toEqual(isInterrupted);
@@ -51,7 +51,7 @@ describe('a lock that is refused', () => {
       if (++rounds < 4) throw new HoldfastError('DEADLINE');
       return {};
     };
-    expect(await confirmedConflict(look, CONTEXT)).toBeUndefined();
+    expect(await confirmedConflict(look, CONTEXT)).toEqual({});
   });
 
   it('is waited for, and tried only when it may be free', async () => {
@@ -82,6 +82,7 @@ it('wakes those who wait for a lock in a held volume one at a time, in order', a
       if (op === 'set-lock') tries += 1;
       if (op === 'set-lock' && isTaken) throw new HoldfastError('EAGAIN');
       isTaken = op === 'set-lock';
+      return {};
     },
   });
   const owners = Array.from({ length: 50 }, (_, index) => String(index));
@@ -113,7 +114,7 @@ it.each([
     isHeld: () => false,
     confirm: async () => {},
     volumeOf: async () => ({ number: 1, shard: 1 }) as never,
-    change: tryLock,
+    change: () => tryLock().then(() => ({})),
   });
   const poll = () =>
     locks.set({ volume: 1, ino: 2 } as NodeReference, HELD, { wait: false }, CONTEXT);

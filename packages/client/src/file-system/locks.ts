@@ -4,12 +4,15 @@ import { setImmediate } from 'node:timers/promises';
 import {
   codeOf,
   HoldfastError,
+  type LockAnswer,
   type LockRequest,
   type NodeReference,
   nodeKey,
   type Operation,
+  type OperationAnswer,
   type RequestContext,
   ROOT_INODE,
+  type SharedMemoryUse,
   type ViewAnswers,
   type VolumeNumber,
   type VolumeRecord,
@@ -31,6 +34,8 @@ const CROWD = 32;
 const REFUSALS_MAX = 256;
 /** Milliseconds of nothing but refusals after which a program counts as a standby. */
 const STANDBY_MS = 5_000;
+/** Milliseconds in which the refusals of one shared memory file are reported once. */
+const REPORT_EVERY_MS = 60_000;
 /** Unlocks in the shard after which the volume's delegation is asked for. Seldom, since hosts that write have to recall it. */
 const BUSY_UNLOCKS = 128;
 /** Volumes for which these are counted. */
@@ -53,7 +58,9 @@ export interface LocksOptions {
     operation: Operation,
     context: RequestContext,
     moment?: number,
-  ) => Promise<unknown>;
+  ) => Promise<OperationAnswer>;
+  /** Told that a program was refused a shared memory file, at most once a minute for each file. */
+  readonly onRefused?: ((volume: string, use: SharedMemoryUse) => void) | undefined;
 }
 
 /** Locks of files. The shards keep them; a host that holds a volume answers its own programs by itself. */
@@ -66,6 +73,8 @@ export class Locks {
   /** Since when the locks of a file have been refused because of a lock for writing. */
   readonly #refused = new LRUCache<string, number>({ max: REFUSALS_MAX });
   readonly #unlocks = new LRUCache<VolumeNumber, number>({ max: VOLUMES_MAX });
+  /** Shared memory files whose refusal has been reported lately. */
+  readonly #reported = new LRUCache<string, true>({ max: REFUSALS_MAX, ttl: REPORT_EVERY_MS });
 
   constructor(options: LocksOptions) {
     this.#options = options;
@@ -77,40 +86,69 @@ export class Locks {
     lock: LockRequest,
     context: RequestContext,
   ): Promise<LockRequest | undefined> {
+    return (await this.#test(node, lock, context)).conflict;
+  }
+
+  async #test(
+    node: NodeReference,
+    lock: LockRequest,
+    context: RequestContext,
+  ): Promise<ViewAnswers['test-lock']> {
     const { session, volumeOf, isHeld, confirm } = this.#options;
-    const address = addressOf(await volumeOf(node, context));
+    const volume = await volumeOf(node, context);
+    const address = addressOf(volume);
     const view = { view: 'test-lock', ino: node.ino, lock } as const;
     if (isHeld(node.volume) && (await isConfirmedSoon(() => confirm(node)))) {
-      const { conflict, isOwn } = await session.view(address, view, context.signal);
-      if (conflict === undefined || isOwn === true) return conflict;
+      const answer = await session.view(address, view, context.signal);
+      if (answer.conflict === undefined || answer.isOwn === true) return answer;
     }
-    return confirmedConflict(
+    const answer = await confirmedConflict(
       (confirmed, signal) => session.view(address, { ...view, confirmed }, signal),
       context,
     );
+    if (answer.isOnOtherHost === true) await this.#report(volume, node, context);
+    return answer;
   }
 
-  /** Takes, changes or gives up a lock. Throws EAGAIN; when it may wait for the lock EINTR, EDEADLK. */
+  /** The program only gets an errno, so the reason goes to the log. */
+  async #report(volume: VolumeRecord, node: NodeReference, context: RequestContext): Promise<void> {
+    const { session, onRefused } = this.#options;
+    if (onRefused === undefined || this.#reported.has(nodeKey(node))) return;
+    this.#reported.set(nodeKey(node), true);
+    const view = { view: 'shared-memory', ino: node.ino } as const;
+    const { files } = await session.view(addressOf(volume), view, context.signal);
+    for (const use of files) onRefused(volume.name, use);
+  }
+
+  /**
+   * Takes, changes or gives up a lock. Throws EAGAIN; when it may wait for the lock EINTR, EDEADLK, and EAGAIN only for a
+   * shared memory file that another host uses.
+   */
   async set(
     node: NodeReference,
     lock: LockRequest,
     { wait }: { readonly wait: boolean },
     context: RequestContext,
-  ): Promise<void> {
+  ): Promise<LockAnswer> {
     const { session, volumeOf, isHeld } = this.#options;
     const operation = { op: 'set-lock', ino: node.ino, lock } as const;
     if (lock.type === 'unlock') {
       await this.#change(node, operation, context);
       if (!isHeld(node.volume) && this.#countUnlock(node)) await this.#options.use?.(node, context);
-      return;
+      return {};
     }
     const { moment } = session;
     // Each try is a request of its own, as the answer to the first is kept; and none of the caller's, whose
     // number would keep the answers to all later requests while this one waits.
-    const tryLock = async (): Promise<void> => {
-      await this.#change(node, operation, session.internalContext(), moment);
-    };
+    const tryLock = (): Promise<LockAnswer> =>
+      this.#change(node, operation, session.internalContext(), moment);
     if (!wait) return this.#takeNow(node, tryLock, () => this.test(node, lock, context));
+    // The other host may have closed a shared memory file, or died, so it is asked before the refusal counts.
+    const tryConfirmed = (): Promise<LockAnswer> =>
+      takeLock(tryLock, async (refusal) => {
+        if (!isOnOtherHost(refusal)) return true;
+        return (await this.#test(node, lock, context)).isOnOtherHost === true;
+      });
     const address = addressOf(await volumeOf(node, context));
     const look = async (waitedMs: number): Promise<{ isFree: boolean }> => {
       const view = { view: 'wait-for-lock', ino: node.ino, lock, waitedMs } as const;
@@ -126,7 +164,7 @@ export class Locks {
       // The file may have become void meanwhile, which only another try tells.
       return { isFree: isFree || session.moment !== moment };
     };
-    await waitForLock(tryLock, look, context);
+    return waitForLock(tryConfirmed, look, context);
   }
 
   /** True once in BUSY_UNLOCKS times. */
@@ -145,22 +183,23 @@ export class Locks {
    */
   async #takeNow(
     node: NodeReference,
-    tryLock: () => Promise<void>,
+    tryLock: () => Promise<LockAnswer>,
     test: () => Promise<LockRequest | undefined>,
-  ): Promise<void> {
+  ): Promise<LockAnswer> {
     const key = nodeKey(node);
     let sinceMs = this.#refused.get(key) ?? performance.now();
     if (performance.now() - sinceMs >= STANDBY_MS) {
       if ((await test())?.type === 'write') throw new HoldfastError('EAGAIN');
       sinceMs = performance.now();
     }
-    await takeLock(tryLock, async () => {
+    const answer = await takeLock(tryLock, async () => {
       const conflict = await test();
       if (conflict?.type === 'write') this.#refused.set(key, sinceMs);
       else this.#refused.delete(key);
       return conflict !== undefined;
     });
     this.#refused.delete(key);
+    return answer;
   }
 
   /** Gives up all locks that an owner has of a file. */
@@ -177,9 +216,10 @@ export class Locks {
     }
   }
 
-  async #change(...[node, ...how]: Parameters<LocksOptions['change']>): Promise<void> {
-    await this.#options.change(node, ...how);
+  async #change(...[node, ...how]: Parameters<LocksOptions['change']>): Promise<LockAnswer> {
+    const answer = await this.#options.change(node, ...how);
     this.#changes.emit(nodeKey(node));
+    return answer;
   }
 
   /** Whether a lock is worth another try: as soon as a program of this host has freed it, or as the shard says. */
@@ -250,16 +290,16 @@ export class Locks {
 export async function confirmedConflict(
   look: (confirmed: boolean, signal: AbortSignal | undefined) => Promise<ViewAnswers['test-lock']>,
   { signal }: RequestContext,
-): Promise<LockRequest | undefined> {
+): Promise<ViewAnswers['test-lock']> {
   for (;;) {
     const late = AbortSignal.timeout(CONFIRM_MS_MAX);
     try {
       const either = signal === undefined ? late : AbortSignal.any([signal, late]);
-      return (await look(true, either)).conflict;
+      return await look(true, either);
     } catch (error) {
       if (!(error instanceof HoldfastError) || signal?.aborted === true) throw error;
-      const { conflict, isSilent } = await look(false, signal);
-      if (isSilent !== true) return conflict;
+      const answer = await look(false, signal);
+      if (answer.isSilent !== true) return answer;
     }
   }
 }
@@ -268,35 +308,39 @@ export async function confirmedConflict(
  * Takes a lock, or throws EAGAIN when someone holds one in its way. `isHeld` asks the holder, and when it
  * has none any more there is another try.
  */
-export async function takeLock(
-  tryLock: () => Promise<void>,
-  isHeld: () => Promise<boolean>,
-): Promise<void> {
+export async function takeLock<Answer>(
+  tryLock: () => Promise<Answer>,
+  isHeld: (refusal: unknown) => Promise<boolean>,
+): Promise<Answer> {
   try {
-    await tryLock();
+    return await tryLock();
   } catch (error) {
-    if (codeOf(error) !== 'EAGAIN' || (await isHeld())) throw error;
-    await tryLock();
+    if (codeOf(error) !== 'EAGAIN' || (await isHeld(error))) throw error;
+    return tryLock();
   }
+}
+
+function isOnOtherHost(refusal: unknown): boolean {
+  return refusal instanceof HoldfastError && refusal.detail['isOnOtherHost'] === true;
 }
 
 /**
  * Waits for a lock. The shard grants or refuses at once, and tells when another try is worth it, so that a
  * waiter who is gone leaves no trace there. `look` is given the milliseconds that have been waited, and
  * answers when the lock is free or after a while. Throws EINTR by the signal, EDEADLK.
+ * Throws EAGAIN for a shared memory file that another host uses: LMDB would not rebuild it after the wait.
  */
-export async function waitForLock(
-  tryLock: () => Promise<void>,
+export async function waitForLock<Answer>(
+  tryLock: () => Promise<Answer>,
   look: (waitedMs: number) => Promise<{ readonly isFree: boolean }>,
   { signal }: RequestContext,
-): Promise<void> {
+): Promise<Answer> {
   const beganAtMs = performance.now();
   for (;;) {
     try {
-      await tryLock();
-      return;
+      return await tryLock();
     } catch (error) {
-      if (codeOf(error) !== 'EAGAIN') throw error;
+      if (codeOf(error) !== 'EAGAIN' || isOnOtherHost(error)) throw error;
       if (signal?.aborted === true) throw new HoldfastError('EINTR', undefined, { cause: error });
     }
     while (!(await look(Math.round(performance.now() - beganAtMs))).isFree);

@@ -174,6 +174,8 @@ export const FILE_HANDLERS: HandlerTable<Files> = {
         endedLocks.giveUp({ node, family: 'posix', owner }),
       );
     }
+    if (lockOwners.mayKeep(handle))
+      await endedLocks.giveUp({ node, family: 'open', owner: String(handle) });
     lockOwners.closed(handle);
     await close(handle, state);
     return done();

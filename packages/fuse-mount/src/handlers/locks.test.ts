@@ -1,4 +1,4 @@
-import type { NodeReference } from '@holdfast/protocol';
+import type { LockAnswer, NodeReference } from '@holdfast/protocol';
 import { expect, it } from 'vitest';
 import { EndedLocks } from '../ended-locks.ts';
 import { LockOwners } from '../lock-owners.ts';
@@ -16,11 +16,12 @@ it.each(['before', 'after'])(
     const lockOwners = new LockOwners();
     const givenUp = Promise.withResolvers<void>();
     let closing: Promise<void> | undefined;
-    const setLock = async (): Promise<void> => {
+    const setLock = async (): Promise<LockAnswer> => {
       closing = lockOwners.release(node, lock.owner, () => givenUp.promise);
-      if (when === 'after') return;
+      if (when === 'after') return {};
       givenUp.resolve();
       await closing;
+      return {};
     };
     const state = {
       lockOwners,

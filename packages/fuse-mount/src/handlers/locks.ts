@@ -29,8 +29,10 @@ async function setLock(
     else if (isLocking) state.lockOwners.flocking(handle);
     if (state.writeLocks.mayEnd(request.node, lock) && state.mappedPages.mayHave(request.node))
       await state.unlockedStores.unlocking(request.node);
-    await state.fileSystem.setLock(request.node, lock, { wait: wait && isLocking }, request);
+    const how = { wait: wait && isLocking };
+    const { isSharedMemory } = await state.fileSystem.setLock(request.node, lock, how, request);
     if (isPosixLock) state.lockOwners.locking(request.node, lock.owner, handle);
+    if (isSharedMemory === true) await keepUntilClosed(handle, request, state);
   };
   await (isPosixLock ? state.endedLocks.locking(request.node, lock.owner, set) : set());
   state.writeLocks.changed(request.node, handle, lock);
@@ -38,4 +40,20 @@ async function setLock(
   if (isLocking)
     await state.mappedPages.locked(request.node, state.fileSystem.holdOf(request.node, true));
   return done();
+}
+
+/**
+ * Keeps a shared memory file for this host until the last close of a handle, which comes after its last munmap(2). The
+ * program's own locks can end earlier: when it closes any other descriptor of the file, or goes on as a forked child.
+ */
+async function keepUntilClosed(
+  handle: number,
+  request: PendingRequest,
+  { fileSystem, lockOwners }: MountState,
+): Promise<void> {
+  if (lockOwners.mayKeep(handle)) return;
+  lockOwners.keeping(handle);
+  const whole = { start: 0, end: Number.MAX_SAFE_INTEGER };
+  const lock = { family: 'open', type: 'read', ...whole, owner: String(handle), pid: 0 } as const;
+  await fileSystem.setLock(request.node, lock, { wait: false }, request);
 }

@@ -106,7 +106,7 @@ describe('posix locks', () => {
       end: index * 2 + 1,
     }));
     const key = perInodeKey('locks', shard.volume, ino);
-    shard.state.put(key, LOCKS.encode({ posix: locks, flock: [] }));
+    shard.state.put(key, LOCKS.encode({ posix: locks, flock: [], open: [] }));
     expect(lock(posix('read', 1_000_000, END))).toBe('ENOLCK');
     expect(lock(posix('unlock', 0, 1))).toBe('ok');
     expect(lock(posix('read', 1_000_000, END))).toBe('ok');
@@ -171,5 +171,91 @@ describe('flock', () => {
     expect(lock(flock('read'))).toBe('EAGAIN');
     expect(lock(flock('read', 'B'))).toBe('ok');
     expect(lock(flock('read'))).toBe('ok');
+  });
+});
+
+describe('shared memory files', () => {
+  const OTHER = { session: sessionId(2) };
+  const WHOLE_FILE = { type: 'write', start: 0, end: END, pid: 0 };
+
+  function sharedFile() {
+    const shard = new TestShard();
+    shard.open(2);
+    const parent = shard.create('data', { kind: 'directory' }).ino;
+    const { ino } = shard.create('app.db-shm', { parent });
+    const lock = (wanted: LockRequest, by = {}) =>
+      shard.code({ op: 'set-lock', ino, lock: wanted }, by);
+    return { shard, ino, lock };
+  }
+
+  it.each([
+    ['app.db-shm', true],
+    ['lock.mdb', true],
+    ['cache.lmdb-lock', true],
+    ['app.db', false],
+    ['data.mdb', false],
+    ['deploy-lock', false],
+  ])('are known by their name, however they got it: %s', (name, isSharedMemory) => {
+    const ways: ((shard: TestShard) => InodeNumber)[] = [
+      (shard) => shard.create(name).ino,
+      (shard) => {
+        const { ino } = shard.create('other');
+        shard.do({ op: 'link', ino, parent: ROOT_INODE, name });
+        return ino;
+      },
+      (shard) => {
+        shard.create(name);
+        const { ino } = shard.create('other');
+        const to = { newParent: ROOT_INODE, newName: name };
+        shard.do({ op: 'rename', parent: ROOT_INODE, name: 'other', ...to, flag: 'replace' });
+        return ino;
+      },
+    ];
+    for (const make of ways) {
+      const shard = new TestShard();
+      const answer = shard.do({ op: 'set-lock', ino: make(shard), lock: posix('read', 0, 1) });
+      expect(answer.isSharedMemory ?? false).toBe(isSharedMemory);
+    }
+  });
+
+  it('are locked as a whole for other sessions while one has any lock', async () => {
+    const { shard, ino, lock } = sharedFile();
+    expect(lock(posix('read', 128, 129), OTHER)).toBe('ok');
+    expect(lock(posix('read', 128, 129, 'B'), OTHER)).toBe('ok');
+    for (const wanted of [posix('read', 128, 129), posix('write', 0, 1), flock('read')]) {
+      expect(shard.run({ op: 'set-lock', ino, lock: wanted })).toMatchObject({
+        code: 'EAGAIN',
+        detail: { isOnOtherHost: true },
+      });
+      expect(await shard.view({ view: 'test-lock', ino, lock: wanted })).toMatchObject({
+        conflict: WHOLE_FILE,
+        isOnOtherHost: true,
+      });
+    }
+    expect(lock(posix('unlock', 0, END))).toBe('ok');
+  });
+
+  it("stay with a session by its 'open' lock, which is not in the way of its own programs", () => {
+    const { shard, ino, lock } = sharedFile();
+    expect(lock({ ...flock('read', '7'), family: 'open' })).toBe('ok');
+    for (const wanted of [posix('write', 0, END), flock('write')]) {
+      expect(lock(wanted)).toBe('ok');
+      expect(lock({ ...wanted, type: 'unlock' })).toBe('ok');
+    }
+    expect(lock(posix('read', 0, 1), OTHER)).toBe('EAGAIN');
+    shard.do({ op: 'release-locks', ino, family: 'open', owner: '7' });
+    expect(lock(posix('read', 0, 1), OTHER)).toBe('ok');
+  });
+
+  it('are listed with their host, and are free when its session has ended', async () => {
+    const { shard, lock } = sharedFile();
+    lock(posix('read', 128, 129), OTHER);
+    shard.do({ op: 'set-lock', ino: shard.create('plain').ino, lock: flock('write') }, OTHER);
+    expect(await shard.view({ view: 'shared-memory' })).toEqual({
+      files: [{ path: 'data/app.db-shm', host: 'host-2' }],
+    });
+    shard.do({ op: 'close-session' }, OTHER);
+    expect(await shard.view({ view: 'shared-memory' })).toEqual({ files: [] });
+    expect(lock(posix('write', 128, 129))).toBe('ok');
   });
 });

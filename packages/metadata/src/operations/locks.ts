@@ -2,47 +2,72 @@
 import {
   HoldfastError,
   LIMITS,
+  type LockFamily,
   type LockRequest,
   type Operation,
   type OperationAnswer,
   type SessionId,
+  type ViewAnswers,
 } from '@holdfast/protocol';
 import type { Context } from '../context.ts';
 import { inodeOf } from '../inodes.ts';
 import { locksKey, ordinalKey } from '../keys.ts';
 import { isOpen } from '../open-sessions.ts';
 import { CommittedRefusal } from '../refusal.ts';
-import { type HeldLock, LOCKS, type LocksRecord, SESSION_ID } from '../shard-records.ts';
+import { allLocks, type HeldLock, LOCKS, type LocksRecord, SESSION_ID } from '../shard-records.ts';
 
 type Of<Name extends Operation['op']> = Extract<Operation, { op: Name }>;
-type Family = LockRequest['family'];
 
-const NO_LOCKS: LocksRecord = { posix: [], flock: [] };
+const NO_LOCKS: LocksRecord = { posix: [], flock: [], open: [] };
+const WHOLE_FILE = { start: 0, end: Number.MAX_SAFE_INTEGER };
 
 /** Locks on an inode that are in force: those of open sessions. */
 function locksOf(context: Context, ino: Of<'set-lock'>['ino']): LocksRecord {
   const key = locksKey(context.volume, ino);
   const record = context.transaction.read(LOCKS, key) ?? NO_LOCKS;
   // Thousands of locks belong to a few sessions.
-  const open = new Map<number, boolean>();
+  const sessions = new Map<number, boolean>();
   const inForce = ({ holder }: HeldLock): boolean => {
-    if (!open.has(holder)) open.set(holder, isOpen(context, holder));
-    return open.get(holder) === true;
+    if (!sessions.has(holder)) sessions.set(holder, isOpen(context, holder));
+    return sessions.get(holder) === true;
   };
-  return { posix: record.posix.filter(inForce), flock: record.flock.filter(inForce) };
+  const { posix, flock, open } = record;
+  return { posix: posix.filter(inForce), flock: flock.filter(inForce), open: open.filter(inForce) };
+}
+
+/** Any lock that another session than the caller's has on a file. */
+export function lockOfOtherSession(
+  context: Context,
+  ino: Of<'set-lock'>['ino'],
+): HeldLock | undefined {
+  return allLocks(locksOf(context, ino)).find(({ holder }) => holder !== context.ordinal);
+}
+
+/**
+ * While another session has any lock on a shared memory file, this one sees a write lock on all of it. Sessions count, not
+ * hosts, because each mount has its own page cache. A read lock would tell SQLite and LMDB that the file's content is valid.
+ */
+function otherHostsLock(context: Context, ino: Of<'set-lock'>['ino']): HeldLock | undefined {
+  if (!inodeOf(context, ino).record.isSharedMemory) return undefined;
+  const lock = lockOfOtherSession(context, ino);
+  return lock && { ...lock, ...WHOLE_FILE, type: 'write', pid: 0 };
 }
 
 function putLocks(context: Context, ino: Of<'set-lock'>['ino'], record: LocksRecord): void {
   const key = locksKey(context.volume, ino);
-  const count = record.posix.length + record.flock.length;
+  const count = countOf(record);
   if (count === 0) context.transaction.remove(LOCKS, key);
   else context.transaction.write(LOCKS, key, record);
   if (count <= LIMITS.locksPerInodeMax) return;
   // A batch leaves out locks that were given up again. Without them, others may lie in more pieces until its end.
   context.transaction.judge(() => {
-    const { posix, flock } = context.transaction.read(LOCKS, key) ?? NO_LOCKS;
-    if (posix.length + flock.length > LIMITS.locksPerInodeMax) throw new HoldfastError('ENOLCK');
+    const atEnd = context.transaction.read(LOCKS, key) ?? NO_LOCKS;
+    if (countOf(atEnd) > LIMITS.locksPerInodeMax) throw new HoldfastError('ENOLCK');
   });
+}
+
+function countOf({ posix, flock, open }: LocksRecord): number {
+  return posix.length + flock.length + open.length;
 }
 
 /** Deletes what ended sessions held. */
@@ -54,9 +79,9 @@ function isOwn({ ordinal }: Context, owner: string): (lock: HeldLock) => boolean
   return (lock) => lock.holder === ordinal && lock.owner === owner;
 }
 
-/** The whole file for flock; EINVAL for an empty or backward range. */
+/** Only fcntl(2) has ranges. EINVAL for an empty or backward range. */
 function rangeOf({ family, start, end }: LockRequest): Pick<HeldLock, 'start' | 'end'> {
-  if (family === 'flock') return { start: 0, end: Number.MAX_SAFE_INTEGER };
+  if (family !== 'posix') return WHOLE_FILE;
   if (start >= end) throw new HoldfastError('EINVAL', 'the range of a lock is not empty');
   return { start, end };
 }
@@ -91,22 +116,30 @@ function conflictsOf(
   );
 }
 
-function requestOf(family: Family, { type, start, end, owner, pid }: HeldLock): LockRequest {
+function requestOf(family: LockFamily, { type, start, end, owner, pid }: HeldLock): LockRequest {
   return { family, type, start, end, owner, pid };
 }
 
-function heldElsewhere(context: Context, family: Family, lock: HeldLock): HoldfastError {
+function heldElsewhere(
+  context: Context,
+  family: LockFamily,
+  lock: HeldLock,
+  more: { readonly isOnOtherHost?: true } = {},
+): HoldfastError {
   const holder = context.transaction.read(SESSION_ID, ordinalKey(lock.holder))?.session;
   return new HoldfastError('EAGAIN', undefined, {
-    detail: { session: holder ?? '', lock: requestOf(family, lock) },
+    detail: { session: holder ?? '', lock: requestOf(family, lock), ...more },
   });
 }
 
 /** fcntl(2) F_SETLK, flock(2) with LOCK_NB. */
 export function setLock(context: Context, { ino, lock }: Of<'set-lock'>): OperationAnswer {
-  inodeOf(context, ino);
+  const { isSharedMemory } = inodeOf(context, ino).record;
   if (context.ordinal === 0) throw new HoldfastError('FORBIDDEN', 'only a session holds locks');
   const range = rangeOf(lock);
+  const other = lock.type === 'unlock' ? undefined : otherHostsLock(context, ino);
+  if (other !== undefined)
+    throw heldElsewhere(context, lock.family, other, { isOnOtherHost: true });
   const locks = locksOf(context, ino);
   const family = locks[lock.family];
   const conflict = conflictOf(context, family, lock);
@@ -125,7 +158,7 @@ export function setLock(context: Context, { ino, lock }: Of<'set-lock'>): Operat
       ? kept
       : joined([...kept, { holder: context.ordinal, owner, pid, type, ...range }]);
   putLocks(context, ino, { ...locks, [lock.family]: held });
-  return {};
+  return isSharedMemory && type !== 'unlock' ? { isSharedMemory } : {};
 }
 
 /** Own locks without the range, split where it cuts them; others as they are. */
@@ -181,7 +214,9 @@ export function holdersOf(
   { ino, lock }: Pick<Of<'set-lock'>, 'ino' | 'lock'>,
 ): readonly LockHolder[] {
   const holders = new Map<string, LockHolder>();
-  for (const { holder, owner } of conflictsOf(context, locksOf(context, ino)[lock.family], lock)) {
+  const other = otherHostsLock(context, ino);
+  const inTheWay = other ? [other] : conflictsOf(context, locksOf(context, ino)[lock.family], lock);
+  for (const { holder, owner } of inTheWay) {
     const session = context.transaction.read(SESSION_ID, ordinalKey(holder))?.session;
     if (session !== undefined) holders.set(`${holder} ${owner}`, { session, owner });
   }
@@ -196,10 +231,11 @@ export function conflictingLock(
   context: Context,
   ino: Of<'set-lock'>['ino'],
   lock: LockRequest,
-): LockRequest | undefined {
-  inodeOf(context, ino);
+): Pick<ViewAnswers['test-lock'], 'conflict' | 'isOnOtherHost'> {
+  const other = otherHostsLock(context, ino);
+  if (other !== undefined) return { conflict: requestOf(lock.family, other), isOnOtherHost: true };
   const conflict = conflictOf(context, locksOf(context, ino)[lock.family], lock);
-  if (conflict === undefined) return undefined;
+  if (conflict === undefined) return {};
   const pid = conflict.holder === context.ordinal ? conflict.pid : 0;
-  return requestOf(lock.family, { ...conflict, pid });
+  return { conflict: requestOf(lock.family, { ...conflict, pid }) };
 }

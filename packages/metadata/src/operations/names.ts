@@ -114,6 +114,7 @@ export function freshInode(nowNs: bigint): Omit<InodeRecord, 'birth' | 'kind' | 
     rdev: 0,
     acls: 0,
     hasXattrs: false,
+    isSharedMemory: false,
     target: '',
     parent: 0 as InodeNumber,
     parents: [],

@@ -134,7 +134,7 @@ function moveHolds({ transaction, volume }: Context, to: VolumeNumber): void {
   const held = transaction.read(LOCKS, perInodeKey('locks', volume, ROOT_INODE));
   const posix = held?.posix.filter(({ start }) => start >= HOLDS_FROM) ?? [];
   if (posix.length === 0) return;
-  transaction.write(LOCKS, perInodeKey('locks', to, ROOT_INODE), { posix, flock: [] });
+  transaction.write(LOCKS, perInodeKey('locks', to, ROOT_INODE), { posix, flock: [], open: [] });
 }
 
 /** What the client sends from now on it sends in the knowledge of the last rollback, and that it was displaced. */

@@ -34,7 +34,7 @@ function checkSnapshotName(name: string): void {
 function refuseRestoring(context: Context): void {
   const range = { start: RESTORES_AT, end: RESTORES_AT + 1 };
   const lock = { family: 'posix', type: 'write', ...range, owner: '0', pid: 0 } as const;
-  if (conflictingLock(context, ROOT_INODE, lock) === undefined) return;
+  if (conflictingLock(context, ROOT_INODE, lock).conflict === undefined) return;
   throw new HoldfastError(
     'CONFLICT',
     'something is being restored into the volume; try again when that has ended',

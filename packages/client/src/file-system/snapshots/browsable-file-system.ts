@@ -6,6 +6,8 @@ import {
   HoldfastError,
   type Invalidation,
   type ListedPage,
+  type LockAnswer,
+  type LockFamily,
   type LockRequest,
   type NodeAnswer,
   type NodeReference,
@@ -313,12 +315,13 @@ export class BrowsableFileSystem implements FileSystem {
     lock: LockRequest,
     options: { wait: boolean },
     context: RequestContext,
-  ): Promise<void> {
+  ): Promise<LockAnswer> {
     if (this.#past(node) === undefined) return this.#live.setLock(node, lock, options, context);
     if (lock.type === 'write') throw readOnly();
+    return {};
   }
 
-  async releaseLocks(node: NodeReference, family: 'posix' | 'flock', owner: string): Promise<void> {
+  async releaseLocks(node: NodeReference, family: LockFamily, owner: string): Promise<void> {
     if (this.#past(node) === undefined) await this.#live.releaseLocks(node, family, owner);
   }
 

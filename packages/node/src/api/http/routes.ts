@@ -3,6 +3,7 @@
 import { type ClusterMap, HoldfastError, type PeerNumber, parseDuration } from '@holdfast/protocol';
 import { isSerial } from '@holdfast/rpc/certificates';
 import { type PeerRoom, withRisk } from '../../jobs/trash-space.ts';
+import type { LookInShard } from '../../leaders/shard-calls.ts';
 import type { Registry } from '../../membership/registry.ts';
 import type { CreateToken } from '../../membership/tokens.ts';
 import type { FindAbsentData } from '../../repair/absent-data.ts';
@@ -17,6 +18,7 @@ import { longCall } from './long-call.ts';
 import { addProbes, type ProbeOperations } from './probes.ts';
 import { addRepositories } from './repository-routes.ts';
 import * as schemas from './schemas.ts';
+import { addSharedMemory } from './shared-memory-route.ts';
 import { addSnapshots } from './snapshot-routes.ts';
 import { addTrash } from './trash-routes.ts';
 
@@ -25,6 +27,7 @@ export interface AdminOperations extends ProbeOperations {
   readonly registry: Registry;
   readonly volumes: VolumeLifecycle;
   readonly snapshots: VolumeSnapshots;
+  readonly look: LookInShard;
   readonly status: () => Promise<ClusterStatus>;
   /** Of the peers that answer, and are not drained. */
   readonly rooms: () => Promise<readonly PeerRoom[]>;
@@ -45,6 +48,7 @@ export async function addRoutes(api: Api, operations: AdminOperations): Promise<
   addVolumes(api, operations);
   addAttachments(api, operations.volumes);
   addCompleteness(api, operations.snapshots);
+  addSharedMemory(api, operations);
   addSnapshots(api, operations.snapshots);
   addTrash(api, operations);
   addRepositories(api, operations.registry);

@@ -68,6 +68,7 @@ const VIEWS: readonly object[] = [
   { view: 'test-lock', ino: 2, lock: LOCK },
   { view: 'wait-for-lock', ino: 2, lock: LOCK, waitedMs: 0 },
   { view: 'space' },
+  { view: 'shared-memory', ino: 2 },
   { view: 'stored-bytes' },
   { view: 'generation' },
   { view: 'parent', ino: 1 },
