@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { decode, encode, encodeBriefly } from './codec.ts';
+import { decode, decodeRequest, encode, encodeBriefly } from './codec.ts';
 
 /** Each is more than the encoder has room for after the one before. */
 const SIZES = [0, 4096, 100_000, 3_000_000];
@@ -7,6 +7,20 @@ const SIZES = [0, 4096, 100_000, 3_000_000];
 function sample(bytes: number): unknown {
   return { timeNs: 2n ** 60n, bytes: Buffer.alloc(bytes, bytes % 251) };
 }
+
+describe('decodeRequest', () => {
+  it.each([
+    // A list of a value that gets the id 1, and of a reference to that id.
+    ['references, which would multiply its size', '92d66900000001a178d67000000001'],
+    ['a regular expression', 'd4780092a178a0'],
+    ['more nested lists than the stack has room for', `${'91'.repeat(1_000_000)}00`],
+    ['an end too early', '92a1'],
+  ])('refuses a value with %s', (_what, hex) => {
+    expect(() => decodeRequest(Buffer.from(hex, 'hex'), 'it')).toThrow(
+      expect.objectContaining({ code: 'BAD_REQUEST' }),
+    );
+  });
+});
 
 describe('encodeBriefly', () => {
   it.each(SIZES)('gives what encode gives for %i bytes, behind the head', (size) => {

@@ -3,7 +3,7 @@ export { askAnew } from './ask-anew.ts';
 export type { Attributes, FileKind } from './attributes.ts';
 export * from './backup-jobs.ts';
 export * from './cluster.ts';
-export { decode, encode, encodeBriefly } from './codec.ts';
+export { decode, decodeRequest, encode, encodeBriefly } from './codec.ts';
 export type { CopyGoal, CopyProgress } from './copy-goal.ts';
 export type { CopyOnDisk } from './copy-on-disk.ts';
 export * from './databases.ts';

@@ -3,6 +3,7 @@
 import type { Socket } from 'node:net';
 import {
   decode,
+  decodeRequest,
   encode,
   fromWireError,
   HoldfastError,
@@ -363,7 +364,7 @@ export class WireConnection {
       if (this.#serving.has(id)) throw new HoldfastError('BAD_REQUEST', 'two requests of one id');
       if (this.#serving.size >= WIRE_LIMITS.requestsMax) throw new HoldfastError('OVERLOADED');
       this.#serving.set(id, controller);
-      const { method, header } = decode<{ method: string; header: unknown }>(payload);
+      const { method, header } = decodeRequest<WireRequest>(payload, 'the request');
       const { peer } = this;
       const { signal } = controller;
       answer = await serve({ method, header, body, checksums, peer, connection: this, signal });

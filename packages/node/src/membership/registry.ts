@@ -152,10 +152,10 @@ export class Registry {
   /** Proposes a command on this peer. Throws NOT_LEADER, NO_QUORUM, UNKNOWN_OUTCOME or the refusal. */
   async executeHere(command: RegistryCommand): Promise<RegistryAnswer> {
     this.assertLeader();
-    const result = (await this.#options.host.propose(
-      SYSTEM_SHARD,
-      encode(command),
-    )) as RegistryResult;
+    const data = encode(command);
+    if (data.byteLength > LIMITS.entryBytesMax)
+      throw new HoldfastError('BAD_REQUEST', `a command has at most ${LIMITS.entryBytesMax} bytes`);
+    const result = (await this.#options.host.propose(SYSTEM_SHARD, data)) as RegistryResult;
     if (result.ok) return result.answer;
     throw new HoldfastError(result.code, result.message, { detail: result.detail ?? {} });
   }
