@@ -93,6 +93,12 @@ export class VolumeList {
   ): Promise<{ entries: ListedEntry[]; end: boolean }> {
     const all = [...(await this.#volumes.list(context.signal))].sort((a, b) => a.number - b.number);
     const rest = all.filter((volume) => volume.number > cookie);
+    // A look at a volume's root waits for the host that holds the volume, and one such host must not stop the listing.
+    if (context.leavesHolds === true)
+      return {
+        entries: rest.slice(0, count).map((one) => this.#name(one)),
+        end: rest.length <= count,
+      };
     for (;;) {
       const answers = await Promise.all(
         rest.splice(0, count).map((volume) => this.#entry(volume, context)),
@@ -140,6 +146,13 @@ export class VolumeList {
       }
       throw error;
     }
+  }
+
+  /** An entry of which only name, node and kind are known. */
+  #name({ number, name }: VolumeRecord): ListedEntry {
+    const { attributes } = this.answer();
+    const node = { volume: number, ino: ROOT_INODE };
+    return { node, attributes, validMs: 0, name: nameBytes(name), cookie: number, isHeld: true };
   }
 
   async #entry(volume: VolumeRecord, context: RequestContext): Promise<ListedEntry | undefined> {
