@@ -42,7 +42,7 @@ describe('intent logs of a peer', () => {
   beforeEach(async () => {
     directory = mkdtempSync(join(tmpdir(), 'intents-'));
     await open();
-    await logs.begin(ID);
+    await logs.begin(ID, 'node/1');
   });
   afterEach(() => wal.close());
 
@@ -74,7 +74,7 @@ describe('intent logs of a peer', () => {
       };
       const one = { id: ID, index: 0, settled: 1 };
       const other = { ...one, id: { ...ID, shard: 4 as ShardId } };
-      await logs.begin(other.id);
+      await logs.begin(other.id, 'node/1');
       for (let step = 0; step < 400; step += 1) {
         const log = roll(2) === 0 ? one : other;
         log.index += 1;
@@ -120,8 +120,8 @@ describe('intent logs of a peer', () => {
   it('keep the last log of a session until the next one is used', async () => {
     await add(1);
     const next = { ...ID, turn: 8 };
-    await logs.begin(next);
-    await logs.begin(next);
+    await logs.begin(next, 'node/1');
+    await logs.begin(next, 'node/1');
     expect(await taken()).toEqual([1]);
     await add(1, 1, next);
     await expect(taken()).rejects.toMatchObject({ code: 'NOT_FOUND' });
@@ -130,7 +130,7 @@ describe('intent logs of a peer', () => {
 
   it('are begun once, however often they are asked for', async () => {
     const other = { ...ID, turn: 9 };
-    await Promise.all([logs.begin(other), logs.begin(other)]);
+    await Promise.all([logs.begin(other, 'node/1'), logs.begin(other, 'node/1')]);
     expect(wal.groups.size).toBe(2);
   });
 
@@ -139,7 +139,7 @@ describe('intent logs of a peer', () => {
     ['after a step of the clock, a lower', 5],
   ])('stay when the first entry of an older log comes late, with %s turn', async (_, turn) => {
     const newer = { ...ID, turn };
-    await logs.begin(newer);
+    await logs.begin(newer, 'node/1');
     await add(1);
     await add(1, 1, newer);
     expect(await taken(newer)).toEqual([1]);
@@ -147,9 +147,9 @@ describe('intent logs of a peer', () => {
 
   it('keep their entries when an older log is begun again and written, both late', async () => {
     const newer = { ...ID, turn: 9 };
-    await logs.begin(newer);
+    await logs.begin(newer, 'node/1');
     await add(1, 1, newer);
-    await logs.begin(ID);
+    await logs.begin(ID, 'node/1');
     await add(1);
     expect(await taken(newer)).toEqual([1]);
   });
@@ -164,10 +164,21 @@ describe('intent logs of a peer', () => {
     await logs.append(ID, { index: next, settled: next, intent });
   });
 
+  it('count against their owner also after a restart', async () => {
+    const turns = Array.from({ length: 255 }, (_, n) => ({ ...ID, turn: 100 + n }));
+    await Promise.all(turns.map((id) => logs.begin(id, 'node/1')));
+    await wal.close();
+    await open();
+    const next = { ...ID, turn: 8 };
+    expect(logs.ownerOf(ID)).toBe('node/1');
+    await expect(logs.begin(next, 'node/1')).rejects.toMatchObject({ code: 'OVERLOADED' });
+    await logs.begin(next, 'node/2');
+  });
+
   it('are gone with their session', async () => {
     await add(1);
     const other = { ...ID, session: '00112233445566bb' as SessionId };
-    await logs.begin(other);
+    await logs.begin(other, 'node/1');
     logs.ended(ID.shard, ID.session);
     await expect(taken()).rejects.toMatchObject({ code: 'NOT_FOUND' });
     expect(logs.sessions).toEqual([[ID.shard, other.session]]);

@@ -24,10 +24,12 @@ const TAKEN = 2;
 const TAKEN_BYTES = 2 ** 21;
 
 /** One entry as the write-ahead log has it: each says whose it is, since the older ones go. */
-type StoredIntent = readonly [ShardId, SessionId, turn: number, intent: Uint8Array];
+type StoredIntent = readonly [ShardId, SessionId, turn: number, intent: Uint8Array, owner: string];
 
 /** Logs of one peer. */
 const LOGS_MAX = 8_192;
+/** Logs of one owner on a peer. A mount has one or two for each shard, and a cluster has at most 64 shards. */
+const OWNER_LOGS_MAX = 256;
 /**
  * Bytes of one log that the shard may not have yet: more than a mount lets wait, and little enough to be written again when
  * the log's oldest file is given back.
@@ -39,6 +41,7 @@ type LogFile = Pick<Wal, 'groups' | 'create' | 'append' | 'compact' | 'drop' | '
 /** A log that is here. */
 interface KnownLog {
   readonly group: number;
+  readonly owner: string;
   /** Of its entries, by their position in the write-ahead log. */
   readonly bytes: Map<number, number>;
   bytesSum: number;
@@ -65,7 +68,7 @@ export function shardLogs({ groups }: Pick<Wal, 'groups'>): (readonly [ShardId, 
 export class IntentLogs {
   readonly #wal: LogFile;
   readonly #logs = new Map<string, KnownLog>();
-  readonly #beginning = new Map<string, Promise<void>>();
+  readonly #beginning = new Map<string, { readonly owner: string; readonly done: Promise<void> }>();
   #nextGroup = FIRST_INTENT_GROUP;
 
   constructor(wal: LogFile) {
@@ -81,30 +84,42 @@ export class IntentLogs {
       if (first === undefined || !isLonger) this.#forget(group);
       else {
         if (known !== undefined) this.#forget(known.group);
-        this.#logs.set(nameOf(first), { group, bytes: new Map(), bytesSum: 0 });
+        const owner = storedIn(first)[4];
+        this.#logs.set(nameOf(first), { group, owner, bytes: new Map(), bytesSum: 0 });
       }
     }
   }
 
-  /** Makes a log, durably; nothing when it is there. OVERLOADED when there are too many, or hardly any room. */
-  begin(id: IntentLogId): Promise<void> {
+  /**
+   * Makes a log, durably; nothing when it is there. `owner` names the certificate whose share of the logs it takes.
+   * OVERLOADED when that owner or this peer has too many, or the disk is nearly full.
+   */
+  begin(id: IntentLogId, owner: string): Promise<void> {
     const name = keyOf(id);
     if (this.#logs.has(name)) return Promise.resolve();
     const known = this.#beginning.get(name);
-    if (known !== undefined) return known;
-    const beginning = this.#begin(id, name).finally(() => this.#beginning.delete(name));
-    this.#beginning.set(name, beginning);
-    return beginning;
+    if (known !== undefined) return known.done;
+    const done = this.#begin(id, name, owner).finally(() => this.#beginning.delete(name));
+    this.#beginning.set(name, { owner, done });
+    return done;
   }
 
-  async #begin(id: IntentLogId, name: string): Promise<void> {
+  async #begin(id: IntentLogId, name: string, owner: string): Promise<void> {
     const group = this.#nextGroup;
-    if (this.#logs.size >= LOGS_MAX || group >= GROUPS_MAX || this.#wal.isScarce)
+    const all = [...this.#logs.values(), ...this.#beginning.values()];
+    if (all.filter((log) => log.owner === owner).length >= OWNER_LOGS_MAX)
+      throw new HoldfastError('OVERLOADED', `${owner} has ${OWNER_LOGS_MAX} intent logs already`);
+    if (all.length >= LOGS_MAX || group >= GROUPS_MAX || this.#wal.isScarce)
       throw new HoldfastError('OVERLOADED', 'there is no room for another intent log');
     this.#nextGroup += 1;
     await this.#wal.create(group, EMPTY_MEMBERSHIP);
-    await this.#wal.append({ group, entries: [entryOf(id, 1, NOTHING)], mustSync: true });
-    this.#logs.set(name, { group, bytes: new Map(), bytesSum: 0 });
+    await this.#wal.append({ group, entries: [entryOf(id, owner, 1, NOTHING)], mustSync: true });
+    this.#logs.set(name, { group, owner, bytes: new Map(), bytesSum: 0 });
+  }
+
+  /** The owner that a log was begun with; undefined when the log is not here. */
+  ownerOf(id: IntentLogId): string | undefined {
+    return this.#logs.get(keyOf(id))?.owner;
   }
 
   /**
@@ -122,9 +137,9 @@ export class IntentLogs {
     // The first entry is the one that it was begun with.
     if (log.lastIndex() !== index)
       throw new HoldfastError('CONFLICT', 'an entry of the intent log is missing');
-    const { group } = known;
+    const { group, owner } = known;
     if (index === 1) this.#dropOlder(id, group);
-    const entries = [entryOf(id, index + 1, intent)];
+    const entries = [entryOf(id, owner, index + 1, intent)];
     known.bytes.set(index + 1, intent.length);
     known.bytesSum += intent.length;
     await this.#wal.append({ group, entries, mustSync: true });
@@ -214,8 +229,13 @@ function keyOf(id: IntentLogId): string {
   return `${prefixOf(id)}${id.turn}`;
 }
 
-function entryOf({ shard, session, turn }: IntentLogId, index: number, intent: Uint8Array): Entry {
-  const stored: StoredIntent = [shard, session, turn, intent];
+function entryOf(
+  { shard, session, turn }: IntentLogId,
+  owner: string,
+  index: number,
+  intent: Uint8Array,
+): Entry {
+  const stored: StoredIntent = [shard, session, turn, intent, owner];
   return { index, term: OPEN, kind: 'normal', data: encode(stored) };
 }
 

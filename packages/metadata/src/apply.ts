@@ -15,6 +15,7 @@ import {
 import { FREEING_REFUSALS, freeUnusedOf } from './content/unused-chunks.ts';
 import { type Context, volumeOf } from './context.ts';
 import { isAllUncached, isInOwnHold, whereIs } from './held/held-directories.ts';
+import { holdingsOfSession } from './held/holdings.ts';
 import { isHolderGone, skipLostNumbers } from './held/lost-numbers.ts';
 import { nextNumberOf, ownHold } from './held/own-hold.ts';
 import { attributesOf, inodeOf } from './inodes.ts';
@@ -128,7 +129,9 @@ function replayIntents(
       if (keptAnswer(state, own).ok) continue;
       break;
     }
-    const result = run(state, own, session, steps);
+    const tried = run(state, own, session, steps);
+    // A batch that can never be applied must not be waited for: the session could not end, and would keep its other volumes.
+    const result = isFinal(tried) || mayWriteBack(state, own) ? tried : NOT_HELD;
     if (!isFinal(result)) return first(result);
     const book = new Transaction(state);
     book.write(ANSWER, answerKey(of, sequence), { result: REPLAYED });
@@ -143,6 +146,17 @@ function replayIntents(
   const result: CommandResult = returned?.ok === false ? returned : { ok: true, answer };
   return { ...first(result), ...(steps.length > 0 && { steps }) };
 }
+
+function mayWriteBack(state: StateWriter, { volume, session }: Command): boolean {
+  const held = holdingsOfSession(state, volume, session);
+  return held !== undefined && (held.whole === 'exclusive' || held.directories.length > 0);
+}
+
+const NOT_HELD: CommandResult = {
+  ok: false,
+  code: 'CONFLICT',
+  message: 'the volume is not held exclusively by this session',
+};
 
 /** What a session hears that sends a batch of which the shard took a part from its intent logs. */
 const REPLAYED: CommandResult = {

@@ -33,9 +33,16 @@ export {
 export { DecodedRecords } from './decoded-records.ts';
 export type { DirectoryHold } from './held/held-directories.ts';
 export { HeldVolume, isLookHere, type OwnUse } from './held/held-volume.ts';
+export { holdingsOfSession } from './held/holdings.ts';
 export { keyFromText, keyText } from './key-text.ts';
 export { MemoryState } from './memory-state.ts';
-export { hasEnded, hostOfSession, intentLogsOf, repeatedBatch } from './open-sessions.ts';
+export {
+  hasEnded,
+  hostOfSession,
+  intentLogsOf,
+  ownerOfSession,
+  repeatedBatch,
+} from './open-sessions.ts';
 export type { LockHolder } from './operations/locks.ts';
 export {
   BaseMemory,
@@ -64,7 +71,7 @@ export { reclaimSteps } from './reclaim-steps.ts';
 export { SortedKeys } from './sorted-keys.ts';
 export type { StateReader, StateScanner, StateSource, StateWriter } from './state.ts';
 export { homeOf, treeShownBy } from './trees.ts';
-export { checkCommand, checkOperation, checkView } from './validate.ts';
+export { checkCommand, checkOperation, checkView, parseIntent } from './validate.ts';
 export type { ViewRequest } from './view-request.ts';
 export {
   delegationsOf,

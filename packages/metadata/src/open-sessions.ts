@@ -25,6 +25,12 @@ export function hostOfSession(state: StateReader, session: SessionId): string {
   return new Transaction(state).read(SESSION, sessionKey(session))?.host ?? '';
 }
 
+/** The certificate that opened a session (see 'open-session'); undefined when the session is not open. */
+export function ownerOfSession(state: StateReader, session: SessionId): string | undefined {
+  const record = new Transaction(state).read(SESSION, sessionKey(session));
+  return record?.ended === false ? record.owner : undefined;
+}
+
 /** Whether a session has ended: it never comes back. */
 export function hasEnded(state: StateReader, session: SessionId): boolean {
   return new Transaction(state).read(SESSION, sessionKey(session))?.ended === true;

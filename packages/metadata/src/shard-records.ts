@@ -58,6 +58,8 @@ export interface SessionRecord {
   readonly host: string;
   /** Of the host's kernel, another one after each boot; '' when it was not said. */
   readonly boot: string;
+  /** The certificate that opened it: see 'open-session'. */
+  readonly owner: string;
   /** It has received every answer below. */
   readonly answeredBelow: number;
   /** Sequences at or above it whose answers are kept, in the order of their commands. */
@@ -78,6 +80,7 @@ export const SESSION = recordType<SessionRecord>('session', {
   origin: { short: 'f', absent: 0 },
   host: { short: 'h', absent: '' },
   boot: { short: 'b', absent: '' },
+  owner: { short: 'c', absent: '' },
   answeredBelow: { short: 'a', absent: 0 },
   kept: { short: 'k', absent: [] },
   process: { short: 'r', absent: 0 },

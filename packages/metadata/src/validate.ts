@@ -8,7 +8,9 @@ import {
   type BatchStep,
   CHUNK_NUMBERS_MAX,
   type Command,
+  decodeRequest,
   HoldfastError,
+  type Intent,
   isChunkId,
   isSessionId,
   LIMITS,
@@ -273,7 +275,12 @@ const OPERATIONS: {
   'set-lock': { ino, lock },
   'release-locks': { ino, family: lockFamily, owner: lockOwner },
   'release-orphans': { inos: list(ino, KEYS_MAX) },
-  'open-session': { host: latin1(255), origin: optional(session), boot: optional(latin1(64)) },
+  'open-session': {
+    host: latin1(255),
+    origin: optional(session),
+    boot: optional(latin1(64)),
+    owner: optional(latin1(64)),
+  },
   'close-session': {},
   'note-absence': { of: session, isAway: flag },
   'expire-session': { expired: session, intents: optional(turn) },
@@ -336,6 +343,7 @@ const VIEWS: {
   difference: { from: generation, after: latin1(KEY_BYTES_MAX * 2), count },
   'changed-ranges': { ino, from: generation, offset: whole(Number.MAX_SAFE_INTEGER), count },
   'known-chunks': { chunks: list(chunk, LIMITS.knownChunksMax) },
+  'ended-sessions': { sessions: list(session, LIMITS.sessionsMax) },
   chunks: { after: chunkOrNone, count },
   'base-records': {
     by: whole(LIMITS.volumesMax, 1),
@@ -413,7 +421,11 @@ export function checkOperation(operation: Operation): void {
     throw new HoldfastError('BAD_REQUEST', 'there is no such operation');
   }
   refuse(operation.op, wrongField(operation, shape));
-  for (const step of stepsOf(operation)) {
+  checkSteps(stepsOf(operation));
+}
+
+function checkSteps(steps: readonly BatchStep[]): void {
+  for (const step of steps) {
     // Before its own check: a batch within a batch could go as deep as the message is long.
     if (!isObject(step.operation) || !mayBeSentLater(step.operation))
       throw new HoldfastError('BAD_REQUEST', 'batch: there is no such step');
@@ -424,6 +436,19 @@ export function checkOperation(operation: Operation): void {
 function stepsOf(operation: Operation): readonly BatchStep[] {
   if (operation.op === 'batch') return operation.steps;
   return operation.op === 'replay-intents' ? operation.batches.flatMap(({ steps }) => steps) : [];
+}
+
+const INTENT: ChecksOf<Intent> = { volume: whole(LIMITS.volumesMax, 1), ...intended };
+
+/**
+ * Decodes an entry of an intent log and checks its whole shape, which also bounds its depth: before it is stored, and again
+ * when it is replayed. BAD_REQUEST.
+ */
+export function parseIntent(bytes: Uint8Array): Intent {
+  const intent = decodeRequest<Intent>(bytes, 'the intent');
+  refuse('intent', wrongField(intent, INTENT));
+  checkSteps(intent.steps);
+  return intent;
 }
 
 /** Checks the fields of a view. BAD_REQUEST. */

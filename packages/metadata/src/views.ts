@@ -21,6 +21,7 @@ import { attributesOf, directoryOf, fileOf, inodeOf } from './inodes.ts';
 import { sessionKey, shardKindRange, volumeKey } from './keys.ts';
 import { type KnownChunksView, knownChunks } from './known-chunks.ts';
 import { listEntries } from './listing.ts';
+import { ownerOfSession } from './open-sessions.ts';
 import { conflictingLock, holdersOf, type LockHolder } from './operations/locks.ts';
 import { openSessionOf } from './operations/sessions.ts';
 import { exclusiveHolder } from './operations/volumes.ts';
@@ -56,6 +57,8 @@ export async function view<V extends View>(
 ): Promise<Answer<V['view']>> {
   checkView(request.view);
   if (isOfShard(request)) return (await knownChunks(state, request)) as Answer<V['view']>;
+  if (request.view.view === 'ended-sessions')
+    return endedSessions(state, request.session, request.view) as Answer<V['view']>;
   const context = contextOf(state, request);
   const answer = (await answerOf(state, context, request.view)) as Answer<V['view']>;
   // Else the versions that it read may have been deleted under its hands.
@@ -84,6 +87,7 @@ const BESIDE_EXCLUSIVE: ReadonlySet<View['view']> = new Set<View['view']>([
   'snapshots',
   'generation',
   'known-chunks',
+  'ended-sessions',
   'chunks',
 ]);
 
@@ -139,6 +143,16 @@ export function exclusiveHolderOf(state: StateReader, home: VolumeNumber): Sessi
 export function delegationsOf(state: StateReader, home: VolumeNumber): number {
   const transaction = new Transaction(state);
   return transaction.read(VOLUME, volumeKey(presentTree(transaction, home)))?.holders.length ?? 0;
+}
+
+function endedSessions(
+  state: StateReader,
+  asker: SessionId,
+  { sessions }: Of<'ended-sessions'>,
+): Answer<'ended-sessions'> {
+  if (asker !== INTERNAL_SESSION)
+    throw new HoldfastError('FORBIDDEN', 'only peers of the cluster look at this');
+  return { ended: sessions.filter((session) => ownerOfSession(state, session) === undefined) };
 }
 
 function isOfShard(request: ViewRequest): request is ViewRequest<KnownChunksView> {
@@ -254,6 +268,7 @@ function answerOf(
     case 'records':
       return recordsFrom(state, context, wanted);
     case 'known-chunks':
+    case 'ended-sessions':
       throw new HoldfastError('INTERNAL', 'this is not a look at a volume');
     case 'chunks':
       return volumeChunks(state, context, wanted);

@@ -1,6 +1,7 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { SYSTEM_SHARD } from '@holdfast/protocol';
+import { IntentLogs, shardLogs } from '@holdfast/consensus';
+import { LIMITS, type SessionId, type ShardId, SYSTEM_SHARD } from '@holdfast/protocol';
 import { freePorts } from '@holdfast/rpc/testing/free-ports';
 import { expect, it, onTestFinished } from 'vitest';
 import { loadConfig } from './config.ts';
@@ -71,4 +72,26 @@ it.each([
 ])('with the address %s and --bind %s, listens on %s', (address, bind, expected) => {
   const settings = { address, port: 7400, zone: 'z', weight: 1 };
   expect(bindOf({ config: loadConfig({ flags: { bind } }), settings })).toBe(expected);
+});
+
+it('frees at its start the intent logs of sessions that are not open', async () => {
+  const cluster = await TestCluster.begin();
+  onTestFinished(() => cluster.close());
+  const id = { shard: 1 as ShardId, session: 'a'.repeat(16) as SessionId, turn: 1 };
+  await new IntentLogs(cluster.peer('n1').core.wal).begin(id, 'node/1');
+  await cluster.stop('n1');
+
+  const { wal } = (await cluster.start('n1')).core;
+
+  await eventually('only logs of shards', () => wal.groups.size === shardLogs(wal).length);
+});
+
+it('keeps a change that is larger than an entry may be out of the log of the registry', async () => {
+  const cluster = await TestCluster.begin();
+  onTestFinished(() => cluster.close());
+  const name = 'x'.repeat(LIMITS.entryBytesMax);
+  const change = { op: 'note-database', name, database: 'MySQL' } as const;
+  await expect(cluster.peer('n1').core.registry.execute(change)).rejects.toThrow(
+    /at most \d+ bytes/,
+  );
 });

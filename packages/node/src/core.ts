@@ -40,6 +40,7 @@ import type { Log } from './process/log.ts';
 import type { Teardown } from './process/teardown.ts';
 import { ChunkPeers, chunkPeersOf } from './repair/peers.ts';
 import { ChunkCollector } from './shards/chunk-collector.ts';
+import { IntentLogCollector } from './shards/intent-log-collector.ts';
 import { type AskReplica, askReplicas, freedByAll } from './shards/replica-answers.ts';
 import { compareStates, type DigestsAnswer } from './shards/state-comparison.ts';
 import { StateGuard } from './shards/state-guard.ts';
@@ -92,6 +93,7 @@ export interface Core extends CoreInput {
   readonly glance: LookInShard;
   readonly askReplica: AskReplica;
   readonly intentPeers: VolumeShards['intentPeers'];
+  readonly blockedVolumes: VolumeShards['blockedVolumes'];
   /** The system shard on this peer, if it is a member or has been one. */
   readonly systemShard: () => SystemShard | undefined;
   readonly stateGuard: StateGuard;
@@ -168,7 +170,7 @@ export async function buildCore(input: CoreInput): Promise<Core> {
     registry,
     groups,
     ...ownWork(registry, volumeShards, caller),
-    intentPeers: (shard) => volumeShards.intentPeers(shard),
+    ...statusOf(volumeShards),
     systemShard,
     stateGuard,
   };
@@ -193,6 +195,13 @@ function watchState(
     onOutvoted: (shard, index) => shards.outvoted(shard, index),
     signal: stopping,
   });
+}
+
+function statusOf(shards: VolumeShards): Pick<Core, 'intentPeers' | 'blockedVolumes'> {
+  return {
+    intentPeers: (shard) => shards.intentPeers(shard),
+    blockedVolumes: () => shards.blockedVolumes(),
+  };
 }
 
 function callsOf(shards: VolumeShards): ShardCalls {
@@ -253,13 +262,14 @@ async function openVolumeShards(
   teardown.add('intent logs of others', () => intentPeers.close());
   const path = join(config.dataDirectory, DATA_NAMES.state, 'volumes');
   const holder: { look?: LookInShard; ask?: AskReplica } = {};
+  const intents = new IntentLogs(wal);
   const shards = await VolumeShards.open(path, {
     host,
     onFatal,
     onDamage: (problem) => stateGuard.damaged(problem),
     isOnlyCopy: () => !stateGuard.isElsewhere(),
     logBegins: logBeginsOf(wal).filter(([shard]) => shard !== SYSTEM_SHARD),
-    intents: new IntentLogs(wal),
+    intents,
     takeIntents: (peer, id, from) => takeIntents(intentPeers.call, map.current, { peer, id, from }),
     lookAtBase: ({ shard, volume }, wanted) => (holder.look as LookInShard)(shard, volume, wanted),
     confirmFreed: async (shard, freed) => {
@@ -270,6 +280,7 @@ async function openVolumeShards(
     needsShortFollower: (shard) => leadership.needsShortFollower(shard),
     deleteChunks: (chunks) => collector.delete(chunks),
     onSyncedLost: (loss) => log.error({ event: 'synced.lost', ...loss }),
+    onBlocked: (blocked) => log.error({ event: 'volume.blocked', ...blocked }),
     onReclaimRefused: (shard, error) => log.error({ event: 'reclaim.refused', shard, error }),
     inline,
   });
@@ -277,6 +288,9 @@ async function openVolumeShards(
   holder.look = shardLooker(calls);
   holder.ask = replicaAsker(calls);
   teardown.add('volume shards', () => shards.close());
+  const logCollector = new IntentLogCollector(intents, holder.look);
+  logCollector.start();
+  teardown.add('intent log collector', () => logCollector.close());
   return shards;
 }
 

@@ -223,6 +223,8 @@ export type Operation =
       readonly origin?: SessionId;
       /** Of the host's kernel, another one after each boot: then nothing is left of what the kernel of before kept. */
       readonly boot?: string;
+      /** The certificate that opens it, the only one that may write its intent logs. The leader sets it, whatever was sent. */
+      readonly owner?: string;
     }
   /** Ends a session: locks, delegations and orphans that only it held go with it. */
   | { readonly op: 'close-session' }

@@ -1,6 +1,6 @@
 /** Every linearizable look at a volume shard (a View), and what it answers. */
 import type { Attributes } from './attributes.ts';
-import type { ChunkId, InodeNumber } from './ids.ts';
+import type { ChunkId, InodeNumber, SessionId } from './ids.ts';
 import type { KnownChunks } from './known-chunks.ts';
 import type { LockRequest, LockView } from './lock-request.ts';
 import type { Extent, Operation, Snapshot } from './operations.ts';
@@ -97,6 +97,8 @@ type LookAt =
     }
   /** Internal, of the whole shard (`volume` is 0): which of these chunks it knows. At most knownChunksMax. */
   | { readonly view: 'known-chunks'; readonly chunks: readonly ChunkId[] }
+  /** Internal, of the whole shard (`volume` is 0): which of these sessions are not open. At most sessionsMax. */
+  | { readonly view: 'ended-sessions'; readonly sessions: readonly SessionId[] }
   /**
    * Internal: the chunks that a volume has of its own, for snapshots too, in order of their ids. Goes on after `next` of
    * the last answer; '' at first.
@@ -171,6 +173,7 @@ export interface ViewAnswers {
     readonly next?: number;
   };
   'known-chunks': KnownChunks;
+  'ended-sessions': { readonly ended: readonly SessionId[] };
   /** `next` is absent at the end. A page may be empty and not the last. */
   chunks: {
     readonly chunks: readonly { readonly chunk: ChunkId; readonly length: number }[];

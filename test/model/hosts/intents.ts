@@ -73,8 +73,8 @@ export class PeersIntents {
   /** What a mount asks of a peer. */
   async call(peer: PeerNumber, method: string, header: never): Promise<void> {
     const logs = this.#logs[peer - 1] as IntentLogs;
-    const { settled } = header as { settled: number };
-    if (method === 'intents.begin') await logs.begin(header);
+    const { settled, session } = header as { settled: number; session: SessionId };
+    if (method === 'intents.begin') await logs.begin(header, session);
     else if (method === 'intents.settle') logs.settle(header, settled);
     else await logs.append(header, header);
   }

@@ -39,7 +39,7 @@ export function openSessionOf(transaction: Transaction, session: SessionId): Ses
 /** Begins a session; an open one is left as it is. OVERLOADED when there are too many. */
 export function openSession(
   context: Context,
-  { host, origin, boot = '' }: Of<'open-session'>,
+  { host, origin, boot = '', owner = '' }: Of<'open-session'>,
 ): OperationAnswer {
   const { transaction, session } = context;
   const known = transaction.read(SESSION, sessionKey(session));
@@ -59,6 +59,7 @@ export function openSession(
     origin: first ? ordinal : (transaction.read(SESSION, sessionKey(origin))?.origin ?? 0),
     host,
     boot,
+    owner,
     answeredBelow: 0,
     kept: [],
     process: 0,

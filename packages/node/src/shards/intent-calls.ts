@@ -1,5 +1,6 @@
 /** The calls by which sessions write their intent logs on this peer, and leaders of shards read them. */
 import type { IntentLogs } from '@holdfast/consensus';
+import { parseIntent } from '@holdfast/metadata';
 import {
   HoldfastError,
   type IntentLogId,
@@ -8,7 +9,7 @@ import {
   type SessionId,
   type ShardId,
 } from '@holdfast/protocol';
-import type { WireServer } from '@holdfast/wire';
+import type { PeerIdentity, WireServer } from '@holdfast/wire';
 import { shapeOf } from '@holdfast/wire/shape';
 import { z } from 'zod';
 
@@ -29,23 +30,43 @@ const APPEND = shapeOf(
 const SETTLE = shapeOf(z.strictObject({ ...LOG, settled: POSITION }));
 const TAKE = shapeOf(z.strictObject({ ...LOG, from: POSITION }));
 
-/** Registers the calls `intents.*`. `isOver`: the session has ended, and nobody would look into its logs. */
+/** Names a caller as the owner of sessions and intent logs. The name stays the same when its certificate is renewed. */
+export function ownerName({ role, name, serial }: PeerIdentity): string {
+  return `${role}/${role === 'node' ? name : serial}`;
+}
+
+function checkOwner(owner: string | undefined, caller: PeerIdentity): void {
+  if (owner !== undefined && owner !== ownerName(caller))
+    throw new HoldfastError('FORBIDDEN', 'the session was opened with another certificate');
+}
+
+/**
+ * Registers the calls `intents.*`. `sessionOwner` answers who opened the session of a log, by this peer's replica of the
+ * shard; undefined when the session is not open there.
+ */
 export function serveIntents(
   server: WireServer,
   logs: IntentLogs,
-  isOver: (id: IntentLogId) => boolean,
+  sessionOwner: (id: IntentLogId) => string | undefined,
 ): void {
-  server.handle('intents.begin', ['client', 'node'], BEGIN, async ({ header }) => {
-    if (isOver(header)) throw new HoldfastError('SESSION_EXPIRED');
-    await logs.begin(header);
+  server.handle('intents.begin', ['client', 'node'], BEGIN, async ({ header, peer }) => {
+    const owner = sessionOwner(header);
+    // A replica that lags behind the opening refuses too. That is safe: until a mount has logs, the shard commits each fsync.
+    if (owner === undefined)
+      throw new HoldfastError('SESSION_EXPIRED', 'this peer knows of no such open session');
+    checkOwner(owner, peer);
+    await logs.begin(header, owner);
     return { header: {} };
   });
-  server.handle('intents.append', ['client', 'node'], APPEND, async ({ header }) => {
+  server.handle('intents.append', ['client', 'node'], APPEND, async ({ header, peer }) => {
+    checkOwner(logs.ownerOf(header), peer);
+    parseIntent(header.intent);
     await logs.append(header, header);
     return { header: {} };
   });
-  server.handle('intents.settle', ['client', 'node'], SETTLE, async ({ header }) => {
+  server.handle('intents.settle', ['client', 'node'], SETTLE, async ({ header, peer }) => {
     const { settled, ...id } = header;
+    checkOwner(logs.ownerOf(id), peer);
     logs.settle(id, settled);
     return { header: {} };
   });

@@ -46,7 +46,7 @@ it.each([
   const peers = [1, 2] as PeerNumber[];
   const logs = peers.map((peer) => on.intents.get(peer)!);
   const id = { shard: SHARD, session: dead.id, turn: 1 };
-  await Promise.all(logs.map((log) => log.begin(id)));
+  await Promise.all(logs.map((log) => log.begin(id, 'node/1')));
   await dead.execute({ op: 'keep-intents', peers, turn: 1 }, ROOT_VOLUME);
   // One was on its way, and the next one was filling.
   const intents = [0, 1].map((batch) => {
@@ -91,7 +91,7 @@ it.each([
   const logs = on.intents.get(peer)!;
   // A log of another turn is of no use, but shows when the session has ended.
   const id = { shard: SHARD, session: dead.id, turn: intent === undefined ? 2 : 1 };
-  await logs.begin(id);
+  await logs.begin(id, 'node/1');
   await dead.execute({ op: 'keep-intents', peers: [peer], turn: 1 }, ROOT_VOLUME);
   if (intent !== undefined) await logs.append(id, { index: 1, settled: 1, intent });
   now = () => performance.now();
@@ -177,7 +177,7 @@ async function syncedOnDamage() {
   for (const key of (await keys()).difference(before)) state.put(keyFromText(key), encode(0));
   const logs = on.intents.get(PEER)!;
   const id = { shard: SHARD, session: dead.id, turn: 1 };
-  await logs.begin(id);
+  await logs.begin(id, 'node/1');
   await dead.execute({ op: 'keep-intents', peers: [PEER], turn: 1 }, ROOT_VOLUME);
   await logs.append(id, { index: 1, settled: 1, intent: batchWith(FILE + 1) });
   const service = on.shards.get(PEER)!.service(SHARD);

@@ -1,17 +1,16 @@
 /** Brings into a shard what a session has synced and could not send any more. */
-import { hostOfSession, intentLogsOf, type StateReader } from '@holdfast/metadata';
+import { hostOfSession, intentLogsOf, parseIntent, type StateReader } from '@holdfast/metadata';
 import {
   type BatchStep,
   type CommandResult,
   codeOf,
-  decode,
+  describeFailure,
   ERROR_TABLE,
   type ErrorCode,
   HoldfastError,
   type IntendedBatch,
   type Intent,
   type IntentLogId,
-  LIMITS,
   type Operation,
   type PeerNumber,
   ROOT_VOLUME,
@@ -20,7 +19,6 @@ import {
   type VolumeNumber,
 } from '@holdfast/protocol';
 import { pause } from '@holdfast/waiting';
-import { z } from 'zod';
 
 /** An entry of an intent log, with its position. */
 export interface TakenIntent {
@@ -87,22 +85,31 @@ export async function replayIntents(
   };
   if (entries === undefined)
     lost(`no peer has its intent log (it was on ${peers.join(', ')}): its last syncs may be lost`);
-  const synced = batchesIn(entries ?? [], () => lost('its intent log cannot be read to the end'));
+  const synced = batchesIn(entries ?? [], (why) =>
+    lost(`its intent log cannot be read to the end: ${why}`),
+  );
   const volumes = wanted === undefined ? synced.keys() : [wanted.volume];
   // All volumes go with the session's end. Another leader may come before that, and let it live.
   const keepsHold = wanted === undefined;
   for (const volume of volumes) {
     const batches = [...(synced.get(volume)?.values() ?? [])];
     const replay = { op: 'replay-intents', of: session, turn, keepsHold } as const;
-    const result = await propose({ ...replay, batches }, volume);
+    const result = await propose({ ...replay, batches }, volume).catch(asRefusal);
     const refused = whyRefused(result);
     if (refused !== undefined && batches.length > 0)
       lost(`the shard refuses what it may have synced: ${refused}`, volume);
     // That replay has stopped before it took the volume back, and so would every further one.
-    if (!result.ok && result.code === 'CORRUPT' && wanted?.isVacant() === true)
+    const hasStopped = !result.ok && ['CORRUPT', 'BAD_REQUEST'].includes(result.code);
+    if (hasStopped && wanted?.isVacant() === true)
       whyRefused(await propose({ ...replay, batches: [] }, volume));
   }
   return turn;
+}
+
+/** A replay that is too large for the log is refused by a throw, and would be at every try. Rethrows all other errors. */
+function asRefusal(error: unknown): CommandResult {
+  if (codeOf(error) !== 'BAD_REQUEST') throw error;
+  return { ok: false, code: 'BAD_REQUEST', message: describeFailure(error) };
 }
 
 /** Of a replay; undefined: nothing was refused. Throws outages. */
@@ -191,39 +198,29 @@ function isNotFound(error: unknown): boolean {
   return error instanceof HoldfastError && error.code === 'NOT_FOUND';
 }
 
-const INTENT = z.strictObject({
-  volume: z.int().min(1).max(LIMITS.volumesMax),
-  sequence: z.int(),
-  steps: z.array(z.custom<BatchStep>()),
-  nextInode: z.int(),
-});
+type GrowingBatch = IntendedBatch & { readonly steps: BatchStep[] };
 
 /** The batches of each volume by their sequence, in the order in which the session began them. */
 function batchesIn(
   entries: readonly TakenIntent[],
-  onUnreadable: () => void,
+  onUnreadable: (why: string) => void,
 ): ReadonlyMap<VolumeNumber, ReadonlyMap<number, IntendedBatch>> {
-  const volumes = new Map<VolumeNumber, Map<number, IntendedBatch>>();
+  const volumes = new Map<VolumeNumber, Map<number, GrowingBatch>>();
   for (const { intent } of entries) {
-    const parsed = parsedIntent(intent);
-    // Only its own session can have written it: nothing behind it makes sense either.
-    if (parsed === undefined) {
-      onUnreadable();
+    let parsed: Intent;
+    try {
+      parsed = parseIntent(intent);
+    } catch (error) {
+      // Later entries build on this one, so they cannot be applied either.
+      onUnreadable(describeFailure(error));
       break;
     }
     const { volume, ...batch } = parsed;
-    const batches = volumes.get(volume) ?? new Map<number, IntendedBatch>();
+    const batches = volumes.get(volume) ?? new Map<number, GrowingBatch>();
     volumes.set(volume, batches);
-    const steps = [...(batches.get(batch.sequence)?.steps ?? []), ...batch.steps];
+    const steps = batches.get(batch.sequence)?.steps ?? [];
+    steps.push(...batch.steps);
     batches.set(batch.sequence, { ...batch, steps });
   }
   return volumes;
-}
-
-function parsedIntent(bytes: Uint8Array): Intent | undefined {
-  try {
-    return INTENT.parse(decode(bytes)) as unknown as Intent;
-  } catch {
-    return undefined;
-  }
 }

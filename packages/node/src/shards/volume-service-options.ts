@@ -3,6 +3,7 @@ import type { ShardHost } from '@holdfast/consensus';
 import type { FreedPlace, LookAtBase } from '@holdfast/metadata';
 import type { ChunkId, HoldfastError, ShardId } from '@holdfast/protocol';
 import type { InlineDestination } from '../inline/options.ts';
+import type { BlockedVolume } from './blocked-volumes.ts';
 import type { SyncedLoss, TakeIntents } from './replay-intents.ts';
 
 /** Options of VolumeService. */
@@ -22,6 +23,8 @@ export interface VolumeServiceOptions {
   readonly takeIntents?: TakeIntents;
   /** Told when intent logs are gone, or cannot be replayed. */
   readonly onSyncedLost?: (loss: SyncedLoss) => void;
+  /** Told when a volume has waited for one session for `recallWaitMs`. */
+  readonly onBlocked?: (blocked: BlockedVolume) => void;
   /** Where small writes go in the end; they stay in the metadata when absent. */
   readonly inline?: InlineDestination;
   /** Milliseconds on a clock that never goes back. */

@@ -33,6 +33,7 @@ import {
 import { InlineMover } from '../inline/inline-mover.ts';
 import type { InlineDestination } from '../inline/options.ts';
 import { BaseCopier } from './base-copier.ts';
+import { BlockedVolumes } from './blocked-volumes.ts';
 import { DelegationRecalls, type Recallable } from './delegations.ts';
 import { withHints, withoutHints, withSteady } from './hints.ts';
 import { Housekeeping } from './housekeeping.ts';
@@ -57,6 +58,7 @@ export class VolumeService {
   readonly #shard: VolumeShard;
   readonly #options: VolumeServiceOptions;
   readonly leases: SessionLeases;
+  readonly blocked: BlockedVolumes;
   readonly #recalls: DelegationRecalls;
   readonly #writers = new RecentWriters(() => this.#now());
   readonly #stores = new StoreAllowance();
@@ -97,11 +99,12 @@ export class VolumeService {
       state,
       now: this.#now,
       note: (of, isAway) => this.#propose({ op: 'note-absence', of, isAway }),
-      expire: (session) => expireSilent(session, replay),
       isPeerDown: options.isPeerDown,
+      expire: (session) => this.#expire(session, replay),
       onConnected: (session) => this.#recalls.askAgain(session),
       ...(leaseMs !== undefined && { leaseMs }),
     });
+    this.blocked = this.#watchForBlocked();
     this.#takeBacks = new TakeBacks(replay, this.leases);
     this.#recalls = new DelegationRecalls((session, what) => this.#recall(session, what));
     this.#uncached = new UncachedParts({ state, run: this.run.bind(this), nowMs: this.#now });
@@ -135,9 +138,31 @@ export class VolumeService {
       this.#inlineMover?.applied(command, answer);
       this.#copier.applied(command);
       this.#recalls.applied(command);
+      this.blocked.applied(command);
       this.#questions.applied(command);
       this.#lockWaits.applied(command);
     });
+  }
+
+  #watchForBlocked(): BlockedVolumes {
+    return new BlockedVolumes({
+      shard: this.#id,
+      state: this.#shard.state,
+      leases: this.leases,
+      now: this.#now,
+      afterMs: this.#options.recallWaitMs ?? LIMITS.operationWaitMs,
+      onBlocked: this.#options.onBlocked,
+    });
+  }
+
+  async #expire(session: SessionId, replay: ReplayOptions): Promise<void> {
+    const leadership = this.#leadership;
+    try {
+      await expireSilent(session, replay);
+    } catch (error) {
+      if (leadership === this.#leadership) this.blocked.expiryFailed(session, error);
+      throw error;
+    }
   }
 
   #moverTo(destination: InlineDestination | undefined): InlineMover | undefined {
@@ -178,7 +203,10 @@ export class VolumeService {
     }
     if (leadership !== this.#leadership) return;
     this.leases.lead();
-    this.#sweeping = setInterval(() => this.leases.sweep(), SWEEP_MS);
+    this.#sweeping = setInterval(() => {
+      this.leases.sweep();
+      this.blocked.sweep();
+    }, SWEEP_MS);
     this.#sweeping.unref();
     this.#housekeeping.start();
     this.#inlineMover?.start();
@@ -189,6 +217,7 @@ export class VolumeService {
     clearInterval(this.#sweeping);
     this.leases.resign();
     this.#recalls.release();
+    this.blocked.forget();
     this.#uncached.forget();
     this.#questions.release();
     this.#lockWaits.release();
@@ -350,14 +379,32 @@ export class VolumeService {
     throw refusalOf(result);
   }
 
-  /** A linearizable look, unless it says how old its answer may be. Throws the view's refusals, NOT_LEADER, NO_QUORUM, OVERLOADED. */
+  /**
+   * A linearizable look, unless it says how old its answer may be. Throws the view's refusals, NOT_LEADER, NO_QUORUM, OVERLOADED;
+   * EBUSY when a blocked volume is looked up by its name.
+   */
   async view(call: ViewRequest, signal?: AbortSignal): Promise<ViewAnswers[View['view']]> {
+    const name = call.view.view === 'attributes' ? call.view.volumeName : undefined;
+    if (name === undefined || !this.blocked.has(call.volume)) return this.#view(call, signal);
+    // `ls -l` looks up one volume after the other, and would wait in vain for each blocked one.
+    return this.#view(call, signal, BLOCKED_WAIT_MS).catch((cause: unknown) => {
+      if (!isDelegated(cause)) throw cause;
+      const message = `volume '${name}' is blocked by another host; see 'holdfast status'`;
+      throw new HoldfastError('EBUSY', message, { cause });
+    });
+  }
+
+  async #view(
+    call: ViewRequest,
+    signal: AbortSignal | undefined,
+    waitMs?: number,
+  ): Promise<ViewAnswers[View['view']]> {
     const { volume, session, view } = call;
     const isLeader = this.#options.host.isLeader(this.#id);
     const peeked = isLeader ? await this.#peeks.answer(call) : undefined;
     if (peeked !== undefined) return peeked;
     let writers: readonly SessionId[] = [];
-    const answer = await this.#retryAfterRecall({ volume, signal }, async () => {
+    const answer = await this.#retryAfterRecall({ volume, signal, waitMs }, async () => {
       if (!this.#isNewEnoughFor(view))
         await this.#options.host.readBarrier(this.#id, signal === undefined ? {} : { signal });
       this.#uncached.looked(volume, session, view);
@@ -419,6 +466,7 @@ export class VolumeService {
 
   /** Asks a session for what it holds; called every second until it is back. */
   #recall(session: SessionId, what: Recallable): void {
+    this.blocked.recalled(session, what);
     if (!this.leases.isVacant(session)) {
       this.leases.notify(session, { notice: 'recall', ...what });
       return;
@@ -441,6 +489,7 @@ export class VolumeService {
     await this.#options.host.readBarrier(this.#id);
     await this.#beginning;
     await this.leases.heard(session, channel, o);
+    this.blocked.heard(session);
     const intentPeers = intentLogsOf(this.#shard.state, session).peers;
     return { leaseMs: this.#options.leaseMs ?? LIMITS.sessionLeaseMs, intentPeers };
   }
@@ -491,6 +540,9 @@ export class VolumeService {
 
 /** Milliseconds that a Mount for containers waits for the host that uses the volume: the driver asks again. */
 const ATTACH_WAIT_MS = 3_000;
+
+/** Milliseconds that the lookup of a blocked volume still waits for its holder. */
+const BLOCKED_WAIT_MS = 500;
 
 const NOT_GRANTED: CommandResult = { ok: true, answer: { delegation: { granted: false } } };
 

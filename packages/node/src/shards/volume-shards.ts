@@ -8,6 +8,7 @@ import {
   intentLogsOf,
   isFreedHere,
   openSessions,
+  ownerOfSession,
   view,
 } from '@holdfast/metadata';
 import {
@@ -33,7 +34,8 @@ import { pause } from '@holdfast/waiting';
 import type { WireRequest, WireServer } from '@holdfast/wire';
 import { shapeOf } from '@holdfast/wire/shape';
 import { z } from 'zod';
-import { serveIntents } from './intent-calls.ts';
+import type { BlockedVolume } from './blocked-volumes.ts';
+import { ownerName, serveIntents } from './intent-calls.ts';
 import { LevelState } from './level-state.ts';
 import { LevelStore, type LevelStoreOptions } from './level-store.ts';
 import type { ReplicaQuestion, ReplicaWord } from './replica-answers.ts';
@@ -174,9 +176,9 @@ export class VolumeShards {
     return machine;
   }
 
-  #isOver({ shard, session }: IntentLogId): boolean {
+  #sessionOwner({ shard, session }: IntentLogId): string | undefined {
     const open = this.#open.get(shard);
-    return open !== undefined && hasEnded(open.machine.state, session);
+    return open && ownerOfSession(open.machine.state, session);
   }
 
   /** Intent logs are of no use any more when their session has ended. */
@@ -258,7 +260,7 @@ export class VolumeShards {
   /** Registers the calls of clients. */
   register(server: WireServer): void {
     if (this.#options.intents !== undefined)
-      serveIntents(server, this.#options.intents, (id) => this.#isOver(id));
+      serveIntents(server, this.#options.intents, (id) => this.#sessionOwner(id));
     server.handle('meta.execute', EVERYONE, EXECUTE, (request) => this.#execute(request));
     server.handle('meta.view', EVERYONE, VIEW, (request) => this.#view(request));
     this.#options.host.onLeader(({ shard, leader, term }) => {
@@ -277,6 +279,11 @@ export class VolumeShards {
   /** Sessions with a lease, of each shard; 0 where this peer does not lead. */
   *sessions(): Generator<readonly [ShardId, number]> {
     for (const [shard, { service }] of this.#open) yield [shard, service.leases.count];
+  }
+
+  /** Of the shards that this peer leads. */
+  blockedVolumes(): readonly BlockedVolume[] {
+    return [...this.#open.values()].flatMap(({ service }) => service.blocked.list());
   }
 
   /** For each open session of a shard the peers that have its intent logs, as far as the replica here knows. Throws CORRUPT. */
@@ -328,6 +335,7 @@ export class VolumeShards {
 
   async #execute({
     header: { shard, command },
+    peer,
     signal,
   }: WireRequest<ReturnType<typeof EXECUTE>>): Promise<{ header: CommandResult }> {
     checkCommand(command);
@@ -338,7 +346,11 @@ export class VolumeShards {
     // Numbers above are those of trees, which only the leader names.
     if (volume > LIMITS.volumesMax) throw new HoldfastError('ENOENT', `no volume ${volume}`);
     if (operation.op === 'keep-intents') this.#checkIntentPeers(shard, operation.peers);
-    return { header: await this.service(shard).execute(command, signal) };
+    const owned =
+      operation.op === 'open-session'
+        ? { ...command, operation: { ...operation, owner: ownerName(peer) } }
+        : command;
+    return { header: await this.service(shard).execute(owned, signal) };
   }
 
   /** Only a majority of the voters is there whenever the shard is. Who knows others by now asks again. */

@@ -23,6 +23,7 @@ import type { MapCache } from '../membership/map-cache.ts';
 import type { Registry } from '../membership/registry.ts';
 import type { AbsentData } from '../repair/absent-data.ts';
 import type { RepairStatus } from '../repair/metrics.ts';
+import type { BlockedVolume } from '../shards/blocked-volumes.ts';
 import type { MetadataCondition, StateGuard } from '../shards/state-guard.ts';
 import type { SystemShard } from '../shards/system-shard.ts';
 import type { LeftVolume } from './left-volumes-watch.ts';
@@ -42,6 +43,7 @@ export interface StatusParts {
   readonly stateGuard: Pick<StateGuard, 'condition'>;
   /** See VolumeShards.intentPeers. */
   readonly intentPeers: (shard: ShardId) => Promise<(readonly PeerNumber[])[]>;
+  readonly blockedVolumes: () => readonly BlockedVolume[];
   readonly peers: Peers;
 }
 
@@ -157,6 +159,8 @@ export interface PeerAnswer {
   readonly absentData?: readonly AbsentData[];
   /** Of the shards that this peer leads. */
   readonly leftVolumes?: readonly LeftVolume[];
+  /** Likewise. */
+  readonly blockedVolumes?: readonly BlockedVolume[];
 }
 
 /** Where a peer's condition comes from. */
@@ -199,6 +203,7 @@ export async function answerHere(
     behind: shards.flatMap(({ shard }) =>
       parts.host.behind(shard).map((peer) => ({ shard, peer })),
     ),
+    blockedVolumes: parts.blockedVolumes().slice(0, TOLD_MAX),
     absentData: source.absentData().slice(0, TOLD_MAX),
     leftVolumes: isBrief ? [] : await source.leftVolumes(TOLD_MAX),
     ...(volumes === undefined ? {} : { volumes }),

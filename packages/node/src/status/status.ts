@@ -17,6 +17,7 @@ import type { BackupStatus } from '../jobs/overdue-backups.ts';
 import type { ScheduleStatus } from '../jobs/schedule-metrics.ts';
 import type { TrashStatus } from '../jobs/trash-metrics.ts';
 import { type AbsentData, absentText } from '../repair/absent-data.ts';
+import type { BlockedVolume } from '../shards/blocked-volumes.ts';
 import { BEHIND_ROOM_BYTES } from '../shards/disk-room.ts';
 import { type ClosedPort, closedPortReason, findClosedPorts } from './closed-ports.ts';
 import { type CopyChange, copyChanges, thinner } from './copy-changes.ts';
@@ -36,6 +37,7 @@ import { leaderFirst, type Silences, unanswering } from './reachability.ts';
 import type { RestoreStatus } from './restore-status.ts';
 import { isNeededBy, mayHaveOnlyLog, mergeShards } from './shard-members.ts';
 import {
+  blocked,
   crowdedOut,
   failing,
   incomplete,
@@ -101,6 +103,7 @@ interface StatusInput extends Silences {
   readonly copyChanges: readonly CopyChange[];
   readonly trash?: TrashStatus | undefined;
   readonly leftVolumes?: readonly LeftVolume[];
+  readonly blockedVolumes?: readonly BlockedVolume[];
   readonly absentData?: readonly AbsentData[];
   readonly behind?: readonly LateMember[];
   readonly tooFewPeers?: readonly StatusReason[];
@@ -114,6 +117,7 @@ export function describeCluster(input: StatusInput): ClusterStatus {
   const { map, peers, shards, trash } = input;
   const moving = map.partitions.filter((partition) => partition.previous !== undefined).length;
   const missed = unreadable(input.absentData ?? [], peers);
+  const stuck = blocked(input.blockedVolumes ?? []);
   const lost = lostMetadata(peers, shards);
   // The last leader of a shard and the new one may tell of the same.
   const leftVolumes = [...new Map(input.leftVolumes?.map((one) => [one.volume, one])).values()];
@@ -122,7 +126,13 @@ export function describeCluster(input: StatusInput): ClusterStatus {
   const leads = ({ peer }: ClosedPort) => shards.some(({ leader }) => leader === peer.number);
   const errors =
     input.refusal === undefined
-      ? [...lost, ...leaderless(shards), ...missed, ...closed.filter(leads).map(closedPortReason)]
+      ? [
+          ...lost,
+          ...leaderless(shards),
+          ...missed,
+          ...stuck,
+          ...closed.filter(leads).map(closedPortReason),
+        ]
       : [refused(input.refusal)];
   const warnings = [
     ...unanswering(input),
@@ -388,6 +398,7 @@ export async function clusterStatus(
     repositories: told.find((answer) => answer.repositories !== undefined)?.repositories ?? [],
     restores: told.find((answer) => answer.restores !== undefined)?.restores ?? [],
     leftVolumes: told.flatMap((answer) => answer.leftVolumes ?? []),
+    blockedVolumes: told.flatMap((answer) => answer.blockedVolumes ?? []),
     copyChanges: copyChanges(goals, peers),
     trash: told.find((answer) => answer.trash !== undefined)?.trash,
     absentData: told.find((answer) => answer.absentData?.length)?.absentData ?? [],

@@ -5,6 +5,7 @@ import type { RepositoryStatus } from '../jobs/job-status.ts';
 import type { BackupStatus } from '../jobs/overdue-backups.ts';
 import type { ScheduleStatus } from '../jobs/schedule-metrics.ts';
 import type { TrashStatus } from '../jobs/trash-metrics.ts';
+import type { BlockedVolume } from '../shards/blocked-volumes.ts';
 import type { LeftVolume } from './left-volumes-watch.ts';
 import type { RestoreStatus } from './restore-status.ts';
 
@@ -107,6 +108,32 @@ export function leftIncomplete(volumes: readonly LeftVolume[]): readonly StatusR
     message: why,
     fix: `as the message says, or remove the volume with all that is in it: 'holdfast volume rm --force ${volume}'`,
   }));
+  return shortened(code, reasons);
+}
+
+/** Volumes that wait for a session which neither returns them nor can be ended. */
+export function blocked(volumes: readonly BlockedVolume[]): readonly StatusReason[] {
+  const code = 'volume.blocked';
+  const reasons = volumes.map(({ shard, volume, host, owner, seconds, failure }) => {
+    const what = volume === undefined ? `volumes of shard ${shard} have` : `volume '${volume}' has`;
+    const waited = `${what} waited for host '${host}' for ${seconds} s`;
+    if (failure !== undefined)
+      return {
+        code,
+        message: `${waited}: the host is silent, and its last synced writes cannot be applied: ${failure}`,
+        fix: `start Holdfast on '${host}' or the peers that are away; for a peer that is lost, 'holdfast node rm --force NAME' gives up those writes`,
+      };
+    const [role, id] = owner.split('/');
+    const lockOut =
+      role === 'node'
+        ? `remove peer ${id} with 'holdfast node rm --force'`
+        : `revoke its certificate with DELETE /v1/certificates/${id} of the admin API`;
+    return {
+      code,
+      message: `${waited}: the host sends heartbeats, but does not return its delegation`,
+      fix: `see in the log of the mount on '${host}' why it cannot write back; or stop Holdfast there, which loses what is not synced; if you do not trust that host, ${lockOut}`,
+    };
+  });
   return shortened(code, reasons);
 }
 

@@ -17,7 +17,7 @@ import {
   type VolumeNumber,
 } from '@holdfast/protocol';
 import { CLUSTER_ID } from '@holdfast/rpc/testing/certificate-for';
-import { WireClient, WireServer } from '@holdfast/wire';
+import { type TlsMaterial, WireClient, WireServer } from '@holdfast/wire';
 import { Registry } from 'prom-client';
 import { expect } from 'vitest';
 import { InlineMetrics } from '../../inline/metrics.ts';
@@ -54,6 +54,7 @@ export async function start(
     isOnlyCopy?: () => boolean;
     onSyncedLost?: (loss: unknown) => void;
     onFatal?: (error: unknown) => void;
+    onBlocked?: (blocked: unknown) => void;
   } = {},
 ): Promise<VolumePeers> {
   const wires: VolumePeers['wires'] = new Map();
@@ -155,20 +156,23 @@ export class VolumeSession {
   readonly notices: SessionNoticeHeader[] = [];
   #sequence = 0;
   readonly #world: VolumePeers;
+  readonly #tls: Promise<TlsMaterial>;
   readonly #clients = new Map<number, WireClient>();
   onRecall: () => void = () => {};
   onLeader: (notice: unknown) => void = () => {};
 
-  constructor(on: VolumePeers, id: string) {
+  /** `tls`: the certificate of its host; by default it has one of its own. */
+  constructor(on: VolumePeers, id: string, tls: Promise<TlsMaterial> = on.cluster.client()) {
     this.#world = on;
+    this.#tls = tls;
     this.id = id.padStart(16, '0') as SessionId;
   }
 
-  async #client(peer: Peer): Promise<WireClient> {
+  async #client(peer: Pick<Peer, 'number'>): Promise<WireClient> {
     const known = this.#clients.get(peer.number);
     if (known !== undefined) return known;
     const client = new WireClient({
-      tls: await this.#world.cluster.client(),
+      tls: await this.#tls,
       clusterId: CLUSTER_ID,
       address: this.#world.wires.get(peer.number)!.address,
       connectTimeoutMs: 1000,
@@ -182,6 +186,15 @@ export class VolumeSession {
     this.#clients.set(peer.number, client);
     this.#world.clients.push(client);
     return client;
+  }
+
+  /** Calls one peer once; answers 'ok' or the code of its error. */
+  async callPeer(number: PeerNumber, method: string, header: object): Promise<string> {
+    const client = await this.#client({ number });
+    return client.call(method, { shard: SHARD, ...header }).then(
+      () => 'ok',
+      (error: HoldfastError) => error.code,
+    );
   }
 
   /** Calls the leader until it answers, or refuses. */

@@ -1,4 +1,5 @@
 /** Messages that are well-formed: of a method without one, nothing but refusals is seen. */
+import { encode } from '@holdfast/protocol';
 import { RPC } from '@holdfast/rpc';
 
 const SESSION = 'f'.repeat(16);
@@ -77,6 +78,7 @@ const VIEWS: readonly object[] = [
   { view: 'difference', from: 1, after: '', count: 10 },
   { view: 'changed-ranges', ino: 2, from: 1, offset: 0, count: 10 },
   { view: 'known-chunks', chunks: [CHUNK] },
+  { view: 'ended-sessions', sessions: [SESSION] },
   { view: 'chunks', after: '', count: 10 },
   { view: 'base-records', at: 1, by: 2, keys: [new Uint8Array(9)] },
   { view: 'base-range', at: 1, by: 2, from: new Uint8Array(1), to: new Uint8Array(9), count: 10 },
@@ -98,6 +100,9 @@ export interface Sample {
 /** Samples of the framed protocol; a method has one or more. */
 export function wireSamples(volume: number): readonly Sample[] {
   const command = { v: 1, session: SESSION, sequence: 1, answeredBelow: 0, timeNs: 1n, volume };
+  const log = { shard: 1, session: SESSION, turn: 1 };
+  const steps = [{ timeNs: 1n, operation: { op: 'unlink', ...PLACE } }];
+  const intent = { volume, sequence: 1, steps, nextInode: 2 };
   const on = (method: string, header: object, body?: Uint8Array): Sample =>
     body === undefined ? { method, header } : { method, header, body };
   return [
@@ -107,6 +112,9 @@ export function wireSamples(volume: number): readonly Sample[] {
     ...VIEWS.map((view) => on('meta.view', { shard: 1, session: SESSION, volume, view })),
     on('meta.keepalive', { shard: 1, session: SESSION, hasSuccessor: false }),
     on('meta.answer', { shard: 1, session: SESSION, question: QUESTION, isUsed: true }),
+    on('intents.begin', log),
+    on('intents.append', { ...log, index: 1, settled: 1, intent: encode(intent) }),
+    on('intents.settle', { ...log, settled: 1 }),
     on('chunk.write', { chunk: CHUNK, epoch: 1, copies: 1 }, new Uint8Array(10)),
     on('chunk.read', { chunk: CHUNK, offset: 0, length: 10 }),
     on('chunk.place', { chunk: CHUNK }),
