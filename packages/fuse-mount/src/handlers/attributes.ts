@@ -1,20 +1,23 @@
 /** Operations on attributes. */
 import type { AttributeChange, NodeAnswer, RequestContext } from '@holdfast/protocol';
 import { isUndoingWrite } from '../device/async-callers.ts';
+import { encodeAttributes, encodeStatx } from '../kernel/encode.ts';
 import type { SetAttributesRequest } from '../kernel/requests.ts';
 import type { PendingRequest } from '../pending-request.ts';
 import { WHOLE_FILE } from '../write-order.ts';
 import { attributesReply, type HandlerTable, kept, type MountState } from './handler.ts';
 
-/** Handlers of GETATTR and SETATTR. */
+/** Handlers of GETATTR, STATX and SETATTR. */
 export const ATTRIBUTE_HANDLERS: HandlerTable<'getattr' | 'setattr'> = {
-  getattr: async ({ handle }, request, state) => {
+  getattr: async ({ handle, isStatx }, request, state) => {
     const { fileSystem, handles } = state;
+    const encode = isStatx ? encodeStatx : encodeAttributes;
     const file = handle === undefined ? undefined : handles.get(handle);
-    if (file?.isBuffered) return attributesReply(await forCheckOfPages(request, state), state);
+    if (file?.isBuffered)
+      return attributesReply(await forCheckOfPages(request, state), state, encode);
     // It is about to answer a read by itself, the first one since the file has changed.
     if (file?.isPaged === true) fileSystem.accessed(request.node);
-    return attributesReply(await fileSystem.getAttributes(request.node, request), state);
+    return attributesReply(await fileSystem.getAttributes(request.node, request), state, encode);
   },
 
   setattr: async (body, request, state) => {

@@ -101,9 +101,13 @@ export function entryReply(
 }
 
 /** Replies with attributes and lets the invalidator know. */
-export function attributesReply(answer: NodeAnswer, state: MountState): Reply {
+export function attributesReply(
+  answer: NodeAnswer,
+  state: MountState,
+  encode = encodeAttributes,
+): Reply {
   state.invalidator.attributesAnswered(answer);
-  return encodeAttributes(kept(answer, state));
+  return encode(kept(answer, state));
 }
 
 /** The mode of what is made, with the umask and without. */

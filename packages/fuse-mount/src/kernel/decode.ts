@@ -106,6 +106,8 @@ const DECODERS: Readonly<Record<number, Decoder>> = {
   [OPCODE.forget]: (reader) => ({ op: 'forget', times: reader.clamped() }),
   [OPCODE.batchForget]: decodeBatchForget,
   [OPCODE.getattr]: decodeGetattr,
+  // `fuse_statx_in` begins like `fuse_getattr_in`. Its mask is ignored, because every field is always answered.
+  [OPCODE.statx]: (reader) => ({ ...decodeGetattr(reader), isStatx: true }),
   [OPCODE.setattr]: decodeSetattr,
   [OPCODE.readlink]: bare('readlink'),
   [OPCODE.symlink]: (reader) => ({ op: 'symlink', name: reader.text(), target: reader.text() }),
@@ -164,7 +166,7 @@ function decodeBatchForget(reader: RequestReader): BodyOf<'batchForget'> {
   return { op: 'batchForget', nodes };
 }
 
-function decodeGetattr(reader: RequestReader): RequestBody {
+function decodeGetattr(reader: RequestReader): BodyOf<'getattr'> {
   const hasHandle = (reader.u32() & GETATTR_HANDLE) !== 0;
   reader.skip(4);
   const handle = reader.clamped();

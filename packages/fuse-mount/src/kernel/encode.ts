@@ -27,6 +27,10 @@ const PREFERRED_IO_BYTES = 65_536;
 /** Unit of statfs(2). */
 const SPACE_UNIT_BYTES = 4096;
 const STATFS_BYTES = 80;
+/** Bytes of `fuse_statx`. */
+const STATX_BYTES = 256;
+/** STATX_BASIC_STATS and STATX_BTIME of statx(2). */
+const STATX_MASK = { basic: 0x7ff, birthTime: 0x800 } as const;
 /** Longest time that the kernel may cache an answer; a mount lost to its cluster is stale for no longer. */
 export const VALID_MS_MAX = LIMITS.sessionTrustMs;
 /** The same for nodes of snapshots, which never change: how long a removed one may still be shown. */
@@ -110,6 +114,35 @@ export function encodeAttributes(answer: NodeAnswer): Buffer {
   const reply = emptyReply(16 + ATTRIBUTES_BYTES);
   writeValidity(reply, REPLY_HEADER_BYTES, REPLY_HEADER_BYTES + 8, answer);
   writeAttributes(reply, REPLY_HEADER_BYTES + 16, answer);
+  return reply;
+}
+
+/**
+ * Reply to STATX (`fuse_statx_out`). It has all basic fields, because the kernel caches nothing of a partial answer. A birth
+ * time of 0, which the list of volumes has, is reported as unknown.
+ */
+export function encodeStatx(answer: NodeAnswer): Buffer {
+  const { attributes } = answer;
+  const { birthNs, rdev } = attributes;
+  const reply = emptyReply(32 + STATX_BYTES);
+  writeValidity(reply, REPLY_HEADER_BYTES, REPLY_HEADER_BYTES + 8, answer);
+  const at = REPLY_HEADER_BYTES + 32;
+  reply.writeUInt32LE(STATX_MASK.basic | (birthNs === 0n ? 0 : STATX_MASK.birthTime), at);
+  reply.writeUInt32LE(PREFERRED_IO_BYTES, at + 4);
+  reply.writeUInt32LE(attributes.nlink, at + 16);
+  reply.writeUInt32LE(attributes.uid, at + 20);
+  reply.writeUInt32LE(attributes.gid, at + 24);
+  reply.writeUInt16LE(typeBits(attributes.kind) | attributes.mode, at + 28);
+  writeShownInode(reply, at + 32, answer.node);
+  writeSafe(reply, at + 40, attributes.size);
+  writeSafe(reply, at + 48, Math.ceil(attributes.allocatedBytes / 512));
+  writeTime(reply, at + 64, at + 72, attributes.atimeNs);
+  writeTime(reply, at + 80, at + 88, birthNs);
+  writeTime(reply, at + 96, at + 104, attributes.ctimeNs);
+  writeTime(reply, at + 112, at + 120, attributes.mtimeNs);
+  // Major and minor number, as new_decode_dev in linux/kdev_t.h splits them.
+  reply.writeUInt32LE((rdev >>> 8) & 0xfff, at + 128);
+  reply.writeUInt32LE((rdev & 0xff) | ((rdev >>> 12) & 0xfff00), at + 132);
   return reply;
 }
 

@@ -75,8 +75,11 @@ export type RequestBody =
   | { readonly op: 'forget'; readonly times: number }
   | { readonly op: 'batchForget'; readonly nodes: readonly ForgottenNode[] }
   | { readonly op: 'readlink' | 'statfs' | 'syncfs' | 'destroy' }
-  /** With a handle it is for a read of the page cache, or lseek(2) to the end. */
-  | { readonly op: 'getattr'; readonly handle?: number }
+  /**
+   * With a handle it is for a read of the page cache, or lseek(2) to the end. `isStatx`: the request is STATX (Linux 6.6),
+   * which the kernel sends in place of GETATTR when a program also wants the birth time.
+   */
+  | { readonly op: 'getattr'; readonly handle?: number; readonly isStatx?: true }
   | { readonly op: 'symlink'; readonly name: string; readonly target: string }
   | {
       readonly op: 'mknod';
