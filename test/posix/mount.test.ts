@@ -11,8 +11,7 @@ import { Mounted } from './support/mounted.ts';
 import { Probe } from './support/probe.ts';
 
 const run = promisify(execFile);
-const { O_APPEND, O_CREAT, O_DIRECTORY, O_RDONLY, O_RDWR, O_TRUNC, O_WRONLY } = constants;
-const O_TMPFILE = 0o20000000 | O_DIRECTORY;
+const { O_APPEND, O_CREAT, O_RDONLY, O_RDWR, O_TRUNC, O_WRONLY } = constants;
 const MIB = 2 ** 20;
 
 describe('a mount', () => {
@@ -295,16 +294,13 @@ describe('a mount', () => {
     await probe.call('close', fd);
   });
 
-  it('copies between files and has no nameless ones', async () => {
+  it('copies between files', async () => {
     await fs.writeFile(path('from'), 'copied');
     const from = await probe.call('open', path('from'), O_RDONLY);
     const to = await probe.call('open', path('to'), O_RDWR | O_CREAT);
     const copied = await probe.call('copyFileRange', from, to, 6);
     expect(copied).toBe(6);
     expect(await fs.readFile(path('to'), 'utf8')).toBe('copied');
-    await expect(probe.call('open', path(), O_TMPFILE | O_RDWR)).rejects.toMatchObject({
-      code: 'ENOTSUP',
-    });
   });
 
   it('keeps times to the nanosecond, before 1970 too', async () => {

@@ -22,6 +22,7 @@ const REFUSED: ReadonlySet<RequestName> = new Set<RequestName>([
   'setattr',
   'setxattr',
   'symlink',
+  'tmpfile',
   'unlink',
 ]);
 

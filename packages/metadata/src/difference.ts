@@ -4,13 +4,12 @@
  * with a version that died in between, and those whose number was not given yet: the cost is that of
  * the change, not of the volume. What the leader has moved or tidied up since is no difference.
  *
- * Order: inodes that the older one shows, by the generation in which they changed first, then by
+ * Order: inodes that existed at the older one, by the generation in which they changed first, then by
  * number; then those made since, by number. A cursor is the place in that order.
  *
  * Where the volume was rolled back in between, there is no such table: difference-of-trees.ts.
  */
 import {
-  type Attributes,
   HoldfastError,
   type InodeDifference,
   type InodeNumber,
@@ -119,7 +118,11 @@ function changeOf(span: Span, ino: InodeNumber): InodeDifference | undefined {
   const { state, volume: tree, from, to } = span;
   const before = recordAt(state, INODE, inodeKey(tree, ino), from);
   const after = recordTo(span, ino);
-  if (before === undefined || before.nlink === 0) return undefined;
+  if (before === undefined) return undefined;
+  if (before.nlink === 0) {
+    // An unnamed file (O_TMPFILE) may have been linked since.
+    return after === undefined || after.nlink === 0 ? undefined : created(ino, after);
+  }
   const old = attributesOf({ ino, record: before });
   if (after === undefined || after.nlink === 0) return { kind: 'removed', ino, before: old };
   const was = { tree, generation: from, record: before };
@@ -137,6 +140,10 @@ function changeOf(span: Span, ino: InodeNumber): InodeDifference | undefined {
   };
 }
 
+function created(ino: InodeNumber, record: InodeRecord): InodeDifference {
+  return { kind: 'created', ino, after: attributesOf({ ino, record }), ...parentOf(record) };
+}
+
 async function madeInodes(span: Span, after: string, count: number): Promise<Answer> {
   const { state, volume, to, young } = span;
   const last = Number(after.slice(NEW.length));
@@ -151,8 +158,7 @@ async function madeInodes(span: Span, after: string, count: number): Promise<Ans
   for await (const [key, record] of recordsAt(state, INODE, range, to)) {
     const { ino } = parseKey(key);
     if (record.nlink === 0) continue;
-    const attributes: Attributes = attributesOf({ ino, record });
-    changes.push({ kind: 'created', ino, after: attributes, ...parentOf(record) });
+    changes.push(created(ino, record));
     if (changes.length >= count) return { changes, next: `${NEW}${ino}` };
   }
   return { changes };

@@ -24,6 +24,19 @@ export function makeOrphan(context: Context, ino: InodeNumber): { readonly lives
   return { livesOn: true };
 }
 
+/** Makes a new file without a name (O_TMPFILE) an orphan of the session that has created it. No other session can have it open. */
+export function makeOwnOrphan(context: Context, inode: Inode): void {
+  const key = perInodeKey('orphan', context.volume, inode.ino);
+  context.transaction.write(ORPHAN, key, { holders: [context.ordinal] });
+  countOrphan(context, inode, 1);
+}
+
+/** An orphan gets a name, and no longer depends on any session. */
+export function adoptOrphan(context: Context, inode: Inode): void {
+  context.transaction.remove(ORPHAN, perInodeKey('orphan', context.volume, inode.ino));
+  countOrphan(context, inode, -1);
+}
+
 /**
  * Whether an inode without names lives on for other sessions only: then it dies without a word to this one, which may
  * still know its number from a working directory.
@@ -61,9 +74,7 @@ export function dropHolders(
   bury(context, inode);
 }
 
-/** Orphans made before there were snapshots (`unlinked` 0) were never counted. */
 function countOrphan(context: Context, { record }: Inode, by: 1 | -1): void {
-  if (record.unlinked === 0) return;
   const { orphanBytes, orphanInodes } = volumeOf(context);
   changeVolume(context, {
     orphanBytes: orphanBytes + by * record.allocatedBytes,

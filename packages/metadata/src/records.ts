@@ -192,7 +192,7 @@ export interface InodeRecord extends HeadRecord {
   readonly cuts: readonly ContentCut[];
   /**
    * The generation in which it lost its last name; 0: it has one. No snapshot shows it from then on.
-   * 0 too for orphans made before there were snapshots.
+   * 0 too for a file that has never had a name (O_TMPFILE). It may still get one, so its versions are kept like those of any file.
    */
   readonly unlinked: number;
 }

@@ -215,6 +215,7 @@ const OPERATIONS: {
     rdev: uint32,
     target: name,
     exclusive: flag,
+    unnamed: optional(flag),
   },
   link: { ino, ...place },
   unlink: { ...place, asOwner },

@@ -99,6 +99,11 @@ export interface CreateOptions {
   readonly rdev: number;
   readonly target: string;
   readonly exclusive: boolean;
+  /**
+   * O_TMPFILE: a regular file that is in no directory, and whose name is given as ''. It lives as a removed file does, until
+   * {@link FileSystem.link} gives it a name. It has to be opened next, by a request with an id.
+   */
+  readonly unnamed?: boolean;
 }
 
 /** How {@link FileSystem.setXattr} sets. */

@@ -137,6 +137,11 @@ export type Operation =
       /** Target of a symlink in latin1, else ''. */
       readonly target: string;
       readonly exclusive: boolean;
+      /**
+       * O_TMPFILE: `kind` is 'file', `name` is '', and the parent gets no entry. The file is an orphan that only this session
+       * holds, until the session links or releases it. The answer has no `orphan`, since other sessions need not hear of it.
+       */
+      readonly unnamed?: boolean;
     }
   | {
       readonly op: 'link';

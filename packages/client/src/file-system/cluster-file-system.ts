@@ -164,6 +164,8 @@ export class ClusterFileSystem implements FileSystem {
     return this.#inUse.finding(context, async () => {
       const answer = await this.#change(parent, operation, context);
       const made = this.#metadata.answer(parent.volume, attributesOf(answer), ticket);
+      if (options.unnamed === true)
+        this.#orphaned(parent.volume, { ...answer, orphan: made.node.ino });
       return { ...made, created: answer.created ?? true };
     });
   }
@@ -179,6 +181,7 @@ export class ClusterFileSystem implements FileSystem {
     const operation = { op: 'link', ino: node.ino, parent: parent.ino, name } as const;
     return this.#inUse.finding(context, async () => {
       const answer = await this.#change(parent, operation, context);
+      this.#inUse.linked(node);
       return this.#metadata.answer(parent.volume, attributesOf(answer), ticket);
     });
   }

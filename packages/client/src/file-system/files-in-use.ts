@@ -184,6 +184,11 @@ export class FilesInUse {
     void this.#releaseUnused(nodes.map(nodeKey));
   }
 
+  /** A file has got a name. If it was an unnamed one (O_TMPFILE), it is no orphan any more. */
+  linked(node: NodeReference): void {
+    this.#orphans.delete(nodeKey(node));
+  }
+
   /** The volume was rolled back: its orphans of before are gone. */
   forgetOrphans(volume: VolumeNumber): void {
     for (const [key, orphan] of this.#orphans) {

@@ -413,6 +413,7 @@ function namesAfter(
   if (attributes === undefined) return [];
   switch (operation.op) {
     case 'create':
+      return operation.unnamed === true ? [] : [[operation, attributes]];
     case 'link':
       return [[operation, attributes]];
     case 'unlink':

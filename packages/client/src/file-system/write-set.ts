@@ -33,7 +33,7 @@ export function writeSetOf(
 ): WriteSet | undefined {
   switch (operation.op) {
     case 'create':
-      return { inos: [operation.parent], names: [operation] };
+      return { inos: [operation.parent], names: operation.unnamed === true ? [] : [operation] };
     case 'link':
       return { inos: [operation.parent, operation.ino], names: [operation] };
     case 'unlink':

@@ -18,7 +18,16 @@ import { type ByteSpan, NO_BYTES, WHOLE_FILE } from '../write-order.ts';
 import { createOrFind } from './create-or-find.ts';
 import { done, type HandlerTable, kept, type MountState, modesOf } from './handler.ts';
 
-type Files = 'open' | 'create' | 'read' | 'write' | 'flush' | 'fsync' | 'release' | 'lseek';
+type Files =
+  | 'open'
+  | 'create'
+  | 'tmpfile'
+  | 'read'
+  | 'write'
+  | 'flush'
+  | 'fsync'
+  | 'release'
+  | 'lseek';
 
 const EMPTY = { data: [] } as const;
 
@@ -81,6 +90,32 @@ export const FILE_HANDLERS: HandlerTable<Files> = {
     state.movedDirectories.told({ parent: request.node, name }, answer);
     invalidator.nameAnswered(request, name, answer);
     const generation = handles.generation(answer.node);
+    const file = { generation, handle, openFlags: replyFlagsOf(handle, state) };
+    return encodeCreated(kept(answer, state), file);
+  },
+
+  // The kernel itself refuses to link a file that was opened with O_EXCL.
+  tmpfile: async ({ mode, umask, openFlags }, request, state) => {
+    const { fileSystem, handles, invalidator, ownerRights } = state;
+    const made = { kind: 'file', rdev: 0, target: '', exclusive: true, unnamed: true } as const;
+    const age = handles.age(request.node.volume);
+    const wanted = { ...made, ...modesOf(mode, umask) };
+    const options = await ownerRights.forNewFile(request, wanted, fileSystem);
+    const unlessDropped = invalidator.watchDrops();
+    const created = await fileSystem.create(request.node, '', options, request);
+    const { node } = created;
+    const handle = request.requestId;
+    if (handles.get(handle) === undefined) {
+      const how = { openFlags, write: true, truncate: false, killPrivileges: false };
+      const isPaged = await open(node, how, request.secondStep(), state);
+      const way = wayOf(isPaged, openFlags, request, state);
+      handles.opened(handle, { node, write: true, age, ...way });
+    }
+    if (handles.isVoid(handle)) return refuseVoidOpen(handle, state);
+    const answer = unlessDropped(created);
+    ownerRights.settled(answer, request);
+    invalidator.attributesAnswered(answer);
+    const generation = handles.generation(node);
     const file = { generation, handle, openFlags: replyFlagsOf(handle, state) };
     return encodeCreated(kept(answer, state), file);
   },

@@ -419,7 +419,7 @@ describe('decodeRequest', () => {
     expect(decodeRequest(request(opcode, body))).toMatchObject({ refusal: { code: 'EFBIG' } });
   });
 
-  it.each([OPCODE.access, OPCODE.ioctl, OPCODE.copyFileRange, OPCODE.tmpfile, 53, 4096, 0])(
+  it.each([OPCODE.access, OPCODE.ioctl, OPCODE.copyFileRange, 53, 4096, 0])(
     'knows no operation %i',
     (opcode) => {
       expect(decodeRequest(request(opcode, u64(0)))).toMatchObject({ refusal: { code: 'ENOSYS' } });

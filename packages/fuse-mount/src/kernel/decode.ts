@@ -120,6 +120,11 @@ const DECODERS: Readonly<Record<number, Decoder>> = {
   [OPCODE.link]: (reader) => ({ op: 'link', node: reader.node(), newName: reader.text() }),
   [OPCODE.open]: decodeOpen,
   [OPCODE.create]: decodeCreate,
+  // Laid out like CREATE, with a name that means nothing.
+  [OPCODE.tmpfile]: (reader) => {
+    const { mode, umask, openFlags } = decodeCreate(reader);
+    return { op: 'tmpfile', mode, umask, openFlags };
+  },
   [OPCODE.read]: decodeRead,
   [OPCODE.write]: decodeWrite,
   [OPCODE.statfs]: bare('statfs'),
@@ -238,7 +243,7 @@ function decodeOpen(reader: RequestReader): RequestBody {
   return { op: 'open', openFlags, killPrivileges: (reader.u32() & OPEN_KILL_PRIVILEGES) !== 0 };
 }
 
-function decodeCreate(reader: RequestReader): RequestBody {
+function decodeCreate(reader: RequestReader): BodyOf<'create'> {
   const openFlags = reader.u32();
   const mode = reader.u32() & 0o7777;
   const umask = decodeUmask(reader);

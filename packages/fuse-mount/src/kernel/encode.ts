@@ -96,7 +96,7 @@ export function encodeAbsence(directory: NodeAnswer['node'], validMs: number): B
   return reply;
 }
 
-/** Reply to CREATE: the entry and the open file. */
+/** Reply to CREATE and TMPFILE: the entry and the open file. */
 export function encodeCreated(
   answer: NodeAnswer,
   file: { readonly generation: number; readonly handle: number; readonly openFlags: number },

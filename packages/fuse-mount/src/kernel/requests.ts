@@ -113,6 +113,13 @@ export type RequestBody =
       readonly openFlags: number;
       readonly killPrivileges: boolean;
     }
+  /** open(2) with O_TMPFILE (Linux 6.1). */
+  | {
+      readonly op: 'tmpfile';
+      readonly mode: number;
+      readonly umask: number;
+      readonly openFlags: number;
+    }
   | {
       readonly op: 'read';
       readonly handle: number;

@@ -44,12 +44,14 @@ function checkXattrs({ acls, hasXattrs, kind }: InodeRecord, entries: Xattrs, sa
 }
 
 function checkOrphans(found: VolumeCensus, volume: ShardVolumeRecord, report: Report): void {
-  const orphans = [...found.inodes.values()].filter(({ unlinked }) => unlinked > 0);
+  const inodes = [...found.inodes.values()];
+  const orphans = inodes.filter(({ nlink }) => nlink === 0);
   const bytes = orphans.reduce((sum, { allocatedBytes }) => sum + allocatedBytes, 0);
   if (volume.orphanInodes !== orphans.length || volume.orphanBytes !== bytes) {
     report('what orphans use is counted wrong');
   }
-  if (orphans.some(({ nlink }) => nlink > 0)) report('an inode with names is unlinked');
+  if (inodes.some(({ nlink, unlinked }) => nlink > 0 && unlinked > 0))
+    report('an inode with names is unlinked');
 }
 
 interface Names {

@@ -455,7 +455,7 @@ export class ContentEditor {
     if (!isBeyondQuota) takeQuotaBytes(this.#context, delta);
     if (delta !== 0) {
       const { usedBytes, orphanBytes } = volumeOf(this.#context);
-      const ofOrphan = this.#inode.unlinked === 0 ? 0 : delta;
+      const ofOrphan = this.#inode.nlink === 0 ? delta : 0;
       const change = { usedBytes: usedBytes + delta, orphanBytes: orphanBytes + ofOrphan };
       changeVolume(this.#context, change);
     }

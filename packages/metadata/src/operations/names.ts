@@ -20,7 +20,7 @@ import {
   putInode,
   takeNumber,
 } from '../inodes.ts';
-import { makeOrphan } from '../orphan-inodes.ts';
+import { adoptOrphan, isLeftToOthers, makeOrphan, makeOwnOrphan } from '../orphan-inodes.ts';
 import { knownParents, type Parents, UNKNOWN_PARENTS, withName, withoutName } from '../parents.ts';
 import { takeQuotaInode } from '../quota.ts';
 import type { InodeRecord } from '../records.ts';
@@ -34,6 +34,7 @@ type Of<Name extends Operation['op']> = Extract<Operation, { op: Name }>;
 export function create(context: Context, operation: Of<'create'>): OperationAnswer {
   const { parent, name, kind } = operation;
   const directory = namedDirectoryOf(context, parent);
+  if (operation.unnamed === true) return createUnnamed(context, operation, directory);
   checkName(name);
   const existing = findEntry(context, { parent, name });
   if (existing !== undefined) {
@@ -43,14 +44,32 @@ export function create(context: Context, operation: Of<'create'>): OperationAnsw
     return { attributes: attributesOf(inode), created: false };
   }
   checkTarget(operation);
+  const inode = addInode(context, operation, directory);
+  addEntry(context, directory, name, inode);
+  return { attributes: attributesOf(inode), created: true };
+}
+
+/** open(2) with O_TMPFILE. The file inherits from the directory, which itself does not change. */
+function createUnnamed(
+  context: Context,
+  operation: Of<'create'>,
+  directory: Inode,
+): OperationAnswer {
+  if (operation.kind !== 'file' || operation.name !== '')
+    throw new HoldfastError('EINVAL', 'an unnamed file is a regular file with an empty name');
+  const inode = addInode(context, operation, directory);
+  makeOwnOrphan(context, inode);
+  return { attributes: attributesOf(inode), created: true };
+}
+
+function addInode(context: Context, operation: Of<'create'>, directory: Inode): Inode {
   takeInode(context);
   const ino = takeNumber(context) as InodeNumber;
   const inheritance = inheritAcls(context, directory, operation);
   putInode(context, ino, newInode(context, ino, { operation, inheritance, directory }));
   const inode = inodeOf(context, ino);
   if (inheritance.xattrs.length > 0) putXattrs(context, inode, inheritance.xattrs);
-  addEntry(context, directory, name, inode);
-  return { attributes: attributesOf(inode), created: true };
+  return inode;
 }
 
 function checkTarget({ kind, target }: Of<'create'>): void {
@@ -78,19 +97,20 @@ function newInode(
     readonly directory: Inode;
   },
 ): Omit<InodeRecord, 'birth'> {
-  const { kind, uid, setGroupOf, rdev, target, parent } = of.operation;
+  const { kind, uid, setGroupOf, rdev, target, parent, unnamed } = of.operation;
   const { mode: wanted, acls, xattrs } = of.inheritance;
   const { record: directory } = of.directory;
   const inherits = (directory.mode & SET_GROUP_ID) !== 0;
   const gid = inherits ? directory.gid : of.operation.gid;
   const mode = (setGroupOf ?? gid) === gid ? wanted : wanted & ~SET_GROUP_ID;
   const isDirectory = kind === 'directory';
+  const names = unnamed === true ? 0 : 1;
   return Object.assign(freshInode(nowNs), {
     kind,
     mode: inherits && isDirectory ? mode | SET_GROUP_ID : mode,
     uid,
     gid,
-    nlink: isDirectory ? 2 : 1,
+    nlink: isDirectory ? 2 : names,
     size: kind === 'symlink' ? target.length : 0,
     rdev: IS_DEVICE.has(kind) ? rdev : 0,
     acls,
@@ -132,19 +152,29 @@ export function freshInode(nowNs: bigint): Omit<InodeRecord, 'birth' | 'kind' | 
   };
 }
 
-/** link(2). ENOENT for an inode that has no name any more. */
+/** link(2). ENOENT for an inode that has lost its last name, and for an unnamed file of another session. */
 export function link(context: Context, { ino, parent, name }: Of<'link'>): OperationAnswer {
   const directory = namedDirectoryOf(context, parent);
   checkName(name);
   const { record } = inodeOf(context, ino);
   if (findEntry(context, { parent, name }) !== undefined) throw new HoldfastError('EEXIST');
   if (record.kind === 'directory') throw new HoldfastError('EPERM', 'directories have one name');
-  if (record.nlink === 0) throw new HoldfastError('ENOENT', 'the file was removed');
+  if (record.unlinked !== 0 || isLeftToOthers(context, ino))
+    throw new HoldfastError('ENOENT', 'the file was removed');
   if (record.nlink >= LIMITS.linksMax) throw new HoldfastError('EMLINK');
-  const change = { nlink: record.nlink + 1, ctimeNs: context.nowNs, ...withName(record, parent) };
-  const inode = changeInode(context, ino, change);
+  const change = { nlink: record.nlink + 1, ctimeNs: context.nowNs };
+  const inode =
+    record.nlink === 0
+      ? giveFirstName(context, { ino, record }, { ...change, parent })
+      : changeInode(context, ino, { ...change, ...withName(record, parent) });
   addEntry(context, directory, name, inode);
   return { attributes: attributesOf(inode) };
+}
+
+/** An unnamed file moves from the directory in which it was created to that of its name, as a renamed file does. */
+function giveFirstName(context: Context, inode: Inode, change: Partial<InodeRecord>): Inode {
+  adoptOrphan(context, inode);
+  return keepingCached(context, inode.ino, () => changeInode(context, inode.ino, change));
 }
 
 /** unlink(2). */
