@@ -388,7 +388,7 @@ export class ClusterClient {
       this.#writeBehind?.giveBackIfIdle({ shard, volume: notice.volume }, notice.directory);
     if (notice.notice === 'recall-cache-if-idle')
       this.#fileSystem?.recalled(notice.volume, undefined, { ifIdle: true });
-    if (notice.notice === 'orphans') this.#fileSystem?.orphansAnnounced(notice.volume, notice.inos);
+    if (notice.notice === 'orphans') this.#fileSystem?.orphansAnnounced(notice);
   }
 
   /** What only this host has now, how often the cluster asked for something of it, and how many answers nobody may cache. */

@@ -55,6 +55,7 @@ const ATTRIBUTES = { ino: 2, kind: 'file', mode: 0o644, uid: 0, gid: 0, ...SIZES
 const NOTICES: ReadonlySet<string> = new Set([
   'onInvalidate',
   'onLockWanted',
+  'keepReferenced',
   'isCached',
   'answered',
   'resumed',
@@ -322,6 +323,7 @@ describe.each([
     const methods: Partial<Record<keyof FileSystem, (...args: never[]) => unknown>> = {
       onInvalidate: () => {},
       onLockWanted: () => {},
+      keepReferenced: () => {},
       create: async () => ({ node, attributes: ATTRIBUTES, validMs: 0, created: true }),
       open: () => opened.promise.then(() => ({ isAlone: false })),
       answered: (id: number) => forgotten.push([id, kernel.receive().length]),
@@ -353,6 +355,7 @@ describe.each([
       onLockWanted: (listener: typeof wantLock) => {
         wantLock = listener;
       },
+      keepReferenced: () => {},
       open: async () => ({ isAlone: false }),
       answered: () => {},
       isCached: () => true,

@@ -33,6 +33,7 @@ import {
   hasAcls,
   hasDirectIo,
   hasExtendedXattrs,
+  hasPrune,
   hasResend,
   type MountWishes,
   negotiate,
@@ -283,6 +284,12 @@ export class MountServer {
   #agree(agreement: Agreement, { isRestart }: { isRestart: boolean }): void {
     const directory = this.#options.stateDirectory;
     if (directory !== undefined && !hasResend(agreement)) this.#keepRequests(directory, isRestart);
+    const prune = (nodes: readonly NodeReference[]): void =>
+      void this.#invalidator.invalidate({ what: 'orphans', nodes });
+    this.#options.fileSystem.keepReferenced({
+      has: (node) => this.#channel.hasInode(node),
+      ...(hasPrune(agreement) && { prune }),
+    });
     this.#dialect = { extendedXattrs: hasExtendedXattrs(agreement) };
     this.#state = {
       fileSystem: this.#options.fileSystem,

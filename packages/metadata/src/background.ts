@@ -98,6 +98,10 @@ function isClosed(state: StateReader, tree: VolumeNumber): boolean {
   return bytes !== undefined && VOLUME.decode(bytes).isClosed;
 }
 
+interface AnnouncedOrphan extends InodeOfShard {
+  readonly isDirectory?: true;
+}
+
 /**
  * The orphans that a session has not released yet: to be announced to it when it connects to a new
  * leader, and now and then. Later ones are told by `orphan` in the answers of the commands that made them.
@@ -105,16 +109,19 @@ function isClosed(state: StateReader, tree: VolumeNumber): boolean {
 export async function orphansToAnnounce(
   state: StateSource,
   session: SessionId,
-): Promise<InodeOfShard[]> {
+): Promise<AnnouncedOrphan[]> {
   const bytes = state.get(sessionKey(session));
   const ordinal = bytes === undefined ? 0 : SESSION.decode(bytes).ordinal;
-  const found: InodeOfShard[] = [];
+  const found: AnnouncedOrphan[] = [];
   if (ordinal === 0) return found;
   for await (const [key, record] of entriesOf(state, shardKindRange('orphan'))) {
     if (!ORPHAN.decode(record).holders.includes(ordinal)) continue;
     const { subject, ino } = parseKey(key);
     // What was open before a rollback is void, and released by itself.
-    if (!isClosed(state, subject)) found.push({ volume: homeOf(state, subject), ino });
+    if (isClosed(state, subject)) continue;
+    const inode = state.get(inodeKey(subject, ino));
+    const isDirectory = inode !== undefined && INODE.decode(inode).kind === 'directory';
+    found.push({ volume: homeOf(state, subject), ino, ...(isDirectory && { isDirectory }) });
   }
   return found;
 }

@@ -137,6 +137,14 @@ export interface Opened {
   readonly isAlone: boolean;
 }
 
+/** The inodes that the kernel has in memory. It refers to some without opening them: for a bind mount, O_PATH or a FIFO. */
+export interface KernelInodes {
+  /** Whether it has an inode now, in use or merely cached. If so, {@link FileSystem.forgotten} is called when it drops it. */
+  readonly has: (node: NodeReference) => boolean;
+  /** Asks it to drop those of the inodes that are merely cached. Absent before Linux 6.18. */
+  readonly prune?: (nodes: readonly NodeReference[]) => void;
+}
+
 export interface FileSystem {
   /**
    * What a name stands for. ENOENT when there is no such name; `validMs` in its detail, if it is there, says for how many
@@ -200,6 +208,8 @@ export interface FileSystem {
    * lost its name since; not so for requests without an id.
    */
   forgotten(node: NodeReference, times: number): void;
+  /** From now on a removed file also stays for as long as this kernel refers to it. To be called once, before the first request. */
+  keepReferenced(kernel: KernelInodes): void;
   /** Up to `length` bytes (<= LIMITS.ioBytesMax) from `offset`; fewer only at the end of file; in pieces, one behind the other, that may be shared: do not change them. */
   read(
     node: NodeReference,

@@ -7,6 +7,8 @@ export type SessionNotice =
       readonly notice: 'orphans';
       readonly volume: VolumeNumber;
       readonly inos: readonly InodeNumber[];
+      /** Those of them that are directories; absent: none. */
+      readonly directories?: readonly InodeNumber[];
     }
   /**
    * Give the volume's delegation back: flush, drop caches, then return-delegation. With a directory: only the right to

@@ -88,7 +88,7 @@ export class Mount {
           this.writeBehind.giveBackIfIdle(ADDRESS, notice.directory);
         if (notice.notice === 'recall-cache-if-idle')
           this.#cluster.recalled(notice.volume, undefined, { ifIdle: true });
-        if (notice.notice === 'orphans') this.#cluster.orphansAnnounced(notice.volume, notice.inos);
+        if (notice.notice === 'orphans') this.#cluster.orphansAnnounced(notice);
       },
       volumesOf: async () => [VOLUME],
       onEnded: (volumes) => this.#cluster.sessionEnded(volumes),

@@ -91,6 +91,7 @@ export function connectFileSystem(path: string): FileSystem {
   const local: Record<string, unknown> = {
     onInvalidate: () => {},
     onLockWanted: () => {},
+    keepReferenced: () => {},
     isCached: () => false,
     holdOf: () => undefined,
     resumed: () => {},

@@ -436,6 +436,8 @@ export class MemoryFileSystem implements FileSystem {
 
   onLockWanted(): void {}
 
+  keepReferenced(): void {}
+
   holdOf(): undefined {}
 
   readonly readFrozen = (): Promise<never> => Promise.reject(new HoldfastError('ENOTSUP'));

@@ -6,6 +6,7 @@ import {
   HoldfastError,
   type InodeNumber,
   type Invalidation,
+  type KernelInodes,
   type ListedPage,
   type LockAnswer,
   type LockFamily,
@@ -20,6 +21,7 @@ import {
   type RenameFlag,
   type RequestContext,
   ROOT_INODE,
+  type SessionNotice,
   type SpaceAnswer,
   type VolumeNumber,
   type WhyVoid,
@@ -260,6 +262,10 @@ export class ClusterFileSystem implements FileSystem {
     if (!isRoot(node)) this.#inUse.forgotten(node, times);
   }
 
+  keepReferenced(kernel: KernelInodes): void {
+    this.#inUse.keepReferenced(kernel);
+  }
+
   async read(
     node: NodeReference,
     offset: number,
@@ -435,8 +441,12 @@ export class ClusterFileSystem implements FileSystem {
   }
 
   /** A shard says that these inodes lost their last name; those not in use here are released. */
-  orphansAnnounced(volume: VolumeNumber, inos: readonly InodeNumber[]): void {
-    this.#inUse.orphaned(volume, inos);
+  orphansAnnounced({
+    volume,
+    inos,
+    directories = [],
+  }: Extract<SessionNotice, { notice: 'orphans' }>): void {
+    this.#inUse.orphaned(volume, inos, { directories });
   }
 
   accessed(node: NodeReference): void {
@@ -454,8 +464,9 @@ export class ClusterFileSystem implements FileSystem {
   }
 
   #orphaned(volume: VolumeNumber, { orphan, attributes, replaced }: OperationAnswer): void {
-    const isFifo = (replaced ?? attributes)?.kind === 'fifo';
-    if (orphan !== undefined) this.#inUse.orphaned(volume, [orphan], { isOwn: true, isFifo });
+    const { allocatedBytes = 0 } = replaced ?? attributes ?? {};
+    if (orphan !== undefined)
+      this.#inUse.orphaned(volume, [orphan], { isOwn: true, allocatedBytes });
   }
 
   /** The shard announces again what it was not told in time, so a failure here only delays. */

@@ -5,7 +5,7 @@ import {
   type VolumeNumber,
 } from '@holdfast/protocol';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { FilesInUse, FOUND_MS, RELEASES_MAX } from './files-in-use.ts';
+import { FilesInUse, FOUND_MS, RELEASES_MAX, WITHOUT_PRUNE } from './files-in-use.ts';
 import { GATHER_MS } from './gathered-orphans.ts';
 
 const V = 7 as VolumeNumber;
@@ -55,18 +55,6 @@ describe('a file that lost its last name', () => {
     expect(pruned).toEqual([]);
     await lookup;
     expect(pruned).toEqual([F.ino]);
-  });
-
-  it('stays until the kernel forgets it when it is a FIFO', async () => {
-    const { files, released, find, clock } = bench();
-    await find(F);
-    files.orphaned(V, [F.ino], { isOwn: true, isFifo: true });
-    clock.ms += 3 * FOUND_MS;
-    await find(G);
-    files.orphaned(V, [F.ino]);
-    expect(released).toEqual([]);
-    files.forgotten(F, 1);
-    expect(released).toEqual([F.ino]);
   });
 
   it('is released at once when it was found long ago, and nothing since', async () => {
@@ -172,6 +160,86 @@ describe('a file that lost its last name', () => {
     files.orphaned(V, [F.ino]);
     files.forgetOrphans(V);
     await files.closed(F);
+    expect(released).toEqual([]);
+  });
+});
+
+describe('a removed file of which the kernel has the inode', () => {
+  /** A kernel that uses some inodes, as for a bind mount, and merely caches others. */
+  function kernelWith(has: { used?: InodeNumber[]; cached?: InodeNumber[]; canPrune: boolean }) {
+    vi.useFakeTimers();
+    onTestFinished(() => void vi.useRealTimers());
+    const { files, released, clock } = bench();
+    const used = new Set(has.used);
+    const inodes = new Set([...used, ...(has.cached ?? [])]);
+    const forget = (node: NodeReference): void => {
+      if (inodes.delete(node.ino)) files.forgotten(node, 1);
+    };
+    const prune = (nodes: readonly NodeReference[]): void => {
+      for (const node of nodes) if (!used.has(node.ino)) queueMicrotask(() => forget(node));
+    };
+    files.keepReferenced({ has: ({ ino }) => inodes.has(ino), ...(has.canPrune && { prune }) });
+    const turns = async (count: number): Promise<void> => {
+      for (let turn = 0; turn < count; turn += 1) {
+        clock.ms += FOUND_MS;
+        await vi.advanceTimersByTimeAsync(FOUND_MS);
+      }
+    };
+    return { files, released, used, forget, turns };
+  }
+
+  it.each([
+    { isOwn: true, canPrune: true },
+    { isOwn: true, canPrune: false },
+    { isOwn: false, canPrune: true },
+  ])('stays until it is forgotten, also when it is announced again: %o', async (how) => {
+    const { files, released, forget, turns } = kernelWith({ used: [F.ino], ...how });
+    files.orphaned(V, [F.ino], how);
+    await turns(3);
+    files.orphaned(V, [F.ino]);
+    await turns(3);
+    expect(released).toEqual([]);
+    forget(F);
+    expect(released).toEqual([F.ino]);
+  });
+
+  it.each([true, false])(
+    'is pruned and released once it is only cached; own: %s',
+    async (isOwn) => {
+      const kernel = kernelWith({ used: [F.ino], cached: [G.ino], canPrune: true });
+      kernel.files.orphaned(V, [F.ino, G.ino], { isOwn });
+      await kernel.turns(1);
+      expect(kernel.released).toEqual([G.ino]);
+      kernel.used.clear();
+      await kernel.turns(1);
+      expect(kernel.released).toEqual([G.ino, F.ino]);
+    },
+  );
+
+  it.each([
+    { what: "another host's directory", canPrune: true, directories: [F.ino] },
+    { what: "another host's file", canPrune: false },
+    { what: 'a large file', canPrune: false, isOwn: true, allocatedBytes: 2 ** 21 },
+  ])('is released at once where pruning could not free it: $what', (how) => {
+    const { files, released } = kernelWith({ used: [F.ino], ...how });
+    files.orphaned(V, [F.ino], how);
+    expect(released).toEqual([F.ino]);
+  });
+
+  it('is one of a bounded number where the kernel cannot prune', async () => {
+    const length = WITHOUT_PRUNE.orphansMax + 1;
+    const cached = Array.from({ length }, (_, at) => (100 + at) as InodeNumber);
+    const { files, released, turns } = kernelWith({ cached, canPrune: false });
+    files.orphaned(V, cached, { isOwn: true });
+    await turns(1);
+    expect(released).toEqual(cached.slice(-1));
+  });
+
+  it('is of no concern once it is linked, as an unnamed file can be', () => {
+    const { files, released, forget } = kernelWith({ used: [F.ino], canPrune: true });
+    files.orphaned(V, [F.ino], { isOwn: true });
+    files.linked(F);
+    forget(F);
     expect(released).toEqual([]);
   });
 });

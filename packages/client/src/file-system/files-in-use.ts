@@ -1,6 +1,7 @@
 /** Tells the shards which files and directories are open here, so that deleted ones live on until they are closed. */
 import {
   type InodeNumber,
+  type KernelInodes,
   LIMITS,
   type NodeReference,
   nodeKey,
@@ -22,6 +23,13 @@ export const FOUND_MS = 5_000;
  */
 export const RELEASES_MAX = 4;
 
+/**
+ * A kernel before Linux 6.18 cannot be asked to drop an inode that it merely caches, for example under a name that another host
+ * has renamed. Such an orphan looks like one in use until memory runs short. So only this many orphans are kept for such a
+ * kernel, of at most this size each, and only those that this host has removed.
+ */
+export const WITHOUT_PRUNE = { orphansMax: 256, bytesMax: 2 ** 20 } as const;
+
 const REMOVALS: ReadonlySet<Operation['op']> = new Set(['unlink', 'rmdir', 'release-orphans']);
 
 /** What {@link FilesInUse} works with. */
@@ -40,8 +48,18 @@ interface Orphan extends NodeReference {
   readonly lookup: number;
   /** This host removed the name. */
   readonly isOwn: boolean;
-  /** It may be open until the kernel forgets it: that tells of no open of a FIFO. */
-  mayBeOpen: boolean;
+  /** It stays while the kernel has the inode. */
+  readonly followsKernel: boolean;
+}
+
+/** What is known of inodes that have lost their last name. */
+interface Removal {
+  /** This host removed the name. */
+  readonly isOwn?: boolean;
+  /** With `isOwn`: the space that the file takes. */
+  readonly allocatedBytes?: number;
+  /** Without `isOwn`: those of the inodes that are directories. */
+  readonly directories?: readonly InodeNumber[];
 }
 
 /**
@@ -56,7 +74,7 @@ interface Lane {
 
 /**
  * Which inodes are in use here, so that they stay when their last name is removed: those that are open,
- * and those that were found by name a moment ago. Linux opens a file in two steps, LOOKUP and OPEN;
+ * those that the kernel refers to without an open, as for a bind mount, and those that were found by name a moment ago. Linux opens a file in two steps, LOOKUP and OPEN;
  * whoever is between the two must find the file, even if another one took its name meanwhile.
  */
 export class FilesInUse {
@@ -71,6 +89,9 @@ export class FilesInUse {
   readonly #orphans = new Map<string, Orphan>();
   /** Orphans to which a lookup under way may lead. */
   readonly #undecided = new Set<string>();
+  /** Orphans that have been kept only because the kernel had the inode. */
+  readonly #referenced = new Set<string>();
+  #kernel: KernelInodes | undefined;
   readonly #lanes = new Map<string, Lane>();
   readonly #gathered = new GatheredOrphans((keys) => this.#releaseUnused(keys));
   /** Numbers of the lookups under way, the oldest first. */
@@ -81,6 +102,11 @@ export class FilesInUse {
   constructor(options: FilesInUseOptions) {
     this.#options = options;
     this.#turnedAtMs = options.nowMs();
+  }
+
+  /** See FileSystem.keepReferenced. */
+  keepReferenced(kernel: KernelInodes): void {
+    this.#kernel = kernel;
   }
 
   /** Counts one more open. */
@@ -149,7 +175,6 @@ export class FilesInUse {
     else this.#found.delete(key);
     const orphan = this.#orphans.get(key);
     if (orphan === undefined) return;
-    orphan.mayBeOpen = false;
     if (orphan.isOwn) this.#gathered.add(node.volume, key);
     else void this.#releaseUnused([key]);
   }
@@ -172,12 +197,19 @@ export class FilesInUse {
   orphaned(
     volume: VolumeNumber,
     inos: readonly InodeNumber[],
-    { isOwn = false, isFifo = false } = {},
+    { isOwn = false, allocatedBytes = 0, directories }: Removal = {},
   ): void {
+    const areDirectories = new Set(directories);
+    const canPrune = this.#kernel?.prune !== undefined;
     const nodes = inos.map((ino) => {
-      const key = nodeKey({ volume, ino });
-      const mayBeOpen = this.#orphans.get(key)?.mayBeOpen ?? (isFifo && this.#timesFound(key) > 0);
-      return { volume, ino, lookup: this.#lastLookup, isOwn, mayBeOpen };
+      // The shard announces an orphan again and again, and knows less about it.
+      const known = this.#orphans.get(nodeKey({ volume, ino }));
+      // Cached names pin a directory that another host has removed, and pruning does not drop them.
+      const mayFollow = canPrune
+        ? !areDirectories.has(ino)
+        : isOwn && allocatedBytes <= WITHOUT_PRUNE.bytesMax;
+      const followsKernel = known?.followsKernel === true || mayFollow;
+      return { volume, ino, lookup: this.#lastLookup, isOwn, followsKernel };
     });
     for (const node of nodes) this.#orphans.set(nodeKey(node), node);
     this.#turn(); // an idle host has had no lookup to do that
@@ -186,13 +218,13 @@ export class FilesInUse {
 
   /** A file has got a name. If it was an unnamed one (O_TMPFILE), it is no orphan any more. */
   linked(node: NodeReference): void {
-    this.#orphans.delete(nodeKey(node));
+    this.#remove(nodeKey(node));
   }
 
   /** The volume was rolled back: its orphans of before are gone. */
   forgetOrphans(volume: VolumeNumber): void {
     for (const [key, orphan] of this.#orphans) {
-      if (orphan.volume === volume) this.#orphans.delete(key);
+      if (orphan.volume === volume) this.#remove(key);
     }
   }
 
@@ -201,6 +233,12 @@ export class FilesInUse {
     clearTimeout(this.#timer);
     this.#gathered.close();
     this.#orphans.clear();
+    this.#referenced.clear();
+  }
+
+  #remove(key: string): void {
+    this.#orphans.delete(key);
+    this.#referenced.delete(key);
   }
 
   async #releaseUnused(keys: readonly string[]): Promise<void> {
@@ -216,6 +254,8 @@ export class FilesInUse {
       lanes.set(name, lane);
     }
     this.#prune(keys.filter((key) => !this.#undecided.has(key)));
+    // The kernel nearly always forgets by itself what this host removes, so those wait for the next turn.
+    this.#pruneReferenced(keys, { isOwn: false });
     await Promise.all([...lanes].map(([name, lane]) => this.#releaseNext(name, lane)));
   }
 
@@ -229,14 +269,37 @@ export class FilesInUse {
     if (nodes.length > 0) this.#options.prune?.(nodes);
   }
 
+  /** Has the kernel forget those of the orphans that it merely caches. */
+  #pruneReferenced(keys: Iterable<string>, { isOwn }: Pick<Orphan, 'isOwn'>): void {
+    if (this.#referenced.size === 0) return;
+    const nodes = [...keys].flatMap((key) => {
+      const orphan = this.#orphans.get(key);
+      return orphan?.isOwn === isOwn && this.#referenced.has(key) ? [orphan] : [];
+    });
+    if (nodes.length > 0) this.#kernel?.prune?.(nodes);
+  }
+
+  /** Whether an orphan has to stay because the kernel has the inode. */
+  #isReferenced(key: string, orphan: Orphan): boolean {
+    const kernel = this.#kernel;
+    if (kernel === undefined || !orphan.followsKernel) return false;
+    const isFull = kernel.prune === undefined && this.#referenced.size >= WITHOUT_PRUNE.orphansMax;
+    if ((isFull && !this.#referenced.has(key)) || !kernel.has(orphan)) {
+      this.#referenced.delete(key);
+      return false;
+    }
+    this.#referenced.add(key);
+    return true;
+  }
+
   /** The orphan, when nobody here can use it any more. Else it is looked at again when that may have changed. */
   #unused(key: string): Orphan | undefined {
     const [oldestLookup = Number.POSITIVE_INFINITY] = this.#lookups;
     this.#undecided.delete(key);
     const orphan = this.#orphans.get(key);
-    if (orphan === undefined || orphan.mayBeOpen || this.#open.has(key)) return undefined;
+    if (orphan === undefined || this.#open.has(key)) return undefined;
     if (oldestLookup <= orphan.lookup) this.#undecided.add(key);
-    else if (this.#timesFound(key) > 0) this.#lookAgainLater();
+    else if (this.#timesFound(key) > 0 || this.#isReferenced(key, orphan)) this.#lookAgainLater();
     else return orphan;
     return undefined;
   }
@@ -250,7 +313,7 @@ export class FilesInUse {
       // Once more: after a rollback in between, the number is that of another file.
       const orphan = this.#unused(key);
       if (orphan === undefined) continue;
-      this.#orphans.delete(key);
+      this.#remove(key);
       inos.push(orphan.ino);
     }
     lane.underWay += 1;
@@ -263,13 +326,14 @@ export class FilesInUse {
     }
   }
 
-  /** Of what was found and never forgotten nobody tells that it is not needed any more. */
+  /** The kernel may go on caching an inode that nobody needs any more, and then sends no FORGET. */
   #lookAgainLater(): void {
     const untilTurnMs = Math.max(1, this.#turnedAtMs + FOUND_MS - this.#options.nowMs());
     this.#timer ??= setTimeout(() => {
       this.#timer = undefined;
       this.#turn();
       void this.#releaseUnused([...this.#orphans.keys()]);
+      this.#pruneReferenced(this.#referenced, { isOwn: true });
     }, untilTurnMs).unref();
   }
 

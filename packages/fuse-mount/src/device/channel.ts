@@ -1,12 +1,13 @@
 /** Reads requests from /dev/fuse and writes the replies. */
 import { write, writeSync, writevSync } from 'node:fs';
-import { HoldfastError } from '@holdfast/protocol';
+import { HoldfastError, type NodeReference } from '@holdfast/protocol';
 import { REPLY_HEADER_BYTES, REQUEST_BYTES_MAX } from '../kernel/abi.ts';
 import { markResent } from '../kernel/decode.ts';
 import { emptyReply, finishReply } from '../kernel/encode.ts';
+import { encodeInvalidateInode } from '../kernel/notify.ts';
 import type { RequestHeader } from '../kernel/requests.ts';
 import { ManyNotifications } from './many-notifications.ts';
-import { DEVICE_ERRNO, readInto, setCloseOnExec, setNonBlocking } from './native.ts';
+import { DEVICE_ERRNO, readInto, setCloseOnExec, setNonBlocking, writeFrom } from './native.ts';
 import { NotificationPool } from './notification-pool.ts';
 import { NotifierThreads } from './notifier-threads.ts';
 import { type Readiness, watch } from './readiness.ts';
@@ -233,6 +234,15 @@ export class Channel {
     } catch {
       return false;
     }
+  }
+
+  /**
+   * Whether the kernel has an inode in memory: it refuses to drop the attributes of any other with ENOENT. True when that cannot
+   * be found out. Not for open files: if one is just being evicted, the kernel might wait for its I/O, and so for this thread.
+   */
+  hasInode(node: NodeReference): boolean {
+    if (this.#isEnded) return true;
+    return writeFrom(this.#descriptor, encodeInvalidateInode(node, -1)) !== -DEVICE_ERRNO.ENOENT;
   }
 
   #send(request: RequestId, writeReply: () => number): boolean {

@@ -8,6 +8,7 @@ import koffi from 'koffi';
 const libc = koffi.load(null);
 
 const cRead = libc.func('long read(int fd, void *buffer, size_t length)');
+const cWrite = libc.func('long write(int fd, const void *buffer, size_t length)');
 const cFcntl = libc.func('int fcntl(int fd, int command, ...)');
 const cPoll = libc.func('int poll(void *descriptors, unsigned long count, int timeout)');
 const cMount = libc.func(
@@ -54,6 +55,11 @@ function orErrno(result: number): number {
 /** read(2) into a buffer: bytes, or the negative errno. */
 export function readInto(descriptor: number, buffer: Uint8Array): number {
   return orErrno(cRead(descriptor, buffer, buffer.length));
+}
+
+/** write(2): bytes, or the negative errno. Where failure is the usual outcome, this is much cheaper than an exception. */
+export function writeFrom(descriptor: number, buffer: Uint8Array): number {
+  return orErrno(cWrite(descriptor, buffer, buffer.length));
 }
 
 /** Makes reads return EAGAIN instead of waiting; holds for every process that shares the descriptor. */

@@ -116,6 +116,11 @@ export function hasExtendedXattrs(agreement: Agreement): boolean {
   return (agreement.flags & INIT_FLAG.setxattrExtended) !== 0n;
 }
 
+/** Whether the kernel can be asked to forget unused inodes (Linux 6.18). No flag tells, only the protocol's version. */
+export function hasPrune(agreement: Agreement): boolean {
+  return agreement.minor >= 45;
+}
+
 /** Whether the kernel can send unanswered requests again (Linux 6.9). */
 export function hasResend(agreement: Agreement): boolean {
   return (agreement.flags & INIT_FLAG.resend) !== 0n;

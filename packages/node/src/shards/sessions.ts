@@ -70,6 +70,17 @@ export const SWEEP_MS = 500;
 /** Milliseconds after which a session is told again of the orphans that it has not released. */
 export const ANNOUNCE_MS = 30_000;
 
+interface Orphan {
+  readonly ino: InodeNumber;
+  readonly isDirectory?: boolean;
+}
+
+function orphansNotice(volume: VolumeNumber, orphans: readonly Orphan[]): SessionNotice {
+  const inos = orphans.map(({ ino }) => ino);
+  const directories = orphans.filter(({ isDirectory }) => isDirectory).map(({ ino }) => ino);
+  return { notice: 'orphans', volume, inos, ...(directories.length > 0 && { directories }) };
+}
+
 /**
  * The leader's view of who is alive, in memory: a new leader grants every open session a full lease from its first day.
  * It only knows from the shard's state whose process had ended, since that lease is a longer one.
@@ -78,7 +89,7 @@ export class SessionLeases {
   readonly #options: SessionLeasesOptions;
   readonly #leaseMs: number;
   /** New orphans, gathered so that a batch costs each other host one notice and one commit. */
-  readonly #removed: { by: SessionId; volume: VolumeNumber; inos: InodeNumber[] }[] = [];
+  readonly #removed: { by: SessionId; volume: VolumeNumber; orphans: Orphan[] }[] = [];
   readonly #returnMs: number;
   #leases = new Map<SessionId, Lease>();
   #loading: Promise<void> | undefined;
@@ -193,18 +204,11 @@ export class SessionLeases {
   }
 
   async #announceOrphans(session: SessionId): Promise<void> {
-    const byVolume = new Map<VolumeNumber, InodeNumber[]>();
-    for (const { volume, ino } of await orphansToAnnounce(this.#options.state, session)) {
-      const inos = byVolume.get(volume) ?? [];
-      byVolume.set(volume, inos);
-      inos.push(ino);
-    }
+    const orphans = await orphansToAnnounce(this.#options.state, session);
     // The other end takes a message that is too long for damage, and ends the connection.
-    for (const [volume, all] of byVolume) {
-      for (let at = 0; at < all.length; at += LIMITS.batchStepsMax) {
-        const inos = all.slice(at, at + LIMITS.batchStepsMax);
-        this.notify(session, { notice: 'orphans', volume, inos });
-      }
+    for (const [volume, all] of Map.groupBy(orphans, (orphan) => orphan.volume)) {
+      for (let at = 0; at < all.length; at += LIMITS.batchStepsMax)
+        this.notify(session, orphansNotice(volume, all.slice(at, at + LIMITS.batchStepsMax)));
     }
   }
 
@@ -215,7 +219,7 @@ export class SessionLeases {
   }
 
   /** Keeps up with what was applied. */
-  applied(command: Command, { orphan }: OperationAnswer): void {
+  applied(command: Command, { orphan: ino, attributes, replaced }: OperationAnswer): void {
     if (this.#loading === undefined) return;
     const { operation, session, volume } = command;
     if (operation.op === 'open-session' && !this.#leases.has(session)) {
@@ -226,19 +230,24 @@ export class SessionLeases {
       this.notify(operation.expired, { notice: 'expired' });
       this.#ended(operation.expired);
     }
-    if (orphan === undefined) return;
+    if (ino === undefined) return;
+    const orphan = { ino, isDirectory: (replaced ?? attributes)?.kind === 'directory' };
     const last = this.#removed.at(-1);
     if (last === undefined) queueMicrotask(() => this.#announceRemoved());
-    if (last?.by === session && last.volume === volume && last.inos.length < LIMITS.batchStepsMax)
-      last.inos.push(orphan);
-    else this.#removed.push({ by: session, volume, inos: [orphan] });
+    if (
+      last?.by === session &&
+      last.volume === volume &&
+      last.orphans.length < LIMITS.batchStepsMax
+    )
+      last.orphans.push(orphan);
+    else this.#removed.push({ by: session, volume, orphans: [orphan] });
   }
 
   #announceRemoved(): void {
-    for (const { by, volume, inos } of this.#removed.splice(0)) {
+    for (const { by, volume, orphans } of this.#removed.splice(0)) {
+      const notice = orphansNotice(volume, orphans);
       // The session that removed the last name learns it from its answer.
-      for (const other of this.#leases.keys())
-        if (other !== by) this.notify(other, { notice: 'orphans', volume, inos });
+      for (const other of this.#leases.keys()) if (other !== by) this.notify(other, notice);
     }
   }
 

@@ -5,6 +5,7 @@ import {
   type FileSystem,
   HoldfastError,
   type Invalidation,
+  type KernelInodes,
   type ListedPage,
   type LockAnswer,
   type LockFamily,
@@ -205,6 +206,10 @@ export class BrowsableFileSystem implements FileSystem {
 
   forgotten(node: NodeReference, times: number): void {
     if (this.#past(node) === undefined) this.#live.forgotten(node, times);
+  }
+
+  keepReferenced(kernel: KernelInodes): void {
+    this.#live.keepReferenced(kernel);
   }
 
   async read(
