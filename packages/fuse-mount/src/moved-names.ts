@@ -1,6 +1,7 @@
 /** Catches renames that the kernel would skip, because another host moved the file a moment ago. */
+import { basename } from 'node:path';
 import { type FileSystem, HoldfastError, type NodeAnswer } from '@holdfast/protocol';
-import { renameCallOf } from './device/rename-call.ts';
+import { type RenameCall, renameCallOf } from './device/rename-call.ts';
 import type { PendingRequest } from './pending-request.ts';
 
 /** Callers of which the last lookup is remembered; the longest silent is dropped first. */
@@ -9,19 +10,23 @@ const CALLERS_MAX = 1024;
 interface Found extends Pick<NodeAnswer, 'node'> {
   readonly parent: PendingRequest['node'];
   readonly name: string;
+  readonly call: RenameCall;
   /** A lookup was refused because of it. */
-  hasRefused?: true;
+  readonly hasRefused?: true;
 }
 
 /**
  * For a rename the kernel looks for the old name, then for the new one. When it finds the same file under
  * both, it says that all is done, and asks nobody. But another host may have moved the file in between: then
  * both hosts would be told that they have moved it.
+ *
+ * A lookup does not say what it is for. The arguments of the caller's system call tell the old name from the new one, and both
+ * from directories on the way and from the lookups of an earlier call.
  */
 export class MovedNames {
   readonly #fileSystem: Pick<FileSystem, 'lookup' | 'forgotten'>;
   readonly #renameCallOf: typeof renameCallOf;
-  /** What each caller (pid) found last in a rename, if the kernel may not cache it. */
+  /** What each caller (pid) has found under the old name of its rename, if the kernel may not cache it. */
   readonly #last = new Map<number, Found>();
 
   constructor(
@@ -40,20 +45,30 @@ export class MovedNames {
   async found(name: string, answer: NodeAnswer, request: PendingRequest): Promise<void> {
     const { node, validMs } = answer;
     const last = this.#last.get(request.pid);
-    if (last !== undefined && isSameNode(last.node, node) && !isSameName(last, name, request)) {
-      const call = this.#renameCallOf(request.pid);
-      if (call !== undefined && call !== 'unknown' && !(await this.#isThere(last, request))) {
-        this.#fileSystem.forgotten(node, 1);
-        // One call asks twice at most: to check a name that it has cached, and anew.
-        if (last.hasRefused) this.#last.delete(request.pid);
-        last.hasRefused = true;
-        throw new HoldfastError(call === 'rename' ? 'ENOENT' : 'ESTALE');
-      }
-    }
+    if (validMs > 0 && (last === undefined || !isSameNode(last.node, node))) return;
+    const call = await this.#renameCallOf(request.pid);
+    const isSameCall =
+      last !== undefined && last.call.from === call?.from && last.call.to === call.to;
+    if (!isSameCall) this.#last.delete(request.pid);
+    if (call === undefined) return;
+    if (isSameCall && name === basename(call.to) && !isSameName(last, name, request))
+      await this.#foundNewName(last, node, request);
+    else if (validMs === 0 && name === basename(call.from))
+      this.#remember(request.pid, { node, parent: request.node, name, call });
+  }
+
+  async #foundNewName(old: Found, node: Found['node'], request: PendingRequest): Promise<void> {
+    // The kernel may end the call without a further request: it refuses RENAME_NOREPLACE itself, for example.
     this.#last.delete(request.pid);
-    // What another call has found must not pass for the old name of a later rename.
-    if (validMs > 0 || this.#renameCallOf(request.pid) === undefined) return;
-    this.#last.set(request.pid, { node, parent: request.node, name });
+    if (!isSameNode(old.node, node) || (await this.#isThere(old, request))) return;
+    this.#fileSystem.forgotten(node, 1);
+    // One call asks twice at most: to check a name that it has cached, and anew.
+    if (!old.hasRefused) this.#remember(request.pid, { ...old, hasRefused: true });
+    throw new HoldfastError(old.call.isExchange ? 'ESTALE' : 'ENOENT');
+  }
+
+  #remember(pid: number, found: Found): void {
+    this.#last.set(pid, found);
     const [oldest] = this.#last.keys();
     if (this.#last.size > CALLERS_MAX && oldest !== undefined) this.#last.delete(oldest);
   }

@@ -61,7 +61,11 @@ describe.each([
       listingEnds: new Map(),
       listedNameBytes: new Map(),
       movedDirectories: new MovedDirectories(async () => {}),
-      movedNames: new MovedNames(fileSystem as never, () => 'rename'),
+      movedNames: new MovedNames(fileSystem as never, async () => ({
+        from: 'a',
+        to: 'b',
+        isExchange: false,
+      })),
       ownerRights: new OwnerRights(),
       ringPollers: new RingPollers(),
       hasDirectIo: true,

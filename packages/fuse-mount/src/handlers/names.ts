@@ -7,7 +7,7 @@ import {
   type RenameFlag,
 } from '@holdfast/protocol';
 import type { Reply } from '../device/channel.ts';
-import { renameCallOf } from '../device/rename-call.ts';
+import { isRenaming } from '../device/rename-call.ts';
 import { encodeAbsence, encodeText, kindOf } from '../kernel/encode.ts';
 import { RENAME_FLAG } from '../kernel/flags.ts';
 import type { PendingRequest } from '../pending-request.ts';
@@ -41,10 +41,8 @@ export const NAME_HANDLERS: HandlerTable<Names> = {
     }
     const unlessDropped = state.invalidator.watchDrops();
     await state.movedNames.found(name, answer, request);
-    const dropping = state.movedDirectories.makeWay(
-      { parent: request.node, name },
-      answer,
-      () => (renameCallOf(request.pid) ?? 'unknown') !== 'unknown',
+    const dropping = state.movedDirectories.makeWay({ parent: request.node, name }, answer, () =>
+      isRenaming(request.pid),
     );
     if (dropping !== undefined) {
       await dropping;
