@@ -2,6 +2,7 @@ import { execFile } from 'node:child_process';
 import {
   appendFileSync,
   closeSync,
+  constants,
   existsSync,
   linkSync,
   mkdirSync,
@@ -28,6 +29,7 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vites
 import { Acknowledger } from '../applications/processes.ts';
 import { type LocalCluster, startLocalCluster } from '../demo/local-cluster.ts';
 import { waitFor } from '../lab/processes.ts';
+import { isLinuxFrom } from '../posix/support/linux-version.ts';
 import { Probe } from '../posix/support/probe.ts';
 import { SEED, useAtRandom } from '../posix/support/random-use.ts';
 import { nameAtRandom } from './names-at-random.ts';
@@ -252,6 +254,57 @@ describe('one truth on every host', () => {
       symlinkSync(target, on(0, 'next'));
       renameSync(on(0, 'next'), on(0, 'current'));
       expect(readlinkSync(on(1, 'current'))).toBe(target);
+    }
+  });
+
+  it('shows when a file was created, whatever is done to it, also in snapshots and clones', async (test) => {
+    test.skip(!isLinuxFrom('6.6'), 'before Linux 6.6 the kernel does not ask for birth times');
+    const bornAt = (path: string): bigint => statSync(path, { bigint: true }).birthtimeNs;
+    const here = await cluster.volume('born');
+    const there = join(cluster.peer(1).mountPath, 'born');
+    closeSync(openSync(join(here, 'a'), 'w'));
+    const created = statSync(join(here, 'a'), { bigint: true }).ctimeNs;
+    expect(bornAt(join(here, 'a'))).toBe(created);
+    writeFileSync(join(here, 'a'), 'changed');
+    utimesSync(join(here, 'a'), 1, 1);
+    renameSync(join(here, 'a'), join(here, 'b'));
+    linkSync(join(here, 'b'), join(here, 'c'));
+    await cluster.peer(0).holdfast('snapshot', 'create', 'born@then');
+    const clone = await cluster.volume('reborn', 2, '--from', 'born@then');
+    const places = [there, join(there, '.snapshots', 'then'), clone];
+    const times = places.map((place) => bornAt(join(place, 'c')));
+    for (const name of ['reborn', 'born'])
+      await cluster.peer(0).holdfast('volume', 'rm', name, '--force');
+    expect(times).toEqual([created, created, created]);
+  });
+
+  it('renames a file after a rename that the kernel has ended by itself, in a directory that another host keeps changing', async () => {
+    const [renamer, other] = [new Probe(), new Probe()];
+    onTestFinished(async () => void (await Promise.all([renamer.close(), other.close()])));
+    const at = (peer: number, name: string): string => on(peer, 'renames', name);
+    const touch = async (probe: Probe, path: string): Promise<void> =>
+      probe.call('close', await probe.call('open', path, constants.O_CREAT));
+    const RENAME_NOREPLACE = 1;
+    mkdirSync(on(0, 'renames'));
+    const uncachedAnswers = (): Promise<number> =>
+      cluster.peer(0).mountMetric('holdfast_mount_uncached_answers_total');
+    // Only rounds count in which the directory is not cached any more.
+    for (let round = 0, counted = 0; counted < 10; round++) {
+      const before = await uncachedAnswers();
+      const [w, x, y, z] = [`w${round}`, `x${round}`, `y${round}`, `z${round}`];
+      await touch(renamer, at(0, x));
+      linkSync(at(1, x), at(1, y));
+      await renamer.call('renameat2', at(0, x), at(0, y), 0);
+      await other.call('unlink', at(1, y));
+      await renamer.call('renameat2', at(0, x), at(0, z), 0);
+
+      await touch(other, at(1, w));
+      const refused = renamer.call('renameat2', at(0, w), at(0, z), RENAME_NOREPLACE);
+      await expect(refused).rejects.toMatchObject({ code: 'EEXIST' });
+      await other.call('renameat2', at(1, z), at(1, x), 0);
+      await renamer.call('renameat2', at(0, x), at(0, y), 0);
+      expect([x, y].map((name) => existsSync(at(1, name)))).toEqual([false, true]);
+      if ((await uncachedAnswers()) > before) counted++;
     }
   });
 

@@ -36,6 +36,26 @@ async function listed(...ops: readonly string[]): Promise<{ text: string; reques
   return { text, requests: count() - before };
 }
 
+it('statx tells the same as stat, and asks for the birth time of a file only once', async (test) => {
+  test.skip(!isLinuxFrom('6.6'), 'before Linux 6.6 the kernel does not ask for birth times');
+  const path = mounted.path('device');
+  await run('mknod', ['-m', '640', path, 'c', '300', '70000']);
+  await fs.chown(path, 1, 2);
+  await fs.utimes(path, 3.5, 4.25);
+  const stat = async (cached: string, format: string, times = 1): Promise<string> => {
+    const paths = Array.from({ length: times }, () => 'device');
+    const command = ['stat', `--cached=${cached}`, '-c', format, ...paths];
+    return (await run('env', ['-C', mounted.path(), ...command])).stdout;
+  };
+  const fields = '%i %f %h %u %g %s %b %o %t %T %.9X %.9Y %.9Z';
+  const plain = await stat('never', fields);
+  const before = mounted.count('getattr');
+  const [first] = (await stat('default', `${fields}|%W`, 50)).split('\n');
+  expect(first).toMatch(/\|[1-9]\d+$/);
+  expect(`${first?.split('|')[0]}\n`).toBe(plain);
+  expect(mounted.count('getattr') - before).toBeLessThan(10);
+});
+
 it('ls -l asks no file for more than its ACL, and only the first time', async () => {
   // A slow machine must not end the time for which entries are fresh.
   vi.spyOn(performance, 'now').mockReturnValue(performance.now());

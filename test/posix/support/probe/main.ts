@@ -14,6 +14,7 @@ const cRemovexattr = libc.func('int removexattr(const char *p, const char *n)');
 const cRenameat2 = libc.func(
   'int renameat2(int a, const char *o, int b, const char *n, unsigned int f)',
 );
+const cLinkat = libc.func('int linkat(int a, const char *o, int b, const char *n, int f)');
 const cFallocate = libc.func('int fallocate(int fd, int mode, int64_t offset, int64_t length)');
 const cLseek = libc.func('int64_t lseek(int fd, int64_t offset, int whence)');
 const cFlock = libc.func('int flock(int fd, int operation)');
@@ -30,6 +31,7 @@ const cCopyFileRange = libc.func(
 const cSyscall = libc.func('long syscall(long number, ...)');
 
 const AT_FDCWD = -100;
+const AT_SYMLINK_FOLLOW = 0x400;
 const mappings: { readonly address: unknown; readonly length: number }[] = [];
 /** Of two names for a number, the one that Node's own errors use. */
 const NAMES = new Map(
@@ -143,6 +145,10 @@ const CALLS = {
   mountMapped,
   renameat2: (from: string, to: string, flags: number) =>
     checked(cRenameat2(AT_FDCWD, from, AT_FDCWD, to, flags)),
+  /** Gives an open file a name, as open(2) describes for O_TMPFILE. */
+  linkOpen: (fd: number, path: string) =>
+    checked(cLinkat(AT_FDCWD, `/proc/self/fd/${fd}`, AT_FDCWD, path, AT_SYMLINK_FOLLOW)),
+  umask: (mask: number) => process.umask(mask),
   fallocate: (fd: number, mode: number, offset: number, length: number) =>
     checked(cFallocate(fd, mode, offset, length)),
   lseek: (fd: number, offset: number, whence: number) =>
