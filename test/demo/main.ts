@@ -9,8 +9,9 @@ import {
   appendLines,
   type CopyProgress,
   copyTree,
+  type FileList,
+  listFiles,
   type Manifest,
-  makeManifest,
   verifyTree,
 } from './tree-copy.ts';
 
@@ -55,12 +56,12 @@ async function check(cluster: LocalCluster, peer: number, manifest: Manifest): P
   say(styleText('green', `every file reads with the right checksum on ${name}`));
 }
 
-async function demo(cluster: LocalCluster, manifest: Manifest): Promise<void> {
+async function demo(cluster: LocalCluster, files: FileList): Promise<void> {
   say(
-    `copying /usr/include and /usr/share/doc: ${manifest.files.length} files, ${Math.round(manifest.bytes / 2 ** 20)} MiB`,
+    `copying /usr/include and /usr/share/doc: ${files.paths.length} files, ${Math.round(files.bytes / 2 ** 20)} MiB`,
   );
   const onFirst = await cluster.volume('demo');
-  await copyTree('/usr', onFirst, manifest, WIDTH, bar(`copying into ${onFirst}`));
+  const manifest = await copyTree('/usr', onFirst, files, WIDTH, bar(`copying into ${onFirst}`));
 
   const victim = cluster.peer(2);
   await victim.killNode();
@@ -93,9 +94,9 @@ async function statusOf(cluster: LocalCluster): Promise<{ caughtUp: boolean }> {
 }
 
 say('starting three peers, each with its own data directory and mount');
-const [cluster, manifest] = await Promise.all([
+const [cluster, files] = await Promise.all([
   startLocalCluster({ peers: 3, discovery: true, report: say }),
-  makeManifest('/usr', TREES),
+  listFiles('/usr', TREES),
 ]);
 async function stop(status: number): Promise<void> {
   if (stopping) return;
@@ -112,7 +113,7 @@ const interrupted = new Promise<true>((resolve) => {
 });
 
 try {
-  if (await Promise.race([demo(cluster, manifest), interrupted])) {
+  if (await Promise.race([demo(cluster, files), interrupted])) {
     await stop(1);
     process.exit(); // The demo may still be waiting for a peer.
   }

@@ -1,28 +1,23 @@
-import { createHash } from 'node:crypto';
+import { createHash, hash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { appendFile, mkdir, readdir, readFile, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 
-/** Files of a tree with their size and checksum: what must still be there after a disaster. */
-export interface Manifest {
-  readonly files: readonly ManifestFile[];
+/** The regular files of some trees at one moment. */
+export interface FileList {
+  /** Relative to the root of the trees. */
+  readonly paths: readonly string[];
   readonly bytes: number;
 }
 
-/** One regular file. */
-export interface ManifestFile {
-  readonly path: string;
-  readonly bytes: number;
-  /** Permission bits. */
-  readonly mode: number;
-  readonly sha256: string;
-}
+/** What was copied: the SHA-256 of each file, by its path. All of it must still be there after a disaster. */
+export type Manifest = ReadonlyMap<string, string>;
 
 /** Told how many of how many are done. */
 export type CopyProgress = (done: number, total: number) => void;
 
-/** Reads trees below `root` (relative paths) and notes every regular file. */
-export async function makeManifest(root: string, trees: readonly string[]): Promise<Manifest> {
+/** Lists the regular files of trees below `root` (relative paths). */
+export async function listFiles(root: string, trees: readonly string[]): Promise<FileList> {
   const paths: string[] = [];
   for (const tree of trees) {
     const entries = await readdir(join(root, tree), { recursive: true, withFileTypes: true });
@@ -30,40 +25,57 @@ export async function makeManifest(root: string, trees: readonly string[]): Prom
       if (entry.isFile()) paths.push(join(entry.parentPath, entry.name).slice(root.length + 1));
     }
   }
-  const files = await inParallel(8, paths, async (path) => {
-    const { size, mode } = await stat(join(root, path));
-    return { path, bytes: size, mode: mode & 0o777, sha256: await checksum(join(root, path)) };
-  });
-  return { files, bytes: files.reduce((sum, file) => sum + file.bytes, 0) };
+  const found = await inParallel(8, paths, (path) => unlessGone(stat(join(root, path))));
+  return { paths, bytes: found.reduce((sum, file) => sum + (file?.size ?? 0), 0) };
 }
 
-/** Copies the manifest's files, `width` at a time, with their permissions. */
+/**
+ * Copies the files, `width` at a time, with their permissions. The source may change meanwhile, as when packages are
+ * installed: so the checksums are those of the bytes that were written, and files that are gone are left out.
+ */
 export async function copyTree(
   root: string,
   target: string,
-  manifest: Manifest,
+  { paths }: FileList,
   width: number,
   progress: CopyProgress,
-): Promise<void> {
+): Promise<Manifest> {
   await mkdir(target, { recursive: true });
-  for (const level of foldersByDepth(manifest)) {
+  for (const level of foldersByDepth(paths)) {
     await inParallel(width, level, async (folder) => {
       await mkdir(join(target, folder));
     });
   }
   // The kernel makes one name of a directory at a time: neighbours in time should not be neighbours.
-  const scattered = [...manifest.files].sort((a, b) => (a.sha256 < b.sha256 ? -1 : 1));
+  const scattered = paths
+    .map((path) => ({ path, order: hash('sha256', path) }))
+    .sort((a, b) => (a.order < b.order ? -1 : 1));
+  const manifest = new Map<string, string>();
   let done = 0;
-  await inParallel(width, scattered, async ({ path, mode }) => {
-    await writeFile(join(target, path), await readFile(join(root, path)), { mode });
-    progress(++done, manifest.files.length);
+  await inParallel(width, scattered, async ({ path }) => {
+    const source = join(root, path);
+    const file = await unlessGone(Promise.all([readFile(source), stat(source)]));
+    if (file !== undefined) {
+      const [content, { mode }] = file;
+      await writeFile(join(target, path), content, { mode: mode & 0o777 });
+      manifest.set(path, hash('sha256', content));
+    }
+    progress(++done, paths.length);
+  });
+  return manifest;
+}
+
+function unlessGone<T>(reading: Promise<T>): Promise<T | undefined> {
+  return reading.catch((error: NodeJS.ErrnoException) => {
+    if (error.code !== 'ENOENT') throw error;
+    return undefined;
   });
 }
 
-/** Every folder of the manifest's files, those of one depth together, parents first. */
-function foldersByDepth(manifest: Manifest): string[][] {
+/** Every folder of these files, those of one depth together, parents first. */
+function foldersByDepth(paths: readonly string[]): string[][] {
   const folders = new Set<string>();
-  for (const { path } of manifest.files) {
+  for (const path of paths) {
     for (let folder = dirname(path); folder !== '.'; folder = dirname(folder)) folders.add(folder);
   }
   const levels: string[][] = [];
@@ -81,10 +93,10 @@ export async function verifyTree(
   progress: CopyProgress,
 ): Promise<string[]> {
   let done = 0;
-  const wrong = await inParallel(16, manifest.files, async (file) => {
-    const found = await checksum(join(target, file.path)).catch((error: Error) => error.message);
-    progress(++done, manifest.files.length);
-    return found === file.sha256 ? undefined : `${file.path}: ${found}`;
+  const wrong = await inParallel(16, [...manifest], async ([path, sha256]) => {
+    const found = await checksum(join(target, path)).catch((error: Error) => error.message);
+    progress(++done, manifest.size);
+    return found === sha256 ? undefined : `${path}: ${found}`;
   });
   return wrong.filter((path) => path !== undefined);
 }
@@ -100,12 +112,12 @@ export async function appendLines(directory: string, count: number): Promise<voi
 const WHOLE_BYTES_MAX = 4 * 2 ** 20;
 
 async function checksum(path: string): Promise<string> {
-  const hash = createHash('sha256');
   const { size } = await stat(path);
-  if (size <= WHOLE_BYTES_MAX) return hash.update(await readFile(path)).digest('hex');
+  if (size <= WHOLE_BYTES_MAX) return hash('sha256', await readFile(path));
+  const digest = createHash('sha256');
   for await (const part of createReadStream(path, { highWaterMark: 2 ** 20 }))
-    hash.update(part as Buffer);
-  return hash.digest('hex');
+    digest.update(part as Buffer);
+  return digest.digest('hex');
 }
 
 async function inParallel<T, R>(
