@@ -3,7 +3,7 @@
 #   npm run setup && docker build -f docker/Dockerfile -t holdfast .      (image on every host)
 #   docker-compose -f docker/compose.yaml up -d                           (every host)
 #   holdfast init                                                         (first host, once: begins the cluster)
-#   holdfast join ...                                                     (each other host: as init printed it)
+#   holdfast join ...                                                     (each other host: as init printed it, within 24 hours)
 #
 # Then, on any host: docker volume create -d holdfast data
 # To stop it for a while, name the service ('stop holdfast'): the other one then tells Docker why there are no volumes.

@@ -57,6 +57,7 @@ async function initHere(command: Command, options: PeerCommandOptions): Promise<
     `cluster ${made.clusterId} begun in ${dataDirectory}; start this peer with 'holdfast run', unless a service or a container does`,
     'other hosts join with:',
     `  holdfast join ${made.tokens.node} --peer ${hostPortForShell(made.grpcAddress)}`,
+    "the token expires in 24 hours; 'holdfast token create' prints a new one",
   ]);
   await warnOfAddress(command);
 }

@@ -14,7 +14,10 @@ export function addToken(program: Command): void {
         .choices(['node', 'client', 'admin'])
         .default('node'),
     )
-    .option('--expires <duration>', 'such as 30m, 12h or 7d; never by default')
+    .option(
+      '--expires <duration>',
+      'such as 30m, 12h, 7d or never (default: 24h, and never for a client)',
+    )
     .action(async (options: { role: string; expires?: string }, command: Command) => {
       const { startingAdmin, output } = contextOf(command);
       const made = await startingAdmin<{ token: string; id: string }>(
@@ -33,13 +36,7 @@ export function addToken(program: Command): void {
       output.result(tokens, () =>
         table(
           ['ID', 'ROLE', 'CREATED', 'EXPIRES', 'STATE'],
-          tokens.map((t) => [
-            t.id,
-            t.role,
-            t.createdAt,
-            t.expiresAt || 'never',
-            t.revoked ? 'revoked' : 'valid',
-          ]),
+          tokens.map((t) => [t.id, t.role, t.createdAt, t.expiresAt || 'never', stateOf(t)]),
         ),
       );
     });
@@ -53,4 +50,9 @@ export function addToken(program: Command): void {
       await admin('DELETE', `/v1/tokens/${encodeURIComponent(id)}`);
       output.result({ revoked: id }, () => [`token ${id} revoked`]);
     });
+}
+
+function stateOf({ revoked, expiresAt }: TokenRecord): string {
+  if (revoked) return 'revoked';
+  return expiresAt !== '' && Date.parse(expiresAt) <= Date.now() ? 'expired' : 'valid';
 }

@@ -31,7 +31,7 @@ import {
   markDirectory,
 } from './data-directory.ts';
 import { type PeerSettings, readIdentity, writeIdentity } from './identity.ts';
-import { createToken } from './tokens.ts';
+import { createToken, defaultExpiry } from './tokens.ts';
 
 /** What a new peer is told about itself; everything has a default. */
 export interface PeerOptions {
@@ -106,8 +106,8 @@ export async function initCluster(options: InitOptions): Promise<InitResult> {
     const cert = await issue(authority, request, subject, { serial: newSerial(), now });
     const digest = certificateDigest(authority.cert);
     const [nodeToken, clientToken] = [
-      createToken(digest, 'node', ''),
-      createToken(digest, 'client', ''),
+      createToken(digest, 'node', defaultExpiry('node', now)),
+      createToken(digest, 'client', defaultExpiry('client', now)),
     ];
     const ports = portsFrom(settings.port);
     await writeIdentity(dataDirectory, {

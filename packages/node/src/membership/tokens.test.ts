@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { checkToken, createToken, parseToken } from './tokens.ts';
+import { checkToken, createToken, defaultExpiry, parseToken } from './tokens.ts';
 
 const digest = 'ab'.repeat(32);
 const now = Date.parse('2026-01-02T00:00:00Z');
@@ -52,4 +52,14 @@ describe('tokens', () => {
     expect(check).toThrow(message);
     expect(check).toThrow(expect.objectContaining({ code: 'BAD_TOKEN' }));
   });
+});
+
+it('lets tokens that can admit a peer expire after a day by default', () => {
+  const roles = ['node', 'admin', 'client'] as const;
+  const nowMs = Date.parse('2027-03-01T08:00:00Z');
+  expect(roles.map((role) => defaultExpiry(role, nowMs))).toEqual([
+    '2027-03-02T08:00:00.000Z',
+    '2027-03-02T08:00:00.000Z',
+    '',
+  ]);
 });

@@ -12,6 +12,17 @@ import {
 
 const TOKEN = /^HFTKN-1-([0-9a-f]{64})-([0-9a-f]{12})-([0-9a-f]{32})$/;
 
+/** Milliseconds for which a token that can admit a peer is valid, unless its maker says otherwise. */
+const PEER_TOKEN_MS = 24 * 3_600_000;
+
+/**
+ * When a token that is made at `nowMs` expires by default: ISO 8601, '' for never. A peer gets the key of the cluster's
+ * authority, and an admin can make a token for a peer, so only the tokens of clients last.
+ */
+export function defaultExpiry(role: TokenRole, nowMs: number): string {
+  return role === 'client' ? '' : new Date(nowMs + PEER_TOKEN_MS).toISOString();
+}
+
 /** A token taken apart. */
 export interface Token {
   readonly caDigest: string;
@@ -98,7 +109,7 @@ export function checkToken(
   if (record.expiresAt !== '' && Date.parse(record.expiresAt) <= now) {
     throw new HoldfastError(
       'BAD_TOKEN',
-      `the token expired at ${record.expiresAt}; print a new one with 'holdfast token create'`,
+      `the token expired at ${record.expiresAt}; print a new one with 'holdfast token create' on a member of the cluster`,
     );
   }
   return record.role;

@@ -1,11 +1,17 @@
 /** Routes of the admin API. */
 
-import { type ClusterMap, HoldfastError, type PeerNumber, parseDuration } from '@holdfast/protocol';
+import {
+  type ClusterMap,
+  HoldfastError,
+  type PeerNumber,
+  parseDuration,
+  type TokenRole,
+} from '@holdfast/protocol';
 import { isSerial } from '@holdfast/rpc/certificates';
 import { type PeerRoom, withRisk } from '../../jobs/trash-space.ts';
 import type { LookInShard } from '../../leaders/shard-calls.ts';
 import type { Registry } from '../../membership/registry.ts';
-import type { CreateToken } from '../../membership/tokens.ts';
+import { type CreateToken, defaultExpiry } from '../../membership/tokens.ts';
 import type { FindAbsentData } from '../../repair/absent-data.ts';
 import type { ClusterStatus } from '../../status/status.ts';
 import type { VolumeSnapshots } from '../../volumes/snapshots.ts';
@@ -239,7 +245,7 @@ function addTokens(api: Api, { registry, createToken }: AdminOperations): void {
   };
   api.post('/v1/tokens', { schema: create, config }, async (request) => {
     const { role, expires } = request.body;
-    const { token, record } = await createToken(role, expiryOf(expires));
+    const { token, record } = await createToken(role, expiryOf(role, expires));
     return { token, id: record.id, role: record.role, expiresAt: record.expiresAt };
   });
   const revoke = {
@@ -255,8 +261,9 @@ function addTokens(api: Api, { registry, createToken }: AdminOperations): void {
   });
 }
 
-function expiryOf(expires: string | undefined): string {
-  if (expires === undefined || expires === '' || expires === 'never') return '';
+function expiryOf(role: TokenRole, expires: string | undefined): string {
+  if (expires === undefined || expires === '') return defaultExpiry(role, Date.now());
+  if (expires === 'never') return '';
   const durationMs = parseDuration(expires);
   if (durationMs === undefined || durationMs === 0) {
     throw new HoldfastError(

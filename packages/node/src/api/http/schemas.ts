@@ -131,7 +131,10 @@ export const VOLUME_CHANGE = z.strictObject({ policy: ASKED_POLICY });
 /** Body: a token to be made. */
 export const NEW_TOKEN = z.strictObject({
   role: ROLE.default('node'),
-  expires: z.string().optional().describe('such as 30m, 12h or 7d; never when absent'),
+  expires: z
+    .string()
+    .optional()
+    .describe('such as 30m, 12h, 7d or never; when absent 24h, and never for a client'),
 });
 
 const REASON = z
