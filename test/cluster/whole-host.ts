@@ -23,6 +23,20 @@ export async function startWholeHost(
   peer: LocalPeer,
   ...options: readonly string[]
 ): Promise<WholeHost> {
+  // No part may depend on its log.
+  const host = await spawnWholeHost(peer, { log: '/dev/full' }, ...options);
+  await until('its mount', () =>
+    readFileSync(`/proc/${host.run.pid}/mounts`, 'utf8').includes(host.mountPath),
+  );
+  return host;
+}
+
+/** The same without waiting for the mount. `log` is the file for its standard error, and `path` its PATH. */
+export async function spawnWholeHost(
+  peer: LocalPeer,
+  { log, path = process.env['PATH'] }: { readonly log: string; readonly path?: string },
+  ...options: readonly string[]
+): Promise<WholeHost> {
   await peer.stopNode();
   const script = [
     // Copies of the mounts of other tests would keep these from ending.
@@ -30,8 +44,7 @@ export async function startWholeHost(
     // This machine is not to remember the peer, nor to keep an immutable mountpoint.
     `for path in ${IN_MEMORY}; do mkdir -p "$path"; mount -t tmpfs -o mode=700 none "$path"; done`,
     'if [ -S /var/run/docker.sock ]; then mount --bind /dev/null /var/run/docker.sock; fi',
-    // No part may depend on its log.
-    'exec "$@" 2>/dev/full',
+    `exec env 'PATH=${path}' "$@" 2>'${log}'`,
   ].join('; ');
   const host = ['-m', 'sh', '-ec', script, peer.mountPath, LAUNCHER, '--data', peer.dataDirectory];
   const mountPath = join(peer.mountPath, 'cluster');
@@ -44,9 +57,6 @@ export async function startWholeHost(
     peer.startNode();
     await peer.ready();
   });
-  await until('its mount', () =>
-    readFileSync(`/proc/${run.pid}/mounts`, 'utf8').includes(mountPath),
-  );
   return { run, stopped, mountPath };
 }
 

@@ -306,6 +306,9 @@ describe('the keeper', () => {
     expect(await fs.readFile(join(kept.mountpoint, 'v', 'f'), 'utf8')).toBe('content');
     expect(await kept.stop()).toBe(0);
     expect(kept.isMounted).toBe(false);
+    expect(kept.log).toMatch(
+      /^\{"level":"warn","time":"[\d-]{10}T[\d:.]{12}Z","part":"keeper","event":"daemon.ended",/m,
+    );
     await fs.rm(tools, { recursive: true });
   });
 });

@@ -17,7 +17,7 @@ import {
   sharedMemoryText,
   type VolumeNumber,
 } from '@holdfast/protocol';
-import { logOutput, withDeadline } from '@holdfast/waiting';
+import { logFormat, logOutput, withDeadline } from '@holdfast/waiting';
 import pino, { type Logger } from 'pino';
 import { type DaemonOptions, parseDaemonOptions } from './daemon-options.ts';
 import { setIoFlusher } from './device/native.ts';
@@ -52,7 +52,7 @@ const PORT_AGAIN_MS = 2_000;
 
 const DAMAGED = "what was not synced is lost, and open files are void; test this host's memory";
 
-const log = pino({ name: 'holdfast-mount' }, logOutput(process.stderr));
+const log = pino(logFormat('mount', 'info'), logOutput(process.stderr));
 
 /** Failures of single requests are for metrics; the log tells of the first of a while and of how many. */
 class LoggingObserver implements MountObserver {
@@ -75,22 +75,15 @@ class LoggingObserver implements MountObserver {
   onProblem(event: string, fields: Readonly<Record<string, unknown>>): void {
     this.#metrics.onProblem(event, fields);
     if (event !== 'request.failed') {
-      this.#log.warn({ event, ...describe(fields) });
+      this.#log.warn({ event, ...fields });
       return;
     }
     this.#failures += 1;
     if (performance.now() < this.#quietUntilMs) return;
-    this.#log.warn({ event, ...describe(fields), failures: this.#failures });
+    this.#log.warn({ event, ...fields, failures: this.#failures });
     this.#failures = 0;
     this.#quietUntilMs = performance.now() + FAILURES_EVERY_MS;
   }
-}
-
-function describe(fields: Readonly<Record<string, unknown>>): Record<string, unknown> {
-  const { error, ...others } = fields;
-  if (!(error instanceof Error)) return others;
-  if (!(error instanceof HoldfastError)) return { ...others, error: error.stack };
-  return { ...others, code: error.code, error: error.message };
 }
 
 async function run(options: DaemonOptions): Promise<number> {
@@ -106,8 +99,7 @@ async function run(options: DaemonOptions): Promise<number> {
     dataDirectory: options.dataDirectory,
     addresses: options.addresses,
     journalDirectory,
-    onChangesLost: (volume, error) =>
-      log.error({ event: 'changes.lost', volume, ...describe({ error }) }),
+    onChangesLost: (volume, error) => log.error({ event: 'changes.lost', volume, error }),
     onChangesDamaged: (where) => log.error({ event: 'changes.damaged', where, message: DAMAGED }),
     onSharedMemoryRefused: (volume, use) =>
       log.warn({ event: 'shared-memory.refused', volume, ...use, message: sharedMemoryText(use) }),
@@ -141,12 +133,9 @@ async function run(options: DaemonOptions): Promise<number> {
   if (isSuccessor)
     client
       .resumeSessions()
-      .catch((error: unknown) =>
-        log.warn({ event: 'sessions.not-resumed', ...describe({ error }) }),
-      );
+      .catch((error: unknown) => log.warn({ event: 'sessions.not-resumed', error }));
   // Programs use the mount: it does not end for want of a port that somebody took while it restarted.
-  const failed = (error: Error): void =>
-    log.error({ event: 'metrics.failed', error: error.message });
+  const failed = (error: Error): void => log.error({ event: 'metrics.failed', error });
   if (options.metrics !== undefined) await serveAtPort(metrics, options.metrics, failed);
   await serveMetrics(stateDirectory, metrics).catch(failed);
   log.info({ event: 'mount.served', mountpoint: options.mountpoint, openFiles: server.openFiles });
@@ -161,7 +150,7 @@ function inherited<T>(read: () => T): T {
     return read();
   } catch (error) {
     if (codeOf(error) !== 'CORRUPT') throw error;
-    log.fatal({ event: 'mount.failed', ...describe({ error }) });
+    log.fatal({ event: 'mount.failed', error });
     return process.exit(EXIT_USELESS);
   }
 }
@@ -172,9 +161,7 @@ function inherited<T>(read: () => T): T {
  */
 function neverHangAtExit(server: MountServer): void {
   // Node.js would print it only after the 'exit' event.
-  process.on('uncaughtExceptionMonitor', (error) =>
-    log.fatal({ event: 'mount.failed', ...describe({ error }) }),
-  );
+  process.on('uncaughtExceptionMonitor', (error) => log.fatal({ event: 'mount.failed', error }));
   process.on('exit', (status) => {
     const isFollowed = ![0, EXIT_UNSENT, EXIT_USELESS].includes(status);
     if (isFollowed && server.isNotifying) process.kill(process.pid, 'SIGKILL');
@@ -198,7 +185,7 @@ function noteSent(stateDirectory: string): void {
     writeFileSync(join(stateDirectory, 'sent'), 'all\n');
   } catch (error) {
     // A keeper needs only the exit status, which must stay 0.
-    log.warn({ event: 'mount.end-not-noted', ...describe({ error }) });
+    log.warn({ event: 'mount.end-not-noted', error });
   }
 }
 
@@ -242,7 +229,7 @@ async function step(name: string, limitMs: number, work: () => Promise<unknown>)
     return true;
   } catch (error) {
     if (!(error instanceof HoldfastError)) throw error;
-    log.warn({ event: 'mount.step-unfinished', step: name, ...describe({ error }) });
+    log.warn({ event: 'mount.step-unfinished', step: name, error });
     return false;
   }
 }
@@ -253,7 +240,7 @@ async function sent(sending: Promise<void>): Promise<boolean> {
     await sending;
     return true;
   } catch (error) {
-    log.error({ event: 'changes.unsent', ...describe({ error }) });
+    log.error({ event: 'changes.unsent', error });
     return false;
   }
 }
@@ -263,7 +250,7 @@ function showForContainers(path: string, { mountpoint, stateDirectory }: DaemonO
     showVolumes(mountpoint, path, join(stateDirectory, 'volumes'));
   } catch (error) {
     // The volume driver refuses every volume then, and says that nothing is mounted there.
-    log.error({ event: 'volumes.failed', ...describe({ error }) });
+    log.error({ event: 'volumes.failed', error });
   }
 }
 
@@ -278,7 +265,7 @@ function fenceLostVolumes(fences: VolumeFences, server: MountServer, client: Clu
       if (isSingle || isInUse) fences.raise(what.volume);
     } catch (error) {
       // /run is full. Open files are void all the same, and the next daemon would fare no better.
-      log.error({ event: 'fence.failed', volume: what.volume, ...describe({ error }) });
+      log.error({ event: 'fence.failed', volume: what.volume, error });
     }
   });
 }
@@ -324,7 +311,7 @@ class VoidVolumes {
       noteVoidFiles(stateDirectory, dataDirectory, voidFiles);
     } catch (error) {
       // For people only: no reason to end.
-      log.warn({ event: 'volume.void-not-noted', ...describe({ error }) });
+      log.warn({ event: 'volume.void-not-noted', error });
     }
   }
 }
@@ -336,7 +323,7 @@ function watchCertificate(client: ClusterClient, options: DaemonOptions): void {
       if (program === undefined) throw new HoldfastError('BAD_CONFIG', 'no --renew-by was given');
       await renewBy(program, dataDirectory);
     },
-    report: (event, fields) => log.warn({ event, ...describe(fields) }),
+    report: (event, fields) => log.warn({ event, ...fields }),
   });
 }
 
@@ -352,6 +339,6 @@ try {
   // Lock waits of a daemon that hands over, or timers of a lost cluster, must not hold the process.
   process.exit(await run(parseDaemonOptions(process.argv.slice(2))));
 } catch (error) {
-  log.fatal({ event: 'mount.failed', ...describe({ error }) });
+  log.fatal({ event: 'mount.failed', error });
   process.exit(isUseless(error) ? EXIT_USELESS : EXIT_RESTART);
 }

@@ -20,12 +20,22 @@ export async function serveMetrics(stateDirectory: string, metrics: MountMetrics
 /** What `/metrics` says, for {@link serveMetrics}; undefined while no daemon answers, as when one is being started. */
 export async function readMetrics(stateDirectory: string): Promise<string | undefined> {
   try {
-    return await throughDescriptor(stateDirectory, getMetrics);
+    return await throughDescriptor(stateDirectory, (socketPath) =>
+      getText(socketPath, '/metrics', AbortSignal.timeout(ANSWER_MS_MAX)),
+    );
   } catch (error) {
     const { code = '' } = error as NodeJS.ErrnoException;
     if (['ENOENT', 'ECONNREFUSED', 'ECONNRESET', 'ABORT_ERR'].includes(code)) return undefined;
     throw error;
   }
+}
+
+/** Whether a daemon answers at that socket before the signal aborts. It is asked for no metrics, which cost time. */
+export function daemonAnswers(stateDirectory: string, signal: AbortSignal): Promise<boolean> {
+  return throughDescriptor(stateDirectory, (socketPath) => getText(socketPath, '/', signal)).then(
+    () => true,
+    () => false,
+  );
 }
 
 /** The path of a socket has 107 bytes at most (unix(7)), and a state directory may have a longer name. */
@@ -41,10 +51,9 @@ async function throughDescriptor<T>(
   }
 }
 
-function getMetrics(socketPath: string): Promise<string> {
+function getText(socketPath: string, path: string, signal: AbortSignal): Promise<string> {
   return new Promise((resolve, reject) => {
-    const signal = AbortSignal.timeout(ANSWER_MS_MAX);
-    get({ socketPath, path: '/metrics', agent: false, signal }, (response) => {
+    get({ socketPath, path, agent: false, signal }, (response) => {
       response.setEncoding('utf8');
       response.toArray().then((parts) => resolve(parts.join('')), reject);
     }).on('error', reject);

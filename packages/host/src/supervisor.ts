@@ -1,6 +1,11 @@
-/** Starts the processes of `holdfast run`, and starts again what ends. */
+/** Starts the processes of `holdfast run`, starts again what ends, and tells the peer how they are. */
 import { type ChildProcess, spawn } from 'node:child_process';
+import type { Socket } from 'node:net';
+import { logOutput, Rounds } from '@holdfast/waiting';
 import { isAtWork } from './at-work.ts';
+import { PartHealth } from './part-health.ts';
+import { readPartLog } from './part-log.ts';
+import type { PartProbe } from './part-probes.ts';
 import { SUPERVISOR_VARIABLE } from './stop-signal.ts';
 
 /** Milliseconds before a part that ended is started again: at first, and at most. */
@@ -10,12 +15,19 @@ const RESTART_MS_MAX = 10_000;
 const STABLE_MS = 30_000;
 /** Milliseconds that a part gets to end by itself before it is killed. */
 const STOP_MS_MAX = 20_000;
+/** Milliseconds between two probes of a part, and for its answer. */
+const PROBE_EVERY_MS = 1_000;
+const PROBE_MS_MAX = 5_000;
 
 /** One supervised process. */
 export interface Part {
   readonly name: string;
   readonly command: string;
   readonly args: readonly string[];
+  /** Asks whether it works. Only parts that have one are in the report of the host's parts. */
+  readonly probe?: PartProbe;
+  /** Whether it is sent that report, at its start and at each change (see part-reports.ts). */
+  readonly receivesReports?: boolean;
   /** Milliseconds that it gets to end before it is killed; 20 s by default. */
   readonly stopMs?: number;
   /** Milliseconds until it is hurried; half of that by default. */
@@ -33,11 +45,22 @@ export interface Part {
 
 type Report = (event: string, fields: Record<string, unknown>) => void;
 
+interface Supervised {
+  readonly part: Part;
+  readonly health: PartHealth;
+  child: ChildProcess | undefined;
+  ended: Promise<void>;
+}
+
 /** Runs parts as processes of their own, starts again what ends, and stops all in reverse order. */
 export class Supervisor {
   readonly #report: Report;
-  readonly #running: { part: Part; child: ChildProcess | undefined; ended: Promise<void> }[] = [];
+  readonly #running: Supervised[] = [];
   readonly #stop = new AbortController();
+  readonly #probes: Rounds[] = [];
+  readonly #output = logOutput(process.stderr);
+  /** The last report that was sent, as JSON. */
+  #published = '';
 
   constructor(report: Report) {
     this.#report = report;
@@ -45,9 +68,33 @@ export class Supervisor {
 
   /** Starts a part and keeps it running. */
   start(part: Part): void {
-    const entry = { part, child: undefined as ChildProcess | undefined, ended: Promise.resolve() };
+    const health = new PartHealth(part.name, performance.now());
+    const entry: Supervised = { part, health, child: undefined, ended: Promise.resolve() };
     this.#running.push(entry);
     entry.ended = this.#keep(entry);
+    if (part.probe !== undefined) this.#watch(health, part.probe);
+  }
+
+  #watch(health: PartHealth, probe: PartProbe): void {
+    const rounds = new Rounds(async () => {
+      const signal = AbortSignal.timeout(PROBE_MS_MAX);
+      const problem = await probe(signal).catch(String);
+      health.probed(problem, performance.now());
+      this.#publish();
+      return PROBE_EVERY_MS;
+    });
+    this.#probes.push(rounds);
+    this.#publish();
+    rounds.start();
+  }
+
+  /** Sends the report if it has changed. A peer that misses it has ended, and its successor is sent one. */
+  #publish(): void {
+    const parts = this.#running.filter(({ part }) => part.probe).map(({ health }) => health.report);
+    const text = JSON.stringify(parts);
+    if (text === this.#published) return;
+    this.#published = text;
+    for (const { child } of this.#running) if (child?.connected) child.send(parts, () => {});
   }
 
   /** Kills a part that no longer answers; it is started again like any that ends. */
@@ -72,7 +119,7 @@ export class Supervisor {
     return this.#running.find(({ part }) => part.name === name)?.child;
   }
 
-  async #keep(entry: { part: Part; child: ChildProcess | undefined }): Promise<void> {
+  async #keep(entry: Supervised): Promise<void> {
     let pauseMs = RESTART_MS_MIN;
     while (!this.#stop.signal.aborted) {
       const started = performance.now();
@@ -80,26 +127,48 @@ export class Supervisor {
       const how = await this.#runOnce(entry).catch((error: Error) => error.message);
       if (this.#stop.signal.aborted) return;
       if (performance.now() - started > STABLE_MS) pauseMs = RESTART_MS_MIN;
+      entry.health.ended(`it ended with ${how}`, performance.now());
       this.#report('part.ended', { part: entry.part.name, how, restartMs: pauseMs });
       await this.#pause(pauseMs);
       pauseMs = Math.min(pauseMs * 2, RESTART_MS_MAX);
     }
   }
 
-  #runOnce(entry: { part: Part; child: ChildProcess | undefined }): Promise<string> {
+  #runOnce(entry: Supervised): Promise<string> {
     const { part } = entry;
     return new Promise((resolve) => {
       const child = spawn(part.command, part.args, {
-        stdio: ['ignore', 'inherit', 'inherit'],
+        stdio: ['ignore', 'inherit', 'pipe', part.receivesReports ? 'ipc' : 'ignore'],
         env: { ...process.env, [SUPERVISOR_VARIABLE]: String(process.pid) },
       });
       entry.child = child;
       this.#report('part.started', { part: part.name, pid: child.pid });
       child.on('error', (error) => resolve(error.message));
+      if (child.stderr) this.#forwardLog(entry, child.stderr as Socket);
+      if (part.receivesReports) {
+        this.#published = '';
+        this.#publish();
+      }
       child.on('exit', (status, signal) => {
         entry.child = undefined;
         resolve(signal ?? `status ${status}`);
       });
+    });
+  }
+
+  /** The log of a part passes through this process, which learns its last error there, and gives plain text the common format. */
+  #forwardLog({ part, health }: Supervised, stderr: Socket): void {
+    // Processes that the part leaves behind must not keep this one from ending.
+    stderr.unref();
+    readPartLog(stderr, {
+      onEntry: (entry, line) => {
+        health.logged(entry, performance.now());
+        this.#output.write(`${line}\n`);
+      },
+      onText: (message) => {
+        health.printed(message, performance.now());
+        this.#report('part.printed', { part: part.name, message });
+      },
     });
   }
 
@@ -141,6 +210,7 @@ export class Supervisor {
       if (!isOverdue) await this.#endOrphans(part, hurry.signal);
       clearTimeout(hurrying);
     }
+    await Promise.all(this.#probes.map((rounds) => rounds.stop()));
     process.off('SIGTERM', passOver);
   }
 

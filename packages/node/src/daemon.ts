@@ -56,6 +56,7 @@ import { ChunkPeers, chunkPeersOf } from './repair/peers.ts';
 import { openChunks } from './repair/start.ts';
 import { AbsentDataWatch } from './status/absent-data-watch.ts';
 import { serveCallBacks, watchOwnReach } from './status/call-backs.ts';
+import type { HostPart } from './status/host-parts.ts';
 import { LeftVolumesWatch } from './status/left-volumes-watch.ts';
 import { observePeer } from './status/metrics.ts';
 import {
@@ -86,6 +87,14 @@ export interface RunningPeer {
   close(): Promise<void>;
 }
 
+/** What the process gives its peer. */
+export interface PeerSurroundings {
+  /** Default: standard error. */
+  readonly log?: Log;
+  /** How the other parts of this host are now. Default: it has none. */
+  readonly hostParts?: () => readonly HostPart[];
+}
+
 /**
  * Starts the peer of a data directory made by initCluster or joinCluster. Resolves when it serves;
  * the cluster may still be without a quorum. Throws UNREACHABLE (no cluster there), BAD_CONFIG, DIRECTORY_IN_USE,
@@ -93,7 +102,7 @@ export interface RunningPeer {
  */
 export async function startPeer(
   config: PeerConfig,
-  o: { readonly log?: Log } = {},
+  o: PeerSurroundings = {},
 ): Promise<RunningPeer> {
   const log = o.log ?? createLog(config.logLevel);
   const teardown = new Teardown(log);
@@ -111,7 +120,7 @@ export async function startPeer(
     await refuseTwin(config, identity, log);
     const core = await buildCore({ config, identity, settings, log, teardown, stopping, onFatal });
     serveTwinSearch(core);
-    const renewAdmin = await serve(core);
+    const renewAdmin = await serve(core, o.hostParts ?? (() => []));
     await foundCluster(core);
     await keepAddress(config.dataDirectory, settings);
     await copyIdentity(config.dataDirectory);
@@ -203,7 +212,10 @@ function newLiveness({ config, rpc, map, registry }: Core): Liveness {
 }
 
 /** Answers as {@link listenAdmin}. */
-async function serve(core: Core): Promise<(tls: TlsMaterial) => void> {
+async function serve(
+  core: Core,
+  hostParts: ConditionSource['hostParts'],
+): Promise<(tls: TlsMaterial) => void> {
   const { registry, map, rpc, wire, teardown, volumes, identity, config } = core;
   const { clusterId, clusterName, authority } = identity;
   const liveness = newLiveness(core);
@@ -228,6 +240,7 @@ async function serve(core: Core): Promise<(tls: TlsMaterial) => void> {
   const left = new LeftVolumesWatch(core);
   let heartbeat: HeartbeatSender | undefined;
   const source = {
+    hostParts,
     repair: () => repair.status(),
     copies: () => copies.progress(),
     absentData: () => absent.status(),
@@ -429,6 +442,7 @@ function adminOperations(
       return { token: text, record: token ?? { ...record, revoked: false, createdAt: '' } };
     },
     metrics: core.metrics,
+    hostParts: o.source.hostParts,
     notReady: () =>
       notReady(core, {
         isHeard: o.heartbeat.isHeard,

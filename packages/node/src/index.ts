@@ -14,5 +14,7 @@ export { addressWarning } from './membership/own-address.ts';
 export { renewClient } from './membership/renewal.ts';
 export { createLog, type EventFields, type Log } from './process/log.ts';
 export { startPeer } from './start.ts';
+export type { HostPart } from './status/host-parts.ts';
 export type { ShardStatus } from './status/peer-answer.ts';
+export type { ShownPeer, ShownStatus } from './status/shown-status.ts';
 export type { ClusterStatus, PeerStatus, StatusReason } from './status/status.ts';

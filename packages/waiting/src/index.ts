@@ -3,6 +3,7 @@ export { Budget, forEachOf, Pace } from './budget.ts';
 export { Deadlines } from './deadlines.ts';
 export { followLeader, type LeaderSearch } from './follow-leader.ts';
 export { keepTrying } from './keep-trying.ts';
+export { logFormat } from './log-format.ts';
 export { logOutput } from './log-output.ts';
 export { pause, withDeadline } from './pause.ts';
 export { Rounds } from './rounds.ts';

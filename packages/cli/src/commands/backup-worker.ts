@@ -25,7 +25,7 @@ export function addWorker(backup: Command): void {
         import('@holdfast/node'),
         import('@holdfast/volume-jobs/worker/worker'),
       ]);
-      const log = createLog('info').child({ part: 'backup-worker' });
+      const log = createLog('info', 'backup-worker');
       const client = await ClusterClient.create({ dataDirectory });
       client.watchCertificate({
         renew: async (addresses) => {

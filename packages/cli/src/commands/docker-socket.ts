@@ -14,7 +14,11 @@ export function addDockerSocket(program: Command): void {
       const socket = await openLastingSocket(contextOf(command).dataDirectory);
       try {
         const check = await openCreateCheck();
-        await stopSignal();
+        const stopped = stopSignal();
+        // Not sooner: when the host boots, Docker waits for the sockets.
+        const { createLog } = await import('@holdfast/node/log');
+        createLog('info', 'docker-socket').info({ event: 'socket.listening' });
+        await stopped;
         check.close();
       } finally {
         socket.close();

@@ -3,6 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { CONTAINER_NAME, startContainer } from '@holdfast/host/container/holdfast-container';
 import { PLUGIN_NAME, startPlugin } from '@holdfast/host/container/managed-plugin';
 import { stopSignal } from '@holdfast/host/stop-signal';
+import { createLog } from '@holdfast/node/log';
 import { HoldfastError } from '@holdfast/protocol';
 import { ENGINE_SOCKET, EngineApi } from '@holdfast/volume-driver/engine-api';
 import type { Command } from 'commander';
@@ -81,19 +82,20 @@ const OTHER_IMAGE = `the container has another image: to change it, move the con
 
 /** Until it is told to stop. The container stays then: others use its volumes. */
 async function keep(api: EngineApi, environment: NodeJS.ProcessEnv): Promise<void> {
+  const log = createLog('info', 'installer');
   let said = '';
-  const say = (event: string, fields: object = {}): void => {
+  const say = (level: 'info' | 'warn', event: string, fields: object = {}): void => {
     const line = JSON.stringify({ event, ...fields });
-    if (line !== said) console.error(line);
+    if (line !== said) log[level]({ event, ...fields });
     said = line;
   };
   const look = async (): Promise<void> => {
     try {
       const { state, hasOtherImage } = await startContainer(api, environment);
-      if (hasOtherImage) say('container.other-image', { advice: OTHER_IMAGE });
-      else say(`container.${state}`);
+      if (hasOtherImage) say('warn', 'container.other-image', { advice: OTHER_IMAGE });
+      else say('info', `container.${state}`);
     } catch (error) {
-      say('container.failed', { reason: String(error) });
+      say('warn', 'container.failed', { reason: String(error) });
     }
   };
   await look();

@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { refuseStranger } from '@holdfast/host/data-directory';
+import type { Log } from '@holdfast/node';
 import { HoldfastError } from '@holdfast/protocol';
 import { isMember } from '@holdfast/volume-jobs/this-host';
 import type { Command } from 'commander';
@@ -10,25 +11,41 @@ const MEMBER_LOOK_MS = 100;
 
 /**
  * Makes a new host a member, as `run` does: with the token and peer of HOLDFAST_JOIN_TOKEN and HOLDFAST_JOIN_PEER, which the
- * compose file hands on. Never begins a cluster: its volumes would be empty.
+ * compose file hands on. Never begins a cluster: its volumes would be empty. With `wait`, a host that has no token, or one
+ * that the cluster refuses, waits until somebody runs `init` or `join` on it.
  */
 export async function joinFromEnvironment(
   dataDirectory: string,
   command: Command,
-  options: { readonly wait?: boolean },
+  { wait, log }: { readonly wait?: boolean; readonly log: Log },
 ): Promise<void> {
   if (isMember(dataDirectory)) return;
   const token = process.env['HOLDFAST_JOIN_TOKEN'] ?? '';
-  const { refuseLostMember } = await import('@holdfast/node');
+  const { addressWarning, refuseLostMember } = await import('@holdfast/node');
+  const awaitMembership = async (reason: string): Promise<void> => {
+    log.warn({ event: 'membership.awaited', reason });
+    while (!isMember(dataDirectory)) await sleep(MEMBER_LOOK_MS);
+  };
   try {
     await (token === '' ? refuseStranger : refuseLostMember)(dataDirectory);
   } catch (error) {
     const isStranger =
       error instanceof HoldfastError && ['CONFLICT', 'UNREACHABLE'].includes(error.code);
-    if (options.wait !== true || !isStranger) throw error;
-    console.error(JSON.stringify({ event: 'membership.awaited', reason: error.message }));
-    while (!isMember(dataDirectory)) await sleep(MEMBER_LOOK_MS);
-    return;
+    if (wait !== true || !isStranger) throw error;
+    return awaitMembership(error.message);
   }
-  await joinHere(command, token, { peer: process.env['HOLDFAST_JOIN_PEER'] ?? '' });
+  const peer = process.env['HOLDFAST_JOIN_PEER'] ?? '';
+  try {
+    const { clusterId, name } = await joinHere(command, token, { peer });
+    log.info({ event: 'host.joined', clusterId, name });
+  } catch (error) {
+    // Another try would fail alike, and 'holdfast join' cannot run in a container that keeps restarting.
+    if (wait !== true || !(error instanceof HoldfastError && error.code === 'BAD_TOKEN'))
+      throw error;
+    return awaitMembership(
+      `HOLDFAST_JOIN_TOKEN is refused: ${error.message}; then run 'holdfast join TOKEN --peer ${peer}' on this host`,
+    );
+  }
+  const message = await addressWarning(dataDirectory);
+  if (message !== undefined) log.warn({ event: 'address.not-own', message });
 }

@@ -1,3 +1,4 @@
+import type { JoinResult } from '@holdfast/node';
 import { HoldfastError } from '@holdfast/protocol';
 import { type Command, Option } from 'commander';
 import { contextOf } from '../context.ts';
@@ -35,7 +36,14 @@ export function addJoin(program: Command): void {
     );
   withPeerOptions(join).action(
     async (token: string | undefined, options: JoinOptions, command: Command) => {
-      await joinHere(command, token ?? process.env['HOLDFAST_JOIN_TOKEN'] ?? '', options);
+      const given = token ?? process.env['HOLDFAST_JOIN_TOKEN'] ?? '';
+      const joined = await joinHere(command, given, options);
+      const role = options.role ?? 'node';
+      const member = `cluster ${joined.clusterId} as ${role} '${joined.name}'`;
+      contextOf(command).output.result(joined, () => [
+        `${joined.already ? `in ${member} already: nothing was changed` : `joined ${member}`}; start it with 'holdfast ${role === 'node' ? 'run' : 'mount'}', unless a service or a container does`,
+      ]);
+      await warnOfAddress(command);
     },
   );
 }
@@ -45,8 +53,8 @@ export async function joinHere(
   command: Command,
   token: string,
   options: JoinOptions,
-): Promise<void> {
-  const { dataDirectory, output } = contextOf(command);
+): Promise<JoinResult> {
+  const { dataDirectory } = contextOf(command);
   if (token === '')
     throw new HoldfastError(
       'BAD_TOKEN',
@@ -59,17 +67,11 @@ export async function joinHere(
     );
   await checkDataOption(command);
   const { joinCluster } = await import('@holdfast/node');
-  const role = options.role ?? 'node';
-  const joined = await joinCluster({
+  return joinCluster({
     dataDirectory,
     token,
     peer: options.peer.split(','),
-    role,
+    role: options.role ?? 'node',
     ...peerFields(options),
   });
-  const member = `cluster ${joined.clusterId} as ${role} '${joined.name}'`;
-  output.result(joined, () => [
-    `${joined.already ? `in ${member} already: nothing was changed` : `joined ${member}`}; start it with 'holdfast ${role === 'node' ? 'run' : 'mount'}', unless a service or a container does`,
-  ]);
-  await warnOfAddress(command);
 }

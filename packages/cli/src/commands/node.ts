@@ -1,7 +1,8 @@
 import { watchFile } from 'node:fs';
 import { join } from 'node:path';
+import { receivePartReports } from '@holdfast/host/part-reports';
 import { endSoon, stopSignal } from '@holdfast/host/stop-signal';
-import type { ClusterStatus } from '@holdfast/node';
+import type { ShownStatus } from '@holdfast/node';
 import { type Command, Option } from 'commander';
 import { contextOf } from '../context.ts';
 import { addDrain, findPeer } from './node-drain.ts';
@@ -42,6 +43,7 @@ export function addNode(program: Command): void {
   node.addOption(new Option(HOST_NOTE_FLAG).hideHelp());
   node.action(async (options: Record<string, unknown>, command: Command) => {
     const { dataDirectory } = contextOf(command);
+    const hostParts = receivePartReports();
     const { loadConfig, refuseLostMember, startPeer } = await import('@holdfast/node');
     await refuseLostMember(dataDirectory);
     // Before anything is served: from then on the host has something to lose.
@@ -54,6 +56,7 @@ export function addNode(program: Command): void {
         environment: process.env,
         ...(typeof options['config'] === 'string' ? { file: options['config'] } : {}),
       }),
+      { hostParts },
     );
     const failure = await Promise.race([stopSignal().then(() => undefined), peer.failed]);
     await peer.close();
@@ -65,7 +68,7 @@ export function addNode(program: Command): void {
     .description('list the peers')
     .action(async (_options: unknown, command: Command) => {
       const { admin, output } = contextOf(command);
-      const { nodes } = await admin<ClusterStatus>('GET', '/v1/status');
+      const { nodes } = await admin<ShownStatus>('GET', '/v1/status');
       output.result(nodes, () => nodeLines(nodes));
     });
   addDrain(node);

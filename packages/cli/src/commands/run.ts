@@ -11,9 +11,11 @@ import { endOrphanedMount, killMountDaemon } from '@holdfast/host/mounts/keeper'
 import { mountPoint, volumesPath } from '@holdfast/host/mounts/mount-point';
 import { canonicalPath, prepareMountTarget } from '@holdfast/host/mounts/mount-target';
 import { markMounted } from '@holdfast/host/mounts/mounted-mark';
+import { driverProbe, mountProbe } from '@holdfast/host/part-probes';
 import { watchRejoin } from '@holdfast/host/rejoin-watch';
 import { endSoon, stopSignal } from '@holdfast/host/stop-signal';
 import { type Part, Supervisor } from '@holdfast/host/supervisor';
+import { createLog } from '@holdfast/node/log';
 import { HoldfastError } from '@holdfast/protocol';
 import { type Command, Option } from 'commander';
 import { contextOf } from '../context.ts';
@@ -25,6 +27,10 @@ import { HOST_NOTE_FLAG } from './node.ts';
 const MOUNT_STOP = { hurryMs: 10_000, stopMs: 50_000 };
 /** With --quick-stop, the mount has at least 6 of 10 s to send its changes. Driver and backups lose nothing when they are killed. */
 const QUICK_STOP = { mount: { hurryMs: 2_000 }, others: { stopMs: 1_000 } };
+
+const log = createLog('info', 'supervisor');
+/** The events that are in order. All others are warnings. */
+const ROUTINE_EVENTS = new Set(['part.started', 'host.rejoined']);
 
 interface RunOptions {
   readonly quickStop?: boolean;
@@ -114,7 +120,7 @@ async function runHost(
         import('./join-from-environment.ts'),
       ]);
     await mendIdentity(dataDirectory);
-    await joinFromEnvironment(dataDirectory, command, options);
+    await joinFromEnvironment(dataDirectory, command, { ...options, log });
     const member = await loadIdentity(dataDirectory);
     front ??= await openFront();
     startParts(supervisor, dataDirectory, { ...options, engine });
@@ -134,7 +140,7 @@ async function runHost(
 }
 
 function report(event: string, fields: Record<string, unknown>): void {
-  console.error(JSON.stringify({ event, ...fields }));
+  log[ROUTINE_EVENTS.has(event) ? 'info' : 'warn']({ event, ...fields });
 }
 
 function startParts(
@@ -142,15 +148,15 @@ function startParts(
   dataDirectory: string,
   options: RunOptions & { readonly engine: string },
 ): void {
-  const part = (name: string, args: readonly string[], ending?: Partial<Part>): void =>
+  const part = (name: string, args: readonly string[], more?: Partial<Part>): void =>
     supervisor.start({
       name,
       command: LAUNCHER,
       args: ['--data', dataDirectory, ...args],
-      ...ending,
+      ...more,
     });
   const quick = options.quickStop ? QUICK_STOP : undefined;
-  part('node', ['node', HOST_NOTE_FLAG]);
+  part('peer', ['node', HOST_NOTE_FLAG], { receivesReports: true });
   const mount = options.mount ? mountPoint(options.mountPath) : undefined;
   // A mount by others is served to containers as it is.
   const volumes = mount === undefined ? options.mountPath : volumesPath(mount);
@@ -160,6 +166,10 @@ function startParts(
     part('mount', ['mount', ...mountArguments(options, volumes)], {
       ...MOUNT_STOP,
       ...quick?.mount,
+      probe: mountProbe(
+        options.driver ? [mount.path, canonicalPath(volumes)] : [mount.path],
+        mount.stateDirectory,
+      ),
       hurry: 'SIGUSR2',
       endOrphans: (hurry) => endOrphanedMount(mount, hurry).then(unmark),
     });
@@ -177,7 +187,7 @@ function startParts(
         '--engine',
         options.engine,
       ],
-      others,
+      { ...others, probe: driverProbe(innerDriverSocket()) },
     );
   if (options.backups) part('backup-worker', ['backup', 'worker'], others);
 }

@@ -1,4 +1,4 @@
-import type { ClusterStatus, JobStatus, PeerStatus } from '@holdfast/node';
+import type { JobStatus, ShownPeer, ShownStatus } from '@holdfast/node';
 import {
   bytesText,
   countText,
@@ -17,14 +17,14 @@ import { table } from '../output.ts';
 export function addStatus(program: Command): void {
   program
     .command('status')
-    .description('show the health of the cluster, its peers and shards')
+    .description('show the health of the cluster, its hosts and shards')
     .option('--wait', 'wait until all is well, for up to 10 minutes, and report what is not')
     .action(async (options: { wait?: boolean }, command: Command) => {
       const context = contextOf(command);
       const status =
         options.wait === true
           ? await soundStatus(context)
-          : await context.admin<ClusterStatus>('GET', '/v1/status');
+          : await context.admin<ShownStatus>('GET', '/v1/status');
       context.output.result(status, () => statusLines(status));
     });
 }
@@ -34,11 +34,11 @@ const WAIT_MS_MAX = 600_000;
 const LOOK_MS = 250;
 
 /** The status when the cluster's health is ok. DEADLINE when it does not become so. */
-async function soundStatus({ startingAdmin, output }: CommandContext): Promise<ClusterStatus> {
+async function soundStatus({ startingAdmin, output }: CommandContext): Promise<ShownStatus> {
   const deadline = performance.now() + WAIT_MS_MAX;
   let told = '';
   for (;;) {
-    const status = await startingAdmin<ClusterStatus>('GET', '/v1/status');
+    const status = await startingAdmin<ShownStatus>('GET', '/v1/status');
     if (status.health === 'ok') return status;
     const reasons = status.reasons.map(({ message }) => message).join('; ');
     if (performance.now() > deadline)
@@ -50,11 +50,12 @@ async function soundStatus({ startingAdmin, output }: CommandContext): Promise<C
 }
 
 /** What `holdfast status` prints. */
-export function statusLines(status: ClusterStatus): string[] {
+export function statusLines(status: ShownStatus): string[] {
   const moving =
     status.partitions.moving === 0
       ? 'all partitions in place'
       : `${status.partitions.moving} partitions moving`;
+  const partNames = partNamesOf(status.nodes);
   return [
     `cluster ${status.clusterId}: ${status.health}, map epoch ${status.epoch}, ${countText(status.volumes, 'volume')}, ${moving}`,
     ...status.reasons.flatMap(({ code, message, fix }) => [
@@ -63,7 +64,16 @@ export function statusLines(status: ClusterStatus): string[] {
     ]),
     '',
     ...table(
-      ['NODE', 'NAME', 'STATE', 'FREE', 'OF', 'BEHIND', 'MISSING'],
+      [
+        'NODE',
+        'NAME',
+        'STATE',
+        'FREE',
+        'OF',
+        'BEHIND',
+        'MISSING',
+        ...partNames.map((name) => name.toUpperCase()),
+      ],
       status.nodes.map((node) => [
         String(node.number),
         node.name,
@@ -74,6 +84,7 @@ export function statusLines(status: ClusterStatus): string[] {
         ...(node.repair === undefined
           ? ['-', '-']
           : [`${node.repair.behindPartitions} partitions`, `${node.repair.missingChunks} chunks`]),
+        ...partNames.map((name) => node.parts?.find((part) => part.name === name)?.state ?? '-'),
       ]),
     ),
     '',
@@ -96,13 +107,18 @@ export function statusLines(status: ClusterStatus): string[] {
   ];
 }
 
+/** Each part that some host reports gets a column. */
+function partNamesOf(nodes: readonly ShownPeer[]): string[] {
+  return [...new Set(nodes.flatMap(({ parts = [] }) => parts.map(({ name }) => name)))].sort();
+}
+
 /** Said of what a volume that is incomplete keeps from being done. */
 const WAITS = 'waits until the volume is filled';
 
 /** Schedules shown to people; programs see up to 256. */
 const SCHEDULES_SHOWN = 20;
 
-function scheduleLines({ schedules }: ClusterStatus): string[] {
+function scheduleLines({ schedules }: ShownStatus): string[] {
   if (schedules.length === 0) return [];
   const rows = schedules
     .slice(0, SCHEDULES_SHOWN)
@@ -124,7 +140,7 @@ function scheduleLines({ schedules }: ClusterStatus): string[] {
 /** Backups shown to people; programs see up to 256. */
 const BACKUPS_SHOWN = 20;
 
-function backupLines({ backups }: ClusterStatus, nowMs: number): string[] {
+function backupLines({ backups }: ShownStatus, nowMs: number): string[] {
   if (backups.length === 0) return [];
   const rows = backups
     .slice(0, BACKUPS_SHOWN)
@@ -161,7 +177,7 @@ function jobText(job: JobStatus | undefined): string[] {
   return job === undefined || job.failures === 0 ? [] : [`failed ${job.failures} times`];
 }
 
-function repositoryLines({ repositories }: ClusterStatus): string[] {
+function repositoryLines({ repositories }: ShownStatus): string[] {
   if (repositories.length === 0) return [];
   const cells = (job: JobStatus | undefined): string[] => [
     job === undefined ? 'no schedule' : (job.doneAt ?? 'never'),
@@ -190,7 +206,7 @@ function repositoryLines({ repositories }: ClusterStatus): string[] {
 /** Restores shown to people; programs see up to 256. */
 const RESTORES_SHOWN = 20;
 
-function restoreLines({ restores }: ClusterStatus): string[] {
+function restoreLines({ restores }: ShownStatus): string[] {
   if (restores.length === 0) return [];
   const rows = restores
     .slice(0, RESTORES_SHOWN)
@@ -209,13 +225,14 @@ function restoreLines({ restores }: ClusterStatus): string[] {
   ];
 }
 
-function peerStateText({ state, left }: PeerStatus): string {
-  if (left === undefined) return state;
-  return isEmpty(left) ? `${state}, empty` : `${state}, ${holdingsText(left)} left`;
+function peerStateText({ state, left, parts = [] }: ShownPeer): string {
+  const rest = left === undefined ? [] : [isEmpty(left) ? 'empty' : `${holdingsText(left)} left`];
+  const failing = parts.filter((part) => part.state !== 'up');
+  return [state, ...rest, ...failing.map((part) => `${part.name} ${part.state}`)].join(', ');
 }
 
 /** What `holdfast node ls` prints. `-`: nobody could tell. */
-export function nodeLines(nodes: readonly PeerStatus[]): string[] {
+export function nodeLines(nodes: readonly ShownPeer[]): string[] {
   return table(
     ['NODE', 'NAME', 'STATE', 'ZONE', 'EPOCH', 'LAST SEEN', 'ADDRESS'],
     nodes.map((node) => [
@@ -230,7 +247,7 @@ export function nodeLines(nodes: readonly PeerStatus[]): string[] {
   );
 }
 
-function trashLines({ trash }: ClusterStatus): string[] {
+function trashLines({ trash }: ShownStatus): string[] {
   if (trash?.oldest === undefined) return [];
   const { oldest } = trash;
   return [

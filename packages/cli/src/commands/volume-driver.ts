@@ -49,7 +49,7 @@ export function addVolumeDriver(program: Command): void {
         import('@holdfast/volume-driver'),
       ]);
       const identity = await prepareDriver(dataDirectory, options.mountPath);
-      const log = createLog('info').child({ part: 'volume-driver' });
+      const log = createLog('info', 'volume-driver');
       const client = await ClusterClient.create({ dataDirectory, identity });
       client.watchCertificate({
         renew: async (addresses) => {

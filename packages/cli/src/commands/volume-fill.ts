@@ -14,15 +14,17 @@ export function addVolumeFill(volume: Command): void {
     .option('--engine <path>', "the Docker engine's socket, '' for none", ENGINE_SOCKET)
     .action(async (name: string, { engine }: { readonly engine: string }, command: Command) => {
       const { dataDirectory, output } = contextOf(command);
-      const [{ restoreClaimed }, { localVolumesAt }] = await Promise.all([
+      const [{ restoreClaimed }, { localVolumesAt }, { createLog }] = await Promise.all([
         import('@holdfast/volume-jobs/restore/volume-restorer'),
         import('./volume-take-over.ts'),
+        import('@holdfast/node/log'),
       ]);
+      const log = createLog('info', 'volume-fill');
       const client = await connectToCluster(dataDirectory, { triesAgain: true });
       try {
         const outcome = await restoreClaimed(client, name, {
           localVolume: localVolumesAt(engine),
-          report: (event, fields) => console.error(JSON.stringify({ event, ...fields })),
+          report: (event, fields) => log.info({ event, ...fields }),
           signal: stopReason((signal) => `stopped by ${signal}`),
         });
         output.result({ volume: name, outcome }, () => [`volume ${name}: ${outcome}`]);

@@ -75,8 +75,20 @@ failures=0
 # Times that the daemon ended without being asked to, for who looks after the host.
 restarts=0
 
+# say LEVEL EVENT MESSAGE: one line in the format of all parts (waiting/src/log-format.ts).
+# That takes processes. While none can be started, the message is written as it is.
 say() {
-  echo "keeper: $*" >&2
+  command eval '(log_line "$@") >&2' || echo "keeper: $3" >&2
+}
+
+log_line() {
+  now=$(date -u +%Y-%m-%dT%H:%M:%S.%3NZ) || return
+  # The date of busybox may know no milliseconds.
+  case $now in *.[0-9][0-9][0-9]Z) ;; *) now=${now%.*}.000Z ;; esac
+  # As a string of JSON: all lines joined, without control characters, and with \ and " escaped.
+  message=$(printf '%s\n' "$3" | sed -e :a -e '$!N' -e '$!ba' -e 's/[[:cntrl:]]/ /g; s/[\\"]/\\&/g')
+  [ -n "$message" ] &&
+    printf '{"level":"%s","time":"%s","part":"keeper","event":"%s","message":"%s"}\n' "$1" "$now" "$2" "$message"
 }
 
 # Whether the mountpoint, or another path, has a mount of ours.
@@ -101,11 +113,11 @@ replace_dead_mount() {
   for file in "$state/keeper.pid" "$state/daemon.pid"; do
     owner=$(cat "$file" 2>/dev/null)
     if [ -n "$owner" ] && holds_device "$owner"; then
-      say "process $owner serves $mountpoint already: unmount it first"
+      say error mount.refused "process $owner serves $mountpoint already: unmount it first"
       exit 78
     fi
   done
-  say "unmounting what a killed keeper left at $mountpoint"
+  say warn mount.replaced "unmounting what a killed keeper left at $mountpoint"
   # A daemon that cannot end keeps the connection alive: -f ends both, also when the mount is busy and stays.
   if [ -n "$owner" ] && is_killed "$owner"; then umount -f -c "$mountpoint" 2>/dev/null; fi
   ! is_mounted || umount -l "$mountpoint" || exit 78
@@ -116,7 +128,7 @@ refuse_beside_daemon() {
   owner=$(cat "$state/daemon.pid" 2>/dev/null)
   # Another process may have that number by now.
   if holds_device "$owner" && tr '\0' '\n' <"/proc/$owner/cmdline" | grep -qxF -- "$state"; then
-    say "process $owner of an earlier mount at $mountpoint has not ended yet: 'holdfast umount' waits for it"
+    say error mount.refused "process $owner of an earlier mount at $mountpoint has not ended yet: 'holdfast umount' waits for it"
     exit 78
   fi
 }
@@ -142,23 +154,27 @@ provide_memory() {
   if rmdir "$state/memory" && [ "$failed" -eq 0 ]; then
     ln -s /proc/self/fd/4 "$state/memory"
   else
-    say "cannot mount a tmpfs: unsent changes are kept on the disk of $state, which is slower"
+    say warn tmpfs.failed "cannot mount a tmpfs: unsent changes are kept on the disk of $state, which is slower"
   fi
 }
 
 mount_device() {
+  if ! command -v mount >/dev/null; then
+    say error mount.failed "the program 'mount' is missing: install it (util-linux or busybox) on the host, or in the image"
+    exit 78
+  fi
   if ! (: <>/dev/fuse) 2>/dev/null; then
-    say "cannot open /dev/fuse: load the fuse module, or give the container the device"
+    say error mount.failed "cannot open /dev/fuse: load the fuse module, or give the container the device"
     exit 78
   fi
   # First: who sees the mount expects keeper.pid a moment later.
   provide_memory
   exec 3<>/dev/fuse
   # -i: no helper program; the kernel is told the descriptor itself.
-  if ! mount -i -t fuse.holdfast \
+  if ! refusal=$(mount -i -t fuse.holdfast \
     -o nosuid,nodev,fd=3,rootmode=40000,user_id=0,group_id=0,default_permissions,allow_other \
-    holdfast "$mountpoint"; then
-    say "cannot mount at $mountpoint: a directory and the right to mount (root, CAP_SYS_ADMIN) are needed"
+    holdfast "$mountpoint" 2>&1); then
+    say error mount.failed "cannot mount at $mountpoint: a directory and the right to mount (root, CAP_SYS_ADMIN) are needed ($refusal)"
     exit 78
   fi
 }
@@ -197,10 +213,10 @@ end_watcher() {
   if look_at "$watcher" && [ "$parent" = $$ ]; then kill "$watcher" 2>/dev/null; fi
 }
 
-# Waits for the daemon to end; a trapped signal only interrupts the wait.
+# Waits for the daemon to end; a trapped signal only interrupts the wait. The shell's own "Killed" is kept out of the log.
 wait_daemon() {
   while :; do
-    wait "$daemon"
+    wait "$daemon" 2>/dev/null
     status=$?
     kill -0 "$daemon" 2>/dev/null || break
     if is_killed "$daemon"; then
@@ -235,7 +251,7 @@ unmount() {
       exit 0
     fi
     is_mounted || exit 0
-    say "files are open below $mountpoint: unmounting it from sight"
+    say warn mount.busy "files are open below $mountpoint: unmounting it from sight"
     umount -l "$mountpoint"
     hide_volumes
     ends_within "$1" "$linger_seconds" && exit 0
@@ -319,7 +335,7 @@ while :; do
     if [ -e "$state/init.json" ]; then status=74; else status=0; fi
   fi
   if [ "$status" -eq 74 ]; then
-    say "unmounted, but the cluster may not have got the last changes: what was not synced may be lost"
+    say error changes.unsent "unmounted, but the cluster may not have got the last changes: what was not synced may be lost"
     forget_state
     : >"$state/unsent"
     clean_up
@@ -341,7 +357,7 @@ while :; do
   fi
   if [ ! -e "$state/init.json" ]; then
     # The kernel introduces itself only once; nobody can have used this connection yet.
-    say "the mount daemon ended with status $status before it was ready: mounting again"
+    say warn mount.repeated "the mount daemon ended with status $status before it was ready: mounting again"
     hide_volumes
     umount -l "$mountpoint"
     exec 3>&-
@@ -356,9 +372,12 @@ while :; do
   if [ -z "$replacing" ]; then
     restarts=$((restarts + 1))
     echo "$restarts" >"$state/restarts"
+    # 'holdfast run' counts this event (host/src/part-health.ts).
+    say warn daemon.ended "the mount daemon ended with status $status: starting it again"
+  else
+    say info daemon.replaced "the mount daemon ended with status $status, as it was asked to: starting it again"
   fi
   replacing=
-  say "the mount daemon ended with status $status: starting it again"
   case $failures in
     1 | 2) ;;
     3 | 4) rest 0.2 ;;

@@ -33,7 +33,8 @@ export async function guardMount({ path }: MountPoint): Promise<void> {
     guardMountpoint(path);
   } catch (error) {
     if (!(error instanceof HoldfastError)) throw error;
-    console.error(JSON.stringify({ event: 'mountpoint.unguarded', reason: error.message }));
+    const { createLog } = await import('@holdfast/node/log');
+    createLog('info', 'mount').warn({ event: 'mountpoint.unguarded', error });
   }
 }
 

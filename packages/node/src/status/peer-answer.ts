@@ -26,6 +26,7 @@ import type { RepairStatus } from '../repair/metrics.ts';
 import type { BlockedVolume } from '../shards/blocked-volumes.ts';
 import type { MetadataCondition, StateGuard } from '../shards/state-guard.ts';
 import type { SystemShard } from '../shards/system-shard.ts';
+import type { HostPart } from './host-parts.ts';
 import type { LeftVolume } from './left-volumes-watch.ts';
 import { type RestoreStatus, restoreStatuses } from './restore-status.ts';
 import { tooFewPeers } from './too-few-peers.ts';
@@ -137,6 +138,8 @@ export interface PeerAnswer {
   /** Volumes in the registry; absent where the system shard is not. */
   readonly volumes?: number;
   readonly condition?: PeerCondition;
+  /** The other parts of its host. */
+  readonly hostParts?: readonly HostPart[];
   /** Absent when the disk cannot be asked. */
   readonly leaderRoom?: LeaderRoom;
   /** From the leader of the system shard only. */
@@ -165,6 +168,7 @@ export interface PeerAnswer {
 
 /** Where a peer's condition comes from. */
 export interface ConditionSource {
+  readonly hostParts: () => readonly HostPart[];
   readonly repair: () => RepairStatus;
   readonly space: () => Promise<StoreSpace>;
   readonly diskFailure: () => HoldfastError | undefined;
@@ -200,6 +204,7 @@ export async function answerHere(
   const shards = isBrief ? here : await Promise.all(here.map((one) => withStillNeeded(parts, one)));
   return {
     shards,
+    hostParts: source.hostParts(),
     behind: shards.flatMap(({ shard }) =>
       parts.host.behind(shard).map((peer) => ({ shard, peer })),
     ),

@@ -67,15 +67,33 @@ function unreached({ self, peers, silent, missedBy }: Silences): PeerRecord[] {
   );
 }
 
+/** Whether no leader can mark silent peers as down: the system shard has none, or most of its members are silent. */
+export function lacksQuorum({ shards, silent = [] }: Pick<Silences, 'shards' | 'silent'>): boolean {
+  const system = shards.find(({ shard }) => shard === SYSTEM_SHARD);
+  if (system === undefined) return false;
+  const answering = system.members.filter((member) => !silent.includes(member));
+  return system.leader === 0 || 2 * answering.length <= system.members.length;
+}
+
 /** Such a peer may have stopped a moment ago, lack anything, or have told a wrong address. */
 export function unanswering(input: Silences): StatusReason[] {
   const { self, peers, missedBy } = input;
   const here = peers.find(({ number }) => number === self)?.name ?? 'this host';
-  return unreached(input).map(({ number, name, grpcAddress }) => ({
-    code: 'peer.silent',
-    message: `peer ${number} '${name}' is listed as up, but ${number === self ? missedBy : here} gets no answer from it at ${grpcAddress}`,
-    fix: `if that address is wrong, start Holdfast on ${name} once with HOLDFAST_ADDRESS set to the right one; else ask again before you stop another peer: it may be starting, very busy, or behind a firewall`,
-  }));
+  return unreached(input).map(({ number, name, grpcAddress }) => {
+    const silence = `${number === self ? missedBy : here} gets no answer from it at ${grpcAddress}`;
+    const readdress = `if that address is wrong, start Holdfast on ${name} once with HOLDFAST_ADDRESS set to the right one`;
+    if (number !== self && lacksQuorum(input))
+      return {
+        code: 'peer.silent',
+        message: `peer ${number} '${name}' is unreachable: ${silence}`,
+        fix: `start ${name}, or Holdfast there, or check the network between the two; ${readdress}`,
+      };
+    return {
+      code: 'peer.silent',
+      message: `peer ${number} '${name}' is listed as up, but ${silence}`,
+      fix: `${readdress}; else ask again before you stop another peer: it may be starting, very busy, or behind a firewall`,
+    };
+  });
 }
 
 /** What to do about peers that are down, while the one that waits for their signs of life cannot be reached. */

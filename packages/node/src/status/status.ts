@@ -22,6 +22,7 @@ import { BEHIND_ROOM_BYTES } from '../shards/disk-room.ts';
 import { type ClosedPort, closedPortReason, findClosedPorts } from './closed-ports.ts';
 import { type CopyChange, copyChanges, thinner } from './copy-changes.ts';
 import { failedDisks, fetchedMetadata, lostMetadata } from './disk-reasons.ts';
+import { failingParts, type HostPart } from './host-parts.ts';
 import type { LeftVolume } from './left-volumes-watch.ts';
 import {
   askAll,
@@ -56,6 +57,8 @@ export interface PeerStatus extends PeerRecord, Partial<PeerCondition> {
   readonly silentMs?: number;
   /** While it is emptied, and after that: what it still has that others are to get. */
   readonly left?: PeerHoldings;
+  /** The mount and the volume driver of its host, as far as `holdfast run` is to run them there. */
+  readonly parts?: readonly HostPart[];
 }
 
 /** ok: all promises hold with all copies; warning: they hold; error: some operations fail. */
@@ -138,6 +141,7 @@ export function describeCluster(input: StatusInput): ClusterStatus {
     ...unanswering(input),
     ...closed.filter((port) => !leads(port)).map(closedPortReason),
     ...absent(input, missed.length > 0),
+    ...peers.flatMap(failingParts),
     ...(input.tooFewPeers ?? []),
     ...growing(map, shards),
     ...thinLogs(peers, shards),
@@ -201,7 +205,7 @@ function leaderless(shards: readonly ShardStatus[]): StatusReason[] {
     .map(({ shard, members }) => ({
       code: 'shard.leaderless',
       message: `shard ${shard} has no leader among its members ${members.join(', ')}`.trimEnd(),
-      fix: 'start the members that do not run; without a majority they may still be listed as up',
+      fix: 'start the members that do not run',
     }));
 }
 
@@ -432,9 +436,11 @@ function peerStatuses(
   const silences = [...answers.values()].find((answer) => answer.silences)?.silences ?? [];
   return map.peers.map((peer) => {
     const silence = silences.find((known) => known.peer === peer.number);
+    const { condition, hostParts } = answers.get(peer.number) ?? {};
     return {
       ...peer,
-      ...answers.get(peer.number)?.condition,
+      ...condition,
+      ...(hostParts && { parts: hostParts }),
       ...((peer.isDrained === true || peer.state === 'draining') && {
         left: {
           ...holdingsOf(peer.number, map.partitions, []),

@@ -19,6 +19,9 @@ export interface PluginReply {
 /** Answered by `holdfast run` itself, whatever its driver does. */
 export const SIGN_OF_LIFE: PluginCall = { method: 'GET', path: '/front', body: '' };
 
+/** Answered by the driver itself, without the cluster. */
+export const HEALTH_CHECK: PluginCall = { method: 'GET', path: '/healthz', body: '' };
+
 /** A server that does not listen yet. */
 export function callServer(answer: (call: PluginCall) => Promise<PluginReply>): Server {
   return createServer((asked, response) => {

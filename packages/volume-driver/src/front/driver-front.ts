@@ -9,6 +9,7 @@ import { chmodSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import {
   callServer,
+  HEALTH_CHECK,
   isGranted,
   json,
   type PluginCall,
@@ -42,8 +43,6 @@ export interface DriverFrontOptions {
   readonly patienceMs?: number;
 }
 
-const PROBE: PluginCall = { method: 'GET', path: '/healthz', body: '' };
-
 /** Stands in front of one volume driver. */
 export class DriverFront {
   readonly #options: DriverFrontOptions;
@@ -60,7 +59,8 @@ export class DriverFront {
     this.#options = options;
     this.#boot = new EngineBoot(options.engineSocket);
     this.#watch =
-      options.driver && new DriverWatch(options.driver, (signal) => this.#send(PROBE, signal));
+      options.driver &&
+      new DriverWatch(options.driver, (signal) => this.#send(HEALTH_CHECK, signal));
   }
 
   /** Throws the system's error when there is a file at the path already. */

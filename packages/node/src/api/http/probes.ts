@@ -5,6 +5,7 @@ import fastify, { type FastifyInstance } from 'fastify';
 import { serializerCompiler, validatorCompiler } from 'fastify-type-provider-zod';
 import type { Registry } from 'prom-client';
 import { z } from 'zod';
+import type { HostPart } from '../../status/host-parts.ts';
 import type { StatusReason } from '../../status/status.ts';
 import type { Api, Listening } from './api.ts';
 import { answerErrors, LIMITED } from './failures.ts';
@@ -14,6 +15,8 @@ import { ALIVE, READY } from './schemas.ts';
 export interface ProbeOperations {
   /** Why the peer cannot serve now; empty when it can. */
   readonly notReady: () => readonly StatusReason[];
+  /** How the other parts of this host are. Default: it has none. */
+  readonly hostParts?: () => readonly HostPart[];
   readonly metrics: Registry;
 }
 
@@ -23,7 +26,11 @@ const CONNECTIONS_MAX = 64;
 type AnyServer = Pick<FastifyInstance, 'get'>;
 
 const tags = ['probes'];
-const ALIVE_ROUTE = { summary: 'Does the process run', tags, response: { 200: ALIVE } };
+const ALIVE_ROUTE = {
+  summary: 'Does the process run, and how are the other parts of its host',
+  tags,
+  response: { 200: ALIVE },
+};
 const READY_ROUTE = {
   summary: 'Can the peer do its work now',
   tags,
@@ -37,8 +44,12 @@ const METRICS_ROUTE = {
 };
 
 /** Adds /healthz, /readyz and /metrics. */
-export function addProbes(server: AnyServer, { notReady, metrics }: ProbeOperations): void {
-  server.get('/healthz', { schema: ALIVE_ROUTE }, () => ({ alive: true }));
+export function addProbes(server: AnyServer, operations: ProbeOperations): void {
+  const { notReady, hostParts, metrics } = operations;
+  server.get('/healthz', { schema: ALIVE_ROUTE }, () => {
+    const parts = hostParts?.() ?? [];
+    return { alive: true, ...(parts.length > 0 && { parts }) };
+  });
   server.get('/readyz', { schema: READY_ROUTE }, (_request, reply) => {
     const reasons = notReady();
     return reply

@@ -13,6 +13,7 @@ import type { LookInShard } from '../../leaders/shard-calls.ts';
 import type { Registry } from '../../membership/registry.ts';
 import { type CreateToken, defaultExpiry } from '../../membership/tokens.ts';
 import type { FindAbsentData } from '../../repair/absent-data.ts';
+import { shownStatus } from '../../status/shown-status.ts';
 import type { ClusterStatus } from '../../status/status.ts';
 import type { VolumeSnapshots } from '../../volumes/snapshots.ts';
 import type { VolumeLifecycle } from '../../volumes/volumes.ts';
@@ -69,7 +70,7 @@ function addCluster(api: Api, operations: AdminOperations): void {
     summary: 'Health of the cluster, its peers and shards',
     response: schemas.answers(schemas.STATUS),
   };
-  api.get('/v1/status', { schema: look }, () => status());
+  api.get('/v1/status', { schema: look }, async () => shownStatus(await status()));
   const mapAsKnown = {
     ...about,
     summary: 'The cluster map as this peer knows it',

@@ -1,6 +1,7 @@
 /** Schemas of the admin API. They check requests, and its documentation is made of them. */
 import { DATABASES } from '@holdfast/protocol';
 import { z } from 'zod';
+import { PART_STATES } from '../../status/host-parts.ts';
 import { ASKED_POLICY, POLICY } from '../policy-schema.ts';
 
 const COUNT = z.int().min(0);
@@ -160,9 +161,27 @@ const NODE_FIELDS = {
 };
 const NODE = z.object(NODE_FIELDS).meta({ id: 'Node' });
 
+const PARTS = z
+  .array(
+    z
+      .object({
+        name: z.string().describe('such as mount or volume-driver'),
+        state: z.enum(PART_STATES).describe('restarting: it works at times, but keeps ending'),
+        error: z.string().optional().describe('what is wrong, and its last error'),
+      })
+      .meta({ id: 'Part' }),
+  )
+  .readonly()
+  .optional()
+  .describe("what 'holdfast run' runs beside the peer to serve volumes");
+
 const NODE_STATUS = z
   .object({
     ...NODE_FIELDS,
+    state: z
+      .enum([...NODE_FIELDS.state.options, 'unreachable'])
+      .describe('unreachable: it does not answer, and no quorum can mark it as down'),
+    parts: PARTS,
     epoch: COUNT.optional().describe('of the cluster map that the peer has'),
     silentMs: COUNT.optional().describe(
       'since its last sign of life to the leader of the system shard',
@@ -444,6 +463,6 @@ export const MADE_TOKEN = z.object({
 });
 
 /** Answer of /healthz. */
-export const ALIVE = z.object({ alive: z.boolean() });
+export const ALIVE = z.object({ alive: z.boolean(), parts: PARTS });
 /** Answer of /readyz. */
 export const READY = z.object({ ready: z.boolean(), reasons: z.array(REASON).readonly() });

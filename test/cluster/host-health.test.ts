@@ -1,0 +1,174 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdirSync, readdirSync, readFileSync, symlinkSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { mountPoint } from '../../packages/host/src/mounts/mount-point.ts';
+import type { HostPart } from '../../packages/node/src/index.ts';
+import { freePorts } from '../../packages/rpc/src/testing/free-ports.ts';
+import { type LocalCluster, startLocalCluster, until } from '../demo/local-cluster.ts';
+import { LAUNCHER, runProgram } from './command-line.ts';
+import { killPart, spawnWholeHost, startWholeHost } from './whole-host.ts';
+
+const HEALTH_CHECK = fileURLToPath(new URL('../../docker/healthcheck.ts', import.meta.url));
+
+let cluster: LocalCluster;
+
+beforeAll(async () => {
+  cluster = await startLocalCluster({ peers: 3, mounts: false });
+  await cluster.untilSettled();
+});
+afterAll(() => cluster?.close());
+
+/** A part of the third host, as the first host sees it. */
+async function partOfThird(name: string): Promise<HostPart | undefined> {
+  const { nodes } = await cluster.peer(0).status();
+  return nodes[2]?.parts?.find((part) => part.name === name);
+}
+
+function untilPart(name: string, state: HostPart['state']): Promise<void> {
+  return until(
+    `a ${name} that is ${state}`,
+    async () => (await partOfThird(name))?.state === state,
+  );
+}
+
+describe('a host that runs all its parts', () => {
+  it("is not ok while it lacks the program 'mount', says so in one format, and recovers", async () => {
+    const [programs, log] = [join(cluster.root, 'bin'), join(cluster.root, 'run.log')];
+    mkdirSync(programs);
+    const provide = (name: string): void => symlinkSync(`/usr/bin/${name}`, join(programs, name));
+    for (const name of readdirSync('/usr/bin')) if (name !== 'mount') provide(name);
+    const peer = cluster.peer(2);
+    const { run } = await spawnWholeHost(peer, { log, path: programs });
+    const inHost = [`--mount=/proc/${run.pid}/ns/mnt`, 'env', `HOLDFAST_PORT=${peer.port}`];
+    const askAsDocker = () => runProgram('nsenter', [...inHost, process.execPath, HEALTH_CHECK]);
+
+    await untilPart('volume-driver', 'up');
+    await untilPart('mount', 'down');
+    const shown = await cluster.peer(0).holdfast('status');
+    expect(shown).toMatch(/: warning, /);
+    expect(shown).toMatch(
+      /part\.down: the mount of host 'h3' is down: .*'mount' is missing: install/,
+    );
+    expect(shown).toMatch(/MOUNT +VOLUME-DRIVER\n.* - +-\n.* - +-\n.* down +up\n/);
+    expect(await askAsDocker()).toMatchObject({
+      status: 1,
+      stderr: expect.stringContaining("'mount' is missing"),
+    });
+
+    provide('mount');
+    await cluster.untilSettled();
+    expect(await askAsDocker()).toMatchObject({ status: 0, stderr: '' });
+
+    const lines = readFileSync(log, 'utf8').trimEnd().split('\n');
+    const format = /^\{"level":"[a-z]+","time":"[\d-]{10}T[\d:.]{12}Z","part":"[a-z-]+","event":"/;
+    expect(lines.filter((line) => !format.test(line))).toEqual([]);
+    const events = lines.map((line) => (JSON.parse(line) as { event: string }).event);
+    expect(events).toEqual(
+      expect.arrayContaining([
+        'part.ended',
+        'peer.started',
+        'mount.failed',
+        'mount.served',
+        'driver.listening',
+      ]),
+    );
+  });
+
+  it('is ok after a restart, but not while a part keeps ending', { tags: 'long' }, async () => {
+    const host = await startWholeHost(cluster.peer(2));
+    await cluster.peer(2).ready();
+    await cluster.untilSettled();
+    const pidFile = join(mountPoint(host.mountPath).stateDirectory, 'daemon.pid');
+    const killDaemon = async (): Promise<void> => {
+      const pid = readFileSync(pidFile, 'utf8');
+      process.kill(Number(pid), 'SIGKILL');
+      await until('the next daemon', () => ![pid, ''].includes(readFileSync(pidFile, 'utf8')));
+    };
+    await killDaemon();
+    killPart(host, 'volume-driver');
+    await cluster.untilSettled();
+
+    await until('a mount that is not up', async () => {
+      await killDaemon();
+      return (await partOfThird('mount'))?.state !== 'up';
+    });
+    await untilPart('mount', 'restarting');
+    expect((await cluster.peer(1).status()).reasons).toContainEqual(
+      expect.objectContaining({ message: expect.stringMatching(/mount .*'h3'.*status 137/) }),
+    );
+    // A peer that starts again is told, too.
+    killPart(host, 'node');
+    await until('the peer to go', async () => (await partOfThird('mount')) === undefined);
+    await untilPart('mount', 'up');
+    await cluster.untilSettled();
+  });
+
+  it('is ok without the parts that it was told to leave out', { tags: 'long' }, async () => {
+    await spawnWholeHost(cluster.peer(2), { log: '/dev/null' }, '--no-mount', '--no-driver');
+    await cluster.peer(2).ready();
+    await cluster.untilSettled();
+    expect((await cluster.peer(0).status()).nodes[2]?.parts).toEqual([]);
+  });
+});
+
+it('shows no peer as up that does not answer while there is no quorum', async () => {
+  const [survivor, ...others] = [cluster.peer(0), cluster.peer(1), cluster.peer(2)];
+  await cluster.untilSettled();
+  await Promise.all(others.map((peer) => peer.killNode()));
+  onTestFinished(async () => {
+    for (const peer of others) peer.startNode();
+    await Promise.all(cluster.peers.map((peer) => peer.ready()));
+  });
+  const { nodes, health } = await survivor.status();
+  expect(nodes.map(({ state }) => state)).toEqual(['up', 'unreachable', 'unreachable']);
+  expect(health).not.toBe('ok');
+});
+
+it('lets tokens for peers expire, and a service with such a token wait for a new one', async () => {
+  const member = cluster.peer(0);
+  const create = async (...options: string[]) =>
+    JSON.parse(await member.holdfast('--json', 'token', 'create', ...options)) as {
+      token: string;
+      expiresAt: string;
+    };
+  const [usual, lasting, expired] = await Promise.all([
+    create(),
+    create('--expires', 'never'),
+    create('--expires', '1ms'),
+  ]);
+  expect([usual.expiresAt === '', lasting.expiresAt]).toEqual([false, '']);
+  const listed = await member.holdfast('token', 'ls');
+  expect(listed).toMatch(new RegExp(`${cluster.token.split('-')[3]} +node +\\S+Z +\\S+Z +valid`));
+  expect(listed).toMatch(/ expired$/m);
+
+  const data = ['--data', join(cluster.root, 'late')];
+  const variables = [
+    `HOLDFAST_JOIN_PEER=127.0.0.1:${member.port}`,
+    `HOLDFAST_PORT=${await freePorts()}`,
+    'HOLDFAST_NAME=late',
+    'HOLDFAST_ADDRESS=127.0.0.1',
+  ];
+  // This machine is not to remember the host.
+  const script = 'mkdir -p /etc/holdfast; mount -t tmpfs none /etc/holdfast; exec env "$@"';
+  const apart = ['-m', 'sh', '-ec', `umount -a -c -l -t fuse.holdfast || true; ${script}`, 'sh'];
+  const run = [LAUNCHER, ...data, 'run', '--wait', '--no-mount', '--no-driver', '--no-backups'];
+  const token = `HOLDFAST_JOIN_TOKEN=${expired.token}`;
+  const service = spawn('unshare', [...apart, ...variables, token, ...run]);
+  const ended = once(service, 'exit');
+  onTestFinished(async () => {
+    service.kill('SIGTERM');
+    await ended;
+  });
+  let log = '';
+  service.stderr.on('data', (text) => {
+    log += String(text);
+  });
+  await until('its advice', () => log.includes('holdfast token create'));
+  expect(log).toMatch(/"membership\.awaited".*the token expired at .*'holdfast join TOKEN/);
+  const joined = await runProgram('env', [...variables, LAUNCHER, ...data, 'join', usual.token]);
+  expect(joined).toMatchObject({ status: 0 });
+  await until('its peer', () => log.includes('"peer.started"'));
+});
