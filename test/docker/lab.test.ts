@@ -1,7 +1,8 @@
-import { existsSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { EnginePrograms, SYSTEM_PATH } from '../lab/engine-programs.ts';
 import type { Host } from '../lab/host.ts';
 import { Lab } from '../lab/lab.ts';
 import { run, waitFor } from '../lab/processes.ts';
@@ -107,6 +108,23 @@ describe('the lab', () => {
       async () => (await whereabouts()) === second,
       120_000,
     );
+  });
+
+  it('starts the engine that LAB_ENGINE names, and notices when another version answers', async () => {
+    const folder = mkdtempSync(join(tmpdir(), 'holdfast-engine-'));
+    onTestFinished(() => {
+      vi.unstubAllEnvs();
+      rmSync(folder, { recursive: true });
+    });
+    const path = EnginePrograms.fromEnvironment().before(SYSTEM_PATH);
+    vi.stubEnv('LAB_ENGINE', folder);
+    await expect(Lab.up({ hosts: 1 })).rejects.toThrow('must name a folder with dockerd');
+    const impostor = `#!/bin/sh
+      [ "$1" = --version ] && exec echo 'Docker version 99.0.0, build 0'
+      touch '${folder}/started'; PATH='${path}' exec dockerd "$@"`;
+    writeFileSync(join(folder, 'dockerd'), impostor, { mode: 0o755 });
+    await expect(Lab.up({ hosts: 1 })).rejects.toThrow(/h1 runs Docker Engine \S+, not 99\.0\.0/);
+    expect(existsSync(join(folder, 'started'))).toBe(true);
   });
 
   it('leaves nothing when it is taken down', async () => {

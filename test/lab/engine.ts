@@ -1,11 +1,9 @@
 import { chmodSync, existsSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { missingCapabilities } from './capabilities.ts';
+import type { EnginePrograms } from './engine-programs.ts';
 import { LabError } from './errors.ts';
 import { launch, type RunOptions, type RunResult, run, waitFor } from './processes.ts';
-
-/** The client that belongs to the engine's package; another one in the path may have no engine here. */
-const CLIENT = existsSync('/usr/bin/docker') ? '/usr/bin/docker' : 'docker';
 
 /** systemd starts the engine after the units that ask to be before it. */
 const BY_SYSTEMD = 'until [ -S /run/systemd/private ]; do sleep 0.05; done; systemctl start docker';
@@ -30,19 +28,21 @@ export class Engine {
   readonly #host: EngineHost;
   readonly #dir: string;
   readonly #cgroupParent: string;
+  readonly #programs: EnginePrograms;
 
-  constructor(host: EngineHost, dir: string, cgroupParent: string) {
+  constructor(host: EngineHost, dir: string, cgroupParent: string, programs: EnginePrograms) {
+    this.#programs = programs;
     this.#host = host;
     this.#dir = dir;
     this.#cgroupParent = cgroupParent;
     this.socket = join(dir, 'docker.sock');
   }
 
-  /** Starts dockerd and waits until it answers. */
-  async start(): Promise<void> {
+  /** Starts dockerd and waits until it answers. `settings` are more keys of its daemon.json, until it is started again. */
+  async start(settings: object = {}): Promise<void> {
     rmSync(this.socket, { force: true });
     const config = join(this.#dir, 'daemon.json');
-    writeFileSync(config, JSON.stringify(this.#configuration()));
+    writeFileSync(config, JSON.stringify({ ...this.#configuration(), ...settings }));
     const log = openSync(this.#log, 'a');
     const hasSystemd = existsSync(join(this.#dir, 'with-systemd'));
     const command = hasSystemd ? ['sh', '-c', BY_SYSTEMD] : ['dockerd', '--config-file', config];
@@ -80,7 +80,7 @@ export class Engine {
 
   /** Runs the Docker client against this engine. The classic builder is used: it needs no network. */
   client(args: readonly string[], options: RunOptions = {}): Promise<RunResult> {
-    return run([CLIENT, '-H', `unix://${this.socket}`, ...args], {
+    return run([this.#programs.client, '-H', `unix://${this.socket}`, ...args], {
       ...options,
       env: { ...process.env, DOCKER_BUILDKIT: '0', DOCKER_CONTEXT: '', ...options.env },
     });
@@ -99,6 +99,13 @@ export class Engine {
         /time="([^"]+)"/.exec(lines.findLast((line) => line.includes(message)) ?? '')?.[1] ?? '',
       );
     return timeOf('Loading containers: done') - timeOf('msg="Starting up"');
+  }
+
+  /** What the running engine says about itself: the versions of `Engine`, `containerd` and its other parts, by name. */
+  async versions(): Promise<Record<string, string>> {
+    const { stdout } = await this.client(['version', '--format', '{{json .Server.Components}}']);
+    const parts = JSON.parse(stdout) as { Name: string; Version: string }[];
+    return Object.fromEntries(parts.map(({ Name, Version }) => [Name, Version]));
   }
 
   async swarmState(): Promise<SwarmState> {

@@ -4,6 +4,7 @@ import { chmodSync, existsSync, openSync, readFileSync, rmSync, writeFileSync } 
 import { dirname, join } from 'node:path';
 import { HostCgroup } from './cgroups.ts';
 import { Engine } from './engine.ts';
+import { type EnginePrograms, SYSTEM_PATH } from './engine-programs.ts';
 import { LabError } from './errors.ts';
 import {
   endRecorded,
@@ -48,8 +49,15 @@ export class Host {
   readonly #switch: Switch;
   readonly #cgroup: HostCgroup;
   readonly #hasEngine: boolean;
+  readonly #programs: EnginePrograms;
 
-  constructor(root: string, number: number, group: string, hasEngine: boolean) {
+  constructor(
+    root: string,
+    number: number,
+    group: string,
+    hasEngine: boolean,
+    programs: EnginePrograms,
+  ) {
     this.number = number;
     this.name = `h${number}`;
     this.address = Switch.address(number);
@@ -57,7 +65,8 @@ export class Host {
     this.#switch = new Switch(join(root, 'switch'));
     this.#cgroup = new HostCgroup(`/${group}/${this.name}`);
     this.#hasEngine = hasEngine;
-    this.engine = new Engine(this, this.#dir, this.#cgroup.parent);
+    this.#programs = programs;
+    this.engine = new Engine(this, this.#dir, this.#cgroup.parent, programs);
   }
 
   /** Makes the (empty) disk. */
@@ -97,7 +106,7 @@ export class Host {
       ['unshare', '-m', '-u', '-i', '-n', '-p', '-f', '--', ...init],
       ['ignore', log, log],
       {
-        env: baseEnvironment(),
+        env: this.#environment(),
       },
     );
     child.unref();
@@ -193,11 +202,17 @@ export class Host {
     const joinGroups =
       'while [ "$1" != -- ]; do echo 0 >"$1/cgroup.procs"; shift; done; shift; exec "$@"';
     const own = { LAB_HOST: this.name, LAB_IP: this.address };
-    const variables = { ...baseEnvironment(), ...own, ...options.env };
+    const variables = this.#environment({ ...own, ...options.env });
     const settings = Object.entries(variables).map(([key, value]) => `${key}=${value ?? ''}`);
     const belong = ['sh', '-c', joinGroups, 'enter', ...this.#cgroup.joined, '--'];
     const enter = ['nsenter', '-t', `${init.pid}`, '-m', '-u', '-i', '-n', '-p', '--'];
     return [...belong, ...enter, 'env', '-i', '-C', options.cwd ?? '/', ...settings, ...argv];
+  }
+
+  /** The lab's engine comes first in the path, also when the caller brings a path of its own. */
+  #environment(more: NodeJS.ProcessEnv = {}): NodeJS.ProcessEnv {
+    const variables = { ...baseEnvironment(), ...more };
+    return { ...variables, PATH: this.#programs.before(variables['PATH'] ?? '') };
   }
 
   get #disk(): string {
@@ -264,6 +279,5 @@ function onlyLabErrors(error: unknown): void {
  */
 function baseEnvironment(): NodeJS.ProcessEnv {
   const { HOME = '/root', LANG = 'C.UTF-8', TERM = 'dumb' } = process.env;
-  const system = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
-  return { HOME, LANG, TERM, PATH: `${dirname(process.execPath)}:${system}` };
+  return { HOME, LANG, TERM, PATH: `${dirname(process.execPath)}:${SYSTEM_PATH}` };
 }

@@ -11,6 +11,7 @@ import {
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { removeLabGroup } from './cgroups.ts';
+import { EnginePrograms } from './engine-programs.ts';
 import { LabError } from './errors.ts';
 import { Host } from './host.ts';
 import { isAlive, type RecordedProcess, recordOf, run, waitFor } from './processes.ts';
@@ -38,6 +39,8 @@ export interface LabOptions {
 interface LabState {
   readonly hosts: number;
   readonly kind: LabKind;
+  /** The folder of the engine's programs; undefined: the machine's engine. */
+  readonly engine: string | undefined;
   /** The process without which the lab is abandoned; undefined: it is kept. */
   readonly owner?: RecordedProcess;
 }
@@ -53,19 +56,21 @@ export class Lab {
   readonly hosts: readonly Host[];
   readonly switch: Switch;
   readonly #state: LabState;
+  readonly #programs: EnginePrograms;
 
   private constructor(root: string, state: LabState) {
     this.root = root;
     this.#state = state;
+    this.#programs = new EnginePrograms(state.engine);
     this.switch = new Switch(join(root, 'switch'));
     this.hosts = Array.from({ length: state.hosts }, (_, index) => {
-      return new Host(root, index + 1, basename(root), state.kind !== 'none');
+      return new Host(root, index + 1, basename(root), state.kind !== 'none', this.#programs);
     });
   }
 
   /**
    * Makes and starts a lab. Labs whose owner has died are taken down first. When it fails it leaves
-   * nothing behind. Throws LabError.
+   * nothing behind. Its hosts run the engine that LAB_ENGINE names, or else the machine's. Throws LabError.
    */
   static async up(options: LabOptions): Promise<Lab> {
     const { hosts, kind = 'swarm', keep = false, managers = hosts >= 3 ? 3 : 1 } = options;
@@ -73,9 +78,15 @@ export class Lab {
       throw new LabError('a lab has 1 to 20 hosts');
     if (process.getuid?.() !== 0)
       throw new LabError('the lab needs root: namespaces, mounts, loop devices');
+    const engine = EnginePrograms.fromEnvironment().folder;
     await Lab.sweep();
     const root = mkdtempSync(join(tmpdir(), PREFIX));
-    const state: LabState = { hosts, kind, ...(keep ? {} : { owner: recordOf(process.pid) }) };
+    const state: LabState = {
+      hosts,
+      kind,
+      engine,
+      ...(keep ? {} : { owner: recordOf(process.pid) }),
+    };
     writeFileSync(join(root, 'lab.json'), JSON.stringify(state));
     const lab = new Lab(root, state);
     try {
@@ -209,7 +220,21 @@ export class Lab {
         await host.start();
       }),
     );
+    if (this.#state.kind !== 'none') await this.#checkEngines();
     if (this.#state.kind === 'swarm') await this.#formSwarm(managers);
+  }
+
+  /** Prints which engine answers on each host. Throws LabError when it is not the one that was asked for. */
+  async #checkEngines(): Promise<void> {
+    const wanted = await this.#programs.version();
+    for (const host of this.hosts) {
+      const { Engine: engine, containerd } = await host.engine.versions();
+      if (engine !== wanted)
+        throw new LabError(`${host.name} runs Docker Engine ${engine}, not ${wanted}`);
+      process.stderr.write(
+        `lab: ${host.name} runs Docker Engine ${engine}, containerd ${containerd}\n`,
+      );
+    }
   }
 
   async #formSwarm(managers: number): Promise<void> {

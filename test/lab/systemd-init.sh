@@ -13,6 +13,7 @@ done
 cat >$units/docker.service <<END
 [Service]
 Type=notify
+Environment="PATH=$PATH"
 ExecStart=$(command -v dockerd) --config-file $dir/daemon.json
 StandardOutput=append:$dir/dockerd.log
 KillMode=process
