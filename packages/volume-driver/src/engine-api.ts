@@ -26,7 +26,10 @@ const CODES: Readonly<Record<number, ErrorCode>> = {
 /** Root of a container is a stranger to the engine's socket where the engine has 'userns-remap'. */
 const DENIED = "run it as root, and in a container add '--userns=host' to 'docker run'";
 
-/** The API of the Docker Engine on this host (docs.docker.com/reference/api/engine). */
+/**
+ * The API of the Docker Engine on this host (docs.docker.com/reference/api/engine). Paths name no version, so each engine
+ * answers in its own: Engine 20.10 knows none above 1.41, and Engine 29.0 refuses those below 1.44.
+ */
 export class EngineApi {
   readonly #socketPath: string;
 
