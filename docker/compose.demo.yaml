@@ -6,7 +6,6 @@
 #   mkdir /mnt/holdfast-demo/peer1/photos; ls /mnt/holdfast-demo/peer2
 #   docker-compose -f docker/compose.demo.yaml kill peer3      (peer1 and peer2 go on without it)
 #   docker-compose -f docker/compose.demo.yaml down -v
-version: "3.7"
 
 x-peer: &peer
   image: ${HOLDFAST_IMAGE:-holdfast:latest}

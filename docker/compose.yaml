@@ -7,7 +7,6 @@
 #
 # Then, on any host: docker volume create -d holdfast data
 # To stop it for a while, name the service ('stop holdfast'): the other one then tells Docker why there are no volumes.
-version: "2.4"
 
 services:
   holdfast:
