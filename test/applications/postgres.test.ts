@@ -1,3 +1,4 @@
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type LocalCluster, startLocalCluster } from '../demo/local-cluster.ts';
@@ -23,6 +24,13 @@ describe('PostgreSQL on a volume', () => {
   afterAll(async () => {
     await postgres?.stop();
     await cluster?.close();
+  });
+
+  it('has the volume to its own host, without Docker and without any option', async () => {
+    const lockFile = join(cluster.peer(1).mountPath, 'pg', 'data', 'postmaster.pid');
+    await expect(readFile(lockFile)).rejects.toMatchObject({ code: 'EBUSY' });
+    expect(await cluster.peer(1).holdfast('volume', 'inspect', 'pg')).toMatch(/because PostgreSQL/);
+    await postgres.query('CREATE TABLE unharmed (); CHECKPOINT');
   });
 
   it('loses no transaction of pgbench when a peer is killed in the middle', async () => {

@@ -6,8 +6,8 @@ import { join } from 'node:path';
 import { until } from '../demo/local-cluster.ts';
 import { command } from './processes.ts';
 
-/** The newest PostgreSQL of Debian's packages. */
-function binaries(): string {
+/** The directory with the programs of the newest PostgreSQL of Debian's packages. */
+export function postgresBinaries(): string {
   const versions = readdirSync('/usr/lib/postgresql').sort((a, b) => Number(a) - Number(b));
   return join('/usr/lib/postgresql', versions.at(-1) ?? '', 'bin');
 }
@@ -47,7 +47,7 @@ export class Postgres {
       '-u',
       'postgres',
       '--',
-      join(binaries(), 'postgres'),
+      join(postgresBinaries(), 'postgres'),
       '-D',
       this.#data,
       '-k',
@@ -120,7 +120,15 @@ export class Postgres {
   interactive(): [string, string[]] {
     return [
       'runuser',
-      ['-u', 'postgres', '--', join(binaries(), 'psql'), ...this.#connection(), '-X', '-qAt'],
+      [
+        '-u',
+        'postgres',
+        '--',
+        join(postgresBinaries(), 'psql'),
+        ...this.#connection(),
+        '-X',
+        '-qAt',
+      ],
     ];
   }
 
@@ -139,9 +147,13 @@ export class Postgres {
   }
 
   #asOwner(program: string, args: readonly string[]): Promise<string> {
-    return command('runuser', ['-u', 'postgres', '--', join(binaries(), program), ...args], {
-      cwd: '/',
-    });
+    return command(
+      'runuser',
+      ['-u', 'postgres', '--', join(postgresBinaries(), program), ...args],
+      {
+        cwd: '/',
+      },
+    );
   }
 }
 

@@ -26,9 +26,13 @@ describe('a volume that one host at a time may use', () => {
     return one;
   };
   const socketOf = (host: number): string => join(cluster.root, `${host}.sock`);
-  const call = async (host: number, name: string): Promise<Record<string, unknown>> => {
+  const call = async (
+    host: number,
+    name: string,
+    volume = 'db',
+  ): Promise<Record<string, unknown>> => {
     const { body } = await callPlugin(socketOf(host), `/VolumeDriver.${name}`, {
-      Name: 'db',
+      Name: volume,
       ID: 'container',
     });
     return body;
@@ -54,14 +58,59 @@ describe('a volume that one host at a time may use', () => {
     await cluster?.close();
   });
 
-  it('is recommended for a database, and then keeps all other hosts out', async () => {
+  it('is what a volume becomes when a second host finds a database there', async () => {
     expect(await call(0, 'Mount')).toEqual({ Mountpoint: at(0) });
-    await fs.writeFile(at(0, 'PG_VERSION'), '18\n');
-    expect(await call(0, 'Get')).toMatchObject({
-      Volume: {
-        Status: { advice: expect.stringMatching(/PostgreSQL.*volume set db access=single/) },
-      },
+    const first = await fs.open(at(0, 'PG_VERSION'), 'w');
+    const why = /because PostgreSQL .*'holdfast volume set db access=many'/;
+    expect((await call(1, 'Mount'))['Err']).toMatch(why);
+    await first.write('18\n');
+    await first.sync();
+    await first.close();
+    expect(await call(1, 'Get')).toMatchObject({
+      Volume: { Status: { access: 'single', advice: expect.stringMatching(why), inUseBy: ['h1'] } },
     });
+  });
+
+  it('is for many hosts for good once somebody has said so, also while the database runs', async () => {
+    await using reader = await fs.open(at(0, 'PG_VERSION'), 'r');
+    await cluster.peer(1).holdfast('volume', 'set', 'db', 'access=many');
+    expect(await call(1, 'Mount')).toEqual({ Mountpoint: at(1) });
+    expect(await call(1, 'Unmount')).toEqual({});
+    expect(await reader.readFile('utf8')).toBe('18\n');
+  });
+
+  it('goes to the host on which a server starts, although two had mounted it empty', async () => {
+    await cluster.volume('both');
+    const path = (host: number, name = ''): string =>
+      join(cluster.peer(host).mountPath, 'both', 'pgdata', name);
+    for (const host of [0, 1])
+      expect(await call(host, 'Mount', 'both')).toHaveProperty('Mountpoint');
+    await fs.mkdir(path(1));
+    await using data = await fs.open(path(1, 'PG_VERSION'), 'w');
+    await fs.writeFile(path(1, 'postmaster.pid'), '1');
+    await until('the refusal', async () => (await codeOf(fs.readdir(path(0)))) !== 'done');
+    await data.write('18\n');
+    await data.sync();
+    expect(await codeOf(fs.writeFile(path(0, 'postmaster.pid'), '2'))).toBe('EBUSY');
+    for (const host of [0, 1]) await call(host, 'Unmount', 'both');
+  });
+
+  it('is not what an empty volume becomes when its first host stops in the middle of the copy', {
+    tags: 'long',
+  }, async () => {
+    await cluster.volume('site');
+    expect(await call(0, 'Mount', 'site')).toHaveProperty('Mountpoint');
+    drivers[0]?.kill('SIGSTOP');
+    try {
+      await fs.writeFile(join(cluster.peer(0).mountPath, 'site', 'first'), '');
+      expect(await call(1, 'Mount', 'site')).toHaveProperty('Mountpoint');
+    } finally {
+      drivers[0]?.kill('SIGCONT');
+    }
+    for (const host of [0, 1]) await call(host, 'Unmount', 'site');
+  });
+
+  it('keeps all other hosts out', async () => {
     expect(await fs.readdir(at(1))).toEqual(['PG_VERSION']);
     await cluster.peer(0).holdfast('volume', 'set', 'db', 'access=single');
     expect(await codeOf(fs.readdir(at(1)))).toBe('EBUSY');

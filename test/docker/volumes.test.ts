@@ -10,6 +10,7 @@ import { packRootfs } from '../lab/rootfs.ts';
 import { expectDemoWorks } from './compose-demo.ts';
 import { expectOnlyHostPathsWritten } from './container-paths.ts';
 import { expectOtherOptionsRefused } from './other-options.ts';
+import { expectDatabaseKeptToOneHost, expectReplicasFindAllFiles } from './replicas.ts';
 import { expectStartsAtBoot, expectStrandedFound } from './restarts.ts';
 import { expectTakeOver } from './take-over.ts';
 
@@ -119,15 +120,11 @@ describe('Docker volumes on three hosts', () => {
     expect(Number(df.stdout)).toBe(1024 * 1024);
   });
 
-  it('warns on every host of a database that one of them has seen', async () => {
-    await inContainer(host(1), 'touch /data/PG_VERSION');
-    const advice = /PostgreSQL keeps .* set data access=single/;
-    const inspect = ['volume', 'inspect', 'data'];
-    await expect.poll(async () => (await host(2).docker(inspect)).stdout).toMatch(advice);
-    const own = await host(2).exec(['holdfast', ...inspect], { env: ELSEWHERE });
-    expect(own.stdout).toMatch(advice);
-    await host(1).exec(['rm', '/mnt/cluster/data/PG_VERSION']);
-  });
+  it('keeps a second host from a database whose volume was made without access=single', () =>
+    expectDatabaseKeptToOneHost(lab, BASE));
+
+  it('gives all files of the image to replicas that start together on an empty volume', () =>
+    expectReplicasFindAllFiles(lab, BASE));
 
   it('is a global driver, refuses unknown options, and other ones for a volume if told to', async () => {
     const format = '{{.Scope}} {{.Driver}}';

@@ -11,6 +11,7 @@ import {
   lastRemovedFirst,
   type MeantVolume,
   nameAndNumber,
+  type PopulateClaim,
   type RemovedVolume,
   type RestoreProgress,
   SYSTEM_SHARD,
@@ -242,9 +243,38 @@ export class Volumes {
     return answer.volume;
   }
 
-  /** Notes that the files of a database were seen in the volume. NOT_FOUND. */
-  async noteDatabase(name: string, database: Database, signal?: AbortSignal): Promise<void> {
-    await this.#call('registry.database-note', { name, database }, signal);
+  /**
+   * Notes that the files of a database were recognized in the volume, and answers the volume as it is then. Unless somebody has
+   * chosen its access, it gets access 'single'. `runsOn`: the host on which the server runs, which keeps the volume. Without that,
+   * a volume that several hosts have attached keeps its access. NOT_FOUND.
+   */
+  async noteDatabase(
+    name: string,
+    database: Database,
+    { signal, ...where }: { runsOn?: string; signal?: AbortSignal | undefined } = {},
+  ): Promise<VolumeRecord> {
+    const { volume } = await this.#call<{ volume: VolumeRecord }>(
+      'registry.database-note',
+      { name, database, ...where },
+      signal,
+    );
+    this.#remember(volume);
+    return volume;
+  }
+
+  /** Takes or renews the claim to populate a volume from an image. `token` is a UUID. False: another token has it. NOT_FOUND. */
+  async claimPopulate(
+    name: string,
+    claim: Pick<PopulateClaim, 'host' | 'token'>,
+    signal?: AbortSignal,
+  ): Promise<boolean> {
+    const method = 'registry.populate-claim';
+    return (await this.#call<{ isGranted: boolean }>(method, { name, ...claim }, signal)).isGranted;
+  }
+
+  /** Ends that claim; success when it has ended already. */
+  async releasePopulate(name: string, token: string, signal?: AbortSignal): Promise<void> {
+    await this.#call('registry.populate-release', { name, token }, signal);
   }
 
   /** Notes a backup of the volume that has succeeded. */

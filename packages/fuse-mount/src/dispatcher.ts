@@ -32,6 +32,8 @@ export interface MountObserver {
   onRequest?(op: RequestName, seconds: number, errno: number, bytes: number): void;
   /** Other files that programs have open are void: see MountServer.voidFiles. */
   onVoid?(): void;
+  /** A program has made a file in this directory that a database server makes: see `isMadeByServer`. */
+  onServerFile?(directory: NodeReference): void;
   /** Something that an operator or programmer must know; `event` is a noun and a verb. */
   onProblem?(event: string, fields: Readonly<Record<string, unknown>>): void;
 }

@@ -14,12 +14,14 @@ import {
   codeOf,
   HoldfastError,
   LIMITS,
+  type NodeReference,
   sharedMemoryText,
   type VolumeNumber,
 } from '@holdfast/protocol';
 import { logFormat, logOutput, withDeadline } from '@holdfast/waiting';
 import pino, { type Logger } from 'pino';
 import { type DaemonOptions, parseDaemonOptions } from './daemon-options.ts';
+import { DatabaseServers } from './database-servers.ts';
 import { setIoFlusher } from './device/native.ts';
 import { showVolumes } from './device/volumes-mount.ts';
 import type { MountObserver } from './dispatcher.ts';
@@ -58,14 +60,20 @@ const log = pino(logFormat('mount', 'info'), logOutput(process.stderr));
 class LoggingObserver implements MountObserver {
   readonly #metrics: MountMetrics;
   readonly #log: Logger;
+  readonly #databases: DatabaseServers;
   readonly onVoid: () => void;
   #failures = 0;
   #quietUntilMs = 0;
 
-  constructor(metrics: MountMetrics, logger: Logger, onVoid: () => void) {
+  constructor(metrics: MountMetrics, logger: Logger, client: ClusterClient, onVoid: () => void) {
+    this.#databases = new DatabaseServers(client, (fields) => logger.warn(fields));
     this.#metrics = metrics;
     this.#log = logger;
     this.onVoid = onVoid;
+  }
+
+  onServerFile(directory: NodeReference): void {
+    this.#databases.noticed(directory);
   }
 
   onRequest(op: string, seconds: number, errno: number, bytes: number): void {
@@ -123,7 +131,7 @@ async function run(options: DaemonOptions): Promise<number> {
       stateDirectory,
       fences,
       wishes: { clusterLocks: true },
-      observer: new LoggingObserver(metrics, log, () => voidVolumes.changed()),
+      observer: new LoggingObserver(metrics, log, client, () => voidVolumes.changed()),
     }),
   );
   neverHangAtExit(server);

@@ -302,6 +302,7 @@ export class MountServer {
       writeLocks: this.#writeLocks,
       slowDrops: this.#slowDrops,
       released: (node, request) => this.#dispatcher.released(node, request),
+      onServerFile: (directory) => this.#options.observer.onServerFile?.(directory),
       writeOrder: this.#writeOrder,
       appendOrder: new AppendOrder(),
       ringPollers: new RingPollers(),

@@ -149,6 +149,7 @@ const OPERATIONS: {
   'set-access': {
     access: oneOf('many', 'single'),
     attached: list(latin1(255), LIMITS.volumesMax),
+    keptBy: optional(latin1(255)),
     turn: optional(quota),
   },
   'attach-volume': { host: latin1(255), turn: optional(quota) },

@@ -137,6 +137,15 @@ export interface VolumeRestore {
   readonly trouble?: string;
 }
 
+/** The right of one Mount to populate an empty volume from a container's image. */
+export interface PopulateClaim {
+  readonly host: string;
+  /** A UUID that tells this claim from all others. */
+  readonly token: string;
+  /** Counts up while its holder lives, so that others need no common clock to find out that it has died. */
+  readonly heartbeats: number;
+}
+
 export interface VolumeRecord {
   readonly number: VolumeNumber;
   readonly name: string;
@@ -157,8 +166,12 @@ export interface VolumeRecord {
   readonly restore?: VolumeRestore;
   /** Present once its number of copies, or that of a clone, was changed: see CopyGoal. */
   readonly copiesTurn?: number;
-  /** Present once a volume driver has seen the files of one there. */
+  /** The server whose files were recognized there, until somebody chooses the access. Access 'single' is then because of it. */
   readonly database?: Database;
+  /** The host that keeps the volume when it gets access 'single' for a database. Present until its shard has been told. */
+  readonly databaseHost?: string;
+  /** Present while a container engine may be copying the files of an image into the volume. */
+  readonly populating?: PopulateClaim;
   /** Present once a backup has succeeded. */
   readonly lastBackup?: LastBackup;
   /** Present once its repository has been verified since. */

@@ -10,11 +10,13 @@ export type UseOperation =
   /**
    * `attached`: the hosts that have the volume mounted for containers now; others are detached. It is not for many
    * hosts as long as a session uses it alone: DELEGATED, with {@link UsedBy} in its detail. `turn`: as with 'set-quota'.
+   * `keptBy`: the host that goes on using the volume if this makes it 'single'; by default the first of `attached`.
    */
   | {
       readonly op: 'set-access';
       readonly access: VolumeAccess;
       readonly attached: readonly string[];
+      readonly keptBy?: string;
       readonly turn?: number;
     }
   /**

@@ -47,6 +47,8 @@ export interface PolicyField {
   readonly default?: number;
   /** A policy need not have the field. This value, when it is set, takes the field away. */
   readonly absent?: number | string;
+  /** The policy keeps the field also when it is set to `absent`, because that somebody chose the value makes a difference. */
+  readonly isChoiceKept?: true;
   /** The word for 0 or '', where these are allowed. */
   readonly none?: string;
   /** What help texts say of the default, where it is not just `default`. */
@@ -110,7 +112,7 @@ export const POLICY_FIELDS = {
     default: 2,
     usually: 'more than half of all copies',
   },
-  /** How many hosts may use the volume at the same time. Absent: many. */
+  /** How many hosts may use the volume at the same time. Absent: many, until a database is recognized there. */
   access: {
     option: 'access',
     aliases: ['shared', 'sharedv4'],
@@ -119,6 +121,8 @@ export const POLICY_FIELDS = {
     help: 'how many hosts may use it at the same time: single is right for databases',
     choices: { single: 'one host at a time', many: 'any number of hosts' },
     absent: 'many',
+    isChoiceKept: true,
+    usually: 'many, until a database is found there',
   },
   /** Milliseconds for which the volume can be brought back after its removal; 0: not at all. Absent: a week. */
   trashMs: {

@@ -255,8 +255,26 @@ export type RegistryChange =
     }
   /** A backup of the volume has succeeded. No change when one of a later moment is known. */
   | { readonly op: 'note-backup'; readonly volume: VolumeNumber; readonly backup: LastBackup }
-  /** A volume driver has seen the files of a database in the volume. */
-  | { readonly op: 'note-database'; readonly name: string; readonly database: Database }
+  /**
+   * The files of a database were recognized in the volume. Unless somebody has chosen its access, it gets access 'single', and
+   * the answer has the `turn` in which to tell its shard. `runsOn`: the host on which the server runs, which keeps the volume.
+   * Without that, a volume that several hosts have attached only gets the note. Answers the volume.
+   */
+  | {
+      readonly op: 'note-database';
+      readonly name: string;
+      readonly database: Database;
+      readonly runsOn?: string;
+    }
+  /** Takes or renews the claim to populate the volume, unless another token has it. Answers the volume, which shows who has. */
+  | {
+      readonly op: 'claim-populate';
+      readonly name: string;
+      readonly host: string;
+      readonly token: string;
+    }
+  /** Ends that claim. No change when the volume has another one, or none. */
+  | { readonly op: 'release-populate'; readonly name: string; readonly token: string }
   /** A repository was looked through: noted at every volume whose last backup it has. */
   | {
       readonly op: 'note-verification';

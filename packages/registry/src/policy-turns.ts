@@ -29,6 +29,7 @@ export function policyTold(
   const volume = records.volumes.get(change.volume);
   if (volume?.doubtTurn === undefined || volume.doubtTurn > change.turn) return unchanged();
   const { doubtTurn: _, ...told } = volume;
-  records.putVolume(told);
+  const { databaseHost: _host, ...record } = volume.record;
+  records.putVolume({ ...told, record });
   return changed();
 }

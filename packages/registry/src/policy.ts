@@ -31,10 +31,13 @@ export function completePolicy(
   if (typeof backups === 'string') return backups;
   const policy: VolumePolicy = { ...base, ...asked, minReplicas, ...snapshots, ...backups };
   return Object.fromEntries(
-    POLICY_KEYS.filter(
-      (key) => (policy[key] ?? policyField(key).absent) !== policyField(key).absent,
-    ).map((key) => [key, policy[key]]),
+    POLICY_KEYS.filter((key) => isStored(key, policy[key])).map((key) => [key, policy[key]]),
   ) as unknown as VolumePolicy;
+}
+
+function isStored(key: PolicyKey, value: number | string | undefined): boolean {
+  const { absent, isChoiceKept } = policyField(key);
+  return value !== undefined && (value !== absent || isChoiceKept === true);
 }
 
 function durableCopies(asked: Asked, base: VolumePolicy): number | string {

@@ -350,7 +350,7 @@ describe('volumes', () => {
     expect(bench.do(create('v')).changed).toBe(false);
     expect(bench.try(create('v', { access: 'many' }))).toMatchObject({ code: 'CONFLICT' });
     const many = { ...change, policy: { access: 'many' } } as const;
-    expect(bench.do(many).volume?.policy).not.toHaveProperty('access');
+    expect(bench.do(many).volume?.policy.access).toBe('many');
   });
 });
 

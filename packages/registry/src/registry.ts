@@ -26,6 +26,7 @@ import { awaitLastKeepers } from './last-keeper.ts';
 import { moveTo } from './partition-moves.ts';
 import * as peers from './peers.ts';
 import { doubtPolicy, policyTold } from './policy-turns.ts';
+import { claimPopulate, releasePopulate } from './populating.ts';
 import {
   type ClusterRecord,
   type RecordChange,
@@ -325,6 +326,10 @@ function changeBackups(
       return noteBackup(records, change);
     case 'note-database':
       return noteDatabase(records, change);
+    case 'claim-populate':
+      return claimPopulate(records, change);
+    case 'release-populate':
+      return releasePopulate(records, change);
     case 'note-verification':
       return noteVerification(records, change);
     case 'put-repository':

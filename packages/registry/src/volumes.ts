@@ -73,6 +73,8 @@ export function createVolume(
     state: 'creating',
     createdAt: time,
     attachedTo: [],
+    ...(change.policy.access === undefined &&
+      parent?.record.database !== undefined && { database: parent.record.database }),
     ...(policy.snapshotSchedule !== undefined && { snapshotRuns: { since: time } }),
     ...(policy.backupSchedule !== undefined && { backupRuns: backupRunsAnew(undefined, time) }),
     ...(change.from !== undefined &&
@@ -154,16 +156,24 @@ function createAgain(
     const is = restore === undefined ? 'no backup' : backupSourceText(restore.source);
     return refuse('CONFLICT', `volume '${name}' exists, made from ${is}`);
   }
-  const differing = differingFields(present, policy);
+  // To choose the access that the volume has by default is no conflict, and the choice is kept.
+  const isChosenNow = present.access === undefined && policy.access === 'many';
+  const differing = differingFields(isChosenNow ? { ...present, access: 'many' } : present, policy);
   if (differing.length > 0) {
     const differences = differing.map((key) => differenceText(key, present, policy)).join('; ');
     const message = `volume '${name}' exists with other options: ${differences}; see 'holdfast volume set'`;
     return refuse('CONFLICT', message, { policy: present });
   }
-  const again = restoreAgain(existing.record, time);
+  const chosen = isChosenNow ? { ...withoutDatabase(existing.record), policy } : undefined;
+  const again = restoreAgain(chosen ?? existing.record, time) ?? chosen;
   if (again === undefined) return unchanged({ volume: existing.record });
   records.putVolume({ ...existing, record: again });
   return done({ volume: again });
+}
+
+/** The record of a volume whose access somebody has chosen: from then on, a database there decides nothing. */
+function withoutDatabase({ database: _, ...record }: VolumeRecord): VolumeRecord {
+  return record;
 }
 
 function differenceText(key: PolicyKey, present: VolumePolicy, asked: VolumePolicy): string {
@@ -380,15 +390,17 @@ export function setPolicy(
   const differing = differingFields(policy, volume.record.policy);
   const late = refuseLateSet(volume, change, differing);
   if (late !== undefined) return late;
-  const noted = { ...volume, ...setNow(records, volume, change) };
+  const present =
+    change.policy.access === undefined ? volume.record : withoutDatabase(volume.record);
+  const noted = { ...volume, record: present, ...setNow(records, volume, change) };
   if (differing.length === 0) {
-    if (change.since !== undefined) records.putVolume(noted);
-    return unchanged({ volume: volume.record, turn });
+    if (change.since !== undefined || present !== volume.record) records.putVolume(noted);
+    return unchanged({ volume: present, turn });
   }
   const refusal =
     changesRoot(volume, policy) ?? unknownRepository(records, policy) ?? usedByMany(volume, policy);
   if (refusal !== undefined) return refusal;
-  const { snapshotRuns: runs, backupRuns: backups, ...rest } = volume.record;
+  const { snapshotRuns: runs, backupRuns: backups, ...rest } = present;
   const isSame = policy.snapshotSchedule === rest.policy.snapshotSchedule;
   const snapshotRuns = isSame ? runs : runsAnew(policy, runs, time);
   const before = { schedule: rest.policy.backupSchedule, runs: backups };

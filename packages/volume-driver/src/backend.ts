@@ -1,5 +1,11 @@
 /** The cluster as the volume driver needs it. Tests have one in memory. */
-import type { BackupSource, Database, RemovedVolume, VolumePolicy } from '@holdfast/protocol';
+import type {
+  BackupSource,
+  Database,
+  PopulateClaim,
+  RemovedVolume,
+  VolumePolicy,
+} from '@holdfast/protocol';
 
 /** A volume as the driver shows it. */
 export interface VolumeInfo {
@@ -12,6 +18,10 @@ export interface VolumeInfo {
   readonly inUseBy: readonly string[];
   /** Of a volume that is made from a backup and is not complete: nobody can attach it. */
   readonly incomplete?: IncompleteVolume;
+  /** Nobody has chosen how many hosts may use it, and no database has decided that yet. */
+  readonly isAccessUnset?: true;
+  /** Present while an engine may be copying the files of an image into it. */
+  readonly populating?: PopulateClaim;
 }
 
 /** How far the filling of a volume is. */
@@ -66,8 +76,19 @@ export interface VolumeBackend {
   detach(name: string, host: string, signal?: AbortSignal): Promise<void>;
   /** Whether a try to attach or detach the volume was given up, and its effect is not known. The next one ends that. */
   isInDoubt(name: string): boolean;
-  /** Has the volume's status name the database, on every host. */
-  noteDatabase(name: string, database: Database, signal?: AbortSignal): Promise<void>;
+  /**
+   * Gives access 'single' to a volume whose access is unset, unless several hosts have it attached. A host that has it attached
+   * keeps it. Answers the volume as it is then, with `advice` in its status.
+   */
+  noteDatabase(name: string, database: Database, signal?: AbortSignal): Promise<VolumeInfo>;
+  /** Takes or renews the claim to populate the volume from an image. False: another token has it. */
+  claimPopulate(
+    name: string,
+    claim: Pick<PopulateClaim, 'host' | 'token'>,
+    signal?: AbortSignal,
+  ): Promise<boolean>;
+  /** Ends that claim; success when it has ended already. */
+  releasePopulate(name: string, token: string, signal?: AbortSignal): Promise<void>;
   /**
    * Which hosts are missing for any decision, for people; undefined when enough of them answer. Takes seconds, and more
    * when it `isPatient` with hosts that are there but slow. UNREACHABLE: none has ever answered.

@@ -5,8 +5,10 @@ import {
   type BackupSource,
   backupSourceText,
   type Database,
+  databaseAdvice,
   HoldfastError,
   isRefusal,
+  type PopulateClaim,
   type RemovedVolume,
   restoreText,
   type VolumeNumber,
@@ -151,8 +153,20 @@ export class ClusterBackend implements VolumeBackend {
     }
   }
 
-  noteDatabase(name: string, database: Database, signal?: AbortSignal): Promise<void> {
-    return this.#client.volumes.noteDatabase(name, database, signal);
+  async noteDatabase(name: string, database: Database, signal?: AbortSignal): Promise<VolumeInfo> {
+    return this.#describe(await this.#client.volumes.noteDatabase(name, database, { signal }));
+  }
+
+  claimPopulate(
+    name: string,
+    claim: Pick<PopulateClaim, 'host' | 'token'>,
+    signal?: AbortSignal,
+  ): Promise<boolean> {
+    return this.#client.volumes.claimPopulate(name, claim, signal);
+  }
+
+  releasePopulate(name: string, token: string, signal?: AbortSignal): Promise<void> {
+    return this.#client.volumes.releasePopulate(name, token, signal);
   }
 
   missingPeers(isPatient: boolean): Promise<string | undefined> {
@@ -182,7 +196,7 @@ function incompleteBy(restore: VolumeRestore): IncompleteVolume {
 }
 
 function describe(volume: VolumeRecord): VolumeInfo {
-  const { policy, restore } = volume;
+  const { policy, restore, database, populating } = volume;
   const isComplete = restore === undefined || restore.state === 'done';
   return {
     name: volume.name,
@@ -191,7 +205,10 @@ function describe(volume: VolumeRecord): VolumeInfo {
       shard: volume.shard,
       ...policy,
       mode: valueText('mode', policy.mode),
-      ...(volume.database !== undefined && { database: volume.database }),
+      ...(database !== undefined && {
+        database,
+        advice: databaseAdvice(volume.name, database, policy.access === 'single'),
+      }),
       access: policy.access ?? 'many',
       ...(policy.snapshotSchedule !== undefined && {
         lastSnapshot: volume.snapshotRuns?.made ?? '',
@@ -208,6 +225,8 @@ function describe(volume: VolumeRecord): VolumeInfo {
       }),
     },
     ...(isComplete ? {} : { incomplete: incompleteBy(restore) }),
+    ...(policy.access === undefined && { isAccessUnset: true }),
+    ...(populating !== undefined && { populating }),
     inUseBy: volume.attachedTo,
   };
 }

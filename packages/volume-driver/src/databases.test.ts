@@ -2,73 +2,75 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { DatabaseAdvice } from './databases.ts';
+import { DatabaseSearch } from './databases.ts';
 import { MountRoot } from './mount-root.ts';
+import { MemoryBackend } from './testing/memory-backend.ts';
 import { QuietLog } from './testing/quiet-log.ts';
 
-const volume = (access: string) => ({
-  name: 'v',
-  createdAt: '',
-  status: { access },
-  inUseBy: [],
-});
-
-describe('advice on databases', () => {
+describe('the search for a database', () => {
   let root: string;
   let log: QuietLog;
-  let advice: DatabaseAdvice;
-  let noted: string[];
+  let backend: MemoryBackend;
+  let search: DatabaseSearch;
   beforeEach(() => {
-    noted = [];
-    const noteDatabase = async (name: string, server: string): Promise<void> => {
-      noted.push(`${name} ${server}`);
-    };
     root = mkdtempSync(join(tmpdir(), 'holdfast-databases-'));
     log = new QuietLog();
-    advice = new DatabaseAdvice(new MountRoot(root), { noteDatabase }, log);
+    backend = new MemoryBackend();
+    search = new DatabaseSearch(new MountRoot(root), backend, log);
   });
   afterEach(() => rmSync(root, { recursive: true }));
-  const put = (path: string): void => {
-    mkdirSync(dirname(join(root, 'v', path)), { recursive: true });
-    writeFileSync(join(root, 'v', path), '');
+  const put = (paths: string): void => {
+    for (const path of paths.split(' ')) {
+      mkdirSync(dirname(join(root, 'v', path)), { recursive: true });
+      writeFileSync(join(root, 'v', path), '');
+    }
+  };
+  const find = (): Promise<string | undefined> => search.find('v', new AbortController().signal);
+  const check = async (): Promise<unknown> => {
+    const [volume] = await backend.list();
+    return volume && (await search.check(volume, 10_000)).status['advice'];
   };
 
   it.each([
     ['PG_VERSION', 'PostgreSQL'],
+    ['any-name/PG_VERSION', 'PostgreSQL'],
     ['18/docker/PG_VERSION', 'PostgreSQL'],
     ['ibdata1', 'MySQL or MariaDB'],
-    ['data/mysql.ibd', 'MySQL'],
+    ['data/ibdata1 data/mysql.ibd', 'MySQL'],
+    ['db/WiredTiger db/journal/log', 'MongoDB'],
     ['appendonlydir/appendonly.aof.manifest', 'Redis or Valkey'],
-    ['data/appendonly.aof', 'Redis or Valkey'],
-  ])('knows one by %s, and tells it once', async (path, server) => {
-    put(path);
-    for (let look = 0; look < 2; look++) await advice.look(volume('many'));
-    expect(advice.of(volume('many'))).toMatch(
-      new RegExp(`^${server} keeps .* 'holdfast volume set v access=single'$`),
-    );
+    ['dump.rdb', 'Redis or Valkey'],
+    ['dump.rdb nodes.conf', 'Redis or Valkey'],
+    ['default.etcd/member/snap/db default.etcd/member/wal/0.wal', 'etcd'],
+    ['data/chunks_head/000001 data/wal/00000000', 'Prometheus'],
+  ])('knows one by %s', async (paths, server) => {
+    put(paths);
+    expect(await find()).toBe(server);
+  });
+
+  it.each(['PG_VERSION.txt', 'index.html dump.rdb', 'wal/0 lock', 'tests/fixtures/old/PG_VERSION'])(
+    'finds none in %s',
+    async (paths) => {
+      put(paths);
+      expect(await find()).toBeUndefined();
+    },
+  );
+
+  it('fails when the volume cannot be listed, and does not say that it has none', async () => {
+    await expect(find()).rejects.toMatchObject({ code: 'ENOENT' });
+  });
+
+  it('tells the cluster and the log once', async () => {
+    put('PG_VERSION');
+    await backend.create('v', {});
+    for (let round = 0; round < 2; round++)
+      expect(await check()).toMatch(/because PostgreSQL .* 'holdfast volume set v access=many'$/);
     expect(log.events).toEqual(['volume.database']);
-    expect(advice.of(volume('single'))).toBeUndefined();
   });
 
-  it('tells the cluster until it knows, and goes by what other hosts have seen', async () => {
-    const known = { ...volume('many'), status: { access: 'many', database: 'PostgreSQL' } };
-    expect(advice.of(known)).toMatch(/^PostgreSQL keeps/);
+  it('leaves a volume alone whose access was chosen', async () => {
     put('PG_VERSION');
-    for (const one of [volume('many'), volume('many'), known]) await advice.look(one);
-    expect(noted).toEqual(['v PostgreSQL', 'v PostgreSQL']);
-  });
-
-  it('says nothing of other files, of what cannot be seen, and of volumes that are right', async () => {
-    put('PG_VERSION.txt');
-    await advice.look(volume('many'));
-    await advice.look({ ...volume('many'), name: 'none' });
-    put('PG_VERSION');
-    await advice.look(volume('single'));
-    expect(log.events).toEqual([]);
-    await advice.look(volume('many'));
-    // Removed on another host, and made again.
-    expect(advice.of({ ...volume('many'), createdAt: 'later' })).toBeUndefined();
-    advice.forget('v');
-    expect(advice.of(volume('many'))).toBeUndefined();
+    await backend.create('v', { access: 'many' });
+    expect(await check()).toBeUndefined();
   });
 });

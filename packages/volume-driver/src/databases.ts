@@ -1,33 +1,32 @@
-/** Volumes that databases use: two servers that open one database on two hosts destroy it. */
-import { DATABASES, type Database, databaseAdvice } from '@holdfast/protocol';
+/** Finds the files of a database in a volume, and tells the cluster, which then keeps the volume to one host at a time. */
+import type { Dirent } from 'node:fs';
+import {
+  DATABASE_DEPTH_MAX,
+  DATABASE_ENTRIES_MAX,
+  type Database,
+  databaseAmong,
+} from '@holdfast/protocol';
+import { withDeadline } from '@holdfast/waiting';
 import type { VolumeBackend, VolumeInfo } from './backend.ts';
 import type { DriverLog } from './log.ts';
 import type { MountRoot } from './mount-root.ts';
 
-/** Where images of databases put their data, below the root of a volume. */
-const FOLDERS = ['', 'data/', 'pgdata/', '18/docker/', '19/docker/', '20/docker/'];
-/** Names by which the data directory of such a server is known. */
-const FILES: Readonly<Record<string, Database>> = {
-  PG_VERSION: 'PostgreSQL',
-  'mysql.ibd': 'MySQL',
-  ibdata1: 'MySQL or MariaDB',
-  // Not dump.rdb, which is as likely to be a backup.
-  appendonlydir: 'Redis or Valkey',
-  'appendonly.aof': 'Redis or Valkey',
-};
-/** Milliseconds for which it is tried to tell the cluster. */
-const NOTE_MS = 10_000;
+/** A directory with more subdirectories is no mere wrapper around a data directory, so the search does not descend there. */
+const SUBDIRECTORIES_MAX = 8;
+/** Directories that one search lists. */
+const DIRECTORIES_MAX = 24;
 
-/** Recommends access=single for volumes on which a database is. */
-export class DatabaseAdvice {
-  readonly #mountRoot: Pick<MountRoot, 'firstOf'>;
+/**
+ * Searches volumes for the files of a database. This finds what was imported or copied, and what is at rest. A server that
+ * starts is also noticed by the mount of its host, at once.
+ */
+export class DatabaseSearch {
+  readonly #mountRoot: Pick<MountRoot, 'entriesOf'>;
   readonly #backend: Pick<VolumeBackend, 'noteDatabase'>;
   readonly #log: DriverLog;
-  /** Names of the servers, by volume. A volume that was made at another time is another one. */
-  readonly #found = new Map<string, { readonly server: Database; readonly createdAt: string }>();
 
   constructor(
-    mountRoot: Pick<MountRoot, 'firstOf'>,
+    mountRoot: Pick<MountRoot, 'entriesOf'>,
     backend: Pick<VolumeBackend, 'noteDatabase'>,
     log: DriverLog,
   ) {
@@ -36,45 +35,44 @@ export class DatabaseAdvice {
     this.#log = log;
   }
 
-  /** What people are told of a volume, as far as it is known; undefined when all is well. */
-  of(volume: VolumeInfo): string | undefined {
-    const { name, status } = volume;
-    const server = this.#seenHere(volume) ?? DATABASES.find((one) => one === status['database']);
-    if (server === undefined || status['access'] === 'single') return undefined;
-    return databaseAdvice(name, server);
+  /** The database nearest to the volume's root, if any. Gives up when `signal` fires. Throws as MountRoot.entriesOf. */
+  async find(volume: string, signal: AbortSignal): Promise<Database | undefined> {
+    const paths: (readonly string[])[] = [[]];
+    // The loop also visits the paths that it appends.
+    for (const path of paths.values().take(DIRECTORIES_MAX)) {
+      signal.throwIfAborted();
+      const entries = await this.#mountRoot.entriesOf(volume, path, DATABASE_ENTRIES_MAX);
+      const database = databaseAmong(entries.map(({ name }) => name));
+      if (database !== undefined) return database;
+      if (path.length < DATABASE_DEPTH_MAX)
+        paths.push(...subdirectoriesToSearch(entries).map((name) => [...path, name]));
+    }
+    return undefined;
   }
 
-  /** Looks whether a database is on a volume that is mounted here, and tells the cluster. Never throws: nothing depends on it. */
-  async look(volume: VolumeInfo): Promise<void> {
-    const { name, status } = volume;
-    if (status['access'] === 'single') return;
-    const server = this.#seenHere(volume) ?? (await this.#search(volume));
-    if (server === undefined || status['database'] === server) return;
-    // Docker does not wait for it, and the next look tries again.
-    this.#backend.noteDatabase(name, server, AbortSignal.timeout(NOTE_MS)).catch(() => {});
+  /** Tells the cluster, and answers the volume as it is then. See VolumeBackend.noteDatabase. */
+  async note(before: VolumeInfo, database: Database, signal: AbortSignal): Promise<VolumeInfo> {
+    const volume = await this.#backend.noteDatabase(before.name, database, signal);
+    const { advice } = volume.status;
+    if (advice !== undefined && advice !== before.status['advice'])
+      this.#log.warn({ event: 'volume.database', volume: volume.name, message: advice });
+    return volume;
   }
 
-  #seenHere({ name, createdAt }: VolumeInfo): Database | undefined {
-    const found = this.#found.get(name);
-    return found?.createdAt === createdAt ? found.server : undefined;
+  /**
+   * Both steps, for a volume that containers of this host use; answers the volume as it is then. Never throws, and takes at
+   * most `limitMs`: the next host that mounts the volume searches it anyway.
+   */
+  async check(volume: VolumeInfo, limitMs: number): Promise<VolumeInfo> {
+    if (volume.isAccessUnset !== true) return volume;
+    return withDeadline(`searching volume '${volume.name}'`, limitMs, async (signal) => {
+      const database = await this.find(volume.name, signal);
+      return database === undefined ? volume : this.note(volume, database, signal);
+    }).catch(() => volume);
   }
+}
 
-  async #search({ name, createdAt }: VolumeInfo): Promise<Database | undefined> {
-    const paths = FOLDERS.flatMap((folder) => Object.keys(FILES).map((file) => folder + file));
-    const path = await this.#mountRoot.firstOf(name, paths).catch(() => undefined);
-    const [, server] = Object.entries(FILES).find(([file]) => path?.endsWith(file) === true) ?? [];
-    if (server === undefined) return undefined;
-    this.#found.set(name, { server, createdAt });
-    this.#log.warn({
-      event: 'volume.database',
-      volume: name,
-      message: databaseAdvice(name, server),
-    });
-    return server;
-  }
-
-  /** The volume was removed: one of the same name is another one. */
-  forget(name: string): void {
-    this.#found.delete(name);
-  }
+function subdirectoriesToSearch(entries: readonly Dirent[]): string[] {
+  const names = entries.filter((entry) => entry.isDirectory()).map(({ name }) => name);
+  return names.length <= SUBDIRECTORIES_MAX ? names : [];
 }

@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync } from 'node:fs';
+import { type Dirent, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { HoldfastError, LIMITS } from '@holdfast/protocol';
@@ -12,6 +12,7 @@ import { KeyedQueue } from './keyed-queue.ts';
 import { LocalVolumes } from './local-volumes.ts';
 import { MountRoot } from './mount-root.ts';
 import { Mounts } from './mounts.ts';
+import { Populating } from './populating.ts';
 import { QuorumWatch } from './quorum-watch.ts';
 import { MemoryBackend } from './testing/memory-backend.ts';
 import { QuietLog } from './testing/quiet-log.ts';
@@ -19,9 +20,16 @@ import { QuietLog } from './testing/quiet-log.ts';
 /** Milliseconds after which the engine gives up a call. */
 const ENGINE_MS = 60_000;
 
+const filesNamed = (...names: string[]): Dirent[] =>
+  names.map((name) => ({ name, isDirectory: () => false }) as Dirent);
+
 class SilentMount extends MountRoot {
   override async requireFolder(volume: string): Promise<string> {
     return `/nowhere/${volume}`;
+  }
+
+  override async entriesOf(): Promise<Dirent[]> {
+    return filesNamed('file');
   }
 
   override flush(_volume: string, limitMs: number): Promise<void> {
@@ -51,12 +59,14 @@ describe('calls of the engine', () => {
     quorum.start();
     const givenUp = new GivenUpContainers(new EngineApi('/nowhere'), 'holdfast', log);
     vi.spyOn(givenUp, 'request').mockReturnValue();
+    const mountRoot = new SilentMount('/nowhere');
     driver = new VolumeDriver({
       quorum,
       backend,
       catalogue: new Catalogue(backend, quorum, [join(folder, 'volumes.json')], log),
       mounts,
-      mountRoot: new SilentMount('/nowhere'),
+      mountRoot,
+      populating: new Populating({ backend, mountRoot, engine: undefined, host: 'h1', log }),
       localVolumes: new LocalVolumes(new EngineApi('/nowhere')),
       host: 'h1',
       queue,
@@ -75,11 +85,11 @@ describe('calls of the engine', () => {
 
   it.each(['goes on', 'ends soon'])('notice a new database whose container %s', async (how) => {
     backend.trouble = 'none';
-    const look = vi.spyOn(SilentMount.prototype, 'firstOf').mockResolvedValue(undefined);
+    const look = vi.spyOn(SilentMount.prototype, 'entriesOf');
     await driver.create('db', {});
     await driver.mount('db', 'c');
     await vi.advanceTimersByTimeAsync(1_000);
-    look.mockResolvedValue('PG_VERSION');
+    look.mockResolvedValue(filesNamed('PG_VERSION'));
     if (how === 'ends soon') {
       vi.spyOn(SilentMount.prototype, 'flush').mockResolvedValueOnce();
       await driver.unmount('db', 'c');

@@ -2,6 +2,7 @@
 import {
   type BackupSource,
   codeOf,
+  databaseAdvice,
   HoldfastError,
   LIMITS,
   parseBackupSource,
@@ -9,7 +10,7 @@ import {
 import { withDeadline } from '@holdfast/waiting';
 import type { VolumeBackend, VolumeInfo } from './backend.ts';
 import type { Catalogue } from './catalogue.ts';
-import { DatabaseAdvice } from './databases.ts';
+import { DatabaseSearch } from './databases.ts';
 import { COMPARE_MS } from './front/create-check.ts';
 import type { GivenUpContainers } from './given-up-containers.ts';
 import type { KeyedQueue } from './keyed-queue.ts';
@@ -24,11 +25,15 @@ import {
   parseVolumeOptions,
   volumeSource,
 } from './options.ts';
+import type { Populating } from './populating.ts';
 import type { QuorumWatch } from './quorum-watch.ts';
 
 /** Milliseconds for all that a call does: the engine gives up after 60,000, and tries again. */
 const CALL_MS = 50_000;
-/** Milliseconds of it for one question to the cluster. */
+/** Milliseconds for a Mount that waits while an image's files are copied, and of that for the wait. The engine gives it 120,000. */
+const LONG_MOUNT_MS = 110_000;
+const POPULATE_WAIT_MS = 90_000;
+/** Milliseconds of a call for one question to the cluster. */
 const CLUSTER_DEADLINE_MS = 10_000;
 /** Milliseconds of it to remove a volume: a host that had it cached may have died, and its lease has to end first. */
 const REMOVE_MS = LIMITS.operationWaitMs;
@@ -41,14 +46,20 @@ const AGAIN_MS = 500;
 /** Milliseconds for containers that use a volume on another host to end, when one host at a time may use it. */
 const ENDING_MS = 5_000;
 /** Milliseconds after a Mount at which a database is looked for again: a new one has no files at first. */
-const ADVICE_AFTER_MS = [5_000, 60_000];
+const SEARCH_AFTER_MS = [5_000, 60_000];
+/** Milliseconds that a Get spends on that search. */
+const SEARCH_IN_GET_MS = 1_000;
 
 /** Milliseconds that a container waits for the mount, which starts again by itself. */
 export const PATIENCE_MS = 20_000;
 
 /** What a call has left of its time. */
 class CallTime {
-  readonly #endsAtMs = performance.now() + CALL_MS;
+  readonly #endsAtMs: number;
+
+  constructor(limitMs = CALL_MS) {
+    this.#endsAtMs = performance.now() + limitMs;
+  }
 
   /** Milliseconds for a step: `limitMs`, or what is left. */
   atMost(limitMs: number): number {
@@ -77,6 +88,7 @@ export interface DriverParts {
   readonly quorum: QuorumWatch;
   readonly mounts: Mounts;
   readonly mountRoot: MountRoot;
+  readonly populating: Populating;
   /** Undefined: no engine is known. */
   readonly localVolumes?: LocalVolumes | undefined;
   readonly host: string;
@@ -97,11 +109,11 @@ export interface DriverParts {
  */
 export class VolumeDriver {
   readonly #parts: DriverParts;
-  readonly #databases: DatabaseAdvice;
+  readonly #databases: DatabaseSearch;
 
   constructor(parts: DriverParts) {
     this.#parts = parts;
-    this.#databases = new DatabaseAdvice(parts.mountRoot, parts.backend, parts.log);
+    this.#databases = new DatabaseSearch(parts.mountRoot, parts.backend, parts.log);
   }
 
   /**
@@ -183,8 +195,9 @@ export class VolumeDriver {
   async get(name: string): Promise<DockerVolume> {
     const { value, isFresh } = await this.#parts.catalogue.get(name);
     if (value === undefined) throw new HoldfastError('NOT_FOUND', `no volume '${name}'`);
-    if (this.#parts.mounts.count(name) > 0) await this.#databases.look(value);
-    return this.#dockerVolume(value, isFresh);
+    const isUsed = isFresh && this.#parts.mounts.count(name) > 0;
+    const volume = isUsed ? await this.#databases.check(value, SEARCH_IN_GET_MS) : value;
+    return this.#dockerVolume(volume, isFresh);
   }
 
   /** The same answers as {@link get} for all volumes of the cluster. */
@@ -202,42 +215,113 @@ export class VolumeDriver {
   /**
    * Counts a caller and answers where the volume is. For a new caller the mount must answer, and for the first one of this
    * host the cluster too. When it throws, a new caller is not counted; for one that is known, see Mounts.addRefused.
+   * It waits while an engine copies the files of an image into the volume: see populating.ts.
    */
   async mount(name: string, id: string): Promise<string> {
-    const { mounts, mountRoot, queue } = this.#parts;
+    const { mounts, mountRoot, queue, populating } = this.#parts;
     checkedVolumeName(name);
-    const time = new CallTime();
+    const [whole, wait] = [new CallTime(LONG_MOUNT_MS), new CallTime(POPULATE_WAIT_MS)];
     const { engineChanges } = mounts;
     // `docker cp` of a running container. After a refusal, Docker 20.10 would send no Unmount when that container stops.
     // So it does not wait for a turn, which may never come.
     const isAgain = mounts.has(name, id) && (await mountRoot.isFuse());
     if (isAgain && mounts.addAgain(name, id)) return this.path(name);
-    const granted = queue.run(name, async () => {
-      const isFirst = mounts.count(name) === 0;
-      try {
-        if (isFirst || (await this.#isReleased(name))) await this.#attach(name, time);
-        const folder = await this.#folder(name, time).catch(async (error: unknown) => {
-          if (!(error instanceof HoldfastError) || error.code !== 'EBUSY') throw error;
-          // Another host has taken it over, whatever is still counted here. The cluster knows which.
-          await this.#attach(name, time);
-          return this.#folder(name, time);
-        });
-        mounts.add(name, id);
-        // The engine that asked may have died meanwhile. Then no Unmount comes.
-        if (mounts.suspectSince(engineChanges, name, id)) this.#parts.onUnsettled();
-        void this.#adviseOn(name); // the container does not wait for it
-        if (isFirst) this.#adviseLater(name);
-        return folder;
-      } catch (error) {
-        if (isFirst) this.#parts.onUnsettled(); // the attach may have happened all the same
-        throw error;
+    try {
+      for (;;) {
+        const time = new CallTime(whole.atMost(CALL_MS));
+        const folder = await queue.run(name, () => this.#tryMount(name, id, time, engineChanges));
+        if (folder !== undefined) return folder;
+        // Outside the queue, because the Unmount that ends the wait may be one of this host.
+        await populating.waitUntilFree(
+          name,
+          () => this.#volume(name, whole),
+          () => wait.atMost(CALL_MS) === 0,
+        );
       }
-    });
-    // Also when its turn never came.
-    return granted.catch((error: unknown) => {
+    } catch (error) {
+      // Also when its turn never came.
       mounts.addRefused(name, id);
+      populating.end(name, id);
+      if (mounts.count(name) === 0) this.#parts.onUnsettled(); // the attach may have happened all the same
       throw this.#parts.givenUp?.noted(error) ?? error;
+    }
+  }
+
+  /** Where the volume is; undefined, and the caller is not counted, while another Mount has the claim to populate it. */
+  async #tryMount(
+    name: string,
+    id: string,
+    time: CallTime,
+    engineChanges: number,
+  ): Promise<string | undefined> {
+    const { mounts } = this.#parts;
+    const isFirst = mounts.count(name) === 0;
+    if (isFirst || (await this.#isReleased(name))) await this.#attach(name, time);
+    const admit = async (): Promise<string | undefined> => {
+      const folder = await this.#folder(name, time);
+      return (await this.#mayStart(name, id, time)) ? folder : undefined;
+    };
+    const folder = await admit().catch(async (error: unknown) => {
+      if (codeOf(error) !== 'EBUSY') throw error;
+      // Another host has taken it over, whatever is still counted here. The cluster knows which.
+      await this.#attach(name, time);
+      return admit();
     });
+    if (folder === undefined) return undefined;
+    mounts.add(name, id);
+    // The engine that asked may have died meanwhile. Then no Unmount comes.
+    if (mounts.suspectSince(engineChanges, name, id)) this.#parts.onUnsettled();
+    if (isFirst) this.#searchLater(name);
+    return folder;
+  }
+
+  /** False while another Mount has the claim to populate the volume. Throws when another host has a database there. */
+  async #mayStart(name: string, id: string, time: CallTime): Promise<boolean> {
+    const { mounts, mountRoot, quorum, catalogue, populating } = this.#parts;
+    if (populating.isHeld(name)) return false;
+    const what = `mounting '${name}'`;
+    const entries = await quorum.askForContainer(what, time.atMost(CALL_MS), () =>
+      mountRoot.entriesOf(name, [], 1),
+    );
+    // A host that uses the volume already goes on starting containers while the registry cannot be asked.
+    const isUsedHere = mounts.count(name) > 0;
+    if (isUsedHere && (await catalogue.get(name).catch(() => undefined))?.isFresh !== true)
+      return true;
+    if (entries.length === 0)
+      return this.#forContainer(time, what, (signal) => populating.claim(name, id, signal));
+    // The claim is read after the listing: whoever has made those entries had it before.
+    const volume = await this.#volume(name, time);
+    if (volume?.populating !== undefined) return false;
+    if (!isUsedHere && volume?.isAccessUnset === true) await this.#guardDatabase(volume, time);
+    return true;
+  }
+
+  /** Has a volume with a database get access 'single' before this host's first container uses it. Throws as an attach then. */
+  async #guardDatabase(volume: VolumeInfo, time: CallTime): Promise<void> {
+    const { name } = volume;
+    const what = `searching '${name}' for a database`;
+    const database = await this.#parts.quorum.askForContainer(
+      what,
+      time.atMost(CALL_MS),
+      (signal) => this.#databases.find(name, signal),
+    );
+    if (database === undefined) return;
+    // This host steps back first, so that a host whose containers run already is the one that keeps the volume.
+    await this.#detach(name, time);
+    const noted = await this.#forContainer(time, what, (signal) =>
+      this.#databases.note(volume, database, signal),
+    );
+    if (noted.isAccessUnset === true) {
+      const message = `volume '${name}' is in use on ${noted.inUseBy.join(', ')}. ${databaseAdvice(name, database, false)}`;
+      throw new HoldfastError('CONFLICT', message);
+    }
+    await this.#attach(name, time);
+  }
+
+  /** What the cluster says of the volume now, for a container that starts. */
+  #volume(name: string, time: CallTime): Promise<VolumeInfo | undefined> {
+    const { backend } = this.#parts;
+    return this.#forContainer(time, `volume '${name}'`, (signal) => backend.get(name, signal));
   }
 
   /**
@@ -257,7 +341,7 @@ export class VolumeDriver {
    * An error tells that this could not be done; the count is gone.
    */
   async unmount(name: string, id: string): Promise<void> {
-    const { mounts, queue, log, onUnsettled } = this.#parts;
+    const { mounts, queue, log, onUnsettled, populating } = this.#parts;
     const time = new CallTime();
     const leaveUnsettled = (event: string) => (error: unknown) => {
       log.warn({ event, volume: name, reason: String(error) });
@@ -271,7 +355,7 @@ export class VolumeDriver {
         return this.#flush(name, time).then(onUnsettled, leaveUnsettled('unmount.not-flushed'));
       try {
         await this.#flush(name, time);
-        if (mounts.count(name) === 1) void this.#adviseOn(name); // Docker does not wait for it
+        if (mounts.count(name) === 1) void this.#search(name); // Docker does not wait for it
       } finally {
         // Not before: when this driver is killed during the flush, the next one gets the same call.
         mounts.release(name, id);
@@ -282,6 +366,7 @@ export class VolumeDriver {
       }
     });
     await ended.finally(() => {
+      populating.end(name, id);
       // Its turn never came, and the engine sends no Unmount a second time.
       if (!hasBegun && mounts.release(name, id)) onUnsettled();
     });
@@ -338,20 +423,19 @@ export class VolumeDriver {
         this.#parts.log.info({ event: 'volume.removed', volume: name, ...removed, restore, note });
       }
       catalogue.forget(name);
-      this.#databases.forget(name);
     });
   }
 
-  #adviseLater(name: string): void {
-    const look = (): void => {
-      if (this.#parts.mounts.count(name) > 0) void this.#adviseOn(name); // never throws
+  #searchLater(name: string): void {
+    const search = (): void => {
+      if (this.#parts.mounts.count(name) > 0) void this.#search(name); // never throws
     };
-    for (const ms of ADVICE_AFTER_MS) setTimeout(look, ms).unref();
+    for (const ms of SEARCH_AFTER_MS) setTimeout(search, ms).unref();
   }
 
-  async #adviseOn(name: string): Promise<void> {
+  async #search(name: string): Promise<void> {
     const known = await this.#parts.catalogue.get(name).catch(() => undefined);
-    if (known?.value !== undefined) await this.#databases.look(known.value);
+    if (known?.value !== undefined) await this.#databases.check(known.value, CLUSTER_DEADLINE_MS);
   }
 
   /**
@@ -399,10 +483,7 @@ export class VolumeDriver {
   /** Has somebody fill it. EBUSY when time is up, CONFLICT when it failed; both tell how far it is. */
   async #lookAtIncomplete(name: string, time: CallTime): Promise<void> {
     const { backend } = this.#parts;
-    const known = await this.#forContainer(time, `volume '${name}'`, (signal) =>
-      backend.get(name, signal),
-    );
-    const { incomplete } = known ?? {};
+    const { incomplete } = (await this.#volume(name, time)) ?? {};
     if (incomplete === undefined) return;
     if (incomplete.hasFailed)
       throw new HoldfastError(
@@ -422,14 +503,12 @@ export class VolumeDriver {
     // Somebody took this host for dead and released the volume from it.
     const isReleased = isFresh && mounts.count(volume.name) > 0 && !volume.inUseBy.includes(host);
     if (isReleased) this.#parts.onUnsettled();
-    const advice = this.#databases.of(volume);
     return {
       Name: volume.name,
       Mountpoint: this.path(volume.name),
       CreatedAt: volume.createdAt,
       Status: {
         ...volume.status,
-        ...(advice !== undefined && { advice }),
         inUseBy: volume.inUseBy,
         mountsOnThisHost: mounts.count(volume.name),
         cluster: isFresh ? 'reachable' : 'not reachable: as last known',

@@ -1,5 +1,7 @@
 /** Asks the Docker Engine for its containers, and makes the driver known to it. */
+import { createInterface } from 'node:readline';
 import { setTimeout as delay } from 'node:timers/promises';
+import { HoldfastError } from '@holdfast/protocol';
 import { z } from 'zod';
 import type { EngineApi } from './engine-api.ts';
 import type { DriverLog } from './log.ts';
@@ -25,6 +27,7 @@ const containerSchema = z.object({
   Config: z.object({ Labels: z.record(z.string(), z.string()).nullish() }).optional(),
   HostConfig: z.object({ RestartPolicy: z.object({ Name: z.string() }) }),
 });
+const eventSchema = z.object({ Actor: z.object({ ID: z.string() }) });
 const infoSchema = z.object({ LiveRestoreEnabled: z.boolean().optional() });
 
 /** What the reconciliation wants to know from the engine. */
@@ -108,6 +111,24 @@ export class EngineClient {
   /** Starts a container; throws with the engine's words when it does not. */
   async start(id: string): Promise<void> {
     await this.#api.call('POST', `/containers/${id}/start`);
+  }
+
+  /**
+   * Resolves when the engine reports, from now on, that it has mounted the volume for a container that starts, or for `docker cp`.
+   * It does not report the Mount by which it populates a volume. Rejects when there is no engine, when it ends, and by `signal`.
+   */
+  async untilMounted(volume: string, signal: AbortSignal): Promise<void> {
+    const filters = JSON.stringify({ type: ['volume'], event: ['mount'] });
+    // With `since`, the engine also sends what happens while this request is on its way.
+    const query = new URLSearchParams({ filters, since: (Date.now() / 1000).toFixed(3) });
+    const response = await this.#api.open('GET', `/events?${query}`, signal);
+    try {
+      for await (const line of createInterface({ input: response }))
+        if (eventSchema.parse(JSON.parse(line)).Actor.ID === volume) return;
+    } finally {
+      response.destroy();
+    }
+    throw new HoldfastError('UNREACHABLE', 'the engine has ended');
   }
 
   /**

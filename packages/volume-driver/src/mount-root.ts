@@ -1,4 +1,5 @@
 /** Finds each volume's directory for containers, and checks that it is really mounted. */
+import type { Dirent } from 'node:fs';
 import { lstat, open, opendir, readFile, stat, statfs } from 'node:fs/promises';
 import { constants } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -78,21 +79,34 @@ export class MountRoot {
     return folder;
   }
 
-  /** The first of these paths that exists in the volume, if any. DEADLINE when the mount does not answer soon. */
-  async firstOf(volume: string, paths: readonly string[]): Promise<string | undefined> {
-    let found: string | undefined;
-    await this.#questions.take(`looking into volume '${volume}'`, LOOK_MS, async () => {
-      for (const path of paths) {
-        const isThere = await lstat(join(this.mountpointOf(volume), path)).then(
-          () => true,
-          () => false,
-        );
-        if (!isThere) continue;
-        found = path;
-        return;
+  /**
+   * The first `count` entries of a directory of the volume; `path` is its names below the root. None when it is gone. Throws as
+   * {@link requireFolder}, and EBUSY when another host has the volume to itself.
+   */
+  async entriesOf(volume: string, path: readonly string[], count: number): Promise<Dirent[]> {
+    const folder = join(this.mountpointOf(volume), ...path);
+    const entries: Dirent[] = [];
+    await this.#questions.take(`listing ${folder}`, ANSWER_MS, async () => {
+      try {
+        for await (const entry of await opendir(folder)) if (entries.push(entry) >= count) break;
+      } catch (cause) {
+        const { code = '' } = cause as NodeJS.ErrnoException;
+        // Containers of other hosts may remove or replace a subdirectory at any time.
+        const isGone = ['ENOENT', 'ENOTDIR', 'EACCES'].includes(code) || isFenced(cause);
+        if (path.length === 0 || !isGone) refuse(folder, cause);
       }
     });
-    return found;
+    return entries;
+  }
+
+  /** The inodes, the root among them, and the blocks that the volume uses. DEADLINE when the mount does not answer soon. */
+  async usageOf(volume: string): Promise<{ inodes: number; blocks: number }> {
+    let usage = { inodes: 0, blocks: 0 };
+    await this.#questions.take(`the size of volume '${volume}'`, LOOK_MS, async () => {
+      const { files, ffree, blocks, bfree } = await statfs(this.mountpointOf(volume));
+      usage = { inodes: files - ffree, blocks: blocks - bfree };
+    });
+    return usage;
   }
 
   /** Stores what was written to the volume through this mount, as far as it is not stored yet. DEADLINE after `limitMs`. */

@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync } from 'node:fs';
+import { type Dirent, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { mutants, withChanges } from '@holdfast/wire/testing/mutations';
@@ -10,12 +10,17 @@ import { KeyedQueue } from './keyed-queue.ts';
 import { DriverMetrics } from './metrics.ts';
 import { MountRoot } from './mount-root.ts';
 import { Mounts } from './mounts.ts';
+import { Populating } from './populating.ts';
 import { pluginServer } from './protocol.ts';
 import { QuorumWatch } from './quorum-watch.ts';
 import { MemoryBackend } from './testing/memory-backend.ts';
 import { QuietLog } from './testing/quiet-log.ts';
 
 class OpenMount extends MountRoot {
+  override async entriesOf(): Promise<Dirent[]> {
+    return [{ name: 'file', isDirectory: () => false } as Dirent];
+  }
+
   override async requireFolder(volume: string): Promise<string> {
     return `/nowhere/${volume}`;
   }
@@ -52,12 +57,14 @@ describe('the plugin protocol', () => {
     const log = new QuietLog();
     const backend = new MemoryBackend();
     const quorum = new QuorumWatch(backend);
+    const mountRoot = new OpenMount('/nowhere');
     const driver = new VolumeDriver({
       quorum,
       backend,
       catalogue: new Catalogue(backend, quorum, [join(folder, 'volumes.json')], log),
       mounts: new Mounts(join(folder, 'mounts.json'), 'boot', log),
-      mountRoot: new OpenMount('/nowhere'),
+      mountRoot,
+      populating: new Populating({ backend, mountRoot, engine: undefined, host: 'h1', log }),
       host: 'h1',
       queue: new KeyedQueue(),
       log,

@@ -19,6 +19,7 @@ import type { DriverLog } from './log.ts';
 import { DriverMetrics } from './metrics.ts';
 import { MountRoot } from './mount-root.ts';
 import { Mounts } from './mounts.ts';
+import { Populating } from './populating.ts';
 import { pluginServer } from './protocol.ts';
 import { QuorumWatch } from './quorum-watch.ts';
 import { Reconciliation } from './reconcile.ts';
@@ -153,8 +154,10 @@ function assemble(options: VolumeDriverOptions, local: LocalEngine | undefined):
   const onUnsettled = (): void => reconciliation.request();
   const { patienceMs = PATIENCE_MS } = options;
   const shared = { backend, catalogue, quorum, mounts, mountRoot, host, queue, log };
+  const populating = new Populating({ backend, mountRoot, engine: local?.engine, host, log });
   const parts = {
     ...shared,
+    populating,
     patienceMs,
     onUnsettled,
     givenUp: local?.givenUp,
@@ -173,6 +176,7 @@ function assemble(options: VolumeDriverOptions, local: LocalEngine | undefined):
   const { fenced = async () => [] } = options;
   const containers = new FencedContainers({ fenced, engine: local?.engine, mounts, log });
   const stranded = local ? [new StrandedContainers({ engine: local.engine, mountRoot, log })] : [];
+  server.addHook('onClose', async () => populating.close());
   return { server, mounts, reconciliation, watches: [quorum, catalogue, containers, ...stranded] };
 }
 

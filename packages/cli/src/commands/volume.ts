@@ -249,7 +249,6 @@ function originText({ volumeName, snapshot, shard }: VolumeOrigin): string {
 
 function describe(volume: VolumeRecord, completeness: Completeness): string[] {
   const { name, number, shard, createdAt, attachedTo, policy, from, database } = volume;
-  const isAtRisk = database !== undefined && policy.access !== 'single';
   const facts = {
     name,
     number: String(number),
@@ -259,7 +258,9 @@ function describe(volume: VolumeRecord, completeness: Completeness): string[] {
     ...(volume.restore !== undefined && { 'made from': backupSourceText(volume.restore.source) }),
     ...(volume.restore?.trouble !== undefined && { trouble: volume.restore.trouble }),
     ...(from !== undefined && { 'clone of': originText(from) }),
-    ...(isAtRisk && { advice: databaseAdvice(name, database) }),
+    ...(database !== undefined && {
+      advice: databaseAdvice(name, database, policy.access === 'single'),
+    }),
     'used on': attachedTo.join(', ') || 'no host',
     snapshots: scheduleText(volume),
     backups: backupText(volume),

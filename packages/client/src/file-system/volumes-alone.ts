@@ -34,7 +34,8 @@ export class VolumesAlone {
 
   /** Whether only this session may change a volume. Count the file as open first, so that the session does not leave. */
   async has(volume: VolumeRecord): Promise<boolean> {
-    if (volume.policy.access !== 'single') {
+    // Access that was set for a database must be easy to undo, and 'many' is refused while a session uses the volume alone.
+    if (volume.policy.access !== 'single' || volume.database !== undefined) {
       this.#refresh(volume);
       return false;
     }

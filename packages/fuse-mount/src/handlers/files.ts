@@ -1,6 +1,7 @@
 /** Operations on open files: open, read, write, flush, sync, release. */
 import {
   HoldfastError,
+  isMadeByServer,
   LIMITS,
   type NodeReference,
   type Opened,
@@ -87,6 +88,7 @@ export const FILE_HANDLERS: HandlerTable<Files> = {
     if (handles.isVoid(handle) && !exclusive) return refuseVoidOpen(handle, state);
     answer = unlessDropped(answer);
     if (answer.created) state.ownerRights.settled(answer, request);
+    if (isMadeByServer(name)) state.onServerFile(request.node);
     state.movedDirectories.told({ parent: request.node, name }, answer);
     invalidator.nameAnswered(request, name, answer);
     const generation = handles.generation(answer.node);

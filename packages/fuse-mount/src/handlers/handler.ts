@@ -33,6 +33,8 @@ export interface MountState {
   readonly slowDrops: SlowDrops;
   /** Dispatcher.released. */
   readonly released: (node: NodeReference, request: PendingRequest) => Promise<void>;
+  /** MountObserver.onServerFile. */
+  readonly onServerFile: (directory: NodeReference) => void;
   readonly writeOrder: WriteOrder;
   readonly appendOrder: AppendOrder;
   readonly ringPollers: RingPollers;

@@ -3,6 +3,7 @@ import {
   type CreateOptions,
   codeOf,
   HoldfastError,
+  isMadeByServer,
   type NodeAnswer,
   type RenameFlag,
 } from '@holdfast/protocol';
@@ -133,6 +134,7 @@ async function make(
   refuseMark(request.node, name);
   const answer = await state.fileSystem.create(request.node, name, options, request);
   state.ownerRights.settled(answer, request);
+  if (isMadeByServer(name)) state.onServerFile(request.node);
   return entryReply(answer, name, request, state);
 }
 

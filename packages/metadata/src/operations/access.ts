@@ -26,7 +26,7 @@ const DETACHED_MAX = 4;
 /** See the operation; likewise all below. */
 export function setAccess(
   context: Context,
-  { access, attached, turn = 0 }: Of<'set-access'>,
+  { access, attached, keptBy, turn = 0 }: Of<'set-access'>,
 ): OperationAnswer {
   const isSingle = access === 'single';
   // Also when it comes too late: who asks takes success as leave to change the registry.
@@ -40,7 +40,7 @@ export function setAccess(
     changeVolume(context, FOR_MANY_HOSTS);
     return {};
   }
-  const users = usersLeft(context, attached);
+  const users = usersLeft(context, keptBy ?? attached[0]);
   // The shard does not know who has files open. Nobody has in a volume that has none, such as a new one.
   const isUnused = volumeOf(context).usedInodes === 1 && attached.length === 0;
   const earlier = (isUnused ? [] : allSessions(context))
@@ -53,13 +53,13 @@ export function setAccess(
 }
 
 /**
- * The sessions that go on using a volume when it becomes one host's: those of the host whose containers have it
- * mounted, so that a running database does not lose it to somebody who only looks. DELEGATED while other hosts keep
+ * The sessions that go on using a volume when it becomes one host's: those of the host that is to keep it, if there
+ * is one, so that a running database does not lose it to somebody who only looks. DELEGATED while other hosts keep
  * in memory what they learned of it: they would go on showing it.
  */
-function usersLeft(context: Context, attached: readonly string[]): number[] {
+function usersLeft(context: Context, keptBy: string | undefined): number[] {
   const holders = openAmong(context.transaction, volumeOf(context).holders);
-  const user = attached[0] ?? holders[0]?.host;
+  const user = keptBy ?? holders[0]?.host;
   // Then nothing tells which of its sessions serves the containers.
   if (holders.length === 0 && user !== undefined) return sessionsOf(context, user);
   const others = holders.filter(({ host }) => host !== user);

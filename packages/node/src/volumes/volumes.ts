@@ -2,6 +2,8 @@
 
 import {
   type BackupSource,
+  type Database,
+  databaseAdvice,
   describeFailure,
   HoldfastError,
   isRefusal,
@@ -339,6 +341,17 @@ export class VolumeLifecycle {
   }
 
   /**
+   * The files of a database were recognized in the volume; see the registry's change. If the volume gets access 'single', that is
+   * in force when this resolves. NOT_FOUND.
+   */
+  async noteDatabase(name: string, database: Database, runsOn?: string): Promise<VolumeRecord> {
+    const where = runsOn === undefined ? {} : { runsOn };
+    const answer = await this.#registry.execute({ op: 'note-database', name, database, ...where });
+    if (answer.turn !== undefined) await this.#tell(answer);
+    return recordOf(answer);
+  }
+
+  /**
    * Answers the volume's number when it was for one host at a time. EBUSY, with the name of the host, while
    * files are open in it.
    */
@@ -381,11 +394,12 @@ export class VolumeLifecycle {
 
   /** Tells the shard how many hosts may use the volume, as the registry said in that turn. */
   async #setAccess(
-    { shard, number, policy, attachedTo }: VolumeRecord,
+    { shard, number, policy, attachedTo: attached, databaseHost }: VolumeRecord,
     turn: number,
   ): Promise<void> {
     const { access = 'many' } = policy;
-    await this.#run(shard, number, { op: 'set-access', access, attached: attachedTo, turn });
+    const kept = databaseHost === undefined ? {} : { keptBy: databaseHost };
+    await this.#run(shard, number, { op: 'set-access', access, attached, ...kept, turn });
   }
 
   /**
@@ -405,7 +419,7 @@ export class VolumeLifecycle {
       await this.#run(volume.shard, volume.number, { op: 'attach-volume', host, turn });
     } catch (error) {
       if (isRefusal(error)) await this.detach(name, host, use);
-      throw error;
+      throw withDatabaseAdvice(error, volume);
     }
     return use;
   }
@@ -477,6 +491,14 @@ export class VolumeLifecycle {
 function unfinished(what: string, cause: HoldfastError): HoldfastError {
   const message = `${what} (that goes on by itself): ${describeFailure(cause)}`;
   return new HoldfastError(cause.code, message, { cause, detail: cause.detail });
+}
+
+/** Nobody has asked for one host at a time, so a host that is refused is told why, and how to change it. */
+function withDatabaseAdvice(error: unknown, { name, database }: VolumeRecord): unknown {
+  if (!(error instanceof HoldfastError) || error.detail['usedBy'] === undefined) return error;
+  if (database === undefined) return error;
+  const message = `${error.message}. Its ${databaseAdvice(name, database, true)}`;
+  return new HoldfastError(error.code, message, { cause: error, detail: error.detail });
 }
 
 /** Whoever asked is gone, and nobody is there to hear of a refusal. Throws all else. */

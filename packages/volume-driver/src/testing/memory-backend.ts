@@ -1,7 +1,10 @@
 import {
   type BackupSource,
   backupSourceText,
+  type Database,
+  databaseAdvice,
   HoldfastError,
+  type PopulateClaim,
   type RemovedVolume,
   type VolumePolicy,
 } from '@holdfast/protocol';
@@ -15,6 +18,9 @@ interface Volume {
   /** One host at a time may use it, and this one does; a host that has died is silent. */
   usedBy?: { readonly host: string; readonly isSilent: boolean } | undefined;
   readonly users: Set<string>;
+  /** With it, the volume counts as one for one host at a time. */
+  database?: Database;
+  populating?: PopulateClaim | undefined;
 }
 
 /** A cluster in memory that keeps the contract of {@link VolumeBackend}; shared by several hosts. */
@@ -107,8 +113,25 @@ export class MemoryBackend implements VolumeBackend {
     return false;
   }
 
-  async noteDatabase(name: string): Promise<void> {
+  async noteDatabase(name: string, database: Database): Promise<VolumeInfo> {
     await this.#enter(`database ${name}`);
+    const volume = this.#volume(name);
+    volume.database = database;
+    return describe(name, volume);
+  }
+
+  async claimPopulate(name: string, claim: Omit<PopulateClaim, 'heartbeats'>): Promise<boolean> {
+    await this.#enter(`claim ${name}`);
+    const volume = this.#volume(name);
+    const { token = claim.token, heartbeats = 0 } = volume.populating ?? {};
+    if (token === claim.token) volume.populating = { ...claim, heartbeats: heartbeats + 1 };
+    return token === claim.token;
+  }
+
+  async releasePopulate(name: string, token: string): Promise<void> {
+    await this.#enter(`release ${name}`);
+    const volume = this.volumes.get(name);
+    if (volume?.populating?.token === token) volume.populating = undefined;
   }
 
   async #enter(call: string): Promise<void> {
@@ -125,10 +148,20 @@ export class MemoryBackend implements VolumeBackend {
 
   #info(name: string): VolumeInfo | undefined {
     const volume = this.volumes.get(name);
-    if (volume === undefined) return undefined;
-    const createdAt = '2026-01-01T00:00:00.000Z';
-    const { incomplete, users } = volume;
-    const more = incomplete === undefined ? {} : { incomplete };
-    return { name, createdAt, status: { replicas: 3 }, inUseBy: [...users], ...more };
+    return volume === undefined ? undefined : describe(name, volume);
   }
+}
+
+function describe(name: string, volume: Volume): VolumeInfo {
+  const { policy, incomplete, users, database, populating } = volume;
+  const advice = database === undefined ? {} : { advice: databaseAdvice(name, database, true) };
+  return {
+    name,
+    createdAt: '2026-01-01T00:00:00.000Z',
+    status: { replicas: 3, ...advice },
+    inUseBy: [...users],
+    ...(incomplete !== undefined && { incomplete }),
+    ...(populating !== undefined && { populating }),
+    ...((policy.access ?? database) === undefined && { isAccessUnset: true }),
+  };
 }

@@ -57,7 +57,11 @@ const CREATE = NAMED.extend({
   restore: RESTORE.optional(),
   shard: z.number().optional(),
 });
-const DATABASE = NAMED.extend({ database: z.enum(DATABASES) });
+const DATABASE = NAMED.extend({
+  database: z.enum(DATABASES),
+  runsOn: z.string().optional(),
+});
+const POPULATE = NAMED.extend({ token: z.uuid() });
 /** Only this volume is meant, whichever has its name by now. */
 const MEANT = z.custom<VolumeNumber>(Number.isSafeInteger).optional();
 const REMOVE = z.object({
@@ -172,6 +176,7 @@ export function serveRegistry(server: WireServer, options: RegistryServiceOption
     return { volume: await volumes.detach(name, host, use) };
   });
   on('registry.status', z.unknown(), options.status);
+  serveContainerStarts(on, options);
   serveSnapshots(on, onChange, options);
   serveBackups(on, registry);
   serveRestores(onChange, {
@@ -197,6 +202,29 @@ function checkActsFor(
     'FORBIDDEN',
     `the certificate of '${peer.name}' does not allow changes for host '${host}'; ${advice}`,
   );
+}
+
+/** What keeps containers of several hosts from harming each other's start: databases, and the copy of an image's files. */
+function serveContainerStarts(
+  on: RegisterMethod,
+  { registry, volumes }: RegistryServiceOptions,
+): void {
+  on('registry.database-note', DATABASE, async ({ name, database, runsOn }, peer) => {
+    if (runsOn !== undefined) checkActsFor(peer, runsOn);
+    registry.assertLeader();
+    return { volume: await volumes.noteDatabase(name, database, runsOn) };
+  });
+  on('registry.populate-claim', POPULATE.extend(ON_HOST.shape), async (claim, peer) => {
+    checkActsFor(peer, claim.host);
+    registry.assertLeader();
+    const { volume } = await registry.execute({ op: 'claim-populate', ...claim });
+    return { isGranted: volume?.populating?.token === claim.token };
+  });
+  on('registry.populate-release', POPULATE, async ({ name, token }) => {
+    registry.assertLeader();
+    await registry.execute({ op: 'release-populate', name, token });
+    return {};
+  });
 }
 
 function serveSnapshots(
@@ -246,11 +274,6 @@ function serveBackups(on: RegisterMethod, registry: Registry): void {
       volume: volume as VolumeNumber,
       backup: notAhead(backup),
     });
-    return {};
-  });
-  on('registry.database-note', DATABASE, async ({ name, database }) => {
-    registry.assertLeader();
-    await registry.execute({ op: 'note-database', name, database });
     return {};
   });
   on('registry.repositories', z.unknown(), () => registry.viewHere({ view: 'repositories' }));

@@ -420,7 +420,10 @@ const VOLUME = z
       .optional()
       .describe('of a clone'),
     restore: RESTORE.optional().describe('of one that was made from a backup'),
-    database: z.enum(DATABASES).optional().describe('whose files a volume driver has seen there'),
+    database: z
+      .enum(DATABASES)
+      .optional()
+      .describe('whose files were recognized there, until somebody chooses the access'),
     lastBackup: LAST_BACKUP.optional(),
     lastVerification: LAST_VERIFICATION.optional(),
   })

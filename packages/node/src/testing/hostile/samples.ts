@@ -86,6 +86,7 @@ const VIEWS: readonly object[] = [
 
 const VOLUME = 'hostile';
 const BY = { volume: 1, by: 'worker' };
+const TOKEN = '00000000-0000-4000-8000-000000000000';
 const AT = '2026-01-01T00:00:00.000Z';
 const counted = { files: 1, bytes: 1 };
 const BACKUP = { id: 'ab'.repeat(32), at: AT, repository: 'r', ...counted };
@@ -145,6 +146,8 @@ export function wireSamples(volume: number): readonly Sample[] {
       backup: { ...BACKUP, bytesRead: 1, bytesSent: 1, tookMs: 1 },
     }),
     on('registry.database-note', { name: 'v', database: 'MySQL' }),
+    on('registry.populate-claim', { name: 'v', host: 'h1', token: TOKEN }),
+    on('registry.populate-release', { name: 'v', token: TOKEN }),
     on('registry.repositories', {}),
     on('registry.verification-note', {
       repository: 'r',

@@ -1,0 +1,90 @@
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { Populating } from './populating.ts';
+import { MemoryBackend } from './testing/memory-backend.ts';
+import { QuietLog } from './testing/quiet-log.ts';
+
+describe('the claim to populate an empty volume', () => {
+  let backend: MemoryBackend;
+  let log: QuietLog;
+  let event: PromiseWithResolvers<void>;
+  /** Whether files are being added, and how many inodes there are. */
+  let [isGrowing, inodes] = [false, 1];
+  const { signal } = new AbortController();
+
+  const on = (host: string, hasEngine = true): Populating => {
+    const usageOf = async () => ({ inodes: isGrowing ? ++inodes : inodes, blocks: 0 });
+    const engine = hasEngine ? { untilMounted: () => event.promise } : undefined;
+    return new Populating({ backend, mountRoot: { usageOf }, engine, host, log });
+  };
+  /** What has become of the wait of another host after so many milliseconds. */
+  const waited = async (ms: number, isLate = () => false): Promise<string> => {
+    let outcome = 'waits';
+    const other = on('h2');
+    other
+      .waitUntilFree('v', () => backend.get('v'), isLate)
+      .then(
+        () => (outcome = 'free'),
+        (error: Error) => (outcome = error.message),
+      );
+    await vi.advanceTimersByTimeAsync(ms);
+    const reached = outcome;
+    other.close();
+    return reached;
+  };
+
+  beforeEach(async () => {
+    vi.useFakeTimers();
+    [backend, log, event] = [new MemoryBackend(), new QuietLog(), Promise.withResolvers()];
+    [isGrowing, inodes] = [false, 1];
+    await backend.create('v', {});
+  });
+  afterEach(() => vi.useRealTimers());
+
+  it('keeps others waiting for as long as the copy takes, until its own Unmount', async () => {
+    const first = on('h1');
+    expect(await first.claim('v', 'a', signal)).toBe(true);
+    expect(await first.claim('v', 'b', signal)).toBe(false);
+    isGrowing = true;
+    first.end('v', 'b');
+    expect(await waited(120_000)).toBe('waits');
+    first.end('v', 'a');
+    expect(await waited(50)).toBe('free');
+  });
+
+  it('ends at once when the engine says that the Mount was for a start', async () => {
+    await on('h1').claim('v', 'a', signal);
+    event.resolve();
+    expect(await waited(50)).toBe('free');
+  });
+
+  it('ends when the engine dies in the middle', async () => {
+    await on('h1').claim('v', 'a', signal);
+    inodes = 700;
+    event.reject(new Error('the engine has ended'));
+    expect(await waited(4_000)).toBe('free');
+  });
+
+  it.each([
+    ['stays empty', false, 1_500],
+    ['keeps growing', true, 31_000],
+  ])('ends by itself without an engine when the volume %s', async (_, grows, ms) => {
+    isGrowing = grows;
+    await on('h1', false).claim('v', 'a', signal);
+    expect(await waited(ms)).toBe('free');
+  });
+
+  it('is taken from a host that has died, with a warning', async () => {
+    const first = on('h1');
+    await first.claim('v', 'a', signal);
+    first.close();
+    expect(await waited(9_000)).toBe('waits');
+    expect(await waited(11_000)).toBe('free');
+    expect(log.events).toEqual(['volume.populate-abandoned']);
+  });
+
+  it('is named to a Mount that has run out of time', async () => {
+    await on('h1').claim('v', 'a', signal);
+    let rounds = 0;
+    expect(await waited(1_000, () => ++rounds > 2)).toMatch(/^Docker on h1 is still copying/);
+  });
+});

@@ -1,0 +1,178 @@
+/**
+ * Lets one container at a time populate an empty volume from its image.
+ *
+ * When Docker creates a container, it sends Mount, copies the image's files if the volume is empty, and sends Unmount. A second
+ * engine would copy at the same time, or find the volume no longer empty and start its container on half of the files. So the
+ * Mount of an empty volume takes a claim in the registry, and all other Mounts wait until that is released.
+ *
+ * The Mount for the start of a container looks the same, and has no Unmount for a long time. But the engine reports it with an
+ * event, which releases the claim.
+ */
+import { randomUUID } from 'node:crypto';
+import { codeOf, HoldfastError, type PopulateClaim } from '@holdfast/protocol';
+import { pause, withDeadline } from '@holdfast/waiting';
+import type { VolumeBackend, VolumeInfo } from './backend.ts';
+import type { EngineClient } from './engine.ts';
+import type { DriverLog } from './log.ts';
+import type { MountRoot } from './mount-root.ts';
+
+/** Milliseconds between two heartbeats of a claim. At each, its holder also checks whether the volume grows. */
+const HEARTBEAT_MS = 500;
+/** Milliseconds without a heartbeat after which a waiting Mount takes the holder for dead. */
+const EXPIRY_MS = 10_000;
+/** Milliseconds between two questions of a waiting Mount: at first, and at most. */
+const POLL_MS = 20;
+const POLL_MS_MAX = 250;
+/** Milliseconds for a heartbeat or a release. */
+const ANSWER_MS = 5_000;
+
+/**
+ * Milliseconds after which a claim is released although neither an Unmount nor an event has come: when the volume is still
+ * empty, when it has stopped growing, and in any case. Without an engine to ask, every start of a container ends that way.
+ */
+const WITH_ENGINE = { emptyMs: 5_000, idleMs: 15_000, totalMs: 600_000 } as const;
+const WITHOUT_ENGINE = { emptyMs: 1_000, idleMs: 3_000, totalMs: 30_000 } as const;
+
+/** What {@link Populating} works with. */
+export interface PopulatingParts {
+  readonly backend: Pick<VolumeBackend, 'claimPopulate' | 'releasePopulate'>;
+  readonly mountRoot: Pick<MountRoot, 'usageOf'>;
+  readonly engine: Pick<EngineClient, 'untilMounted'> | undefined;
+  readonly host: string;
+  readonly log: DriverLog;
+}
+
+/** Holds this host's claims to populate volumes, and waits for those of others. */
+export class Populating {
+  readonly #parts: PopulatingParts;
+  /** By volume: the id of the Mount that has the claim, and what ends it. */
+  readonly #held = new Map<string, { readonly caller: string; readonly end: AbortController }>();
+  readonly #closed = new AbortController();
+
+  constructor(parts: PopulatingParts) {
+    this.#parts = parts;
+  }
+
+  /** Claims an empty volume for the Mount with this id. False: another Mount has the claim. Throws outages. */
+  async claim(volume: string, caller: string, signal: AbortSignal): Promise<boolean> {
+    const { backend, host } = this.#parts;
+    const token = randomUUID();
+    let isGranted = false;
+    try {
+      isGranted = await backend.claimPopulate(volume, { host, token }, signal);
+      signal.throwIfAborted();
+    } catch (error) {
+      void this.#release(volume, token); // the claim may have been granted all the same
+      throw error;
+    }
+    if (!isGranted) return false;
+    const held = { caller, end: new AbortController() };
+    this.#held.set(volume, held);
+    void this.#hold(volume, token, held.end).finally(() => {
+      if (this.#held.get(volume) === held) this.#held.delete(volume);
+    });
+    return true;
+  }
+
+  /** Whether a Mount of this host has the claim. */
+  isHeld(volume: string): boolean {
+    return this.#held.has(volume);
+  }
+
+  /** Releases the claim of this Mount soon, if it has one. */
+  end(volume: string, caller: string): void {
+    const held = this.#held.get(volume);
+    if (held?.caller === caller) held.end.abort();
+  }
+
+  /** Stops the heartbeats. The claims are left to expire, because the engine may still be copying. */
+  close(): void {
+    this.#closed.abort();
+  }
+
+  /**
+   * Resolves when the volume has no claim, and releases one whose holder has died. `ask` reads the volume from the cluster; its
+   * errors are thrown, except DEADLINE. EBUSY when `isLate` says so.
+   */
+  async waitUntilFree(
+    volume: string,
+    ask: () => Promise<VolumeInfo | undefined>,
+    isLate: () => boolean,
+  ): Promise<void> {
+    const isOwn = this.isHeld(volume);
+    let last: PopulateClaim | undefined;
+    let silentMs = 0;
+    for (let waitMs = POLL_MS; !isLate(); waitMs = Math.min(2 * waitMs, POLL_MS_MAX)) {
+      await pause(waitMs, this.#closed.signal);
+      if (this.#closed.signal.aborted) break;
+      if (isOwn && !this.isHeld(volume)) return;
+      if (isOwn) continue;
+      let claim: PopulateClaim | undefined;
+      try {
+        claim = (await ask())?.populating;
+      } catch (error) {
+        if (codeOf(error) === 'DEADLINE') continue;
+        throw error;
+      }
+      if (claim === undefined) return;
+      // Only the pauses count: while the cluster is slow to answer, heartbeats are held up too.
+      const isSame = claim.token === last?.token && claim.heartbeats === last.heartbeats;
+      silentMs = isSame ? silentMs + waitMs : 0;
+      last = claim;
+      if (silentMs >= EXPIRY_MS) await this.#expire(volume, claim);
+    }
+    throw new HoldfastError(
+      'EBUSY',
+      `Docker on ${last?.host ?? (isOwn ? 'this host' : 'another host')} is still copying the files of an image into volume '${volume}'; start the container again when that is done (Swarm does by itself)`,
+    );
+  }
+
+  async #expire(volume: string, { host, token }: PopulateClaim): Promise<void> {
+    const message = `${host} fell silent while it may have been copying the files of an image into this volume; if some are missing, remove the volume and create the containers again`;
+    this.#parts.log.warn({ event: 'volume.populate-abandoned', volume, host, message });
+    await this.#release(volume, token);
+  }
+
+  /** Sends heartbeats until the copy is over, and then releases the claim. Never throws. */
+  async #hold(volume: string, token: string, end: AbortController): Promise<void> {
+    const { backend, mountRoot, engine, host } = this.#parts;
+    const over = AbortSignal.any([end.signal, this.#closed.signal]);
+    let limits: typeof WITH_ENGINE | typeof WITHOUT_ENGINE = engine ? WITH_ENGINE : WITHOUT_ENGINE;
+    engine?.untilMounted(volume, over).then(
+      () => end.abort(),
+      () => {
+        limits = WITHOUT_ENGINE;
+      },
+    );
+    const beganAtMs = performance.now();
+    let [grewAtMs, before] = [beganAtMs, { inodes: 1, blocks: 0 }];
+    for (;;) {
+      await pause(HEARTBEAT_MS, over);
+      if (over.aborted) break;
+      // A mount that is too busy to answer is not idle.
+      const usage = await mountRoot.usageOf(volume).catch(() => undefined);
+      const nowMs = performance.now();
+      const isEmpty = usage !== undefined && usage.inodes <= 1;
+      const isSame = usage?.inodes === before.inodes && usage.blocks === before.blocks;
+      if (!isEmpty && !isSame) [grewAtMs, before] = [nowMs, usage ?? before];
+      if (nowMs - grewAtMs >= (isEmpty ? limits.emptyMs : limits.idleMs)) break;
+      if (nowMs - beganAtMs >= limits.totalMs) break;
+      // A heartbeat that is lost is made up for by the next one.
+      await withDeadline('a heartbeat', ANSWER_MS, (signal) =>
+        backend.claimPopulate(volume, { host, token }, signal),
+      ).catch(() => {});
+    }
+    end.abort();
+    if (!this.#closed.signal.aborted) await this.#release(volume, token);
+  }
+
+  /** Never throws: a claim that stays is released by the next Mount that waits for it. */
+  async #release(volume: string, token: string): Promise<void> {
+    const { backend, log } = this.#parts;
+    await withDeadline(`releasing '${volume}'`, ANSWER_MS, (signal) =>
+      backend.releasePopulate(volume, token, signal),
+    ).catch((error: unknown) =>
+      log.debug({ event: 'populate.not-released', volume, reason: String(error) }),
+    );
+  }
+}
