@@ -297,7 +297,6 @@ const OPERATIONS: {
     exclusive: optional(flag),
     around: optional(ino),
     orFile: optional(flag),
-    scans: optional(ino),
     steady: optional(list(ino, LIMITS.heldDirectoriesMax)),
     shared: optional(list(ino, LIMITS.heldDirectoriesMax)),
   },

@@ -266,8 +266,6 @@ export type Operation =
       readonly orFile?: boolean;
       /** With `around`: further directories and files, heldDirectoriesMax at most. They may exceed heldOnTrialMax. `shared` ones are left out. */
       readonly steady?: readonly InodeNumber[];
-      /** Without `exclusive`: a directory that a program goes through. The leader then grants it though others change the volume. */
-      readonly scans?: InodeNumber;
     }
   /**
    * What the session did to a volume that it holds exclusively, in order: all of it takes effect, or none. It

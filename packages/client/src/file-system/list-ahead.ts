@@ -34,12 +34,8 @@ export class ListAhead {
       progress.entries += entries.length;
       if (!end && progress.entries < ENTRIES_MAX) progress.after = entries.at(-1)?.cookie;
     } catch (error) {
-      leaveToLookup(error);
+      // After an outage the lookup would wait just as long again. It finds all other errors by itself.
+      if (!(error instanceof HoldfastError) || error.kind === 'outage') throw error;
     }
   }
-}
-
-/** For a listing that was made ahead of a lookup. Throws outages, for which the lookup would wait as long again. All else it finds out by itself. */
-export function leaveToLookup(error: unknown): void {
-  if (!(error instanceof HoldfastError) || error.kind === 'outage') throw error;
 }

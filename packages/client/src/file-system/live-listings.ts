@@ -4,11 +4,11 @@ import { HeldEntries, type PageWanted } from './held-entries.ts';
 import { ListAhead } from './list-ahead.ts';
 import { ListingCache, type Page } from './listing-cache.ts';
 import type { MetadataCache } from './metadata-cache.ts';
-import { type ScanSource, Scans } from './scans.ts';
 import type { Name } from './write-set.ts';
 
 /** Where the pages of one volume come from. */
-export interface ListingSource extends Pick<ScanSource, 'volume' | 'cacheUntil' | 'returnedAtMs'> {
+export interface ListingSource {
+  readonly volume: VolumeNumber;
   /** Undefined while it may not be counted on. */
   readonly cache: () => MetadataCache | undefined;
   /** See Delegations.keep. */
@@ -31,7 +31,6 @@ export class LiveListings {
   readonly #listings = new ListingCache();
   readonly #ahead = new ListAhead();
   readonly #held = new HeldEntries();
-  readonly #scans = new Scans();
 
   /** A page, from memory if possible. */
   async page(source: ListingSource, wanted: PageWanted): Promise<Page> {
@@ -39,39 +38,23 @@ export class LiveListings {
     if (page === undefined && wanted.after === 0) await this.#mend(source, wanted);
     page ??= this.known(source, wanted) ?? (await this.#fetch(source, wanted));
     this.#held.listed(source.volume, wanted.ino, wanted, page);
-    this.#scans.listed(source.volume, wanted, page);
     return page;
   }
 
   /** A name is looked up, whether it is cached or not. */
   lookedUp(volume: VolumeNumber, name: Name): void {
     this.#held.lookedUp(volume, name);
-    this.#scans.lookedUp(volume, name);
-  }
-
-  /** See Scans.changed. */
-  changed(volume: VolumeNumber, directory: InodeNumber): void {
-    this.#scans.changed(volume, directory);
   }
 
   /** A name is about to be looked up in the shard. Lists its directory first, when that will save further lookups. */
   async missed(source: ListingSource, name: Name): Promise<void> {
     const ino = name.parent;
     await this.#recallTogether(source, name);
-    if (await this.#scans.missed(this.#forScans(source), name)) return;
     const directory = source.cache()?.attributes(ino);
     if (directory === undefined) return;
     await this.#ahead.missed(directory, (page) =>
       this.#fetch(source, { ...page, ino, isAhead: true }),
     );
-  }
-
-  #forScans(source: ListingSource): ScanSource {
-    const isCached = (ino: InodeNumber): boolean | undefined => {
-      if (source.cache()?.attributes(ino) !== undefined) return true;
-      return source.cache()?.wasUncached(ino) === true ? false : undefined;
-    };
-    return { ...source, isCached, fetch: (wanted) => this.#fetch(source, wanted) };
   }
 
   /** Waits for the lookup that follows {@link missed}. If it was meant to be a peek and was not, the other holds are recalled together. */

@@ -158,8 +158,6 @@ class Run {
   readonly #source: ListingSource = {
     isOwn: () => false,
     keepCache() {},
-    returnedAtMs: () => 0,
-    async cacheUntil() {},
     volume: VOLUME,
     cache: () => this.metadataCache,
     ask: ({ ino, after }) => {

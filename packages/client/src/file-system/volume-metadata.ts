@@ -69,7 +69,7 @@ export class VolumeMetadata {
     this.#reopened = new ReopenedVolumes(session, volumes);
     session.beforeOthersLook = (volume) => invalidations.tell({ what: 'hold', volume });
     this.#delegations = new Delegations({
-      acquire: (volume, why) => this.#delegation(volume, { op: 'acquire-delegation', ...why }),
+      acquire: (volume) => this.#delegation(volume, { op: 'acquire-delegation' }),
       giveBack: (volume) => this.#delegation(volume, { op: 'return-delegation' }),
       sync: (volume) => session.sync(volume),
       leave: async (volume) => {
@@ -284,13 +284,8 @@ export class VolumeMetadata {
     const isOwn = (ino: InodeNumber): boolean => this.#session.holds({ volume: number, ino });
     const keepCache: ListingSource['keepCache'] = (work, afterMs) =>
       this.#delegations.keep(number, work, afterMs);
-    const cacheUntil: ListingSource['cacheUntil'] = async (directory, ended) => {
-      await interruptible(this.#delegations.forScan(number, directory, ended), context.signal);
-      if (this.hasDelegation(number)) await this.lookAt(volume, directory, context);
-    };
-    const returnedAtMs = (): number => this.#delegations.returnedAtMs(number);
     const cache: ListingSource['cache'] = () => this.#held(number);
-    return { volume: number, cache, keepCache, cacheUntil, returnedAtMs, isOwn, ask };
+    return { volume: number, cache, keepCache, isOwn, ask };
   }
 
   /** Something of an inode that its attributes do not tell. Throws the view's refusals. */
@@ -312,7 +307,6 @@ export class VolumeMetadata {
     options: ExecuteOptions,
   ): Promise<OperationAnswer> {
     const { asOwner } = context;
-    if ('parent' in operation) this.#listings.changed(volume.number, operation.parent);
     const sent = asOwner === undefined ? operation : { ...operation, asOwner };
     const send = () => this.#session.execute(addressOf(volume), sent, context, options);
     return this.#metadataCache

@@ -1,4 +1,4 @@
-import { HoldfastError, LIMITS, ROOT_INODE, type VolumeNumber } from '@holdfast/protocol';
+import { HoldfastError, LIMITS, type VolumeNumber } from '@holdfast/protocol';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { Delegations } from './delegations.ts';
 
@@ -351,18 +351,6 @@ describe('a delegation that is kept', () => {
     delegations.used(VOLUME);
     expect(events).toEqual(['acquire', 'forget', 'give back', 'acquire']);
   });
-});
-
-it('keeps the delegation for a scan although its recall comes before the grant', async () => {
-  const { delegations, events } = bench();
-  const slice = Promise.withResolvers<void>();
-  const asked = delegations.forScan(VOLUME, ROOT_INODE, slice.promise);
-  delegations.recalled(VOLUME);
-  await asked;
-  expect(delegations.validMs(VOLUME)).toBeGreaterThan(0);
-  slice.resolve();
-  await vi.waitUntil(() => events.includes('forget'));
-  expect(delegations.returnedAtMs(VOLUME)).toBe(Number.POSITIVE_INFINITY);
 });
 
 describe('tickets', () => {

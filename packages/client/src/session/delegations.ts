@@ -1,11 +1,5 @@
 /** Delegations: permissions to cache a volume, until another host wants to change it. */
-import {
-  HoldfastError,
-  type InodeNumber,
-  LIMITS,
-  type OperationAnswer,
-  type VolumeNumber,
-} from '@holdfast/protocol';
+import { HoldfastError, LIMITS, type OperationAnswer, type VolumeNumber } from '@holdfast/protocol';
 
 /**
  * Milliseconds for which the kernel may cache what it was told about a held volume: at first, and when it has been
@@ -53,7 +47,6 @@ interface Hold {
   askAtMs: number;
   coolMs: number;
   heldAtMs: number;
-  returnedAtMs: number;
   usedAtMs: number;
   idleMs: number;
   /** When it was found idle, unless it has been used since. */
@@ -78,14 +71,9 @@ interface Hold {
   keeping: Keeping | undefined;
 }
 
-/** See the operation 'acquire-delegation'. */
-interface Reason {
-  readonly scans?: InodeNumber;
-}
-
 /** What {@link Delegations} works with. */
 export interface DelegationsOptions {
-  readonly acquire: (volume: VolumeNumber, why: Reason) => Promise<OperationAnswer>;
+  readonly acquire: (volume: VolumeNumber) => Promise<OperationAnswer>;
   readonly giveBack: (volume: VolumeNumber) => Promise<unknown>;
   /** Resolves when the shard has all that was done to the volume here. Throws outages and ENOSPC. */
   readonly sync: (volume: VolumeNumber) => Promise<void>;
@@ -138,22 +126,7 @@ export class Delegations {
     if (hold.state === 'held' && hold.isUnsure && !hold.isProbing) void this.#probe(volume, hold);
     const sooner = own === 'nothing' ? 0 : hold.coolMs - OWN_DIRECTORY_COOL_MS;
     if (hold.state !== 'none' || this.#options.nowMs() < hold.askAtMs - sooner) return;
-    void this.#acquire(volume, hold, {});
-  }
-
-  /** Asks for the delegation at once, though others change the volume, and {@link keep}s it until `ended`. It may be refused. */
-  async forScan(volume: VolumeNumber, scans: InodeNumber, ended: Promise<void>): Promise<void> {
-    const hold = this.#of(volume);
-    if (hold.state !== 'none') return this.keep(volume, ended, 0);
-    // The recall may come before the answer.
-    this.#putOffRecalls(volume, ended, 0);
-    await this.#acquire(volume, hold, { scans });
-  }
-
-  /** When it was last given back. Infinity while it is being given back or asked for: {@link forScan} would do nothing then. */
-  returnedAtMs(volume: VolumeNumber): number {
-    const { state, returnedAtMs } = this.#of(volume);
-    return state === 'returning' || state === 'acquiring' ? Number.POSITIVE_INFINITY : returnedAtMs;
+    void this.#acquire(volume, hold);
   }
 
   /** Whether programs here seem to have stopped using the volume. If so, the caller has to drop its cache. */
@@ -224,7 +197,7 @@ export class Delegations {
     hold.isProbing = true;
     try {
       await this.#options.sync(volume);
-      await this.#options.acquire(volume, {});
+      await this.#options.acquire(volume);
     } catch (error) {
       if (!(error instanceof HoldfastError)) throw error;
       if (error.kind !== 'refusal' || error.code === 'ENOSPC') return;
@@ -257,11 +230,8 @@ export class Delegations {
    * This is as safe as a recall that arrives late.
    */
   keep(volume: VolumeNumber, work: Promise<unknown>, afterMs: number): void {
-    if (this.#of(volume).state === 'held') this.#putOffRecalls(volume, work, afterMs);
-  }
-
-  #putOffRecalls(volume: VolumeNumber, work: Promise<unknown>, afterMs: number): void {
     const hold = this.#of(volume);
+    if (hold.state !== 'held') return;
     const stop = (): void => {
       if (hold.keeping !== keeping) return;
       hold.keeping = undefined;
@@ -317,7 +287,7 @@ export class Delegations {
     if (this.#holds.get(volume)?.state !== 'returning') this.#holds.delete(volume);
   }
 
-  async #acquire(volume: VolumeNumber, hold: Hold, why: Reason): Promise<void> {
+  async #acquire(volume: VolumeNumber, hold: Hold): Promise<void> {
     hold.state = 'acquiring';
     hold.silences = this.#options.silences(volume);
     hold.isUnsure = false;
@@ -326,7 +296,7 @@ export class Delegations {
     // It may be recalled before the answer comes, and even be asked for anew.
     const isAwaited = (): boolean => hold.state === 'acquiring' && hold.number === number;
     try {
-      const { delegation } = await this.#options.acquire(volume, why);
+      const { delegation } = await this.#options.acquire(volume);
       if (!isAwaited()) return;
       const now = this.#options.nowMs();
       hold.state = delegation?.granted === true ? 'held' : 'none';
@@ -355,8 +325,7 @@ export class Delegations {
       if (!(error instanceof HoldfastError)) throw error;
     } finally {
       if (--hold.returns === 0) hold.state = 'none';
-      hold.returnedAtMs = this.#options.nowMs();
-      hold.askAtMs = hold.returnedAtMs + hold.coolMs;
+      hold.askAtMs = this.#options.nowMs() + hold.coolMs;
     }
   }
 
@@ -368,7 +337,6 @@ export class Delegations {
         askAtMs: 0,
         coolMs: COOL_MS_MIN,
         heldAtMs: 0,
-        returnedAtMs: 0,
         usedAtMs: Number.NEGATIVE_INFINITY,
         idleMs: IDLE_MS_MIN,
         idleAtMs: undefined,

@@ -191,11 +191,6 @@ export class Contention {
     }
   }
 
-  /** A session goes through a directory in slices. That is soon over, unless the directory becomes uncached. */
-  scanned(directory: InodeNumber): void {
-    this.#places.peek(String(directory))?.reset();
-  }
-
   /** A session has made many changes in a place that it holds. Its paths lead through the directories above. */
   busyAt({ above }: Position, nowMs: number): void {
     for (const ino of above) {

@@ -1,4 +1,4 @@
-/** Hints between a session and the leader, which are not in the log. Nothing that is promised rests on them. */
+/** Hints that the leader adds to its answers, and that are not in the log. Nothing that is promised rests on them. */
 import { delegationsOf, type StateReader, uncachedPartsOf } from '@holdfast/metadata';
 import type { Command, CommandResult, InodeNumber } from '@holdfast/protocol';
 import type { LockWaits } from './lock-waits.ts';
@@ -8,13 +8,6 @@ interface HintSources {
   readonly state: StateReader;
   readonly writers: RecentWriters;
   readonly lockWaits: LockWaits;
-}
-
-/** A command as it goes into the log. A follower of an earlier build would refuse `scans`, and its state would differ from then on. */
-export function withoutHints(command: Command): Command {
-  if (!('scans' in command.operation)) return command;
-  const { scans: _, ...operation } = command.operation;
-  return { ...command, operation };
 }
 
 /** Adds `steady` to a result. */

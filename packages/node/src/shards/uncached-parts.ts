@@ -80,8 +80,6 @@ export class UncachedParts {
     const { volume, session, operation } = command;
     if (operation.op === 'batch' && operation.steps.length >= BUSY_STEPS)
       this.#held(volume, operation.steps);
-    if (operation.op === 'acquire-delegation' && operation.scans !== undefined)
-      this.#volumes.peek(volume)?.contention.scanned(operation.scans);
     const { state, nowMs } = this.#options;
     // When hosts hold or cache what they work on, batches and locks are all that the leader gets.
     const isUse = operation.op === 'batch' || operation.op === 'set-lock';

@@ -1,6 +1,5 @@
 import {
   codeOf,
-  decode,
   type KnownRecords,
   type PeerNumber,
   ROOT_INODE,
@@ -101,15 +100,6 @@ it('has the holder of a volume confirm its lock, and recalls nothing for that', 
     await worker.call('meta.answer', { session: worker.id, question: notice.question });
     expect(await answer).toEqual(isKept ? { conflict: lock } : {});
   }
-});
-
-it('keeps the reason for a delegation out of the log', async () => {
-  const on = await start(1);
-  const session = await new VolumeSession(on, 'a').open();
-  const propose = vi.spyOn((await on.cluster.leader(SHARD)).driver, 'propose');
-  await session.execute({ op: 'acquire-delegation', scans: ROOT_INODE });
-  const logged = propose.mock.calls.map(([, data]) => decode<{ operation: unknown }>(data));
-  expect(logged.map(({ operation }) => operation)).toContainEqual({ op: 'acquire-delegation' });
 });
 
 it('tells those who are connected of a new leader', async () => {

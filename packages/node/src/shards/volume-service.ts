@@ -35,7 +35,7 @@ import type { InlineDestination } from '../inline/options.ts';
 import { BaseCopier } from './base-copier.ts';
 import { BlockedVolumes } from './blocked-volumes.ts';
 import { DelegationRecalls, type Recallable } from './delegations.ts';
-import { withHints, withoutHints, withSteady } from './hints.ts';
+import { withHints, withSteady } from './hints.ts';
 import { Housekeeping } from './housekeeping.ts';
 import { IdleRecalls } from './idle-recalls.ts';
 import { LockWaits } from './lock-waits.ts';
@@ -275,7 +275,7 @@ export class VolumeService {
     const isLeader = this.#options.host.isLeader(this.#id);
     const known = isLeader ? repeatedBatch(this.#shard.state, command) : undefined;
     if (known !== undefined) return known;
-    const data = encode(withoutHints(command));
+    const data = encode(command);
     if (data.byteLength > LIMITS.entryBytesMax) {
       throw new HoldfastError('BAD_REQUEST', `a command has at most ${LIMITS.entryBytesMax} bytes`);
     }
@@ -294,9 +294,7 @@ export class VolumeService {
       return withHints(sources, command, acquired);
     }
     const isToCache = operation.op === 'acquire-delegation' && operation.exclusive !== false;
-    if (isToCache && isWanted) return NOT_GRANTED;
-    if (isToCache && operation.scans === undefined && this.#writers.isBesideAnother(command))
-      return NOT_GRANTED;
+    if (isToCache && (isWanted || this.#writers.isBesideAnother(command))) return NOT_GRANTED;
     const waitMs = operation.op === 'attach-volume' ? ATTACH_WAIT_MS : undefined;
     const steady = isLeader ? this.#uncached.changed(command) : [];
     if (isLeader) this.#idle.note(command, this.#now());
