@@ -156,8 +156,6 @@ class Run {
   readonly metadataCache = new MetadataCache();
   readonly #listings = new LiveListings();
   readonly #source: ListingSource = {
-    isOwn: () => false,
-    keepCache() {},
     volume: VOLUME,
     cache: () => this.metadataCache,
     ask: ({ ino, after }) => {

@@ -145,11 +145,8 @@ export class VolumeMetadata {
   /** What a name stands for. ENOENT as FileSystem.lookup says. */
   async lookUp(volume: VolumeRecord, name: Name, context: RequestContext): Promise<NodeAnswer> {
     const { number } = volume;
-    this.#listings.lookedUp(number, name);
     let cached = this.#held(number)?.inodeAt(name);
-    const isMiss =
-      cached === undefined && !this.#session.holds({ volume: number, ino: name.parent });
-    if (isMiss) {
+    if (cached === undefined && !this.#session.holds({ volume: number, ino: name.parent })) {
       await this.#listings.missed(this.#pagesOf(volume, context), name);
       cached = this.#held(number)?.inodeAt(name);
     }
@@ -169,10 +166,7 @@ export class VolumeMetadata {
     const mayKeep = (found: Attributes | undefined): boolean =>
       this.#delegations.validMs(number, found === undefined ? ofAbsence : ticket) > 0;
     if (known !== undefined) return this.answer(number, known, ticket);
-    const lookup = this.#metadataCache.of(number).lookUp(name, ask, mayKeep);
-    if (isMiss && cached === undefined)
-      await this.#listings.follow(this.#pagesOf(volume, context), name, lookup);
-    const found = await lookup;
+    const found = await this.#metadataCache.of(number).lookUp(name, ask, mayKeep);
     if (found === undefined) throw this.#noSuchName(number, ofAbsence);
     return this.answer(number, found, ticket);
   }
@@ -281,11 +275,7 @@ export class VolumeMetadata {
           this.#mayKeep(number, this.#ticketIn(number, view.ino)),
         );
     };
-    const isOwn = (ino: InodeNumber): boolean => this.#session.holds({ volume: number, ino });
-    const keepCache: ListingSource['keepCache'] = (work, afterMs) =>
-      this.#delegations.keep(number, work, afterMs);
-    const cache: ListingSource['cache'] = () => this.#held(number);
-    return { volume: number, cache, keepCache, isOwn, ask };
+    return { volume: number, cache: () => this.#held(number), ask };
   }
 
   /** Something of an inode that its attributes do not tell. Throws the view's refusals. */

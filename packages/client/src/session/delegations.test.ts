@@ -1,5 +1,5 @@
 import { HoldfastError, LIMITS, type VolumeNumber } from '@holdfast/protocol';
-import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { Delegations } from './delegations.ts';
 
 const VOLUME = 5 as VolumeNumber;
@@ -324,32 +324,6 @@ describe('a delegation that is being given back', () => {
     await Promise.all([delegations.leave(VOLUME, () => true), forgotten()]);
     await useAroundAnswer();
     expect(events).toEqual(['acquire', 'forget', 'give back', 'forget', 'answer', 'acquire']);
-  });
-});
-
-describe('a delegation that is kept', () => {
-  it.each([
-    ['a little after the work', 200, () => Promise.resolve()],
-    ['when the work fails', 0, () => Promise.reject(new HoldfastError('EINTR'))],
-    ['a second after its recall, when the work hangs', 1_000, () => new Promise(() => {})],
-  ])('is given back %s, and soon asked for again', async (_, ms, work) => {
-    vi.useFakeTimers({ toFake: ['setTimeout'] });
-    onTestFinished(() => void vi.useRealTimers());
-    const { delegations, events, settle, forgotten, world } = bench();
-    delegations.used(VOLUME);
-    await settle();
-    // Other work that ends sooner makes no difference.
-    delegations.keep(VOLUME, Promise.resolve(), ms / 2);
-    delegations.keep(VOLUME, work(), 200);
-    delegations.recalled(VOLUME);
-    if (ms > 0) await vi.advanceTimersByTimeAsync(ms - 1);
-    expect(delegations.validMs(VOLUME)).toBeGreaterThan(0);
-    await vi.advanceTimersByTimeAsync(1);
-    expect(delegations.validMs(VOLUME)).toBe(0);
-    await forgotten();
-    world.now += 500;
-    delegations.used(VOLUME);
-    expect(events).toEqual(['acquire', 'forget', 'give back', 'acquire']);
   });
 });
 

@@ -31,14 +31,6 @@ const IDLE_GROWTH = 8;
 const IDLE_MS_MAX = 512_000;
 /** A cache was missed when the volume is used within so many milliseconds after it was dropped. */
 const MISSED_MS = 60_000;
-/** Milliseconds for which a recall is put off at most. Programs on other hosts wait meanwhile. */
-const KEPT_MS_MAX = 1_000;
-
-interface Keeping {
-  /** Pieces of work for which it is kept. */
-  works: number;
-  readonly stop: () => void;
-}
 
 /** What one volume's delegation is to this client. */
 interface Hold {
@@ -67,8 +59,6 @@ interface Hold {
   isWanted: boolean;
   /** Calls under way that give it back. It is not asked for before all are done: one of them could end the new one. */
   returns: number;
-  /** Set while recalls are put off: see {@link Delegations.keep}. */
-  keeping: Keeping | undefined;
 }
 
 /** What {@link Delegations} works with. */
@@ -225,36 +215,11 @@ export class Delegations {
     return this.#options.forget(volume, Math.max(VALID_MS_MIN, this.#longestMs(hold), inheritedMs));
   }
 
-  /**
-   * Puts off recalls while `work` is under way, and for `afterMs` more if it succeeds. No recall waits longer than KEPT_MS_MAX.
-   * This is as safe as a recall that arrives late.
-   */
-  keep(volume: VolumeNumber, work: Promise<unknown>, afterMs: number): void {
-    const hold = this.#of(volume);
-    if (hold.state !== 'held') return;
-    const stop = (): void => {
-      if (hold.keeping !== keeping) return;
-      hold.keeping = undefined;
-      if (hold.isWanted && !this.#isStopped) this.recalled(volume, { hasServed: true });
-    };
-    const keeping: Keeping = hold.keeping ?? { works: 0, stop };
-    hold.keeping = keeping;
-    keeping.works += 1;
-    const end = (): void => {
-      if (--keeping.works === 0) stop();
-    };
-    work.then(() => setTimeout(end, afterMs).unref(), end);
-  }
-
   /** Another session is about to change the volume. `hasServed`: the delegation was worth having, however short. */
   recalled(volume: VolumeNumber, { hasServed = false } = {}): void {
     const hold = this.#of(volume);
     hold.isWanted = true;
     if (hold.state === 'returning') return;
-    if (hold.keeping !== undefined) {
-      setTimeout(hold.keeping.stop, KEPT_MS_MAX).unref();
-      return;
-    }
     const hasLasted = hold.state === 'held' && this.#options.nowMs() - hold.heldAtMs > WORTH_IT_MS;
     const wasWorthIt = hasServed || hasLasted;
     hold.state = 'returning';
@@ -348,7 +313,6 @@ export class Delegations {
         uncached: 'nothing',
         isWanted: false,
         returns: 0,
-        keeping: undefined,
       };
       this.#holds.set(volume, hold);
     }
