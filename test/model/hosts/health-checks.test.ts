@@ -38,9 +38,4 @@ describe('the only writer of a volume, beside a health check on another host', (
   it('holds its directory, so that the looks are peeks', async () => {
     expect(await costOf('/job', [8_000, 1_000], [4_000, 1_000])).toBeLessThan(0.1);
   });
-
-  it('sends batches again in the root, some time after many looks have made that uncached', async () => {
-    // At this pace the first try fails: its holds begin just before the looks.
-    expect(await costOf('', [4_000, 2], [64_000, 700], [8_000, 700])).toBeLessThan(0.4);
-  });
 });

@@ -87,26 +87,6 @@ describe('a look into the directory of a busy task', () => {
       expect(await isHeld(a)).toBe(true);
     }));
 
-  it('is a peek again some time after many looks have made the directory uncached', () =>
-    withHolds(async (a, b) => {
-      let files = 100;
-      const watched = async (forMs: number, everyMs: number): Promise<void> => {
-        const endMs = performance.now() + forMs;
-        const repeat = async (act: () => Promise<unknown>, pauseMs: number): Promise<void> => {
-          while (performance.now() < endMs) await act().then(() => pause(pauseMs));
-        };
-        await Promise.all([
-          repeat(() => a.make(`/a/${files++}`), 10),
-          repeat(() => b.make(`/b/${files++}`), STEP_MS),
-          repeat(() => b.stat(`/a/absent${files}`).catch(() => {}), everyMs),
-        ]);
-      };
-      await watched(6_000, 1);
-      expect(await isHeld(a)).toBe(false);
-      await watched(20_000, 500);
-      expect(await isHeld(a)).toBe(true);
-    }));
-
   it('sees a lock that was not sent', () =>
     withHolds(async (a, b) => {
       const log = await b.node('/a/log');

@@ -3,7 +3,6 @@ import type { Position } from '@holdfast/metadata';
 import type { InodeNumber, SessionId, UncachedPart } from '@holdfast/protocol';
 import { LRUCache } from 'lru-cache';
 import { GOES_ON_MS } from './recent-writers.ts';
-import { SoleWriters } from './sole-writers.ts';
 
 /**
  * A turn is a change in a place that another session has used since the last turn. At most one is counted in so many
@@ -100,7 +99,6 @@ class Turns {
 export class Contention {
   readonly #places = new LRUCache<string, Turns>({ maxSize: PLACES_MAX, sizeCalculation: () => 1 });
   readonly #parts = new Map<InodeNumber, Turns>();
-  readonly #soleWriters = new SoleWriters();
   /**
    * Looks minus changes, of late. An uncached part saves looks elsewhere, but each change in it costs several. So it is
    * not worth it while hosts mostly change.
@@ -112,10 +110,8 @@ export class Contention {
   looked(session: SessionId, position: Position): void {
     this.#looks += 1;
     this.#surplus = Math.min(SURPLUS_MAX, this.#surplus + 1);
-    if (position.part !== undefined) {
-      this.#parts.get(position.part.ino)?.used(session);
-      this.#soleWriters.looked(session, position.part.ino);
-    } else for (const ino of placesOf(position)) this.#places.peek(String(ino))?.used(session);
+    if (position.part !== undefined) this.#parts.get(position.part.ino)?.used(session);
+    else for (const ino of placesOf(position)) this.#places.peek(String(ino))?.used(session);
   }
 
   /** A session has the leader change an inode, or a name in it. Returns what should not be cached any more. */
@@ -153,7 +149,6 @@ export class Contention {
     if (turns === undefined) return;
     turns.changed(change, nowMs);
     if (part === position.ino && !position.isDirectory) [turns.directory] = position.above;
-    else if (this.#soleWriters.changed(change.session, part, nowMs)) turns.reset();
   }
 
   /** The lowest directory below which hosts change many others, as in a cache. Never the root: that would leave nothing. */

@@ -17,7 +17,6 @@ import {
   mayBeSentLater,
   type Operation,
   placeOf,
-  ROOT_INODE,
   type SessionId,
   type UncachedPart,
   type View,
@@ -133,9 +132,7 @@ export class UncachedParts {
     const contention = this.#volumes.peek(volume)?.contention;
     if (contention === undefined) return;
     const places = steps.values().flatMap(({ operation }) => placesOf(operation));
-    const isLarge = steps.length >= IN_A_ROW_MAX / 2;
-    // For the root less is enough: it gets no peeks, and all paths would pay if it were uncached.
-    contention.held(isLarge ? places : places.filter((ino) => ino === ROOT_INODE), nowMs());
+    if (steps.length >= IN_A_ROW_MAX / 2) contention.held(places, nowMs());
     // Only names tell of paths: a log that stays open gains nothing from a cached directory.
     const named = steps.find(({ operation }) => 'parent' in operation);
     const directory = named && placeOf(named.operation);
