@@ -166,33 +166,27 @@ describe('one truth on every host', () => {
     await reader.holdfast('volume', 'rm', 'site', '--force');
   });
 
-  it('shows each change in a busy directory to another host while it stays held', async () => {
+  it('shows each change in a directory that one host holds to another host', async () => {
     const [holder, reader] = [cluster.peer(0), cluster.peer(1)];
     const here = join(await cluster.volume('busy'), 'task');
     const there = join(reader.mountPath, 'busy', 'task');
     for (const directory of [here, `${there}-2`]) mkdirSync(directory);
     onTestFinished(async () => void (await holder.holdfast('volume', 'rm', 'busy', '--force')));
-    const peeks = () => reader.mountMetric('holdfast_mount_uncached_answers_total');
-    const recalls = () => holder.mountMetric('holdfast_mount_recalls_total');
-    let round = 0;
-    // Few looks at a time: many in a row end the hold.
+    const isHeld = async (): Promise<boolean> => {
+      for (let i = 0; i < 10; i++)
+        for (const path of [here, `${there}-2`]) writeFileSync(join(path, 'state'), 'old');
+      return (await holder.mountMetric('holdfast_mount_held_directories')) > 0;
+    };
     const looks = [
-      (path: string) => existsSync(join(path, `${round}`)),
+      (path: string, name: string) => existsSync(join(path, name)),
       (path: string) => readFileSync(join(path, 'state'), 'utf8'),
       (path: string) => statSync(join(path, 'state')).size,
     ];
-    for (const look of looks) {
-      const isSeenByPeeks = async (): Promise<boolean> => {
-        round += 1;
-        for (let i = 0; i < 10; i++)
-          for (const path of [here, `${there}-2`]) writeFileSync(join(path, 'state'), 'old');
-        const before = { peeks: await peeks(), recalls: await recalls() };
-        expect(look(there)).toBe(look(here));
-        for (const name of [`${round}`, 'state']) writeFileSync(join(here, name), 'newer');
-        expect(look(there)).toBe(look(here));
-        return (await peeks()) > before.peeks && (await recalls()) === before.recalls;
-      };
-      await waitFor('looks that end no hold', isSeenByPeeks, 120_000);
+    for (const [round, look] of looks.entries()) {
+      const name = `${round}`;
+      await waitFor('the directory to be held', isHeld, 120_000);
+      for (const one of [name, 'state']) writeFileSync(join(here, one), 'newer');
+      expect(look(there, name)).toBe(look(here, name));
     }
   });
 

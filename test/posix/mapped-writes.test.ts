@@ -45,15 +45,6 @@ describe('what is stored through a mapping', () => {
     probe.call('store', map, offset, Buffer.from(text));
   const content = async () => Buffer.from(await other.call('readFile', path)).toString();
 
-  it('goes into pages that were read for the cache, unlike the bytes of a plain read', async () => {
-    const read = vi.spyOn(mounted.fileSystem, 'read');
-    onTestFinished(() => read.mockRestore());
-    await content();
-    expect(read.mock.lastCall?.[3].isForCache).toBe(false);
-    await store(0, 'A');
-    expect(read.mock.lastCall?.[3].isForCache).toBe(true);
-  });
-
   /** Writes, and stores a byte when the write has come as far as the file system. */
   async function storeDuring(write: () => Promise<unknown>): Promise<void> {
     const { fileSystem } = mounted;

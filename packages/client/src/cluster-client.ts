@@ -308,7 +308,6 @@ export class ClusterClient {
         isCached: (node) => this.#fileSystem?.isCached(node) === true,
         refresh: (volume) => session.refresh(volume),
         cachedAttributes: ({ volume, ino }) => this.#fileSystem?.caching.known(volume, ino),
-        onAttributes: (volume, attributes) => this.#fileSystem?.caching.told(volume, attributes),
         isHeld: (node) => session.holds(node),
         isWrittenBehind: (volume, node) => {
           const policy =

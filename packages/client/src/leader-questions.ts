@@ -39,8 +39,6 @@ async function isStillUsed(
   switch (notice.notice) {
     case 'volume-wanted':
       return notice.isAttached || (await fileSystem?.leaving.leave(volume)) === true;
-    case 'peek':
-      return (await writeBehind?.allowPeek(notice)) === true;
     case 'confirm-locks':
       await fileSystem?.lockWanted({ volume, ino: notice.ino });
       await writeBehind?.sync(volume);

@@ -20,7 +20,6 @@ export class PendingRequest implements RequestContext {
   doneReading: Promise<void> | undefined;
   asOwner: number | undefined;
   leavesHolds: boolean | undefined;
-  isForCache: boolean | undefined;
   #abort: AbortController | undefined;
   #second: SecondStep | undefined;
   #isInterrupted = false;

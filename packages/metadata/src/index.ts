@@ -60,7 +60,6 @@ export {
   changesUncached,
   filesChangedBy,
   inodeNamed,
-  lastChangeAround,
   nextInodeOf,
   type Position,
   positionOf,

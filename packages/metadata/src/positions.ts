@@ -1,19 +1,16 @@
 /** Tells a leader where in a volume sessions are at work, and what of it is uncached. */
-import {
-  type Command,
-  type InodeNumber,
-  placeOf,
-  type SessionId,
-  type UncachedPart,
-  type View,
-  type VolumeNumber,
+import type {
+  Command,
+  InodeNumber,
+  SessionId,
+  UncachedPart,
+  VolumeNumber,
 } from '@holdfast/protocol';
 import type { InVolume } from './context.ts';
 import { findEntry, type Place } from './dentries.ts';
 import {
   type DirectoryHold,
   holdsBelow,
-  inodeRecordOf,
   inodesChangedBy,
   isAllUncached,
 } from './held/held-directories.ts';
@@ -79,26 +76,6 @@ export function inodeNamed(
 ): InodeNumber | undefined {
   const context = inVolume(state, home);
   return context && findEntry(context, place)?.ino;
-}
-
-/**
- * When the file that a look is about was last changed, or its directory, in nanoseconds since the epoch. For a listing or an
- * absent name only the directory counts. Undefined for other looks at a directory, which may only be on their way further down.
- */
-export function lastChangeAround(
-  state: StateReader,
-  home: VolumeNumber,
-  view: View,
-): number | undefined {
-  const context = inVolume(state, home);
-  const place = placeOf(view);
-  if (context === undefined || place === undefined) return undefined;
-  const changedNs = (ino: InodeNumber): number => Number(inodeRecordOf(context, ino)?.ctimeNs ?? 0);
-  const ino = view.view === 'lookup' ? findEntry(context, view)?.ino : place;
-  if (ino === undefined || view.view === 'read-directory') return changedNs(place);
-  if (isDirectory(context, ino)) return undefined;
-  const [directory = ino] = directoriesAbove(context, ino);
-  return Math.max(changedNs(ino), changedNs(directory));
 }
 
 /** The files that a command would now change, rename or remove. */

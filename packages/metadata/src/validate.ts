@@ -330,7 +330,7 @@ const VIEWS: {
   'read-link': { ino },
   xattr: { ino, name },
   'xattr-names': { ino },
-  extents: { ino, ...range, isForCache: optional(flag) },
+  extents: { ino, ...range },
   'data-ranges': { ino, offset, length: offset },
   seek: { ino, offset, whence: oneOf('data', 'hole') },
   'test-lock': { ino, lock, confirmed: optional(flag) },

@@ -37,8 +37,6 @@ export interface RequestContext {
   readonly asOwner?: number | undefined;
   /** For a listing: the caller can do without the attributes of held entries. See {@link ListedEntry.isHeld}. */
   readonly leavesHolds?: boolean | undefined;
-  /** For a read: the kernel keeps the bytes in its pages, as for a mapping. */
-  readonly isForCache?: boolean | undefined;
   /** Aborted when the kernel interrupts the request: the call then throws EINTR, unless it took effect already. */
   readonly signal?: AbortSignal;
   /**
@@ -355,7 +353,7 @@ export type Invalidation =
   | { readonly what: 'orphans'; readonly nodes: readonly NodeReference[] }
   /** Everything the kernel knows of one volume. */
   | { readonly what: 'volume'; readonly volume: VolumeNumber }
-  /** A hold in the volume ends, or another host peeks into it, when the listener resolves. It may still write until then, and must not reject. */
+  /** A hold in the volume ends when the listener resolves. It may still write until then, and must not reject. */
   | { readonly what: 'hold'; readonly volume: VolumeNumber }
   /** A recall waits no longer for that: others may change the volume when the listener resolves. If it rejects, the recall comes again. */
   | { readonly what: 'overdue'; readonly volume: VolumeNumber; readonly freeze: FreezeBytes }

@@ -391,10 +391,8 @@ export interface OperationAnswer extends LockAnswer {
     readonly isShared?: boolean;
     /** Added by the leader: locks in what is now held exclusively, for which other sessions wait. */
     readonly awaited?: readonly AwaitedLock[];
-    /** Some answers may say `isUncached` while it lasts. */
+    /** The volume has uncached parts, so some answers may say `isUncached` while it lasts. */
     readonly hasUncached?: boolean;
-    /** With `hasUncached`: only peeks into the holds of other sessions do. The volume has no uncached parts. */
-    readonly isOnlyForPeeks?: boolean;
   };
   /** Added by the leader to a change of files: the `placeOf` of what other sessions have changed just now. */
   readonly othersAt?: readonly InodeNumber[];

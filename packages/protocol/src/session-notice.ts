@@ -49,17 +49,5 @@ export type SessionNotice =
       readonly isAttached: boolean;
       readonly question: string;
     }
-  /**
-   * Another session wants to look into a held directory, and will cache nothing of it. To keep the hold, send the volume's
-   * changes, and then answer as above with `isUsed`. Any other answer, or a late one, brings a recall.
-   */
-  | {
-      readonly notice: 'peek';
-      readonly volume: VolumeNumber;
-      readonly directory: InodeNumber;
-      /** Only this inode is looked at: nothing has to be sent unless it has unsent changes. */
-      readonly ino?: InodeNumber;
-      readonly question: string;
-    }
   /** The session was fenced. */
   | { readonly notice: 'expired' };

@@ -48,8 +48,6 @@ type LookAt =
       readonly ino: InodeNumber;
       readonly offset: number;
       readonly length: number;
-      /** The bytes will be kept, so a peek is not enough: another session's hold is recalled. */
-      readonly isForCache?: boolean;
     }
   | {
       readonly view: 'seek';

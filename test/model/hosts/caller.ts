@@ -27,8 +27,8 @@ const SHARED_CALLS = 120;
 const SHARED_PAUSE_MS = 120;
 /** Calls on files of a host that has moved in. */
 const FILE_CALLS = 150;
-/** Milliseconds between them when some are looks at another host's files: long enough for these to stay peeks. */
-const PEEK_PAUSE_MS = 40;
+/** Milliseconds between them when some are looks at another host's files. */
+const READ_PAUSE_MS = 40;
 /** Directories of a host with several tasks, and how often it goes through all of them. */
 const TASKS = 4;
 const TASK_ROUNDS = 30;
@@ -107,7 +107,7 @@ export class Caller {
   }
 
   /** Changes files in its host's directory all the time, and keeps looking at those of the next host. After {@link moveIn}. */
-  async workAndPeek(host: number): Promise<void> {
+  async workAndRead(host: number): Promise<void> {
     const { random } = this.#options;
     const find = async (parent: number, name: string): Promise<number> =>
       Number(await this.#names({ op: 'lookup', parent, name }));
@@ -116,7 +116,7 @@ export class Caller {
     const own = await find(all, NAMES[host] as string);
     const other = await find(all, NAMES[(host + 1) % NAMES.length] as string);
     for (let call = 0; call < FILE_CALLS && !Number.isNaN(own + other); call += 1) {
-      await pause(random.around(PEEK_PAUSE_MS));
+      await pause(random.around(READ_PAUSE_MS));
       const lot = random.unit();
       if (lot < 0.7) await this.#useFileIn(own);
       else if (lot < 0.75) await this.#list(other);

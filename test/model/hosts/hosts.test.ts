@@ -47,10 +47,10 @@ describe('hosts that use one volume at random have one order that explains every
     await expectOrder({ ...NO_FAULTS, withFiles: true, killEveryMs: 15_000 });
   });
 
-  it('while each peeks into the directory of another, and leaders and mount daemons change', async () => {
+  it('while each reads in the directory of another, and leaders and mount daemons change', async () => {
     await expectOrder({
       ...NO_FAULTS,
-      withPeeks: true,
+      withReaders: true,
       leaderEveryMs: 10_000,
       killEveryMs: 15_000,
     });

@@ -127,7 +127,6 @@ export class Mount {
         session: this.writeBehind,
         isCached: (node) => this.#cluster.isCached(node),
         cachedAttributes: ({ volume, ino }) => this.#cluster.caching.known(volume, ino),
-        onAttributes: (volume, attributes) => this.#cluster.caching.told(volume, attributes),
         refresh,
         // At random: files here are so small that no write would get a chunk of its own otherwise.
         isWrittenBehind: (volume) => contents.isWrittenBehind(volume) && random.chance(0.5),

@@ -36,7 +36,7 @@ export interface Faults {
   /** At first each host links, removes and writes open files in a directory of its own. */
   readonly withFiles?: boolean;
   /** At first each host works in a directory of its own, and keeps looking into that of another. */
-  readonly withPeeks?: boolean;
+  readonly withReaders?: boolean;
   /** At first each host works in several directories. The leader recalls them all once in so many milliseconds. */
   readonly recallEveryMs?: number;
   /** What all hosts do wrong. */
@@ -141,11 +141,11 @@ class World {
     if (faults.isShared === true) await Promise.all(tasks.map((caller) => caller.share()));
     else if (faults.recallEveryMs !== undefined)
       await Promise.all(tasks.map((caller, host) => caller.runTasks(host)));
-    else if (lot < 0.4 || faults.withFiles === true || faults.withPeeks === true)
+    else if (lot < 0.4 || faults.withFiles === true || faults.withReaders === true)
       await Promise.all(tasks.map((caller, host) => caller.moveIn(host, faults)));
     else if (lot < 0.7) await Promise.all(tasks.map((caller, host) => caller.keepLog(host)));
-    if (faults.withPeeks === true)
-      await Promise.all(tasks.map((caller, host) => caller.workAndPeek(host)));
+    if (faults.withReaders === true)
+      await Promise.all(tasks.map((caller, host) => caller.workAndRead(host)));
     await Promise.all(this.#callers.map((caller, number) => this.#work(caller, number % HOSTS)));
     this.#isOver = true;
     await disturbing;

@@ -83,8 +83,6 @@ export interface FileDataOptions {
   readonly isCached: (node: NodeReference) => boolean;
   /** A file's attributes, when they are cached. Without it, no files are read ahead. */
   readonly cachedAttributes?: (node: NodeReference) => Attributes | undefined;
-  /** Told the attributes that come with extents. */
-  readonly onAttributes?: (volume: VolumeNumber, attributes: Attributes) => void;
   /** Whether `session` answers questions about a file by itself, without the shard. */
   readonly isHeld?: (node: NodeReference) => boolean;
   /** Whether what is written to a file now is sent later, and the peers have room for it. */
@@ -102,7 +100,6 @@ export class FileData {
   readonly #sink: ChunkSink;
   readonly #source: ChunkSource;
   readonly #isCached: (node: NodeReference) => boolean;
-  readonly #onAttributes: FileDataOptions['onAttributes'];
   readonly #isHeld: FileDataOptions['isHeld'];
   readonly #isWrittenBehind: FileDataOptions['isWrittenBehind'];
   readonly #refresh: FileDataOptions['refresh'];
@@ -120,7 +117,6 @@ export class FileData {
     this.#source = options.source;
     this.#readers = new Readers(options.cacheBytes);
     this.#isCached = options.isCached;
-    this.#onAttributes = options.onAttributes;
     this.#isHeld = options.isHeld;
     this.#isWrittenBehind = options.isWrittenBehind;
     this.#refresh = options.refresh;
@@ -234,7 +230,7 @@ export class FileData {
     context: RequestContext,
   ): Promise<readonly Uint8Array[]> {
     const wanted = { from: offset, to: offset + length };
-    const found = await this.#ask(volume, node, wanted, context);
+    const found = await this.#ask(volume, node, wanted, context.signal);
     return this.#bytesOf(volume, node, found, wanted, context);
   }
 
@@ -250,7 +246,7 @@ export class FileData {
     // A database reads a page and writes another, and each write would cost a whole window.
     if (known === undefined && (this.#isHeld?.(node) === true || this.#extents.skipsWindow(node)))
       return this.#readOnce(volume, node, offset, length, context);
-    const found = known ?? (await this.#fetchWindow(volume, node, offset, context));
+    const found = known ?? (await this.#fetchWindow(volume, node, offset, context.signal));
     return this.#bytesOf(volume, node, found, { from: offset, to: offset + length }, context);
   }
 
@@ -273,7 +269,7 @@ export class FileData {
     return this.#moved.read(read(found), async () => {
       await this.#refresh?.(node.volume);
       this.#extents.outdate(node);
-      const now = await this.#ask(volume, node, wanted, context);
+      const now = await this.#ask(volume, node, wanted, context.signal);
       // Files are repacked many at a time, and each would have to find that out by itself.
       if (hasOtherChunks(now.extents, found.extents)) this.#extents.forget(node.volume);
       return read(now);
@@ -284,27 +280,22 @@ export class FileData {
     volume: VolumeRecord,
     node: NodeReference,
     offset: number,
-    context?: RequestContext,
+    signal?: AbortSignal,
   ): Promise<ExtentWindow> {
     const whole = { from: windowEnd(offset) - WINDOW_BYTES, to: windowEnd(offset) };
-    const ask = () => this.#ask(volume, node, whole, context);
+    const ask = () => this.#ask(volume, node, whole, signal);
     // A recall may have come since the read began.
-    return this.#isCached(node) ? this.#extents.fetch(node, offset, ask, context?.signal) : ask();
+    return this.#isCached(node) ? this.#extents.fetch(node, offset, ask, signal) : ask();
   }
 
   async #ask(
     volume: VolumeRecord,
     { ino }: NodeReference,
     { from, to }: Stretch,
-    context?: RequestContext,
+    signal?: AbortSignal,
   ): Promise<ExtentWindow> {
     const view = { view: 'extents', ino, offset: from, length: to - from } as const;
-    const { extents, attributes } = await this.#session.view(
-      addressOf(volume),
-      context?.isForCache ? { ...view, isForCache: true } : view,
-      context?.signal,
-    );
-    this.#onAttributes?.(volume.number, attributes);
+    const { extents, attributes } = await this.#session.view(addressOf(volume), view, signal);
     return { size: attributes.size, extents };
   }
 

@@ -42,7 +42,7 @@ import type { Name } from './write-set.ts';
 const KERNEL_MS = 1_000;
 
 /** What ClusterFileSystem.caching offers. */
-export type CachingMember = 'hasDelegation' | 'known' | 'stop' | 'told' | 'uncachedAnswers';
+export type CachingMember = 'hasDelegation' | 'known' | 'stop' | 'uncachedAnswers';
 
 /** Names and attributes of all volumes: from memory while a volume's delegation is held, else from its shard each time. */
 export class VolumeMetadata {
@@ -338,15 +338,10 @@ export class VolumeMetadata {
       this.uncachedAnswers += 1;
       this.#delegations.foundUncached(volume);
     }
-    this.told(volume, attributes);
+    if (this.#delegations.hasUncached(volume)) this.#held(volume)?.told(attributes);
     const validMs = attributes.isUncached && !attributes.isNameCached ? 0 : cachedMs;
     const node = { volume, ino: attributes.ino };
     return { node, attributes: this.#accessTimes.shown(volume, attributes), validMs };
-  }
-
-  /** See MetadataCache.told. Reads call it too, so that an open file can become cached again. */
-  told(volume: VolumeNumber, attributes: Attributes): void {
-    if (this.#delegations.hasUncached(volume)) this.#held(volume)?.told(attributes);
   }
 
   /** Whether only this session changes the volume of a file that is being opened. */
@@ -359,12 +354,10 @@ export class VolumeMetadata {
     return this.#delegations.validMs(volume) > 0;
   }
 
-  /** Whether what is learned of an inode may be cached now. Where something is uncached, mostly only its attributes can tell. */
+  /** Whether what is learned of an inode may be cached now. Beside uncached parts, only its attributes can tell. */
   isCached({ volume, ino }: NodeReference): boolean {
     if (!this.#delegations.hasUncached(volume)) return this.hasDelegation(volume);
-    if (this.known(volume, ino) !== undefined) return true;
-    if (this.#delegations.hasUncachedParts(volume)) return false;
-    return this.hasDelegation(volume) && this.#session.holdOf({ volume, ino }) !== undefined;
+    return this.known(volume, ino) !== undefined;
   }
 
   /** Whether an inode was last found to be uncached, under a delegation that still counts. */

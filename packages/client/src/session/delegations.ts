@@ -53,8 +53,8 @@ interface Hold {
   isProbing: boolean;
   /** Another session had one first, and may still have it. */
   isShared: boolean;
-  /** Which answers may not be cached under it: none, those of peeks, or also those about uncached parts. */
-  uncached: 'nothing' | 'peeks' | 'parts';
+  /** The volume has uncached parts, so some answers may not be cached under it. */
+  hasUncached: boolean;
   /** A recall has come since it was last given back. The shard may be waiting anew, so it is given back once more. */
   isWanted: boolean;
   /** Calls under way that give it back. It is not asked for before all are done: one of them could end the new one. */
@@ -149,19 +149,14 @@ export class Delegations {
 
   /** Whether answers may say `isUncached` under the present delegation. */
   hasUncached(volume: VolumeNumber): boolean {
-    return (this.#holds.get(volume)?.uncached ?? 'nothing') !== 'nothing';
-  }
-
-  /** Whether the volume may have uncached parts under the present delegation. */
-  hasUncachedParts(volume: VolumeNumber): boolean {
-    return this.#holds.get(volume)?.uncached === 'parts';
+    return this.#holds.get(volume)?.hasUncached === true;
   }
 
   /** An answer has said `isUncached`. If that is news, the recalls that made the pause long are over. */
   foundUncached(volume: VolumeNumber): void {
     const hold = this.#of(volume);
-    if (hold.uncached === 'parts' || hold.state !== 'none') return;
-    hold.uncached = 'parts';
+    if (hold.hasUncached || hold.state !== 'none') return;
+    hold.hasUncached = true;
     hold.coolMs = COOL_MS_MIN;
     hold.askAtMs = 0;
   }
@@ -267,8 +262,7 @@ export class Delegations {
       hold.state = delegation?.granted === true ? 'held' : 'none';
       hold.heldAtMs = now;
       hold.isShared = delegation?.isShared === true;
-      const uncached = delegation?.isOnlyForPeeks ? 'peeks' : 'parts';
-      if (hold.state === 'held') hold.uncached = delegation?.hasUncached ? uncached : 'nothing';
+      if (hold.state === 'held') hold.hasUncached = delegation?.hasUncached === true;
       hold.askAtMs = now + hold.coolMs;
     } catch (error) {
       if (isAwaited()) hold.state = 'none';
@@ -310,7 +304,7 @@ export class Delegations {
         isUnsure: false,
         isProbing: false,
         isShared: false,
-        uncached: 'nothing',
+        hasUncached: false,
         isWanted: false,
         returns: 0,
       };

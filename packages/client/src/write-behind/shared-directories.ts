@@ -1,5 +1,5 @@
 /** Finds out in which directories of a volume other hosts work too, so that one below them is asked for. */
-import { type InodeNumber, LIMITS, ROOT_INODE } from '@holdfast/protocol';
+import { type InodeNumber, LIMITS } from '@holdfast/protocol';
 
 /** Milliseconds: who wants a directory so soon after it was granted may be at work there. */
 const AT_WORK_MS = 2_000;
@@ -7,8 +7,6 @@ const AT_WORK_MS = 2_000;
 const AVOIDED_MS = 10_000;
 /** Milliseconds for which it is remembered that a directory was found to be shared. */
 const REMEMBERED_MS = 120_000;
-/** Holds of the whole volume in a row, each soon ended by a look, which show that another host polls. */
-const POLLED_HOLDS = 3;
 
 /**
  * The leader tells where others make changes, but not where they read. That is found out by trying: a task in
@@ -21,8 +19,6 @@ export class SharedDirectories {
   readonly #wantedAtMs = new Map<InodeNumber, number>();
   #others: readonly InodeNumber[] = [];
   #othersAtMs = Number.NEGATIVE_INFINITY;
-  /** Such holds so far, and when the last one was granted. */
-  #polled = { holds: 0, grantedAtMs: Number.NEGATIVE_INFINITY };
 
   /** `nowMs`: milliseconds of a clock that never goes back. */
   constructor(nowMs: () => number) {
@@ -62,15 +58,6 @@ export class SharedDirectories {
   wasShared(directory: InodeNumber): boolean {
     const wantedAtMs = this.#wantedAtMs.get(directory) ?? Number.NEGATIVE_INFINITY;
     return this.#nowMs() - wantedAtMs <= REMEMBERED_MS;
-  }
-
-  /** A look of another host ends the hold of the whole volume. True: that keeps happening. */
-  interrupted(): boolean {
-    const grantedAtMs = this.#grantedAtMs.get(ROOT_INODE);
-    if (grantedAtMs === undefined || grantedAtMs === this.#polled.grantedAtMs) return false;
-    const isInARow = grantedAtMs - this.#polled.grantedAtMs <= AT_WORK_MS;
-    this.#polled = { holds: isInARow ? this.#polled.holds + 1 : 1, grantedAtMs };
-    return this.#polled.holds >= POLLED_HOLDS;
   }
 
   /** Another host wants a directory. True: it counts as shared, and had not been found so before. */

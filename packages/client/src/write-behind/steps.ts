@@ -54,14 +54,6 @@ export function filesOfStep({
   return 'ino' in operation ? [operation.ino] : [answer.attributes?.ino, answer.replaced?.ino];
 }
 
-/** Whether a step changes an inode, one of its names, or a name in it. Locks do not count. */
-export function changesInode(step: AnsweredStep, ino: InodeNumber): boolean {
-  const { operation } = step;
-  if ('parent' in operation && operation.parent === ino) return true;
-  if ('newParent' in operation && operation.newParent === ino) return true;
-  return filesOfStep(step).includes(ino);
-}
-
 /** Bytes of a file that extents fill. */
 export function bytesOf(extents: readonly ExtentWrite[]): number {
   return extents.reduce((sum, { length }) => sum + length, 0);

@@ -37,7 +37,7 @@ export interface VolumeChangesOptions {
   readonly isCached: () => boolean;
   /** What programs were told of is lost: all that is open in the volume becomes void. */
   readonly onLost: (reason: unknown) => void;
-  /** Called before a hold ends and before a peek, while changes are still taken. Never rejects. */
+  /** Called before a hold ends, while changes are still taken. Never rejects. */
   readonly beforeOthersLook?: (() => Promise<void>) | undefined;
   /** See WriteBehind.hasRepeats. */
   readonly hasRepeats?: () => boolean;

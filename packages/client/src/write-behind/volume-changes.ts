@@ -29,7 +29,6 @@ import { SequentialWrites } from './sequential-writes.ts';
 import { endingFor, isStep } from './steps.ts';
 import type { VolumeChangesOptions } from './volume-changes-options.ts';
 import { type AttributesView, VolumeHold } from './volume-hold.ts';
-import { VolumePeeks } from './volume-peeks.ts';
 import { VolumeSender } from './volume-sender.ts';
 
 const WAITING = { mayWait: true };
@@ -48,7 +47,6 @@ export class VolumeChanges {
   readonly #lockWaits: AwaitedLock[] = [];
   readonly #lastChanges = new LastChanges();
   readonly #returns: DirectoryReturns;
-  readonly peeks: VolumePeeks;
   /** Others want to look: the right to write behind is being given back. */
   #sharing: Promise<boolean> | undefined;
   /** Calls that are about to end the hold, or a part of it. */
@@ -69,7 +67,6 @@ export class VolumeChanges {
       beforeBatch: () => this.#writes.beforeBatch(),
       onLost: (reason) => this.refused(reason),
     });
-    this.peeks = new VolumePeeks(options, this.#hold, this.#sender);
     // Of an earlier process: before anything else.
     if (this.#sender.hasUnsent) void this.#gate.alone(() => this.#sendAll());
   }
@@ -136,8 +133,6 @@ export class VolumeChanges {
     const { lostFiles } = this.#sender;
     if (lostFiles.mayRefuse(operation))
       await lostFiles.refuseNewName(operation, (view) => this.#view(view, context.signal));
-    const pause = this.peeks.pauseFor(operation);
-    if (pause !== undefined) await this.#before(operation, context, pause);
     if (this.#hold.known !== undefined) await this.#room(operation, context);
     if (this.#writes.needsChunk(operation) && this.isBehind)
       await this.#writes.begin(operation.ino, context.signal);

@@ -193,7 +193,7 @@ it('asks for the directory of a second task at once, but not again and again for
 });
 
 it('asks for a part beside a host that keeps reading, and for all beside one that looks in now and then', async () => {
-  for (const heldMs of [2_500, 10, 2_500, 10, 10]) await pauseAfter(heldMs, () => hold.lookedAt());
+  for (const heldMs of [1_000, 10, 1_000, 10, 10]) await pauseAfter(heldMs, () => hold.lookedAt());
   expect(asked.filter((one) => 'around' in one)).toEqual([]);
   await pauseAfter(10);
   expect(asked.at(-1)).toMatchObject({ around: 2, shared: [ROOT_INODE] });

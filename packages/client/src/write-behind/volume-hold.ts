@@ -74,8 +74,6 @@ interface DirectoryUse {
   atMs: number;
   /** When a look at it was last answered here. */
   seenAtMs?: number;
-  /** Since its last change. */
-  peeks: number;
   changes: number;
 }
 
@@ -239,7 +237,7 @@ export class VolumeHold {
     for (const directory of granted.directories ?? [])
       this.#directories.set(
         directory,
-        before.get(directory) ?? { grantedAtMs: now, atMs: now, changes: 0, peeks: 0 },
+        before.get(directory) ?? { grantedAtMs: now, atMs: now, changes: 0 },
       );
     // A hold of the whole volume is always new: the time of the last grant must not count for it.
     if (granted.directories === undefined) this.#shared.held([]);
@@ -303,13 +301,6 @@ export class VolumeHold {
     if (use === undefined) return;
     use.atMs = performance.now();
     use.changes += 1;
-    use.peeks = 0;
-  }
-
-  /** Counts a peek into a held directory. Returns how many there were since its last change. */
-  peeked(directory: InodeNumber): number {
-    const use = this.#directories.get(directory);
-    return use === undefined ? 0 : ++use.peeks;
   }
 
   /** A look was answered here. */
@@ -349,10 +340,9 @@ export class VolumeHold {
   lookedAt(): void {
     this.#looks += 1;
     this.#wantedAfter(this.#changes, this.#heldAtMs);
-    if (!this.isWhole) return;
-    // That host keeps looking. It can neither cache nor peek until the changes here lie in a held part.
-    const isShort = performance.now() - this.#heldAtMs <= WORTH_IT_MS;
-    if (this.#shared.interrupted() || (isShort && this.#wasCutShort)) this.wanted(ROOT_INODE);
+    // After two short holds in a row, that host keeps reading. It can cache nothing until the changes here lie in a held part.
+    const isShort = this.isWhole && performance.now() - this.#heldAtMs <= WORTH_IT_MS;
+    if (isShort && this.#wasCutShort) this.wanted(ROOT_INODE);
   }
 
   /** Tells the shard that others may look, after the hold has ended. True: it was wanted again meanwhile. Throws outages. */

@@ -28,13 +28,9 @@ import { LateAnswers } from './late-answers.ts';
 import { isOutage, leaveRefusal } from './outcomes.ts';
 import { VolumeChanges } from './volume-changes.ts';
 import type { VolumeChangesOptions } from './volume-changes-options.ts';
-import type { PeekNotice } from './volume-peeks.ts';
 
 /** Unsent bytes of all volumes up to which writes are gathered: more than one volume may have. */
 const GATHERED_BYTES_MAX = 20 * 2 ** 20;
-
-/** Unsent bytes of all volumes up to which other hosts may peek. More would take too long to send. */
-const PEEK_BYTES_MAX = 4 * 2 ** 20;
 
 /** What {@link WriteBehind} works with. */
 export interface WriteBehindOptions {
@@ -402,13 +398,6 @@ export class WriteBehind {
   /** See the notice 'recall-if-idle'. After an outage, the shard asks again. */
   giveBackIfIdle(address: VolumeAddress, directory: InodeNumber): void {
     this.#of(address)?.giveBackIfIdle(directory).catch(leaveRefusal);
-  }
-
-  /** See the notice 'peek'. False: the directory had better be recalled. Throws as {@link sync}. */
-  async allowPeek(notice: PeekNotice): Promise<boolean> {
-    const changes = this.#volumes.get(notice.volume);
-    if (changes?.isBehind !== true || this.holdings.dirtyBytes > PEEK_BYTES_MAX) return false;
-    return changes.peeks.allow(notice);
   }
 
   /** Where bytes are is asked of the shard anew. */

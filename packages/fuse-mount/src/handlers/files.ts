@@ -130,7 +130,6 @@ export const FILE_HANDLERS: HandlerTable<Files> = {
     if (!isForCache) state.slowDrops.called(request.node);
     // Of pages that may be mapped, the bytes are kept to compare with.
     if (!isForCache) request.doneReading = request.answered();
-    request.isForCache = isForCache;
     const read = () => fileSystem.read(request.node, offset, room, request);
     const inOrder = () =>
       state.writeOrder.readPages(request.node, { start: offset, end: offset + room }, read);

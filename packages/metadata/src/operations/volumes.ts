@@ -182,12 +182,7 @@ export function acquireDelegation(
     const directories = holdDirectories(context, wish, () => checkDelegation(context));
     return { delegation: directories ? { granted: true, directories } : { granted: false } };
   }
-  const isOnlyForPeeks = uncached.length === 0 && isHeldByOthers(context);
-  const delegation = {
-    granted: true,
-    ...(uncached.length > 0 && { hasUncached: true }),
-    ...(isOnlyForPeeks && { hasUncached: true, isOnlyForPeeks }),
-  };
+  const delegation = { granted: true, ...(uncached.length > 0 && { hasUncached: true }) };
   if (held.includes(ordinal)) {
     if (isExclusive && exclusive === false) changeVolume(context, { isExclusive: false });
     return { delegation };

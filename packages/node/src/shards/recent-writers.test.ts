@@ -146,6 +146,6 @@ it('a leader tells a host where others are at work, and lets it cache the volume
   await delegation(one, first);
   expect(await delegation(one)).toEqual({ granted: false });
   await delegation(other, second);
-  expect(await delegation(one)).toEqual({ granted: true, hasUncached: true, isOnlyForPeeks: true });
-  expect(await delegation(other)).toMatchObject({ granted: true, isShared: true });
+  expect(await delegation(one)).toEqual({ granted: true });
+  expect(await delegation(other)).toEqual({ granted: true, isShared: true });
 });

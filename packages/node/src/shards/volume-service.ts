@@ -40,7 +40,6 @@ import { Housekeeping } from './housekeeping.ts';
 import { IdleRecalls } from './idle-recalls.ts';
 import { LockWaits } from './lock-waits.ts';
 import { toldAsOutage } from './look-at-base.ts';
-import { Peeks } from './peeks.ts';
 import { RecentWriters } from './recent-writers.ts';
 import { isDelegated, type Refusal, refusalOf } from './refusals.ts';
 import { expireSilent, type ReplayOptions } from './replay-intents.ts';
@@ -65,7 +64,6 @@ export class VolumeService {
   readonly #uncached: UncachedParts;
   readonly #idle: IdleRecalls;
   readonly #questions: SessionQuestions;
-  readonly #peeks: Peeks;
   readonly #takeBacks: TakeBacks;
   readonly #lockWaits: LockWaits;
   readonly #housekeeping: Housekeeping;
@@ -125,14 +123,6 @@ export class VolumeService {
     const look = toldAsOutage(options.lookAtBase);
     this.#base = { state, memory: new BaseMemory(), look };
     this.#copier = new BaseCopier({ state, look, propose: this.#propose.bind(this) });
-    this.#peeks = new Peeks({
-      base: this.#base,
-      leases: this.leases,
-      questions: this.#questions,
-      readBarrier: () => options.host.readBarrier(this.#id),
-      nowMs: this.#now,
-      nowNs: this.#nowNs,
-    });
     this.#stopListening = shard.onApplied((command, answer) => {
       this.leases.applied(command, answer);
       this.#inlineMover?.applied(command, answer);
@@ -398,9 +388,6 @@ export class VolumeService {
     waitMs?: number,
   ): Promise<ViewAnswers[View['view']]> {
     const { volume, session, view } = call;
-    const isLeader = this.#options.host.isLeader(this.#id);
-    const peeked = isLeader ? await this.#peeks.answer(call) : undefined;
-    if (peeked !== undefined) return peeked;
     let writers: readonly SessionId[] = [];
     const answer = await this.#retryAfterRecall({ volume, signal, waitMs }, async () => {
       if (!this.#isNewEnoughFor(view))
