@@ -102,8 +102,7 @@ async function mainGrowth(): Promise<void> {
 async function mainTasks(): Promise<void> {
   const figures = await withCluster(3, async (cluster) => ({
     rows: await measureTasks(cluster, 'bench'),
-    sharedDirectory: await measureSharedDirectory(cluster, 'site', 'code'),
-    oldUploads: await measureSharedDirectory(cluster, 'gallery', 'uploads'),
+    sharedDirectory: await measureSharedDirectory(cluster, 'site'),
     secondHost: await measureSecondHost(cluster, 'second'),
   }));
   console.log(JSON.stringify({ machine: machine(), ...figures }, null, 2));

@@ -1,4 +1,4 @@
-/** How fast hosts read files while all of them keep making others in one directory. */
+/** How fast hosts read an application's files while all of them keep making files in one directory beside these. */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -12,23 +12,21 @@ interface SharedDirectoryFigures {
 }
 
 const PAGE = Buffer.alloc(4096, 'y');
-const READ_FILES = 50;
+const CODE_FILES = 50;
 /** Milliseconds between the files that a host makes. */
 const PAUSE_MS = 200;
-/** Milliseconds until the directory is uncached and its old files are cached again, and for which files are counted. */
-const SETTLE_MS = 16_000;
+/** Milliseconds until the directory is uncached, and for which files are counted. */
+const SETTLE_MS = 8_000;
 const MEASURE_MS = 8_000;
 
-/** On each host one program reads, and one makes files in `uploads`. */
+/** On each host one program reads, and one makes files. */
 export async function measureSharedDirectory(
   cluster: LocalCluster,
   name: string,
-  readIn: 'code' | 'uploads',
 ): Promise<SharedDirectoryFigures> {
   const volume = await cluster.volume(name);
   for (const directory of ['code', 'uploads']) mkdirSync(join(volume, directory));
-  for (let file = 0; file < READ_FILES; file++)
-    writeFileSync(join(volume, `${readIn}/${file}`), PAGE);
+  for (let file = 0; file < CODE_FILES; file++) writeFileSync(join(volume, `code/${file}`), PAGE);
   const fromMs = performance.now() + SETTLE_MS;
   const perSecond = async (act: (root: string, host: string, turn: number) => Promise<unknown>) => {
     let count = 0;
@@ -45,7 +43,7 @@ export async function measureSharedDirectory(
     perSecond((root, host, turn) =>
       Promise.all([writeFile(join(root, `uploads/${host}.${turn}`), PAGE), sleep(PAUSE_MS)]),
     ),
-    perSecond((root, _, turn) => readFile(join(root, `${readIn}/${turn % READ_FILES}`))),
+    perSecond((root, _, turn) => readFile(join(root, `code/${turn % CODE_FILES}`))),
   ]);
   return { madePerSecond, readPerSecond };
 }

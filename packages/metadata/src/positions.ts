@@ -8,15 +8,10 @@ import type {
 } from '@holdfast/protocol';
 import type { InVolume } from './context.ts';
 import { findEntry, type Place } from './dentries.ts';
-import {
-  type DirectoryHold,
-  holdsBelow,
-  inodesChangedBy,
-  isAllUncached,
-} from './held/held-directories.ts';
+import { type DirectoryHold, holdsBelow, isAllUncached } from './held/held-directories.ts';
 import { volumeKey } from './keys.ts';
 import { delegationHolders } from './operations/volumes.ts';
-import { type ShardVolumeRecord, VOLUME } from './records.ts';
+import { VOLUME } from './records.ts';
 import type { StateReader } from './state.ts';
 import { Transaction } from './transaction.ts';
 import { presentTree } from './trees.ts';
@@ -43,19 +38,10 @@ function inVolume(state: StateReader, home: VolumeNumber): InVolume | undefined 
   return isForMany && !transaction.restsOnPart(volume) ? { transaction, volume } : undefined;
 }
 
-function recordOf(state: StateReader, home: VolumeNumber): ShardVolumeRecord | undefined {
-  const transaction = new Transaction(state);
-  return transaction.read(VOLUME, volumeKey(presentTree(transaction, home)));
-}
-
 /** The parts of a volume that no host caches. */
 export function uncachedPartsOf(state: StateReader, home: VolumeNumber): readonly UncachedPart[] {
-  return recordOf(state, home)?.uncached ?? [];
-}
-
-/** A number that is higher than those of all inodes of a volume. */
-export function nextInodeOf(state: StateReader, home: VolumeNumber): number {
-  return recordOf(state, home)?.nextInode ?? 0;
+  const transaction = new Transaction(state);
+  return transaction.read(VOLUME, volumeKey(presentTree(transaction, home)))?.uncached ?? [];
 }
 
 /** Undefined for a volume that can have no uncached parts. */
@@ -65,7 +51,9 @@ export function positionOf(
   ino: InodeNumber,
 ): Position | undefined {
   const context = inVolume(state, home);
-  return context && positionIn(context, ino);
+  if (context === undefined) return undefined;
+  const above = [...directoriesAbove(context, ino).take(ABOVE_MAX)];
+  return { ino, isDirectory: isDirectory(context, ino), above, part: partWith(context, ino) };
 }
 
 /** What a name stands for. Undefined: nothing, or as with {@link positionOf}. */
@@ -76,17 +64,6 @@ export function inodeNamed(
 ): InodeNumber | undefined {
   const context = inVolume(state, home);
   return context && findEntry(context, place)?.ino;
-}
-
-/** The files that a command would now change, rename or remove. */
-export function filesChangedBy(
-  state: StateReader,
-  { volume, operation }: Command,
-): readonly Position[] {
-  const context = inVolume(state, volume);
-  if (context === undefined) return [];
-  const files = inodesChangedBy(context, operation).filter((ino) => !isDirectory(context, ino));
-  return files.map((ino) => positionIn(context, ino));
 }
 
 /** The holds that keep a directory, or that of a file, from being held. None for an uncached one: nobody could hold it anyway. */
@@ -105,11 +82,6 @@ export function blockingHolds(
 export function cachingSessions(state: StateReader, home: VolumeNumber): readonly SessionId[] {
   const context = inVolume(state, home);
   return context === undefined ? [] : delegationHolders(context);
-}
-
-function positionIn(context: InVolume, ino: InodeNumber): Position {
-  const above = [...directoriesAbove(context, ino).take(ABOVE_MAX)];
-  return { ino, isDirectory: isDirectory(context, ino), above, part: partWith(context, ino) };
 }
 
 /** Whether a command would now change only what no host caches. */

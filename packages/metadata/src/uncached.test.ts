@@ -91,22 +91,6 @@ describe('an uncached part', () => {
     expect(touch(file)).toBe('DELEGATED');
   });
 
-  it('leaves out old files, and takes them in again only by a recall', async () => {
-    const newer = shard.create('newer', { parent: top }).ino;
-    stop(top);
-    otherCaches();
-    for (const below of [newer, file]) shard.internal({ op: 'resume-caching', ino: top, below });
-    const { entries } = await shard.view({ view: 'read-directory', ino: top, after: 0, count: 9 });
-    expect(entries.filter(({ attributes }) => attributes.isUncached)).toMatchObject([
-      { name: 'newer' },
-    ]);
-    expect([top, newer, file].map(touch)).toEqual(['ok', 'ok', 'DELEGATED']);
-    expect([shard.code(move(top, 'file', top)), stop(top)]).toEqual(['DELEGATED', 'DELEGATED']);
-    shard.do({ op: 'return-delegation' }, { session: other });
-    stop(top);
-    expect((await shard.attributes(file)).isUncached).toBe(true);
-  });
-
   it.each([false, true])(
     'lets just those names be cached whose change recalls (tree: %s)',
     async (isTree) => {

@@ -42,21 +42,15 @@ function partsAround(
   return above.flatMap((directory) => parts.filter((one) => one.ino === directory && hasIt(one)));
 }
 
-/** {@link partsAround} all names of an inode, without those that leave it out as an old file. None when one name is in none. */
+/** {@link partsAround} all names of an inode. None when one name is in none. */
 function partsAbove(
   context: InVolume,
   ino: InodeNumber,
   parts: readonly UncachedPart[],
   parents = parentsOf(context, ino),
 ): UncachedPart[] {
-  const ofNames = parents.map((parent) =>
-    partsAround(context, ino, parent, parts).filter((part) => !leavesOut(part, ino)),
-  );
+  const ofNames = parents.map((parent) => partsAround(context, ino, parent, parts));
   return ofNames.every(({ length }) => length > 0) ? ofNames.flat() : [];
-}
-
-function leavesOut({ from = 0 }: UncachedPart, ino: InodeNumber): boolean {
-  return ino < from;
 }
 
 /** Whether the names of an inode may change without a recall; with `parents`, if they were in these directories. */
@@ -126,8 +120,7 @@ export function withCachingOfMany(
     const place = `${parent} ${kind}`;
     const around = byPlace.get(place) ?? partsAround(context, ino, parent, parts);
     byPlace.set(place, around);
-    const isBelow = around.some((part) => !leavesOut(part, ino));
-    const isUncached = isBelow || parts.some((part) => part.ino === ino);
+    const isUncached = around.length > 0 || parts.some((part) => part.ino === ino);
     return isUncached ? { ...attributes, isUncached } : attributes;
   };
 }

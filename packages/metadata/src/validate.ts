@@ -158,7 +158,7 @@ const OPERATIONS: {
   'leave-volume': {},
   'use-alone': {},
   'stop-caching': { ino, isTree: optional(flag) },
-  'resume-caching': { ino, below: optional(quota) },
+  'resume-caching': { ino },
   'destroy-volume': { force: flag, turn: optional(quota) },
   'trash-volume': { force: flag, turn: quota },
   'untrash-volume': { name: latin1(LIMITS.volumeNameBytesMax), turn: quota },

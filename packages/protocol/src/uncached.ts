@@ -5,8 +5,6 @@ import type { InodeNumber } from './ids.ts';
 export interface UncachedPart {
   readonly ino: InodeNumber;
   readonly isTree?: boolean;
-  /** Files with lower inode numbers are left out, and may be cached. A tree has no such bound. */
-  readonly from?: number;
 }
 
 /** Internal, by the leader. */
@@ -16,6 +14,6 @@ export type UncachedOperation =
    * until all delegations are back, and what is held in the part. Without effect when the volume has
    * LIMITS.uncachedPartsMax already, is for one host at a time, or is a clone that is still being copied.
    */
-  | ({ readonly op: 'stop-caching' } & Omit<UncachedPart, 'from'>)
-  /** The part may be cached again; with `below`, only a directory's files with lower inode numbers. Nobody has to be told. */
-  | { readonly op: 'resume-caching'; readonly ino: InodeNumber; readonly below?: number };
+  | ({ readonly op: 'stop-caching' } & UncachedPart)
+  /** The part may be cached again. Nobody has to be told. */
+  | { readonly op: 'resume-caching'; readonly ino: InodeNumber };

@@ -187,12 +187,9 @@ class World {
     const known = this.#random.pick(this.#known);
     const ino = this.#random.pick(known.newest(6)) as InodeNumber;
     await this.#shard.run({ op: 'stop-caching', ino, isTree: this.#random.chance(0.3) });
-    if (this.#random.chance(0.5))
-      await this.#shard.run({
-        op: 'resume-caching',
-        ino,
-        below: this.#random.pick(known.newest(6)),
-      });
+    // One of the recent parts may end, which recalls nothing.
+    const ending = this.#random.pick(known.newest(6)) as InodeNumber;
+    if (this.#random.chance(0.5)) await this.#shard.run({ op: 'resume-caching', ino: ending });
   }
 
   /** Where hosts take turns, mostly right after an fsync: the shard would have its changes a moment later. */

@@ -242,21 +242,4 @@ describe('the leader', () => {
       expect(a.files.isCached(await a.node('/var'))).toBe(true);
     });
   });
-
-  it.each([
-    ['written', (host: PathHost, round: number) => host.write(`/var/a${round}`, 'new')],
-    ['renamed', (host: PathHost, round: number) => host.move(`/var/a${round}`, `/var/c${round}`)],
-  ])('has its old files cached, until they are %s', async (_, change) => {
-    await onTwoHosts(async ({ a, b }) => {
-      const work = (round: number): Promise<unknown> =>
-        Promise.all([a.make(`/var/a${round}`), b.make(`/var/b${round}`), pause(500)]);
-      const isCached = async (path: string) => a.files.isCached(await a.node(path));
-      for (let round = 0; round < 40; round++) await work(round);
-      expect([await isCached('/var/file'), await isCached('/var/a39')]).toEqual([true, false]);
-      a.recalls = 0;
-      for (let round = 0; round < 40; round++)
-        await Promise.all([change(b, round), work(40 + round)]);
-      expect(a.recalls).toBe(1);
-    });
-  });
 });

@@ -155,12 +155,6 @@ function* inodesAt(context: InVolume, places: readonly Place[]): Generator<Inode
   }
 }
 
-/** The inodes that an operation changes, renames or removes, and the directories of its names. */
-export function inodesChangedBy(context: InVolume, operation: Operation): readonly InodeNumber[] {
-  const about = aboutOf(operation);
-  return about === undefined ? [] : [...inodesOf(context, about)];
-}
-
 /**
  * Whether all that a session's operation is about lies in what it holds itself. DELEGATED, with the `holds` in its
  * way, when some of it lies in what others hold.

@@ -28,18 +28,10 @@ export function stopCaching(
   return {};
 }
 
-export function resumeCaching(
-  context: Context,
-  { ino, below }: Of<'resume-caching'>,
-): OperationAnswer {
+export function resumeCaching(context: Context, { ino }: Of<'resume-caching'>): OperationAnswer {
   // Only the part tells the holder of an uncached file that others may have cached its name.
   checkNotHeld(context, ino);
-  const uncached = volumeOf(context).uncached.flatMap((part) => {
-    if (part.ino !== ino) return [part];
-    if (below === undefined) return [];
-    // Never lower: that would take in files that hosts have cached.
-    return [part.isTree === true ? part : { ino, from: Math.max(below, part.from ?? 0) }];
-  });
+  const uncached = volumeOf(context).uncached.filter((part) => part.ino !== ino);
   changeVolume(context, { uncached });
   return {};
 }

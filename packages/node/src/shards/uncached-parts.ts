@@ -1,12 +1,5 @@
 /** Has hosts stop caching what they keep taking from each other, and cache it again when that is over. */
-import {
-  filesChangedBy,
-  inodeNamed,
-  nextInodeOf,
-  positionOf,
-  type StateReader,
-  uncachedPartsOf,
-} from '@holdfast/metadata';
+import { inodeNamed, positionOf, type StateReader, uncachedPartsOf } from '@holdfast/metadata';
 import {
   type BatchStep,
   BESIDE_DELEGATION,
@@ -18,13 +11,11 @@ import {
   type Operation,
   placeOf,
   type SessionId,
-  type UncachedPart,
   type View,
   type VolumeNumber,
 } from '@holdfast/protocol';
 import { LRUCache } from 'lru-cache';
 import { Contention, IN_A_ROW_MAX, WINDOW_MS } from './contention.ts';
-import { OldFiles } from './old-files.ts';
 import { BUSY_STEPS } from './recent-writers.ts';
 import { SteadyPlaces } from './steady-places.ts';
 
@@ -43,8 +34,6 @@ export interface UncachedPartsOptions {
 interface Watched {
   readonly contention: Contention;
   readonly steady: SteadyPlaces;
-  /** Of each uncached directory in which something was changed. */
-  readonly oldFiles: Map<InodeNumber, OldFiles>;
   changedAtMs: number;
   /** An operation is under way: one at a time is enough, and each stop costs all hosts their caches. */
   isBusy: boolean;
@@ -86,7 +75,6 @@ export class UncachedParts {
     if (!mayBeSentLater(operation) || BESIDE_DELEGATION.has(operation.op)) return [];
     const watched = this.#reviewed(volume);
     watched.changedAtMs = nowMs();
-    this.#changedFiles(command, watched);
     return placesOf(operation).flatMap((ino) => {
       const position = positionOf(state, volume, ino);
       if (position === undefined) return [];
@@ -95,35 +83,8 @@ export class UncachedParts {
       const part = watched.contention.changed(session, position, nowMs(), { isSteady });
       if (part !== undefined && uncachedPartsOf(state, volume).length < LIMITS.uncachedPartsMax)
         this.#run(volume, watched, { op: 'stop-caching', ...part });
-      if (position.isDirectory && position.part !== undefined)
-        this.#cacheOldFiles(volume, watched, position.part);
       return steady ?? [];
     });
-  }
-
-  /** A change of a cached file in an uncached directory recalls all delegations. So that is the moment to uncache the others too. */
-  #changedFiles(command: Command, watched: Watched): void {
-    const { state, nowMs } = this.#options;
-    const parts = uncachedPartsOf(state, command.volume);
-    if (parts.length === 0 || command.operation.op === 'note-accesses') return;
-    for (const { ino, above, part } of filesChangedBy(state, command)) {
-      const directory = parts.find((one) => one.ino === above[0])?.ino;
-      if (directory === undefined) continue;
-      const isCached = part === undefined;
-      watched.oldFiles.get(directory)?.changed({ ino, isCached }, nowMs());
-      if (isCached) this.#run(command.volume, watched, { op: 'stop-caching', ino: directory });
-    }
-  }
-
-  /** Names in a part are being changed. Its old files are cached again if they have been left alone. */
-  #cacheOldFiles(volume: VolumeNumber, watched: Watched, { ino, isTree }: UncachedPart): void {
-    if (isTree === true || watched.isBusy) return;
-    const { state, nowMs } = this.#options;
-    const nextInode = nextInodeOf(state, volume);
-    const oldFiles = watched.oldFiles.get(ino) ?? new OldFiles(nextInode, nowMs());
-    watched.oldFiles.set(ino, oldFiles);
-    const below = oldFiles.takeQuiet(nextInode, nowMs());
-    if (below !== undefined) this.#run(volume, watched, { op: 'resume-caching', ino, below });
   }
 
   /** A session has made many changes in what it holds. */
@@ -153,16 +114,12 @@ export class UncachedParts {
       watched = {
         contention: new Contention(),
         steady: new SteadyPlaces(),
-        oldFiles: new Map(),
         changedAtMs: -Infinity,
         isBusy: false,
       };
       this.#volumes.set(volume, watched);
     }
-    const parts = uncachedPartsOf(state, volume);
-    for (const known of watched.oldFiles.keys())
-      if (!parts.some(({ ino }) => ino === known)) watched.oldFiles.delete(known);
-    const [calm] = watched.contention.calmAmong(parts, nowMs());
+    const [calm] = watched.contention.calmAmong(uncachedPartsOf(state, volume), nowMs());
     if (calm !== undefined) this.#run(volume, watched, { op: 'resume-caching', ino: calm.ino });
     return watched;
   }
