@@ -146,6 +146,14 @@ export function withoutPrivileges({ kind, mode }: InodeRecord): number {
   return mode & ~(SET_USER_ID | (dropsGroup ? SET_GROUP_ID : 0));
 }
 
+/**
+ * The parent of a file that gets a name in `directory` and keeps others. It has one as long as all its names lie side by
+ * side: git, for one, gives each object its name with link(2), and then removes the first name.
+ */
+export function commonParent({ parent }: InodeRecord, directory: InodeNumber): InodeNumber {
+  return parent === directory ? parent : (0 as InodeNumber);
+}
+
 /** Where an inode's only name is, when that is known. */
 export function parentOf({ parent, kind, nlink }: InodeRecord): { readonly parent?: InodeNumber } {
   return parent === 0 || (kind !== 'directory' && nlink > 1) ? {} : { parent };

@@ -163,10 +163,11 @@ export interface InodeRecord extends HeadRecord {
   readonly isSharedMemory: boolean;
   /** Symbolic link: its target as latin1. */
   readonly target: string;
-  /** The directory with all its names; the root holds itself. 0, never for a directory: see `parents`. */
+  /**
+   * The directory with all its names; the root holds itself. 0 for a file that has, or had, names in several directories: it
+   * lies in no hold and in no uncached directory, until it has one name left and is renamed.
+   */
   readonly parent: InodeNumber;
-  /** While its names are in several directories: the directory of each. Empty with a `parent` of 0: not known (parents.ts). */
-  readonly parents: readonly InodeNumber[];
   /** Directory: its entries. */
   readonly children: number;
   /** Directory: cookie of the next entry; never used again, so that listings go on where they were. */
@@ -237,7 +238,6 @@ export const INODE = recordType<InodeRecord>('inode', {
     unpack: unpackCuts,
   },
   unlinked: { short: 'ul', absent: 0 },
-  parents: { short: 'ps', absent: [] },
 });
 
 /** A name in a directory. */

@@ -3,23 +3,25 @@
  * becomes uncached while nobody has a delegation. So what an answer allows to cache stays so until the next recall.
  * The same goes for names, which are uncached only below the top of a part.
  */
-import type { Attributes, InodeNumber, OperationAnswer, UncachedPart } from '@holdfast/protocol';
+import {
+  type Attributes,
+  type InodeNumber,
+  type OperationAnswer,
+  ROOT_INODE,
+  type UncachedPart,
+} from '@holdfast/protocol';
 import { type Context, changeVolume, type InVolume, volumeOf } from './context.ts';
 import { inodeKey } from './keys.ts';
-import { parentsOf } from './parents.ts';
 import { INODE } from './records.ts';
 
-/** The directories in which an inode lies or lay last, the nearest first. A file with several names goes by the first. */
-export function directoriesAbove(context: InVolume, ino: InodeNumber): Generator<InodeNumber> {
-  return upFrom(context, parentsOf(context, ino)[0]);
-}
-
-/** A directory, and those in which it lies. */
-function* upFrom(context: InVolume, directory: InodeNumber | undefined): Generator<InodeNumber> {
-  let at = directory;
-  for (let left = volumeOf(context).usedInodes; at !== undefined && left > 0; left--) {
+/** The directories in which an inode lies or lay last, the nearest first. None for a file that has, or had, names in several. */
+export function* directoriesAbove(context: InVolume, ino: InodeNumber): Generator<InodeNumber> {
+  let at = ino;
+  for (let left = volumeOf(context).usedInodes; at !== ROOT_INODE && left > 0; left--) {
+    const parent = context.transaction.read(INODE, inodeKey(context.volume, at))?.parent ?? 0;
+    if (parent === 0) return;
+    at = parent as InodeNumber;
     yield at;
-    [at] = parentsOf(context, at);
   }
 }
 
@@ -28,38 +30,22 @@ export function isDirectory({ transaction, volume }: InVolume, ino: InodeNumber)
   return transaction.read(INODE, inodeKey(volume, ino))?.kind === 'directory';
 }
 
-/** Those of some parts that reach to an inode's name in a directory, the nearest first. */
-function partsAround(
-  context: InVolume,
-  ino: InodeNumber,
-  parent: InodeNumber,
-  parts: readonly UncachedPart[],
-): UncachedPart[] {
-  const levels = parts.some(({ isTree }) => isTree) ? Number.POSITIVE_INFINITY : 1;
-  const above = [...upFrom(context, parent).take(levels)];
-  const hasIt = ({ ino: top, isTree }: UncachedPart): boolean =>
-    isTree === true || (top === parent && !isDirectory(context, ino));
-  return above.flatMap((directory) => parts.filter((one) => one.ino === directory && hasIt(one)));
-}
-
-/** {@link partsAround} all names of an inode. None when one name is in none. */
+/** Those of some parts that an inode lies in, the nearest first. A part whose top it is does not count. */
 function partsAbove(
   context: InVolume,
   ino: InodeNumber,
   parts: readonly UncachedPart[],
-  parents = parentsOf(context, ino),
 ): UncachedPart[] {
-  const ofNames = parents.map((parent) => partsAround(context, ino, parent, parts));
-  return ofNames.every(({ length }) => length > 0) ? ofNames.flat() : [];
+  const levels = parts.some(({ isTree }) => isTree) ? Number.POSITIVE_INFINITY : 1;
+  const above = [...directoriesAbove(context, ino).take(levels)];
+  const hasIt = ({ ino: top, isTree }: UncachedPart): boolean =>
+    isTree === true || (top === above[0] && !isDirectory(context, ino));
+  return above.flatMap((directory) => parts.filter((one) => one.ino === directory && hasIt(one)));
 }
 
-/** Whether the names of an inode may change without a recall; with `parents`, if they were in these directories. */
-export function hasUncachedNames(
-  context: InVolume,
-  ino: InodeNumber,
-  parents?: readonly InodeNumber[],
-): boolean {
-  return partsAbove(context, ino, volumeOf(context).uncached, parents).length > 0;
+/** Whether the names of an inode may change without a recall. */
+export function hasUncachedNames(context: InVolume, ino: InodeNumber): boolean {
+  return partsAbove(context, ino, volumeOf(context).uncached).length > 0;
 }
 
 /** The widest of some parts that has an inode; by default of those that are uncached. */
@@ -73,7 +59,7 @@ export function partWith(
 }
 
 /**
- * Moves or removes a name. If that takes its inode into an uncached part, the part is cached again: the host that does it keeps its
+ * Moves a name. If that takes its inode into an uncached part, the part is cached again: the host that does it keeps its
  * delegation, and what it has cached of the inode.
  */
 export function keepingCached<T>(context: Context, ino: InodeNumber, move: () => T): T {
@@ -115,10 +101,9 @@ export function withCachingOfMany(
   if (parts.length === 0) return (attributes) => attributes;
   const byPlace = new Map<string, readonly UncachedPart[]>();
   return (attributes, parent) => {
-    if (parent === 0) return withCaching(context, attributes);
     const { ino, kind } = attributes;
     const place = `${parent} ${kind}`;
-    const around = byPlace.get(place) ?? partsAround(context, ino, parent, parts);
+    const around = byPlace.get(place) ?? partsAbove(context, ino, parts);
     byPlace.set(place, around);
     const isUncached = around.length > 0 || parts.some((part) => part.ino === ino);
     return isUncached ? { ...attributes, isUncached } : attributes;

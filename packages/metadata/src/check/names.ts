@@ -97,8 +97,6 @@ interface Links {
   readonly below: number;
 }
 
-const listed = (inodes: readonly InodeNumber[]): string => inodes.toSorted((a, b) => a - b).join();
-
 function checkLinks(census: Census, found: VolumeCensus, links: Links, say: Report): void {
   const { ino, inode, names, below } = links;
   const orphan = census.orphans.get(`${found.number} ${ino}`);
@@ -107,8 +105,6 @@ function checkLinks(census: Census, found: VolumeCensus, links: Links, say: Repo
   if (inode.kind !== 'directory') {
     if (inode.parent !== 0 && names.some((directory) => directory !== inode.parent))
       say('its parent is not where its name is');
-    if (inode.parents.length > 0 && (inode.parent !== 0 || listed(inode.parents) !== listed(names)))
-      say('its parents are not where its names are');
     if (inode.nlink !== names.length) say(`${inode.nlink} links, ${names.length} names`);
     return;
   }

@@ -45,10 +45,7 @@ export function holdDirectories(
   const before = ownHold(context);
   const added = directories.filter((one) => before?.directories.includes(one) !== true);
   if (!hasAround && added.length === 0) return undefined;
-  const isRecalled = added.some((one) => partWith(context, one) === undefined);
-  if (isRecalled) checkCaches();
-  const skipsLinks =
-    !isRecalled && (before?.skipsLinks ?? added.some((one) => isDirectory(context, one)));
+  if (added.some((one) => partWith(context, one) === undefined)) checkCaches();
   const isShared = added.length > 0 && added.every((one) => wish.shared.includes(one));
   const numbers = { next: nextInode, end: nextInode + (isShared ? SHARED_NUMBERS : NUMBERS) };
   const bounds = Object.keys(share).length > 0 && { share };
@@ -56,10 +53,7 @@ export function holdDirectories(
     // It had all of the volume, and does not know any more.
     isExclusive: false,
     nextInode: numbers.end,
-    heldDirectories: [
-      ...others,
-      { holder: ordinal, directories, ...numbers, ...bounds, ...(skipsLinks && { skipsLinks }) },
-    ],
+    heldDirectories: [...others, { holder: ordinal, directories, ...numbers, ...bounds }],
   });
   return directories;
 }

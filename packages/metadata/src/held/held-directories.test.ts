@@ -131,8 +131,7 @@ describe('a directory that one session holds', () => {
     const below = shard.create('below', { parent: mine, kind: 'directory' }).ino;
     const linked = shard.create('linked', { parent: mine }).ino;
     const removed = shard.create('removed', { parent: mine }).ino;
-    // More names than a file keeps track of.
-    for (const name of 'abcd') await execute({ op: 'link', ino: linked, parent: below, name });
+    await execute({ op: 'link', ino: linked, parent: below, name: 'second' });
     await execute({ op: 'unlink', parent: mine, name: 'removed' });
     await execute({ op: 'release-orphans', inos: [removed] });
     for (const look of [at(ROOT_INODE), at(theirs), list(theirs)])
@@ -214,20 +213,15 @@ describe('a directory that one session holds', () => {
     expect(inTheWay({ view: 'attributes', ino })).toEqual([]);
   });
 
-  it('keeps a file that is delivered by link and unlink, as mail is', async () => {
+  it('loses a file that gets a name in a second directory, even in one below it', async () => {
     const parent = shard.mkdir('new', mine);
     const { ino } = shard.create('mail', { parent: mine });
-    const changes: Operation[] = [
-      { op: 'link', ino, parent, name: 'mail' },
-      { op: 'set-attributes', ino, mode: 0o600 },
-      { op: 'unlink', parent: mine, name: 'mail' },
-      { op: 'unlink', parent, name: 'mail' },
-    ];
-    for (const change of changes) {
-      expect(await execute(change)).toMatchObject({ ok: true });
-      expect(held.isInDirectories(ino)).toBe(change.op === 'unlink');
-    }
+    expect(await execute({ op: 'link', ino, parent, name: 'mail' })).toMatchObject({ ok: true });
+    expect(held.isInDirectories(ino)).toBe(false);
+    expect(await execute({ op: 'set-attributes', ino, mode: 0o600 })).toBe('outside');
+    expect(inTheWay({ view: 'attributes', ino })).toHaveLength(1);
     expect(send()).toBe('ok');
+    expect(inTheWay({ view: 'attributes', ino })).toEqual([]);
   });
 
   it('leaves it to the shard to end an uncached part, and hears of that', async () => {
@@ -249,14 +243,6 @@ describe('a directory that one session holds', () => {
     expect(send()).toBe('ok');
     expect((await shard.attributes(sub)).isUncached).toBeUndefined();
     expect(held.hasEndedPart([])).toBe(true);
-  });
-
-  it('is touched by a further link of a file that has several names in it', async () => {
-    const { ino } = shard.create('a', { parent: mine });
-    shard.do({ op: 'link', ino, parent: shard.mkdir('sub', mine), name: 'a' });
-    expect(await held.directoriesAt({ op: 'link', ino, parent: theirs, name: 'a' })).toEqual([
-      mine,
-    ]);
   });
 
   it('leaves files to the shard that also have a name outside', async () => {

@@ -2,7 +2,7 @@
  * Directories that one session each changes without telling at once, while other hosts use the rest of the volume. None
  * lies in another one. What lies below one is told by the parents that inodes know.
  * A single file can be held too. It counts as a directory with nothing in it, wherever directories are named as held.
- * A file with names in several directories is held while one session holds all of these, and the file knows them.
+ * A file that has, or had, names in several directories knows no parent, so only the shard changes it.
  * A removed file that the holder still has open stays in its last directory, until that is removed too.
  */
 import {
@@ -21,7 +21,6 @@ import { findEntry, type Place } from '../dentries.ts';
 import { inodeKey, ordinalKey } from '../keys.ts';
 import { isOpen } from '../open-sessions.ts';
 import { isLeftToOthers } from '../orphan-inodes.ts';
-import { parentsOf } from '../parents.ts';
 import { INODE, type InodeRecord } from '../records.ts';
 import { changesRights } from '../rights.ts';
 import { SESSION_ID } from '../shard-records.ts';
@@ -73,39 +72,22 @@ function holdWith(
   ino: InodeNumber,
   holds: readonly HeldDirectories[],
 ): HeldPlace | undefined {
-  const { parents = [] } = inodeRecordOf({ transaction, volume }, ino) ?? {};
-  const hold = holdAround({ transaction, volume }, parents.length > 0 ? parents : [ino], holds);
+  const hold = holdAround({ transaction, volume }, ino, holds);
   if (hold === undefined) return undefined;
   return isLeftToOthers({ transaction, volume, ordinal: hold.holder }, ino) ? undefined : hold;
 }
 
-/** The hold in which the first of some inodes lies, if its holder has the others too. */
+/** The hold in which an inode lies, or which it is. */
 function holdAround(
-  context: InVolume,
-  inodes: readonly InodeNumber[],
-  holds: readonly HeldDirectories[],
-): HeldPlace | undefined {
-  const [first, ...others] = inodes.map((ino) => nearestHold(context, ino, holds));
-  if (others.length > 0 && first?.skipsLinks === true) return undefined;
-  return others.every((hold) => hold?.holder === first?.holder) ? first : undefined;
-}
-
-function nearestHold(
   context: InVolume,
   ino: InodeNumber,
   holds: readonly HeldDirectories[],
 ): HeldPlace | undefined {
   for (const directory of wayUp(context, ino)) {
     const hold = holds.find(({ directories }) => directories.includes(directory));
-    if (hold !== undefined) return { holder: hold.holder, directory, skipsLinks: hold.skipsLinks };
+    if (hold !== undefined) return { holder: hold.holder, directory };
   }
   return undefined;
-}
-
-/** Whether a file with names in these directories is held. Ended sessions count too: a holder cannot know which have ended. */
-export function areHeldTogether(context: InVolume, directories: readonly InodeNumber[]): boolean {
-  const holds = volumeOf(context).heldDirectories;
-  return holds.length > 0 && holdAround(context, directories, holds) !== undefined;
 }
 
 /** Undefined: there is no such inode. */
@@ -221,7 +203,7 @@ function movedBy(
   // No hold lies in another one, so most changes need not go through all of them.
   const mayBeAbove = (ino: InodeNumber): boolean =>
     inodeRecordOf(context, ino)?.kind === 'directory' &&
-    nearestHold(context, ino, holds) === undefined;
+    holdAround(context, ino, holds) === undefined;
   const directories = named.filter(mayBeAbove);
   const isAround = (directory: InodeNumber): boolean =>
     directories.length > 0 && oneAround(context, directory, directories) !== undefined;
@@ -231,15 +213,14 @@ function movedBy(
 interface HeldPlace {
   readonly holder: number;
   readonly directory: InodeNumber;
-  readonly skipsLinks: true | undefined;
 }
 
 function placesAmong(
   holds: readonly HeldDirectories[],
   isWanted: (directory: InodeNumber) => boolean = () => true,
 ): readonly HeldPlace[] {
-  return holds.flatMap(({ holder, directories, skipsLinks }) =>
-    directories.filter(isWanted).map((directory) => ({ holder, directory, skipsLinks })),
+  return holds.flatMap(({ holder, directories }) =>
+    directories.filter(isWanted).map((directory) => ({ holder, directory })),
   );
 }
 
@@ -410,10 +391,9 @@ export function ownDirectoriesAt(context: Visitor, operation: Operation): readon
   const { directories = [] } = ownHold(context) ?? {};
   const about = aboutOf(operation);
   if (about === undefined) return directories;
-  const changed = [
-    ...about.inodes.flatMap((ino) => [ino, ...parentsOf(context, ino)]),
-    ...about.places.map(({ parent }) => parent),
-  ].map((ino) => oneAround(context, ino, directories));
+  const changed = [...about.inodes, ...about.places.map(({ parent }) => parent)].map((ino) =>
+    oneAround(context, ino, directories),
+  );
   const above = withAllAround(context, directories).add(ROOT_INODE);
   const named = about.places
     .filter(({ parent }) => above.has(parent))

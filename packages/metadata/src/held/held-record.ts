@@ -11,11 +11,6 @@ export interface HeldDirectories {
   readonly end: number;
   /** Absent when the volume has no quota. */
   readonly share?: QuotaShare;
-  /**
-   * It got a directory of an uncached tree, without a recall. Others may have cached files that have names both there and in its
-   * other directories. So it holds no file with names in several, until the next directory comes with a recall.
-   */
-  readonly skipsLinks?: true;
 }
 
 /** What a session may still add to a volume without asking; each is absent when it has no bound. */

@@ -21,7 +21,6 @@ import { askUntilKnown, missingIn } from '../ask-until-known.ts';
 import { volumeOf } from '../context.ts';
 import { inodeKey } from '../keys.ts';
 import { openSessionOf } from '../operations/sessions.ts';
-import { parentsOf } from '../parents.ts';
 import { INODE } from '../records.ts';
 import { Transaction } from '../transaction.ts';
 import { presentTree } from '../trees.ts';
@@ -144,14 +143,10 @@ export class HeldVolume {
     return this.#ifKnown(volumeOf)?.uncached.some(({ ino }) => !uncached.includes(ino)) === true;
   }
 
-  /**
-   * Whether it is known, without asking, that an inode lies in a directory that is held by itself. False for a file with names
-   * in several: nothing may be put off for it, since it can leave the hold without notice (HeldDirectories.skipsLinks).
-   */
+  /** Whether it is known, without asking, that an inode lies in a directory that is held by itself. */
   isInDirectories(ino: InodeNumber): boolean {
     const isInside = (visitor: Visitor): boolean =>
-      whereIsSeen(visitor, { view: 'attributes', ino }) === 'inside' &&
-      parentsOf(visitor, ino).length === 1;
+      whereIsSeen(visitor, { view: 'attributes', ino }) === 'inside';
     return this.#ifKnown(isInside) === true;
   }
 
@@ -286,7 +281,7 @@ export class HeldVolume {
         const answer = await view(state, { session, volume, view: wanted });
         // Others give their locks up without telling.
         if ('conflict' in answer && answer.isOwn !== true) return 'across';
-        // Files that also have names outside are listed here, and changed elsewhere.
+        // Files with names in several directories are listed here, and changed elsewhere.
         const listed = 'entries' in answer ? answer.entries : [];
         const isInside = ({ attributes: { ino } }: (typeof listed)[number]): boolean =>
           whereIsSeen(visitor, { view: 'attributes', ino }) === 'inside';

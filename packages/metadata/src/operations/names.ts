@@ -10,10 +10,10 @@ import {
 } from '@holdfast/protocol';
 import { type Context, changeVolume, volumeOf } from '../context.ts';
 import { addEntry, checkName, entryOf, findEntry, removeEntry } from '../dentries.ts';
-import { areHeldTogether } from '../held/held-directories.ts';
 import {
   attributesOf,
   changeInode,
+  commonParent,
   type Inode,
   inodeOf,
   namedDirectoryOf,
@@ -21,10 +21,9 @@ import {
   takeNumber,
 } from '../inodes.ts';
 import { adoptOrphan, isLeftToOthers, makeOrphan, makeOwnOrphan } from '../orphan-inodes.ts';
-import { knownParents, type Parents, UNKNOWN_PARENTS, withName, withoutName } from '../parents.ts';
 import { takeQuotaInode } from '../quota.ts';
 import type { InodeRecord } from '../records.ts';
-import { hasUncachedNames, keepingCached } from '../uncached.ts';
+import { keepingCached } from '../uncached.ts';
 import { putXattrs } from '../xattr-entries.ts';
 import { type Inheritance, inheritAcls } from './acls.ts';
 
@@ -137,7 +136,6 @@ export function freshInode(nowNs: bigint): Omit<InodeRecord, 'birth' | 'kind' | 
     isSharedMemory: false,
     target: '',
     parent: 0 as InodeNumber,
-    parents: [],
     children: 0,
     nextCookie: 1,
     contentVersion: 0,
@@ -166,7 +164,7 @@ export function link(context: Context, { ino, parent, name }: Of<'link'>): Opera
   const inode =
     record.nlink === 0
       ? giveFirstName(context, { ino, record }, { ...change, parent })
-      : changeInode(context, ino, { ...change, ...withName(record, parent) });
+      : changeInode(context, ino, { ...change, parent: commonParent(record, parent) });
   addEntry(context, directory, name, inode);
   return { attributes: attributesOf(inode) };
 }
@@ -184,7 +182,7 @@ export function unlink(context: Context, { parent, name }: Of<'unlink'>): Operat
   const target = inodeOf(context, entryOf(context, { parent, name }).ino);
   if (target.record.kind === 'directory') throw new HoldfastError('EISDIR');
   removeEntry(context, directory, name, target);
-  return dropLink(context, target, parent);
+  return dropLink(context, target);
 }
 
 /** rmdir(2). The root has no name and cannot be removed. */
@@ -195,40 +193,15 @@ export function removeDirectory(context: Context, { parent, name }: Of<'rmdir'>)
   if (target.record.kind !== 'directory') throw new HoldfastError('ENOTDIR');
   if (target.record.children > 0) throw new HoldfastError('ENOTEMPTY');
   removeEntry(context, directory, name, target);
-  return dropLink(context, target, parent);
+  return dropLink(context, target);
 }
 
-/** Takes a link away from an inode whose name in `from` is gone (all links of a directory); at zero it is an orphan. */
-export function dropLink(
-  context: Context,
-  { ino, record }: Inode,
-  from: InodeNumber,
-): OperationAnswer {
+/** Takes a link away from an inode whose name is gone (all links of a directory); at zero it is an orphan. */
+export function dropLink(context: Context, { ino, record }: Inode): OperationAnswer {
   const nlink = record.kind === 'directory' ? 0 : record.nlink - 1;
   const unlinked = nlink === 0 ? volumeOf(context).generation : 0;
-  const change = {
-    nlink,
-    unlinked,
-    ctimeNs: context.nowNs,
-    ...parentsLeft(context, { ino, record }, from),
-  };
-  const drop = (): Inode => changeInode(context, ino, change);
-  const attributes = attributesOf(
-    record.parents.length > 0 ? keepingCached(context, ino, drop) : drop(),
-  );
+  const change = { nlink, unlinked, ctimeNs: context.nowNs };
+  const attributes = attributesOf(changeInode(context, ino, change));
   if (nlink > 0 || !makeOrphan(context, ino).livesOn) return { attributes };
   return { attributes, orphan: ino };
-}
-
-/**
- * A file must not come to be held or uncached by losing its last name elsewhere: a holder may know the file as it was, and the
- * host that removes the name keeps it cached. So such a file forgets where it is.
- */
-function parentsLeft(context: Context, { ino, record }: Inode, from: InodeNumber): Parents {
-  const left = withoutName(record, from);
-  // A held file never forgets. Holder and shard must agree on that, and the holder's list of uncached parts may be old.
-  if (record.parents.length === 0 || areHeldTogether(context, record.parents)) return left;
-  const directories = knownParents(left);
-  const entersPart = !hasUncachedNames(context, ino) && hasUncachedNames(context, ino, directories);
-  return entersPart || areHeldTogether(context, directories) ? UNKNOWN_PARENTS : left;
 }

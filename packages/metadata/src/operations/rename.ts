@@ -20,12 +20,12 @@ import {
 import {
   attributesOf,
   changeInode,
+  commonParent,
   directoryOf,
   type Inode,
   inodeOf,
   namedDirectoryOf,
 } from '../inodes.ts';
-import { withMovedName } from '../parents.ts';
 import { keepingCached } from '../uncached.ts';
 import { create, dropLink } from './names.ts';
 
@@ -86,12 +86,16 @@ function checkNoLoop(context: Context, ino: InodeNumber, parent: InodeNumber): v
 function moveTo(context: Context, { from, to, source }: Move): OperationAnswer {
   removeEntry(context, directoryOf(context, from.parent), from.name, source);
   addEntry(context, directoryOf(context, to.parent), to.name, source);
-  return { attributes: attributesOf(moved(context, source, from, to)) };
+  return { attributes: attributesOf(moved(context, source, to.parent)) };
 }
 
 /** The inode under its new name: it has another parent, where it has one, and a new ctime. */
-function moved(context: Context, { ino, record }: Inode, from: Place, to: Place): Inode {
-  const change = { ctimeNs: context.nowNs, ...withMovedName(record, from.parent, to.parent) };
+function moved(context: Context, { ino, record }: Inode, parent: InodeNumber): Inode {
+  const hasOneName = record.kind === 'directory' || record.nlink === 1;
+  const change = {
+    ctimeNs: context.nowNs,
+    parent: hasOneName ? parent : commonParent(record, parent),
+  };
   return keepingCached(context, ino, () => changeInode(context, ino, change));
 }
 
@@ -100,8 +104,8 @@ function exchange(context: Context, { from, to, source }: Move, target: Inode): 
   if (target.record.kind === 'directory') checkNoLoop(context, target.ino, from.parent);
   replaceEntry(context, directoryOf(context, from.parent), from.name, { from: source, to: target });
   replaceEntry(context, directoryOf(context, to.parent), to.name, { from: target, to: source });
-  const replaced = attributesOf(moved(context, target, to, from));
-  return { attributes: attributesOf(moved(context, source, from, to)), replaced };
+  const replaced = attributesOf(moved(context, target, from.parent));
+  return { attributes: attributesOf(moved(context, source, to.parent)), replaced };
 }
 
 /** Two names of one inode: rename(2) does nothing and succeeds. */
@@ -117,8 +121,8 @@ function replace(context: Context, { from, to, source }: Move, target: Inode): O
   if (target.record.children > 0) throw new HoldfastError('ENOTEMPTY');
   removeEntry(context, directoryOf(context, from.parent), from.name, source);
   replaceEntry(context, directoryOf(context, to.parent), to.name, { from: target, to: source });
-  const attributes = attributesOf(moved(context, source, from, to));
-  const { orphan, attributes: replaced } = dropLink(context, target, to.parent);
+  const attributes = attributesOf(moved(context, source, to.parent));
+  const { orphan, attributes: replaced } = dropLink(context, target);
   return {
     attributes,
     ...(replaced === undefined ? {} : { replaced }),

@@ -83,7 +83,7 @@ class Scene {
 }
 
 describe('a file with names in several directories', () => {
-  it('knows them, and comes to be held or uncached only when caches are recalled', async () => {
+  it('comes to be held or uncached only when caches are recalled', async () => {
     const steps = fc.array(STEP, { minLength: 30, maxLength: 30 });
     const property = fc.asyncProperty(steps, async (all) => {
       const scene = new Scene();
@@ -104,17 +104,12 @@ describe('a file with names in several directories', () => {
     await fc.assert(property, { numRuns: 300, unbiased: true });
   });
 
-  it('is uncached only by all of them, in listings too', async () => {
+  it('stays cached when all of them are uncached, in listings too', async () => {
     const scene = new Scene();
     for (const from of [1, 2]) scene.do({ act: 'uncache', by: 0, from, to: 0, which: 0 });
-    const listing = {
-      view: 'read-directory',
-      ino: scene.directories[1]!,
-      after: 0,
-      count: 9,
-    } as const;
-    const { entries } = await scene.shard.view(listing);
-    expect(entries.map(({ attributes }) => attributes.isUncached)).toEqual([undefined, true]);
+    const ino = scene.directories[1]!;
+    const { entries } = await scene.shard.view({ view: 'read-directory', ino, after: 0, count: 9 });
+    expect(entries.map(({ attributes }) => attributes.isUncached)).toEqual([undefined, undefined]);
   });
 
   it('ends no uncached part by being delivered into it', () => {
@@ -125,24 +120,17 @@ describe('a file with names in several directories', () => {
     expect(scene.stateOf(scene.files[1]!).isUncached).toBe(false);
   });
 
-  it('is held beside an uncached tree only after a recall, and stays cached when left there', () => {
+  it('is not held although all of them are, until it has one name left and is renamed', () => {
     const scene = new Scene();
-    const state = () => scene.stateOf(scene.files[1]!);
-    scene.do({ act: 'uncache', by: 0, from: 0, to: 0, which: 1 });
-    for (const from of [2, 1, 2]) scene.do({ act: 'hold', by: 0, from, to: 0, which: 0 });
-    expect(state().holder).toBeUndefined();
-    scene.do({ act: 'hold', by: 0, from: 4, to: 0, which: 0 });
-    scene.do({ act: 'unlink', by: 0, from: 2, to: 0, which: 1 });
-    expect(state()).toEqual({ holder: scene.sessions[0], isUncached: false });
-  });
-
-  it('is held when one session has all of them, and not when two have', () => {
-    for (const by of [0, 1]) {
-      const scene = new Scene();
-      scene.do({ act: 'hold', by: 0, from: 0, to: 0, which: 0 });
-      scene.do({ act: 'hold', by, from: 2, to: 0, which: 0 });
-      const holders = scene.files.map((ino) => scene.stateOf(ino).holder);
-      expect(holders).toEqual([scene.sessions[0], by === 0 ? scene.sessions[0] : undefined]);
-    }
+    const holder = () => scene.stateOf(scene.files[0]!).holder;
+    const hold = () => scene.do({ act: 'hold', by: 0, from: 0, to: 0, which: 0 });
+    hold();
+    expect(holder()).toBeUndefined();
+    scene.do({ act: 'unlink', by: 0, from: 0, to: 0, which: 0 });
+    hold();
+    expect(holder()).toBeUndefined();
+    scene.do({ act: 'rename', by: 0, from: 1, to: 0, which: 0 });
+    hold();
+    expect(holder()).toBe(scene.sessions[0]);
   });
 });
