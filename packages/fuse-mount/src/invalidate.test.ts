@@ -1,3 +1,4 @@
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import {
   type NodeAnswer,
   type NodeReference,
@@ -9,7 +10,6 @@ import { OpenHandles } from './handles.ts';
 import { Invalidator, TICKS_MS } from './invalidate.ts';
 import { VALID_MS_MAX } from './kernel/encode.ts';
 import { encodeInvalidateEntry, encodeInvalidateInode, encodePrune } from './kernel/notify.ts';
-import type { QuietVolumes } from './quiet-volumes.ts';
 
 const node = (ino: number, volume = 1) => ({ volume, ino }) as unknown as NodeReference;
 const answer = (ino: number, validMs: number): NodeAnswer => ({
@@ -29,10 +29,7 @@ describe('Invalidator', () => {
   let stuck: Buffer | undefined;
   /** What happens while the kernel takes a notice. */
   let meanwhile: (message: Buffer) => void;
-  const quiet = {
-    waitMs: vi.fn<QuietVolumes['waitMs']>((_volume, fullMs) => fullMs),
-    answering: vi.fn<QuietVolumes['answering']>(),
-  };
+  let backoffMs: number;
   const make = (isRestart = false, runnableTicksOf = (): number | undefined => undefined) =>
     new Invalidator({
       channel: {
@@ -49,14 +46,14 @@ describe('Invalidator', () => {
       isCached: () => isCached,
       handles,
       isRestart,
-      quiet,
+      backoffMs,
       runnableTicksOf,
       nowMs: () => nowMs,
     });
   const hex = (messages: readonly Buffer[]) => messages.map((message) => message.toString('hex'));
 
   beforeEach(() => {
-    vi.clearAllMocks();
+    backoffMs = 0;
     sent = [];
     handles = new OpenHandles();
     nowMs = 1000;
@@ -266,26 +263,19 @@ describe('Invalidator', () => {
     expect(sent).toEqual(hex([6, 7].map((ino) => encodeInvalidateInode(node(ino), 0))));
   });
 
-  it('tells the next daemon of each kind of answer that the kernel may keep, and of no other', async () => {
-    const invalidator = make(true);
-    invalidator.nameAnswered(asked(1), 'uncached', answer(2, 0));
-    expect(quiet.answering).not.toHaveBeenCalled();
-    invalidator.attributesAnswered(answer(2, 1_000));
-    invalidator.nameAnswered(asked(1), 'there', answer(2, 1_000));
-    invalidator.absenceAnswered(asked(1), 'absent', 1_000);
-    expect(quiet.answering.mock.calls).toEqual([[1], [1], [1]]);
-    quiet.waitMs.mockReturnValueOnce(0);
-    await invalidator.invalidate(volume);
-    expect(quiet.waitMs).toHaveBeenCalledWith(1, VALID_MS_MAX);
-  });
-
-  it('waits out what an earlier daemon may have answered', async () => {
-    const invalidator = make(true);
-    nowMs += VALID_MS_MAX - 20;
-    const started = performance.now();
-    await invalidator.invalidate(volume);
-    expect(performance.now() - started).toBeGreaterThanOrEqual(19);
-    nowMs += 20;
-    await invalidator.invalidate(volume);
-  });
+  it.each([0, 5_000])(
+    'waits out what an earlier daemon may have answered, less a backoff of %i ms',
+    async (ms) => {
+      backoffMs = ms;
+      const invalidator = make(true);
+      nowMs += VALID_MS_MAX - backoffMs - 20;
+      const started = performance.now();
+      await invalidator.invalidate(volume);
+      expect(performance.now() - started).toBeGreaterThanOrEqual(19);
+      nowMs += 20;
+      // Nothing is left to wait for, so it is done before any timer fires.
+      const done = invalidator.invalidate(volume).then(() => 'done');
+      expect(await Promise.race([done, nextTurn('waits')])).toBe('done');
+    },
+  );
 });

@@ -13,7 +13,6 @@ import type { Channel } from './device/channel.ts';
 import type { OpenHandles } from './handles.ts';
 import { VALID_MS_MAX } from './kernel/encode.ts';
 import { encodeInvalidateEntry, encodeInvalidateInode, encodePrune } from './kernel/notify.ts';
-import type { QuietVolumes } from './quiet-volumes.ts';
 import { type CallerWatch, LastFound, takenIn } from './woken-callers.ts';
 import { type ByteSpan, WHOLE_FILE } from './write-order.ts';
 
@@ -80,7 +79,6 @@ export class Invalidator {
   readonly #lastFound: LastFound;
   /** Until then the kernel may cache answers of an earlier daemon. */
   readonly #unknownUntilMs: number;
-  readonly #quiet: Pick<QuietVolumes, 'waitMs' | 'answering'>;
   #current: Generation = new Map();
   #previous: Generation = new Map();
   #rotatedAtMs: number;
@@ -102,7 +100,8 @@ export class Invalidator {
       /** FileSystem.isCached. */
       readonly isCached: (node: NodeReference) => boolean;
       readonly isRestart: boolean;
-      readonly quiet: Pick<QuietVolumes, 'waitMs' | 'answering'>;
+      /** Milliseconds for which there was no daemon before this one. Earlier answers are that much closer to their end. */
+      readonly backoffMs: number;
     },
   ) {
     this.#channel = options.channel;
@@ -112,8 +111,9 @@ export class Invalidator {
     this.#watch = options;
     this.#lastFound = new LastFound(options);
     this.#rotatedAtMs = options.nowMs();
-    this.#unknownUntilMs = options.isRestart ? this.#rotatedAtMs + VALID_MS_MAX : 0;
-    this.#quiet = options.quiet;
+    this.#unknownUntilMs = options.isRestart
+      ? this.#rotatedAtMs + VALID_MS_MAX - options.backoffMs
+      : 0;
   }
 
   /**
@@ -130,7 +130,6 @@ export class Invalidator {
   attributesAnswered(answer: NodeAnswer): void {
     if (!canChange(answer)) return;
     const { node, attributes } = answer;
-    this.#quiet.answering(node.volume);
     this.#metadataCache(node.volume).nodes.set(node.ino, { node, mode: attributes.mode });
   }
 
@@ -167,7 +166,6 @@ export class Invalidator {
   absenceAnswered(asker: Asker, name: string, validMs: number): boolean {
     const metadataCache = this.#metadataCache(asker.node.volume);
     if (metadataCache.names.size >= NAMES_MAX) return false;
-    this.#quiet.answering(asker.node.volume);
     this.#keepName(metadataCache, asker, name, validMs);
     return true;
   }
@@ -299,7 +297,7 @@ export class Invalidator {
     } finally {
       this.#expiries.delete(expiry);
     }
-    const waitMs = this.#quiet.waitMs(volume, this.#unknownUntilMs - this.#nowMs());
+    const waitMs = this.#unknownUntilMs - this.#nowMs();
     if (waitMs > 0) await sleep(waitMs);
   }
 

@@ -129,6 +129,7 @@ async function run(options: DaemonOptions): Promise<number> {
       mountpoint: options.mountpoint,
       fileSystem: client.fileSystem(),
       stateDirectory,
+      backoffMs: 1000 * (Number(process.env['HOLDFAST_BACKOFF_SECONDS']) || 0),
       fences,
       wishes: { clusterLocks: true },
       observer: new LoggingObserver(metrics, log, client, () => voidVolumes.changed()),

@@ -48,7 +48,6 @@ import { MovedDirectories } from './moved-directories.ts';
 import { MovedNames } from './moved-names.ts';
 import { OwnerRights } from './owner-rights.ts';
 import { PendingRequest } from './pending-request.ts';
-import { QuietVolumes } from './quiet-volumes.ts';
 import {
   loadInit,
   memoryDirectory,
@@ -76,6 +75,8 @@ export interface MountServerOptions {
    * mount itself); without one a restart is impossible.
    */
   readonly stateDirectory?: string;
+  /** Milliseconds that the keeper waited between the end of the previous daemon and the start of this one. Default: 0. */
+  readonly backoffMs?: number;
   readonly wishes: MountWishes;
   readonly observer: MountObserver;
   /** Of a mount that serves containers. */
@@ -143,7 +144,7 @@ export class MountServer {
       handles: this.#handles,
       isCached: (node) => options.fileSystem.isCached(node),
       isRestart: saved !== undefined,
-      quiet: new QuietVolumes(directory && join(directory, STATE_FILE.quiet)),
+      backoffMs: options.backoffMs ?? 0,
       runnableTicksOf,
       nowMs: () => performance.now(),
     });

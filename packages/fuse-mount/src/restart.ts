@@ -38,8 +38,6 @@ export const STATE_FILE = {
   /** Unanswered requests, where the kernel cannot send them again. */
   requests: 'requests',
   watermark: 'watermark',
-  /** Directory of the volumes of which the last daemon let the kernel cache nothing. */
-  quiet: 'quiet',
   /** Where the daemon that runs tells its metrics. */
   metrics: 'metrics.sock',
   /** Directory of the client's session. */

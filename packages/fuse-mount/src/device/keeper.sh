@@ -14,6 +14,8 @@
 #   74  the same, but changes could not be sent: the keeper ends with 74, and leaves the file 'unsent'
 #   78  it can never work like this (EX_CONFIG): unmount and end with 78
 #   *   start it again, at once at first, then at growing distances; after the unmount: as 74
+# HOLDFAST_BACKOFF_SECONDS tells it how long the keeper waited after the previous daemon. It has to keep other hosts waiting
+# until that one's answers have expired in the kernel. Without the backoff, daemons that keep dying would never get that far.
 # It gets TERM when it is to be replaced, and USR2 when it is to end though files are still open.
 # Signals: TERM, INT: unmount and end, once no container has a volume any more. USR2 after these: cut
 # containers off too. HUP: replace the daemon (upgrade); not under 'holdfast run'.
@@ -74,6 +76,7 @@ replacing=
 failures=0
 # Times that the daemon ended without being asked to, for who looks after the host.
 restarts=0
+export HOLDFAST_BACKOFF_SECONDS=0
 
 # say LEVEL EVENT MESSAGE: one line in the format of all parts (waiting/src/log-format.ts).
 # That takes processes. While none can be started, the message is written as it is.
@@ -183,13 +186,13 @@ mount_device() {
 forget_state() {
   rm -rf "$state/restarts" "$state/init.json" "$state/handles" "$state/locks" "$state/ended-locks" \
     "$state/void.json" "$state/watermark" "$state/metrics.sock" "$state/session" "$state/unsent" \
-    "$state/sent" "$state/pages" "$state/requests" "$state/memory" "$state/quiet"
+    "$state/sent" "$state/pages" "$state/requests" "$state/memory"
 }
 
 # Sleeps so many seconds, once a process can be started again. Outside of 'command eval', a failed fork ends this shell.
-# Bash ends all the same, after 15 s of its own tries.
+# Bash ends all the same, after 15 s of its own tries. A sleep that a signal has cut short does not count as backoff.
 rest() {
-  until command eval "sleep $1; :" 2>/dev/null; do :; done
+  until command eval "sleep $1 && HOLDFAST_BACKOFF_SECONDS=$1; :" 2>/dev/null; do :; done
 }
 
 # Sets $now, in seconds. Needs no process, and does not jump.
@@ -378,6 +381,7 @@ while :; do
     say info daemon.replaced "the mount daemon ended with status $status, as it was asked to: starting it again"
   fi
   replacing=
+  HOLDFAST_BACKOFF_SECONDS=0
   case $failures in
     1 | 2) ;;
     3 | 4) rest 0.2 ;;

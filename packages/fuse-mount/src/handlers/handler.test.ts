@@ -9,7 +9,6 @@ import { MovedDirectories } from '../moved-directories.ts';
 import { MovedNames } from '../moved-names.ts';
 import { OwnerRights } from '../owner-rights.ts';
 import { PendingRequest } from '../pending-request.ts';
-import { QuietVolumes } from '../quiet-volumes.ts';
 import type { MountState } from './handler.ts';
 import { HANDLERS } from './table.ts';
 
@@ -42,7 +41,7 @@ describe.each([
       handles,
       isCached: () => true,
       isRestart: false,
-      quiet: new QuietVolumes(undefined),
+      backoffMs: 0,
       runnableTicksOf: () => undefined,
       nowMs: () => 0,
     });

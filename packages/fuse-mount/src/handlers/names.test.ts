@@ -7,7 +7,6 @@ import { encodeInvalidateEntry } from '../kernel/notify.ts';
 import { MovedDirectories } from '../moved-directories.ts';
 import { OwnerRights } from '../owner-rights.ts';
 import type { PendingRequest } from '../pending-request.ts';
-import { QuietVolumes } from '../quiet-volumes.ts';
 import type { MountState } from './handler.ts';
 import { NAME_HANDLERS } from './names.ts';
 
@@ -30,7 +29,7 @@ it('a recall follows a cached entry that an exchange moves from the second name 
     handles: new OpenHandles(),
     isCached: () => true,
     isRestart: false,
-    quiet: new QuietVolumes(undefined),
+    backoffMs: 0,
     runnableTicksOf: () => undefined,
     nowMs: () => 0,
   });
