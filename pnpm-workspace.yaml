@@ -13,6 +13,7 @@ catalog:
   "@types/node": 24.19.2
   commander: 15.1.0
   fast-check: 4.10.2
+  fastest-levenshtein: 1.0.16
   fastify: 5.12.8
   koffi: 3.3.4
   level: 10.0.0

@@ -9,6 +9,7 @@ import {
   SNAPSHOT_NUMBERS_FROM,
   type VolumeNumber,
 } from '@holdfast/protocol';
+import { LRUCache } from 'lru-cache';
 import type { Channel } from './device/channel.ts';
 import type { OpenHandles } from './handles.ts';
 import { VALID_MS_MAX } from './kernel/encode.ts';
@@ -89,7 +90,13 @@ export class Invalidator {
   readonly #lastDrops = new Map<VolumeNumber, number>();
   readonly #expiries = new Map<Expiry, VolumeNumber>();
   /** Inodes of which the kernel may keep ACLs: these have no time. By volume and inode. */
-  readonly #acls = new Map<string, NodeReference>();
+  readonly #acls = new LRUCache<string, NodeReference>({
+    maxSize: ACLS_MAX,
+    sizeCalculation: () => 1,
+    dispose: (node, _key, why) => {
+      if (why === 'evict') void this.#channel.notify(encodeInvalidateInode(node, NO_PAGES));
+    },
+  });
   readonly #isCached: (node: NodeReference) => boolean;
 
   /** `isRestart`: an earlier daemon has answered on this connection. */
@@ -209,13 +216,7 @@ export class Invalidator {
   async askingAcl<T>(node: NodeReference, ask: () => Promise<T>): Promise<T> {
     if (node.volume >= SNAPSHOT_NUMBERS_FROM) return ask();
     const key = `${node.volume}/${node.ino}`;
-    this.#acls.delete(key);
     this.#acls.set(key, node);
-    for (const [oldest, other] of this.#acls) {
-      if (this.#acls.size <= ACLS_MAX) break;
-      this.#acls.delete(oldest);
-      void this.#channel.notify(encodeInvalidateInode(other, NO_PAGES));
-    }
     const wasCached = this.#isCached(node);
     try {
       return await ask();
@@ -282,8 +283,8 @@ export class Invalidator {
       generation.delete(volume);
     }
     const messages = [...nodes.values()].map((node) => encodeInvalidateInode(node, 0));
-    for (const [key, node] of this.#acls) {
-      if (node.volume !== volume) continue;
+    const acls = [...this.#acls].filter(([, node]) => node.volume === volume);
+    for (const [key, node] of acls) {
       this.#acls.delete(key);
       if (!nodes.has(node.ino)) messages.push(encodeInvalidateInode(node, NO_PAGES));
     }

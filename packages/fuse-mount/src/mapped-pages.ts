@@ -9,6 +9,7 @@ import {
   type VolumeNumber,
 } from '@holdfast/protocol';
 import { forEachOf, pause } from '@holdfast/waiting';
+import { LRUCache } from 'lru-cache';
 import { DelegatedPages, FREEZING_MAX, type ReadNow } from './delegated-pages.ts';
 import { FailedWrites } from './failed-writes.ts';
 import { PageJournal, type PageRecord } from './page-journal.ts';
@@ -80,8 +81,11 @@ export class MappedPages {
   readonly #waiting = new Map<(error: Error) => void, VolumeNumber>();
   /** Open files that nobody else changes, by volume and inode: what the kernel has of them is right. */
   readonly #alone = new Map<string, VolumeNumber>();
-  /** Files of which the kernel may keep pages from one open to the next, by volume and inode; the first opened first. */
-  readonly #kept = new Map<string, VolumeNumber>();
+  /** Files of which the kernel may keep pages from one open to the next, by volume and inode. */
+  readonly #kept = new LRUCache<string, VolumeNumber>({
+    maxSize: KEPT_MAX,
+    sizeCalculation: () => 1,
+  });
   /** Of open files: the hold under which a lock last refreshed their pages. */
   readonly #refreshedIn = new Map<string, number>();
 
@@ -244,10 +248,6 @@ export class MappedPages {
     this.#alone.set(key, node.volume);
     const isKept = this.#kept.has(key);
     this.#kept.set(key, node.volume);
-    for (const oldest of this.#kept.keys()) {
-      if (this.#kept.size <= KEPT_MAX) break;
-      this.#kept.delete(oldest);
-    }
     return isKept;
   }
 
@@ -258,7 +258,8 @@ export class MappedPages {
 
   /** To be called before the kernel is told to drop what it has of a volume: it is not told of files that are closed. */
   forget(volume: VolumeNumber): void {
-    for (const [key, other] of this.#kept) if (other === volume) this.#kept.delete(key);
+    const files = [...this.#kept].filter(([, other]) => other === volume);
+    for (const [key] of files) this.#kept.delete(key);
   }
 
   /** The kernel may have pages of this file that nobody protects. */

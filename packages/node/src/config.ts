@@ -7,6 +7,7 @@ import { isIP } from 'node:net';
 import { join } from 'node:path';
 import { HoldfastError, parseDuration, parseSize } from '@holdfast/protocol';
 import { checkOwnAddress, DEFAULT_PORT, splitAddress } from '@holdfast/rpc';
+import { distance } from 'fastest-levenshtein';
 import { parse as parseYaml } from 'yaml';
 import { z } from 'zod';
 import { DATA_NAMES } from './membership/data-directory.ts';
@@ -242,20 +243,6 @@ function withoutUndefined<T extends object>(values: T): Record<string, unknown> 
 export function nearest(word: string, candidates: readonly string[]): string {
   const [first] = [...candidates].sort((a, b) => distance(word, a) - distance(word, b));
   return first ?? '';
-}
-
-/** Levenshtein distance. */
-function distance(a: string, b: string): number {
-  let row = Array.from({ length: b.length + 1 }, (_, index) => index);
-  for (let i = 1; i <= a.length; i++) {
-    const next = [i];
-    for (let j = 1; j <= b.length; j++) {
-      const substituted = (row[j - 1] ?? 0) + (a[i - 1] === b[j - 1] ? 0 : 1);
-      next.push(Math.min(substituted, (row[j] ?? 0) + 1, (next[j - 1] ?? 0) + 1));
-    }
-    row = next;
-  }
-  return row[b.length] ?? 0;
 }
 
 function wholeNumber(low: number, high: number): z.ZodType<number> {

@@ -6,6 +6,7 @@ import {
   policyField,
   type VolumePolicy,
 } from '@holdfast/protocol';
+import { distance } from 'fastest-levenshtein';
 import { parseOption } from './values.ts';
 
 /** An option that is not part of the policy, such as `from`. */
@@ -74,17 +75,7 @@ function unknownOption(name: string, options: readonly OtherOption[]): HoldfastE
 /** Least number of letters to insert, delete or replace (Levenshtein), without regard to case. */
 function editDistance(from: string, to: string): number {
   // A name can be long, a known one cannot; beyond its head a name resembles nothing.
-  const source = from.toLowerCase().slice(0, 64);
-  let row = Array.from({ length: to.length + 1 }, (_, index) => index);
-  for (const [i, letter] of Array.from(source).entries()) {
-    const next = [i + 1];
-    for (const [j, other] of Array.from(to.toLowerCase()).entries()) {
-      const replaced = (row[j] ?? 0) + (letter === other ? 0 : 1);
-      next.push(Math.min(replaced, (row[j + 1] ?? 0) + 1, (next[j] ?? 0) + 1));
-    }
-    row = next;
-  }
-  return row[to.length] ?? source.length;
+  return distance(from.toLowerCase().slice(0, 64), to.toLowerCase());
 }
 
 function refuse(message: string): HoldfastError {

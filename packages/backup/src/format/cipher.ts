@@ -5,7 +5,7 @@
  */
 import { createCipheriv, createDecipheriv, timingSafeEqual } from 'node:crypto';
 import { HoldfastError } from '@holdfast/protocol';
-import { poly1305 } from './poly1305.ts';
+import { poly1305 } from '@noble/ciphers/_poly1305.js';
 
 /** Bytes of the initialisation vector in front of a sealed message. */
 export const IV_BYTES = 16;
@@ -39,7 +39,7 @@ export function cipherKeyFrom(bytes: Uint8Array): CipherKey {
 function authenticator(key: CipherKey, iv: Uint8Array, ciphertext: Uint8Array): Uint8Array {
   const block = createCipheriv('aes-128-ecb', key.macK, null);
   block.setAutoPadding(false);
-  return poly1305(ciphertext, key.macR, block.update(iv));
+  return poly1305(ciphertext, Buffer.concat([key.macR, block.update(iv)]));
 }
 
 /** Encrypts and authenticates. `iv`: 16 random bytes that this key has never seen. */

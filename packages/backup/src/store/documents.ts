@@ -1,5 +1,6 @@
 /** Reads the XML that object stores answer with. */
 import { HoldfastError } from '@holdfast/protocol';
+import { XMLParser, XMLValidator } from 'fast-xml-parser';
 import type { StoredObject } from './store.ts';
 
 /** A page of a listing: its objects and the token of the next page. */
@@ -8,42 +9,39 @@ export interface ObjectPage {
   readonly next: string | undefined;
 }
 
-const ENTITIES: Readonly<Record<string, string>> = {
-  amp: '&',
-  lt: '<',
-  gt: '>',
-  quot: '"',
-  apos: "'",
-};
+/** Text stays as it is, since keys and tokens may look like numbers or end in blanks. `htmlEntities` is for `&#x26;` and the like. */
+const PARSER = new XMLParser({ parseTagValue: false, trimValues: false, htmlEntities: true });
 
-function decodeText(text: string): string {
-  return text.replace(/&(?:#x([0-9a-f]+)|#(\d+)|(\w+));/gi, (whole, hex, decimal, name) => {
-    if (hex !== undefined) return String.fromCodePoint(Number.parseInt(hex, 16));
-    if (decimal !== undefined) return String.fromCodePoint(Number(decimal));
-    return ENTITIES[String(name)] ?? whole;
-  });
+/** The children of an element that have a name, in order. */
+function childrenOf(element: unknown, name: string): readonly unknown[] {
+  if (typeof element !== 'object' || element === null) return [];
+  return [(element as Record<string, unknown>)[name] ?? []].flat();
 }
 
-function element(xml: string, name: string): string | undefined {
-  const open = xml.indexOf(`<${name}>`);
-  const close = xml.indexOf(`</${name}>`, open);
-  if (open < 0 || close < 0) return undefined;
-  return decodeText(xml.slice(open + name.length + 2, close));
+/** The text of the first child that has a name. */
+function textOf(element: unknown, name: string): string | undefined {
+  const [child] = childrenOf(element, name);
+  return typeof child === 'string' ? child : undefined;
 }
 
-function objectIn(content: string, names: { key: string; bytes: string }): StoredObject {
-  const key = element(content, names.key);
-  const bytes = Number(element(content, names.bytes) ?? Number.NaN);
-  if (key === undefined || !Number.isSafeInteger(bytes))
-    throw new HoldfastError('CORRUPT', 'a listing of the object store is malformed');
-  return { key, bytes };
+/** Undefined: it is not well-formed. The parser alone would take a document that is cut off. */
+function parse(xml: string): unknown {
+  if (XMLValidator.validate(xml) !== true) return undefined;
+  try {
+    return PARSER.parse(xml);
+  } catch {
+    // It exceeds a limit of the parser, such as that on nesting.
+    return undefined;
+  }
 }
 
-function requireListing(xml: string, root: string): void {
-  if (!xml.includes(`<${root}`))
-    throw new HoldfastError('CORRUPT', 'the object store did not answer with a listing');
+/** The root element of a listing. */
+function listingIn(xml: string, root: string): unknown {
+  const [listing] = childrenOf(parse(xml), root);
+  if (listing !== undefined) return listing;
   // HTTP does not notice the cut when an answer has no length.
-  if (!xml.includes(`</${root}>`)) throw partOnly();
+  if (xml.includes(`<${root}`)) throw partOnly();
+  throw new HoldfastError('CORRUPT', 'the object store did not answer with a listing');
 }
 
 /** Never to be taken for all: a prune would remove the data of the backups that are not shown. */
@@ -51,14 +49,21 @@ function partOnly(): HoldfastError {
   return new HoldfastError('CORRUPT', 'the object store answered with only a part of a listing');
 }
 
+function storedObject(key: string | undefined, size: string | undefined): StoredObject {
+  const bytes = Number(size ?? Number.NaN);
+  if (key === undefined || !Number.isSafeInteger(bytes))
+    throw new HoldfastError('CORRUPT', 'a listing of the object store is malformed');
+  return { key, bytes };
+}
+
 /** A page of S3's ListObjectsV2. CORRUPT when it is none. */
 export function parseBucketListing(xml: string): ObjectPage {
-  requireListing(xml, 'ListBucketResult');
-  const objects = [...xml.matchAll(/<Contents>(.*?)<\/Contents>/gs)].map(([, content = '']) =>
-    objectIn(content, { key: 'Key', bytes: 'Size' }),
+  const listing = listingIn(xml, 'ListBucketResult');
+  const objects = childrenOf(listing, 'Contents').map((object) =>
+    storedObject(textOf(object, 'Key'), textOf(object, 'Size')),
   );
-  if (element(xml, 'IsTruncated') !== 'true') return { objects, next: undefined };
-  const next = element(xml, 'NextContinuationToken');
+  if (textOf(listing, 'IsTruncated') !== 'true') return { objects, next: undefined };
+  const next = textOf(listing, 'NextContinuationToken');
   if (!next) throw partOnly();
   return { objects, next };
 }
@@ -68,14 +73,18 @@ export function parseBucketListing(xml: string): ObjectPage {
  * accounts with a hierarchical namespace list too, are left out. CORRUPT when it is none.
  */
 export function parseContainerListing(xml: string): ObjectPage {
-  requireListing(xml, 'EnumerationResults');
-  const objects = [...xml.matchAll(/<Blob>(.*?)<\/Blob>/gs)]
-    .filter(([, content = '']) => element(content, 'ResourceType') !== 'directory')
-    .map(([, content = '']) => objectIn(content, { key: 'Name', bytes: 'Content-Length' }));
-  return { objects, next: element(xml, 'NextMarker') || undefined };
+  const listing = listingIn(xml, 'EnumerationResults');
+  const blobs = childrenOf(listing, 'Blobs').flatMap((all) => childrenOf(all, 'Blob'));
+  const objects = blobs.flatMap((blob) => {
+    const [properties] = childrenOf(blob, 'Properties');
+    if (textOf(properties, 'ResourceType') === 'directory') return [];
+    return storedObject(textOf(blob, 'Name'), textOf(properties, 'Content-Length'));
+  });
+  return { objects, next: textOf(listing, 'NextMarker') || undefined };
 }
 
 /** The code of an error document; '' when there is none (HEAD). */
 export function errorCodeOf(body: Uint8Array): string {
-  return element(Buffer.from(body).toString('utf8'), 'Code') ?? '';
+  const [error] = childrenOf(parse(Buffer.from(body).toString('utf8')), 'Error');
+  return textOf(error, 'Code') ?? '';
 }

@@ -1,5 +1,6 @@
 /** Finds out in which directories of a volume other hosts work too, so that one below them is asked for. */
 import { type InodeNumber, LIMITS } from '@holdfast/protocol';
+import { LRUCache } from 'lru-cache';
 
 /** Milliseconds: who wants a directory so soon after it was granted may be at work there. */
 const AT_WORK_MS = 2_000;
@@ -15,8 +16,10 @@ const REMEMBERED_MS = 120_000;
 export class SharedDirectories {
   readonly #nowMs: () => number;
   #grantedAtMs = new Map<InodeNumber, number>();
-  /** The one that was wanted longest ago first. */
-  readonly #wantedAtMs = new Map<InodeNumber, number>();
+  readonly #wantedAtMs = new LRUCache<InodeNumber, number>({
+    maxSize: LIMITS.heldDirectoriesMax,
+    sizeCalculation: () => 1,
+  });
   #others: readonly InodeNumber[] = [];
   #othersAtMs = Number.NEGATIVE_INFINITY;
 
@@ -28,7 +31,8 @@ export class SharedDirectories {
   /** LIMITS.heldDirectoriesMax at most. */
   get all(): readonly InodeNumber[] {
     const sinceMs = this.#nowMs() - AVOIDED_MS;
-    const wanted = [...this.#wantedAtMs].flatMap(([ino, atMs]) => (atMs > sinceMs ? [ino] : []));
+    const oldestFirst = [...this.#wantedAtMs].reverse();
+    const wanted = oldestFirst.flatMap(([ino, atMs]) => (atMs > sinceMs ? [ino] : []));
     const others = this.areOthersAtWork ? this.#others : [];
     return [...new Set([...wanted, ...others])].slice(-LIMITS.heldDirectoriesMax);
   }
@@ -56,7 +60,7 @@ export class SharedDirectories {
 
   /** Whether a directory was found to be shared in the last two minutes. */
   wasShared(directory: InodeNumber): boolean {
-    const wantedAtMs = this.#wantedAtMs.get(directory) ?? Number.NEGATIVE_INFINITY;
+    const wantedAtMs = this.#wantedAtMs.peek(directory) ?? Number.NEGATIVE_INFINITY;
     return this.#nowMs() - wantedAtMs <= REMEMBERED_MS;
   }
 
@@ -66,12 +70,7 @@ export class SharedDirectories {
     this.#grantedAtMs.delete(directory);
     if (grantedAtMs === undefined || this.#nowMs() - grantedAtMs > AT_WORK_MS) return false;
     const isNew = !this.wasShared(directory);
-    this.#wantedAtMs.delete(directory);
     this.#wantedAtMs.set(directory, this.#nowMs());
-    for (const oldest of this.#wantedAtMs.keys()) {
-      if (this.#wantedAtMs.size <= LIMITS.heldDirectoriesMax) break;
-      this.#wantedAtMs.delete(oldest);
-    }
     return isNew;
   }
 }

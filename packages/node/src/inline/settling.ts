@@ -1,5 +1,6 @@
 /** Says which bytes have not changed for long enough to be moved into chunks. */
 import type { InlineFile, InodeOfShard } from '@holdfast/metadata';
+import { LRUCache } from 'lru-cache';
 import type { InlineLimits } from './limits.ts';
 
 /** The present, on two clocks. */
@@ -23,11 +24,12 @@ interface Look {
  * a database writes again and again is always younger.
  */
 export class Settling {
-  readonly #limits: Pick<InlineLimits, 'settleMs' | 'filesRemembered'>;
-  readonly #looks = new Map<string, Look>();
+  readonly #settleMs: number;
+  readonly #looks: LRUCache<string, Look>;
 
   constructor(limits: Pick<InlineLimits, 'settleMs' | 'filesRemembered'>) {
-    this.#limits = limits;
+    this.#settleMs = limits.settleMs;
+    this.#looks = new LRUCache({ maxSize: limits.filesRemembered, sizeCalculation: () => 1 });
   }
 
   /** Pieces up to this content version have settled; 0: none has since this was asked before. */
@@ -37,21 +39,13 @@ export class Settling {
     now: Moment,
   ): number {
     const key = `${volume}/${ino}`;
-    const { settleMs, filesRemembered } = this.#limits;
-    if (now.ns - ctimeNs >= BigInt(settleMs) * 1_000_000n) {
+    if (now.ns - ctimeNs >= BigInt(this.#settleMs) * 1_000_000n) {
       this.#looks.delete(key);
       return contentVersion;
     }
-    const last = this.#looks.get(key);
-    if (last !== undefined && now.ms - last.atMs < settleMs) return 0;
-    this.#looks.delete(key);
+    const last = this.#looks.peek(key);
+    if (last !== undefined && now.ms - last.atMs < this.#settleMs) return 0;
     this.#looks.set(key, { version: contentVersion, atMs: now.ms });
-    if (this.#looks.size > filesRemembered) {
-      for (const oldest of this.#looks.keys()) {
-        this.#looks.delete(oldest);
-        break;
-      }
-    }
     return last?.version ?? 0;
   }
 

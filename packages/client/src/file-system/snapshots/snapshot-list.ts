@@ -14,6 +14,7 @@ import {
   type SpaceAnswer,
   type VolumeNumber,
 } from '@holdfast/protocol';
+import { LRUCache } from 'lru-cache';
 import type { Session } from '../../session/session.ts';
 import type { Volumes } from '../../volumes.ts';
 import { addressOf } from '../file-data.ts';
@@ -44,7 +45,7 @@ export interface SnapshotListOptions {
 export class SnapshotList implements ReadOnlyPlace {
   readonly #options: SnapshotListOptions;
   /** Generations that had a name when last heard of. A look at the generation tells whether it still has. */
-  readonly #generations = new Map<string, number>();
+  readonly #generations = new LRUCache<string, number>({ max: NAMES_MAX });
 
   constructor(options: SnapshotListOptions) {
     this.#options = options;
@@ -80,7 +81,7 @@ export class SnapshotList implements ReadOnlyPlace {
     const found =
       generation === undefined ? undefined : await this.#at(volume, generation, context);
     if (generation === undefined || found === undefined) throw new HoldfastError('ENOENT');
-    this.#remember(key, generation);
+    this.#generations.set(key, generation);
     return found;
   }
 
@@ -168,7 +169,7 @@ export class SnapshotList implements ReadOnlyPlace {
   ): Promise<ListedEntry | undefined> {
     const answer = await this.#at(volume, generation, context);
     if (answer === undefined) return undefined;
-    this.#remember(`${volume}/${name}`, generation);
+    this.#generations.set(`${volume}/${name}`, generation);
     return { ...answer, name, cookie: generation };
   }
 
@@ -196,15 +197,6 @@ export class SnapshotList implements ReadOnlyPlace {
     const record = await this.#options.volumes.byNumber(volume, signal);
     const view = { view: 'snapshots', after, count } as const;
     return this.#options.session.view(addressOf(record), view, signal);
-  }
-
-  #remember(key: string, generation: number): void {
-    this.#generations.delete(key);
-    this.#generations.set(key, generation);
-    for (const oldest of this.#generations.keys()) {
-      if (this.#generations.size <= NAMES_MAX) return;
-      this.#generations.delete(oldest);
-    }
   }
 }
 
