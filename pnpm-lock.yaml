@@ -127,6 +127,9 @@ importers:
       '@holdfast/tree':
         specifier: workspace:*
         version: link:../tree
+      '@holdfast/waiting':
+        specifier: workspace:*
+        version: link:../waiting
       '@noble/ciphers':
         specifier: 2.4.0
         version: 2.4.0

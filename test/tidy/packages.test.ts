@@ -38,7 +38,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   'volume-options': ['protocol', 'schedule'],
   tree: ['protocol'],
   archive: ['protocol', 'tree'],
-  backup: ['protocol', 'schedule', 'tree'],
+  backup: ['protocol', 'schedule', 'tree', 'waiting'],
   transfer: ['protocol', 'tree'],
   'volume-jobs': [
     'archive',

@@ -2,6 +2,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { HoldfastError, nameBytes, nameText } from '@holdfast/protocol';
 import { type SourceEntry, type TreeSource, WalkListings, type Xattr } from '@holdfast/tree';
+import { Semaphore } from '@holdfast/waiting';
 import { Chunker, gearTable } from './format/chunker.ts';
 import { type StorageId, storageIdOf } from './format/ids.ts';
 import { type BackupSnapshot, type SnapshotFacts, snapshotDocument } from './format/snapshot.ts';
@@ -9,7 +10,6 @@ import { encodeTree, type TreeNode } from './format/tree.ts';
 import { BACKUP_LIMITS } from './limits.ts';
 import type { BlobIndex } from './repository/blob-index.ts';
 import { BlobReader } from './repository/blob-reader.ts';
-import { Gate } from './repository/gate.ts';
 import { knownBlobs, type ReportDamage } from './repository/known-blobs.ts';
 import { type RepositoryLock, withLock } from './repository/locks.ts';
 import { PackWriter, type WrittenCounts } from './repository/pack-writer.ts';
@@ -113,7 +113,7 @@ class BackupRun {
   readonly #writer: PackWriter;
   readonly #chunker: Chunker;
   readonly #signal: AbortSignal;
-  readonly #files = new Gate(BACKUP_LIMITS.filesMax);
+  readonly #files = new Semaphore(BACKUP_LIMITS.filesMax);
   readonly #links = new Map<string, Promise<FileContent>>();
   readonly #zeroIds = new Map<number, StorageId>();
 
@@ -243,9 +243,9 @@ class BackupRun {
     if (entry.kind !== 'file')
       return pending(Promise.resolve(this.#nodeOf(entry, await this.#source.xattrs(path, entry))));
     // Entered here, so that the walk does not run ahead of the files.
-    await this.#files.enter();
+    const release = await this.#files.acquire();
     const task = this.#attempt(path, () => this.#file(path, entry, known));
-    return pending(task.finally(() => this.#files.leave()));
+    return pending(task.finally(release));
   }
 
   /** A file that is taken from the parent as it is. */

@@ -1,6 +1,7 @@
 /** Restores a snapshot, or a path of one, into a sink. */
 import { HoldfastError, nameText } from '@holdfast/protocol';
 import { isSafeName, type SinkDirectory, type TreeSink } from '@holdfast/tree';
+import { Semaphore } from '@holdfast/waiting';
 import { FileFiller } from './file-filler.ts';
 import { type StorageId, storageIdOf } from './format/ids.ts';
 import type { BackupSnapshot } from './format/snapshot.ts';
@@ -8,7 +9,6 @@ import type { TreeNode } from './format/tree.ts';
 import { BACKUP_LIMITS } from './limits.ts';
 import type { BlobIndex } from './repository/blob-index.ts';
 import { BlobReader } from './repository/blob-reader.ts';
-import { Gate } from './repository/gate.ts';
 import { loadIndexToRead } from './repository/load-index.ts';
 import { withReadLock } from './repository/locks.ts';
 import type { Repository } from './repository/repository.ts';
@@ -104,7 +104,7 @@ class RestoreRun {
   readonly #options: RestoreOptions;
   readonly #reader: BlobReader;
   readonly #signal: AbortSignal;
-  readonly #gate = new Gate(BACKUP_LIMITS.restoresMax);
+  readonly #gate = new Semaphore(BACKUP_LIMITS.restoresMax);
   #walks = 0;
   /** Aborted with the first error that ends the restore. Files are written in the background, so the walk would not hear of it. */
   readonly #failed = new AbortController();
@@ -288,13 +288,10 @@ class RestoreRun {
       await into.special(node);
       return pending(Promise.resolve());
     }
-    await this.#gate.enter();
+    const release = await this.#gate.acquire();
     const complete = this.#file(into, node);
     const task = this.#attempt(path, () => complete);
-    return pending(
-      task.finally(() => this.#gate.leave()),
-      complete,
-    );
+    return pending(task.finally(release), complete);
   }
 
   async #directory(

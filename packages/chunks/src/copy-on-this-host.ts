@@ -2,7 +2,7 @@
 import { type FileHandle, open } from 'node:fs/promises';
 import { type MemoryFor, readChecked } from '@holdfast/durable/checksummed-blocks';
 import { type ChunkId, type CopyOnDisk, LIMITS } from '@holdfast/protocol';
-import { Budget } from '@holdfast/waiting';
+import { Semaphore } from '@holdfast/waiting';
 import { LRUCache } from 'lru-cache';
 import type { ChunkConnection } from './cluster.ts';
 
@@ -44,7 +44,7 @@ export class CopyOnThisHost {
   readonly #memoryFor: MemoryFor | undefined;
   readonly #places = new LRUCache<ChunkId, Promise<CopyOnDisk | undefined>>({ max: PLACES_MAX });
   readonly #open = new Map<string, OpenFile>();
-  readonly #threads = new Budget({ items: THREADS_MAX, bytes: Number.POSITIVE_INFINITY });
+  readonly #threads = new Semaphore(THREADS_MAX);
   #busyThreads = 0;
   #lastBegunAtMs = 0;
   #pausedUntilMs = 0;
@@ -74,7 +74,7 @@ export class CopyOnThisHost {
 
   /** Runs `work`, which uses one thread at a time, as soon as it may have one. */
   #inTurn<T>(work: () => Promise<T>): Promise<T> {
-    return this.#threads.spend(0, async () => {
+    return this.#threads.run(async () => {
       this.#busyThreads += 1;
       this.#lastBegunAtMs = this.#nowMs();
       try {

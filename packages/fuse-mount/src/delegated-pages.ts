@@ -8,7 +8,7 @@ import {
   type ReadFrozen,
   type VolumeNumber,
 } from '@holdfast/protocol';
-import { Budget, forEachOf } from '@holdfast/waiting';
+import { forEachOf, Semaphore } from '@holdfast/waiting';
 import type { PageRecord } from './page-journal.ts';
 
 /** Bytes of a file that are remembered, and frozen, as one. */
@@ -34,7 +34,7 @@ export class DelegatedPages {
   readonly #frozen = new Map<string, Promise<FrozenParts>>();
   /** Those of `#frozen` that have resolved. */
   readonly #frozenParts = new Map<string, FrozenParts>();
-  readonly #freezing = new Budget({ items: FREEZING_MAX, bytes: Number.POSITIVE_INFINITY });
+  readonly #freezing = new Semaphore(FREEZING_MAX);
   readonly #readFrozen: ReadFrozen;
 
   constructor(readFrozen: ReadFrozen) {
@@ -94,7 +94,7 @@ export class DelegatedPages {
     const frozen = new Map<number, FrozenBytes>();
     const freezePart = async (part: number): Promise<void> => {
       const ask = (): Promise<FrozenBytes> => freeze(node, part * PART_BYTES, PART_BYTES);
-      frozen.set(part, await this.#freezing.spend(0, ask));
+      frozen.set(part, await this.#freezing.run(ask));
     };
     const parts = [...(this.#files.get(nodeKey(node))?.parts ?? [])];
     await forEachOf(parts, FREEZING_MAX, freezePart, () => false);

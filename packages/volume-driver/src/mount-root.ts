@@ -12,7 +12,7 @@ import {
   STAGE_PREFIX,
   stageAdvice,
 } from '@holdfast/protocol';
-import { Turns } from './turns.ts';
+import { Semaphore } from '@holdfast/waiting';
 
 /** linux/magic.h FUSE_SUPER_MAGIC, as statfs(2) tells it. */
 const FUSE_SUPER_MAGIC = 0x65735546;
@@ -34,8 +34,8 @@ function flushesMax(): number {
 /** The place where the cluster's volumes are folders for containers: a mount of its own, or /mnt/cluster. */
 export class MountRoot {
   readonly path: string;
-  readonly #questions = new Turns(QUESTIONS_MAX);
-  readonly #flushes = new Turns(flushesMax());
+  readonly #questions = new Semaphore(QUESTIONS_MAX);
+  readonly #flushes = new Semaphore(flushesMax());
 
   constructor(path: string) {
     this.path = path;
@@ -65,7 +65,7 @@ export class MountRoot {
    */
   async requireFolder(volume: string): Promise<string> {
     const folder = this.mountpointOf(volume);
-    await this.#questions.take(
+    await this.#questions.runWithin(
       `the mount at ${this.path} (is its process alive?)`,
       ANSWER_MS,
       async () => {
@@ -86,7 +86,7 @@ export class MountRoot {
   async entriesOf(volume: string, path: readonly string[], count: number): Promise<Dirent[]> {
     const folder = join(this.mountpointOf(volume), ...path);
     const entries: Dirent[] = [];
-    await this.#questions.take(`listing ${folder}`, ANSWER_MS, async () => {
+    await this.#questions.runWithin(`listing ${folder}`, ANSWER_MS, async () => {
       try {
         for await (const entry of await opendir(folder)) if (entries.push(entry) >= count) break;
       } catch (cause) {
@@ -102,7 +102,7 @@ export class MountRoot {
   /** The inodes, the root among them, and the blocks that the volume uses. DEADLINE when the mount does not answer soon. */
   async usageOf(volume: string): Promise<{ inodes: number; blocks: number }> {
     let usage = { inodes: 0, blocks: 0 };
-    await this.#questions.take(`the size of volume '${volume}'`, LOOK_MS, async () => {
+    await this.#questions.runWithin(`the size of volume '${volume}'`, LOOK_MS, async () => {
       const { files, ffree, blocks, bfree } = await statfs(this.mountpointOf(volume));
       usage = { inodes: files - ffree, blocks: blocks - bfree };
     });
@@ -111,7 +111,7 @@ export class MountRoot {
 
   /** Stores what was written to the volume through this mount, as far as it is not stored yet. DEADLINE after `limitMs`. */
   async flush(volume: string, limitMs: number): Promise<void> {
-    await this.#flushes.take(`flushing volume '${volume}'`, limitMs, async () => {
+    await this.#flushes.runWithin(`flushing volume '${volume}'`, limitMs, async () => {
       const folder = await open(this.mountpointOf(volume), 'r').catch((cause: unknown) => {
         // This host has lost the volume, and with it all that there was to store.
         if (isFenced(cause) || (cause as NodeJS.ErrnoException).code === 'EBUSY') return undefined;

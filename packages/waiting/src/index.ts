@@ -1,12 +1,14 @@
 export { BoundedWait } from './bounded-wait.ts';
-export { Budget, forEachOf, Pace } from './budget.ts';
 export { Deadlines } from './deadlines.ts';
 export { followLeader, type LeaderSearch } from './follow-leader.ts';
+export { forEachOf, mapInParallel } from './in-parallel.ts';
 export { keepTrying } from './keep-trying.ts';
 export { logFormat } from './log-format.ts';
 export { logOutput } from './log-output.ts';
 export { pause, withDeadline } from './pause.ts';
+export { RateLimiter } from './rate-limiter.ts';
 export { Rounds } from './rounds.ts';
+export { Semaphore } from './semaphore.ts';
 export { sharingRuns } from './shared-runs.ts';
 export { SilentPeers } from './silent-peers.ts';
 export { interruptible, unlessAborted } from './unless-aborted.ts';

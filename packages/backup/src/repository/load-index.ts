@@ -1,11 +1,11 @@
 /** Reads all indexes, and finds packs that none of them lists. */
 import { HoldfastError } from '@holdfast/protocol';
+import { mapInParallel } from '@holdfast/waiting';
 import { isStorageId, type StorageId } from '../format/ids.ts';
 import { type IndexedPack, indexDocument, packsOfIndex } from '../format/index-file.ts';
 import { decodePackHeader, HEADER_LENGTH_BYTES, headerLength } from '../format/pack.ts';
 import { BACKUP_LIMITS } from '../limits.ts';
 import { BlobIndex } from './blob-index.ts';
-import { mapInParallel } from './gate.ts';
 import type { Repository } from './repository.ts';
 
 /** The key of a pack in the store. */

@@ -3,6 +3,7 @@
  * and only when {@link PackWriter.finish} has resolved may anything refer to the blobs.
  */
 import { HoldfastError } from '@holdfast/protocol';
+import { Semaphore } from '@holdfast/waiting';
 import { IV_BYTES } from '../format/cipher.ts';
 import { compress } from '../format/envelope.ts';
 import { type StorageId, storageIdOf } from '../format/ids.ts';
@@ -10,7 +11,6 @@ import { type IndexedPack, indexDocument } from '../format/index-file.ts';
 import { type BlobType, encodePackEnd, type PackedBlob } from '../format/pack.ts';
 import { BACKUP_LIMITS } from '../limits.ts';
 import type { BlobIndex } from './blob-index.ts';
-import { Gate } from './gate.ts';
 import { packKey } from './load-index.ts';
 import type { RepositoryLock } from './locks.ts';
 import type { Repository } from './repository.ts';
@@ -54,8 +54,8 @@ export class PackWriter {
   readonly #open: Record<BlobType, OpenPack> = { data: emptyPack(), tree: emptyPack() };
   /** Blobs on their way, so that a second one of the same bytes is not written. */
   readonly #pending = new Set<string>();
-  readonly #blobGate = new Gate(BACKUP_LIMITS.blobsInFlightMax);
-  readonly #uploadGate = new Gate(BACKUP_LIMITS.uploadsMax);
+  readonly #blobGate = new Semaphore(BACKUP_LIMITS.blobsInFlightMax);
+  readonly #uploadGate = new Semaphore(BACKUP_LIMITS.uploadsMax);
   readonly #uploads = new Set<Promise<void>>();
   #unlisted: IndexedPack[] = [];
   #indexing: Promise<void> = Promise.resolve();
@@ -133,13 +133,13 @@ export class PackWriter {
     const pack = this.#open[type];
     if (pack.blobs.length === 0) return;
     this.#open[type] = emptyPack();
-    await this.#uploadGate.enter();
+    const release = await this.#uploadGate.acquire();
     const upload = this.#upload(pack)
       .catch((error: unknown) => {
         this.#failure ??= { error };
       })
       .finally(() => {
-        this.#uploadGate.leave();
+        release();
         this.#uploads.delete(upload);
       });
     this.#uploads.add(upload);

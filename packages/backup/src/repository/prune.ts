@@ -7,13 +7,13 @@
  * 4. packs that no index lists any more are removed
  */
 import { codeOf, HoldfastError } from '@holdfast/protocol';
+import { mapInParallel } from '@holdfast/waiting';
 import type { StorageId } from '../format/ids.ts';
 import { type IndexedPack, indexDocument } from '../format/index-file.ts';
 import { type PackedBlob, packBytes } from '../format/pack.ts';
 import { BACKUP_LIMITS } from '../limits.ts';
 import { BlobIndex, type BlobPlace } from './blob-index.ts';
 import { BlobReader } from './blob-reader.ts';
-import { mapInParallel } from './gate.ts';
 import { listPacks, loadIndex, lostPacks, packKey, unlistedPacks } from './load-index.ts';
 import { type RepositoryLock, withLock } from './locks.ts';
 import { PackWriter } from './pack-writer.ts';

@@ -1,13 +1,13 @@
 /** Finds out which blobs the snapshots need. */
 import { codeOf, nameText } from '@holdfast/protocol';
 import { isSafeName } from '@holdfast/tree';
+import { mapInParallel } from '@holdfast/waiting';
 import type { StorageId } from '../format/ids.ts';
 import type { BackupSnapshot } from '../format/snapshot.ts';
 import type { TreeNode } from '../format/tree.ts';
 import { BACKUP_LIMITS } from '../limits.ts';
 import type { BlobIndex } from './blob-index.ts';
 import { BlobReader } from './blob-reader.ts';
-import { mapInParallel } from './gate.ts';
 import type { Repository } from './repository.ts';
 
 /** Something wrong that was found, in words. */

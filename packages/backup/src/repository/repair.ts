@@ -11,10 +11,10 @@
  * reads everything, and sends what was lost if the volume still has it.
  */
 import { HoldfastError } from '@holdfast/protocol';
+import { mapInParallel } from '@holdfast/waiting';
 import { type StorageId, storageIdOf } from '../format/ids.ts';
 import { BlobIndex, type BlobPlace } from './blob-index.ts';
 import { openBlob } from './blob-reader.ts';
-import { mapInParallel } from './gate.ts';
 import { listPacks, loadIndex, lostPacks, packKey, unlistedPacks } from './load-index.ts';
 import { type RepositoryLock, withLock } from './locks.ts';
 import { PackWriter } from './pack-writer.ts';

@@ -1,9 +1,9 @@
 /** Reads the snapshots of a repository. */
 import { HoldfastError } from '@holdfast/protocol';
+import { mapInParallel } from '@holdfast/waiting';
 import type { StorageId } from '../format/ids.ts';
 import { type BackupSnapshot, snapshotOf } from '../format/snapshot.ts';
 import { BACKUP_LIMITS } from '../limits.ts';
-import { mapInParallel } from './gate.ts';
 import type { Repository } from './repository.ts';
 
 /** Told of a snapshot file that cannot be read, in words; the others are as good as before. */

@@ -1,9 +1,10 @@
 /** Checks that everything in a repository is there and undamaged. */
+
+import { mapInParallel } from '@holdfast/waiting';
 import { type StorageId, storageIdOf } from '../format/ids.ts';
 import { BACKUP_LIMITS } from '../limits.ts';
 import type { BlobIndex, BlobPlace } from './blob-index.ts';
 import { BlobReader, openBlob } from './blob-reader.ts';
-import { mapInParallel } from './gate.ts';
 import { listPacks, loadIndex, lostPacks, packKey, readPackHeader } from './load-index.ts';
 import { withReadLock } from './locks.ts';
 import { damagedSnapshots, problemOf, type ReportProblem, reachableBlobs } from './reachable.ts';

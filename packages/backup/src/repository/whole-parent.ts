@@ -4,12 +4,12 @@
  * that it relied on. While these are there, and none of their packs is lost, its trees need not be read.
  */
 import { codeOf } from '@holdfast/protocol';
+import { mapInParallel } from '@holdfast/waiting';
 import type { StorageId } from '../format/ids.ts';
 import type { BackupSnapshot, SnapshotFacts } from '../format/snapshot.ts';
 import { BACKUP_LIMITS } from '../limits.ts';
 import type { BlobIndex } from './blob-index.ts';
 import { BlobReader } from './blob-reader.ts';
-import { mapInParallel } from './gate.ts';
 import type { ReportDamage } from './known-blobs.ts';
 import type { Repository } from './repository.ts';
 

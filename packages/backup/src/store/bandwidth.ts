@@ -1,5 +1,6 @@
 /** Limits how fast a store sends and fetches, so that backups leave room for other traffic. */
 import type { ByteRange } from '@holdfast/tree';
+import { RateLimiter } from '@holdfast/waiting';
 import type { PutOptions, Store, StoredObject } from './store.ts';
 
 /** Bytes per second; absent: no limit. */
@@ -14,34 +15,12 @@ export interface BandwidthSurroundings {
   readonly sleep: (ms: number, signal?: AbortSignal) => Promise<void>;
 }
 
-/** One direction: each request waits until the ones before it have paid for their bytes. */
-class Lane {
-  readonly #bytesPerMs: number;
-  readonly #surroundings: BandwidthSurroundings;
-  /** When the bytes that were promised so far have passed. */
-  #freeAtMs = 0;
-
-  constructor(bytesPerSecond: number, surroundings: BandwidthSurroundings) {
-    this.#bytesPerMs = bytesPerSecond / 1000;
-    this.#surroundings = surroundings;
-  }
-
-  /** Takes the lane for so many bytes; milliseconds until they may pass. */
-  claim(bytes: number): number {
-    const now = this.#surroundings.nowMs();
-    const startMs = Math.max(now, this.#freeAtMs);
-    this.#freeAtMs = startMs + bytes / this.#bytesPerMs;
-    return startMs - now;
-  }
-
-  async pass(bytes: number, signal?: AbortSignal): Promise<void> {
-    const waitMs = this.claim(bytes);
-    if (waitMs > 0) await this.#surroundings.sleep(waitMs, signal);
-  }
-}
-
-function lane(limit: number | undefined, surroundings: BandwidthSurroundings): Lane | undefined {
-  return limit === undefined ? undefined : new Lane(limit, surroundings);
+/** Returns a function that resolves when so many bytes may pass. It rejects when the signal aborts. */
+function passingThrough(limiter: RateLimiter, surroundings: BandwidthSurroundings) {
+  return async (bytes: number, signal?: AbortSignal): Promise<void> => {
+    const waitMs = limiter.reserve(bytes, surroundings.nowMs());
+    if (waitMs > 0) await surroundings.sleep(waitMs, signal);
+  };
 }
 
 /** Wraps a store. Limits hold over all who share the wrapper, averaged over a pack or a window. */
@@ -50,18 +29,20 @@ export function limitBandwidth(
   bandwidth: Bandwidth,
   surroundings: BandwidthSurroundings,
 ): Store {
-  const sending = lane(bandwidth.sendBytesPerSecond, surroundings);
-  const fetching = lane(bandwidth.fetchBytesPerSecond, surroundings);
+  const { sendBytesPerSecond = Infinity, fetchBytesPerSecond = Infinity } = bandwidth;
+  const fetching = new RateLimiter(fetchBytesPerSecond);
+  const toSend = passingThrough(new RateLimiter(sendBytesPerSecond), surroundings);
+  const toFetch = passingThrough(fetching, surroundings);
   return {
     put: async (key: string, bytes: Uint8Array, options?: PutOptions) => {
-      await sending?.pass(bytes.length, options?.signal);
+      await toSend(bytes.length, options?.signal);
       return store.put(key, bytes, options);
     },
     get: async (key: string, range?: ByteRange, signal?: AbortSignal) => {
-      await fetching?.pass(range?.length ?? 0, signal);
+      await toFetch(range?.length ?? 0, signal);
       const bytes = await store.get(key, range, signal);
       // Without a range the length is known only now: who comes next waits for it.
-      if (range === undefined) fetching?.claim(bytes.length);
+      if (range === undefined) fetching.reserve(bytes.length, surroundings.nowMs());
       return bytes;
     },
     size: (key: string, signal?: AbortSignal) => store.size(key, signal),
@@ -81,12 +62,12 @@ export async function* limitStream(
   surroundings: BandwidthSurroundings,
   signal?: AbortSignal,
 ): AsyncGenerator<Uint8Array> {
-  const sending = new Lane(bytesPerSecond, surroundings);
+  const toSend = passingThrough(new RateLimiter(bytesPerSecond), surroundings);
   const most = Math.max(1, Math.floor(bytesPerSecond / PARTS_OF_SECOND));
   for await (const chunk of bytes)
     for (let at = 0; at < chunk.length; at += most) {
       const part = chunk.subarray(at, at + most);
-      await sending.pass(part.length, signal);
+      await toSend(part.length, signal);
       yield part;
     }
 }

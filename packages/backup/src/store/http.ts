@@ -10,7 +10,7 @@ import { Agent as HttpsAgent, request as httpsRequest } from 'node:https';
 import type { LookupFunction } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { HoldfastError } from '@holdfast/protocol';
-import { Gate } from '../repository/gate.ts';
+import { Semaphore } from '@holdfast/waiting';
 
 /** A request that is ready to be sent. */
 export interface HttpRequest {
@@ -61,11 +61,11 @@ export class HttpClient {
   readonly #options: HttpOptions;
   readonly #agents: readonly [HttpAgent, HttpsAgent];
   /** In place of the agents' own queue, so that each connection is made for the request at hand. */
-  readonly #gate: Gate;
+  readonly #gate: Semaphore;
 
   constructor(options: HttpOptions) {
     this.#options = options;
-    this.#gate = new Gate(options.connectionsMax);
+    this.#gate = new Semaphore(options.connectionsMax);
     const shared = { keepAlive: true, proxyEnv: options.proxy?.env };
     const lookup = options.lookup === undefined ? {} : { lookup: options.lookup };
     const ca = options.ca === undefined ? {} : { ca: options.ca };

@@ -11,7 +11,7 @@ import {
   type VolumeNumber,
   type VolumeRecord,
 } from '@holdfast/protocol';
-import { Budget } from '@holdfast/waiting';
+import { Semaphore } from '@holdfast/waiting';
 import { BodyBuffers } from '@holdfast/wire';
 import type { ChunkSource } from '../file-system/extent-bytes.ts';
 import type { ChunkSink } from '../file-system/file-data.ts';
@@ -81,7 +81,7 @@ export class DirtyChunks implements ChunkSink, ChunkSource {
   readonly #growing = new Map<ChunkId, { memory: Uint8Array; checksums: GrowingChecksums }>();
   readonly #files: ChunkFiles | undefined;
   readonly #buffers = new BodyBuffers();
-  readonly #storing = new Budget({ items: STORING_MAX, bytes: LIMITS.dirtyBytesMax });
+  readonly #storing = new Semaphore(STORING_MAX, LIMITS.dirtyBytesMax);
   /** By `minReplicas`: chunks that lack peers must not stop those that need fewer. */
   readonly #windows = new Map<number, WriteWindow>();
   #dirtyBytes = 0;
@@ -299,8 +299,9 @@ export class DirtyChunks implements ChunkSink, ChunkSource {
     dirty.readers += 1;
     // After a failure this is never called: a connection may hold on to the bytes.
     const onTaken = (): void => this.#unread(dirty);
-    const storing = this.#storing.spend(bytes.length, () =>
-      writer.store(bytes, policy, { chunk, checksums, isPromised, onTaken }),
+    const storing = this.#storing.run(
+      () => writer.store(bytes, policy, { chunk, checksums, isPromised, onTaken }),
+      { bytes: bytes.length },
     );
     dirty.stored = this.#windowOf(policy).count(bytes.length, storing);
     dirty.stored.then(

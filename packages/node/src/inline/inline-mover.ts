@@ -13,7 +13,7 @@ import {
   type OperationAnswer,
   type VolumeNumber,
 } from '@holdfast/protocol';
-import { Pace, Rounds } from '@holdfast/waiting';
+import { RateLimiter, Rounds } from '@holdfast/waiting';
 import { Crowding, type RegionOfFile } from './crowding.ts';
 import { INLINE_LIMITS, type InlineLimits } from './limits.ts';
 import type { InlineMoverOptions } from './options.ts';
@@ -50,7 +50,7 @@ export class InlineMover {
   readonly #limits: InlineLimits;
   readonly #settling: Settling;
   readonly #crowding: Crowding;
-  readonly #pace: Pace;
+  readonly #pace: RateLimiter;
   readonly #scans = new Rounds((signal) => this.#scan(signal));
   readonly #crowdedRounds = new Rounds(async (signal) => this.#beginCrowded(signal));
   /** Volumes whose crowded regions are being moved. */
@@ -64,7 +64,7 @@ export class InlineMover {
     this.#limits = { ...INLINE_LIMITS, ...options.limits };
     this.#repacker = new Repacker(options, this.#limits);
     this.#settling = new Settling(this.#limits);
-    this.#pace = new Pace(this.#limits.bytesPerSecond);
+    this.#pace = new RateLimiter(this.#limits.bytesPerSecond, { burstMs: 1_000 });
     this.#crowding = new Crowding({
       writesMax: this.#limits.crowdingWrites,
       onCrowding: () => this.#crowdedRounds.wake(),

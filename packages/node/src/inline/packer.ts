@@ -8,7 +8,7 @@ import {
   HoldfastError,
   type VolumeNumber,
 } from '@holdfast/protocol';
-import { interruptible, type Pace, pause } from '@holdfast/waiting';
+import { interruptible, pause, type RateLimiter } from '@holdfast/waiting';
 import type { InlineLimits } from './limits.ts';
 import type { InlineMetrics } from './metrics.ts';
 import type { InlineMoverOptions } from './options.ts';
@@ -20,7 +20,7 @@ const NEVER_APPLIED: ReadonlySet<string> = new Set(['NOT_LEADER', 'OVERLOADED', 
 /** How one round of work writes. */
 interface PackWriting {
   readonly limits: InlineLimits;
-  readonly pace: Pace;
+  readonly pace: RateLimiter;
   readonly movedBytes: InlineMetrics['movedBytes'];
   /** Ends the round: calls then reject with EINTR. */
   readonly signal: AbortSignal;
@@ -59,7 +59,7 @@ export class Packer {
     const { chunks, now, metrics, shard } = this.#options;
     const { limits, pace, signal } = this.#how;
     const cost = pack.length + pack.partCount * limits.commandBytes;
-    await pause(pace.delayMs(cost, now()), signal);
+    await pause(pace.reserve(cost, now()), signal);
     const policy = await this.policyOf(pack.volume);
     if (policy === undefined || signal.aborted) return;
     const writing = chunks.write(pack.body(), policy, signal);

@@ -1,7 +1,7 @@
 /** Copies what is still used of sparse chunks into new ones, while this peer leads the shard. */
 import { pinnedUpTo, type RegionUse, regionUses, treeAfter } from '@holdfast/metadata';
 import { type ChunkId, HoldfastError, type VolumeNumber } from '@holdfast/protocol';
-import { Pace, pause, Rounds } from '@holdfast/waiting';
+import { pause, RateLimiter, Rounds } from '@holdfast/waiting';
 import type { InlineLimits } from './limits.ts';
 import type { InlineMoverOptions } from './options.ts';
 import { Packer } from './packer.ts';
@@ -31,7 +31,7 @@ interface Job {
 export class Repacker {
   readonly #options: InlineMoverOptions;
   readonly #limits: InlineLimits;
-  readonly #pace: Pace;
+  readonly #pace: RateLimiter;
   readonly #rounds = new Rounds((signal) => this.#round(signal));
   /** Trees that rest after a search, and until when. */
   readonly #restsUntilMs = new Map<VolumeNumber, number>();
@@ -41,7 +41,7 @@ export class Repacker {
   constructor(options: InlineMoverOptions, limits: InlineLimits) {
     this.#options = options;
     this.#limits = limits;
-    this.#pace = new Pace(limits.bytesPerSecond);
+    this.#pace = new RateLimiter(limits.bytesPerSecond, { burstMs: 1_000 });
   }
 
   start(): void {
@@ -136,7 +136,7 @@ export class Repacker {
   }
 
   async #paced(bytes: number, signal: AbortSignal): Promise<void> {
-    await pause(this.#pace.delayMs(bytes, this.#options.now()), signal);
+    await pause(this.#pace.reserve(bytes, this.#options.now()), signal);
   }
 
   async *#slowly<T>(

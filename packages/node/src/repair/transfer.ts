@@ -1,7 +1,7 @@
 /** Copies single chunks between peers, slowly enough to leave room for clients. */
 import type { ChunkStore, ListedChunk, Verified } from '@holdfast/chunk-store';
 import { type ChunkId, codeOf, LIMITS, type PeerNumber } from '@holdfast/protocol';
-import { Budget, Pace, pause } from '@holdfast/waiting';
+import { pause, RateLimiter, Semaphore } from '@holdfast/waiting';
 import { REPAIR_LIMITS, type RepairLimits } from './limits.ts';
 import type { RepairMetrics, RepairReason } from './metrics.ts';
 import type { PeerDigests } from './peer-digests.ts';
@@ -36,14 +36,14 @@ export interface TransferParts {
 /** Copies chunks between this peer's store and others, within what repair may use. */
 export class ChunkTransfer {
   readonly #parts: TransferParts;
-  readonly #budget: Budget;
-  readonly #pace: Pace;
+  readonly #budget: Semaphore;
+  readonly #pace: RateLimiter;
 
   constructor(parts: TransferParts) {
     this.#parts = parts;
     const { chunksInFlight, bytesInFlight, bytesPerSecond } = parts.limits;
-    this.#budget = new Budget({ items: chunksInFlight, bytes: bytesInFlight });
-    this.#pace = new Pace(bytesPerSecond);
+    this.#budget = new Semaphore(chunksInFlight, bytesInFlight);
+    this.#pace = new RateLimiter(bytesPerSecond, { burstMs: 1_000 });
   }
 
   /**
@@ -159,11 +159,12 @@ export class ChunkTransfer {
 
   #within(length: number, action: () => Promise<TransferOutcome>): Promise<TransferOutcome> {
     const { signal } = this.#parts;
-    return this.#budget.spend(length, async () => {
-      const delayMs = this.#pace.delayMs(length, performance.now());
+    const paced = async (): Promise<TransferOutcome> => {
+      const delayMs = this.#pace.reserve(length, performance.now());
       if (delayMs > 0) await pause(delayMs, signal);
       return signal.aborted ? 'failed' : action();
-    });
+    };
+    return this.#budget.run(paced, { bytes: length });
   }
 
   async #read(holder: PeerNumber, range: Range): Promise<Copy | NoCopy> {
