@@ -473,6 +473,7 @@ describe.each([
         if (context?.requestId !== 4) throw new HoldfastError('ENOENT');
         await told.promise;
         if (context.signal?.aborted === true) throw new HoldfastError('EINTR');
+        return {};
       }),
     );
     const unlock = Buffer.alloc(64);
