@@ -1,4 +1,4 @@
-# Holdfast on every host of a Swarm, also on those that join it later. docs/guides/swarm.md goes through it.
+# Holdfast on every host of a Swarm, also on those that join it later. docs/tutorials/swarm.md goes through it.
 #
 # A service of Swarm may not mount. So this one only keeps a container on each host that does: 'holdfast', the
 # same as docker/compose.yaml makes. It stays when this service is updated, moved off a host or removed.

@@ -1,6 +1,6 @@
 /**
  * `npm run package`: what a host needs to run Holdfast, Node.js included, as one archive that unpacks to holdfast/.
- * docs/guides/systemd.md shows how to install it.
+ * docs/how-to/systemd.md shows how to install it.
  */
 import { spawnSync } from 'node:child_process';
 import { cpSync, mkdtempSync, rmSync } from 'node:fs';

@@ -1,5 +1,5 @@
-# Alert rules for Prometheus: `rule_files: [holdfast.rules.yaml]`. What to do is in docs/operating.md.
-# Scraped are the peers (port 7404, /metrics) and the volume drivers and mounts as docs/metrics.md says.
+# Alert rules for Prometheus: `rule_files: [holdfast.rules.yaml]`. What to do is in docs/how-to/monitor.md.
+# Scraped are the peers (port 7404, /metrics) and the volume drivers and mounts as docs/reference/metrics.md says.
 groups:
   - name: holdfast-peers
     rules:

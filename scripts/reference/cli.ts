@@ -9,7 +9,7 @@ const COLUMNS = 100;
 const ABOUT =
   'Every command with all its options, as `--help` prints them. The exit statuses are at the end.\n\n';
 
-/** docs/cli.md */
+/** docs/reference/cli.md */
 export async function cliPage(): Promise<string> {
   const program = await makeProgram();
   const sections = commandsOf(program).map(({ path, command }) => {

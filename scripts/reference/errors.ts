@@ -33,8 +33,8 @@ const REMEDIES: Readonly<Record<ErrorCode, string>> = {
   ERANGE: 'give a larger buffer or a smaller value',
   E2BIG: 'keep fewer or smaller attributes',
   ENXIO: 'the end of the file was reached',
-  ENOTSUP: 'see [limits.md](limits.md)',
-  ENOSYS: 'see [limits.md](limits.md)',
+  ENOTSUP: 'see [posix.md](posix.md)',
+  ENOSYS: 'see [posix.md](posix.md)',
   ESTALE: 'open the path again',
   EINTR: 'call again if the signal was not meant to end it',
   BAD_REQUEST: 'the message names the field; the API describes itself in `/v1/openapi.json`',
@@ -73,7 +73,7 @@ const REMEDIES: Readonly<Record<ErrorCode, string>> = {
   INTERNAL: `${REPORT} and report it with what it says`,
 };
 
-/** docs/errors.md */
+/** docs/reference/errors.md */
 export function errorsPage(): string {
   const rows = (Object.keys(ERROR_TABLE) as ErrorCode[]).map((code) => {
     const { kind, errno, http, meaning } = ERROR_TABLE[code];

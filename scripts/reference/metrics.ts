@@ -21,7 +21,7 @@ const LABELS: Readonly<Record<string, string>> = {
   outcome: '`ok` or an error code of [errors.md](errors.md)',
 };
 
-/** docs/metrics.md */
+/** docs/reference/metrics.md */
 export function metricsPage(): string {
   const mount = metricFacts(
     new MountMetrics(() => ({

@@ -7,9 +7,9 @@ const ROOT = fileURLToPath(new URL('../../', import.meta.url));
 
 describe('the reference', () => {
   it.each(Object.keys(PAGES))(
-    'docs/%s says what the code does; else run pnpm docs:reference',
+    'docs/reference/%s says what the code does; else run pnpm docs:reference',
     async (file) => {
-      expect(readFileSync(`${ROOT}docs/${file}`, 'utf8')).toBe(await PAGES[file]?.());
+      expect(readFileSync(`${ROOT}docs/reference/${file}`, 'utf8')).toBe(await PAGES[file]?.());
     },
   );
 
@@ -27,8 +27,10 @@ describe('the reference', () => {
     expect(names.filter((name) => !page.includes(`\`${name}\``))).toEqual([]);
   });
 
-  it('has every metric and every reason that the guide for operators names', async () => {
-    const guide = readFileSync(`${ROOT}docs/operating.md`, 'utf8');
+  it('has every metric and every reason that the pages for operators name', async () => {
+    const guide = ['how-to/monitor.md', 'troubleshooting.md']
+      .map((file) => readFileSync(`${ROOT}docs/${file}`, 'utf8'))
+      .join('');
     const metrics = [...guide.matchAll(/holdfast_[a-z_]+/g)].map(([name]) => name);
     expect(metrics.length).toBeGreaterThan(5);
     const page = (await PAGES['metrics.md']?.()) ?? '';

@@ -1,7 +1,7 @@
 import { POLICY_KEYS, policyField, valueText } from '../../packages/protocol/src/index.ts';
 import { GENERATED, markdownTable } from './markdown.ts';
 
-/** docs/volume-options.md */
+/** docs/reference/volume-options.md */
 export function volumeOptionsPage(): string {
   const rows = POLICY_KEYS.map((key) => {
     const field = policyField(key);
@@ -34,16 +34,20 @@ A new volume is empty, unless you name one of these:
 ${markdownTable(
   ['with Docker', 'with `holdfast volume create`', 'the volume begins with'],
   [
-    ['`-o from=db@monday`', '`--from db@monday`', '[that snapshot](operating.md#clone-a-snapshot)'],
+    [
+      '`-o from=db@monday`',
+      '`--from db@monday`',
+      '[that snapshot](../how-to/snapshots.md#clone-a-snapshot)',
+    ],
     [
       '`-o from-backup=nightly:db`',
       '`--from-backup nightly:db`',
-      '[that backup](operating.md#make-a-volume-from-a-backup)',
+      '[that backup](../how-to/restore.md#make-a-volume-from-a-backup)',
     ],
     [
       '`-o import=old`',
       '`--import-volume old`',
-      '[that local Docker volume](operating.md#take-over-a-local-docker-volume) of the same host',
+      '[that local Docker volume](../how-to/import-export.md#take-over-a-local-docker-volume) of the same host',
     ],
   ],
 )}`;

@@ -9,13 +9,13 @@ import { Postgres } from './postgres.ts';
 import { Acknowledger, command } from './processes.ts';
 
 const GUIDE = readFileSync(
-  fileURLToPath(new URL('../../docs/migration.md', import.meta.url)),
+  fileURLToPath(new URL('../../docs/how-to/move-database.md', import.meta.url)),
   'utf8',
 );
 /** Commits on the old machine before each step. */
 const COMMITS = 100;
 
-describe('PostgreSQL that moves to another cluster by docs/migration.md', () => {
+describe('PostgreSQL that moves to another cluster by docs/how-to/move-database.md', () => {
   let before: LocalCluster;
   let after: LocalCluster;
   let old: Postgres;

@@ -1,4 +1,4 @@
-/** Docker with the authorization plugin, turned on as docs/operating.md says. */
+/** Docker with the authorization plugin, turned on as docs/how-to/change-volume.md says. */
 import { fileURLToPath } from 'node:url';
 import { expect } from 'vitest';
 import type { Host } from '../lab/host.ts';

@@ -127,7 +127,7 @@ const lab = await Lab.up({ hosts: 3 });
 try {
   await buildImage(lab);
   await databaseImage(lab);
-  await follow(lab, join(ROOT, 'docs/guides/first-cluster.md'));
+  await follow(lab, join(ROOT, 'docs/tutorials/first-cluster.md'));
   const [first] = lab.hosts as [Host];
   await first.docker(['volume', 'create', '-d', 'holdfast', '-o', 'access=single', 'database']);
   const mount =

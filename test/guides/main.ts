@@ -1,9 +1,8 @@
 /** `pnpm guides [PAGE...]`: follows guides on fresh hosts; those that go on from another one, after it. */
-import { join } from 'node:path';
 import type { Lab } from '../lab/lab.ts';
 import { follow } from './follow.ts';
 import { databaseImage } from './prepare.ts';
-import { onFreshHosts, WAYS, type Way } from './ways.ts';
+import { onFreshHosts, pathOf, WAYS, type Way } from './ways.ts';
 
 /** The pages that are followed on the same hosts after the guide of a way. */
 const SEQUELS: Readonly<Record<Way, readonly string[]>> = {
@@ -24,7 +23,7 @@ async function followPage(lab: Lab, page: string): Promise<void> {
   if (page === 'database') await databaseImage(lab);
   const began = performance.now();
   const seconds = (): string => `${((performance.now() - began) / 1000).toFixed(0)} s`;
-  await follow(lab, join('docs/guides', `${page}.md`), ({ at, text }) => {
+  await follow(lab, pathOf(page), ({ at, text }) => {
     console.log(`${seconds().padStart(7)}  ${at}  ${text}`);
   });
   console.log(`${page}: followed in ${seconds()}\n`);

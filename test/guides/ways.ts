@@ -15,6 +15,14 @@ export const WAYS = {
 /** A way to install. */
 export type Way = keyof typeof WAYS;
 
+const TUTORIALS: readonly string[] = [WAYS.container, WAYS.stack];
+
+/** The absolute path of a guide, by its name without `.md`. */
+export function pathOf(page: string): string {
+  const folder = TUTORIALS.includes(page) ? 'tutorials' : 'how-to';
+  return join(import.meta.dirname, '../../docs', folder, `${page}.md`);
+}
+
 /** Does some work on fresh hosts that have what the guide of a way begins with, and takes them down. */
 export async function onFreshHosts(
   way: Way,
@@ -36,7 +44,7 @@ export async function onFreshHosts(
 
 /** Follows the guide of a way: afterwards three hosts are a cluster. */
 export function install(lab: Lab, way: Way): Promise<void> {
-  return follow(lab, join(import.meta.dirname, '../../docs/guides', `${WAYS[way]}.md`));
+  return follow(lab, pathOf(WAYS[way]));
 }
 
 /** The logs go with the lab, so their ends are shown when something has failed. */

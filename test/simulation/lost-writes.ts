@@ -1,6 +1,7 @@
 /**
  * One replica's disk loses its last write in some crashes, although that was flushed and confirmed. Raft does not promise to
- * survive that. This knows the cases that docs/limits.md names; in all others, every promise must be kept.
+ * survive that. This knows the cases behind "Damaged disks" in docs/reference/data-loss.md;
+ * in all others, every promise must be kept.
  */
 import { codeOf } from '@holdfast/protocol';
 import { type Heartbeat, isVoter, type Message, RaftBug, type Ready } from '@holdfast/raft';

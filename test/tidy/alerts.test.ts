@@ -17,7 +17,7 @@ const { groups } = parse(text) as { groups: { name: string; rules: Rule[] }[] };
 const rules = groups.flatMap((group) => group.rules);
 /** Name, type and labels of each metric, from the reference that is made from the code. */
 const metrics = new Map(
-  readFileSync(join(ROOT, 'docs/metrics.md'), 'utf8')
+  readFileSync(join(ROOT, 'docs/reference/metrics.md'), 'utf8')
     .split('\n')
     .map((line) => line.split('|').map((cell) => cell.trim()))
     .filter(([, name]) => name?.startsWith('`holdfast_'))

@@ -99,7 +99,7 @@ async function refusalBesideTwin(dataDirectory: string): Promise<HoldfastError |
   if (address === undefined) return undefined;
   return new HoldfastError(
     'UNREACHABLE',
-    `another process ran as this host's peer at ${address.trim()} when it started, as on a cloned host; it does not start while ${note} exists; if this is the copy, stop Holdfast here; read 'Never use an old copy of a data directory' in docs/operating.md`,
+    `another process ran as this host's peer at ${address.trim()} when it started, as on a cloned host; it does not start while ${note} exists; if this is the copy, stop Holdfast here; read docs/how-to/copied-host.md`,
   );
 }
 

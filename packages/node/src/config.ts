@@ -16,7 +16,7 @@ import type { Seed } from './membership/peer-search.ts';
 import { REPAIR_DEFAULTS } from './repair/limits.ts';
 
 /** Where the file is looked for when nothing else is said. */
-const CONFIG_PATH = '/etc/holdfast/holdfast.yaml';
+export const CONFIG_PATH = '/etc/holdfast/holdfast.yaml';
 /** Where data lies when nothing else is said. */
 const DATA_PATH = '/var/lib/holdfast';
 
@@ -35,6 +35,7 @@ const ADDRESS = TEXT.superRefine((text, context) => {
     context.addIssue({ code: 'custom', message: (error as Error).message });
   }
 });
+const WEIGHT = 'a number above 0 and up to 1000000 is needed';
 const SEEDS = z
   .union([TEXT.transform((text) => text.split(',')), z.array(TEXT)], 'a list of hosts is needed')
   .transform((texts, context): readonly Seed[] => {
@@ -46,7 +47,7 @@ const SEEDS = z
     }
   });
 
-/** Each key is a flag (--out-after), a variable (HOLDFAST_OUT_AFTER) and a key of the file (out-after). */
+/** Each key is a variable (HOLDFAST_OUT_AFTER) and a key of the file (out-after). Most are flags too (--out-after). */
 const KEYS = {
   data: TEXT.transform(String).describe('data directory'),
   name: TEXT.describe("the peer's name; given at init or join, it must stay"),
@@ -54,7 +55,11 @@ const KEYS = {
   bind: IP.describe('IP address to listen on; all by default'),
   port: wholeNumber(1, 65_531).describe('first of the five ports'),
   zone: TEXT.describe('failure domain'),
-  weight: z.coerce.number().positive().max(1_000_000).describe('relative share of data'),
+  weight: z.coerce
+    .number(WEIGHT)
+    .positive(WEIGHT)
+    .max(1_000_000, WEIGHT)
+    .describe('relative share of data'),
   'log-level': z
     .enum(LOG_LEVELS, `one of ${LOG_LEVELS.join(', ')} is needed`)
     .describe('least important event that is logged'),
@@ -64,7 +69,7 @@ const KEYS = {
     'time down after which data is copied elsewhere',
   ),
   discovery: z
-    .union([z.boolean(), z.stringbool()])
+    .union([z.boolean(), z.stringbool()], 'true or false is needed')
     .describe('find peers by kad-dht when their addresses change'),
   seeds: SEEDS.describe('where to look for peers when the known addresses do not answer'),
   capacity: size().describe('bytes that chunks may take; 0: all of the disk'),
@@ -87,6 +92,28 @@ const SET_ELSEWHERE: Readonly<Record<string, string>> = {
   driver: "'holdfast run --no-driver'",
   'operation-wait': 'HOLDFAST_OPERATION_WAIT_MS',
 };
+
+/** One setting, as docs/reference/configuration.md shows it. */
+export interface ConfigFacts {
+  readonly key: keyof typeof KEYS;
+  readonly variable: string;
+  readonly meaning: string;
+  /** The values that it takes, in the words of the error for a wrong one. */
+  readonly values: string;
+  /** False if only its flag and its variable can set it. */
+  readonly isInFile: boolean;
+}
+
+/** Describes every setting, in the order of the schema. */
+export function configFacts(): ConfigFacts[] {
+  return Object.entries(KEYS).map(([key, schema]) => ({
+    key: key as keyof typeof KEYS,
+    variable: variableOf(key),
+    meaning: schema.description ?? '',
+    values: schema.safeParse({}).error?.issues[0]?.message.replace(' is needed', '') ?? '',
+    isInFile: !Object.hasOwn(SET_ELSEWHERE, key),
+  }));
+}
 
 /** Everything a peer runs with, complete. Times are milliseconds. */
 export interface PeerConfig {

@@ -1,4 +1,4 @@
-/** Lists every metric that Holdfast has, without starting a peer, for docs/metrics.md. */
+/** Lists every metric that Holdfast has, without starting a peer, for docs/reference/metrics.md. */
 
 import { ChunkMetrics } from '@holdfast/chunk-store';
 import { ConsensusMetrics } from '@holdfast/consensus';

@@ -32,7 +32,7 @@ function installation(): typeof CONTAINER | undefined {
 export function unseenNote(): string {
   const { name } = installation() ?? {};
   if (name === undefined) return '';
-  return `; this command runs in Holdfast's ${name}, which sees only some of the host's files (see "Paths in a container" in docs/operating.md)`;
+  return `; this command runs in Holdfast's ${name}, which sees only some of the host's files (see docs/how-to/container-paths.md)`;
 }
 
 /**

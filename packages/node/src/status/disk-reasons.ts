@@ -43,6 +43,6 @@ export function lostMetadata(
   return shards.filter(isLost).map(({ shard }) => ({
     code: 'shard.lost',
     message: `all members of shard ${shard} found their metadata damaged: its volumes cannot be used`,
-    fix: "keep 'state/*.damaged' in their data directories, which are the last copies; see shard.lost in docs/operating.md",
+    fix: "keep 'state/*.damaged' in their data directories, which are the last copies; see shard.lost in docs/troubleshooting.md",
   }));
 }

@@ -71,7 +71,7 @@ export async function checkLasting(place: string): Promise<void> {
   if (directory === undefined) return;
   await refuseContainerPath(
     directory,
-    'use S3 or Azure; to save a repository that is there already, see "Paths in a container" in docs/operating.md',
+    'use S3 or Azure; to save a repository that is there already, see docs/how-to/container-paths.md',
   );
 }
 

@@ -9,7 +9,7 @@ const COUNT = z.int().min(0);
 /** Of every answer that is no success. */
 export const FAILURE = z
   .object({
-    code: z.string().describe('stable; see docs/errors.md'),
+    code: z.string().describe('stable; see docs/reference/errors.md'),
     message: z.string().describe('for people; may change'),
     detail: z.record(z.string(), z.unknown()).describe('facts for programs'),
   })

@@ -1,0 +1,62 @@
+import { devNull } from 'node:os';
+import {
+  CONFIG_PATH,
+  type ConfigFacts,
+  configFacts,
+  loadConfig,
+} from '../../packages/node/src/config.ts';
+import { DEFAULT_PORT } from '../../packages/rpc/src/index.ts';
+import { GENERATED, markdownTable } from './markdown.ts';
+
+/** What each setting is when nothing sets it. */
+function defaults(): Record<ConfigFacts['key'], string> {
+  const config = loadConfig({ file: devNull });
+  const kept = 'what `init` or `join` chose';
+  return {
+    data: config.dataDirectory,
+    name: kept,
+    address: kept,
+    bind: 'all addresses',
+    port: `${kept}, usually ${DEFAULT_PORT}`,
+    zone: `${kept}, usually the peer's name`,
+    weight: '1',
+    'log-level': config.logLevel,
+    'probe-bind': config.probeBind,
+    'down-after': `${config.downAfterMs / 1_000}s`,
+    'out-after': `${config.outAfterMs / 60_000}m`,
+    discovery: String(config.discovery),
+    seeds: 'none',
+    capacity: String(config.capacityBytes),
+    'repair-interval': `${config.repairIntervalMs / 1_000}s`,
+    'repair-rate': `${config.repairBytesPerSecond / 2 ** 20}M`,
+    'orphan-age': `${config.orphanAgeMs / 3_600_000}h`,
+  };
+}
+
+/** docs/reference/configuration.md */
+export function configurationPage(): string {
+  const usual = defaults();
+  const rows = configFacts().map(({ key, variable, meaning, values, isInFile }) => [
+    isInFile ? `\`${key}\`` : '(not in the file)',
+    `\`${variable}\``,
+    meaning,
+    values,
+    usual[key],
+  ]);
+  return `${GENERATED}# Configuration
+
+A peer needs no configuration. To change a setting, write it into \`${CONFIG_PATH}\` on that host, and restart Holdfast there:
+
+\`\`\`yaml
+out-after: 30m
+repair-rate: 50M
+\`\`\`
+
+\`HOLDFAST_CONFIG\` names another file. A variable overrides the file, and a flag of [\`holdfast node\`](cli.md#holdfast-node) overrides
+both. An empty variable counts as not set. An unknown key or a wrong value keeps the peer from starting, and the error names it.
+
+${markdownTable(['key', 'variable', 'meaning', 'values', 'default'], rows)}
+Only the peer reads this file. The mount and the volume driver take the flags of [\`holdfast run\`](cli.md#holdfast-run), and
+\`HOLDFAST_OPERATION_WAIT_MS\` sets how long programs wait for a quorum. Volumes have [their own options](volume-options.md).
+`;
+}
