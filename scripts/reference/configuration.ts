@@ -54,6 +54,7 @@ repair-rate: 50M
 
 \`HOLDFAST_CONFIG\` names another file. A variable overrides the file, and a flag of [\`holdfast node\`](cli.md#holdfast-node) overrides
 both. An empty variable counts as not set. An unknown key or a wrong value keeps the peer from starting, and the error names it.
+The file is read in the container and the plugin too. Compose and the plugin pass on only some of the variables.
 
 ${markdownTable(['key', 'variable', 'meaning', 'values', 'default'], rows)}
 Only the peer reads this file. The mount and the volume driver take the flags of [\`holdfast run\`](cli.md#holdfast-run), and

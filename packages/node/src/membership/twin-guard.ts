@@ -52,7 +52,7 @@ export async function refuseTwin(
     [
       `another process ran as peer '${identity.name}' at ${address.trim()} when this one started: one of the two data directories is a copy, as on a cloned host`,
       `if this is the copy, stop Holdfast here, empty ${dataDirectory}, and run 'holdfast join' with another --name`,
-      `if not, stop the other one, and read docs/how-to/copied-host.md`,
+      'if not, stop the other one, and read docs/how-to/copied-host.md',
       `this peer does not start while ${note} exists`,
     ].join('; '),
   );
