@@ -1,5 +1,5 @@
 /**
- * Frames of a stream and their bytes. The layout of the whole: docs/send-stream.md.
+ * Frames of a stream and their bytes. The layout of the whole: docs/internals/formats.md.
  *
  * Inodes go by the numbers that they have at the sender; 1 is the root, which both sides have.
  */

@@ -1,4 +1,4 @@
-/** `pnpm fuzz [SEED] [BATCHES]`: sends a peer malformed messages for as long as wanted; see docs/testing.md. */
+/** `pnpm fuzz [SEED] [BATCHES]`: sends a peer malformed messages for as long as wanted; see docs/internals/testing.md. */
 import { assault } from './hostile/assault.ts';
 
 const seed = Number(process.argv[2] ?? Math.floor(Math.random() * 2 ** 30));
