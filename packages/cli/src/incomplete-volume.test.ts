@@ -13,7 +13,7 @@ const volume = {
 
 async function inspect(line: string, completeness: object): Promise<string> {
   const others = [{ volume }, { snapshots: [], left: 0 }, { copyChanges: [] }];
-  return (await runLine(await answering(...others, completeness), line)).out;
+  return (await runLine(await answering(...others, completeness, { files: [] }), line)).out;
 }
 
 it.each([

@@ -16,7 +16,10 @@ it('fails when it is stopped before the volume is filled', async () => {
   const source = { repository: '', volume: 'local', backup: '', host: 'n1' };
   await client.volumes.createRestored('v', { source, withPolicy: false });
   // Its first report is that it has begun.
-  const report = vi.spyOn(console, 'error').mockImplementation(() => stop.abort());
+  const report = vi.spyOn(process.stderr, 'write').mockImplementation(() => {
+    stop.abort();
+    return true;
+  });
   onTestFinished(() => report.mockRestore());
   expect(await runLine(dataDirectory, 'volume fill v --engine=')).toEqual({
     status: 1,
