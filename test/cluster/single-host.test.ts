@@ -1,9 +1,10 @@
-import { type ChildProcess, spawn } from 'node:child_process';
+import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { constants, existsSync } from 'node:fs';
 import * as fs from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { callPlugin } from '../../packages/volume-driver/src/testing/plugin-client.ts';
 import { type LocalCluster, startLocalCluster, until } from '../demo/local-cluster.ts';
@@ -24,6 +25,12 @@ describe('a volume that one host at a time may use', () => {
     const one = new Probe();
     probes.push(one);
     return one;
+  };
+  /** Runs a line of the shell in a process that has the name of a database server. */
+  const asServer = async (name: string, line: string): Promise<void> => {
+    const program = join(cluster.root, name);
+    await fs.symlink('/bin/sh', program);
+    await promisify(execFile)(program, ['-c', line]);
   };
   const socketOf = (host: number): string => join(cluster.root, `${host}.sock`);
   const call = async (
@@ -87,12 +94,25 @@ describe('a volume that one host at a time may use', () => {
       expect(await call(host, 'Mount', 'both')).toHaveProperty('Mountpoint');
     await fs.mkdir(path(1));
     await using data = await fs.open(path(1, 'PG_VERSION'), 'w');
-    await fs.writeFile(path(1, 'postmaster.pid'), '1');
+    await asServer('postgres', `echo 1 >${path(1, 'postmaster.pid')}`);
     await until('the refusal', async () => (await codeOf(fs.readdir(path(0)))) !== 'done');
     await data.write('18\n');
     await data.sync();
     expect(await codeOf(fs.writeFile(path(0, 'postmaster.pid'), '2'))).toBe('EBUSY');
     for (const host of [0, 1]) await call(host, 'Unmount', 'both');
+  });
+
+  it('is what a volume becomes when Redis starts there, and not when a data directory is copied', async () => {
+    const path = (host: number, ...names: string[]): string =>
+      join(cluster.peer(host).mountPath, 'files', ...names);
+    await cluster.volume('files');
+    for (const directory of ['copy', 'redis']) await fs.mkdir(path(0, directory));
+    for (const name of ['PG_VERSION', 'postmaster.pid'])
+      await fs.writeFile(path(0, 'copy', name), '');
+    await asServer('redis-server', `test ! -e ${path(1, 'redis', 'dump.rdb')}`);
+    const inspect = (): Promise<string> => cluster.peer(0).holdfast('volume', 'inspect', 'files');
+    await until('the new access', async () => (await inspect()).includes('because'));
+    expect(await inspect()).toMatch(/because Redis/);
   });
 
   it('is not what an empty volume becomes when its first host stops in the middle of the copy', {

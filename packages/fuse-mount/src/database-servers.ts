@@ -7,13 +7,22 @@ import {
   databaseAdvice,
   databaseAmong,
   isRefusal,
+  isServerProcess,
   type NodeReference,
   ROOT_INODE,
 } from '@holdfast/protocol';
 import { keepTrying } from '@holdfast/waiting';
+import { processNameOf } from './device/caller.ts';
 
 /** The mount asks for itself, not for a program. */
 const OWN_REQUEST = { uid: 0, gid: 0, pid: 0, requestId: 0 } as const;
+
+/** A file that database servers make or look up when they start, and the thread that is doing so. */
+export interface ServerFile {
+  readonly directory: NodeReference;
+  readonly name: string;
+  readonly pid: number;
+}
 
 /** Tells the cluster of the database servers that run on this host. */
 export class DatabaseServers {
@@ -28,16 +37,18 @@ export class DatabaseServers {
   }
 
   /**
-   * A program has made a file in this directory that servers make (see `isMadeByServer`). If it is a data directory, and
-   * nobody has chosen the volume's access, this host gets the volume to itself. The program does not wait for that, and an
-   * outage only delays it.
+   * If the thread is a server's, the directory is a data directory, and nobody has chosen the volume's access, this host gets
+   * the volume to itself. The server does not wait for that, and an outage only delays it.
    */
-  noticed(directory: NodeReference): void {
+  noticed(file: ServerFile): void {
+    // A backup or an upload may have the same names, and must not take the volume from programs on other hosts.
+    if (!isServerProcess(processNameOf(file.pid))) return;
+    const { directory } = file;
     const key = `${directory.volume}:${directory.ino}`;
     if (this.#underWay.has(key)) return;
     this.#underWay.add(key);
     const attempt = (): Promise<void> =>
-      this.#examine(directory).catch((error: unknown) => {
+      this.#examine(file).catch((error: unknown) => {
         // After a refusal there is nothing to do: the directory is gone, or another host has the volume.
         if (!isRefusal(error)) throw error;
       });
@@ -46,11 +57,11 @@ export class DatabaseServers {
       .finally(() => this.#underWay.delete(key));
   }
 
-  async #examine(directory: NodeReference): Promise<void> {
+  async #examine(file: ServerFile): Promise<void> {
     const { volumes, cluster } = this.#client;
-    const volume = await volumes.byNumber(directory.volume);
+    const volume = await volumes.byNumber(file.directory.volume);
     if (volume.policy.access !== undefined) return;
-    const database = await this.#databaseIn(directory);
+    const database = await this.#databaseAround(file);
     if (database === undefined) return;
     const noted = await volumes.noteDatabase(volume.name, database, {
       runsOn: cluster.identity.name,
@@ -60,7 +71,7 @@ export class DatabaseServers {
     this.#warn({ event: 'volume.database', volume: noted.name, message });
   }
 
-  async #databaseIn(directory: NodeReference): Promise<Database | undefined> {
+  async #databaseAround({ directory, name }: ServerFile): Promise<Database | undefined> {
     const fileSystem = this.#client.fileSystem();
     let above = directory;
     for (let depth = 0; above.ino !== ROOT_INODE; depth++) {
@@ -68,6 +79,6 @@ export class DatabaseServers {
       above = await fileSystem.parentOf(above, OWN_REQUEST);
     }
     const page = await fileSystem.readDirectory(directory, 0, DATABASE_ENTRIES_MAX, OWN_REQUEST);
-    return databaseAmong(page.entries.map(({ name }) => name));
+    return databaseAmong([name, ...page.entries.map((entry) => entry.name)]);
   }
 }

@@ -2,6 +2,7 @@
 import { errnoOf, HoldfastError, type NodeReference } from '@holdfast/protocol';
 import { BodyBuffers } from '@holdfast/wire';
 import { Admission, type Admitted } from './admission.ts';
+import type { ServerFile } from './database-servers.ts';
 import { BusyWait } from './device/busy-wait.ts';
 import type { Channel, ChannelListener, Reply } from './device/channel.ts';
 import { hasFatalSignal } from './device/fatal-signal.ts';
@@ -32,8 +33,8 @@ export interface MountObserver {
   onRequest?(op: RequestName, seconds: number, errno: number, bytes: number): void;
   /** Other files that programs have open are void: see MountServer.voidFiles. */
   onVoid?(): void;
-  /** A program has made a file in this directory that a database server makes: see `isMadeByServer`. */
-  onServerFile?(directory: NodeReference): void;
+  /** A program makes or looks up a file as a database server does: see `isMadeByServer` and `LOOKED_UP_BY_SERVER`. */
+  onServerFile?(file: ServerFile): void;
   /** Something that an operator or programmer must know; `event` is a noun and a verb. */
   onProblem?(event: string, fields: Readonly<Record<string, unknown>>): void;
 }

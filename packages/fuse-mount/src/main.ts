@@ -14,14 +14,13 @@ import {
   codeOf,
   HoldfastError,
   LIMITS,
-  type NodeReference,
   sharedMemoryText,
   type VolumeNumber,
 } from '@holdfast/protocol';
 import { logFormat, logOutput, withDeadline } from '@holdfast/waiting';
 import pino, { type Logger } from 'pino';
 import { type DaemonOptions, parseDaemonOptions } from './daemon-options.ts';
-import { DatabaseServers } from './database-servers.ts';
+import { DatabaseServers, type ServerFile } from './database-servers.ts';
 import { setIoFlusher } from './device/native.ts';
 import { showVolumes } from './device/volumes-mount.ts';
 import type { MountObserver } from './dispatcher.ts';
@@ -72,8 +71,8 @@ class LoggingObserver implements MountObserver {
     this.onVoid = onVoid;
   }
 
-  onServerFile(directory: NodeReference): void {
-    this.#databases.noticed(directory);
+  onServerFile(file: ServerFile): void {
+    this.#databases.noticed(file);
   }
 
   onRequest(op: string, seconds: number, errno: number, bytes: number): void {

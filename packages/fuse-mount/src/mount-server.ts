@@ -303,7 +303,7 @@ export class MountServer {
       writeLocks: this.#writeLocks,
       slowDrops: this.#slowDrops,
       released: (node, request) => this.#dispatcher.released(node, request),
-      onServerFile: (directory) => this.#options.observer.onServerFile?.(directory),
+      onServerFile: (file) => this.#options.observer.onServerFile?.(file),
       writeOrder: this.#writeOrder,
       appendOrder: new AppendOrder(),
       ringPollers: new RingPollers(),

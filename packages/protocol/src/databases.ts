@@ -42,11 +42,17 @@ const REDIS_DUMP = /^(dump|temp-\d+)\.rdb$/;
 const BESIDE_REDIS_DUMP = /^\.|\.(rdb|conf|acl|log|pid|sock)$/;
 
 /**
- * Files that a server makes when it starts or saves, and that copies of its directory rarely have. In this order: PostgreSQL,
- * InnoDB, WiredTiger, etcd, Prometheus, and two of Redis.
+ * Files that a server makes when it starts or saves. In this order: PostgreSQL, InnoDB, WiredTiger, etcd, Prometheus, and two
+ * of Redis. Copies of its directory have some of them too.
  */
 const MADE_BY_SERVER =
   /^(postmaster\.pid|ibtmp1|WiredTiger\.turtle\.set|wal\.tmp|queries\.active|temp-\d+\.rdb|temp-rewriteaof-.*\.aof)$/;
+
+/** Without append-only files, Redis makes no file until it saves, which may take an hour. But it looks this up when it starts. */
+export const LOOKED_UP_BY_SERVER = 'dump.rdb';
+
+const SERVER_PROCESS =
+  /^(postgres|postmaster|mysqld|mariadbd|mongod|redis-server|valkey-server|etcd|prometheus)$/;
 
 /** The server whose data directory has entries of these names; undefined for any other directory. */
 export function databaseAmong(names: readonly string[]): Database | undefined {
@@ -61,7 +67,12 @@ export function databaseAmong(names: readonly string[]): Database | undefined {
   return undefined;
 }
 
-/** Whether a program that makes a file of this name in a data directory is the running server. */
+/** Whether a process of this name, as in proc_pid_comm(5), is a database server. */
+export function isServerProcess(name: string): boolean {
+  return SERVER_PROCESS.test(name);
+}
+
+/** Whether a database server makes a file of this name in its data directory when it starts or saves. */
 export function isMadeByServer(name: string): boolean {
   return MADE_BY_SERVER.test(name);
 }

@@ -51,6 +51,12 @@ export function callerOf(pid: number): Caller | undefined {
   };
 }
 
+/** The name of a thread's process, of at most 15 characters. Empty when the thread is not visible from here. */
+export function processNameOf(pid: number): string {
+  const [, process] = /\nTgid:\s(\d+)/.exec(procText(pid, 'status')) ?? [];
+  return process === undefined ? '' : procText(Number(process), 'comm').trimEnd();
+}
+
 /** Whether a table of mounts has one of the daemon's FUSE file systems with mapped ids. Any user can make up others. */
 export function hasMappedMount(mountinfo: string, ofDaemon: string): boolean {
   const mountsIn = (table: string): string[][] =>

@@ -88,7 +88,8 @@ export const FILE_HANDLERS: HandlerTable<Files> = {
     if (handles.isVoid(handle) && !exclusive) return refuseVoidOpen(handle, state);
     answer = unlessDropped(answer);
     if (answer.created) state.ownerRights.settled(answer, request);
-    if (isMadeByServer(name)) state.onServerFile(request.node);
+    if (isMadeByServer(name))
+      state.onServerFile({ directory: request.node, name, pid: request.pid });
     state.movedDirectories.told({ parent: request.node, name }, answer);
     invalidator.nameAnswered(request, name, answer);
     const generation = handles.generation(answer.node);

@@ -1,6 +1,7 @@
 /** The type of a handler: it takes a request and gives a reply, or throws a HoldfastError. */
 import type { FileSystem, NodeAnswer, NodeReference } from '@holdfast/protocol';
 import type { AppendOrder } from '../append-order.ts';
+import type { ServerFile } from '../database-servers.ts';
 import type { RingPollers } from '../device/async-callers.ts';
 import type { Reply } from '../device/channel.ts';
 import type { EndedLocks } from '../ended-locks.ts';
@@ -34,7 +35,7 @@ export interface MountState {
   /** Dispatcher.released. */
   readonly released: (node: NodeReference, request: PendingRequest) => Promise<void>;
   /** MountObserver.onServerFile. */
-  readonly onServerFile: (directory: NodeReference) => void;
+  readonly onServerFile: (file: ServerFile) => void;
   readonly writeOrder: WriteOrder;
   readonly appendOrder: AppendOrder;
   readonly ringPollers: RingPollers;

@@ -4,6 +4,7 @@ import {
   codeOf,
   HoldfastError,
   isMadeByServer,
+  LOOKED_UP_BY_SERVER,
   type NodeAnswer,
   type RenameFlag,
 } from '@holdfast/protocol';
@@ -31,6 +32,8 @@ const NEW = { rdev: 0, target: '', exclusive: true } as const;
 /** Handlers of the name space. */
 export const NAME_HANDLERS: HandlerTable<Names> = {
   lookup: async ({ name }, request, state) => {
+    if (name === LOOKED_UP_BY_SERVER)
+      state.onServerFile({ directory: request.node, name, pid: request.pid });
     let answer: NodeAnswer;
     try {
       answer = await state.fileSystem.lookup(request.node, name, request);
@@ -134,7 +137,7 @@ async function make(
   refuseMark(request.node, name);
   const answer = await state.fileSystem.create(request.node, name, options, request);
   state.ownerRights.settled(answer, request);
-  if (isMadeByServer(name)) state.onServerFile(request.node);
+  if (isMadeByServer(name)) state.onServerFile({ directory: request.node, name, pid: request.pid });
   return entryReply(answer, name, request, state);
 }
 
