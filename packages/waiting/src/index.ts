@@ -3,6 +3,7 @@ export { Deadlines } from './deadlines.ts';
 export { followLeader, type LeaderSearch } from './follow-leader.ts';
 export { forEachOf, mapInParallel } from './in-parallel.ts';
 export { keepTrying } from './keep-trying.ts';
+export type { EventFields, Log } from './log.ts';
 export { logFormat } from './log-format.ts';
 export { logOutput } from './log-output.ts';
 export { pause, withDeadline } from './pause.ts';

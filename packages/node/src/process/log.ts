@@ -2,16 +2,7 @@
 import { logFormat, logOutput } from '@holdfast/waiting';
 import { type Logger, pino } from 'pino';
 
-/** Fields of one event; `event` is its name. */
-export type EventFields = { readonly event: string } & Readonly<Record<string, unknown>>;
-
-/** What parts log with. error: a promise is endangered; warn: repaired by itself; info: an operator would ask; debug: the rest. */
-export interface Log {
-  debug(fields: EventFields): void;
-  info(fields: EventFields): void;
-  warn(fields: EventFields): void;
-  error(fields: EventFields): void;
-}
+export type { EventFields, Log } from '@holdfast/waiting';
 
 /** The log of a part of the host on standard error, from `level` up. */
 export function createLog(level: string, part = 'peer'): Logger {

@@ -11,11 +11,12 @@ import {
   type PeerRecord,
   partitionOf,
   ROOT_VOLUME,
+  type ShardId,
+  type View,
   type ViewAnswers,
+  type VolumeNumber,
   type VolumeRecord,
 } from '@holdfast/protocol';
-import type { LookInShard } from '../leaders/shard-calls.ts';
-import type { Registry } from '../membership/registry.ts';
 import { isNamed } from './holdings.ts';
 import { REPAIR_LIMITS } from './limits.ts';
 import type { PeerCall } from './peers.ts';
@@ -28,8 +29,15 @@ export interface AbsentData extends Pick<VolumeRecord, 'name' | 'state'> {
 /** What {@link absentDataFinder} works with. */
 export interface AbsentDataParts {
   readonly map: () => ClusterMap | undefined;
-  readonly registry: Pick<Registry, 'view'>;
-  readonly lookInShard: LookInShard;
+  readonly registry: {
+    view(view: { view: 'volumes' | 'trash' }): Promise<{ volumes: readonly VolumeRecord[] }>;
+  };
+  /** Reads from a volume, wherever its shard is led. */
+  readonly lookInShard: <V extends View>(
+    shard: ShardId,
+    volume: VolumeNumber,
+    view: V,
+  ) => Promise<ViewAnswers[V['view']]>;
   readonly call: PeerCall;
 }
 

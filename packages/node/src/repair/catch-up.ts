@@ -7,8 +7,7 @@ import {
   type PartitionId,
   type PeerNumber,
 } from '@holdfast/protocol';
-import { forEachOf } from '@holdfast/waiting';
-import type { Log } from '../process/log.ts';
+import { forEachOf, type Log } from '@holdfast/waiting';
 import type { Difference, ReplicaComparison } from './comparison.ts';
 import type { Review } from './freed-chunk-review.ts';
 import { type Holding, type Holdings, isFor } from './holdings.ts';

@@ -13,8 +13,7 @@ import {
   type ViewAnswers,
   type VolumeNumber,
 } from '@holdfast/protocol';
-import { forEachOf, pause } from '@holdfast/waiting';
-import type { Log } from '../process/log.ts';
+import { forEachOf, type Log, pause } from '@holdfast/waiting';
 import { REPAIR_LIMITS } from './limits.ts';
 import type { ChunkTransfer } from './transfer.ts';
 

@@ -1,6 +1,5 @@
 import { type ChunkId, HoldfastError, type ShardId } from '@holdfast/protocol';
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { createLog } from '../process/log.ts';
 import { FreedChunkReview, type FreedChunkReviewParts } from './freed-chunk-review.ts';
 
 const [A, B, C] = ['a', 'b', 'c'] as ChunkId[] as [ChunkId, ChunkId, ChunkId];
@@ -14,7 +13,7 @@ describe('freed chunks that are looked at again', () => {
       shards: () => SHARDS,
       inUse: async (shard, chunks) => chunks.filter((chunk) => shard === 2 && chunk === B),
       undelete,
-      log: createLog('silent'),
+      log: { debug() {}, info() {}, warn() {}, error() {} },
       ...parts,
     });
   afterEach(() => undelete.mockReset());

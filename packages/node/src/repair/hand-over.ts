@@ -8,8 +8,7 @@ import {
   partitionOf,
   placementOf,
 } from '@holdfast/protocol';
-import { forEachOf } from '@holdfast/waiting';
-import type { Log } from '../process/log.ts';
+import { forEachOf, type Log } from '@holdfast/waiting';
 import { type Holdings, isFor, isKept, isNamed } from './holdings.ts';
 import { REPAIR_LIMITS } from './limits.ts';
 import { type ChunkPage, listing, missingFrom } from './listings.ts';

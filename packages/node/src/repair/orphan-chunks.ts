@@ -9,9 +9,8 @@ import {
   type ShardId,
   type ViewAnswers,
 } from '@holdfast/protocol';
-import { pause } from '@holdfast/waiting';
+import { type Log, pause } from '@holdfast/waiting';
 import type { Registry } from 'prom-client';
-import type { Log } from '../process/log.ts';
 import { REPAIR_LIMITS } from './limits.ts';
 import { listing } from './listings.ts';
 import { OrphanMetrics } from './metrics.ts';

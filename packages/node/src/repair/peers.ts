@@ -7,8 +7,6 @@ import {
   localSocketOf,
   type TlsMaterial,
 } from '@holdfast/wire';
-import type { AddressBook } from '../membership/address-book.ts';
-import type { Identity } from '../membership/identity.ts';
 
 /** Calls a method of another peer. Throws UNREACHABLE when it has no known address, and as WireClient does. */
 export type PeerCall = <T>(
@@ -36,8 +34,12 @@ export function chunkPeersOf({
   book,
 }: {
   readonly config: { readonly dataDirectory: string };
-  readonly identity: Pick<Identity, 'clusterId' | 'tls'> & { readonly number: PeerNumber };
-  readonly book: Pick<AddressBook, 'of'>;
+  readonly identity: {
+    readonly clusterId: string;
+    readonly tls: TlsMaterial;
+    readonly number: PeerNumber;
+  };
+  readonly book: { of(peer: PeerNumber, service: 'wireAddress'): string | undefined };
 }): ChunkPeersOptions {
   return {
     clusterId: identity.clusterId,

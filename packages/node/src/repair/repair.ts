@@ -10,9 +10,8 @@ import {
   type PeerRecord,
   partitionOf,
 } from '@holdfast/protocol';
-import { pause } from '@holdfast/waiting';
+import { type Log, pause } from '@holdfast/waiting';
 import type { Registry } from 'prom-client';
-import type { Log } from '../process/log.ts';
 import { CatchUp } from './catch-up.ts';
 import { type Difference, lasting, ReplicaComparison } from './comparison.ts';
 import { DamageNotes } from './damage-notes.ts';
