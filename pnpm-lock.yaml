@@ -402,12 +402,18 @@ importers:
       '@holdfast/registry':
         specifier: workspace:*
         version: link:../registry
+      '@holdfast/repair':
+        specifier: workspace:*
+        version: link:../repair
       '@holdfast/rpc':
         specifier: workspace:*
         version: link:../rpc
       '@holdfast/schedule':
         specifier: workspace:*
         version: link:../schedule
+      '@holdfast/state-store':
+        specifier: workspace:*
+        version: link:../state-store
       '@holdfast/volume-options':
         specifier: workspace:*
         version: link:../volume-options
@@ -515,6 +521,43 @@ importers:
         specifier: 'catalog:'
         version: 4.10.2
 
+  packages/repair:
+    dependencies:
+      '@holdfast/chunk-store':
+        specifier: workspace:*
+        version: link:../chunk-store
+      '@holdfast/durable':
+        specifier: workspace:*
+        version: link:../durable
+      '@holdfast/protocol':
+        specifier: workspace:*
+        version: link:../protocol
+      '@holdfast/registry':
+        specifier: workspace:*
+        version: link:../registry
+      '@holdfast/waiting':
+        specifier: workspace:*
+        version: link:../waiting
+      '@holdfast/wire':
+        specifier: workspace:*
+        version: link:../wire
+      prom-client:
+        specifier: 'catalog:'
+        version: 15.1.3
+      zod:
+        specifier: 'catalog:'
+        version: 4.6.7
+    devDependencies:
+      '@holdfast/metadata':
+        specifier: workspace:*
+        version: link:../metadata
+      '@holdfast/rpc':
+        specifier: workspace:*
+        version: link:../rpc
+      fast-check:
+        specifier: 'catalog:'
+        version: 4.10.2
+
   packages/rpc:
     dependencies:
       '@grpc/grpc-js':
@@ -547,6 +590,31 @@ importers:
       croner:
         specifier: 11.0.1
         version: 11.0.1
+    devDependencies:
+      fast-check:
+        specifier: 'catalog:'
+        version: 4.10.2
+
+  packages/state-store:
+    dependencies:
+      '@holdfast/chunk-store':
+        specifier: workspace:*
+        version: link:../chunk-store
+      '@holdfast/durable':
+        specifier: workspace:*
+        version: link:../durable
+      '@holdfast/metadata':
+        specifier: workspace:*
+        version: link:../metadata
+      '@holdfast/protocol':
+        specifier: workspace:*
+        version: link:../protocol
+      '@holdfast/waiting':
+        specifier: workspace:*
+        version: link:../waiting
+      level:
+        specifier: 'catalog:'
+        version: 10.0.0
     devDependencies:
       fast-check:
         specifier: 'catalog:'

@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { check, partialRemoteBases } from '@holdfast/metadata';
 import type { ShardId } from '@holdfast/protocol';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { LevelState } from '../../packages/node/src/shards/level-state.ts';
-import { LevelStore } from '../../packages/node/src/shards/level-store.ts';
+import { LevelState } from '../../packages/state-store/src/level-state.ts';
+import { LevelStore } from '../../packages/state-store/src/level-store.ts';
 import { type LocalCluster, startLocalCluster, until } from '../demo/local-cluster.ts';
 
 /** More by the environment: the tree that is cloned. */

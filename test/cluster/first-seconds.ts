@@ -5,8 +5,8 @@
 import { join } from 'node:path';
 import { ChunkIndex } from '../../packages/chunk-store/src/chunk-index.ts';
 import { lockDirectory } from '../../packages/node/src/membership/data-directory.ts';
-import { LevelStore } from '../../packages/node/src/shards/level-store.ts';
 import { SystemShard } from '../../packages/node/src/shards/system-shard.ts';
+import { LevelStore } from '../../packages/state-store/src/level-store.ts';
 
 const directory = process.argv[2] ?? '.';
 await lockDirectory(directory);

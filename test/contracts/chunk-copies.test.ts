@@ -12,10 +12,7 @@ import {
 } from '@holdfast/protocol';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { Cluster } from '../../packages/client/src/cluster/cluster.ts';
-import {
-  type ChunkPeer,
-  TestChunkPeers,
-} from '../../packages/node/src/repair/testing/chunk-cluster.ts';
+import { type ChunkPeer, TestChunkPeers } from '../../packages/repair/src/testing/chunk-cluster.ts';
 
 const THREE = { replicas: 3, minReplicas: 2 };
 

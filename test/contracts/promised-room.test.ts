@@ -15,7 +15,7 @@ import {
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { Cluster } from '../../packages/client/src/cluster/cluster.ts';
 import { DirtyChunks } from '../../packages/client/src/write-behind/dirty-chunks.ts';
-import { TestChunkPeers } from '../../packages/node/src/repair/testing/chunk-cluster.ts';
+import { TestChunkPeers } from '../../packages/repair/src/testing/chunk-cluster.ts';
 
 const POLICY = { replicas: 2, minReplicas: 2 };
 const VOLUME = { policy: POLICY } as VolumeRecord;

@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { MemoryState, type StateScanner, type StateWriter } from '@holdfast/metadata';
 import type { ShardId } from '@holdfast/protocol';
 import { afterEach, describe, expect, it } from 'vitest';
-import { LevelState } from '../../packages/node/src/shards/level-state.ts';
-import { LevelStore } from '../../packages/node/src/shards/level-store.ts';
+import { LevelState } from '../../packages/state-store/src/level-state.ts';
+import { LevelStore } from '../../packages/state-store/src/level-store.ts';
 
 interface Implementation {
   readonly state: StateWriter & StateScanner;

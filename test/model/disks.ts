@@ -15,7 +15,7 @@ import {
 import { expect } from 'vitest';
 import type { ChunkStore } from '../../packages/chunk-store/src/store.ts';
 import { openTestStore } from '../../packages/chunk-store/src/testing/store.ts';
-import { OrphanSearch } from '../../packages/node/src/repair/orphan-chunks.ts';
+import { OrphanSearch } from '../../packages/repair/src/gc/orphan-chunks.ts';
 import type { Courier } from './courier.ts';
 import type { RealShard } from './real-shard.ts';
 import type { WritersClock } from './steps.ts';

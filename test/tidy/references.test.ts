@@ -10,7 +10,7 @@ const CODE_BLOCK = /^```.*?^```/gms;
 const LINK = /\]\((?!\w+:)([^)#\s]*)(?:#([^)\s]*))?\)/g;
 /** A source, by its name or the end of its path: group.ts, raft/src/group.ts. */
 const SOURCE = /(?<![\w./*<:-])([\w./-]+\.(?:ts|mjs))\b/g;
-/** A folder in code font, such as `packages/raft` or `node/src/repair`. */
+/** A folder in code font, such as `packages/raft` or `repair/src`. */
 const FOLDER = /`((?:packages|test|docs|scripts|docker|packaging|[\w-]+\/src)\/[\w/-]+)`/g;
 
 /** What a heading is called in a link to it, as GitHub makes it. */

@@ -7,7 +7,7 @@ import type { RecordReader } from './record-reader.ts';
 
 /**
  * Only the index has a changed number. An index that is made again from the segments has the old ones, so repair checks
- * the numbers after each start (`node/src/repair/changed-copies.ts`).
+ * the numbers after each start (`repair/src/rebalance/changed-copies.ts`).
  */
 export class WantedCopies {
   readonly #index: ChunkIndex;

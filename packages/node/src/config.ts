@@ -6,6 +6,7 @@ import { readFileSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { join } from 'node:path';
 import { HoldfastError, parseDuration, parseSize } from '@holdfast/protocol';
+import { REPAIR_DEFAULTS } from '@holdfast/repair/limits';
 import { checkOwnAddress, DEFAULT_PORT, splitAddress } from '@holdfast/rpc';
 import { distance } from 'fastest-levenshtein';
 import { parse as parseYaml } from 'yaml';
@@ -13,7 +14,6 @@ import { z } from 'zod';
 import { DATA_NAMES } from './membership/data-directory.ts';
 import type { PeerSettings } from './membership/identity.ts';
 import type { Seed } from './membership/peer-search.ts';
-import { REPAIR_DEFAULTS } from './repair/limits.ts';
 
 /** Where the file is looked for when nothing else is said. */
 export const CONFIG_PATH = '/etc/holdfast/holdfast.yaml';

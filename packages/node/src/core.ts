@@ -13,6 +13,7 @@ import {
 } from '@holdfast/consensus';
 import { diskReserve } from '@holdfast/durable';
 import { type ClusterMap, type PeerNumber, type ShardId, SYSTEM_SHARD } from '@holdfast/protocol';
+import { ChunkPeers, chunkPeersOf } from '@holdfast/repair';
 import { allAddressesFor, Peers, type Ports, portsFrom, RPC, RpcServer } from '@holdfast/rpc';
 import { WireServer } from '@holdfast/wire';
 import { nothing } from '@holdfast/wire/shape';
@@ -38,7 +39,6 @@ import { MapCache } from './membership/map-cache.ts';
 import { Registry } from './membership/registry.ts';
 import type { Log } from './process/log.ts';
 import type { Teardown } from './process/teardown.ts';
-import { ChunkPeers, chunkPeersOf } from './repair/peers.ts';
 import { ChunkCollector } from './shards/chunk-collector.ts';
 import { IntentLogCollector } from './shards/intent-log-collector.ts';
 import { type AskReplica, askReplicas, freedByAll } from './shards/replica-answers.ts';

@@ -12,6 +12,7 @@ import {
   type ShardId,
   SYSTEM_SHARD,
 } from '@holdfast/protocol';
+import { ChunkPeers, chunkPeersOf } from '@holdfast/repair';
 import { isOwnAddress, multiaddrHost, PORT_OFFSETS, splitAddress } from '@holdfast/rpc';
 import { authoritySecret, certificateDigest } from '@holdfast/rpc/certificates';
 import { sharingRuns, withDeadline } from '@holdfast/waiting';
@@ -50,10 +51,9 @@ import { searchPeers } from './membership/peer-search.ts';
 import { extendIfEnded, renewPeer } from './membership/renewal.ts';
 import { createToken } from './membership/tokens.ts';
 import { refuseTwin, serveTwinSearch } from './membership/twin-guard.ts';
+import { openChunks } from './open-chunks.ts';
 import { createLog, type Log } from './process/log.ts';
 import { Teardown } from './process/teardown.ts';
-import { ChunkPeers, chunkPeersOf } from './repair/peers.ts';
-import { openChunks } from './repair/start.ts';
 import { AbsentDataWatch } from './status/absent-data-watch.ts';
 import { serveCallBacks, watchOwnReach } from './status/call-backs.ts';
 import type { HostPart } from './status/host-parts.ts';

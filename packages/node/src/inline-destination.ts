@@ -5,9 +5,9 @@ import { InlineMetrics } from './inline/metrics.ts';
 import type { InlineDestination } from './inline/options.ts';
 import { VolumePolicies } from './inline/policies.ts';
 import type { Registry } from './membership/registry.ts';
+import { PeerCluster, type PeerClusterOptions } from './peer-cluster.ts';
 import type { Log } from './process/log.ts';
 import type { Teardown } from './process/teardown.ts';
-import { PeerCluster, type PeerClusterOptions } from './repair/peer-cluster.ts';
 
 /** What {@link openInlineDestination} works with. */
 export interface InlineParts {

@@ -4,6 +4,7 @@ import { ChunkMetrics } from '@holdfast/chunk-store';
 import { ConsensusMetrics } from '@holdfast/consensus';
 import type { PeerNumber } from '@holdfast/protocol';
 import { RegistryState } from '@holdfast/registry';
+import { OrphanMetrics, RepairMetrics } from '@holdfast/repair';
 import { type Metric, Registry } from 'prom-client';
 import { InlineMetrics } from './inline/metrics.ts';
 import { BackupJobMetrics } from './jobs/backup-job-metrics.ts';
@@ -11,7 +12,6 @@ import { BackupWatch } from './jobs/overdue-backups.ts';
 import { ScheduleMetrics } from './jobs/schedule-metrics.ts';
 import { TrashMetrics } from './jobs/trash-metrics.ts';
 import { createLog } from './process/log.ts';
-import { OrphanMetrics, RepairMetrics } from './repair/metrics.ts';
 import { StateGuard } from './shards/state-guard.ts';
 import { observePeer } from './status/metrics.ts';
 

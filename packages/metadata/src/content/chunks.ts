@@ -61,7 +61,7 @@ function addChunk(
   transaction.write(CHUNK, chunkKey(volume, chunk), { length, liveBytes: 0, freed: 0 });
 }
 
-/** Peers may be deleting it already: see packages/node/src/repair/README.md. */
+/** Peers may be deleting it already: see packages/repair/README.md. */
 function checkFence(transaction: Transaction, chunk: ChunkId): void {
   const { fencedBefore } = countersOf(transaction);
   if (madeAtOf(chunk) >= fencedBefore) return;

@@ -2,8 +2,8 @@
 
 import type { ShardHost } from '@holdfast/consensus';
 import type { PeerNumber, ShardId } from '@holdfast/protocol';
+import { BEHIND_ROOM_BYTES } from '@holdfast/state-store';
 import type { Log } from '../process/log.ts';
-import { BEHIND_ROOM_BYTES } from '../shards/disk-room.ts';
 import type { LeaderRoom } from './leader-disk-space.ts';
 import { OwnReach } from './own-reach.ts';
 import { Standstills } from './standstills.ts';

@@ -9,7 +9,7 @@ import {
   type OperationAnswer,
   type ShardId,
 } from '@holdfast/protocol';
-import type { LevelState } from './level-state.ts';
+import type { LevelState } from '@holdfast/state-store';
 import { type DigestMark, DigestMarks } from './state-comparison.ts';
 
 /**

@@ -1,6 +1,6 @@
+import type { DigestValue } from '@holdfast/state-store';
 import { expect, test } from 'vitest';
 import { type DigestMark, outvotedAt } from './state-comparison.ts';
-import type { DigestValue } from './state-digest.ts';
 
 const [good, bad, worse]: DigestValue[] = [
   [3, 1, 1],

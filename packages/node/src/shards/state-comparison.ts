@@ -7,8 +7,8 @@
 import type { ShardHost } from '@holdfast/consensus';
 import type { PeerNumber, ShardId } from '@holdfast/protocol';
 import { type Peers, RPC } from '@holdfast/rpc';
+import { type DigestValue, sameDigest } from '@holdfast/state-store';
 import { pause } from '@holdfast/waiting';
-import { type DigestValue, sameDigest } from './state-digest.ts';
 
 /** Entries from one kept digest to the next, and digests that are kept: replicas may be that far apart. */
 const MARK_ENTRIES = 1024;

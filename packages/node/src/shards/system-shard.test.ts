@@ -3,10 +3,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { encode } from '@holdfast/protocol';
 import type { RegistryChange } from '@holdfast/registry';
+import { DiskRoom } from '@holdfast/state-store';
 import { Level } from 'level';
 import { afterAll, afterEach, describe, expect, it, vi } from 'vitest';
 import { FIRST_PEER } from '../testing/first-peer.ts';
-import { DiskRoom } from './disk-room.ts';
 import { SystemShard } from './system-shard.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'holdfast-system-shard-'));

@@ -17,11 +17,17 @@ import {
   type RegistryResult,
   RegistryState,
 } from '@holdfast/registry';
+import {
+  type DigestValue,
+  DiskRoom,
+  hadNoRoom,
+  packFrames,
+  SecondCopy,
+  StateDigest,
+  sameDigest,
+  unpackFrames,
+} from '@holdfast/state-store';
 import type { Level } from 'level';
-import { DiskRoom, hadNoRoom } from './disk-room.ts';
-import { packFrames, unpackFrames } from './frames.ts';
-import { SecondCopy } from './second-copy.ts';
-import { type DigestValue, StateDigest, sameDigest } from './state-digest.ts';
 
 /** Of the record that says up to which entry all others are, and what their digest is. */
 const HEAD_KEY = 'head';

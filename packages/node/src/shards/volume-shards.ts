@@ -30,14 +30,13 @@ import {
   type View,
   type VolumeNumber,
 } from '@holdfast/protocol';
+import { LevelState, LevelStore, type LevelStoreOptions } from '@holdfast/state-store';
 import { pause } from '@holdfast/waiting';
 import type { WireRequest, WireServer } from '@holdfast/wire';
 import { shapeOf } from '@holdfast/wire/shape';
 import { z } from 'zod';
 import type { BlockedVolume } from './blocked-volumes.ts';
 import { ownerName, serveIntents } from './intent-calls.ts';
-import { LevelState } from './level-state.ts';
-import { LevelStore, type LevelStoreOptions } from './level-store.ts';
 import type { ReplicaQuestion, ReplicaWord } from './replica-answers.ts';
 import { VolumeShard } from './shard.ts';
 import type { DigestsAnswer } from './state-comparison.ts';

@@ -1,6 +1,6 @@
 import type { PeerNumber, PeerState } from '@holdfast/protocol';
+import type { FindAbsentData } from '@holdfast/repair';
 import { afterEach, expect, it, vi } from 'vitest';
-import type { FindAbsentData } from '../repair/absent-data.ts';
 import { AbsentDataWatch } from './absent-data-watch.ts';
 
 const absent = [{ name: 'v', state: 'ready', bytes: 1 }] as const;

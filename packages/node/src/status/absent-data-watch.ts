@@ -1,8 +1,8 @@
 /** Knows for the status whether data is absent: a search takes too long to make it when asked. */
 import type { PeerRecord } from '@holdfast/protocol';
+import type { AbsentData, FindAbsentData } from '@holdfast/repair';
 import { Rounds } from '@holdfast/waiting';
 import type { Log } from '../process/log.ts';
-import type { AbsentData, FindAbsentData } from '../repair/absent-data.ts';
 
 /** What {@link AbsentDataWatch} works with. */
 export interface AbsentDataWatchParts {

@@ -11,6 +11,7 @@ import {
   SYSTEM_SHARD,
 } from '@holdfast/protocol';
 import { copyGoals } from '@holdfast/registry';
+import type { AbsentData, RepairStatus } from '@holdfast/repair';
 import { type Peers, RPC } from '@holdfast/rpc';
 import type { RepositoryStatus } from '../jobs/job-status.ts';
 import type { BackupStatus } from '../jobs/overdue-backups.ts';
@@ -21,8 +22,6 @@ import type { Identity } from '../membership/identity.ts';
 import type { PeerSilence } from '../membership/liveness.ts';
 import type { MapCache } from '../membership/map-cache.ts';
 import type { Registry } from '../membership/registry.ts';
-import type { AbsentData } from '../repair/absent-data.ts';
-import type { RepairStatus } from '../repair/metrics.ts';
 import type { BlockedVolume } from '../shards/blocked-volumes.ts';
 import type { MetadataCondition, StateGuard } from '../shards/state-guard.ts';
 import type { SystemShard } from '../shards/system-shard.ts';

@@ -1,6 +1,6 @@
 import { HoldfastError, type PeerNumber, type PeerRecord } from '@holdfast/protocol';
+import type { PeerCall } from '@holdfast/repair';
 import { expect, it } from 'vitest';
-import type { PeerCall } from '../repair/peers.ts';
 import { whoMisses } from './reachability.ts';
 
 const peers = [

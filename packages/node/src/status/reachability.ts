@@ -1,7 +1,7 @@
 /** Finds and names peers that cannot be reached at their address. */
 import { type PeerNumber, type PeerRecord, SYSTEM_SHARD } from '@holdfast/protocol';
+import type { PeerCall } from '@holdfast/repair';
 import { withDeadline } from '@holdfast/waiting';
-import type { PeerCall } from '../repair/peers.ts';
 import type { ShardStatus } from './peer-answer.ts';
 import type { StatusReason } from './volume-reasons.ts';
 

@@ -6,11 +6,11 @@ import {
   type PeerState,
   type ShardId,
 } from '@holdfast/protocol';
+import type { AbsentData } from '@holdfast/repair';
 import { describe, expect, it } from 'vitest';
 import type { RepositoryStatus } from '../jobs/job-status.ts';
 import type { BackupStatus } from '../jobs/overdue-backups.ts';
 import type { ScheduleStatus } from '../jobs/schedule-metrics.ts';
-import type { AbsentData } from '../repair/absent-data.ts';
 import type { LateMember } from './peer-answer.ts';
 import { type ClusterStatus, describeCluster, type PeerStatus } from './status.ts';
 

@@ -12,13 +12,13 @@ import {
   type PeerRecord,
 } from '@holdfast/protocol';
 import { votersFor } from '@holdfast/registry';
+import { type AbsentData, absentText } from '@holdfast/repair';
+import { BEHIND_ROOM_BYTES } from '@holdfast/state-store';
 import type { RepositoryStatus } from '../jobs/job-status.ts';
 import type { BackupStatus } from '../jobs/overdue-backups.ts';
 import type { ScheduleStatus } from '../jobs/schedule-metrics.ts';
 import type { TrashStatus } from '../jobs/trash-metrics.ts';
-import { type AbsentData, absentText } from '../repair/absent-data.ts';
 import type { BlockedVolume } from '../shards/blocked-volumes.ts';
-import { BEHIND_ROOM_BYTES } from '../shards/disk-room.ts';
 import { type ClosedPort, closedPortReason, findClosedPorts } from './closed-ports.ts';
 import { type CopyChange, copyChanges, thinner } from './copy-changes.ts';
 import { failedDisks, fetchedMetadata, lostMetadata } from './disk-reasons.ts';

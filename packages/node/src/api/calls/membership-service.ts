@@ -6,6 +6,7 @@ import {
   type TokenRole,
 } from '@holdfast/protocol';
 import { checkHostName } from '@holdfast/registry';
+import { type FindAbsentData, refuseJoiningOver, refuseLosingLogs } from '@holdfast/repair';
 import {
   EXECUTE,
   HEARTBEAT,
@@ -32,8 +33,6 @@ import type { MapCache } from '../../membership/map-cache.ts';
 import type { Registry } from '../../membership/registry.ts';
 import { checkToken, parseToken } from '../../membership/tokens.ts';
 import type { Log } from '../../process/log.ts';
-import type { FindAbsentData } from '../../repair/absent-data.ts';
-import { refuseJoiningOver, refuseLosingLogs } from '../../repair/rejoining.ts';
 import type { ShardStatus } from '../../status/peer-answer.ts';
 
 /** What the calls work on. */

@@ -1,6 +1,6 @@
 import type { PeerNumber } from '@holdfast/protocol';
+import type { FindAbsentData } from '@holdfast/repair';
 import { describe, expect, it } from 'vitest';
-import type { FindAbsentData } from '../../repair/absent-data.ts';
 import type { ClusterStatus } from '../../status/status.ts';
 import {
   refuseEndingMajority,

@@ -8,10 +8,10 @@ import {
   type PeerNumber,
   type PeerRecord,
 } from '@holdfast/protocol';
+import { absentText, type FindAbsentData } from '@holdfast/repair';
 import { z } from 'zod';
 import type { Registry } from '../../membership/registry.ts';
 import type { CreateToken } from '../../membership/tokens.ts';
-import { absentText, type FindAbsentData } from '../../repair/absent-data.ts';
 import { mayHaveOnlyLog, mayVoteIn } from '../../status/shard-members.ts';
 import type { ClusterStatus } from '../../status/status.ts';
 import type { Api } from './api.ts';

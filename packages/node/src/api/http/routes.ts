@@ -7,12 +7,12 @@ import {
   parseDuration,
   type TokenRole,
 } from '@holdfast/protocol';
+import type { FindAbsentData } from '@holdfast/repair';
 import { isSerial } from '@holdfast/rpc/certificates';
 import { type PeerRoom, withRisk } from '../../jobs/trash-space.ts';
 import type { LookInShard } from '../../leaders/shard-calls.ts';
 import type { Registry } from '../../membership/registry.ts';
 import { type CreateToken, defaultExpiry } from '../../membership/tokens.ts';
-import type { FindAbsentData } from '../../repair/absent-data.ts';
 import { shownStatus } from '../../status/shown-status.ts';
 import type { ClusterStatus } from '../../status/status.ts';
 import type { VolumeSnapshots } from '../../volumes/snapshots.ts';

@@ -1,9 +1,9 @@
 import type { Digest } from '@holdfast/chunk-store';
 import type { ClusterMap, PartitionId, PeerNumber } from '@holdfast/protocol';
 import { beforeEach, describe, expect, it } from 'vitest';
+import type { Holding, Holdings } from '../holdings.ts';
+import { Settlement } from '../rebalance/settlement.ts';
 import { type Difference, type DigestSource, lasting, ReplicaComparison } from './comparison.ts';
-import type { Holding, Holdings } from './holdings.ts';
-import { Settlement } from './settlement.ts';
 
 const two = 2 as PeerNumber;
 const partition = 5 as PartitionId;

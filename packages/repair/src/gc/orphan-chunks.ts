@@ -11,9 +11,9 @@ import {
 } from '@holdfast/protocol';
 import { type Log, pause } from '@holdfast/waiting';
 import type { Registry } from 'prom-client';
-import { REPAIR_LIMITS } from './limits.ts';
-import { listing } from './listings.ts';
-import { OrphanMetrics } from './metrics.ts';
+import { listing } from '../anti-entropy/listings.ts';
+import { REPAIR_LIMITS } from '../limits.ts';
+import { OrphanMetrics } from '../metrics.ts';
 import { WaryClock } from './wary-clock.ts';
 
 type Look = (shard: ShardId, chunks: readonly ChunkId[]) => Promise<ViewAnswers['known-chunks']>;

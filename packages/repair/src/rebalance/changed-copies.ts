@@ -14,8 +14,8 @@ import {
   type VolumeNumber,
 } from '@holdfast/protocol';
 import { forEachOf, type Log, pause } from '@holdfast/waiting';
-import { REPAIR_LIMITS } from './limits.ts';
-import type { ChunkTransfer } from './transfer.ts';
+import { REPAIR_LIMITS } from '../limits.ts';
+import type { ChunkTransfer } from '../transfer.ts';
 
 type Chunk = Pick<ListedChunk, 'chunk' | 'length'>;
 

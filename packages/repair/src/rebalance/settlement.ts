@@ -1,6 +1,6 @@
 /** When a moved partition is complete here, so that the table before can be forgotten. */
 import type { PartitionId, PeerNumber } from '@holdfast/protocol';
-import type { Holding, Holdings } from './holdings.ts';
+import type { Holding, Holdings } from '../holdings.ts';
 
 /** Partitions that this peer holds wholly as they stood in the map of an epoch. */
 export interface Settled {

@@ -30,7 +30,7 @@ import {
 } from '@holdfast/durable';
 import { keyFromText } from '@holdfast/metadata';
 import { encode, HoldfastError, type ShardId } from '@holdfast/protocol';
-import { DiskRoom, hadNoRoom } from './disk-room.ts';
+import { DiskRoom, hadNoRoom } from './enospc-retry.ts';
 import { inspectShard } from './inspection.ts';
 import { EMPTY_HEAD, HEAD_VERSION, type Head, headKey, prefixOf } from './level-keys.ts';
 import { merge } from './merged-pairs.ts';

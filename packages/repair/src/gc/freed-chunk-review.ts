@@ -1,7 +1,7 @@
 /** Looks whether deleted chunks are still in use, and undeletes those that are. */
 import { type ChunkId, HoldfastError, LIMITS, type ShardId } from '@holdfast/protocol';
 import { type Log, pause } from '@holdfast/waiting';
-import { REPAIR_LIMITS } from './limits.ts';
+import { REPAIR_LIMITS } from '../limits.ts';
 
 /** Brings those of some freed chunks back that are in use, and answers them: see {@link FreedChunkReview.review}. */
 export type Review = (chunks: readonly ChunkId[]) => Promise<ReadonlySet<ChunkId>>;

@@ -2,8 +2,8 @@
 import type { CopiesDigest, Digest, DigestAnswer, DigestRequest } from '@holdfast/chunk-store';
 import { codeOf, type PartitionId, type PeerNumber } from '@holdfast/protocol';
 import { pause } from '@holdfast/waiting';
-import { REPAIR_LIMITS } from './limits.ts';
-import type { PeerCall } from './peers.ts';
+import { REPAIR_LIMITS } from '../limits.ts';
+import type { PeerCall } from '../peers.ts';
 
 /** A digest as a peer told it. */
 export interface ToldDigest extends Digest {

@@ -8,14 +8,14 @@ import {
   type PeerNumber,
 } from '@holdfast/protocol';
 import { forEachOf, type Log } from '@holdfast/waiting';
+import type { Review } from '../gc/freed-chunk-review.ts';
+import { type Holding, type Holdings, isFor } from '../holdings.ts';
+import { REPAIR_LIMITS } from '../limits.ts';
+import type { PeerCall } from '../peers.ts';
+import type { ChunkTransfer } from '../transfer.ts';
 import type { Difference, ReplicaComparison } from './comparison.ts';
-import type { Review } from './freed-chunk-review.ts';
-import { type Holding, type Holdings, isFor } from './holdings.ts';
-import { REPAIR_LIMITS } from './limits.ts';
 import { type ChunkPage, listing, missingFrom } from './listings.ts';
 import type { PeerDigests } from './peer-digests.ts';
-import type { PeerCall } from './peers.ts';
-import type { ChunkTransfer } from './transfer.ts';
 
 /** What {@link CatchUp} works with. */
 export interface CatchUpParts {

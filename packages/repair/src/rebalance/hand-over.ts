@@ -9,13 +9,13 @@ import {
   placementOf,
 } from '@holdfast/protocol';
 import { forEachOf, type Log } from '@holdfast/waiting';
-import { type Holdings, isFor, isKept, isNamed } from './holdings.ts';
-import { REPAIR_LIMITS } from './limits.ts';
-import { type ChunkPage, listing, missingFrom } from './listings.ts';
-import type { RepairMetrics } from './metrics.ts';
-import type { PeerDigests } from './peer-digests.ts';
-import type { PeerCall } from './peers.ts';
-import type { ChunkTransfer } from './transfer.ts';
+import { type ChunkPage, listing, missingFrom } from '../anti-entropy/listings.ts';
+import type { PeerDigests } from '../anti-entropy/peer-digests.ts';
+import { type Holdings, isFor, isKept, isNamed } from '../holdings.ts';
+import { REPAIR_LIMITS } from '../limits.ts';
+import type { RepairMetrics } from '../metrics.ts';
+import type { PeerCall } from '../peers.ts';
+import type { ChunkTransfer } from '../transfer.ts';
 
 /** Chunks of one page of our listing, which began after an id. */
 interface Own {

@@ -1,9 +1,9 @@
 /** Finds the partitions in which this peer and another one differ. */
 import type { ChunkStore, CopiesDigest, Digest } from '@holdfast/chunk-store';
 import type { PartitionId, PeerNumber } from '@holdfast/protocol';
-import { type Holding, type Holdings, isFor } from './holdings.ts';
+import { type Holding, type Holdings, isFor } from '../holdings.ts';
+import type { Settlement } from '../rebalance/settlement.ts';
 import type { ToldDigest } from './peer-digests.ts';
-import type { Settlement } from './settlement.ts';
 
 /** What peers said of their partitions; see PeerDigests. */
 export interface DigestSource {

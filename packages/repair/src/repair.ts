@@ -12,17 +12,17 @@ import {
 } from '@holdfast/protocol';
 import { type Log, pause } from '@holdfast/waiting';
 import type { Registry } from 'prom-client';
-import { CatchUp } from './catch-up.ts';
-import { type Difference, lasting, ReplicaComparison } from './comparison.ts';
+import { CatchUp } from './anti-entropy/catch-up.ts';
+import { type Difference, lasting, ReplicaComparison } from './anti-entropy/comparison.ts';
+import { PeerDigests } from './anti-entropy/peer-digests.ts';
 import { DamageNotes } from './damage-notes.ts';
-import type { Review } from './freed-chunk-review.ts';
-import { HandOver } from './hand-over.ts';
+import type { Review } from './gc/freed-chunk-review.ts';
 import { type Holdings, holdingsOf, isNamed, mostEndangeredFirst } from './holdings.ts';
 import { REPAIR_DEFAULTS, REPAIR_LIMITS, type RepairLimits } from './limits.ts';
 import { RepairMetrics, type RepairStatus } from './metrics.ts';
-import { PeerDigests } from './peer-digests.ts';
 import type { PeerCall } from './peers.ts';
-import { type Settled, Settlement } from './settlement.ts';
+import { HandOver } from './rebalance/hand-over.ts';
+import { type Settled, Settlement } from './rebalance/settlement.ts';
 import { SlicedWork } from './sliced-work.ts';
 import { ChunkTransfer } from './transfer.ts';
 

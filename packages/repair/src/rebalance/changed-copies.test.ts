@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { type ChunkId, HoldfastError, partitionOf } from '@holdfast/protocol';
 import { copyGoals } from '@holdfast/registry';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { REPAIR_LIMITS } from '../limits.ts';
+import { type ChunkPeer, TestChunkPeers } from '../testing/chunk-cluster.ts';
 import { ChangedCopies, type ChangedCopiesParts } from './changed-copies.ts';
-import { REPAIR_LIMITS } from './limits.ts';
-import { type ChunkPeer, TestChunkPeers } from './testing/chunk-cluster.ts';
 
 const SILENT = { debug() {}, info() {}, warn() {}, error() {} };
 const BYTES = 1_000;

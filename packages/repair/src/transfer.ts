@@ -2,9 +2,9 @@
 import type { ChunkStore, ListedChunk, Verified } from '@holdfast/chunk-store';
 import { type ChunkId, codeOf, LIMITS, type PeerNumber } from '@holdfast/protocol';
 import { pause, RateLimiter, Semaphore } from '@holdfast/waiting';
+import type { PeerDigests } from './anti-entropy/peer-digests.ts';
 import { REPAIR_LIMITS, type RepairLimits } from './limits.ts';
 import type { RepairMetrics, RepairReason } from './metrics.ts';
-import type { PeerDigests } from './peer-digests.ts';
 import type { PeerCall } from './peers.ts';
 
 /** stored: it is where it should be; gone: nobody has it any more; failed: try again later. */

@@ -1,6 +1,6 @@
 import type { ClusterMap, PartitionId, PeerNumber } from '@holdfast/protocol';
 import { beforeEach, describe, expect, it } from 'vitest';
-import type { Holding, Holdings, Move } from './holdings.ts';
+import type { Holding, Holdings, Move } from '../holdings.ts';
 import { Settlement } from './settlement.ts';
 
 const [two, three] = [2, 3] as [PeerNumber, PeerNumber];

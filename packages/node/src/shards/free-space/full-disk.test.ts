@@ -4,11 +4,9 @@ import { mkdtempSync, rmSync, statfsSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { encode, type ShardId } from '@holdfast/protocol';
+import { DiskRoom, LevelStore, type Pair, packPairs } from '@holdfast/state-store';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { DiskRoom } from './disk-room.ts';
-import { LevelStore } from './level-store.ts';
-import { type Pair, packPairs } from './state-stream.ts';
-import { SystemShard } from './system-shard.ts';
+import { SystemShard } from '../system-shard.ts';
 
 const SHARD = 1 as ShardId;
 const failures: unknown[] = [];

@@ -5,9 +5,9 @@ import {
   type PeerNumber,
 } from '@holdfast/protocol';
 import { expect, it, vi } from 'vitest';
+import type { ChunkPage } from '../anti-entropy/listings.ts';
+import { holdingsOf } from '../holdings.ts';
 import { HandOver, type HandOverParts } from './hand-over.ts';
-import { holdingsOf } from './holdings.ts';
-import type { ChunkPage } from './listings.ts';
 
 it.each([
   [[2], 0],

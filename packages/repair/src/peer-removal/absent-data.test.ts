@@ -1,7 +1,7 @@
 import { type ChunkId, HoldfastError, type PeerNumber, type View } from '@holdfast/protocol';
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { TestChunkPeers } from '../testing/chunk-cluster.ts';
 import { type AbsentDataParts, absentDataFinder, absentText } from './absent-data.ts';
-import { TestChunkPeers } from './testing/chunk-cluster.ts';
 
 const cluster = new TestChunkPeers();
 beforeAll(async () => {

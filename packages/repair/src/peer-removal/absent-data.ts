@@ -17,9 +17,9 @@ import {
   type VolumeNumber,
   type VolumeRecord,
 } from '@holdfast/protocol';
-import { isNamed } from './holdings.ts';
-import { REPAIR_LIMITS } from './limits.ts';
-import type { PeerCall } from './peers.ts';
+import { isNamed } from '../holdings.ts';
+import { REPAIR_LIMITS } from '../limits.ts';
+import type { PeerCall } from '../peers.ts';
 
 /** How much of a volume and its snapshots is absent. Chunks count whole. */
 export interface AbsentData extends Pick<VolumeRecord, 'name' | 'state'> {

@@ -1,8 +1,8 @@
 /** The cluster, as a peer needs it to write chunks by itself. */
 import type { ChunkCluster, ChunkConnection } from '@holdfast/chunks';
 import { type ClusterMap, HoldfastError, type PeerNumber } from '@holdfast/protocol';
-import type { MapCache } from '../membership/map-cache.ts';
-import { ChunkPeers, type ChunkPeersOptions } from './peers.ts';
+import { ChunkPeers, type ChunkPeersOptions } from '@holdfast/repair';
+import type { MapCache } from './membership/map-cache.ts';
 
 /** Milliseconds that a write tries: it is background work, and a later round tries again. */
 const WRITE_MS_MAX = 5_000;

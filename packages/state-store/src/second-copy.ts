@@ -1,6 +1,6 @@
 /** Keeps a second copy of a database, while no other peer has one. */
 import { isSecondCopySound, makeSecondCopy, removeSecondCopy } from '@holdfast/durable';
-import type { DiskRoom } from './disk-room.ts';
+import type { DiskRoom } from './enospc-retry.ts';
 
 /** Options of {@link SecondCopy}. */
 export interface SecondCopyOptions {

@@ -1,8 +1,8 @@
 import { HoldfastError, type PeerNumber } from '@holdfast/protocol';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { REPAIR_LIMITS } from './limits.ts';
+import { REPAIR_LIMITS } from '../limits.ts';
+import { TestChunkPeers } from '../testing/chunk-cluster.ts';
 import { PeerDigests } from './peer-digests.ts';
-import { TestChunkPeers } from './testing/chunk-cluster.ts';
 
 const WAIT = { timeout: 240_000, interval: 20 };
 

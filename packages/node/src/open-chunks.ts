@@ -9,26 +9,30 @@ import {
   type ShardId,
   SYSTEM_SHARD,
 } from '@holdfast/protocol';
+import {
+  absentDataFinder,
+  ChangedCopies,
+  ChunkPeers,
+  chunkPeersOf,
+  chunkRules,
+  type FindAbsentData,
+  FreedChunkReview,
+  Orphans,
+  Repair,
+} from '@holdfast/repair';
+import { REPAIR_LIMITS } from '@holdfast/repair/limits';
 import type { WireServer } from '@holdfast/wire';
 import type { Registry as MetricsRegistry } from 'prom-client';
-import type { LookInShard, RunInShard } from '../leaders/shard-calls.ts';
-import type { AddressBook } from '../membership/address-book.ts';
-import { DATA_NAMES } from '../membership/data-directory.ts';
-import type { Identity } from '../membership/identity.ts';
-import type { MapCache } from '../membership/map-cache.ts';
-import type { Registry } from '../membership/registry.ts';
-import type { Log } from '../process/log.ts';
-import type { Teardown } from '../process/teardown.ts';
-import { ChunkCollector } from '../shards/chunk-collector.ts';
-import { type AskReplica, askReplicas, knownToAny } from '../shards/replica-answers.ts';
-import { absentDataFinder, type FindAbsentData } from './absent-data.ts';
-import { ChangedCopies } from './changed-copies.ts';
-import { chunkRules } from './chunk-rules.ts';
-import { FreedChunkReview } from './freed-chunk-review.ts';
-import { REPAIR_LIMITS } from './limits.ts';
-import { Orphans } from './orphan-chunks.ts';
-import { ChunkPeers, chunkPeersOf } from './peers.ts';
-import { Repair } from './repair.ts';
+import type { LookInShard, RunInShard } from './leaders/shard-calls.ts';
+import type { AddressBook } from './membership/address-book.ts';
+import { DATA_NAMES } from './membership/data-directory.ts';
+import type { Identity } from './membership/identity.ts';
+import type { MapCache } from './membership/map-cache.ts';
+import type { Registry } from './membership/registry.ts';
+import type { Log } from './process/log.ts';
+import type { Teardown } from './process/teardown.ts';
+import { ChunkCollector } from './shards/chunk-collector.ts';
+import { type AskReplica, askReplicas, knownToAny } from './shards/replica-answers.ts';
 
 /** What of a peer its chunks need. */
 export interface ChunkParts {
