@@ -1,6 +1,7 @@
 /** Decides how long the bytes of deleted chunks stay on the disk, so that they can be undeleted. */
+
+import type { Room } from './free-space.ts';
 import { CHUNK_STORE_LIMITS } from './limits.ts';
-import type { Room } from './room.ts';
 import type { SegmentSpace } from './segment-space.ts';
 
 /** What {@link Retention} works with. */

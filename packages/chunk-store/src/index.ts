@@ -1,7 +1,6 @@
 export { type CopiesDigest, type Digest, mixed } from './digests.ts';
+export type { StoreSpace } from './free-space.ts';
 export { ChunkMetrics } from './metrics.ts';
-export type { PromiseLimits } from './promised-room.ts';
-export type { StoreSpace } from './room.ts';
 export {
   type ChunkRules,
   type DigestAnswer,
@@ -9,4 +8,5 @@ export {
   serveChunks,
   type Verified,
 } from './service.ts';
+export type { PromiseLimits } from './space-reservations.ts';
 export { ChunkStore, type ListedChunk } from './store.ts';

@@ -1,7 +1,7 @@
 /** What a chunk store is opened with. */
 import type { ChunkId, HoldfastError } from '@holdfast/protocol';
 import type { Registry } from 'prom-client';
-import type { PromiseLimits } from './promised-room.ts';
+import type { PromiseLimits } from './space-reservations.ts';
 
 /** Options of ChunkStore.open. */
 export interface ChunkStoreOptions {

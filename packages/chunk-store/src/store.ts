@@ -15,6 +15,7 @@ import { ChunkIndex } from './chunk-index.ts';
 import { Compaction } from './compaction.ts';
 import { damageNoter, type NoteDamage } from './damaged-chunks.ts';
 import { PartitionDigests } from './digests.ts';
+import { Room, type RoomUse, type StoreSpace } from './free-space.ts';
 import { Retention } from './freed-chunk-retention.ts';
 import { FreedChunks } from './freed-chunks.ts';
 import { HolderFile } from './holder-file.ts';
@@ -22,11 +23,9 @@ import { isIndexFailure } from './index-failure.ts';
 import { Ledger } from './ledger.ts';
 import { CHUNK_STORE_LIMITS } from './limits.ts';
 import { ChunkMetrics } from './metrics.ts';
-import type { RoomClaim } from './promised-room.ts';
 import { RECORD_ALIGNMENT, type RecordHead, recordBytes } from './record.ts';
 import { RecordReader } from './record-reader.ts';
 import { recover } from './recovery.ts';
-import { Room, type RoomUse, type StoreSpace } from './room.ts';
 import { Scrub } from './scrub.ts';
 import { SegmentFiles, suitableSegmentBytes } from './segment-files.ts';
 import { SegmentSpace } from './segment-space.ts';
@@ -38,6 +37,7 @@ import {
   SegmentWriter,
   tombstone,
 } from './segment-writer.ts';
+import type { RoomClaim } from './space-reservations.ts';
 import type { ChunkStoreOptions } from './store-options.ts';
 import { WantedCopies } from './wanted-copies.ts';
 

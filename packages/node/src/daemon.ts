@@ -33,6 +33,7 @@ import { roomsOf } from './jobs/trash-space.ts';
 import { serveShards } from './leaders/shard-calls.ts';
 import { DATA_NAMES, inspectDirectory, lockDirectory } from './membership/data-directory.ts';
 import { type Discovery, EventualDiscovery, LAST_KNOWN_ADDRESSES } from './membership/discovery.ts';
+import { refuseTwin, serveTwinSearch } from './membership/duplicate-identity.ts';
 import { found } from './membership/first-start.ts';
 import { HeartbeatSender } from './membership/heartbeat.ts';
 import {
@@ -50,7 +51,6 @@ import { Liveness } from './membership/liveness.ts';
 import { searchPeers } from './membership/peer-search.ts';
 import { extendIfEnded, renewPeer } from './membership/renewal.ts';
 import { createToken } from './membership/tokens.ts';
-import { refuseTwin, serveTwinSearch } from './membership/twin-guard.ts';
 import { openChunks } from './open-chunks.ts';
 import { createLog, type Log } from './process/log.ts';
 import { Teardown } from './process/teardown.ts';

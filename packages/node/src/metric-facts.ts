@@ -12,7 +12,7 @@ import { BackupWatch } from './jobs/overdue-backups.ts';
 import { ScheduleMetrics } from './jobs/schedule-metrics.ts';
 import { TrashMetrics } from './jobs/trash-metrics.ts';
 import { createLog } from './process/log.ts';
-import { StateGuard } from './shards/state-guard.ts';
+import { StateGuard } from './shards/integrity/state-guard.ts';
 import { observePeer } from './status/metrics.ts';
 
 /** A metric as it is registered. */

@@ -31,8 +31,8 @@ import type { MapCache } from './membership/map-cache.ts';
 import type { Registry } from './membership/registry.ts';
 import type { Log } from './process/log.ts';
 import type { Teardown } from './process/teardown.ts';
-import { ChunkCollector } from './shards/chunk-collector.ts';
-import { type AskReplica, askReplicas, knownToAny } from './shards/replica-answers.ts';
+import { ChunkCollector } from './shards/gc/chunk-collector.ts';
+import { type AskReplica, askReplicas, knownToAny } from './shards/gc/replica-answers.ts';
 
 /** What of a peer its chunks need. */
 export interface ChunkParts {

@@ -10,7 +10,7 @@ import {
 import { GroupLog } from '../../../packages/consensus/src/group-log.ts';
 import { IntentLogs } from '../../../packages/consensus/src/intent-logs.ts';
 import type { Wal, WalRequest } from '../../../packages/consensus/src/wal.ts';
-import type { TakenIntent } from '../../../packages/node/src/shards/replay-intents.ts';
+import type { TakenIntent } from '../../../packages/node/src/shards/intent-log/replay.ts';
 import type { Random } from '../../simulation/random.ts';
 import { pause } from './virtual-time.ts';
 

@@ -16,7 +16,7 @@ import { wallClockNs } from '../../../packages/client/src/wall-clock.ts';
 import { ChangeLog } from '../../../packages/client/src/write-behind/change-log.ts';
 import { DirtyChunks } from '../../../packages/client/src/write-behind/dirty-chunks.ts';
 import { WriteBehind } from '../../../packages/client/src/write-behind/write-behind.ts';
-import type { SessionNoticeHeader } from '../../../packages/node/src/shards/sessions.ts';
+import type { SessionNoticeHeader } from '../../../packages/node/src/shards/sessions/leases.ts';
 import type { Random } from '../../simulation/random.ts';
 import type { ChunkRoom } from './chunk-room.ts';
 import { Wire } from './network.ts';

@@ -15,13 +15,13 @@ import {
 } from '@holdfast/protocol';
 import { RateLimiter, Rounds } from '@holdfast/waiting';
 import { Crowding, type RegionOfFile } from './crowding.ts';
+import { rewritesOf } from './defragment.ts';
 import { INLINE_LIMITS, type InlineLimits } from './limits.ts';
 import type { InlineMoverOptions } from './options.ts';
 import type { SeenBytes } from './pack.ts';
 import { Packer } from './packer.ts';
 import { RegionReader } from './region-reader.ts';
 import { Repacker } from './repacker.ts';
-import { rewritesOf } from './rewrite.ts';
 import { Settling } from './settling.ts';
 
 /** What lasts for one turn of one volume. */

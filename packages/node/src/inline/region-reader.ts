@@ -4,9 +4,9 @@ import { REGION_BYTES, type StateSource, view } from '@holdfast/metadata';
 import { HoldfastError, INTERNAL_SESSION, type ViewAnswers } from '@holdfast/protocol';
 import { interruptible } from '@holdfast/waiting';
 import type { RegionOfFile } from './crowding.ts';
+import { assembled, type Rewrite } from './defragment.ts';
 import type { InlineLimits } from './limits.ts';
 import type { InlineMoverOptions } from './options.ts';
-import { assembled, type Rewrite } from './rewrite.ts';
 
 /** Lives for one round. It caches blocks of chunks, because neighbouring regions often need the same ones. */
 export class RegionReader {

@@ -6,7 +6,7 @@ import { BEHIND_ROOM_BYTES } from '@holdfast/state-store';
 import type { Log } from '../process/log.ts';
 import type { LeaderRoom } from './leader-disk-space.ts';
 import { OwnReach } from './own-reach.ts';
-import { Standstills } from './standstills.ts';
+import { Standstills } from './stall-detector.ts';
 
 /** Bytes free, beside the reserve, on a peer that is given a shard for balance: below, chunks may soon take the rest. */
 const AMPLE_BYTES = 64 * 2 ** 20;

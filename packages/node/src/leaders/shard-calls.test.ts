@@ -13,7 +13,11 @@ import { CLUSTER_ID, certificateFor } from '@holdfast/rpc/testing/certificate-fo
 import { withDeadline } from '@holdfast/waiting';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { MapCache } from '../membership/map-cache.ts';
-import { askReplicas, type ReplicaQuestion, type ReplicaWord } from '../shards/replica-answers.ts';
+import {
+  askReplicas,
+  type ReplicaQuestion,
+  type ReplicaWord,
+} from '../shards/gc/replica-answers.ts';
 import {
   replicaAsker,
   type ShardCallerOptions,

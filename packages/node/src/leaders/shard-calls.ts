@@ -20,7 +20,7 @@ import { shapeOf } from '@holdfast/wire/shape';
 import { z } from 'zod';
 import type { MapCache } from '../membership/map-cache.ts';
 import { CircuitBreaker } from '../shards/circuit-breaker.ts';
-import type { AskReplica, ReplicaQuestion, ReplicaWord } from '../shards/replica-answers.ts';
+import type { AskReplica, ReplicaQuestion, ReplicaWord } from '../shards/gc/replica-answers.ts';
 
 /** Milliseconds for all tries: of what no host can hold up, and of what may wait until a holder's time is over. */
 const WAIT_MS = 15_000;

@@ -10,7 +10,7 @@ import {
   type ShardId,
 } from '@holdfast/protocol';
 import type { LevelState } from '@holdfast/state-store';
-import { type DigestMark, DigestMarks } from './state-comparison.ts';
+import { type DigestMark, DigestMarks } from './integrity/state-comparison.ts';
 
 /**
  * Told of each command that changed something, right after it was applied here; of a batch, of each step as if

@@ -3,8 +3,8 @@ import type { ShardHost } from '@holdfast/consensus';
 import type { FreedPlace, LookAtBase } from '@holdfast/metadata';
 import type { ChunkId, HoldfastError, ShardId } from '@holdfast/protocol';
 import type { InlineDestination } from '../inline/options.ts';
-import type { BlockedVolume } from './blocked-volumes.ts';
-import type { SyncedLoss, TakeIntents } from './replay-intents.ts';
+import type { SyncedLoss, TakeIntents } from './intent-log/replay.ts';
+import type { BlockedVolume } from './sessions/blocked-volumes.ts';
 
 /** Options of VolumeService. */
 export interface VolumeServiceOptions {

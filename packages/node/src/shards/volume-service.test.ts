@@ -6,7 +6,7 @@ import {
   ROOT_VOLUME,
 } from '@holdfast/protocol';
 import { afterEach, expect, it, onTestFinished, vi } from 'vitest';
-import { DelegationRecalls } from './delegations.ts';
+import { DelegationRecalls } from './delegations/recalls.ts';
 import { SHARD, start, stop, VOLUME, VolumeSession } from './testing/volume-peers.ts';
 
 afterEach(stop);

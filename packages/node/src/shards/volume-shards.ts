@@ -35,12 +35,12 @@ import { pause } from '@holdfast/waiting';
 import type { WireRequest, WireServer } from '@holdfast/wire';
 import { shapeOf } from '@holdfast/wire/shape';
 import { z } from 'zod';
-import type { BlockedVolume } from './blocked-volumes.ts';
-import { ownerName, serveIntents } from './intent-calls.ts';
-import type { ReplicaQuestion, ReplicaWord } from './replica-answers.ts';
+import type { ReplicaQuestion, ReplicaWord } from './gc/replica-answers.ts';
+import type { DigestsAnswer } from './integrity/state-comparison.ts';
+import type { Inspection } from './integrity/state-guard.ts';
+import { ownerName, serveIntents } from './intent-log/service.ts';
+import type { BlockedVolume } from './sessions/blocked-volumes.ts';
 import { VolumeShard } from './shard.ts';
-import type { DigestsAnswer } from './state-comparison.ts';
-import type { Inspection } from './state-guard.ts';
 import { VolumeService } from './volume-service.ts';
 import type { VolumeServiceOptions } from './volume-service-options.ts';
 

@@ -18,7 +18,7 @@ import type { RepositoryStatus } from '../jobs/job-status.ts';
 import type { BackupStatus } from '../jobs/overdue-backups.ts';
 import type { ScheduleStatus } from '../jobs/schedule-metrics.ts';
 import type { TrashStatus } from '../jobs/trash-metrics.ts';
-import type { BlockedVolume } from '../shards/blocked-volumes.ts';
+import type { BlockedVolume } from '../shards/sessions/blocked-volumes.ts';
 import { type ClosedPort, closedPortReason, findClosedPorts } from './closed-ports.ts';
 import { type CopyChange, copyChanges, thinner } from './copy-changes.ts';
 import { failedDisks, fetchedMetadata, lostMetadata } from './disk-reasons.ts';

@@ -5,7 +5,7 @@ import type { RepositoryStatus } from '../jobs/job-status.ts';
 import type { BackupStatus } from '../jobs/overdue-backups.ts';
 import type { ScheduleStatus } from '../jobs/schedule-metrics.ts';
 import type { TrashStatus } from '../jobs/trash-metrics.ts';
-import type { BlockedVolume } from '../shards/blocked-volumes.ts';
+import type { BlockedVolume } from '../shards/sessions/blocked-volumes.ts';
 import type { LeftVolume } from './left-volumes-watch.ts';
 import type { RestoreStatus } from './restore-status.ts';
 

@@ -22,7 +22,7 @@ import { Registry } from 'prom-client';
 import { expect } from 'vitest';
 import { InlineMetrics } from '../../inline/metrics.ts';
 import type { InlineDestination } from '../../inline/options.ts';
-import type { SessionNoticeHeader } from '../sessions.ts';
+import type { SessionNoticeHeader } from '../sessions/leases.ts';
 import { VolumeShards } from '../volume-shards.ts';
 
 export const SHARD = 1 as ShardId;

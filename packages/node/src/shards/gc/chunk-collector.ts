@@ -1,0 +1,83 @@
+/** Deletes freed chunks on the peers that may hold them, and brings them back. */
+import {
+  type ChunkId,
+  type ClusterMap,
+  type PeerNumber,
+  partitionOf,
+  placementOf,
+} from '@holdfast/protocol';
+import { Connections, type LocalSocket, type TlsMaterial } from '@holdfast/wire';
+import { CircuitBreaker } from '../circuit-breaker.ts';
+
+/** Options of {@link ChunkCollector}. */
+export interface ChunkCollectorOptions {
+  readonly clusterId: string;
+  /** Our certificate now. */
+  readonly tls: () => TlsMaterial;
+  readonly map: () => ClusterMap | undefined;
+  /** host:port of a peer's framed protocol, as known now. */
+  readonly addressOf: (peer: PeerNumber) => string | undefined;
+  /** Of this peer, which holds chunks too. */
+  readonly local?: LocalSocket | undefined;
+}
+
+/** Milliseconds for a connection, and for one call: files are deleted, nothing is moved. */
+const CONNECT_MS = 2000;
+const CALL_MS = 10_000;
+
+/** Tells the peers that hold chunks what became of them. */
+export class ChunkCollector {
+  readonly #map: ChunkCollectorOptions['map'];
+  readonly #connections: Connections;
+  readonly #breaker = new CircuitBreaker();
+
+  constructor({ map, ...options }: ChunkCollectorOptions) {
+    this.#map = map;
+    this.#connections = new Connections({ ...options, connectTimeoutMs: CONNECT_MS });
+  }
+
+  /** Answers the chunks that are gone from every peer of their partition; others stay for another time. */
+  delete(chunks: readonly ChunkId[]): Promise<readonly ChunkId[]> {
+    return this.#tellHolders('chunk.delete', chunks);
+  }
+
+  /** Brings freed chunks back; answers those of which every peer of their partition was told. */
+  undelete(chunks: readonly ChunkId[]): Promise<readonly ChunkId[]> {
+    return this.#tellHolders('chunk.undelete', chunks);
+  }
+
+  async #tellHolders(method: string, chunks: readonly ChunkId[]): Promise<readonly ChunkId[]> {
+    const map = this.#map();
+    if (map === undefined) return [];
+    const byPeer = new Map<PeerNumber, ChunkId[]>();
+    for (const chunk of chunks) {
+      const { replicas, previous = [] } = placementOf(map, partitionOf(chunk));
+      for (const peer of new Set([...replicas, ...previous])) {
+        const list = byPeer.get(peer) ?? [];
+        byPeer.set(peer, list);
+        list.push(chunk);
+      }
+    }
+    const left = new Set<ChunkId>();
+    const calls = Array.from(byPeer, async ([peer, list]) => {
+      if (!(await this.#tell(peer, method, list))) for (const chunk of list) left.add(chunk);
+    });
+    await Promise.all(calls);
+    return chunks.filter((chunk) => !left.has(chunk));
+  }
+
+  async #tell(peer: PeerNumber, method: string, chunks: readonly ChunkId[]): Promise<boolean> {
+    const client = this.#connections.to(peer, 'bulk');
+    if (client === undefined) return false;
+    const send = (): Promise<unknown> => client.call(method, { chunks }, { deadlineMs: CALL_MS });
+    // A deletion is tried again later. What is to be brought back cannot wait.
+    return (method === 'chunk.delete' ? this.#breaker.call(peer, send) : send()).then(
+      () => true,
+      () => false,
+    );
+  }
+
+  close(): Promise<void> {
+    return this.#connections.close();
+  }
+}

@@ -1,0 +1,148 @@
+/** Has hosts stop caching what they keep taking from each other, and cache it again when that is over. */
+import { inodeNamed, positionOf, type StateReader, uncachedPartsOf } from '@holdfast/metadata';
+import {
+  type BatchStep,
+  BESIDE_DELEGATION,
+  type Command,
+  HoldfastError,
+  type InodeNumber,
+  LIMITS,
+  mayBeSentLater,
+  type Operation,
+  placeOf,
+  type SessionId,
+  type View,
+  type VolumeNumber,
+} from '@holdfast/protocol';
+import { LRUCache } from 'lru-cache';
+import { SteadyPlaces } from '../delegations/hot-set.ts';
+import { BUSY_STEPS } from '../delegations/recent-writers.ts';
+import { Contention, IN_A_ROW_MAX, WINDOW_MS } from './contention.ts';
+
+/** Volumes that are watched; the longest unused is dropped first. */
+const VOLUMES_MAX = 256;
+
+/** What {@link UncachedParts} works with. */
+export interface UncachedPartsOptions {
+  readonly state: StateReader;
+  /** Applies an operation of the leader's own, after the recalls that it needs. */
+  readonly run: (volume: VolumeNumber, operation: Operation) => Promise<unknown>;
+  /** Milliseconds of a clock that never goes back. */
+  readonly nowMs: () => number;
+}
+
+interface Watched {
+  readonly contention: Contention;
+  readonly steady: SteadyPlaces;
+  changedAtMs: number;
+  /** An operation is under way: one at a time is enough, and each stop costs all hosts their caches. */
+  isBusy: boolean;
+}
+
+/** Acts only when a session uses the volume. What an idle volume leaves uncached costs nothing. */
+export class UncachedParts {
+  readonly #options: UncachedPartsOptions;
+  readonly #volumes = new LRUCache<VolumeNumber, Watched>({ max: VOLUMES_MAX });
+
+  constructor(options: UncachedPartsOptions) {
+    this.#options = options;
+  }
+
+  /** To be told of each look of a session. */
+  looked(volume: VolumeNumber, session: SessionId, view: View): void {
+    const ino = placeOf(view);
+    if (ino === undefined || view.at !== undefined) return;
+    const { state, nowMs } = this.#options;
+    const isChanged = nowMs() - (this.#volumes.peek(volume)?.changedAtMs ?? -Infinity) < WINDOW_MS;
+    if (!isChanged && uncachedPartsOf(state, volume).length === 0) return;
+    const position = positionOf(state, volume, ino);
+    const watched = this.#reviewed(volume);
+    if (position === undefined) return;
+    watched.contention.looked(session, position);
+    const found = view.view === 'lookup' ? inodeNamed(state, volume, view) : undefined;
+    watched.steady.looked(session, [found ?? ino, ino, ...position.above]);
+  }
+
+  /** To be told of each command when it comes. Returns its steady places, which should be held instead. */
+  changed(command: Command): readonly InodeNumber[] {
+    const { volume, session, operation } = command;
+    if (operation.op === 'batch' && operation.steps.length >= BUSY_STEPS)
+      this.#held(volume, operation.steps);
+    const { state, nowMs } = this.#options;
+    // When hosts hold or cache what they work on, batches and locks are all that the leader gets.
+    const isUse = operation.op === 'batch' || operation.op === 'set-lock';
+    if (isUse && uncachedPartsOf(state, volume).length > 0) this.#reviewed(volume);
+    if (!mayBeSentLater(operation) || BESIDE_DELEGATION.has(operation.op)) return [];
+    const watched = this.#reviewed(volume);
+    watched.changedAtMs = nowMs();
+    return placesOf(operation).flatMap((ino) => {
+      const position = positionOf(state, volume, ino);
+      if (position === undefined) return [];
+      const steady = watched.steady.changed(session, position, nowMs());
+      const isSteady = steady !== undefined;
+      const part = watched.contention.changed(session, position, nowMs(), { isSteady });
+      if (part !== undefined && uncachedPartsOf(state, volume).length < LIMITS.uncachedPartsMax)
+        this.#run(volume, watched, { op: 'stop-caching', ...part });
+      return steady ?? [];
+    });
+  }
+
+  /** A session has made many changes in what it holds. */
+  #held(volume: VolumeNumber, steps: readonly BatchStep[]): void {
+    const { state, nowMs } = this.#options;
+    const contention = this.#volumes.peek(volume)?.contention;
+    if (contention === undefined) return;
+    const places = steps.values().flatMap(({ operation }) => placesOf(operation));
+    if (steps.length >= IN_A_ROW_MAX / 2) contention.held(places, nowMs());
+    // Only names tell of paths: a log that stays open gains nothing from a cached directory.
+    const named = steps.find(({ operation }) => 'parent' in operation);
+    const directory = named && placeOf(named.operation);
+    const position = directory && positionOf(state, volume, directory);
+    if (position) contention.busyAt(position, nowMs());
+  }
+
+  /** Leadership has ended. */
+  forget(): void {
+    this.#volumes.clear();
+  }
+
+  /** What is known of a volume, after a look whether something of it should be cached again. */
+  #reviewed(volume: VolumeNumber): Watched {
+    const { state, nowMs } = this.#options;
+    let watched = this.#volumes.get(volume);
+    if (watched === undefined) {
+      watched = {
+        contention: new Contention(),
+        steady: new SteadyPlaces(),
+        changedAtMs: -Infinity,
+        isBusy: false,
+      };
+      this.#volumes.set(volume, watched);
+    }
+    const [calm] = watched.contention.calmAmong(uncachedPartsOf(state, volume), nowMs());
+    if (calm !== undefined) this.#run(volume, watched, { op: 'resume-caching', ino: calm.ino });
+    return watched;
+  }
+
+  /** A refusal or an outage is left to the next time that it is due. */
+  #run(volume: VolumeNumber, watched: Watched, operation: Operation): void {
+    if (watched.isBusy) return;
+    watched.isBusy = true;
+    void this.#options
+      .run(volume, operation)
+      .catch((error: unknown) => {
+        if (!(error instanceof HoldfastError)) throw error;
+      })
+      .finally(() => {
+        watched.isBusy = false;
+      });
+  }
+}
+
+/** The inode that an operation is about, or the directories of its names. */
+function placesOf(operation: Operation): readonly InodeNumber[] {
+  const place = placeOf(operation);
+  if (place === undefined) return [];
+  const isAcross = operation.op === 'rename' && operation.newParent !== place;
+  return isAcross ? [place, operation.newParent] : [place];
+}
