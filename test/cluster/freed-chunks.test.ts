@@ -12,7 +12,7 @@ import {
   type VolumeRecord,
 } from '@holdfast/protocol';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { MemoryJournal } from '../../packages/client/src/session/journal.ts';
+import { MemoryJournal } from '../../packages/client/src/session/request-journal.ts';
 import { Session } from '../../packages/client/src/session/session.ts';
 import { type LocalCluster, startLocalCluster, until } from '../demo/local-cluster.ts';
 import { SEED, seeded } from '../posix/support/random-use.ts';

@@ -2,7 +2,7 @@
 import { buffer } from 'node:stream/consumers';
 import { exportTree } from '@holdfast/archive';
 import { expect, it, vi } from 'vitest';
-import { CONTEXT, ROOT } from '../../packages/client/src/file-system/snapshots/test-world.ts';
+import { CONTEXT, ROOT } from '../../packages/client/src/snapshots/test-world.ts';
 import { Sender } from '../trees/sent-volumes.ts';
 
 const MiB = 2 ** 20;

@@ -8,7 +8,7 @@ import { HoldfastError } from '@holdfast/protocol';
 import { VolumeCopyPlace, VolumeSource, VolumeStage } from '@holdfast/tree';
 import { afterAll, beforeAll, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { MemoryStore } from '../../packages/backup/src/testing/memory-store.ts';
-import { CONTEXT, FILE } from '../../packages/client/src/file-system/snapshots/test-world.ts';
+import { CONTEXT, FILE } from '../../packages/client/src/snapshots/test-world.ts';
 import { TestCluster } from '../../packages/node/src/testing/peers.ts';
 import { exportVolume } from '../../packages/volume-jobs/src/archive-volume.ts';
 import { noteBackup } from '../../packages/volume-jobs/src/backup/backup-reports.ts';

@@ -1,10 +1,7 @@
 import { HoldfastError, type NodeReference } from '@holdfast/protocol';
 import fc from 'fast-check';
 import { describe, it } from 'vitest';
-import {
-  CONTEXT,
-  type SnapshotWorld,
-} from '../../packages/client/src/file-system/snapshots/test-world.ts';
+import { CONTEXT, type SnapshotWorld } from '../../packages/client/src/snapshots/test-world.ts';
 import { placeOf, Receiver, Sender, same, sendChange, sendWhole } from '../trees/sent-volumes.ts';
 
 const MIB = 2 ** 20;

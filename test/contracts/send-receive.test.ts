@@ -15,7 +15,7 @@ import {
 } from '@holdfast/transfer';
 import { DirectorySource, VolumeSink } from '@holdfast/tree';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { CONTEXT, ROOT } from '../../packages/client/src/file-system/snapshots/test-world.ts';
+import { CONTEXT, ROOT } from '../../packages/client/src/snapshots/test-world.ts';
 import { makeSampleTree } from '../trees/sample-tree.ts';
 import {
   BASED,

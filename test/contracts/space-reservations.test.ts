@@ -14,7 +14,7 @@ import {
 } from '@holdfast/protocol';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { Cluster } from '../../packages/client/src/cluster/cluster.ts';
-import { DirtyChunks } from '../../packages/client/src/write-behind/dirty-chunks.ts';
+import { DirtyChunks } from '../../packages/client/src/write-back/data/dirty-chunks.ts';
 import { TestChunkPeers } from '../../packages/repair/src/testing/chunk-cluster.ts';
 
 const POLICY = { replicas: 2, minReplicas: 2 };

@@ -12,8 +12,8 @@ import {
   type ViewAnswers,
   type VolumeNumber,
 } from '@holdfast/protocol';
-import type { LoggedStep } from '../../packages/client/src/write-behind/log-records.ts';
-import { packed } from '../../packages/client/src/write-behind/small-writes.ts';
+import { packed } from '../../packages/client/src/write-back/data/small-writes.ts';
+import type { LoggedStep } from '../../packages/client/src/write-back/journal/log-records.ts';
 import type { AskRecords } from '../../packages/metadata/src/held/known-state.ts';
 import type { TestSession } from './test-session.ts';
 

@@ -2,8 +2,8 @@
 
 import { type InodeNumber, type Operation, ROOT_INODE } from '@holdfast/protocol';
 import { expect, it } from 'vitest';
-import type { AnsweredStep } from '../../packages/client/src/write-behind/log-records.ts';
-import { netEffect } from '../../packages/client/src/write-behind/net-effect.ts';
+import { netEffect } from '../../packages/client/src/write-back/coalesce/coalesce.ts';
+import type { AnsweredStep } from '../../packages/client/src/write-back/journal/log-records.ts';
 import { inlineExtent, TestShard } from '../../packages/metadata/src/test-shard.ts';
 import { Random } from '../simulation/random.ts';
 import { modelRuns } from './run-counts.ts';

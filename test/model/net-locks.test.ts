@@ -2,7 +2,7 @@
 import type { InodeNumber, LockRequest, Operation } from '@holdfast/protocol';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { withNetLocks } from '../../packages/client/src/write-behind/net-locks.ts';
+import { withNetLocks } from '../../packages/client/src/write-back/coalesce/locks.ts';
 import { ModelLocks } from './model-locks.ts';
 
 const OWNERS = ['a', 'b'];

@@ -18,7 +18,7 @@ import {
   ROOT,
   SnapshotWorld,
   VOLUME,
-} from '../../packages/client/src/file-system/snapshots/test-world.ts';
+} from '../../packages/client/src/snapshots/test-world.ts';
 import { seeTree } from './whole-tree.ts';
 
 /** Of a full stream. */

@@ -18,7 +18,10 @@ import {
   type VolumeNumber,
 } from '@holdfast/protocol';
 import { keepTrying } from '@holdfast/waiting';
-import { BackupRuns } from './backup-jobs.ts';
+import { BackupRuns } from './admin/backup-jobs.ts';
+import { Repositories } from './admin/repositories.ts';
+import { Snapshots } from './admin/snapshots.ts';
+import { Volumes } from './admin/volumes.ts';
 import { CertificateWatch } from './cluster/certificate-watch.ts';
 import { Cluster } from './cluster/cluster.ts';
 import type { ClientIdentity } from './cluster/identity.ts';
@@ -27,21 +30,18 @@ import { SavedMap } from './cluster/saved-map.ts';
 import { loadIdentityKeepingSpare, loadIdentityOrSpare } from './cluster/spare-identity.ts';
 import { ClusterFileSystem } from './file-system/cluster-file-system.ts';
 import { addressOf, FileData } from './file-system/file-data.ts';
-import { SnapshotNumbers } from './file-system/snapshots/snapshot-numbers.ts';
-import { withSnapshots } from './file-system/snapshots/with-snapshots.ts';
-import { spaceOfPeers } from './file-system/space.ts';
 import type { ListAccess } from './file-system/volume-list.ts';
-import { answerLeader } from './leader-questions.ts';
-import { Repositories } from './repositories.ts';
-import { FileJournal, MemoryJournal } from './session/journal.ts';
+import { spaceOfPeers } from './free-space/statfs.ts';
+import { answerLeader } from './session/callbacks.ts';
+import { FileJournal, MemoryJournal } from './session/request-journal.ts';
 import { Session } from './session/session.ts';
 import { SessionEnds } from './session/session-ends.ts';
-import { Snapshots } from './snapshots.ts';
-import { Volumes } from './volumes.ts';
+import { SnapshotNumbers } from './snapshots/snapshot-numbers.ts';
+import { withSnapshots } from './snapshots/with-snapshots.ts';
 import { wallClockNs } from './wall-clock.ts';
-import { ChangeLog } from './write-behind/change-log.ts';
-import { DirtyChunks } from './write-behind/dirty-chunks.ts';
-import { WriteBehind, type WriteBehindStatus } from './write-behind/write-behind.ts';
+import { DirtyChunks } from './write-back/data/dirty-chunks.ts';
+import { ChangeLog } from './write-back/journal/change-log.ts';
+import { WriteBehind, type WriteBehindStatus } from './write-back/write-back.ts';
 
 /** Milliseconds for which an answer about free space is good enough for statfs. */
 const SPACE_VALID_MS = 5_000;

@@ -9,13 +9,13 @@ import type {
 } from '@holdfast/protocol';
 import { ClusterFileSystem } from '../../../packages/client/src/file-system/cluster-file-system.ts';
 import { FileData } from '../../../packages/client/src/file-system/file-data.ts';
-import { answerLeader } from '../../../packages/client/src/leader-questions.ts';
-import { FileJournal } from '../../../packages/client/src/session/journal.ts';
+import { answerLeader } from '../../../packages/client/src/session/callbacks.ts';
+import { FileJournal } from '../../../packages/client/src/session/request-journal.ts';
 import { Session } from '../../../packages/client/src/session/session.ts';
 import { wallClockNs } from '../../../packages/client/src/wall-clock.ts';
-import { ChangeLog } from '../../../packages/client/src/write-behind/change-log.ts';
-import { DirtyChunks } from '../../../packages/client/src/write-behind/dirty-chunks.ts';
-import { WriteBehind } from '../../../packages/client/src/write-behind/write-behind.ts';
+import { DirtyChunks } from '../../../packages/client/src/write-back/data/dirty-chunks.ts';
+import { ChangeLog } from '../../../packages/client/src/write-back/journal/change-log.ts';
+import { WriteBehind } from '../../../packages/client/src/write-back/write-back.ts';
 import type { SessionNoticeHeader } from '../../../packages/node/src/shards/sessions/leases.ts';
 import type { Random } from '../../simulation/random.ts';
 import type { ChunkRoom } from './chunk-room.ts';

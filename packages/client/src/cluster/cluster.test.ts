@@ -8,9 +8,9 @@ import { type ClusterMap, HoldfastError, type ShardId, SYSTEM_SHARD } from '@hol
 import { WireServer } from '@holdfast/wire';
 import { TestAuthority } from '@holdfast/wire/testing';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { Snapshots } from '../admin/snapshots.ts';
+import { Volumes } from '../admin/volumes.ts';
 import { ClusterClient } from '../cluster-client.ts';
-import { Snapshots } from '../snapshots.ts';
-import { Volumes } from '../volumes.ts';
 import { Cluster } from './cluster.ts';
 import { loadIdentity } from './identity.ts';
 

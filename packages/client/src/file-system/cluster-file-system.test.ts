@@ -19,8 +19,8 @@ import {
   type VolumeRecord,
 } from '@holdfast/protocol';
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { ChangeLog } from '../write-behind/change-log.ts';
-import { WriteBehind } from '../write-behind/write-behind.ts';
+import { ChangeLog } from '../write-back/journal/change-log.ts';
+import { WriteBehind } from '../write-back/write-back.ts';
 import { ClusterFileSystem } from './cluster-file-system.ts';
 
 const V = 7 as VolumeNumber;

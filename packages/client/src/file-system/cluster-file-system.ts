@@ -27,19 +27,19 @@ import {
   type WhyVoid,
   type XattrOptions,
 } from '@holdfast/protocol';
-import type { Volumes } from '../volumes.ts';
-import type { WriteBehind } from '../write-behind/write-behind.ts';
-import { type Allocation, allocateInSteps, isOneStep } from './allocation.ts';
+import type { Volumes } from '../admin/volumes.ts';
+import { Invalidations } from '../cache/invalidations.ts';
+import { contentsChangedBy } from '../cache/write-set.ts';
+import { VolumeLeaving } from '../delegation/volume-leaving.ts';
+import { type Allocation, allocateInSteps, isOneStep } from '../free-space/fallocate.ts';
+import { type ClusterSpace, spaceOfCluster, spaceOfVolume } from '../free-space/statfs.ts';
+import type { WriteBehind } from '../write-back/write-back.ts';
 import { attributesOf, staleWhenGone } from './answers.ts';
 import { addressOf, type FileData, type WriteOptions } from './file-data.ts';
 import { FilesInUse } from './files-in-use.ts';
-import { Invalidations } from './invalidations.ts';
 import { Locks, type LocksOptions } from './locks.ts';
-import { type ClusterSpace, spaceOfCluster, spaceOfVolume } from './space.ts';
-import { VolumeLeaving } from './volume-leaving.ts';
 import { isRoot, type ListAccess, ROOT_NODE, refuseAcross, VolumeList } from './volume-list.ts';
 import { type CachingMember, VolumeMetadata } from './volume-metadata.ts';
-import { contentsChangedBy } from './write-set.ts';
 
 /** What {@link ClusterFileSystem} works with. */
 export interface ClusterFileSystemOptions {

@@ -12,8 +12,8 @@ import {
   type VolumeRecord,
 } from '@holdfast/protocol';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { isStep } from '../write-behind/steps.ts';
-import { WINDOW_BYTES } from './extent-cache.ts';
+import { WINDOW_BYTES } from '../cache/extent-cache.ts';
+import { isStep } from '../write-back/steps.ts';
 import { FileData, type FileDataOptions } from './file-data.ts';
 
 const NODE: NodeReference = { volume: 1 as VolumeNumber, ino: 2 as InodeNumber };

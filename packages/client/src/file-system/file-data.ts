@@ -15,15 +15,15 @@ import {
   type VolumeNumber,
   type VolumeRecord,
 } from '@holdfast/protocol';
+import { ExtentCache, type ExtentWindow, WINDOW_BYTES } from '../cache/extent-cache.ts';
+import { isBlockClaim } from '../free-space/fallocate.ts';
+import { RefusedWrites } from '../free-space/refused-writes.ts';
+import { NextFiles, SMALL_FILE_BYTES_MAX } from '../prefetch/next-files.ts';
+import { HEADER_BYTES, Readers, type Stretch } from '../prefetch/read-ahead.ts';
 import type { Session, VolumeAddress } from '../session/session.ts';
-import { leaveRefusal } from '../write-behind/outcomes.ts';
-import { isBlockClaim } from './allocation.ts';
+import { leaveRefusal } from '../write-back/outcomes.ts';
 import { bringAhead, bytesBetween, type ChunkSource } from './extent-bytes.ts';
-import { ExtentCache, type ExtentWindow, WINDOW_BYTES } from './extent-cache.ts';
 import { hasOtherChunks, MovedBytes } from './moved-bytes.ts';
-import { NextFiles, SMALL_FILE_BYTES_MAX } from './next-files.ts';
-import { HEADER_BYTES, Readers, type Stretch } from './read-ahead.ts';
-import { RefusedWrites } from './refused-writes.ts';
 
 /** Stores bytes as one chunk: durable on enough replicas before a shard hears of it. */
 export interface ChunkSink {

@@ -20,7 +20,7 @@ import {
 import { pause, withDeadline } from '@holdfast/waiting';
 import { LRUCache } from 'lru-cache';
 import type { Session } from '../session/session.ts';
-import { isOutage } from '../write-behind/outcomes.ts';
+import { isOutage } from '../write-back/outcomes.ts';
 import { addressOf } from './file-data.ts';
 
 /** Milliseconds for a living holder of a lock to say that it has it. */

@@ -1,6 +1,6 @@
 import { HoldfastError, type InodeNumber, type ShardId } from '@holdfast/protocol';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { SnapshotWorld, VOLUME } from './snapshots/test-world.ts';
+import { SnapshotWorld, VOLUME } from '../snapshots/test-world.ts';
 
 const SHARD = 1 as ShardId;
 

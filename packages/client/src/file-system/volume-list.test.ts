@@ -1,7 +1,7 @@
 import { HoldfastError, type NodeAnswer } from '@holdfast/protocol';
 import { expect, it } from 'vitest';
-import { Volumes } from '../volumes.ts';
-import { CONTEXT } from './snapshots/test-world.ts';
+import { Volumes } from '../admin/volumes.ts';
+import { CONTEXT } from '../snapshots/test-world.ts';
 import { VolumeList } from './volume-list.ts';
 
 it('goes on to later volumes when all of a page are removed while they are listed', async () => {

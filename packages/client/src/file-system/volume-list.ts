@@ -16,7 +16,7 @@ import {
   type VolumeNumber,
   type VolumeRecord,
 } from '@holdfast/protocol';
-import type { Volumes } from '../volumes.ts';
+import type { Volumes } from '../admin/volumes.ts';
 
 /** Looks at a volume's root directory. Throws ENOENT or ESTALE when the volume is gone, or has another name. */
 export type LookAtRoot = (volume: VolumeRecord, context: RequestContext) => Promise<NodeAnswer>;

@@ -20,23 +20,23 @@ import {
   type VolumeRecord,
 } from '@holdfast/protocol';
 import { interruptible } from '@holdfast/waiting';
-import { Delegations, VALID_MS_MAX } from '../session/delegations.ts';
+import type { Volumes } from '../admin/volumes.ts';
+import { DetailCache, type DetailView } from '../cache/detail-cache.ts';
+import type { Invalidations } from '../cache/invalidations.ts';
+import { type ListingSource, LiveListings } from '../cache/live-listings.ts';
+import type { MetadataCache } from '../cache/metadata-cache.ts';
+import { MetadataCaches } from '../cache/metadata-caches.ts';
+import type { Name } from '../cache/write-set.ts';
+import { Delegations, VALID_MS_MAX } from '../delegation/read-delegations.ts';
+import { VolumesAlone } from '../delegation/volumes-alone.ts';
+import { withFreedSpace } from '../free-space/enospc-retry.ts';
+import { ReopenedVolumes } from '../session/reopened-volumes.ts';
 import type { ExecuteOptions } from '../session/session.ts';
-import type { Volumes } from '../volumes.ts';
 import { wallClockNs } from '../wall-clock.ts';
-import type { WriteBehind } from '../write-behind/write-behind.ts';
+import type { WriteBehind } from '../write-back/write-back.ts';
 import { AccessTimes } from './access-times.ts';
-import { DetailCache, type DetailView } from './detail-cache.ts';
 import { addressOf } from './file-data.ts';
-import { withFreedSpace } from './freed-space.ts';
-import type { Invalidations } from './invalidations.ts';
-import { type ListingSource, LiveListings } from './live-listings.ts';
-import type { MetadataCache } from './metadata-cache.ts';
-import { MetadataCaches } from './metadata-caches.ts';
-import { ReopenedVolumes } from './reopened-volumes.ts';
 import { isRoot } from './volume-list.ts';
-import { VolumesAlone } from './volumes-alone.ts';
-import type { Name } from './write-set.ts';
 
 /** Milliseconds that the kernel is given, after what it caches has ended by itself. */
 const KERNEL_MS = 1_000;

@@ -1,6 +1,6 @@
 import { LIMITS, type Operation, type ShardId } from '@holdfast/protocol';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { MemoryJournal } from './journal.ts';
+import { MemoryJournal } from './request-journal.ts';
 import { Session } from './session.ts';
 import { ADDRESS, create, request, SessionShard } from './test-shard.ts';
 

@@ -5,7 +5,7 @@ import {
   type OperationName,
   type ShardId,
 } from '@holdfast/protocol';
-import { REQUESTS_MAX, type RequestJournal } from './journal.ts';
+import { REQUESTS_MAX, type RequestJournal } from './request-journal.ts';
 
 /** Numbers that only {@link isWaitedFor} commands get. */
 const SPARE_REQUESTS = 16;

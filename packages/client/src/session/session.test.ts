@@ -9,7 +9,7 @@ import {
   type VolumeNumber,
 } from '@holdfast/protocol';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { FileJournal, MemoryJournal, type RequestJournal } from './journal.ts';
+import { FileJournal, MemoryJournal, type RequestJournal } from './request-journal.ts';
 import { Session } from './session.ts';
 import { ADDRESS, create, request, SessionShard, SHARD } from './test-shard.ts';
 

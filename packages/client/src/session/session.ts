@@ -18,13 +18,13 @@ import {
   type VolumeNumber,
 } from '@holdfast/protocol';
 import { keepTrying } from '@holdfast/waiting';
-import { type RequestJournal, SEQUENCES_PER_REQUEST } from './journal.ts';
+import { type RequestJournal, SEQUENCES_PER_REQUEST } from './request-journal.ts';
 import { RequestNumbers } from './request-numbers.ts';
 import { wasBegun } from './resuming.ts';
 import { Rollbacks } from './rollbacks.ts';
 import { type ShardLeaders, sendCommand } from './send-command.ts';
 import { newSessionId, newShardSession, type ShardSession } from './shard-session.ts';
-import { Voids } from './void-files.ts';
+import { Voids } from './stale-files.ts';
 
 /** A volume's metadata has an address: its shard and its number. */
 export interface VolumeAddress {

@@ -1,0 +1,416 @@
+/** Creates, lists and removes volumes, and notes which hosts use them. */
+import { randomUUID } from 'node:crypto';
+import type { Database } from '@holdfast/protocol';
+import {
+  askAnew,
+  type BackupSource,
+  HoldfastError,
+  type LastBackup,
+  type LastVerification,
+  LIMITS,
+  lastRemovedFirst,
+  type MeantVolume,
+  nameAndNumber,
+  type PopulateClaim,
+  type RemovedVolume,
+  type RestoreProgress,
+  SYSTEM_SHARD,
+  type VolumeNumber,
+  type VolumePolicy,
+  type VolumeRecord,
+} from '@holdfast/protocol';
+import { interruptible } from '@holdfast/waiting';
+import type { Cluster } from '../cluster/cluster.ts';
+
+/** Milliseconds after which a policy in use is asked for again: early enough that a busy writer never waits for it. */
+const POLICY_RENEW_MS = LIMITS.policyKnownMs / 2;
+/** Milliseconds that the answer is waited for. */
+const POLICY_WAIT_MS = 2_000;
+
+/** The cluster's volumes: list, create, remove, and who has them attached. */
+export class Volumes {
+  readonly #cluster: Pick<Cluster, 'callLeader'>;
+  readonly #byName = new Map<string, VolumeRecord>();
+  readonly #byNumber = new Map<VolumeNumber, VolumeRecord>();
+  /** When the last question for a policy began that has ended; and the questions under way. */
+  readonly #policyAskedMs = new Map<VolumeNumber, number>();
+  readonly #policyAsking = new Map<VolumeNumber, Promise<VolumePolicy>>();
+  /** Names this process in its tries to attach, which it counts. */
+  readonly #by = randomUUID();
+  #attempts = 0;
+  /** Shared by all who miss a number: after a restart, each volume with an open file is missed at once. */
+  #listing: Promise<unknown> | undefined;
+
+  constructor(cluster: Pick<Cluster, 'callLeader'>) {
+    this.#cluster = cluster;
+  }
+
+  /** All volumes, linearizable for each page of 1,024. Volumes being removed are left out. */
+  async list(signal?: AbortSignal): Promise<readonly VolumeRecord[]> {
+    const volumes = await this.#allPages('registry.volumes', signal);
+    this.#byName.clear();
+    this.#byNumber.clear();
+    for (const volume of volumes) this.#remember(volume);
+    const ready = volumes.filter((volume) => volume.state === 'ready');
+    // A name may have gone to another volume between two pages.
+    return [...new Map(ready.map((volume) => [volume.name, volume])).values()];
+  }
+
+  /** All volumes of a shard, also those in the trash: they may come back to programs that still have files open. */
+  async numbersIn(shard: VolumeRecord['shard']): Promise<VolumeNumber[]> {
+    // Before and after, for one that goes in or comes out meanwhile.
+    const before = await this.trash();
+    await this.list();
+    const all = [...before, ...this.#byNumber.values(), ...(await this.trash())];
+    return [...new Set(all.filter((one) => one.shard === shard).map(({ number }) => number))];
+  }
+
+  /** The volumes last heard of, without asking: for answers that must not wait. */
+  known(): readonly VolumeRecord[] {
+    return [...this.#byName.values()].filter((volume) => volume.state === 'ready');
+  }
+
+  /** One volume, linearizable; undefined when there is none of that name. */
+  async get(name: string, signal?: AbortSignal): Promise<VolumeRecord | undefined> {
+    const { volume } = await this.#call<{ volume?: VolumeRecord }>(
+      'registry.volume',
+      { name },
+      signal,
+    );
+    if (volume === undefined || volume.state !== 'ready') {
+      this.#forget(name);
+      return undefined;
+    }
+    this.#remember(volume);
+    return volume;
+  }
+
+  /** Makes a volume; success when it exists with the same policy, CONFLICT when with another one. */
+  async create(
+    name: string,
+    policy: Partial<VolumePolicy> = {},
+    signal?: AbortSignal,
+  ): Promise<VolumeRecord> {
+    return this.#make({ name, policy }, signal);
+  }
+
+  /**
+   * Makes a volume as a clone of a snapshot, VOLUME@SNAPSHOT: at once, sharing what neither changes,
+   * with the policy of VOLUME but for what is given. Success when it exists as such. NOT_FOUND,
+   * CONFLICT, ENOSPC above LIMITS.clonesMax, BAD_REQUEST for owner and mode, which it has already.
+   */
+  async clone(
+    name: string,
+    from: string,
+    policy: Partial<VolumePolicy> = {},
+    signal?: AbortSignal,
+  ): Promise<VolumeRecord> {
+    return this.#make({ name, policy, from }, signal);
+  }
+
+  /**
+   * Makes a volume that is to be filled from a backup; until that is done nobody can attach it.
+   * `withPolicy`: it gets the policy of then but for what is given. Success when it exists as such; one
+   * whose restore had failed is to be filled again. NOT_FOUND, CONFLICT.
+   */
+  async createRestored(
+    name: string,
+    restore: { readonly source: BackupSource; readonly withPolicy: boolean },
+    policy: Partial<VolumePolicy> = {},
+    signal?: AbortSignal,
+  ): Promise<VolumeRecord> {
+    return this.#make({ name, policy, restore }, signal);
+  }
+
+  /**
+   * Takes a volume's restore for this process (`by`, random) of a host. The claim ends by itself 15 s
+   * after the last {@link noteRestore}. CONFLICT while another has it, or there is none to do.
+   */
+  async claimRestore(
+    volume: VolumeNumber,
+    claim: { readonly by: string; readonly host: string },
+    signal?: AbortSignal,
+  ): Promise<VolumeRecord> {
+    const method = 'registry.restore-claim';
+    return (await this.#call<{ volume: VolumeRecord }>(method, { volume, ...claim }, signal))
+      .volume;
+  }
+
+  /** Keeps the claim, and tells how far the restore is. CONFLICT when it is another's, NOT_FOUND. */
+  async noteRestore(
+    volume: VolumeNumber,
+    note: {
+      readonly by: string;
+      readonly backupId?: string;
+      readonly sourceStamp?: string;
+      readonly progress?: RestoreProgress;
+      readonly isComplete?: boolean;
+      readonly trouble?: string;
+    },
+    signal?: AbortSignal,
+  ): Promise<void> {
+    await this.#call('registry.restore-note', { volume, ...note }, signal);
+  }
+
+  /** Gives the claim back: the volume is open (done), will never be (failed), or is another's to fill (left). */
+  async endRestore(
+    volume: VolumeNumber,
+    end: {
+      readonly by: string;
+      readonly outcome: 'done' | 'failed' | 'left';
+      readonly trouble?: string;
+    },
+    signal?: AbortSignal,
+  ): Promise<void> {
+    await this.#call('registry.restore-end', { volume, ...end }, signal);
+  }
+
+  /** Gives the volume that is being restored the policy that its backup has. CONFLICT, BAD_REQUEST. */
+  async setRestoredPolicy(
+    volume: VolumeNumber,
+    { by, policy }: { readonly by: string; readonly policy: Partial<VolumePolicy> },
+    signal?: AbortSignal,
+  ): Promise<void> {
+    await this.#call('registry.restore-policy', { volume, by, policy }, signal);
+  }
+
+  async #make(header: object, signal: AbortSignal | undefined): Promise<VolumeRecord> {
+    const { volume } = await askAnew(async () => {
+      const asked = { ...header, since: await this.#turn(signal) };
+      return this.#call<{ volume: VolumeRecord }>('registry.volume-create', asked, signal);
+    });
+    this.#remember(volume);
+    return volume;
+  }
+
+  /** Sent with all tries of a change, so that one which is held up undoes nothing that was done since. */
+  async #turn(signal: AbortSignal | undefined): Promise<number> {
+    return (await this.#call<{ turn: number }>('registry.turn', {}, signal)).turn;
+  }
+
+  /**
+   * Removes a volume and, with `force`, what is in it. ENOTEMPTY without force; CONFLICT while any
+   * host has it attached; removing an unknown volume is NOT_FOUND. Answers until when it can be brought back; `forGood`:
+   * not at all, as is right for what was only just made.
+   */
+  async remove(
+    volume: MeantVolume,
+    { force, forGood = false }: { readonly force: boolean; readonly forGood?: boolean },
+    signal?: AbortSignal,
+  ): Promise<RemovedVolume> {
+    const since = await this.#turn(signal);
+    // The same in all tries: a later one must not remove what has the name by then.
+    const header = { ...nameAndNumber(volume), force, forGood, request: randomUUID(), since };
+    const removed = await this.#call<RemovedVolume>('registry.volume-remove', header, signal);
+    this.#forget(header.name);
+    return removed;
+  }
+
+  /** Removed volumes that can be brought back, those removed last first. */
+  async trash(signal?: AbortSignal): Promise<readonly VolumeRecord[]> {
+    const volumes = await this.#allPages('registry.trash', signal);
+    return volumes.sort(lastRemovedFirst);
+  }
+
+  /**
+   * Notes that a host's container engine uses the volume, so that no other host removes it. Answers a number for
+   * {@link detach}. Once it is answered, earlier tries of this process for that volume have no effect any more.
+   */
+  async attach(name: string, host: string, signal?: AbortSignal): Promise<number> {
+    const answer = await this.#call<{ use: number }>(
+      'registry.volume-attach',
+      () => ({ name, host, attempt: { by: this.#by, count: ++this.#attempts } }),
+      signal,
+    );
+    return answer.use;
+  }
+
+  /**
+   * Ends the use that `attach` answered; without effect when that host has attached the volume again since.
+   * Answers the volume as it is then.
+   */
+  async detach(
+    name: string,
+    { host, use }: { readonly host: string; readonly use: number },
+    signal?: AbortSignal,
+  ): Promise<VolumeRecord> {
+    const header = { name, host, use };
+    const answer = await this.#call<{ volume: VolumeRecord }>(
+      'registry.volume-detach',
+      header,
+      signal,
+    );
+    return answer.volume;
+  }
+
+  /**
+   * Notes that the files of a database were recognized in the volume, and answers the volume as it is then. Unless somebody has
+   * chosen its access, it gets access 'single'. `runsOn`: the host on which the server runs, which keeps the volume. Without that,
+   * a volume that several hosts have attached keeps its access. NOT_FOUND.
+   */
+  async noteDatabase(
+    name: string,
+    database: Database,
+    { signal, ...where }: { runsOn?: string; signal?: AbortSignal | undefined } = {},
+  ): Promise<VolumeRecord> {
+    const { volume } = await this.#call<{ volume: VolumeRecord }>(
+      'registry.database-note',
+      { name, database, ...where },
+      signal,
+    );
+    this.#remember(volume);
+    return volume;
+  }
+
+  /** Takes or renews the claim to populate a volume from an image. `token` is a UUID. False: another token has it. NOT_FOUND. */
+  async claimPopulate(
+    name: string,
+    claim: Pick<PopulateClaim, 'host' | 'token'>,
+    signal?: AbortSignal,
+  ): Promise<boolean> {
+    const method = 'registry.populate-claim';
+    return (await this.#call<{ isGranted: boolean }>(method, { name, ...claim }, signal)).isGranted;
+  }
+
+  /** Ends that claim; success when it has ended already. */
+  async releasePopulate(name: string, token: string, signal?: AbortSignal): Promise<void> {
+    await this.#call('registry.populate-release', { name, token }, signal);
+  }
+
+  /** Notes a backup of the volume that has succeeded. */
+  async noteBackup(volume: VolumeNumber, backup: LastBackup, signal?: AbortSignal): Promise<void> {
+    await this.#call('registry.backup-note', { volume, backup }, signal);
+  }
+
+  /** Notes that a repository was verified, at all volumes whose last backup it has. */
+  async noteVerification(
+    repository: string,
+    verification: LastVerification,
+    signal?: AbortSignal,
+  ): Promise<void> {
+    await this.#call('registry.verification-note', { repository, verification }, signal);
+  }
+
+  /** The record by name, from memory when known. A removed volume shows by its shard's refusal: then {@link forget}. */
+  async byName(name: string, signal?: AbortSignal): Promise<VolumeRecord> {
+    const volume = this.#byName.get(name) ?? (await this.get(name, signal));
+    if (volume === undefined) throw new HoldfastError('ENOENT', `no volume '${name}'`);
+    return volume;
+  }
+
+  /** The record by number, only from memory. */
+  knownByNumber(number: VolumeNumber): VolumeRecord | undefined {
+    return this.#byNumber.get(number);
+  }
+
+  /** The record by number, from memory when known. Throws ESTALE when there is none. */
+  async byNumber(number: VolumeNumber, signal?: AbortSignal): Promise<VolumeRecord> {
+    const known = this.#byNumber.get(number);
+    if (known !== undefined) return known;
+    // One that is under way may be older than the volume.
+    if (this.#listing !== undefined) await interruptible(this.#listing, signal);
+    if (!this.#byNumber.has(number)) {
+      this.#listing ??= this.list().finally(() => {
+        this.#listing = undefined;
+      });
+      await interruptible(this.#listing, signal);
+    }
+    const volume = this.#byNumber.get(number);
+    if (volume === undefined)
+      throw new HoldfastError('ESTALE', `volume number ${number} no longer exists`);
+    return volume;
+  }
+
+  /** As {@link byNumber}, but also finds a volume in the trash. That keeps its locks, so their end has to reach it. */
+  async evenInTrash(number: VolumeNumber): Promise<VolumeRecord> {
+    try {
+      return await this.byNumber(number);
+    } catch (error) {
+      if (!(error instanceof HoldfastError) || error.code !== 'ESTALE') throw error;
+      const removed = (await this.trash()).find((volume) => volume.number === number);
+      // It may have come back between the two questions.
+      return removed ?? this.byNumber(number);
+    }
+  }
+
+  /**
+   * How a volume is kept, as of LIMITS.policyKnownMs ago or later. In an outage of the system shard, as last known: writes
+   * do not need that shard otherwise. Throws ESTALE when there is none.
+   */
+  async policyOf(number: VolumeNumber): Promise<VolumePolicy> {
+    return this.recentPolicy(number) ?? this.#renewPolicy(await this.byNumber(number));
+  }
+
+  /** As {@link policyOf}; undefined when that would wait. */
+  recentPolicy(number: VolumeNumber): VolumePolicy | undefined {
+    const known = this.#byNumber.get(number);
+    if (known === undefined) return undefined;
+    const ageMs = performance.now() - (this.#policyAskedMs.get(number) ?? Number.NEGATIVE_INFINITY);
+    // For later writes. It never rejects.
+    if (ageMs >= POLICY_RENEW_MS) void this.#renewPolicy(known);
+    return ageMs < LIMITS.policyKnownMs ? known.policy : undefined;
+  }
+
+  #renewPolicy(known: VolumeRecord): Promise<VolumePolicy> {
+    const { number } = known;
+    const ask = async (): Promise<VolumePolicy> => {
+      const askedMs = performance.now();
+      const signal = AbortSignal.timeout(POLICY_WAIT_MS);
+      const present = await this.getAgain(known, signal).catch(() => undefined);
+      this.#policyAsking.delete(number);
+      // Also without an answer: else each write would wait during an outage.
+      if (this.#byNumber.has(number)) this.#policyAskedMs.set(number, askedMs);
+      return (present ?? known).policy;
+    };
+    const asking = this.#policyAsking.get(number) ?? ask();
+    this.#policyAsking.set(number, asking);
+    return asking;
+  }
+
+  /** The present record of a volume, which may have come out of the trash under another name. Undefined when it was removed. */
+  async getAgain(
+    { name, number }: VolumeRecord,
+    signal?: AbortSignal,
+  ): Promise<VolumeRecord | undefined> {
+    const named = await this.get(name, signal);
+    if (named?.number === number) return named;
+    return (await this.list(signal)).find((volume) => volume.number === number);
+  }
+
+  /** Drops what is remembered of a volume, so that the next use asks. */
+  forget(volume: VolumeRecord): void {
+    this.#forget(volume.name);
+  }
+
+  #remember(volume: VolumeRecord): void {
+    this.#byName.set(volume.name, volume);
+    this.#byNumber.set(volume.number, volume);
+  }
+
+  #forget(name: string): void {
+    const volume = this.#byName.get(name);
+    this.#byName.delete(name);
+    // It may be known under another name by now.
+    if (volume === undefined || this.#byNumber.get(volume.number)?.name !== name) return;
+    this.#byNumber.delete(volume.number);
+    this.#policyAskedMs.delete(volume.number);
+  }
+
+  async #allPages(method: string, signal: AbortSignal | undefined): Promise<VolumeRecord[]> {
+    const all: VolumeRecord[] = [];
+    for (let after: number | undefined = 0; after !== undefined; ) {
+      const page: { volumes: VolumeRecord[]; next?: number } = await this.#call(
+        method,
+        { after },
+        signal,
+      );
+      all.push(...page.volumes);
+      after = page.next;
+    }
+    return all;
+  }
+
+  async #call<T>(method: string, header: unknown, signal?: AbortSignal): Promise<T> {
+    return (await this.#cluster.callLeader<T>(SYSTEM_SHARD, method, header, signal)).header;
+  }
+}

@@ -1,0 +1,443 @@
+/** Caches names and attributes of one volume while its delegation is held. */
+
+import {
+  type Attributes,
+  HoldfastError,
+  type InodeNumber,
+  LIMITS,
+  type Operation,
+  type OperationAnswer,
+} from '@holdfast/protocol';
+import { LRUCache } from 'lru-cache';
+import { OF_LOCKS } from '../write-back/steps.ts';
+import type { Page } from './listing-cache.ts';
+import { type Name, type WriteSet, writeSetOf } from './write-set.ts';
+
+/** Attributes, and names, that are kept of one volume; the longest unused is dropped first. */
+const KEPT_MAX = 131_072;
+
+/** By size and not by count, for which all memory would be taken at once. */
+const BOUND = { maxSize: KEPT_MAX, sizeCalculation: () => 1 };
+
+/** Inodes of which it is remembered that they are uncached. */
+const UNCACHED_MAX = 4_096;
+
+/** In place of attributes that have changed. */
+const UNKNOWN = 'unknown';
+
+/** A question under way; its answer is not kept when what it asks about is changed meanwhile. */
+interface Look {
+  isStale: boolean;
+}
+
+/** Changes of one thing that are under way. */
+interface Busy {
+  count: number;
+  /** No two were under way at once, so the answer of the one is the newest state. */
+  isAlone: boolean;
+  /** Two changes of one name were: which inodes it stood for in between is not known. */
+  isContended: boolean;
+}
+
+/** The inode under a name; 0: there is no such name; undefined: it has changed. */
+interface Entry {
+  readonly parent: InodeNumber;
+  ino: InodeNumber | 0 | undefined;
+}
+
+/**
+ * What is cached of one volume's names and attributes. Only to be asked, and told, while the
+ * volume's delegation is held; then all changes but this client's own are kept out, and those are
+ * announced here: from before a change until after it nothing is cached of what it touches.
+ */
+export class MetadataCache {
+  #attributes = this.#noAttributes();
+  #names = this.#noNames();
+  /** Directories of which every name is known: made here or listed, and followed since. */
+  readonly #whole = new Set<InodeNumber>();
+  /** Inodes of which the last answer said `isUncached`. They may have become cached since. */
+  readonly #uncached = new LRUCache<InodeNumber, true>({ ...BOUND, maxSize: UNCACHED_MAX });
+  /** For each listing under way: the inodes that were changed meanwhile. */
+  readonly #listings = new Set<Set<InodeNumber>>();
+  readonly #busy = new Map<string, Busy>();
+  readonly #looks = new Map<string, Set<Look>>();
+  /** Changes under way that may touch anything. */
+  #sweeping = 0;
+  /** Counts changes as they begin. */
+  #changes = 0;
+  #era = 0;
+  /** Creations under way, and what was touched since the first of them began. */
+  #creating = 0;
+  readonly #changedMeanwhile = new Set<InodeNumber>();
+
+  #noAttributes(): LRUCache<InodeNumber, Attributes | typeof UNKNOWN> {
+    return new LRUCache<InodeNumber, Attributes | typeof UNKNOWN>({
+      ...BOUND,
+      // Else there would be no bound on empty directories.
+      dispose: (_attributes, ino, why) => {
+        if (why === 'evict') this.#whole.delete(ino);
+      },
+    });
+  }
+
+  #noNames(): LRUCache<string, Entry> {
+    return new LRUCache<string, Entry>({
+      ...BOUND,
+      dispose: ({ parent }, _key, why) => {
+        if (why === 'evict') this.#whole.delete(parent);
+      },
+    });
+  }
+
+  /** Names, and attributes, that are kept: the larger of the two counts. */
+  get size(): number {
+    return Math.max(this.#names.size, this.#attributes.size);
+  }
+
+  /** Grows with each {@link forget}. Within one era the volume has not gone back, as by a rollback. */
+  get era(): number {
+    return this.#era;
+  }
+
+  /**
+   * The cached attributes of an inode. Each change of the inode replaces this object. So other caches remember it, and
+   * compare it later to see whether their own entry is still valid.
+   */
+  attributes(ino: InodeNumber): Attributes | undefined {
+    const found = this.#isBusy(inodeKey(ino)) ? undefined : this.#attributes.get(ino);
+    return found === UNKNOWN ? undefined : found;
+  }
+
+  /** Whether the last answer about an inode said that it may not be cached. */
+  wasUncached(ino: InodeNumber): boolean {
+    return this.#uncached.size > 0 && this.#uncached.get(ino) === true;
+  }
+
+  /** To be told of the attributes in each answer, whether they are kept or not. */
+  told({ ino, isUncached }: Attributes): void {
+    if (isUncached === true) this.#uncached.set(ino, true);
+    else if (this.#uncached.size > 0) this.#uncached.delete(ino);
+  }
+
+  /** The inode under a name; 0: it is known that there is none. */
+  inodeAt(name: Name): InodeNumber | 0 | undefined {
+    const key = nameKey(name);
+    if (this.#isBusy(key)) return undefined;
+    const entry = this.#names.get(key);
+    if (entry === undefined) {
+      // Longer names are refused, which is not for us to say.
+      const isWhole = this.#whole.has(name.parent) && name.name.length <= LIMITS.nameBytesMax;
+      return isWhole ? 0 : undefined;
+    }
+    return entry.ino;
+  }
+
+  #knows(name: Name): boolean {
+    return this.#names.peek(nameKey(name))?.ino !== undefined;
+  }
+
+  #isBusy(key: string): boolean {
+    return this.#sweeping > 0 || this.#busy.has(key);
+  }
+
+  /** Asks for what is under a name; undefined: nothing is. `mayKeep` says whether to keep it. */
+  async lookUp(
+    name: Name,
+    ask: () => Promise<Attributes | undefined>,
+    mayKeep: (found: Attributes | undefined) => boolean,
+  ): Promise<Attributes | undefined> {
+    const isQuiet = this.#quiet();
+    return this.#look(nameKey(name), ask, (found) => {
+      if (!mayKeep(found) || found?.isUncached === true) return;
+      this.#keepName(name, found?.ino ?? 0);
+      // Which inode it would be was not known, so that no change of it could be told apart.
+      if (found !== undefined && isQuiet()) this.#keepInode(found);
+    });
+  }
+
+  /** Asks for an inode's attributes. */
+  async lookAt(
+    ino: InodeNumber,
+    ask: () => Promise<Attributes>,
+    mayKeep: () => boolean,
+  ): Promise<Attributes> {
+    return this.#look(inodeKey(ino), ask, (found) => {
+      if (mayKeep()) this.#keepInode(found);
+    });
+  }
+
+  /** Asks for a page of a directory that is cached. Its names and attributes are kept, unless it or they were changed meanwhile. */
+  async list(parent: InodeNumber, ask: () => Promise<Page>, mayKeep: () => boolean): Promise<Page> {
+    const era = this.#era;
+    const changed = new Set<InodeNumber>();
+    const isTouched = (ino: InodeNumber): boolean =>
+      changed.has(ino) || this.#isBusy(inodeKey(ino));
+    this.#listings.add(changed);
+    try {
+      const page = await ask();
+      // Each change of a name touches its directory.
+      if (era !== this.#era || isTouched(parent) || !mayKeep()) return page;
+      for (const { name, attributes, isHeld } of page.entries) {
+        const { ino, isUncached } = attributes;
+        if (isUncached === true || isHeld || isTouched(ino)) continue;
+        this.#keepName({ parent, name }, ino);
+        if (this.attributes(ino) === undefined) this.#keepInode(attributes);
+      }
+      return page;
+    } finally {
+      this.#listings.delete(changed);
+    }
+  }
+
+  /** A directory had just these names while {@link attributes} answered `directory`: all others are absent. */
+  listedWhole(directory: Attributes, names: readonly string[]): void {
+    const parent = directory.ino;
+    if (this.attributes(parent) !== directory || directory.nlink === 0) return;
+    if (names.every((name) => this.#knows({ parent, name }))) this.#whole.add(parent);
+  }
+
+  /** Tells, when asked later, whether nothing at all was being changed from now until then. */
+  #quiet(): () => boolean {
+    const changes = this.#changes;
+    const wasQuiet = this.#busy.size === 0 && this.#sweeping === 0;
+    return () => wasQuiet && changes === this.#changes;
+  }
+
+  async #look<T>(key: string, ask: () => Promise<T>, keep: (answer: T) => void): Promise<T> {
+    const look: Look = { isStale: this.#isBusy(key) };
+    const others = this.#looks.get(key) ?? new Set();
+    this.#looks.set(key, others.add(look));
+    try {
+      const answer = await ask();
+      if (!look.isStale) keep(answer);
+      return answer;
+    } finally {
+      others.delete(look);
+      if (others.size === 0) this.#looks.delete(key);
+    }
+  }
+
+  /** Does a change. `mayKeep` says, once it is done, whether its answer may be cached. */
+  async change(
+    operation: Operation,
+    act: () => Promise<OperationAnswer>,
+    mayKeep: () => boolean,
+  ): Promise<OperationAnswer> {
+    // Locks change nothing that is kept here.
+    if (OF_LOCKS.has(operation.op)) return await act();
+    if (this.#seemsUncached(operation)) return this.#changeUncached(operation, act);
+    this.#changes += 1;
+    const writeSet = writeSetOf(operation, (name) => this.inodeAt(name));
+    if (writeSet === undefined) return this.#sweep(act);
+    const keys = [...writeSet.inos.map(inodeKey), ...writeSet.names.map(nameKey)];
+    for (const ino of writeSet.inos) this.#begin(inodeKey(ino));
+    for (const name of writeSet.names) this.#beginName(nameKey(name));
+    this.#markUnknown(writeSet);
+    if (operation.op === 'create') this.#creating += 1;
+    if (this.#creating > 0) for (const ino of writeSet.inos) this.#changedMeanwhile.add(ino);
+    let answer: OperationAnswer | undefined;
+    try {
+      answer = await act();
+      return answer;
+    } finally {
+      for (const changed of this.#listings) for (const ino of writeSet.inos) changed.add(ino);
+      const alone = new Set(keys.filter((key) => this.#end(key)));
+      if (answer !== undefined && mayKeep()) this.#learn(operation, answer, alone);
+      this.#dropUnknown(writeSet);
+      if (operation.op === 'create' && --this.#creating === 0) this.#changedMeanwhile.clear();
+    }
+  }
+
+  /** Nothing is deleted: a large Map gets slower each time that the same key is deleted and set again. */
+  #markUnknown({ inos, names }: WriteSet): void {
+    for (const ino of inos) if (this.#attributes.has(ino)) this.#attributes.set(ino, UNKNOWN);
+    for (const name of names) {
+      const entry = this.#names.get(nameKey(name));
+      if (entry !== undefined) entry.ino = undefined;
+    }
+  }
+
+  /** Whether nothing that is kept here is expected to change. */
+  #seemsUncached(operation: Operation): boolean {
+    if (this.#uncached.size === 0) return false;
+    const { inos = [] } = writeSetOf(operation, (name) => this.inodeAt(name) ?? 0) ?? {};
+    return inos.length > 0 && inos.every((ino) => this.wasUncached(ino));
+  }
+
+  /**
+   * Else a host that keeps changing an uncached directory would cache nothing: no name there is known, so each removal could
+   * touch anything. The answer tells whether it was as expected.
+   */
+  async #changeUncached(
+    operation: Operation,
+    act: () => Promise<OperationAnswer>,
+  ): Promise<OperationAnswer> {
+    let isAsExpected = false;
+    try {
+      const answer = await act();
+      const { attributes, replaced, directories = [], created } = answer;
+      const all = [...directories, created === true ? undefined : attributes, replaced];
+      const changed = all.filter((one) => one !== undefined);
+      const inos = changed.map(({ ino }) => ino);
+      const names = namesAfter(operation, answer).map(([name]) => name);
+      isAsExpected =
+        attributes !== undefined &&
+        changed.every(({ isUncached }) => isUncached) &&
+        this.#keepsNoneOf({ inos, names });
+      return answer;
+    } catch (error) {
+      isAsExpected = error instanceof HoldfastError && error.kind === 'refusal';
+      throw error;
+    } finally {
+      if (!isAsExpected) this.forget();
+    }
+  }
+
+  /**
+   * Whether nothing of a change's write set is kept. Questions under way will keep none of it either. What this host holds may
+   * still say `isUncached` after the shard has stopped saying so.
+   */
+  #keepsNoneOf({ inos, names }: WriteSet): boolean {
+    for (const changed of this.#listings) for (const ino of inos) changed.add(ino);
+    for (const key of [...inos.map(inodeKey), ...names.map(nameKey)])
+      for (const look of this.#looks.get(key) ?? []) look.isStale = true;
+    return (
+      inos.every((ino) => (this.#attributes.peek(ino) ?? UNKNOWN) === UNKNOWN) &&
+      !names.some((name) => this.#knows(name) || this.#whole.has(name.parent))
+    );
+  }
+
+  /** A change of which it is not known what it touches: nothing is cached from before until after. */
+  async #sweep(act: () => Promise<OperationAnswer>): Promise<OperationAnswer> {
+    this.#sweeping += 1;
+    this.forget();
+    try {
+      return await act();
+    } finally {
+      this.#sweeping -= 1;
+      this.forget();
+    }
+  }
+
+  #begin(key: string): void {
+    const busy = this.#busy.get(key);
+    if (busy === undefined) {
+      const isAlone = this.#sweeping === 0;
+      this.#busy.set(key, { count: 1, isAlone, isContended: false });
+    } else {
+      busy.count += 1;
+      busy.isAlone = false;
+    }
+    for (const look of this.#looks.get(key) ?? []) look.isStale = true;
+  }
+
+  #beginName(key: string): void {
+    this.#begin(key);
+    const busy = this.#busy.get(key);
+    if (busy === undefined || busy.count === 1 || busy.isContended) return;
+    busy.isContended = true;
+    this.#sweeping += 1;
+    this.forget();
+  }
+
+  /** Whether the change that ends was the only one of late. */
+  #end(key: string): boolean {
+    const busy = this.#busy.get(key);
+    if (busy === undefined) return false;
+    busy.count -= 1;
+    if (busy.count > 0) return false;
+    this.#busy.delete(key);
+    if (busy.isContended) {
+      this.#sweeping -= 1;
+      this.forget();
+    }
+    return busy.isAlone && this.#sweeping === 0;
+  }
+
+  #learn(operation: Operation, answer: OperationAnswer, alone: ReadonlySet<string>): void {
+    const { attributes, replaced, directories = [] } = answer;
+    for (const one of [...directories, attributes, replaced]) {
+      if (one === undefined || one.isUncached === true) continue;
+      const isNew =
+        operation.op === 'create' &&
+        answer.created === true &&
+        one === attributes &&
+        alone.has(nameKey(operation)) &&
+        !this.#changedMeanwhile.has(one.ino); // someone found and changed it before we were told
+      if (isNew || alone.has(inodeKey(one.ino))) this.#keepInode(one);
+      if (isNew && one.kind === 'directory') this.#whole.add(one.ino);
+    }
+    for (const [name, named] of namesAfter(operation, answer)) {
+      const { isUncached } = named ?? directories.find(({ ino }) => ino === name.parent) ?? {};
+      if (isUncached !== true && alone.has(nameKey(name))) this.#keepName(name, named?.ino ?? 0);
+    }
+  }
+
+  /** A directory with a name of which it is not known whether it is there is not whole any more. */
+  #dropUnknown({ names }: WriteSet): void {
+    for (const name of names) {
+      if (!this.#knows(name)) this.#whole.delete(name.parent);
+    }
+  }
+
+  #keepInode(attributes: Attributes): void {
+    const { ino, kind, nlink, isUncached } = attributes;
+    if (isUncached === true) return;
+    if (kind === 'directory' && nlink === 0) this.#whole.delete(ino);
+    this.#attributes.set(ino, attributes);
+  }
+
+  #keepName(name: Name, ino: InodeNumber | 0): void {
+    this.#names.set(nameKey(name), { parent: name.parent, ino });
+  }
+
+  /** Forgets everything, and what is being asked will not be kept either. */
+  forget(): void {
+    // New ones: `clear` keeps the memory of the largest size that they ever had, and goes through all of it.
+    if (this.#attributes.size > 0) this.#attributes = this.#noAttributes();
+    if (this.#names.size > 0) this.#names = this.#noNames();
+    this.#whole.clear();
+    if (this.#uncached.size > 0) this.#uncached.clear();
+    for (const looks of this.#looks.values()) for (const look of looks) look.isStale = true;
+    for (const busy of this.#busy.values()) busy.isAlone = false;
+    this.#changes += 1;
+    this.#era += 1;
+  }
+}
+
+/** What the names of an operation that succeeded stand for now; undefined: for nothing. */
+function namesAfter(
+  operation: Operation,
+  { attributes, replaced, whiteout }: OperationAnswer,
+): readonly (readonly [Name, Attributes | undefined])[] {
+  if (attributes === undefined) return [];
+  switch (operation.op) {
+    case 'create':
+      return operation.unnamed === true ? [] : [[operation, attributes]];
+    case 'link':
+      return [[operation, attributes]];
+    case 'unlink':
+    case 'rmdir':
+      return [[operation, undefined]];
+    case 'rename': {
+      const to = { parent: operation.newParent, name: operation.newName };
+      // Two names of one inode both stay.
+      const isSame = replaced?.ino === attributes.ino;
+      const left = isSame || operation.flag === 'exchange' ? replaced : whiteout;
+      return [
+        [operation, left],
+        [to, attributes],
+      ];
+    }
+    default:
+      return [];
+  }
+}
+
+function inodeKey(ino: InodeNumber): string {
+  return String(ino);
+}
+
+function nameKey({ parent, name }: Name): string {
+  return `${parent}/${name}`;
+}

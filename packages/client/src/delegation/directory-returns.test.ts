@@ -1,0 +1,90 @@
+import { HoldfastError, type InodeNumber, LIMITS } from '@holdfast/protocol';
+import { beforeEach, expect, it, vi } from 'vitest';
+import { ChangeGate } from '../write-back/change-gate.ts';
+import { DirectoryReturns } from './directory-returns.ts';
+import { LastChanges } from './last-changes.ts';
+
+const [A, B, C] = [2, 3, 4] as [InodeNumber, InodeNumber, InodeNumber];
+const OUTAGE = new HoldfastError('NOT_LEADER');
+const send = vi.fn<() => Promise<void>>();
+const commit = vi.fn<() => Promise<void>>();
+let returns: DirectoryReturns;
+let lastChanges: LastChanges;
+let inUse: Set<InodeNumber>;
+let returned: (readonly InodeNumber[])[];
+
+beforeEach(() => {
+  vi.useFakeTimers({ toFake: ['performance'] });
+  vi.resetAllMocks();
+  const gate = new ChangeGate();
+  lastChanges = new LastChanges();
+  inUse = new Set([A, B]);
+  returned = [];
+  returns = new DirectoryReturns({
+    lastChanges,
+    hold: {
+      isInUse: (directory) => inUse.has(directory),
+      giveBack: async (directories: readonly InodeNumber[]) => {
+        await commit();
+        returned.push(directories);
+        for (const directory of directories) inUse.delete(directory);
+      },
+    },
+    afterSending: (act) =>
+      gate.alone(async () => {
+        await send();
+        await act();
+      }),
+  });
+  return () => void vi.useRealTimers();
+});
+
+it('gives back in one command what is wanted while changes are sent', async () => {
+  await Promise.all([returns.add(A), returns.add(B, A), returns.add(C)]);
+  expect(returned).toEqual([[A, B, C]]);
+});
+
+it('gives back in the next command what is wanted while one is on its way', async () => {
+  let late: Promise<void> | undefined;
+  commit.mockImplementationOnce(async () => {
+    late = returns.add(B);
+  });
+  await returns.add(A);
+  await late;
+  expect(returned).toEqual([[A], [B]]);
+});
+
+it('begins another command when one is full, and lets later ones join that', async () => {
+  const many = Array.from({ length: LIMITS.heldDirectoriesMax }, (_, i) => (10 + i) as InodeNumber);
+  const sent = Promise.withResolvers<void>();
+  send.mockResolvedValueOnce().mockReturnValueOnce(sent.promise);
+  const full = many.map((directory) => returns.add(directory));
+  const next = returns.add(A);
+  await Promise.all(full);
+  const joined = returns.add(B);
+  sent.resolve();
+  await Promise.all([next, joined]);
+  expect(returned).toEqual([many, [A, B]]);
+});
+
+it.each([
+  ['sending', send],
+  ['the command', commit],
+])('tells all who wait when %s fails, and begins anew', async (_, step) => {
+  step.mockRejectedValueOnce(OUTAGE);
+  const failed = { status: 'rejected', reason: OUTAGE };
+  expect(await Promise.allSettled([returns.add(A), returns.add(B)])).toEqual([failed, failed]);
+  expect(lastChanges.takeWish()).toBeUndefined();
+  await returns.add(A);
+  expect(returned).toEqual([[A]]);
+});
+
+it('has those asked for again that were in use', async () => {
+  await returns.add(A, B, C);
+  expect(lastChanges.takeWish()?.steady).toEqual([A, B]);
+});
+
+it('has none asked for again when only one was in use', async () => {
+  await returns.add(A, C);
+  expect(lastChanges.takeWish()).toBeUndefined();
+});

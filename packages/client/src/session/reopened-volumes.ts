@@ -1,0 +1,37 @@
+/** Tells shards that this process goes on with the session of an earlier one. */
+import { HoldfastError, type VolumeNumber } from '@holdfast/protocol';
+import type { Volumes } from '../admin/volumes.ts';
+import { addressOf } from '../file-system/file-data.ts';
+import type { WriteBehind } from '../write-back/write-back.ts';
+
+/** Milliseconds after an outage until the shard is told again. */
+const RESUME_AGAIN_MS = 1_000;
+
+/** A shard has to hear from this process, however long programs lie idle. Else it ends the session, with their locks and open files. */
+export class ReopenedVolumes {
+  readonly #session: WriteBehind;
+  readonly #volumes: Volumes;
+  readonly #known = new Set<VolumeNumber>();
+
+  constructor(session: WriteBehind, volumes: Volumes) {
+    this.#session = session;
+    this.#volumes = volumes;
+  }
+
+  add(volume: VolumeNumber): void {
+    if (this.#known.has(volume)) return;
+    this.#known.add(volume);
+    void this.#resume(volume);
+  }
+
+  /** Any look starts the session's signs of life; this one recalls nothing. */
+  async #resume(volume: VolumeNumber): Promise<void> {
+    try {
+      await this.#session.view(addressOf(await this.#volumes.byNumber(volume)), { view: 'space' });
+    } catch (error) {
+      if (!(error instanceof HoldfastError)) throw error;
+      if (error.kind === 'outage' && error.code !== 'SHUTTING_DOWN')
+        setTimeout(() => void this.#resume(volume), RESUME_AGAIN_MS).unref();
+    }
+  }
+}

@@ -1,0 +1,79 @@
+/** The records of the change log, and how they lie in its file. */
+import { crc32 } from 'node:zlib';
+import {
+  type BatchStep,
+  decode,
+  encodeBriefly,
+  type OperationAnswer,
+  type ShardId,
+  type VolumeNumber,
+} from '@holdfast/protocol';
+import type { ChunkNote } from '../data/chunk-checksums.ts';
+
+/** Bytes in front of each record. */
+const HEAD_BYTES = 12;
+
+/** A change that programs were told of, and the shard may not have been. */
+export interface LoggedStep extends BatchStep {
+  /** The kernel's request that it answered; 0: none, nobody asks for it again. */
+  readonly request: number;
+  readonly answer: OperationAnswer;
+  /** The volume's next number for an inode after it. */
+  readonly nextInode: number;
+  /** Of the chunks that it names and that wait on this host. */
+  readonly chunks?: readonly ChunkNote[];
+  /** In the log. */
+  readonly bytes: number;
+}
+
+/** A step, and what came of it. */
+export type AnsweredStep = Pick<LoggedStep, 'timeNs' | 'operation' | 'answer'>;
+
+/**
+ * A record is MessagePack, after three numbers of 4 bytes, little endian: its length, the same with all bits inverted, and its
+ * CRC-32. The page cache outlives a killed process; the file need not outlive the host.
+ */
+export type LogRecord =
+  | StepRecord
+  | readonly ['intended', VolumeNumber, count: number, request: number]
+  | readonly ['sending', VolumeNumber, count: number, request: number]
+  | readonly ['sent', VolumeNumber]
+  | readonly ['lost', VolumeNumber]
+  | readonly ['answer', request: number, OperationAnswer];
+
+type StepRecord = readonly ['step', ShardId, VolumeNumber, Omit<LoggedStep, 'bytes'>];
+
+/** Without the attributes that only fill caches: they were most of what is written, and a successor asks anew. */
+function withShortAnswer([kind, shard, volume, step]: StepRecord): StepRecord {
+  const { directories, attributes, ...rest } = step.answer;
+  const isWrite = step.operation.op === 'write-extents';
+  if (!isWrite && directories === undefined) return [kind, shard, volume, step];
+  const answer = isWrite || attributes === undefined ? rest : { attributes, ...rest };
+  return [kind, shard, volume, { ...step, answer }];
+}
+
+/** A record as it lies in the file; until anything else is encoded. */
+export function framed(record: LogRecord): Uint8Array {
+  const bytes = encodeBriefly(record[0] === 'step' ? withShortAnswer(record) : record, HEAD_BYTES);
+  const body = bytes.subarray(HEAD_BYTES);
+  bytes.writeInt32LE(body.length);
+  bytes.writeInt32LE(~body.length, 4);
+  bytes.writeUInt32LE(crc32(body), 8);
+  return bytes;
+}
+
+/** The record at an offset of the file, and its bytes. 'end': there is none, or the end of the process has cut it short. */
+export function recordAt(
+  file: Buffer,
+  at: number,
+): { readonly record: LogRecord; readonly bytes: number } | 'end' | 'damaged' {
+  if (at + HEAD_BYTES > file.length) return 'end';
+  const length = file.readInt32LE(at);
+  // Or a damaged length would look like the end, and hide all that follows.
+  if (length <= 0 || ~length !== file.readInt32LE(at + 4)) return 'damaged';
+  const bytes = HEAD_BYTES + length;
+  if (at + bytes > file.length) return 'end';
+  const body = file.subarray(at + HEAD_BYTES, at + bytes);
+  if (crc32(body) !== file.readUInt32LE(at + 8)) return 'damaged';
+  return { record: decode<LogRecord>(Uint8Array.from(body)), bytes };
+}

@@ -1,0 +1,154 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { apply, intentLogsOf } from '@holdfast/metadata';
+import {
+  type Command,
+  decode,
+  type Intent,
+  type IntentLogId,
+  type Operation,
+  type PeerNumber,
+  ROOT_INODE,
+} from '@holdfast/protocol';
+import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { FileJournal } from '../session/request-journal.ts';
+import { Session } from '../session/session.ts';
+import { ADDRESS, create, request, SessionShard } from '../session/test-shard.ts';
+import { ChangeLog } from './journal/change-log.ts';
+import { WriteBehind } from './write-back.ts';
+
+const { volume } = ADDRESS;
+/** A request of the kernel that is under way at the kill. Until it is answered, the shard takes all later numbers. */
+const UNDER_WAY = 100;
+
+let directory: string;
+let shard: SessionShard;
+/** What peers were given, with the turn of its log. */
+let written: { readonly turn: number; readonly intent: Intent }[];
+let nowNs: bigint;
+let session: Session;
+let behind: WriteBehind;
+
+beforeEach(() => {
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+  directory = mkdtempSync(join(tmpdir(), 'holdfast-late-'));
+  shard = new SessionShard();
+  written = [];
+  nowNs = 0n;
+  start();
+});
+afterEach(() => {
+  stop();
+  vi.useRealTimers();
+  rmSync(directory, { recursive: true });
+});
+
+function start(): void {
+  nowNs += 1_000_000_000n;
+  session = new Session({
+    cluster: shard,
+    journal: new FileJournal(directory),
+    host: 'h',
+    onNotice: () => {},
+    volumesOf: async () => [volume],
+    onEnded: async () => {},
+    onRolledBack: async () => {},
+    nowNs: () => nowNs,
+  });
+  const call = async (_: PeerNumber, method: string, header: object): Promise<void> => {
+    const { turn, intent } = header as IntentLogId & { intent: Uint8Array };
+    if (method === 'intents.append') written.push({ turn, intent: decode(intent) });
+  };
+  behind = new WriteBehind({
+    session,
+    log: new ChangeLog(directory),
+    intents: { call, votersOf: () => [1, 2, 3] as PeerNumber[] },
+    contents: {
+      durable: async (operation: Operation) => operation,
+      forget: () => {},
+      notesOf: () => [],
+    } as never,
+    isCached: () => true,
+    onLost: () => {},
+    nowNs: () => nowNs,
+  });
+}
+
+function stop(): void {
+  behind.abandon();
+  session.abandon();
+}
+
+/** Kills the mount daemon while the command that `send` brings about is on its way, and starts the next one. */
+async function killWhile(send: () => unknown): Promise<Command> {
+  session.sequenceOf(UNDER_WAY, ADDRESS.shard);
+  const late = await new Promise<Command>((resolve) => {
+    shard.before = (command) => new Promise(() => resolve(command));
+    send();
+  });
+  stop();
+  shard.before = async () => {};
+  start();
+  return late;
+}
+
+const ask = (operation: Operation) =>
+  session.execute(ADDRESS, operation, session.internalContext());
+/** As when a peer of the logs has ceased to vote. */
+const beginLogs = (): void => behind.intentsAreOn(ADDRESS.shard, [4, 5] as PeerNumber[]);
+
+it('keeps what the next mount daemon syncs when word of older intent logs arrives late', async () => {
+  const late = await killWhile(beginLogs);
+  expect(late.operation.op).toBe('keep-intents');
+  beginLogs();
+  await vi.waitUntil(() => intentLogsOf(shard.state, late.session).turn > 0);
+  apply(shard.state, late);
+  behind.answered(UNDER_WAY);
+  await behind.execute(ADDRESS, create('first'), request(2));
+  await behind.view(ADDRESS, { view: 'attributes', ino: ROOT_INODE });
+  await behind.execute(ADDRESS, create('synced'), request(4));
+  await behind.secure(volume);
+  expect(behind.hasUnsent(volume)).toBe(true);
+
+  // The host dies, and the leader replays the logs that the shard knows.
+  const { turn } = intentLogsOf(shard.state, late.session);
+  const batches = written
+    .filter((one) => one.turn === turn)
+    .map(({ intent: { sequence, steps, nextInode } }) => ({ sequence, steps, nextInode }));
+  shard.internal({ op: 'replay-intents', of: late.session, turn, batches }, volume);
+  const found = session.view(ADDRESS, { view: 'lookup', parent: ROOT_INODE, name: 'synced' });
+  await expect(found).resolves.toMatchObject({ attributes: { kind: 'file' } });
+});
+
+it.each<Operation>([
+  { op: 'return-delegation' },
+  { op: 'acquire-delegation', exclusive: false },
+  { op: 'leave-volume' },
+  { op: 'close-session' },
+])('keeps the hold of the next mount daemon when %j arrives late', async (operation) => {
+  const late = await killWhile(() => ask(operation));
+  await ask({ op: 'acquire-delegation', exclusive: true });
+  apply(shard.state, late);
+  const steps = [{ timeNs: 1n, operation: create('synced') }];
+  await expect(ask({ op: 'batch', steps, nextInode: 3 } as Operation)).resolves.toBeDefined();
+});
+
+it('keeps a lock that the next mount daemon took when its earlier release arrives late', async () => {
+  const [ino, family] = [ROOT_INODE, 'flock' as const];
+  const lockFor = (owner: string) =>
+    ask({ op: 'set-lock', ino, lock: { family, owner, type: 'write', start: 0, end: 1, pid: 1 } });
+  const late = await killWhile(() => ask({ op: 'release-locks', ino, family, owner: 'a' }));
+  await lockFor('a');
+  apply(shard.state, late);
+  await expect(lockFor('b')).rejects.toMatchObject({ code: 'EAGAIN' });
+});
+
+it('does once what the kernel repeats, also for a third mount daemon', async () => {
+  const make = () => session.execute(ADDRESS, create('once'), request(2));
+  const first = await killWhile(make);
+  const second = await killWhile(make);
+  const { attributes } = await make();
+  for (const late of [first, second]) expect(apply(shard.state, late).ok).toBe(false);
+  expect((await make()).attributes).toEqual(attributes);
+});

@@ -1,0 +1,493 @@
+/** Changes of one volume: made here and sent later while it is held exclusively, else sent at once. */
+
+import { type HeldVolume, isLookHere } from '@holdfast/metadata';
+import {
+  type AwaitedLock,
+  type CommandResult,
+  HoldfastError,
+  type InodeNumber,
+  mayBeSentLater,
+  type Operation,
+  type OperationAnswer,
+  placeOf,
+  type RequestContext,
+  ROOT_INODE,
+  type View,
+  type ViewAnswers,
+} from '@holdfast/protocol';
+import { interruptible } from '@holdfast/waiting';
+import { touchesAny } from '../delegation/awaited-locks.ts';
+import { DirectoryReturns } from '../delegation/directory-returns.ts';
+import { LastChanges } from '../delegation/last-changes.ts';
+import { type AttributesView, VolumeHold } from '../delegation/write-delegation.ts';
+import type { ExecuteOptions, VolumeAddress } from '../session/session.ts';
+import { tellAfterRefusal } from './batches/after-refusal.ts';
+import { sendAll } from './batches/send-all.ts';
+import { QUIET_MS_MAX } from './batches/sending-limits.ts';
+import { VolumeSender } from './batches/volume-sender.ts';
+import { ChangeGate } from './change-gate.ts';
+import { SequentialWrites } from './data/sequential-writes.ts';
+import { answerOf, isConflict, leaveRefusal } from './outcomes.ts';
+import { endingFor, isStep } from './steps.ts';
+import type { VolumeChangesOptions } from './volume-changes-options.ts';
+
+const WAITING = { mayWait: true };
+
+/**
+ * How changes of one volume reach its shard: each at once, or, while the volume is held exclusively, later and
+ * many together. Whoever asks sees no difference: looks are answered as if all had been sent.
+ */
+export class VolumeChanges {
+  readonly #options: VolumeChangesOptions;
+  readonly #hold: VolumeHold;
+  readonly #sender: VolumeSender;
+  readonly #writes: SequentialWrites;
+  readonly #gate = new ChangeGate();
+  /** The locks that programs here wait for. */
+  readonly #lockWaits: AwaitedLock[] = [];
+  readonly #lastChanges = new LastChanges();
+  readonly #returns: DirectoryReturns;
+  /** Others want to look: the right to write behind is being given back. */
+  #sharing: Promise<boolean> | undefined;
+  /** Calls that are about to end the hold, or a part of it. */
+  #endings = 0;
+
+  constructor(options: VolumeChangesOptions) {
+    this.#options = options;
+    this.#hold = new VolumeHold(options);
+    this.#returns = new DirectoryReturns({
+      hold: this.#hold,
+      lastChanges: this.#lastChanges,
+      afterSending: (act) => this.#afterSending(true, act),
+    });
+    this.#writes = new SequentialWrites(options);
+    this.#sender = new VolumeSender({
+      ...options,
+      tell: (batch, context, how) => this.#tell(batch, context, how),
+      beforeBatch: () => this.#writes.beforeBatch(),
+      onLost: (reason) => this.refused(reason),
+    });
+    // Of an earlier process: before anything else.
+    if (this.#sender.hasUnsent) void this.#gate.alone(() => this.#sendAll());
+  }
+
+  get address(): VolumeAddress {
+    return this.#options.address;
+  }
+
+  /** Whether the volume, or a part of it, is held exclusively now. */
+  get isHeld(): boolean {
+    return this.#hold.known !== undefined;
+  }
+
+  /** Whether all of the volume is held exclusively now, or was until a moment ago. */
+  get isWhole(): boolean {
+    return this.#hold.isWhole || this.#sharing !== undefined;
+  }
+
+  /** Whether a change that comes now will most likely be sent later. */
+  get isBehind(): boolean {
+    return this.#hold.known !== undefined && this.#isTrusted;
+  }
+
+  /** Whether `beforeOthersLook` will be called before a held inode leaves the hold, unless it gets or loses a name first. */
+  announcesEndOf(ino: InodeNumber): boolean {
+    return (
+      this.#endings === 0 && (this.#hold.isWhole || this.#hold.known?.hasOneName(ino) === true)
+    );
+  }
+
+  /** Whether the shard knows of programs here that wait for a lock. */
+  get hasLockWaits(): boolean {
+    return this.#lockWaits.length > 0;
+  }
+
+  /** See HeldVolume.bytes and VolumeHold.directoryCount; both 0 when nothing is held. */
+  get holdSize(): { readonly knownBytes: number; readonly directories: number } {
+    return { knownBytes: this.#hold.known?.bytes ?? 0, directories: this.#hold.directoryCount };
+  }
+
+  /** See VolumeHold.turn. */
+  get turn(): number {
+    return this.#hold.turn;
+  }
+
+  /** Whether an inode is known to lie in what is held. */
+  holds(ino: InodeNumber): boolean {
+    return this.#hold.isWhole || this.#hold.known?.isInDirectories(ino) === true;
+  }
+
+  /** The volume, while all of it is held and looks may be answered here. */
+  get whole(): HeldVolume | undefined {
+    return this.#hold.isWhole && this.#isTrusted ? this.#hold.known : undefined;
+  }
+
+  /** As Session.execute. */
+  async execute(
+    operation: Operation,
+    context: RequestContext,
+    options: ExecuteOptions = {},
+  ): Promise<OperationAnswer> {
+    const known = this.#options.log.answerOf(context.requestId);
+    if (known !== undefined) return known;
+    const { lostFiles } = this.#sender;
+    if (lostFiles.mayRefuse(operation))
+      await lostFiles.refuseNewName(operation, (view) => this.#view(view, context.signal));
+    if (this.#hold.known !== undefined) await this.#room(operation, context);
+    if (this.#writes.needsChunk(operation) && this.isBehind)
+      await this.#writes.begin(operation.ino, context.signal);
+    while (this.#gate.isClosed) await this.#before(operation, context, this.#gate.opened());
+    const result =
+      this.isBehind && isStep(operation)
+        ? await this.#gate.run('here', () => this.#here(operation, context, options))
+        : undefined;
+    if (result === 'outside') return this.#outside(operation, context, options);
+    return result === undefined ? this.#elsewhere(operation, context, options) : answerOf(result);
+  }
+
+  /** Waits before a change is made. When that fails, or its caller is being killed, it is never made. */
+  async #before(
+    operation: Operation,
+    { signal }: RequestContext,
+    work: Promise<unknown>,
+  ): Promise<void> {
+    try {
+      await interruptible(work, signal);
+    } catch (error) {
+      if (operation.op === 'write-extents') this.#options.contents.forget(operation);
+      throw error;
+    }
+  }
+
+  /** Undefined: the shard has to judge it. 'outside': it is about nothing that is held. */
+  async #here(
+    operation: Operation,
+    { requestId }: RequestContext,
+    { moment, hold }: ExecuteOptions,
+  ): Promise<CommandResult | 'outside' | undefined> {
+    const { session, address, contents, nowNs } = this.#options;
+    const held = this.#hold.known as HeldVolume;
+    const timeNs = nowNs();
+    let isSafe = true;
+    let logged = operation;
+    const how = {
+      prepare: () => {
+        if (moment !== undefined) session.refuseVoid(moment, address);
+        if (held !== this.#hold.known) throw new HoldfastError('SESSION_EXPIRED');
+        if ((hold ?? this.turn) !== this.turn) throw new HoldfastError('EAGAIN', 'another hold');
+        logged = this.#writes.inChunk(operation);
+        return logged;
+      },
+      done: (answer: OperationAnswer, nextInode: number) => {
+        if (answer.created === false) return;
+        const request = Math.max(0, requestId);
+        isSafe = this.#sender.add({ timeNs, operation: logged, answer, request, nextInode });
+        this.#hold.served(logged);
+        if (touchesAny(logged, this.#lockWaits)) this.#sender.sendUnasked();
+        this.#writes.done(operation, logged, answer);
+      },
+    };
+    let isRefused = true;
+    try {
+      const result = await held.execute({ timeNs, operation }, how);
+      isRefused = result !== undefined && result !== 'outside' && !result.ok;
+      if (!isSafe) await this.sync();
+      return result;
+    } catch (error) {
+      // The next session asked for more of what only this one held.
+      if (held === this.#hold.known || !isConflict(error)) throw error;
+      throw new HoldfastError('SESSION_EXPIRED', undefined, { cause: error });
+    } finally {
+      if (isRefused) contents.forget(operation);
+    }
+  }
+
+  /** Has the shard do it. */
+  async #elsewhere(
+    operation: Operation,
+    context: RequestContext,
+    options: ExecuteOptions,
+  ): Promise<OperationAnswer> {
+    this.#writes.end();
+    while (this.#gate.isClosed) await this.#before(operation, context, this.#gate.opened());
+    if (this.#hold.known === undefined) return this.#inShard(operation, context, options);
+    if (!this.#hold.isWhole) {
+      // Other hosts may hold some of what it is about, and wait for what is held here.
+      await this.#before(operation, context, this.sync());
+      await this.#before(operation, context, this.#makeWayFor(operation));
+      if (this.isHeld) return this.execute(operation, context, options);
+      return this.#elsewhere(operation, context, options);
+    }
+    return this.#gate.alone(async () => {
+      await this.#before(operation, context, this.sync());
+      return this.#hold.forgetAfter(this.#tell(operation, context, options));
+    });
+  }
+
+  /** Has the shard do what is about nothing that is held: after all that was done before. */
+  async #outside(
+    operation: Operation,
+    context: RequestContext,
+    options: ExecuteOptions,
+  ): Promise<OperationAnswer> {
+    const { turn } = this.#hold;
+    await this.#before(operation, context, this.sync());
+    while (this.#gate.isClosed) await this.#before(operation, context, this.#gate.opened());
+    // It may be about what has come to be held meanwhile.
+    if (turn !== this.#hold.turn) return this.execute(operation, context, options);
+    return this.#inShard(operation, context, options);
+  }
+
+  async #inShard(
+    operation: Operation,
+    context: RequestContext,
+    options: ExecuteOptions,
+  ): Promise<OperationAnswer> {
+    const answer = await this.#gate.run('in-shard', () => this.#tell(operation, context, options));
+    if (mayBeSentLater(operation)) this.#wish(operation, answer);
+    return answer;
+  }
+
+  /** Has the shard do it when all bytes that it names are durable. */
+  async #tell(
+    operation: Operation,
+    context: RequestContext,
+    options: ExecuteOptions,
+  ): Promise<OperationAnswer> {
+    const { session, address, contents } = this.#options;
+    try {
+      const told = await contents.durable(operation);
+      const answer = await session.execute(address, told, context, options);
+      const isCachedAgain = answer.uncached && this.#hold.known?.hasEndedPart(answer.uncached);
+      // What is known here has the bytes in other chunks, or keeps the kernel from caching.
+      if (told !== operation || isCachedAgain) this.refresh().catch(leaveRefusal);
+      return answer;
+    } finally {
+      if (operation.op !== 'batch') contents.forget(operation);
+    }
+  }
+
+  /** As Session.view. */
+  async view<V extends View>(view: V, signal?: AbortSignal): Promise<ViewAnswers[V['view']]> {
+    if (view.view !== 'wait-for-lock') return this.#view(view, signal);
+    const awaited = { ...view.lock, ino: view.ino };
+    // The shard tells when the lock is free: from now on it has to hear of that at once.
+    this.#lockWaits.push(awaited);
+    try {
+      return await this.#view(view, signal);
+    } finally {
+      this.#lockWaits.splice(this.#lockWaits.indexOf(awaited), 1);
+    }
+  }
+
+  async #view<V extends View>(view: V, signal?: AbortSignal): Promise<ViewAnswers[V['view']]> {
+    const { session, address } = this.#options;
+    if (view.at === undefined) {
+      while (this.#gate.isClosed) await interruptible(this.#gate.opened(), signal);
+      const held = this.#hold.known;
+      if (held !== undefined && this.#isTrusted && isLookHere(view)) {
+        const { turn } = this.#hold;
+        try {
+          const answer = await held.view(view);
+          if (turn !== this.#hold.turn) return await this.#view(view, signal);
+          if (answer === 'outside') {
+            const lookHere = (own: AttributesView) => this.#view(own, signal);
+            const found = await this.#hold.lookOutside(view, signal, lookHere);
+            return turn === this.#hold.turn ? found : await this.#view(view, signal);
+          }
+          this.#hold.seen(view);
+          if (answer === undefined) await interruptible(this.refresh(), signal);
+          else if (answer !== 'across') return answer;
+        } catch (error) {
+          // It was given back while the shard was being asked for more of it.
+          if (turn === this.#hold.turn || !isConflict(error)) throw error;
+        }
+      }
+      await interruptible(this.sync(), signal);
+    }
+    return session.view(address, view, signal);
+  }
+
+  /**
+   * Resolves when all that was done before outlives this host: it has taken effect in the shard, or will when the host
+   * is lost. Throws as {@link sync}.
+   */
+  secure(): Promise<void> {
+    this.#writes.end();
+    return this.isBehind ? this.#sender.secure() : this.sync();
+  }
+
+  /** See VolumeSender.sync. */
+  sync(): Promise<void> {
+    return this.#sender.sync();
+  }
+
+  /** Resolves when what others did to an inode before has taken effect too: who holds it exclusively is asked. */
+  async syncOthers(ino: InodeNumber): Promise<void> {
+    if (!this.#hold.isWhole) await this.#view({ view: 'attributes', ino });
+  }
+
+  /**
+   * Others want the volume, or nobody uses it any more: resolves when the shard knows all, and is asked for all. Directories
+   * that are held by themselves are asked for by themselves.
+   */
+  async end({ mayWait } = WAITING): Promise<void> {
+    if (!this.#hold.isWhole && !this.#gate.isClosed) return;
+    await this.#ending(mayWait, async () => {
+      if (!this.#hold.isWhole) return;
+      await this.#sendAll();
+      this.#hold.end();
+    });
+  }
+
+  /** The delegation of the volume is recalled: as {@link end}. */
+  async recalled(): Promise<void> {
+    this.#hold.wanted(ROOT_INODE);
+    await this.end();
+  }
+
+  /** Others want a directory that is held by itself; without one: all of these. Throws outages. */
+  async giveBack(directory?: InodeNumber, { mayWait } = WAITING): Promise<void> {
+    if (directory === undefined) return this.#afterSending(mayWait, () => this.#hold.giveBack());
+    this.#hold.wanted(directory);
+    await this.#returns.add(directory);
+  }
+
+  /** As {@link giveBack}, unless programs here use the directory. */
+  async giveBackIfIdle(directory: InodeNumber): Promise<void> {
+    if (!this.#hold.isInUse(directory)) await this.#returns.add(directory);
+  }
+
+  #afterSending(mayWait: boolean, giveBack: () => Promise<void>): Promise<void> {
+    return this.#ending(mayWait, async () => {
+      await this.#sendAll();
+      await giveBack();
+    });
+  }
+
+  #makeWayFor(operation: Operation): Promise<void> {
+    const isOfNames = 'parent' in operation;
+    if (!this.isBehind || !isOfNames) return this.giveBack(undefined, endingFor(operation));
+    return this.#afterSending(true, () => this.#hold.makeWayFor(operation));
+  }
+
+  /** Runs what may end the hold, after the last changes that were put off because of it. */
+  async #ending(mayWait: boolean, end: () => Promise<void>): Promise<void> {
+    this.#endings += 1;
+    try {
+      const lastChanges = this.#options.beforeOthersLook?.();
+      if (mayWait && lastChanges !== undefined) await lastChanges;
+      await this.#gate.alone(end);
+    } finally {
+      this.#endings -= 1;
+    }
+  }
+
+  /** Others want to look at the volume: they may when this resolves, and what is cached here stays valid. See VolumeHold.share. */
+  share(): Promise<boolean> {
+    this.#hold.lookedAt();
+    this.#sharing ??= this.end()
+      .then(() => this.#hold.share())
+      .finally(() => {
+        this.#sharing = undefined;
+      });
+    return this.#sharing;
+  }
+
+  /** What is known of the volume may be old: the shard moves bytes without telling. */
+  async refresh(): Promise<void> {
+    if (this.#hold.known === undefined) return;
+    await this.#gate.alone(async () => {
+      await this.sync();
+      this.#hold.forget();
+    });
+  }
+
+  /** The shard does not take what is unsent, and the session goes on. */
+  refused(reason: unknown): void {
+    const steps = this.#options.log.stepsOf(this.address.volume);
+    this.#options.session.changesLost(this.address.volume);
+    this.#options.onLost(reason);
+    this.lost();
+    if (this.#options.isForBulkOnly !== true) tellAfterRefusal(steps, this.#gate, this.#options);
+  }
+
+  /** The session has ended, or the volume was rolled back: what was not sent is void. */
+  lost(): void {
+    this.#hold.lose();
+    this.#writes.end();
+    this.#sender.lost();
+  }
+
+  /** See LostFiles.tell. */
+  tellLoss(ino: InodeNumber): void {
+    this.#sender.lostFiles.tell(ino);
+  }
+
+  /** Stops without sending: the log goes on with whoever opens it next. */
+  abandon(): void {
+    this.#sender.abandon();
+    this.#hold.lose();
+    this.#writes.end();
+  }
+
+  get #isTrusted(): boolean {
+    const { session, address } = this.#options;
+    return session.trustedUntilMs(address.shard) > performance.now() && !this.#hold.isDoubtful;
+  }
+
+  /**
+   * Before a change: waits while too much was not sent or for too long. Ends a hold that is doubtful, whose shard's disk is
+   * nearly full, or that would keep a lock from another host.
+   */
+  async #room(operation: Operation, context: RequestContext): Promise<void> {
+    const { session, log, address } = this.#options;
+    const wait = (work: Promise<unknown>) => this.#before(operation, context, work);
+    const isAwaited = this.#hold.awaitedLocks.areTouchedBy(operation);
+    if (isAwaited || !session.hasAmpleRoom(address.shard) || this.#hold.isDoubtful) {
+      await wait(this.sync()); // this gives up in an outage
+      const how = endingFor(operation);
+      if (!this.#hold.isWhole) return wait(this.giveBack(undefined, how));
+      return wait(isAwaited ? this.share() : this.end(how));
+    }
+    const { known } = this.#hold;
+    if (known?.isFull === true) await wait(this.refresh());
+    else if (known?.isSpent === true)
+      await wait(this.#ending(false, () => this.sync().then(() => this.#hold.renew())));
+    else if (known?.isCostly === true) await wait(this.sync().then(() => known.caughtUp()));
+    else if (log.isFull(address.volume) || this.#sender.isStuck) await wait(this.sync());
+    else this.#sender.sendWhenMuch();
+    // Not until all is sent: the shard would lie idle while the next changes are made.
+    while (this.isHeld && this.#sender.isLate) await wait(this.#sender.sendOne());
+  }
+
+  /** The volume is being changed: holding it exclusively would be worth it, or that part of it. */
+  #wish(operation: Operation, answer: OperationAnswer): void {
+    const place = placeOf(operation);
+    // Beside a hold, each lock in the shard costs a batch too.
+    const withLocks = this.isHeld && place !== undefined && !this.#hold.wasShared(place);
+    this.#lastChanges.add(operation, answer, { withLocks });
+    this.#hold.othersAt(answer.othersAt ?? []);
+    if (place !== undefined && !this.#hold.hasMadeWayFor(operation)) this.#askIfDue();
+  }
+
+  #askIfDue(): void {
+    const { session, address, hasRepeats } = this.#options;
+    if (this.#gate.isClosed || !this.#hold.isDue || hasRepeats?.() === true) return;
+    // The word that others may look could arrive later, and end what was granted.
+    if (this.#sharing !== undefined || !session.hasAmpleRoom(address.shard)) return;
+    const surplus = this.#hold.surplus(this.#lastChanges);
+    const acquire = () => this.sync().then(() => this.#hold.acquireFor(this.#lastChanges));
+    if (surplus.length === 0) this.#gate.inQuiet(acquire, QUIET_MS_MAX).catch(leaveRefusal);
+    else if (this.#endings === 0)
+      this.#returns.add(...surplus).then(() => this.#askIfDue(), leaveRefusal);
+  }
+
+  #sendAll(): Promise<void> {
+    return sendAll({
+      isLeft: () => this.#sender.hasUnsent,
+      send: () => this.sync(),
+      onLongOutage: (error) => this.#gate.turnAway(error),
+    });
+  }
+}

@@ -1,0 +1,500 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setImmediate } from 'node:timers/promises';
+import {
+  HoldfastError,
+  type InodeNumber,
+  LIMITS,
+  type Operation,
+  ROOT_INODE,
+  type VolumeNumber,
+} from '@holdfast/protocol';
+import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
+import { FileJournal } from '../session/request-journal.ts';
+import { Session, type VolumeAddress } from '../session/session.ts';
+import { ADDRESS, create, request, SessionShard } from '../session/test-shard.ts';
+import { ChangeLog } from './journal/change-log.ts';
+import { WriteBehind } from './write-back.ts';
+
+/** Bytes of contents that are not stored. */
+const CONTENT_BYTES = 1_000_000;
+
+let directory: string;
+beforeEach(() => {
+  // Nothing is sent because its time has come.
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+  directory = mkdtempSync(join(tmpdir(), 'holdfast-behind-'));
+});
+afterEach(() => {
+  vi.useRealTimers();
+  rmSync(directory, { recursive: true });
+});
+
+function begin(
+  isForBulkOnly: boolean,
+  failureOfBatches?: HoldfastError,
+  shard = new SessionShard(),
+): WriteBehind {
+  const session = new Session({
+    cluster: {
+      callLeader: async (of, method, header) =>
+        (await shard.callLeader(of, method, header)) as never,
+    },
+    journal: new FileJournal(directory),
+    host: 'h',
+    onNotice: () => {},
+    volumesOf: async () => [ADDRESS.volume],
+    onEnded: async () => {},
+    onRolledBack: async () => {},
+    onTaken: (volume) => behind.lost(volume),
+    nowNs: () => 1n,
+  });
+  let chunks = 0;
+  const behind: WriteBehind = new WriteBehind({
+    session,
+    log: new ChangeLog(isForBulkOnly ? undefined : directory),
+    isForBulkOnly,
+    contents: {
+      durable: async (operation) => {
+        if (operation.op === 'batch' && failureOfBatches !== undefined) throw failureOfBatches;
+        return operation;
+      },
+      forget: () => {},
+      isShort: false,
+      fenced: () => {},
+      grow: async () => undefined,
+      notesOf: () => [],
+      damage: undefined,
+      store: async () => String(++chunks).padStart(32, '0') as never,
+      dirtyBytes: CONTENT_BYTES,
+    },
+    isCached: () => true,
+    onLost: () => {},
+    nowNs: () => 1n,
+  });
+  onTestFinished(() => {
+    behind.abandon();
+    session.abandon();
+  });
+  return behind;
+}
+
+async function makeThreeFiles(behind: WriteBehind): Promise<void> {
+  await behind.execute(ADDRESS, create('sent at once'), request(2));
+  expect(behind.holdings).toMatchObject({ unsentChanges: 0, dirtyBytes: CONTENT_BYTES });
+  await behind.view(ADDRESS, { view: 'attributes', ino: ROOT_INODE });
+  for (const id of [4, 6]) await behind.execute(ADDRESS, create(`f${id}`), request(id));
+}
+
+it('holds nothing for a process without a successor', async () => {
+  const behind = begin(true);
+  await makeThreeFiles(behind);
+  expect(behind.holdings).toMatchObject({ heldVolumes: 0, unsentChanges: 0 });
+});
+
+it('goes on behind a request whose answer is slow to leave, and does not execute that twice', async () => {
+  const shard = new SessionShard();
+  const first = begin(false, undefined, shard);
+  const answer = await first.execute(ADDRESS, create('slow'), request(2));
+  await vi.advanceTimersByTimeAsync(100);
+  for (let count = 0; count <= LIMITS.sessionRequestsMax; count++)
+    await first.delegation(ADDRESS, { op: 'return-delegation' });
+  first.abandon();
+  const next = begin(false, undefined, shard);
+  expect(await next.execute(ADDRESS, create('slow'), request(2))).toEqual(answer);
+});
+
+it('leaves no lock behind when another host has taken the volume before its release was sent', async () => {
+  const shard = new SessionShard();
+  const behind = begin(false, undefined, shard);
+  await makeThreeFiles(behind);
+  const lock = { family: 'flock', type: 'write', start: 0, end: 1, owner: '1', pid: 1 } as const;
+  const set = (id: number, how: object) =>
+    behind.execute(
+      ADDRESS,
+      { op: 'set-lock', ino: ROOT_INODE, lock: { ...lock, ...how } },
+      request(id),
+    );
+  await set(8, {});
+  await behind.sync(ADDRESS.volume);
+  await set(10, { type: 'unlock' });
+  const header = { ok: false, code: 'ROLLED_BACK', detail: { isTaken: true } };
+  vi.spyOn(shard, 'callLeader').mockResolvedValueOnce({ header, retried: false });
+  await expect(behind.sync(ADDRESS.volume)).rejects.toMatchObject({ code: 'ROLLED_BACK' });
+  await set(12, { owner: '2' });
+});
+
+it('takes no hold before it has answered what an earlier process sent', async () => {
+  const shard = new SessionShard();
+  const first = begin(false, undefined, shard);
+  const answer = await first.execute(ADDRESS, create('once'), request(20));
+  await first.execute(ADDRESS, create('answered'), request(22));
+  await first.end(ADDRESS.volume);
+  first.abandon();
+  const next = begin(false, undefined, shard);
+  next.resumed((id) => id === 20);
+  await makeThreeFiles(next);
+  expect(await next.execute(ADDRESS, create('once'), request(20))).toEqual(answer);
+  next.answered(20);
+  expect(next.hasRepeats).toBe(false);
+});
+
+it('asks the shard at an fsync, even when that is the first use of the volume', async () => {
+  const shard = new SessionShard();
+  const calls = vi.spyOn(shard, 'callLeader');
+  await begin(false, undefined, shard).syncOthers(ADDRESS, ROOT_INODE);
+  expect(calls.mock.calls.map(([, method]) => method)).toContain('meta.view');
+});
+
+it('lets no change of contents wait for the last changes of a hold that it ends', async () => {
+  const behind = begin(false);
+  await makeThreeFiles(behind);
+  behind.beforeOthersLook = () => new Promise(() => {});
+  const room = vi.spyOn(Session.prototype, 'hasAmpleRoom').mockReturnValue(false);
+  onTestFinished(() => room.mockRestore());
+  await behind.execute(ADDRESS, { op: 'set-attributes', ino: 2 as never, size: 1 }, request(8));
+  expect(behind.holdings.heldVolumes).toBe(0);
+});
+
+it('does a change that counts on a hold under that hold alone', async () => {
+  const behind = begin(false);
+  await makeThreeFiles(behind);
+  const hold = behind.holdOf({ volume: ADDRESS.volume, ino: ROOT_INODE }) as number;
+  const under = (id: number, one: number) =>
+    behind.execute(ADDRESS, create(`f${id}`), request(id), { hold: one });
+  await under(8, hold);
+  await expect(under(10, hold - 1)).rejects.toMatchObject({ code: 'EAGAIN' });
+  await behind.end(ADDRESS.volume);
+  await expect(under(12, hold)).rejects.toMatchObject({ code: 'EAGAIN' });
+});
+
+it.each(['volume', 'directory'])(
+  'takes last changes before a %s is given back, and lets nobody count on the hold',
+  async (what) => {
+    const behind = begin(false);
+    await makeThreeFiles(behind);
+    const seen: unknown[] = [];
+    behind.beforeOthersLook = async (volume) => {
+      await behind.execute(ADDRESS, create('last'), request(8));
+      expect(behind.holdOf({ volume, ino: ROOT_INODE })).toBeDefined();
+      seen.push(behind.holdOf({ volume, ino: ROOT_INODE }, true), behind.holdings.unsentChanges);
+    };
+    await (what === 'volume' ? behind.end(ADDRESS.volume) : behind.giveBack(ADDRESS, ROOT_INODE));
+    expect(seen).toEqual([undefined, 3]);
+    expect(behind.holdings.unsentChanges).toBe(0);
+  },
+);
+
+it('takes a flock by itself, and knows when a refused conversion has given it up', async () => {
+  const behind = begin(false);
+  await makeThreeFiles(behind);
+  let id = 8;
+  const flock = (owner: string, type: 'read' | 'write') => {
+    const lock = { family: 'flock', type, start: 0, end: 1, owner, pid: 1 } as const;
+    id += 2;
+    return behind.execute(ADDRESS, { op: 'set-lock', ino: ROOT_INODE, lock }, request(id));
+  };
+  await flock('a', 'read');
+  await flock('b', 'read');
+  expect(behind.holdings.unsentChanges).toBe(4);
+  await expect(flock('a', 'write')).rejects.toMatchObject({ code: 'EAGAIN' });
+  await flock('b', 'write');
+  expect(behind.holdings.unsentChanges).toBe(1);
+  await behind.syncAll();
+});
+
+it('sends work in bulk at its end, and what follows it at once', async () => {
+  const behind = begin(true);
+  await behind.inBulk(ADDRESS.volume, async () => {
+    await makeThreeFiles(behind);
+    expect(behind.holdings.unsentChanges).toBe(2);
+  });
+  expect(behind.holdings.unsentChanges).toBe(0);
+  await behind.execute(ADDRESS, create('after'), request(8));
+  expect(behind.holdings.unsentChanges).toBe(0);
+});
+
+it('stops work in bulk of which something is lost, also when that hides the error', async () => {
+  const behind = begin(true);
+  let next: unknown;
+  const work = behind.inBulk(ADDRESS.volume, async () => {
+    await makeThreeFiles(behind);
+    behind.lost(ADDRESS.volume);
+    next = await behind
+      .execute(ADDRESS, create('next'), request(8))
+      .catch((error: unknown) => error);
+  });
+  await expect(work).rejects.toMatchObject({ code: 'SESSION_EXPIRED' });
+  expect(next).toMatchObject({ code: 'SESSION_EXPIRED' });
+});
+
+it.each(['NO_QUORUM', 'ENOSPC'] as const)(
+  'ends work in bulk with %s, also while another host waits for the volume',
+  async (code) => {
+    const behind = begin(true, new HoldfastError(code));
+    const work = behind.inBulk(ADDRESS.volume, async () => {
+      await makeThreeFiles(behind);
+      behind.share(ADDRESS.volume, () => {});
+      await behind.execute(ADDRESS, create('next'), request(8));
+    });
+    await expect(work).rejects.toMatchObject({ code });
+    // Whoever goes on with the work takes a change as proof of those before it.
+    const listing = { view: 'read-directory', ino: ROOT_INODE, after: 0, count: 9 } as const;
+    expect(await behind.view(ADDRESS, listing)).toMatchObject({
+      entries: [{ name: 'sent at once' }],
+    });
+  },
+);
+
+it('lets work in bulk be removed for which there was no room', async () => {
+  const behind = begin(true, new HoldfastError('ENOSPC'));
+  const work = behind.inBulk(ADDRESS.volume, () => makeThreeFiles(behind));
+  await expect(work).rejects.toMatchObject({ code: 'ENOSPC' });
+  await behind.execute(
+    ADDRESS,
+    { op: 'unlink', parent: ROOT_INODE, name: 'sent at once' },
+    request(8),
+  );
+  const listing = { view: 'read-directory', ino: ROOT_INODE, after: 0, count: 9 } as const;
+  expect(await behind.view(ADDRESS, listing)).toMatchObject({ entries: [] });
+});
+
+it('tells the use of space while unsent changes have no room', async () => {
+  const behind = begin(false, new HoldfastError('ENOSPC'));
+  await makeThreeFiles(behind);
+  expect(await behind.space(ADDRESS)).toMatchObject({ usedBytes: 0 });
+});
+
+it('tells what only this host has', async () => {
+  const behind = begin(false);
+  await makeThreeFiles(behind);
+  const { heldVolumes, unsentChanges, dirtyBytes } = behind.holdings;
+  expect({ heldVolumes, unsentChanges }).toEqual({ heldVolumes: 1, unsentChanges: 2 });
+  expect(dirtyBytes).toBeGreaterThan(CONTENT_BYTES);
+  await behind.sync(ADDRESS.volume);
+  expect(behind.holdings).toEqual({
+    heldVolumes: 1,
+    heldDirectories: 0,
+    unsentChanges: 0,
+    dirtyBytes: CONTENT_BYTES,
+  });
+});
+
+it('syncs all other volumes before it tells that one has failed', async () => {
+  const shard = new SessionShard();
+  const other = { ...ADDRESS, volume: 2 as VolumeNumber };
+  const policy = { mode: 0o755, uid: 0, gid: 0, quotaBytes: 0, quotaInodes: 0 };
+  shard.internal({ op: 'init-volume', name: 'other', ...policy }, other.volume);
+  const behind = begin(false, undefined, shard);
+  await makeThreeFiles(behind);
+  await behind.execute(other, create('sent at once'), request(8));
+  await behind.view(other, { view: 'attributes', ino: ROOT_INODE });
+  await behind.execute(other, create('behind'), request(10));
+  expect(behind.holdings.unsentChanges).toBe(3);
+  shard.before = async ({ volume }) => {
+    if (volume === ADDRESS.volume) throw new HoldfastError('NO_QUORUM');
+    await setImmediate();
+  };
+  await expect(behind.syncAll()).rejects.toMatchObject({ code: 'NO_QUORUM' });
+  expect(behind.holdings.unsentChanges).toBe(2);
+});
+
+/** Makes a volume with one file, and holds it. Gives a way to write so many MiB more of the file. */
+async function heldFile(
+  behind: WriteBehind,
+  shard: SessionShard,
+  volume: number,
+): Promise<{ address: VolumeAddress; ino: InodeNumber; write: (mib: number) => Promise<void> }> {
+  const address = { ...ADDRESS, volume: volume as VolumeNumber };
+  const policy = { mode: 0o755, uid: 0, gid: 0, quotaBytes: 0, quotaInodes: 0 };
+  shard.internal({ op: 'init-volume', name: `v${volume}`, ...policy }, address.volume);
+  const made = await behind.execute(address, create('file'), behind.internalContext());
+  await behind.view(address, { view: 'attributes', ino: ROOT_INODE });
+  const ino = made.attributes?.ino as InodeNumber;
+  const source = { kind: 'inline', bytes: Buffer.alloc(2 ** 15) } as const;
+  const extents = [0, 1, 2, 3].map((i) => ({ offset: i * 2 ** 15, length: 2 ** 15, source }));
+  const operation = {
+    op: 'write-extents',
+    ino,
+    extents,
+    append: true,
+    killPrivileges: false,
+  } as const;
+  const write = async (mib: number): Promise<void> => {
+    for (let i = 0; i < 8 * mib; i++)
+      await behind.execute(address, operation, behind.internalContext());
+  };
+  return { address, ino, write };
+}
+
+it('tells the shard of a wait only after the locks that were given up in its other volumes', async () => {
+  const shard = new SessionShard();
+  const behind = begin(false, undefined, shard);
+  const [first, second] = [await heldFile(behind, shard, 2), await heldFile(behind, shard, 3)];
+  const lock = { family: 'posix', type: 'write', start: 0, end: 1, owner: '1', pid: 1 } as const;
+  const waitIn = ({ address, ino }: typeof first) =>
+    behind.view(address, { view: 'wait-for-lock', ino, lock, waitedMs: 0 });
+  await behind.syncAll();
+  const slow = Promise.withResolvers<void>();
+  shard.before = () => slow.promise;
+  await first.write(1);
+  const waits = Promise.all([waitIn(first), setImmediate().then(() => waitIn(second))]);
+  const calls = vi.spyOn(shard, 'callLeader');
+  await setImmediate();
+  await setImmediate();
+  expect(calls.mock.calls.map(([, method]) => method)).not.toContain('meta.view');
+  slow.resolve();
+  await waits;
+});
+
+it('does not keep what was written to many volumes in memory', async () => {
+  const shard = new SessionShard();
+  const behind = begin(false, undefined, shard);
+  const [first, second] = [await heldFile(behind, shard, 2), await heldFile(behind, shard, 3)];
+  const kindOfBytes = async (): Promise<unknown> => {
+    const view = { view: 'extents', ino: first.ino, offset: 0, length: 1 } as const;
+    return (await behind.view(first.address, view)).extents[0]?.source.kind;
+  };
+  await first.write(33);
+  await behind.sync(first.address.volume);
+  expect(await kindOfBytes()).toBe('inline');
+  await second.write(1);
+  expect(await kindOfBytes()).toBe('chunk');
+});
+
+it.for([
+  [10, 12],
+  [500, 4],
+  [3_000, 2],
+] as const)('after 2 MiB took %i ms, lets %i of 12 MiB run ahead', async ([tookMs, aheadMib]) => {
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] });
+  const shard = new SessionShard();
+  const behind = begin(false, undefined, shard);
+  const file = await heldFile(behind, shard, 2);
+  await file.write(2);
+  shard.before = async () => void vi.advanceTimersByTime(tookMs);
+  await behind.syncAll();
+  const slow = Promise.withResolvers<void>();
+  shard.before = () => slow.promise;
+  const writing = file.write(12);
+  await setImmediate();
+  expect(Math.round((behind.holdings.dirtyBytes - CONTENT_BYTES) / 2 ** 20)).toBe(aheadMib);
+  slow.resolve();
+  await writing;
+});
+
+it('gathers no more writes while many volumes together have much that is not sent', async () => {
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] });
+  const shard = new SessionShard();
+  const behind = begin(false, undefined, shard);
+  const [first, second] = [await heldFile(behind, shard, 2), await heldFile(behind, shard, 3)];
+  const third = await heldFile(behind, shard, 4);
+  const file = { volume: first.address.volume, ino: first.ino };
+  // The peers have been quick so far.
+  for (const one of [first, second, third]) await one.write(1);
+  await behind.syncAll();
+  const slow = Promise.withResolvers<void>();
+  shard.before = () => slow.promise;
+  await first.write(15);
+  await second.write(3);
+  expect(behind.mayGather(file, 1)).toBe(true);
+  await third.write(2);
+  expect(behind.mayGather(file, 1)).toBe(false);
+  slow.resolve();
+  await behind.syncAll();
+  expect(behind.mayGather(file, 1)).toBe(true);
+});
+
+it('gathers no writes to files beside the directories that it holds', async () => {
+  const shard = new SessionShard();
+  const behind = begin(false, undefined, shard);
+  const make = async (operation: Operation): Promise<InodeNumber> => {
+    const { attributes } = await behind.delegation(ADDRESS, operation);
+    return attributes?.ino as InodeNumber;
+  };
+  const beside = await make(create('beside'));
+  const parent = await make({ ...create('own'), kind: 'directory' } as Operation);
+  // As when others use the volume, too.
+  shard.before = async ({ operation }) => {
+    if (operation.op === 'acquire-delegation') Object.assign(operation, { around: parent });
+  };
+  const inside = { ...create('inside'), parent } as Operation;
+  const ino = (await behind.execute(ADDRESS, inside, request(2))).attributes?.ino as InodeNumber;
+  for (const one of [ino, beside]) await behind.view(ADDRESS, { view: 'attributes', ino: one });
+  expect(behind.mayGather({ volume: ADDRESS.volume, ino }, 1)).toBe(true);
+  expect(behind.mayGather({ volume: ADDRESS.volume, ino: beside }, 1)).toBe(false);
+});
+
+it('does not give the inode numbers of a refused batch to other files', async () => {
+  const behind = begin(false, new HoldfastError('BAD_REQUEST'));
+  await makeThreeFiles(behind);
+  const lost = await behind.execute(ADDRESS, create('lost'), request(8));
+  await expect(behind.syncAll()).rejects.toMatchObject({ code: 'BAD_REQUEST' });
+  const next = await behind.execute(ADDRESS, create('next'), request(10));
+  expect(next.attributes?.ino).toBeGreaterThan(lost.attributes?.ino as number);
+});
+
+it('sends changes that take the shard long before it makes more', async () => {
+  const behind = begin(false);
+  await makeThreeFiles(behind);
+  const punchAll = [
+    { offset: 0, length: 2 ** 20, source: { kind: 'zero', allocated: false } },
+  ] as const;
+  const source = { kind: 'zero', allocated: true } as const;
+  const pieces = Array.from({ length: 1_100 }, (_, at) => ({ offset: 2 * at, length: 1, source }));
+  const write = {
+    op: 'write-extents',
+    ino: 2 as InodeNumber,
+    append: false,
+    killPrivileges: false,
+  } as const;
+  const unsent: number[] = [];
+  for (let round = 0; round < 10; round++) {
+    await behind.execute(ADDRESS, { ...write, extents: pieces }, request(10 + 4 * round));
+    await behind.execute(ADDRESS, { ...write, extents: punchAll }, request(12 + 4 * round));
+    unsent.push(behind.holdings.unsentChanges);
+  }
+  expect(unsent).toEqual([4, 6, 8, 10, 12, 14, 16, 18, 2, 4]);
+});
+
+function byteLock(ino: InodeNumber, owner: string, start: number) {
+  const lock = { family: 'posix', type: 'write', start, end: start + 1, owner, pid: 1 } as const;
+  return { op: 'set-lock', ino, lock } as const;
+}
+
+it('sends a lock at once only when a program waits for a lock of the same bytes', async () => {
+  const shard = new SessionShard();
+  const behind = begin(false, undefined, shard);
+  const { address, ino } = await heldFile(behind, shard, 2);
+  const over = Promise.withResolvers<void>();
+  const { callLeader } = shard;
+  vi.spyOn(shard, 'callLeader').mockImplementationOnce((...call) =>
+    over.promise.then(() => callLeader(...call)),
+  );
+  const { lock } = byteLock(ino, '2', 0);
+  const wait = behind.view(address, { view: 'wait-for-lock', ino, lock, waitedMs: 0 });
+  await setImmediate();
+  const unsentAfterLockOf = async (file: InodeNumber, start = 0): Promise<number> => {
+    await behind.execute(address, byteLock(file, '1', start), behind.internalContext());
+    await setImmediate();
+    return behind.holdings.unsentChanges;
+  };
+  expect(await unsentAfterLockOf(ROOT_INODE)).toBe(1);
+  expect(await unsentAfterLockOf(ino, 1)).toBe(2);
+  expect(await unsentAfterLockOf(ino)).toBe(0);
+  over.resolve();
+  await wait;
+});
+
+it('keeps what it knows of a volume when the quota refuses a change', async () => {
+  const shard = new SessionShard();
+  shard.internal({ op: 'set-quota', quotaBytes: 0, quotaInodes: 4 }, ADDRESS.volume);
+  const behind = begin(false, undefined, shard);
+  await makeThreeFiles(behind);
+  const oneMore = behind.execute(ADDRESS, create('too many'), request(8));
+  await expect(oneMore).rejects.toMatchObject({ code: 'EDQUOT' });
+  const calls = vi.spyOn(shard, 'callLeader');
+  await behind.view(ADDRESS, { view: 'lookup', parent: ROOT_INODE, name: 'f4' });
+  expect(calls).not.toHaveBeenCalled();
+});
