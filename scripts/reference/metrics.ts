@@ -1,4 +1,4 @@
-import { MountMetrics } from '../../packages/fuse-mount/src/metrics.ts';
+import { MountMetrics } from '../../packages/fuse-mount/src/daemon/metrics.ts';
 import {
   type MetricFacts,
   metricFacts,

@@ -3,7 +3,7 @@ import * as fs from 'node:fs';
 import { constants } from 'node:os';
 import { basename, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { memoryDirectoryOfKeeper } from '../../packages/fuse-mount/src/restart.ts';
+import { memoryDirectoryOfKeeper } from '../../packages/fuse-mount/src/restart/restart.ts';
 import { mountedHere } from '../../packages/host/src/mounts/mount-target.ts';
 import { type LocalCluster, startLocalCluster, until } from '../demo/local-cluster.ts';
 import { isLinuxFrom } from '../posix/support/linux-version.ts';

@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { spareIdentityPath } from '../../packages/client/src/cluster/spare-identity.ts';
-import { readMetrics } from '../../packages/fuse-mount/src/metrics-socket.ts';
+import { readMetrics } from '../../packages/fuse-mount/src/daemon/metrics-socket.ts';
 import { killMountDaemon } from '../../packages/host/src/mounts/keeper.ts';
 import { daemonPid, keeperPid, mountPoint } from '../../packages/host/src/mounts/mount-point.ts';
 import { syncFileSystem } from '../../packages/tree/src/system-calls.ts';

@@ -1,5 +1,5 @@
 export { mountDevice, unmount } from './device/mount.ts';
 export { PipeReadiness, PollReadiness } from './device/readiness.ts';
-export type { MountObserver } from './dispatcher.ts';
 export { INIT_FLAG } from './kernel/flags.ts';
-export { MountServer, type MountServerOptions } from './mount-server.ts';
+export type { MountObserver } from './server/dispatcher.ts';
+export { MountServer, type MountServerOptions } from './server/mount-server.ts';

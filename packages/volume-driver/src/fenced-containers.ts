@@ -1,4 +1,4 @@
-/** Ends the containers of volumes that this host lost while it was cut off. fuse-mount/src/fences.ts says why. */
+/** Ends the containers of volumes that this host lost while it was cut off. fuse-mount/src/fencing/fences.ts says why. */
 import { HoldfastError } from '@holdfast/protocol';
 import { Rounds } from '@holdfast/waiting';
 import type { EngineClient } from './engine.ts';

@@ -6,12 +6,12 @@ import { markResent } from '../kernel/decode.ts';
 import { emptyReply, finishReply } from '../kernel/encode.ts';
 import { encodeInvalidateInode } from '../kernel/notify.ts';
 import type { RequestHeader } from '../kernel/requests.ts';
+import type { UnansweredRequests } from '../quirks/unanswered-requests.ts';
 import { ManyNotifications } from './many-notifications.ts';
 import { DEVICE_ERRNO, readInto, setCloseOnExec, setNonBlocking, writeFrom } from './native.ts';
 import { NotificationPool } from './notification-pool.ts';
 import { NotifierThreads } from './notifier-threads.ts';
 import { type Readiness, watch } from './readiness.ts';
-import type { UnansweredRequests } from './unanswered-requests.ts';
 
 /** Requests read before the event loop turns, so that timers and sockets have their share. */
 const DRAIN_MAX = 32;

@@ -1,10 +1,10 @@
 /** Operations on attributes. */
 import type { AttributeChange, NodeAnswer, RequestContext } from '@holdfast/protocol';
-import { isUndoingWrite } from '../device/async-callers.ts';
 import { encodeAttributes, encodeStatx } from '../kernel/encode.ts';
 import type { SetAttributesRequest } from '../kernel/requests.ts';
-import type { PendingRequest } from '../pending-request.ts';
-import { WHOLE_FILE } from '../write-order.ts';
+import { WHOLE_FILE } from '../page-cache/write-order.ts';
+import { isUndoingWrite } from '../quirks/async-callers.ts';
+import type { PendingRequest } from '../server/pending-request.ts';
 import { attributesReply, type HandlerTable, kept, type MountState } from './handler.ts';
 
 /** Handlers of GETATTR, STATX and SETATTR. */

@@ -1,7 +1,7 @@
 import { constants } from 'node:fs';
 import { type CreateOptions, codeOf, HoldfastError } from '@holdfast/protocol';
 import { expect, it } from 'vitest';
-import type { PendingRequest } from '../pending-request.ts';
+import type { PendingRequest } from '../server/pending-request.ts';
 import { createOrFind } from './create-or-find.ts';
 
 const { O_RDONLY, O_RDWR, O_TRUNC } = constants;

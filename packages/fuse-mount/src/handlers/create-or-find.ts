@@ -10,7 +10,7 @@ import {
 } from '@holdfast/protocol';
 import { CAPABILITY, callerOf } from '../device/caller.ts';
 import { OPEN_FLAG } from '../kernel/flags.ts';
-import type { PendingRequest } from '../pending-request.ts';
+import type { PendingRequest } from '../server/pending-request.ts';
 import { refuseMark } from './marks.ts';
 
 const READ = 4;

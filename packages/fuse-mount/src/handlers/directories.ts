@@ -11,7 +11,7 @@ import {
   OFFSET_SELF,
 } from '../kernel/listing.ts';
 import type { BodyOf } from '../kernel/requests.ts';
-import type { PendingRequest } from '../pending-request.ts';
+import type { PendingRequest } from '../server/pending-request.ts';
 import { done, type HandlerTable, kept, type MountState } from './handler.ts';
 
 type Directories = 'opendir' | 'readdir' | 'readdirplus' | 'releasedir' | 'fsyncdir';

@@ -1,14 +1,14 @@
 import { HoldfastError, type NodeReference } from '@holdfast/protocol';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { RingPollers } from '../device/async-callers.ts';
-import { OpenHandles } from '../handles.ts';
+import { OpenHandles } from '../inodes/handles.ts';
+import { OwnerRights } from '../inodes/owner-rights.ts';
 import { OPEN_FLAG } from '../kernel/flags.ts';
-import { MappedPages } from '../mapped-pages.ts';
-import { OwnerRights } from '../owner-rights.ts';
-import { PendingRequest } from '../pending-request.ts';
-import { UnlockedStores } from '../unlocked-stores.ts';
-import { WriteLocks } from '../write-locks.ts';
-import { WriteOrder } from '../write-order.ts';
+import { WriteLocks } from '../locks/write-locks.ts';
+import { MappedPages } from '../page-cache/mapped-pages.ts';
+import { UnlockedStores } from '../page-cache/unlocked-stores.ts';
+import { WriteOrder } from '../page-cache/write-order.ts';
+import { RingPollers } from '../quirks/async-callers.ts';
+import { PendingRequest } from '../server/pending-request.ts';
 import { FILE_HANDLERS } from './files.ts';
 import type { MountState } from './handler.ts';
 

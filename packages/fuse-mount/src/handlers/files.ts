@@ -9,13 +9,13 @@ import {
 } from '@holdfast/protocol';
 import { isBodyBuffer } from '@holdfast/wire';
 import type { Reply } from '../device/channel.ts';
-import type { OpenFile } from '../handles.ts';
+import type { OpenFile } from '../inodes/handles.ts';
 import { encodeCreated, encodeLength, encodeOffset, encodeOpen } from '../kernel/encode.ts';
 import { OPEN_FLAG, OPEN_REPLY, RELEASE_FLOCK_UNLOCK, SEEK, WRITE_FLAG } from '../kernel/flags.ts';
 import type { BodyOf } from '../kernel/requests.ts';
-import type { PendingRequest } from '../pending-request.ts';
-import { writePagesBack } from '../write-back.ts';
-import { type ByteSpan, NO_BYTES, WHOLE_FILE } from '../write-order.ts';
+import { writePagesBack } from '../page-cache/write-back.ts';
+import { type ByteSpan, NO_BYTES, WHOLE_FILE } from '../page-cache/write-order.ts';
+import type { PendingRequest } from '../server/pending-request.ts';
 import { createOrFind } from './create-or-find.ts';
 import { done, type HandlerTable, kept, type MountState, modesOf } from './handler.ts';
 

@@ -1,14 +1,14 @@
 import type { NodeAnswer, NodeReference } from '@holdfast/protocol';
 import { beforeEach, describe, expect, it } from 'vitest';
-import { RingPollers } from '../device/async-callers.ts';
-import { FreshEntries } from '../fresh-entries.ts';
-import { OpenHandles } from '../handles.ts';
-import { Invalidator } from '../invalidate.ts';
+import { FreshEntries } from '../dentries/fresh-entries.ts';
+import { Invalidator } from '../dentries/invalidate.ts';
+import { OpenHandles } from '../inodes/handles.ts';
+import { OwnerRights } from '../inodes/owner-rights.ts';
 import { DIRENT_HEADER_BYTES, ENTRY_BYTES, REPLY_HEADER_BYTES } from '../kernel/abi.ts';
-import { MovedDirectories } from '../moved-directories.ts';
-import { MovedNames } from '../moved-names.ts';
-import { OwnerRights } from '../owner-rights.ts';
-import { PendingRequest } from '../pending-request.ts';
+import { RingPollers } from '../quirks/async-callers.ts';
+import { MovedDirectories } from '../quirks/moved-directories.ts';
+import { MovedNames } from '../quirks/moved-names.ts';
+import { PendingRequest } from '../server/pending-request.ts';
 import type { MountState } from './handler.ts';
 import { HANDLERS } from './table.ts';
 

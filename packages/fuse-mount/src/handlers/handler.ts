@@ -1,25 +1,25 @@
 /** The type of a handler: it takes a request and gives a reply, or throws a HoldfastError. */
 import type { FileSystem, NodeAnswer, NodeReference } from '@holdfast/protocol';
-import type { AppendOrder } from '../append-order.ts';
-import type { ServerFile } from '../database-servers.ts';
-import type { RingPollers } from '../device/async-callers.ts';
+import type { ServerFile } from '../daemon/database-servers.ts';
+import type { FreshEntries } from '../dentries/fresh-entries.ts';
+import type { Invalidator } from '../dentries/invalidate.ts';
 import type { Reply } from '../device/channel.ts';
-import type { EndedLocks } from '../ended-locks.ts';
-import type { FreshEntries } from '../fresh-entries.ts';
-import type { OpenHandles } from '../handles.ts';
-import type { Invalidator } from '../invalidate.ts';
+import type { AppendOrder } from '../inodes/append-order.ts';
+import type { OpenHandles } from '../inodes/handles.ts';
+import type { OwnerRights } from '../inodes/owner-rights.ts';
 import { emptyReply, encodeAttributes, encodeEntry } from '../kernel/encode.ts';
 import type { BodyOf, RequestName } from '../kernel/requests.ts';
-import type { LockOwners } from '../lock-owners.ts';
-import type { MappedPages } from '../mapped-pages.ts';
-import type { MovedDirectories } from '../moved-directories.ts';
-import type { MovedNames } from '../moved-names.ts';
-import type { OwnerRights } from '../owner-rights.ts';
-import type { PendingRequest } from '../pending-request.ts';
-import type { SlowDrops } from '../slow-drops.ts';
-import type { UnlockedStores } from '../unlocked-stores.ts';
-import type { WriteLocks } from '../write-locks.ts';
-import type { WriteOrder } from '../write-order.ts';
+import type { EndedLocks } from '../locks/deferred-release.ts';
+import type { LockOwners } from '../locks/lock-owners.ts';
+import type { WriteLocks } from '../locks/write-locks.ts';
+import type { MappedPages } from '../page-cache/mapped-pages.ts';
+import type { SlowDrops } from '../page-cache/slow-drops.ts';
+import type { UnlockedStores } from '../page-cache/unlocked-stores.ts';
+import type { WriteOrder } from '../page-cache/write-order.ts';
+import type { RingPollers } from '../quirks/async-callers.ts';
+import type { MovedDirectories } from '../quirks/moved-directories.ts';
+import type { MovedNames } from '../quirks/moved-names.ts';
+import type { PendingRequest } from '../server/pending-request.ts';
 
 /** What all handlers of one mount share. */
 export interface MountState {

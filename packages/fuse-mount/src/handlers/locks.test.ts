@@ -1,9 +1,9 @@
 import type { LockAnswer, NodeReference } from '@holdfast/protocol';
 import { expect, it } from 'vitest';
-import { EndedLocks } from '../ended-locks.ts';
-import { LockOwners } from '../lock-owners.ts';
-import type { PendingRequest } from '../pending-request.ts';
-import { WriteLocks } from '../write-locks.ts';
+import { EndedLocks } from '../locks/deferred-release.ts';
+import { LockOwners } from '../locks/lock-owners.ts';
+import { WriteLocks } from '../locks/write-locks.ts';
+import type { PendingRequest } from '../server/pending-request.ts';
 import type { MountState } from './handler.ts';
 import { LOCK_HANDLERS } from './locks.ts';
 

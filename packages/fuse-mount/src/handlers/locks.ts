@@ -2,7 +2,7 @@
 import type { Reply } from '../device/channel.ts';
 import { encodeLock } from '../kernel/encode.ts';
 import type { BodyOf } from '../kernel/requests.ts';
-import type { PendingRequest } from '../pending-request.ts';
+import type { PendingRequest } from '../server/pending-request.ts';
 import { done, type HandlerTable, type MountState } from './handler.ts';
 
 /** Handlers of GETLK, SETLK and SETLKW. */

@@ -1,12 +1,12 @@
 import type { NodeReference } from '@holdfast/protocol';
 import { expect, it } from 'vitest';
-import { OpenHandles } from '../handles.ts';
-import { Invalidator } from '../invalidate.ts';
+import { Invalidator } from '../dentries/invalidate.ts';
+import { OpenHandles } from '../inodes/handles.ts';
+import { OwnerRights } from '../inodes/owner-rights.ts';
 import { RENAME_FLAG } from '../kernel/flags.ts';
 import { encodeInvalidateEntry } from '../kernel/notify.ts';
-import { MovedDirectories } from '../moved-directories.ts';
-import { OwnerRights } from '../owner-rights.ts';
-import type { PendingRequest } from '../pending-request.ts';
+import { MovedDirectories } from '../quirks/moved-directories.ts';
+import type { PendingRequest } from '../server/pending-request.ts';
 import type { MountState } from './handler.ts';
 import { NAME_HANDLERS } from './names.ts';
 

@@ -9,10 +9,10 @@ import {
   type RenameFlag,
 } from '@holdfast/protocol';
 import type { Reply } from '../device/channel.ts';
-import { isRenaming } from '../device/rename-call.ts';
 import { encodeAbsence, encodeText, kindOf } from '../kernel/encode.ts';
 import { RENAME_FLAG } from '../kernel/flags.ts';
-import type { PendingRequest } from '../pending-request.ts';
+import { isRenaming } from '../quirks/rename-call.ts';
+import type { PendingRequest } from '../server/pending-request.ts';
 import { done, entryReply, type HandlerTable, type MountState, modesOf } from './handler.ts';
 import { refuseMark } from './marks.ts';
 

@@ -3,7 +3,7 @@ import { HoldfastError } from '@holdfast/protocol';
 import { callerIsRoot } from '../device/caller.ts';
 import { encodeSpace } from '../kernel/encode.ts';
 import { FALLOCATE_FLAG } from '../kernel/flags.ts';
-import { NO_BYTES } from '../write-order.ts';
+import { NO_BYTES } from '../page-cache/write-order.ts';
 import { passingTheCache } from './files.ts';
 import { done, type HandlerTable } from './handler.ts';
 

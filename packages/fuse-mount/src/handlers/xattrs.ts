@@ -4,7 +4,7 @@ import { CAPABILITY, callerOf } from '../device/caller.ts';
 import { REPLY_HEADER_BYTES } from '../kernel/abi.ts';
 import { encodeLength, encodeNames } from '../kernel/encode.ts';
 import { XATTR_FLAG } from '../kernel/flags.ts';
-import type { PendingRequest } from '../pending-request.ts';
+import type { PendingRequest } from '../server/pending-request.ts';
 import { done, type HandlerTable, type MountState } from './handler.ts';
 
 type Xattrs = 'getxattr' | 'setxattr' | 'listxattr' | 'removexattr';

@@ -1,0 +1,84 @@
+/** Notices a database server that starts on this host, with or without Docker, and has the cluster keep other hosts out. */
+import type { ClusterClient } from '@holdfast/client';
+import {
+  DATABASE_DEPTH_MAX,
+  DATABASE_ENTRIES_MAX,
+  type Database,
+  databaseAdvice,
+  databaseAmong,
+  isRefusal,
+  isServerProcess,
+  type NodeReference,
+  ROOT_INODE,
+} from '@holdfast/protocol';
+import { keepTrying } from '@holdfast/waiting';
+import { processNameOf } from '../device/caller.ts';
+
+/** The mount asks for itself, not for a program. */
+const OWN_REQUEST = { uid: 0, gid: 0, pid: 0, requestId: 0 } as const;
+
+/** A file that database servers make or look up when they start, and the thread that is doing so. */
+export interface ServerFile {
+  readonly directory: NodeReference;
+  readonly name: string;
+  readonly pid: number;
+}
+
+/** Tells the cluster of the database servers that run on this host. */
+export class DatabaseServers {
+  readonly #client: ClusterClient;
+  readonly #warn: (fields: Readonly<Record<string, unknown>>) => void;
+  /** Directories that are being examined, as `volume:inode`. */
+  readonly #underWay = new Set<string>();
+
+  constructor(client: ClusterClient, warn: (fields: Readonly<Record<string, unknown>>) => void) {
+    this.#client = client;
+    this.#warn = warn;
+  }
+
+  /**
+   * If the thread is a server's, the directory is a data directory, and nobody has chosen the volume's access, this host gets
+   * the volume to itself. The server does not wait for that, and an outage only delays it.
+   */
+  noticed(file: ServerFile): void {
+    // A backup or an upload may have the same names, and must not take the volume from programs on other hosts.
+    if (!isServerProcess(processNameOf(file.pid))) return;
+    const { directory } = file;
+    const key = `${directory.volume}:${directory.ino}`;
+    if (this.#underWay.has(key)) return;
+    this.#underWay.add(key);
+    const attempt = (): Promise<void> =>
+      this.#examine(file).catch((error: unknown) => {
+        // After a refusal there is nothing to do: the directory is gone, or another host has the volume.
+        if (!isRefusal(error)) throw error;
+      });
+    keepTrying(attempt, () => false)
+      .catch((error: unknown) => this.#warn({ event: 'database.not-noted', error: String(error) }))
+      .finally(() => this.#underWay.delete(key));
+  }
+
+  async #examine(file: ServerFile): Promise<void> {
+    const { volumes, cluster } = this.#client;
+    const volume = await volumes.byNumber(file.directory.volume);
+    if (volume.policy.access !== undefined) return;
+    const database = await this.#databaseAround(file);
+    if (database === undefined) return;
+    const noted = await volumes.noteDatabase(volume.name, database, {
+      runsOn: cluster.identity.name,
+    });
+    if (noted.database === undefined) return; // somebody has chosen the access meanwhile
+    const message = databaseAdvice(noted.name, noted.database, true);
+    this.#warn({ event: 'volume.database', volume: noted.name, message });
+  }
+
+  async #databaseAround({ directory, name }: ServerFile): Promise<Database | undefined> {
+    const fileSystem = this.#client.fileSystem();
+    let above = directory;
+    for (let depth = 0; above.ino !== ROOT_INODE; depth++) {
+      if (depth === DATABASE_DEPTH_MAX) return undefined;
+      above = await fileSystem.parentOf(above, OWN_REQUEST);
+    }
+    const page = await fileSystem.readDirectory(directory, 0, DATABASE_ENTRIES_MAX, OWN_REQUEST);
+    return databaseAmong([name, ...page.entries.map((entry) => entry.name)]);
+  }
+}

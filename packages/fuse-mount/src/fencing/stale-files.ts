@@ -1,0 +1,62 @@
+/** Tells other processes of this host which volumes have open files that are void. */
+import { readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { VolumeNumber } from '@holdfast/protocol';
+import { STATE_FILE } from '../restart/restart.ts';
+
+interface Content {
+  /** Of the host that mounts: several may share a machine. */
+  readonly dataDirectory: string;
+  readonly volumes: Readonly<Record<string, number>>;
+}
+
+/** Writes down how many void files programs have open of each volume; the file is there while there are any. */
+export function noteVoidFiles(
+  stateDirectory: string,
+  dataDirectory: string,
+  files: ReadonlyMap<VolumeNumber, number>,
+): void {
+  const path = join(stateDirectory, STATE_FILE.voidFiles);
+  if (files.size === 0) {
+    rmSync(path, { force: true });
+    return;
+  }
+  const content: Content = { dataDirectory, volumes: Object.fromEntries(files) };
+  writeFileSync(`${path}.new`, JSON.stringify(content), { mode: 0o600 });
+  renameSync(`${path}.new`, path);
+}
+
+/**
+ * How many void files of a volume programs have open through the mounts of a host, whose states lie in
+ * `mountsDirectory`. 0 also for who may not look.
+ */
+export function voidFilesOf(
+  mountsDirectory: string,
+  dataDirectory: string,
+  volume: VolumeNumber,
+): number {
+  const counts = unlessMissing(() => readdirSync(mountsDirectory), []).map((mount) => {
+    const path = join(mountsDirectory, mount, STATE_FILE.voidFiles);
+    const text = unlessMissing(() => readFileSync(path, 'utf8'), undefined);
+    if (text === undefined) return 0;
+    const content = JSON.parse(text) as Content;
+    return content.dataDirectory === dataDirectory ? (content.volumes[String(volume)] ?? 0) : 0;
+  });
+  return counts.reduce((sum, count) => sum + count, 0);
+}
+
+function unlessMissing<T, U>(read: () => T, otherwise: U): T | U {
+  try {
+    return read();
+  } catch (error) {
+    const { code = '' } = error as NodeJS.ErrnoException;
+    if (['ENOENT', 'ENOTDIR', 'EACCES'].includes(code)) return otherwise;
+    throw error;
+  }
+}
+
+/** For people: what became void, why, and what to do. */
+export function voidFilesText(files: number): string {
+  const what = files === 1 ? '1 open file is' : `${files} open files are`;
+  return `${what} void on this host, which was cut off from the cluster, or the volume was rolled back or given to another host: restart the containers that use it here`;
+}

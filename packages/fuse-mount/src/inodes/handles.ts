@@ -1,0 +1,279 @@
+/**
+ * Open files and directories. A handle is the id of the request that opened it: unique in the life of the
+ * connection, and the same when the kernel sends that request again after a restart. The table is
+ * kept in a journal, because the next daemon must go on counting what the kernel still holds open.
+ */
+import {
+  HoldfastError,
+  type InodeNumber,
+  type NodeReference,
+  type VolumeNumber,
+  type WhyVoid,
+} from '@holdfast/protocol';
+import { LineJournal } from '../restart/line-journal.ts';
+
+/** What an open file is, beyond its position, which the kernel keeps. */
+export interface OpenFile {
+  readonly node: NodeReference;
+  readonly write: boolean;
+  /** The kernel answers reads from its own pages: see Opened in `packages/protocol`. */
+  readonly isPaged: boolean;
+  /** Reads and writes go through the kernel's pages though others may change the file: docs/decisions/0023-older-kernels.md. */
+  readonly isBuffered?: true;
+  /** {@link OpenHandles.age} of the volume when it was opened; another one now: all that is left is to close it. */
+  readonly age: number;
+}
+
+/** What an open directory is: a listing goes on from its offset alone. */
+export type OpenDirectory = Pick<OpenFile, 'node' | 'age'>;
+
+/**
+ * The open files and directories of one connection. What is open in a volume becomes void when the volume is rolled back
+ * or the session with its shard has ended.
+ */
+export class OpenHandles {
+  readonly #files = new Map<number, OpenFile>();
+  /** How many of them each inode has, and how many of those may write; by volume and inode. */
+  readonly #counts = new Map<string, { opens: number; writers: number }>();
+  /** How many of them are buffered, for the inodes that have any. */
+  readonly #buffered = new Map<string, number>();
+  readonly #directories = new Map<number, OpenDirectory>();
+  readonly #journal: LineJournal | undefined;
+  readonly #ages = new Map<VolumeNumber, number>();
+  /** See {@link generation}; by volume and inode. */
+  readonly #generations = new Map<string, number>();
+  readonly #onVoid: () => void;
+  /** The handles of {@link hasVoidPages}, by volume and inode. */
+  readonly #voidPages = new Map<string, Set<number>>();
+
+  /**
+   * Reads the journal at `path`, if there is one, and goes on in it; without a path the table is
+   * lost with the process. Throws CORRUPT for a file that is no journal. `onVoid` is told when
+   * {@link voidFiles} changes.
+   */
+  constructor(path?: string, onVoid: () => void = () => {}) {
+    this.#onVoid = onVoid;
+    if (path === undefined) return;
+    this.#journal = new LineJournal(path, () => this.#lines());
+    for (const line of this.#journal.load()) this.#apply(line);
+    for (const file of this.#files.values()) this.#count(file, 1);
+    this.#findVoidPages();
+    this.#journal.begin();
+  }
+
+  get size(): number {
+    return this.#files.size;
+  }
+
+  /** The open file behind a handle; undefined when it was never opened or has been released. */
+  get(handle: number): OpenFile | undefined {
+    return this.#files.get(handle);
+  }
+
+  /** Handles and files, oldest first. */
+  entries(): IterableIterator<[number, OpenFile]> {
+    return this.#files.entries();
+  }
+
+  /** Whether an inode is open. */
+  isOpen(node: NodeReference): boolean {
+    return this.#counts.has(keyOf(node));
+  }
+
+  /** Whether a program may write to an inode. */
+  isWritten(node: NodeReference): boolean {
+    return (this.#counts.get(keyOf(node))?.writers ?? 0) > 0;
+  }
+
+  /** Whether an open file of an inode is buffered: see {@link OpenFile}. */
+  isBuffered(node: NodeReference): boolean {
+    return this.#buffered.size > 0 && this.#buffered.has(keyOf(node));
+  }
+
+  /** Whether an open file of an inode is not buffered. */
+  isUnbuffered(node: NodeReference): boolean {
+    const key = keyOf(node);
+    return (this.#counts.get(key)?.opens ?? 0) > (this.#buffered.get(key) ?? 0);
+  }
+
+  #count({ node, write, isBuffered }: OpenFile, by: 1 | -1): void {
+    const key = keyOf(node);
+    const buffered = (this.#buffered.get(key) ?? 0) + (isBuffered ? by : 0);
+    if (buffered === 0) this.#buffered.delete(key);
+    else this.#buffered.set(key, buffered);
+    const { opens = 0, writers = 0 } = this.#counts.get(key) ?? {};
+    if (opens + by === 0) this.#counts.delete(key);
+    else this.#counts.set(key, { opens: opens + by, writers: write ? writers + by : writers });
+  }
+
+  /** How often what was open in a volume has become void: to be taken before a file is opened. */
+  age(volume: VolumeNumber): number {
+    return this.#ages.get(volume) ?? 0;
+  }
+
+  /** Whether a handle was opened before its volume last became void; handles of directories too. */
+  isVoid(handle: number): boolean {
+    const open = this.#files.get(handle) ?? this.#directories.get(handle);
+    return open !== undefined && open.age !== this.age(open.node.volume);
+  }
+
+  /** ESTALE when a handle {@link isVoid}. To be called again by who has waited before he changes something. */
+  refuseVoid(handle: number): void {
+    if (this.isVoid(handle)) throw new HoldfastError('ESTALE', 'the file has to be opened again');
+  }
+
+  /** ESTALE for a file that an earlier daemon had no room to write down: nothing is known of its mapped pages. */
+  refuseUnknown(handle: number): void {
+    if (!this.#files.has(handle))
+      throw new HoldfastError('ESTALE', 'the file has to be opened again');
+  }
+
+  /** The open directory behind a handle. */
+  directory(handle: number): OpenDirectory | undefined {
+    return this.#directories.get(handle);
+  }
+
+  /** All open directories, as often as each is. */
+  get directories(): readonly NodeReference[] {
+    return [...this.#directories.values()].map(({ node }) => node);
+  }
+
+  /** Remembers an open directory, as {@link opened} does a file. */
+  directoryOpened(handle: number, node: NodeReference): void {
+    const directory = { node, age: this.age(node.volume) };
+    this.#directories.set(handle, directory);
+    this.#journal?.append(directoryLine(handle, directory));
+  }
+
+  /** Remembers an open; on return a killed daemon's successor will know it. */
+  opened(handle: number, file: OpenFile): void {
+    this.#files.set(handle, file);
+    this.#count(file, 1);
+    this.#journal?.append(openLine(handle, file));
+  }
+
+  /**
+   * All that is open in a volume becomes void; on return a killed daemon's successor will know it. Also after {@link close}: a
+   * daemon that hands over still talks to the shards, and they tell of a session's end or a rollback only once.
+   */
+  voidAll(volume: VolumeNumber, why: WhyVoid): void {
+    const age = this.age(volume);
+    const open = [...this.#files.values()].filter((file) => {
+      return file.node.volume === volume && file.age === age;
+    });
+    // After a rollback programs are promised ESTALE, which only handles give: the kernel itself says EIO.
+    const replaced = why === 'rollback' ? [] : open;
+    for (const key of new Set(replaced.map(({ node }) => keyOf(node)))) {
+      this.#generations.set(key, age + 1);
+      this.#journal?.appendEvenIfClosed(`~${key} ${age + 1}`);
+    }
+    this.#ages.set(volume, age + 1);
+    this.#journal?.appendEvenIfClosed(`!${volume} ${age + 1}`);
+    this.#findVoidPages();
+    if (open.length > 0) this.#onVoid();
+  }
+
+  /** How many files programs still have open of each volume that have become void. */
+  get voidFiles(): ReadonlyMap<VolumeNumber, number> {
+    const counts = new Map<VolumeNumber, number>();
+    for (const { node, age } of this.#files.values()) {
+      const { volume } = node;
+      if (age !== this.age(volume)) counts.set(volume, (counts.get(volume) ?? 0) + 1);
+    }
+    return counts;
+  }
+
+  /**
+   * The generation that the kernel is told of a node. When a session ended while the file was open it is
+   * another one: the kernel then gives who opens the file anew an inode and pages of their own, and whoever
+   * still has the old ones, in a mapping perhaps, gets EIO.
+   */
+  generation(node: NodeReference): number {
+    return this.#generations.size === 0 ? 0 : (this.#generations.get(keyOf(node)) ?? 0);
+  }
+
+  /** Forgets an open. */
+  closed(handle: number): void {
+    if (this.#directories.delete(handle)) this.#journal?.retract(`-${handle}`);
+    const file = this.#files.get(handle);
+    if (file === undefined) return;
+    this.#files.delete(handle);
+    this.#count(file, -1);
+    this.#journal?.retract(`-${handle}`);
+    if (file.age === this.age(file.node.volume)) return;
+    const paged = this.#voidPages.get(keyOf(file.node));
+    if (paged?.delete(handle) === true && paged.size === 0)
+      this.#voidPages.delete(keyOf(file.node));
+    this.#onVoid();
+  }
+
+  /**
+   * Whether a void file is open through the page cache: the kernel would read it by itself for as long as it may keep
+   * the attributes, and so must ask each time.
+   */
+  hasVoidPages(node: NodeReference): boolean {
+    return this.#voidPages.size > 0 && this.#voidPages.has(keyOf(node));
+  }
+
+  #findVoidPages(): void {
+    for (const [handle, { node, isPaged, isBuffered, age }] of this.#files) {
+      if (!(isPaged || isBuffered) || age === this.age(node.volume)) continue;
+      const handles = this.#voidPages.get(keyOf(node)) ?? new Set();
+      this.#voidPages.set(keyOf(node), handles.add(handle));
+    }
+  }
+
+  /** Closes the journal; the table on disk stays. */
+  close(): void {
+    this.#journal?.close();
+  }
+
+  #lines(): string[] {
+    return [
+      ...[...this.#ages].map(([volume, age]) => `!${volume} ${age}`),
+      ...[...this.#generations].map(([key, generation]) => `~${key} ${generation}`),
+      ...[...this.#files].map(([handle, file]) => openLine(handle, file)),
+      ...[...this.#directories].map(([handle, directory]) => directoryLine(handle, directory)),
+    ];
+  }
+
+  #apply(line: string): void {
+    const match =
+      /^(?:\+(\d+) (\d+) (\d+) ([rw][pb]?|d) (\d+)|-(\d+)|!(\d+) (\d+)|~(\d+ \d+) (\d+))$/.exec(
+        line,
+      );
+    if (match === null) {
+      const message = `'${line.slice(0, 40)}' is not a line of a journal of open files; unmount and mount again`;
+      throw new HoldfastError('CORRUPT', message);
+    }
+    const [, opened, volume, ino, mode = '', age, closed, aged, newAge, key, generation] = match;
+    if (closed !== undefined) {
+      this.#files.delete(Number(closed));
+      this.#directories.delete(Number(closed));
+    } else if (aged !== undefined) this.#ages.set(Number(aged) as VolumeNumber, Number(newAge));
+    else if (key !== undefined) this.#generations.set(key, Number(generation));
+    else {
+      const node = { volume: Number(volume) as VolumeNumber, ino: Number(ino) as InodeNumber };
+      const how = {
+        write: mode.startsWith('w'),
+        isPaged: mode.endsWith('p'),
+        ...(mode.endsWith('b') && { isBuffered: true as const }),
+      };
+      if (mode === 'd') this.#directories.set(Number(opened), { node, age: Number(age) });
+      else this.#files.set(Number(opened), { node, ...how, age: Number(age) });
+    }
+  }
+}
+
+function openLine(handle: number, { node, write, isPaged, isBuffered, age }: OpenFile): string {
+  const way = isPaged ? 'p' : isBuffered ? 'b' : '';
+  return `+${handle} ${keyOf(node)} ${write ? 'w' : 'r'}${way} ${age}`;
+}
+
+function directoryLine(handle: number, { node, age }: OpenDirectory): string {
+  return `+${handle} ${keyOf(node)} d ${age}`;
+}
+
+function keyOf({ volume, ino }: NodeReference): string {
+  return `${volume} ${ino}`;
+}

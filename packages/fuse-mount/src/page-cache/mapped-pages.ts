@@ -1,0 +1,417 @@
+/** Drops the kernel's pages of mapped files when another host may have changed them. */
+import {
+  type Invalidation,
+  isShortage,
+  type NodeReference,
+  nodeKey,
+  type PlacedBytes,
+  type ReadFrozen,
+  type VolumeNumber,
+} from '@holdfast/protocol';
+import { forEachOf, pause } from '@holdfast/waiting';
+import { LRUCache } from 'lru-cache';
+import { DelegatedPages, FREEZING_MAX, type ReadNow } from './delegated-pages.ts';
+import { FailedWrites } from './failed-writes.ts';
+import { PageJournal, type PageRecord } from './page-journal.ts';
+import { PageOriginals } from './twins.ts';
+import { type ByteSpan, WHOLE_FILE } from './write-order.ts';
+
+/** Milliseconds for which the kernel may keep pages of which no change would be told. */
+export const UNPROTECTED_MS_MAX = 1_000;
+
+/** Bytes of pages whose originals are kept, in equal shares for all files. A file's pages are dropped early when it is above its share. */
+export const ORIGINALS_BYTES_MAX = 32 * 2 ** 20;
+/** The smallest share, so that a program can use the pages that it has just read. */
+const SHARE_BYTES_MIN = 2 ** 20;
+
+/** Milliseconds that the answer to a failed write waits for its pages to be dropped. */
+const FAILED_DROP_MS_MAX = 100;
+
+/** Files whose pages the kernel keeps when they are closed; of others it reads them anew. */
+const KEPT_MAX = 65_536;
+
+/** What {@link MappedPages} works with. */
+export interface MappedPagesOptions {
+  /** Whether what is read of a volume now stays right until its pages are dropped by an invalidation. */
+  readonly isCached: (node: NodeReference) => boolean;
+  /** Has the kernel write back and drop its pages of a part of a file; rejects when it cannot be told. */
+  readonly drop: (node: NodeReference, range: ByteSpan) => Promise<void>;
+  /** Whether the file is open for writing. Pages from before need no originals: the kernel drops them at that open. */
+  readonly isWritten: (node: NodeReference) => boolean;
+  readonly readFrozen: ReadFrozen;
+  /** Of the {@link PageJournal}. */
+  readonly directory?: string | undefined;
+  /** Told what has failed in the background. */
+  readonly onFailure: (event: 'pages.kept' | 'pages.not-noted', error: unknown) => void;
+}
+
+interface Unprotected {
+  readonly node: NodeReference;
+  readonly timer: NodeJS.Timeout;
+  /** A write may have made the kernel ignore a check, so the timer is no longer restarted. */
+  isUnchecked?: boolean;
+}
+
+/**
+ * Pages that the kernel took into its cache for mapped files (mmap(2)). Those that came while nobody
+ * would have told us of another host's change go after UNPROTECTED_MS_MAX, and before that whenever a program
+ * could expect to see the others' changes: at open, at a lock, at msync and fsync. Reads past the page
+ * cache need none of this, nor pages under a delegation, which are dropped when it is recalled.
+ *
+ * Of all pages it is known what they held, so that storing to one does not undo what another host
+ * wrote beside it.
+ */
+export class MappedPages {
+  readonly #options: MappedPagesOptions;
+  /** Open files of which the kernel may have pages. */
+  readonly #cached = new Set<string>();
+  readonly #unprotected = new Map<string, Unprotected>();
+  /** Of unprotected pages. */
+  readonly #originals = new Map<string, PageOriginals>();
+  readonly #delegated: DelegatedPages;
+  readonly #journal: PageJournal;
+  readonly #failed = new FailedWrites((node, range) =>
+    this.drop(node, range).catch(() => this.suspect(node)),
+  );
+  /** The change time that the kernel's last check of an open file found, and until when that counts as new. */
+  readonly #checked = new Map<string, { readonly ctimeNs: bigint; readonly newUntilMs: number }>();
+  /** Files whose pages are being dropped. */
+  readonly #dropping = new Map<string, Promise<void>>();
+  /** Who waits for a drop: the function that ends the wait with an error. */
+  readonly #waiting = new Map<(error: Error) => void, VolumeNumber>();
+  /** Open files that nobody else changes, by volume and inode: what the kernel has of them is right. */
+  readonly #alone = new Map<string, VolumeNumber>();
+  /** Files of which the kernel may keep pages from one open to the next, by volume and inode. */
+  readonly #kept = new LRUCache<string, VolumeNumber>({
+    maxSize: KEPT_MAX,
+    sizeCalculation: () => 1,
+  });
+  /** Of open files: the hold under which a lock last refreshed their pages. */
+  readonly #refreshedIn = new Map<string, number>();
+
+  constructor(options: MappedPagesOptions) {
+    this.#options = options;
+    this.#delegated = new DelegatedPages(options.readFrozen);
+    this.#journal = new PageJournal({
+      directory: options.directory,
+      living: (node) => this.#recordsOf(node),
+      onFailure: (error) => options.onFailure('pages.not-noted', error),
+    });
+  }
+
+  /** Reads for the kernel's page cache, from an offset; what it brings is dropped in time, unless it is protected. */
+  async pageIn(
+    node: NodeReference,
+    offset: number,
+    read: () => Promise<readonly Uint8Array[]>,
+  ): Promise<readonly Uint8Array[]> {
+    const key = nodeKey(node);
+    this.#cached.add(key);
+    if (this.#alone.has(key)) return read();
+    const wasCached = this.#options.isCached(node);
+    const data = await read();
+    const isDelegated = wasCached && this.#isDelegated(node);
+    if (!this.#options.isWritten(node)) {
+      if (isDelegated) this.#delegated.add(node);
+      else this.suspect(node);
+    } else if (isDelegated) this.#note(node, { what: 'delegated', offset, length: lengthOf(data) });
+    else {
+      this.#note(node, { what: 'copy', offset, bytes: Buffer.concat(data) });
+      this.#keepWithinShare(node);
+    }
+    return data;
+  }
+
+  /** Runs a write that the kernel has put into its own pages. They are then like those of {@link pageIn}. */
+  async writeThrough<T>(
+    node: NodeReference,
+    written: PlacedBytes,
+    write: () => Promise<T>,
+  ): Promise<T> {
+    this.#cached.add(nodeKey(node));
+    const wasCached = this.#options.isCached(node);
+    const result = await write();
+    const originals = this.#originals.get(nodeKey(node));
+    if (originals === undefined && wasCached && this.#isDelegated(node)) {
+      this.#note(node, { what: 'delegated', offset: written.offset, length: written.bytes.length });
+      return result;
+    }
+    for (const page of (originals ?? new PageOriginals()).after(written))
+      this.#note(node, { what: 'copy', ...page });
+    this.#keepWithinShare(node);
+    return result;
+  }
+
+  /**
+   * Drops the pages of a {@link writeThrough} that has failed: Linux 7.3 keeps them, with bytes that the file does not have.
+   * The wait is bounded, since the kernel may keep the last page locked until the answer. Nobody can read that one. Never rejects.
+   */
+  async writeFailed(node: NodeReference, range: ByteSpan): Promise<void> {
+    const dropped = new AbortController();
+    void this.#failed.drop(node, range).then(() => dropped.abort());
+    await pause(FAILED_DROP_MS_MAX, dropped.signal);
+  }
+
+  #isDelegated(node: NodeReference): boolean {
+    return this.#options.isCached(node) && !this.#delegated.isFrozen(node);
+  }
+
+  #keepWithinShare(node: NodeReference): void {
+    const share = Math.max(SHARE_BYTES_MIN, ORIGINALS_BYTES_MAX / this.#originals.size);
+    const bytes = this.#originals.get(nodeKey(node))?.bytes ?? 0;
+    // One drop at a time: each holds a thread.
+    if (bytes > share && !this.#dropping.has(nodeKey(node))) this.#refreshSoon(node);
+  }
+
+  /** On return a killed daemon's successor will know it too. */
+  #note(node: NodeReference, record: PageRecord): void {
+    if (this.#apply(node, record)) this.#journal.append(node, record);
+  }
+
+  /** Returns whether it was news. */
+  #apply(node: NodeReference, record: PageRecord): boolean {
+    const originals = this.#originals.get(nodeKey(node)) ?? new PageOriginals();
+    switch (record.what) {
+      case 'copy':
+        originals.keep(record);
+        this.#originals.set(nodeKey(node), originals);
+        this.suspect(node);
+        return true;
+      case 'written-back':
+        originals.writtenBack(record);
+        return originals.covers(record) !== 'none';
+      case 'delegated': {
+        const isNewPart = this.#delegated.add(node, record.offset, record.length);
+        return originals.forget(record.offset, record.length) || isNewPart;
+      }
+      case 'frozen':
+        this.#delegated.wasFrozen(node, record.parts);
+        return true;
+    }
+  }
+
+  /** Whether the kernel is known to have got pages of a file that is open for writing. */
+  hasRecords(node: NodeReference): boolean {
+    return this.#recordsOf(node).length > 0;
+  }
+
+  #recordsOf(node: NodeReference): PageRecord[] {
+    const pages = this.#originals.get(nodeKey(node))?.pages ?? [];
+    const copies = pages.map((page): PageRecord => ({ what: 'copy', ...page }));
+    return [...this.#delegated.recordsOf(node), ...copies];
+  }
+
+  /** Whether pages differ from the file only by what was stored to them. */
+  areUpToDate(node: NodeReference, written: PlacedBytes): boolean {
+    const covered = this.#originals.get(nodeKey(node))?.covers(written) ?? 'none';
+    return covered === 'none' && !this.#delegated.isFrozen(node);
+  }
+
+  /** Of pages that the kernel writes back: what was stored through the mapping, as far as that can be told. */
+  async stored(
+    node: NodeReference,
+    written: PlacedBytes,
+    readNow: ReadNow,
+  ): Promise<readonly PlacedBytes[]> {
+    const originals = this.#originals.get(nodeKey(node)) ?? new PageOriginals();
+    if (originals.covers(written) === 'all') return originals.stored(written);
+    const { offset, bytes } = written;
+    const others = await this.#delegated.originals(node, offset, bytes.length, readNow);
+    return originals.stored(written, others);
+  }
+
+  /** Pages were written back. The kernel may keep them, so they are the originals from now on. */
+  writtenBack(node: NodeReference, { offset, bytes }: PlacedBytes): void {
+    const what = this.#delegated.isFrozen(node) ? 'copy' : 'written-back';
+    this.#note(node, { what, offset, bytes });
+  }
+
+  /** Resolves when others may change a volume, though the kernel has not dropped all of its pages yet. */
+  async overdue({ volume, freeze }: Extract<Invalidation, { what: 'overdue' }>): Promise<void> {
+    const freezeFile = async (node: NodeReference): Promise<void> => {
+      this.suspect(node);
+      if (!this.#options.isWritten(node)) return;
+      await this.#delegated.freeze(node, freeze);
+      // A daemon that hands over still gives delegations back.
+      this.#journal.rewriteEvenIfClosed(node);
+    };
+    await forEachOf(this.#delegated.filesOf(volume), FREEZING_MAX, freezeFile, () => false);
+  }
+
+  /**
+   * A file that nobody else changes is opened to be read from pages, which are right until {@link forget}. Returns whether
+   * those of earlier opens are: otherwise the kernel is to drop them.
+   */
+  openedForPages(node: NodeReference): boolean {
+    const key = nodeKey(node);
+    this.#cached.add(key);
+    this.#alone.set(key, node.volume);
+    const isKept = this.#kept.has(key);
+    this.#kept.set(key, node.volume);
+    return isKept;
+  }
+
+  /** Others may change the files of a volume: what is open there is void. */
+  shared(volume: VolumeNumber): void {
+    for (const [key, other] of this.#alone) if (other === volume) this.#alone.delete(key);
+  }
+
+  /** To be called before the kernel is told to drop what it has of a volume: it is not told of files that are closed. */
+  forget(volume: VolumeNumber): void {
+    const files = [...this.#kept].filter(([, other]) => other === volume);
+    for (const [key] of files) this.#kept.delete(key);
+  }
+
+  /** The kernel may have pages of this file that nobody protects. */
+  suspect(node: NodeReference): void {
+    const key = nodeKey(node);
+    this.#cached.add(key);
+    // Those that are still on their way when the time is over are waited for by the kernel.
+    if (this.#unprotected.has(key)) return;
+    const timer = setTimeout(() => this.#refreshSoon(node), UNPROTECTED_MS_MAX);
+    timer.unref();
+    this.#unprotected.set(key, { node, timer });
+  }
+
+  /** Whether the kernel may still have unprotected pages of this file. */
+  isSuspect(node: NodeReference): boolean {
+    return this.#unprotected.has(nodeKey(node)) || this.#dropping.has(nodeKey(node));
+  }
+
+  /**
+   * The kernel is checking its pages before a read. A drop now would make it ignore the answer, so the timer is restarted.
+   * During a write it may ignore the answer anyway: then the timer runs on.
+   */
+  checking(node: NodeReference, { isWriting }: { readonly isWriting: boolean }): void {
+    const known = this.#unprotected.get(nodeKey(node));
+    if (known === undefined) return;
+    known.isUnchecked ||= isWriting;
+    if (!known.isUnchecked && !this.#options.isCached(node)) known.timer.refresh();
+  }
+
+  /** Whether the kernel may have pages from before this change time. True for a while, since it may ignore an answer. */
+  mayBeOlder(node: NodeReference, ctimeNs: bigint): boolean {
+    const nowMs = performance.now();
+    const last = this.#checked.get(nodeKey(node));
+    if (last?.ctimeNs === ctimeNs) return nowMs < last.newUntilMs;
+    const newUntilMs = this.mayHave(node) ? nowMs + UNPROTECTED_MS_MAX : 0;
+    this.#checked.set(nodeKey(node), { ctimeNs, newUntilMs });
+    // A read follows. Also, `closed` is called only for files in this set.
+    this.#cached.add(nodeKey(node));
+    return newUntilMs > 0;
+  }
+
+  /** Resolves when the kernel has no unprotected pages of this file any more; it reads them anew. */
+  async refresh(node: NodeReference): Promise<void> {
+    const key = nodeKey(node);
+    const known = this.#unprotected.get(key);
+    if (known === undefined) return this.#dropping.get(key);
+    clearTimeout(known.timer);
+    this.#unprotected.delete(key);
+    const dropping = this.#dropAll(node);
+    this.#dropping.set(key, dropping);
+    try {
+      await dropping;
+    } catch (error) {
+      this.suspect(node);
+      throw error;
+    } finally {
+      if (this.#dropping.get(key) === dropping) this.#dropping.delete(key);
+    }
+  }
+
+  /** {@link refresh} for a lock that was taken. Once is enough in each `hold` (FileSystem.holdOf): no other host writes meanwhile. */
+  async locked(node: NodeReference, hold: number | undefined): Promise<void> {
+    const key = nodeKey(node);
+    if (hold !== undefined && this.#refreshedIn.get(key) === hold) return;
+    this.#refreshedIn.delete(key);
+    await this.refresh(node);
+    if (hold !== undefined && this.mayHave(node)) this.#refreshedIn.set(key, hold);
+  }
+
+  /** Resolves when the kernel has written back all that was stored to this file. It can only be told to drop the pages too. */
+  writeBack(node: NodeReference): Promise<void> {
+    this.suspect(node);
+    return this.refresh(node);
+  }
+
+  #refreshSoon(node: NodeReference): void {
+    this.refresh(node).catch((error: unknown) => this.#options.onFailure('pages.kept', error));
+  }
+
+  async #dropAll(node: NodeReference): Promise<void> {
+    const key = nodeKey(node);
+    const drop = (): Promise<void> =>
+      this.#delegated.dropAll(node, () => this.#drop(node, WHOLE_FILE));
+    const originals = this.#originals.get(key);
+    if (originals === undefined && !this.#delegated.isFrozen(node)) return drop();
+    await (originals?.dropAll(drop) ?? drop());
+    if (this.#originals.get(key)?.bytes === 0) this.#originals.delete(key);
+    this.#journal.rewrite(node);
+  }
+
+  /** Resolves when the kernel has written back and dropped its pages of a part of a file, if it has any. */
+  async drop(node: NodeReference, range: ByteSpan): Promise<void> {
+    if (this.#cached.has(nodeKey(node))) await this.#drop(node, range);
+  }
+
+  async #drop(node: NodeReference, range: ByteSpan): Promise<void> {
+    const { promise, reject } = Promise.withResolvers<never>();
+    this.#waiting.set(reject, node.volume);
+    try {
+      await Promise.race([this.#options.drop(node, range), promise]);
+    } finally {
+      this.#waiting.delete(reject);
+    }
+  }
+
+  /** A write-back met an outage. So will each further page, one after the other: whoever waits for them gets the error now. */
+  outage({ volume }: NodeReference, error: Error): void {
+    for (const [fail, other] of this.#waiting) if (other === volume) fail(error);
+  }
+
+  /** Whether the kernel may have pages of the file. */
+  mayHave(node: NodeReference): boolean {
+    return this.#cached.has(nodeKey(node));
+  }
+
+  /** Nobody has the file open or mapped any more: the kernel drops its pages before the next open ends. */
+  closed(node: NodeReference): void {
+    this.#cached.delete(nodeKey(node));
+    this.#checked.delete(nodeKey(node));
+    this.#refreshedIn.delete(nodeKey(node));
+    this.#alone.delete(nodeKey(node));
+    this.#delegated.forget(node);
+    this.#originals.delete(nodeKey(node));
+    this.#journal.rewrite(node);
+  }
+
+  /** Takes over what earlier daemons knew of the files that are open for writing. `onUnknown` must keep a file's pages from being written back. */
+  inherit(
+    nodes: readonly NodeReference[],
+    onUnknown: (node: NodeReference, error: unknown) => void,
+  ): void {
+    const known = new Map(nodes.map((node) => [nodeKey(node), node]));
+    for (const [key, node] of known) {
+      try {
+        for (const record of this.#journal.load(node)) this.#apply(node, record);
+      } catch (error) {
+        if (isShortage(error)) throw error;
+        onUnknown(node, error);
+        known.delete(key);
+      }
+    }
+    this.#journal.keepOnly([...known.values()]);
+  }
+
+  /** Stops the timers; the pages are the business of the next daemon. */
+  close(): void {
+    for (const { timer } of this.#unprotected.values()) clearTimeout(timer);
+    this.#unprotected.clear();
+    this.#journal.close();
+  }
+}
+
+function lengthOf(pieces: readonly Uint8Array[]): number {
+  return pieces.reduce((sum, { length }) => sum + length, 0);
+}

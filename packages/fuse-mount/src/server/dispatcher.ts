@@ -1,0 +1,362 @@
+/** Hands each request to its handler, and makes sure that it gets exactly one reply. */
+import { errnoOf, HoldfastError, type NodeReference } from '@holdfast/protocol';
+import { BodyBuffers } from '@holdfast/wire';
+import type { ServerFile } from '../daemon/database-servers.ts';
+import { BusyWait } from '../device/busy-wait.ts';
+import type { Channel, ChannelListener, Reply } from '../device/channel.ts';
+import { hasFatalSignal } from '../device/fatal-signal.ts';
+import type { VolumeFences } from '../fencing/fences.ts';
+import type { Handler, MountState } from '../handlers/handler.ts';
+import { HANDLERS } from '../handlers/table.ts';
+import { SILENT_OPCODES } from '../kernel/abi.ts';
+import { type Dialect, decodeRequest } from '../kernel/decode.ts';
+import { WRITE_FLAG } from '../kernel/flags.ts';
+import { MAX_BACKGROUND } from '../kernel/negotiate.ts';
+import type {
+  BodyOf,
+  ForgottenNode,
+  InitRequest,
+  RequestBody,
+  RequestHeader,
+  RequestName,
+} from '../kernel/requests.ts';
+import { MOUNT_LIMITS } from '../limits.ts';
+import { Admission, type Admitted } from './admission.ts';
+import { PendingRequest } from './pending-request.ts';
+
+/** What a mount tells of itself. */
+export interface MountObserver {
+  /**
+   * A request was answered: its operation, the seconds since it was read, its errno (0: success), and how many bytes
+   * of a file it read or wrote.
+   */
+  onRequest?(op: RequestName, seconds: number, errno: number, bytes: number): void;
+  /** Other files that programs have open are void: see MountServer.voidFiles. */
+  onVoid?(): void;
+  /** A program makes or looks up a file as a database server does: see `isMadeByServer` and `LOOKED_UP_BY_SERVER`. */
+  onServerFile?(file: ServerFile): void;
+  /** Something that an operator or programmer must know; `event` is a noun and a verb. */
+  onProblem?(event: string, fields: Readonly<Record<string, unknown>>): void;
+}
+
+/**
+ * From bytes to handlers and back: each request read gets exactly one reply, whatever happens. A
+ * request without a reply would leave its caller unkillable.
+ */
+export class Dispatcher implements ChannelListener {
+  readonly #channel: Channel;
+  readonly #state: () => MountState;
+  readonly #observer: MountObserver;
+  readonly #fences: VolumeFences | undefined;
+  readonly #dialect: () => Dialect | undefined;
+  readonly #onInit: (body: InitRequest, header: RequestHeader) => Reply;
+  readonly #onRead: (header: RequestHeader, oldest: number) => void;
+  readonly #onAnswered: (requestId: number) => void;
+  readonly #onFailing: (requestId: number) => void;
+  readonly #onEnd: (error: HoldfastError | undefined) => void;
+  readonly #inFlight = new Map<number, PendingRequest>();
+  readonly #admission = new Admission((admitted) => this.#start(admitted));
+  readonly #payloads = new BodyBuffers();
+  readonly #copyOf = (bytes: Uint8Array): Uint8Array => this.#payloads.copyOf(bytes);
+  readonly #busyWait = new BusyWait({
+    nowMs: () => performance.now(),
+    nextTurn: setImmediate,
+    readNext: () => this.#channel.readNext(),
+  });
+  readonly #lockWaits = new Set<PendingRequest>();
+  /** Requests of an earlier daemon, until all of them are read. */
+  readonly #resent: Admitted[] = [];
+  #onIdle: (() => void) | undefined;
+
+  constructor(options: {
+    readonly channel: Channel;
+    readonly state: () => MountState;
+    readonly observer: MountObserver;
+    readonly fences?: VolumeFences | undefined;
+    /** How requests are laid out, once that is agreed; asked for each. */
+    readonly dialect: () => Dialect | undefined;
+    /** Decides on INIT; throws to refuse the connection. */
+    readonly onInit: (body: InitRequest, header: RequestHeader) => Reply;
+    /** Told of every request that will be answered later, and the lowest id of those. */
+    readonly onRead: (header: RequestHeader, oldest: number) => void;
+    /** Told when the answer of a request has left, with each id under which it changed something. */
+    readonly onAnswered: (requestId: number) => void;
+    /** Told before a request is answered with an error. */
+    readonly onFailing: (requestId: number) => void;
+    readonly onEnd: (error: HoldfastError | undefined) => void;
+  }) {
+    this.#channel = options.channel;
+    this.#state = options.state;
+    this.#observer = options.observer;
+    this.#fences = options.fences;
+    this.#dialect = options.dialect;
+    this.#onInit = options.onInit;
+    this.#onRead = options.onRead;
+    this.#onAnswered = options.onAnswered;
+    this.#onFailing = options.onFailing;
+    this.#onEnd = options.onEnd;
+  }
+
+  /** The requests that have been read and not yet answered. */
+  get inFlight(): Iterable<PendingRequest> {
+    return this.#inFlight.values();
+  }
+
+  /** Whether a request has been read and not yet answered. */
+  isInFlight(requestId: number): boolean {
+    return this.#inFlight.has(requestId);
+  }
+
+  /**
+   * Resolves when the last closes of a file that were read (before `request`, if it is given) have been
+   * worked on: close(2) has returned already, and what was locked through them is free to its caller.
+   */
+  async released({ volume, ino }: NodeReference, request?: PendingRequest): Promise<void> {
+    const closes: Promise<void>[] = [];
+    for (const other of this.#inFlight.values()) {
+      // Those that were sent again were not read in order.
+      if (other === request && !request.isResent) break;
+      if (request?.isResent === true && other.requestId > request.requestId) continue;
+      const { op, node } = other;
+      if (op === 'release' && node.ino === ino && node.volume === volume)
+        closes.push(other.answered());
+    }
+    if (closes.length > 0) await Promise.all(closes);
+  }
+
+  /**
+   * Resolves when all last closes of a file have been worked on whose close(2) has returned: what the
+   * kernel has for us is read first, and what it holds back because too much is under way already.
+   */
+  async allReleased(node: NodeReference): Promise<void> {
+    for (;;) {
+      await this.#channel.drained();
+      const others = [...this.#inFlight.values()].filter(({ op }) => BACKGROUND.has(op));
+      if (others.length < MAX_BACKGROUND) break;
+      await Promise.race(others.map((request) => request.answered()));
+    }
+    await this.released(node);
+  }
+
+  onRequest(bytes: Buffer): void {
+    this.#busyWait.requested();
+    const decoded = decodeRequest(bytes, this.#dialect(), this.#copyOf);
+    if (decoded === undefined) {
+      this.#observer.onProblem?.('request.unreadable', { bytes: bytes.length });
+      return;
+    }
+    const { header } = decoded;
+    if ('refusal' in decoded) this.#refuse(header, decoded.refusal);
+    else if (decoded.body.op === 'init') this.#init(header, decoded.body);
+    else if (decoded.body.op === 'interrupt') this.#interrupt(decoded.body.requestId);
+    else if (decoded.body.op === 'forget') this.#forget([{ ...decoded.body, node: header.node }]);
+    else if (decoded.body.op === 'batchForget') this.#forget(decoded.body.nodes);
+    else this.#admit(header, decoded.body);
+  }
+
+  #forget(nodes: readonly ForgottenNode[]): void {
+    const { fileSystem, freshEntries } = this.#state();
+    for (const { node, times } of nodes) {
+      fileSystem.forgotten(node, times);
+      freshEntries.forget(node);
+    }
+  }
+
+  onEnd(error: HoldfastError | undefined): void {
+    this.#admission.clear();
+    for (const request of this.#inFlight.values()) request.interrupt();
+    this.#onEnd(error);
+  }
+
+  /** Resolves when nothing but lock waits is under way, or after `waitMs`; reading must have been stopped. */
+  async settle(waitMs: number): Promise<void> {
+    if (this.#admission.running === 0) return;
+    const idle = new Promise<void>((resolve) => {
+      this.#onIdle = resolve;
+    });
+    const timer = setTimeout(() => this.#onIdle?.(), waitMs);
+    await idle;
+    clearTimeout(timer);
+  }
+
+  #refuse(header: RequestHeader, refusal: HoldfastError): void {
+    // Any program can cause these two, and would fill the log.
+    if (refusal.code !== 'ENOSYS' && refusal.code !== 'EFBIG') {
+      const { opcode, length } = header;
+      this.#observer.onProblem?.('request.refused', { opcode, length, reason: refusal.message });
+    }
+    if (!SILENT_OPCODES.has(header.opcode)) this.#channel.replyError(header, errnoOf(refusal));
+  }
+
+  #init(header: RequestHeader, body: InitRequest): void {
+    try {
+      this.#channel.reply(header, this.#onInit(body, header));
+    } catch (error) {
+      this.#channel.replyError(header, errnoOf(error));
+      this.#channel.close();
+      const cause = error instanceof HoldfastError ? error : new HoldfastError('INTERNAL');
+      this.onEnd(cause);
+    }
+  }
+
+  #admit(header: RequestHeader, body: RequestBody): void {
+    const known = this.#inFlight.get(header.requestId);
+    if (known !== undefined) {
+      known.isResent ||= header.isResent;
+      return;
+    }
+    const request = new PendingRequest(header, body.op, performance.now());
+    this.#inFlight.set(header.requestId, request);
+    this.#onRead(header, this.#oldestInFlight() ?? header.requestId);
+    if (!header.isResent && this.#resent.length > 0) this.#admitResent();
+    if (!header.isResent) this.#letIn({ request, body });
+    else if (this.#resent.push({ request, body }) === 1)
+      void this.#channel.drained().then(() => this.#admitResent());
+    if (this.#admission.isFull && !this.#channel.isNotifying) this.#channel.pause();
+  }
+
+  /** Sorts them first: the kernel sends them again in any order. A write-back that passed an earlier write would undo it. */
+  #admitResent(): void {
+    const resent = this.#resent.splice(0).sort((a, b) => a.request.requestId - b.request.requestId);
+    for (const admitted of resent) this.#letIn(admitted);
+  }
+
+  #letIn(admitted: Admitted): void {
+    if (isLockWait(admitted.body)) this.#startLockWait(admitted.request, admitted.body);
+    else this.#admission.admit(admitted);
+  }
+
+  /** Reads on though the queue is full. All running requests may wait for the notification, which may need an unread request. */
+  onNotifying(): void {
+    if (this.#onIdle === undefined) this.#channel.resume();
+  }
+
+  /** Ids come in growing order, and a Map keeps it. */
+  #oldestInFlight(): number | undefined {
+    return this.#inFlight.keys().next().value;
+  }
+
+  #start(admitted: Admitted): void {
+    void this.#work(admitted.request, admitted.body).then(() => {
+      this.#admission.finished(admitted);
+      if (this.#onIdle !== undefined) {
+        if (this.#admission.running === 0) this.#onIdle();
+      } else if (this.#admission.hasRoom) this.#channel.resume();
+      if (this.#admission.running === 0) this.#busyWait.answered();
+    });
+  }
+
+  #startLockWait(request: PendingRequest, body: RequestBody): void {
+    if (this.#lockWaits.size >= MOUNT_LIMITS.lockWaitsMax) {
+      this.#answerError(request, new HoldfastError('ENOLCK', 'too many requests wait for locks'));
+      return;
+    }
+    this.#lockWaits.add(request);
+    void this.#work(request, body).then(() => {
+      this.#lockWaits.delete(request);
+    });
+  }
+
+  /** Never rejects: what is thrown is answered. */
+  async #work(request: PendingRequest, body: RequestBody): Promise<void> {
+    try {
+      const handler = HANDLERS[body.op as keyof typeof HANDLERS] as Handler<RequestName>;
+      const state = this.#state();
+      refuseVoid(body, state);
+      this.#fences?.refuse(body.op, request.node.volume);
+      const reply = await handler(body as never, request, state);
+      // This daemon has closed its journals. Without an answer, the next one gets the request again and notes it.
+      if (this.#channel.isClosed) return;
+      // What it was for may have become void meanwhile: then it is not known of which file this is.
+      refuseVoid(body, state);
+      this.#answer(request, reply, fileBytes(body, reply));
+      if (body.op === 'write' && !isFromCache(body)) this.#payloads.release(body.bytes);
+    } catch (error) {
+      // It has failed because this daemon ends. The next one gets the request again.
+      if (this.#channel.isClosed) return;
+      // Whoever stored it may have ended, and asks for the outcome with msync(2) or close(2) at best.
+      if (body.op === 'write' && isFromCache(body)) {
+        const { volume, ino } = request.node;
+        this.#observer.onProblem?.('pages.lost', { volume, ino, offset: body.offset, error });
+      }
+      this.#answerError(request, error);
+    }
+  }
+
+  #answer(request: PendingRequest, reply: Reply, bytes: number): void {
+    this.#finish(request, 0, bytes);
+    this.#channel.reply(request, reply);
+    for (const id of request.steps) this.#onAnswered(id);
+  }
+
+  #answerError(request: PendingRequest, error: unknown): void {
+    const errno = errnoOf(error);
+    if (!(error instanceof HoldfastError) || error.kind !== 'refusal') {
+      this.#observer.onProblem?.('request.failed', { op: request.op, errno, error });
+    }
+    if (request.isAnswered) return; // thrown after the reply: reported above, but not to the caller
+    this.#onFailing(request.requestId);
+    this.#finish(request, errno);
+    this.#channel.replyError(request, errno);
+    for (const id of request.steps) this.#onAnswered(id);
+  }
+
+  #finish(request: PendingRequest, errno: number, bytes = 0): void {
+    request.markAnswered();
+    this.#inFlight.delete(request.requestId);
+    const seconds = (performance.now() - request.readAtMs) / 1000;
+    this.#observer.onRequest?.(request.op, seconds, errno, bytes);
+  }
+
+  /**
+   * A signal came to a waiting caller. Only a lock wait gives up for any signal, not an unlock. Everything else
+   * behaves as on a local disk, whose reads and writes no handled signal disturbs (databases take
+   * EINTR from fsync for a lost disk): it gives up when the caller is being killed. The kernel tells
+   * of the first signal only, hence the repeated look.
+   */
+  #interrupt(requestId: number): void {
+    const request = this.#inFlight.get(requestId);
+    if (request === undefined) return;
+    if (!this.#lockWaits.has(request) && !hasFatalSignal(request.pid)) {
+      setTimeout(() => this.#interrupt(requestId), MOUNT_LIMITS.fatalCheckMs).unref();
+      return;
+    }
+    request.interrupt();
+    if (this.#admission.withdraw(request)) {
+      this.#answerError(request, new HoldfastError('EINTR'));
+    }
+  }
+}
+
+/** Operations that the kernel sends without a caller who waits, at most {@link MAX_BACKGROUND} at a time. */
+const BACKGROUND: ReadonlySet<RequestName> = new Set<RequestName>([
+  'read',
+  'write',
+  'release',
+  'releasedir',
+]);
+
+/** Whether pages of a mapping are written back. */
+function isFromCache({ writeFlags }: BodyOf<'write'>): boolean {
+  return (writeFlags & WRITE_FLAG.fromCache) !== 0;
+}
+
+function isLockWait(body: RequestBody): boolean {
+  return body.op === 'setlkw' && body.lock.type !== 'unlock';
+}
+
+/** Bytes of a file that were read or written. */
+function fileBytes(body: RequestBody, reply: Reply): number {
+  if (body.op === 'write') return body.bytes.length;
+  if (body.op !== 'read' || !('data' in reply)) return 0;
+  return reply.data.reduce((sum, part) => sum + part.length, 0);
+}
+
+/** What a file is closed with, whatever became of it. */
+const CLOSING: ReadonlySet<RequestName> = new Set<RequestName>(['flush', 'release', 'releasedir']);
+
+/** Refuses what is asked of a file or directory that was opened before its volume became void: ESTALE. */
+function refuseVoid(body: RequestBody, { handles }: MountState): void {
+  if (!('handle' in body) || body.handle === undefined || CLOSING.has(body.op)) return;
+  handles.refuseVoid(body.handle);
+}

@@ -1,0 +1,410 @@
+/** Serves one mount: puts together device, dispatcher, handlers and the caches around them. */
+
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import {
+  type FileSystem,
+  HoldfastError,
+  type Invalidation,
+  type NodeReference,
+  type VolumeNumber,
+} from '@holdfast/protocol';
+import { withDeadline } from '@holdfast/waiting';
+import { FreshEntries } from '../dentries/fresh-entries.ts';
+import { Invalidator } from '../dentries/invalidate.ts';
+import { Channel, type Reply } from '../device/channel.ts';
+import { flushPages } from '../device/flush-pages.ts';
+import type { watch } from '../device/readiness.ts';
+import { refuseAll } from '../device/refuse-all.ts';
+import { runnableTicksOf } from '../device/thread-state.ts';
+import type { VolumeFences } from '../fencing/fences.ts';
+import { forgetOpen } from '../handlers/files.ts';
+import type { MountState } from '../handlers/handler.ts';
+import { AppendOrder } from '../inodes/append-order.ts';
+import { OpenHandles } from '../inodes/handles.ts';
+import { OwnerRights } from '../inodes/owner-rights.ts';
+import type { Dialect } from '../kernel/decode.ts';
+import {
+  type Agreement,
+  encodeAgreement,
+  hasAcls,
+  hasDirectIo,
+  hasExtendedXattrs,
+  hasPrune,
+  hasResend,
+  type MountWishes,
+  negotiate,
+} from '../kernel/negotiate.ts';
+import { encodeDropEntry, encodeResend } from '../kernel/notify.ts';
+import type { InitRequest, RequestHeader } from '../kernel/requests.ts';
+import { MOUNT_LIMITS } from '../limits.ts';
+import { EndedLocks } from '../locks/deferred-release.ts';
+import { LockOwners } from '../locks/lock-owners.ts';
+import { WriteLocks } from '../locks/write-locks.ts';
+import { MappedPages, UNPROTECTED_MS_MAX } from '../page-cache/mapped-pages.ts';
+import { SlowDrops } from '../page-cache/slow-drops.ts';
+import { UnlockedStores } from '../page-cache/unlocked-stores.ts';
+import { WHOLE_FILE, WriteOrder } from '../page-cache/write-order.ts';
+import { RingPollers } from '../quirks/async-callers.ts';
+import { MovedDirectories } from '../quirks/moved-directories.ts';
+import { MovedNames } from '../quirks/moved-names.ts';
+import { UnansweredRequests } from '../quirks/unanswered-requests.ts';
+import { LostRequests } from '../restart/lost-requests.ts';
+import {
+  loadInit,
+  memoryDirectory,
+  type SavedInit,
+  STATE_FILE,
+  saveInit,
+  Watermark,
+} from '../restart/restart.ts';
+import { Dispatcher, type MountObserver } from './dispatcher.ts';
+import { PendingRequest } from './pending-request.ts';
+
+const NOTIFYING_POLL_MS = 10;
+
+/** Options of {@link MountServer.start}. */
+export interface MountServerOptions {
+  /** /dev/fuse, mounted; stays open when the server ends. */
+  readonly descriptor: number;
+  /** Where it is mounted; without that, many stored pages take long to drop. */
+  readonly mountpoint?: string;
+  readonly fileSystem: FileSystem;
+  /**
+   * Directory for what the next daemon on this connection needs (best on tmpfs, never below the
+   * mount itself); without one a restart is impossible.
+   */
+  readonly stateDirectory?: string;
+  /** Milliseconds that the keeper waited between the end of the previous daemon and the start of this one. Default: 0. */
+  readonly backoffMs?: number;
+  readonly wishes: MountWishes;
+  readonly observer: MountObserver;
+  /** Of a mount that serves containers. */
+  readonly fences?: VolumeFences | undefined;
+  /** How the device is watched; for tests. */
+  readonly readiness?: typeof watch;
+  /** INIT flags (INIT_FLAG) treated as if the kernel did not offer them; for tests of older kernels. */
+  readonly withoutFlags?: bigint;
+}
+
+/** Serves one connection of the kernel with a file system. */
+export class MountServer {
+  /**
+   * Resolves at the unmount. Rejects when the device fails or the kernel is too old (ENOTSUP); then
+   * another try with the same connection is useless for ENOTSUP and right for all else.
+   */
+  readonly ended: Promise<void>;
+  readonly #ending = Promise.withResolvers<void>();
+  readonly #options: MountServerOptions;
+  readonly #channel: Channel;
+  readonly #dispatcher: Dispatcher;
+  readonly #handles: OpenHandles;
+  readonly #lockOwners: LockOwners;
+  readonly #endedLocks: EndedLocks;
+  readonly #invalidator: Invalidator;
+  readonly #mappedPages: MappedPages;
+  readonly #writeOrder: WriteOrder;
+  readonly #slowDrops = new SlowDrops({
+    flush: () => this.#flushPages(),
+    nowMs: () => performance.now(),
+  });
+  readonly #writeLocks = new WriteLocks();
+  readonly #freshEntries = new FreshEntries();
+  readonly #unlockedStores = new UnlockedStores({
+    isHeld: (node) => this.#options.fileSystem.holdOf(node, true) !== undefined,
+    inTime: (writingBack) => this.#inTime(writingBack),
+    writeBack: async (node) => {
+      if (this.#handles.isWritten(node)) await this.#mappedPages.writeBack(node);
+    },
+  });
+  #state: MountState | undefined;
+  #dialect: Dialect | undefined;
+  #isResuming = false;
+  #watermark: Watermark | undefined;
+  #lost: LostRequests | undefined;
+
+  /** Begins to serve; goes on where an earlier daemon left off when the state directory knows of one. */
+  static start(options: MountServerOptions): MountServer {
+    return new MountServer(options);
+  }
+
+  private constructor(options: MountServerOptions) {
+    this.#options = options;
+    const directory = options.stateDirectory;
+    const saved = directory === undefined ? undefined : loadInit(directory);
+    this.#handles = new OpenHandles(directory && join(directory, STATE_FILE.handles), () =>
+      options.observer.onVoid?.(),
+    );
+    this.#lockOwners = new LockOwners(directory && join(directory, STATE_FILE.locks));
+    const endedLocks = directory && join(directory, STATE_FILE.endedLocks);
+    this.#endedLocks = new EndedLocks(options.fileSystem, endedLocks);
+    this.#channel = new Channel(options.descriptor, options.readiness);
+    this.#invalidator = new Invalidator({
+      channel: this.#channel,
+      handles: this.#handles,
+      isCached: (node) => options.fileSystem.isCached(node),
+      isRestart: saved !== undefined,
+      backoffMs: options.backoffMs ?? 0,
+      runnableTicksOf,
+      nowMs: () => performance.now(),
+    });
+    this.#mappedPages = new MappedPages({
+      isCached: (node) => options.fileSystem.isCached(node),
+      drop: (node, range) => this.#slowDrops.watch(this.#invalidator.dropPages(node, range)),
+      isWritten: (node) => this.#handles.isWritten(node),
+      readFrozen: (...what) => options.fileSystem.readFrozen(...what),
+      directory: directory && memoryDirectory(directory, 'pages'),
+      onFailure: (event, error) => options.observer.onProblem?.(event, { error }),
+    });
+    this.#writeOrder = new WriteOrder({
+      dropPages: (node, range) => this.#mappedPages.drop(node, range),
+    });
+    this.ended = this.#ending.promise;
+    this.#dispatcher = new Dispatcher({
+      channel: this.#channel,
+      state: () => this.#requireState(),
+      observer: options.observer,
+      fences: options.fences,
+      dialect: () => this.#dialect,
+      onInit: (body, header) => this.#init(body, header),
+      onRead: ({ requestId, isResent }, oldest) => {
+        if (isResent) return;
+        this.#resumed();
+        this.#lost?.read(requestId, oldest);
+      },
+      onAnswered: (id) => options.fileSystem.answered(id),
+      onFailing: (id) => this.#undoOpen(id),
+      onEnd: (error) => {
+        this.#closeFiles();
+        if (error === undefined) this.#ending.resolve();
+        else this.#ending.reject(error);
+      },
+    });
+    options.fileSystem.onInvalidate((what) => this.#invalidate(what));
+    options.fileSystem.onLockWanted(async (node) => {
+      await this.#dispatcher.allReleased(node);
+      await this.#endedLocks.allSettled(node);
+    });
+    this.#mappedPages.inherit(this.#openForWriting, ({ volume, ino }, error) => {
+      options.observer.onProblem?.('originals.lost', { volume, ino, error });
+      this.#handles.voidAll(volume, 'session-ended');
+    });
+    if (saved !== undefined) this.#continue(saved);
+    this.#channel.start(this.#dispatcher);
+  }
+
+  /**
+   * Ends service but leaves the mount alive: requests under way are finished (at most
+   * MOUNT_LIMITS.stopWaitMs), new ones wait in the kernel for the next daemon.
+   */
+  async stop(): Promise<void> {
+    await this.#inTime(this.#unlockedStores.stop());
+    this.#channel.pause();
+    await this.#dispatcher.settle(MOUNT_LIMITS.stopWaitMs);
+    this.#channel.close();
+    this.#closeFiles();
+  }
+
+  /** Resolves when the kernel has written back what was stored through mappings until now. */
+  async writeMappingsBack(): Promise<void> {
+    await Promise.all(this.#openForWriting.map((node) => this.#mappedPages.drop(node, WHOLE_FILE)));
+  }
+
+  get #openForWriting(): NodeReference[] {
+    return [...this.#handles.entries()].flatMap(([, { node, write }]) => (write ? [node] : []));
+  }
+
+  /** See {@link Channel.isNotifying}. */
+  get isNotifying(): boolean {
+    return this.#channel.isNotifying;
+  }
+
+  /** After {@link stop}, when no daemon will follow: programs get ENOTCONN. Resolves when this process is able to end. */
+  async cutOff(): Promise<void> {
+    const unanswered = Array.from(this.#dispatcher.inFlight, (one) => this.#channel.idOf(one));
+    refuseAll(this.#options.descriptor, unanswered, this.#ending.resolve);
+    while (this.isNotifying) await sleep(NOTIFYING_POLL_MS);
+  }
+
+  /** The requests that have been read and not yet answered, the oldest first. */
+  get inFlight(): Iterable<PendingRequest> {
+    return this.#dispatcher.inFlight;
+  }
+
+  /** Number of files that the kernel holds open. */
+  get openFiles(): number {
+    return this.#handles.size;
+  }
+
+  /** How many files of each volume programs still have open that were made void: they must be opened again. */
+  get voidFiles(): ReadonlyMap<VolumeNumber, number> {
+    return this.#handles.voidFiles;
+  }
+
+  async #invalidate(what: Invalidation): Promise<void> {
+    if (what.what === 'handles') {
+      this.#mappedPages.shared(what.volume);
+      return this.#handles.voidAll(what.volume, what.why);
+    }
+    if (what.what === 'hold') return this.#inTime(this.#unlockedStores.writeBack(what.volume));
+    if (what.what === 'overdue') return this.#mappedPages.overdue(what);
+    if (what.what === 'volume') {
+      this.#mappedPages.forget(what.volume);
+      this.#freshEntries.forgetVolume(what.volume);
+    }
+    await this.#slowDrops.watch(this.#invalidator.invalidate(what));
+  }
+
+  /** The wait is bounded because a write-back may be waiting for the host that waits for it. */
+  async #inTime(writingBack: Promise<void>): Promise<void> {
+    try {
+      await withDeadline('stored pages', MOUNT_LIMITS.unlockedStoresMs, () => writingBack);
+    } catch (error) {
+      this.#options.observer.onProblem?.('pages.late', { error });
+    }
+  }
+
+  async #flushPages(): Promise<void> {
+    const { mountpoint, observer } = this.#options;
+    if (mountpoint === undefined) return;
+    await flushPages(mountpoint).catch((error: unknown) =>
+      observer.onProblem?.('pages.not-flushed', { error }),
+    );
+  }
+
+  #init(body: InitRequest, header: RequestHeader): Reply {
+    const offer = { ...body, flags: body.flags & ~(this.#options.withoutFlags ?? 0n) };
+    const agreement = negotiate(offer, this.#options.wishes);
+    const directory = this.#options.stateDirectory;
+    // Before the answer: a successor that knows an unanswered INIT is well, the contrary is not.
+    if (directory !== undefined) saveInit(directory, { requestId: header.requestId, agreement });
+    this.#agree(agreement, { isRestart: false });
+    return encodeAgreement(agreement);
+  }
+
+  #agree(agreement: Agreement, { isRestart }: { isRestart: boolean }): void {
+    const directory = this.#options.stateDirectory;
+    if (directory !== undefined && !hasResend(agreement)) this.#keepRequests(directory, isRestart);
+    const prune = (nodes: readonly NodeReference[]): void =>
+      void this.#invalidator.invalidate({ what: 'orphans', nodes });
+    this.#options.fileSystem.keepReferenced({
+      has: (node) => this.#channel.hasInode(node),
+      ...(hasPrune(agreement) && { prune }),
+    });
+    this.#dialect = { extendedXattrs: hasExtendedXattrs(agreement) };
+    this.#state = {
+      fileSystem: this.#options.fileSystem,
+      handles: this.#handles,
+      lockOwners: this.#lockOwners,
+      endedLocks: this.#endedLocks,
+      invalidator: this.#invalidator,
+      mappedPages: this.#mappedPages,
+      unlockedStores: this.#unlockedStores,
+      writeLocks: this.#writeLocks,
+      slowDrops: this.#slowDrops,
+      released: (node, request) => this.#dispatcher.released(node, request),
+      onServerFile: (file) => this.#options.observer.onServerFile?.(file),
+      writeOrder: this.#writeOrder,
+      appendOrder: new AppendOrder(),
+      ringPollers: new RingPollers(),
+      movedNames: new MovedNames(this.#options.fileSystem),
+      movedDirectories: new MovedDirectories(({ parent, name }) =>
+        this.#channel.notify(encodeDropEntry(parent, name)),
+      ),
+      ownerRights: new OwnerRights(),
+      freshEntries: this.#freshEntries,
+      listingEnds: new Map(),
+      listedNameBytes: new Map(),
+      linksTriedAgain: new Set(),
+      hasDirectIo: hasDirectIo(agreement),
+      hasAcls: hasAcls(agreement),
+    };
+  }
+
+  /** Does for an older kernel what RESEND does. */
+  #keepRequests(directory: string, isRestart: boolean): void {
+    try {
+      this.#channel.keepRequestsIn(new UnansweredRequests(memoryDirectory(directory, 'requests')));
+    } catch (error) {
+      this.#options.observer.onProblem?.('requests.not-noted', { error });
+    }
+    this.#watermark = new Watermark(directory, MOUNT_LIMITS.watermarkStep);
+    this.#lost = new LostRequests({
+      channel: this.#channel,
+      watermark: this.#watermark,
+      isRestart,
+      isInFlight: (id) => this.#dispatcher.isInFlight(id),
+      onLost: (requestId) => {
+        this.#options.observer.onProblem?.('request.lost', { requestId });
+        this.#undoOpen(requestId);
+      },
+    });
+  }
+
+  /** Takes over from an earlier daemon. */
+  #continue({ requestId, agreement }: SavedInit): void {
+    this.#agree(agreement, { isRestart: true });
+    this.#isResuming = true;
+    const { fileSystem, observer } = this.#options;
+    // These first: a recall may not have time for all.
+    for (const node of this.#openForWriting)
+      if (this.#mappedPages.hasRecords(node)) this.#unlockedStores.putOff(node);
+    // All pages are dropped then anyway. Afterwards, renames and recalls need not go through every open file.
+    setTimeout(() => {
+      this.#unlockedStores
+        .writeBack()
+        .catch((error: unknown) => observer.onProblem?.('pages.kept', { error }));
+    }, UNPROTECTED_MS_MAX).unref();
+    for (const [handle, { node, write, isPaged }] of this.#handles.entries()) {
+      const isAlone = isPaged && !this.#handles.isVoid(handle);
+      fileSystem.reopen(node, { write, isAlone });
+      this.#writeLocks.inherited(node, handle);
+      if (write) this.#unlockedStores.putOff(node);
+      if (isAlone) this.#mappedPages.openedForPages(node);
+      else this.#mappedPages.suspect(node); // of what its predecessor gave the kernel nothing is known
+    }
+    for (const node of this.#handles.directories) fileSystem.openDirectory(node);
+    // It may have died between writing INIT's outcome down and answering.
+    this.#channel.reply({ requestId, isResent: false }, encodeAgreement(agreement));
+    if (hasResend(agreement)) this.#channel.notifyNow(encodeResend());
+    // An idle host sends no new request, and one number that stays taken would in time block its whole session.
+    void this.#channel.drained().then(() => this.#resumed());
+  }
+
+  /** RESEND puts requests before all others: the first that is not sent again ends them, and so does an empty queue. */
+  #resumed(): void {
+    if (!this.#isResuming) return;
+    this.#isResuming = false;
+    this.#options.fileSystem.resumed((step) =>
+      this.#dispatcher.isInFlight(PendingRequest.requestOf(step)),
+    );
+  }
+
+  /** An open that an earlier daemon has done, and that ends in an error, is open to nobody: no RELEASE will come. */
+  #undoOpen(requestId: number): void {
+    const { fileSystem, observer } = this.#options;
+    const file = this.#handles.get(requestId);
+    const open = file ?? this.#handles.directory(requestId);
+    if (open === undefined) return;
+    forgetOpen(requestId, open.node, this.#requireState());
+    fileSystem.release(open.node, { write: file?.write === true }).catch((error: unknown) => {
+      observer.onProblem?.('release.failed', { error });
+    });
+  }
+
+  #requireState(): MountState {
+    if (this.#state === undefined)
+      throw new HoldfastError('INTERNAL', 'a request came before INIT');
+    return this.#state;
+  }
+
+  #closeFiles(): void {
+    this.#handles.close();
+    this.#lockOwners.close();
+    this.#endedLocks.close();
+    this.#mappedPages.close();
+    this.#watermark?.close();
+    this.#watermark = undefined;
+    this.#lost = undefined;
+  }
+}
