@@ -1,4 +1,4 @@
-/** Every implementation of the ordered state that metadata works on (packages/metadata/src/state.ts). */
+/** Every implementation of the ordered state that metadata works on (packages/metadata/src/state/state.ts). */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -14,7 +14,7 @@ import {
 } from '@holdfast/protocol';
 import { packed } from '../../packages/client/src/write-back/data/small-writes.ts';
 import type { LoggedStep } from '../../packages/client/src/write-back/journal/log-records.ts';
-import type { AskRecords } from '../../packages/metadata/src/held/known-state.ts';
+import type { AskRecords } from '../../packages/metadata/src/delegation/known-state.ts';
 import type { TestSession } from './test-session.ts';
 
 /** The way to the shard. */

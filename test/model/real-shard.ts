@@ -26,7 +26,7 @@ import {
   type ViewAnswers,
   type VolumeNumber,
 } from '@holdfast/protocol';
-import type { AskRecords } from '../../packages/metadata/src/held/known-state.ts';
+import type { AskRecords } from '../../packages/metadata/src/delegation/known-state.ts';
 import { Holder } from './holder.ts';
 import { ShardPair } from './shard-pair.ts';
 import type { TestSession } from './test-session.ts';

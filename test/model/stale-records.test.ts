@@ -15,7 +15,7 @@ import {
   type ViewAnswers,
 } from '@holdfast/protocol';
 import { expect, it } from 'vitest';
-import { HeldVolume } from '../../packages/metadata/src/held/held-volume.ts';
+import { HeldVolume } from '../../packages/metadata/src/delegation/delegated-volume.ts';
 import { chunkExtent, inlineExtent, TestShard } from '../../packages/metadata/src/test-shard.ts';
 import { Random } from '../simulation/random.ts';
 import { modelRuns } from './run-counts.ts';

@@ -7,10 +7,10 @@ import {
 } from '@holdfast/protocol';
 import { describe, expect, it } from 'vitest';
 import { apply } from './apply.ts';
-import { planReclaim } from './background.ts';
-import { inodeKey } from './keys.ts';
-import { MemoryState } from './memory-state.ts';
-import { INODE } from './records.ts';
+import { inodeKey } from './format/keys.ts';
+import { INODE } from './format/records.ts';
+import { planReclaim } from './gc/background.ts';
+import { MemoryState } from './state/memory-state.ts';
 import { chunkExtent, inlineExtent, TestShard, textOf } from './test-shard.ts';
 
 /** The second inode that the test makes. */

@@ -12,27 +12,27 @@ import {
   type Operation,
   type OperationAnswer,
 } from '@holdfast/protocol';
+import { CommittedRefusal, isFinal, refusalOf } from './commands/refusal.ts';
+import { checkCommand, checkOperation } from './commands/validate.ts';
 import { FREEING_REFUSALS, freeUnusedOf } from './content/unused-chunks.ts';
 import { type Context, volumeOf } from './context.ts';
-import { isAllUncached, isInOwnHold, whereIs } from './held/held-directories.ts';
-import { holdingsOfSession } from './held/holdings.ts';
-import { isHolderGone, skipLostNumbers } from './held/lost-numbers.ts';
-import { nextNumberOf, ownHold } from './held/own-hold.ts';
-import { attributesOf, inodeOf } from './inodes.ts';
-import { answerKey, sessionKey } from './keys.ts';
+import { isAllUncached, isInOwnHold, whereIs } from './delegation/delegated-directories.ts';
+import { holdingsOfSession } from './delegation/holdings.ts';
+import { isHolderGone, skipLostNumbers } from './delegation/lost-numbers.ts';
+import { nextNumberOf, ownHold } from './delegation/own-delegation.ts';
+import { answerKey, sessionKey } from './format/keys.ts';
+import { ANSWER, SESSION, type SessionRecord } from './format/shard-records.ts';
+import { checkReachable } from './gc/trash.ts';
+import { attributesOf, inodeOf } from './namespace/inodes.ts';
+import { isLeftToOthers } from './namespace/orphan-inodes.ts';
+import { answerWithCaching } from './no-cache/subtrees.ts';
 import { checkReplayed, openSessionOf } from './operations/sessions.ts';
 import { checkDelegation, exclusiveHolder } from './operations/volumes.ts';
-import { isLeftToOthers } from './orphan-inodes.ts';
 import { perform } from './perform.ts';
-import { CommittedRefusal, isFinal, refusalOf } from './refusal.ts';
-import { ANSWER, SESSION, type SessionRecord } from './shard-records.ts';
-import { useVolume } from './single-host.ts';
-import type { StateWriter } from './state.ts';
-import { Transaction } from './transaction.ts';
-import { checkReachable } from './trash.ts';
-import { checkFence, presentTree } from './trees.ts';
-import { answerWithCaching } from './uncached.ts';
-import { checkCommand, checkOperation } from './validate.ts';
+import { useVolume } from './sessions/single-host.ts';
+import { checkFence, presentTree } from './snapshots/trees.ts';
+import type { StateWriter } from './state/state.ts';
+import { Transaction } from './state/transaction.ts';
 
 /** What became of a command. */
 export interface Outcome {

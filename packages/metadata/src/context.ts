@@ -1,8 +1,8 @@
 /** What an operation works with: the state, the session, the volume, the time. */
 import { HoldfastError, type SessionId, type VolumeNumber } from '@holdfast/protocol';
-import { volumeKey } from './keys.ts';
-import { type ShardVolumeRecord, VOLUME } from './records.ts';
-import type { Transaction } from './transaction.ts';
+import { volumeKey } from './format/keys.ts';
+import { type ShardVolumeRecord, VOLUME } from './format/records.ts';
+import type { Transaction } from './state/transaction.ts';
 
 /** What an operation works on, and for whom. */
 export interface Context {

@@ -10,8 +10,8 @@ import {
 } from '@holdfast/protocol';
 import { describe, expect, it } from 'vitest';
 import { apply } from './apply.ts';
-import { deadContentKey, regionKey, shardKindRange } from './keys.ts';
-import type { StateWriter } from './state.ts';
+import { deadContentKey, regionKey, shardKindRange } from './format/keys.ts';
+import type { StateWriter } from './state/state.ts';
 import { chunkExtent, inlineExtent, TestShard } from './test-shard.ts';
 import { view } from './views.ts';
 

@@ -1,17 +1,16 @@
 export { type AppliedStep, apply, type Outcome, outcomeOf } from './apply.ts';
+export { check } from './check/check.ts';
 export {
-  type FreedChunk,
-  type FreedPlace,
-  filesWithInline,
-  freedChunks,
-  type InodeOfShard,
-  isFreedHere,
-  type OpenSession,
-  openSessions,
-  orphansToAnnounce,
-  planReclaim,
-} from './background.ts';
-export { check } from './check.ts';
+  BaseMemory,
+  type BaseOrigin,
+  type LookAtBase,
+  nextCopy,
+  type PartialClonesParts,
+  partialRemoteBases,
+  planAdoption,
+  viewWithBase,
+} from './clones/partial-clones.ts';
+export { checkCommand, checkOperation, checkView, parseIntent } from './commands/validate.ts';
 export {
   type ChunkUse,
   chunkUses,
@@ -29,31 +28,25 @@ export {
   inlineFile,
   inlineRegion,
   nextInlineRegion,
-} from './content/inline-look.ts';
-export { DecodedRecords } from './decoded-records.ts';
-export type { DirectoryHold } from './held/held-directories.ts';
-export { HeldVolume, isLookHere, type OwnUse } from './held/held-volume.ts';
-export { holdingsOfSession } from './held/holdings.ts';
-export { keyFromText, keyText } from './key-text.ts';
-export { MemoryState } from './memory-state.ts';
+} from './content/inline-search.ts';
+export type { DirectoryHold } from './delegation/delegated-directories.ts';
+export { HeldVolume, isLookHere, type OwnUse } from './delegation/delegated-volume.ts';
+export { holdingsOfSession } from './delegation/holdings.ts';
+export { keyFromText, keyText } from './format/key-text.ts';
 export {
-  hasEnded,
-  hostOfSession,
-  intentLogsOf,
-  ownerOfSession,
-  repeatedBatch,
-} from './open-sessions.ts';
-export type { LockHolder } from './operations/locks.ts';
-export {
-  BaseMemory,
-  type BaseOrigin,
-  type LookAtBase,
-  nextCopy,
-  type PartialClonesParts,
-  partialRemoteBases,
-  planAdoption,
-  viewWithBase,
-} from './partial-clones.ts';
+  type FreedChunk,
+  type FreedPlace,
+  filesWithInline,
+  freedChunks,
+  type InodeOfShard,
+  isFreedHere,
+  type OpenSession,
+  openSessions,
+  orphansToAnnounce,
+  planReclaim,
+} from './gc/background.ts';
+export { ReclaimPlaces } from './gc/reclaim-places.ts';
+export { reclaimSteps } from './gc/reclaim-steps.ts';
 export {
   blockingHolds,
   cachingSessions,
@@ -62,13 +55,20 @@ export {
   type Position,
   positionOf,
   uncachedPartsOf,
-} from './positions.ts';
-export { ReclaimPlaces } from './reclaim-places.ts';
-export { reclaimSteps } from './reclaim-steps.ts';
-export { SortedKeys } from './sorted-keys.ts';
-export type { StateReader, StateScanner, StateSource, StateWriter } from './state.ts';
-export { homeOf, treeShownBy } from './trees.ts';
-export { checkCommand, checkOperation, checkView, parseIntent } from './validate.ts';
+} from './no-cache/positions.ts';
+export type { LockHolder } from './operations/locks.ts';
+export {
+  hasEnded,
+  hostOfSession,
+  intentLogsOf,
+  ownerOfSession,
+  repeatedBatch,
+} from './sessions/open-sessions.ts';
+export { homeOf, treeShownBy } from './snapshots/trees.ts';
+export { DecodedRecords } from './state/decoded-records.ts';
+export { MemoryState } from './state/memory-state.ts';
+export { SortedKeys } from './state/sorted-keys.ts';
+export type { StateReader, StateScanner, StateSource, StateWriter } from './state/state.ts';
 export type { ViewRequest } from './view-request.ts';
 export {
   delegationsOf,

@@ -10,12 +10,12 @@ import {
   useAlone,
 } from './operations/access.ts';
 import { noteAccesses, setAttributes } from './operations/attributes.ts';
-import { resumeCaching, stopCaching } from './operations/caching.ts';
 import { cloneVolume } from './operations/clones.ts';
 import { fallocate, moveInline, writeExtents } from './operations/extents.ts';
-import { fenceChunks } from './operations/fences.ts';
+import { fenceChunks } from './operations/gc-watermark.ts';
 import { releaseLocks, setLock } from './operations/locks.ts';
 import { create, link, removeDirectory, unlink } from './operations/names.ts';
+import { resumeCaching, stopCaching } from './operations/no-cache.ts';
 import { forOwners } from './operations/owner-rights.ts';
 import { chunksCollected, reclaim } from './operations/reclaim.ts';
 import {

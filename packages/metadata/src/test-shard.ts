@@ -16,9 +16,9 @@ import {
   type VolumeNumber,
 } from '@holdfast/protocol';
 import { apply, OF_SHARD } from './apply.ts';
-import { planReclaim } from './background.ts';
-import { MemoryState } from './memory-state.ts';
-import { ReclaimPlaces } from './reclaim-places.ts';
+import { planReclaim } from './gc/background.ts';
+import { ReclaimPlaces } from './gc/reclaim-places.ts';
+import { MemoryState } from './state/memory-state.ts';
 import { view } from './views.ts';
 
 type Create = Extract<Operation, { op: 'create' }>;

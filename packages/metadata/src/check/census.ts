@@ -8,8 +8,8 @@ import {
   parseKey,
   SHARD_KIND,
   snapshotIn,
-} from '../keys.ts';
-import type { RecordType } from '../record-type.ts';
+} from '../format/keys.ts';
+import type { RecordType } from '../format/record-type.ts';
 import {
   BLOB,
   type BlobRecord,
@@ -42,7 +42,7 @@ import {
   WHITEOUT,
   XATTRS,
   type XattrsRecord,
-} from '../records.ts';
+} from '../format/records.ts';
 import {
   ANSWER,
   CLOSED_TREE,
@@ -62,7 +62,7 @@ import {
   type SessionRecord,
   TREES,
   type TreesRecord,
-} from '../shard-records.ts';
+} from '../format/shard-records.ts';
 
 /** A record with its key taken apart. */
 export interface Counted<T> {

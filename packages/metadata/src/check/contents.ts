@@ -3,9 +3,9 @@ import type { ChunkId, InodeNumber } from '@holdfast/protocol';
 import { REGION_BYTES } from '../content/content-editor.ts';
 import { isCutOff } from '../content/cuts.ts';
 import { type Piece, tallyOf } from '../content/pieces.ts';
-import { numberIn } from '../key-parts.ts';
-import { KIND } from '../keys.ts';
-import { REGION, type RegionRecord, type ShardVolumeRecord } from '../records.ts';
+import { numberIn } from '../format/key-parts.ts';
+import { KIND } from '../format/keys.ts';
+import { REGION, type RegionRecord, type ShardVolumeRecord } from '../format/records.ts';
 import { type Census, type Counted, isBorn, type VolumeCensus } from './census.ts';
 import type { Report } from './names.ts';
 

@@ -1,7 +1,7 @@
 /** Checks directories, names and links. */
 import { ACL_BIT, ACL_XATTR, aclBitOf, type InodeNumber, ROOT_INODE } from '@holdfast/protocol';
-import type { InodeRecord, ShardVolumeRecord } from '../records.ts';
-import type { Xattrs } from '../xattr-entries.ts';
+import type { InodeRecord, ShardVolumeRecord } from '../format/records.ts';
+import type { Xattrs } from '../namespace/xattr-entries.ts';
 import { type Census, isBorn, type VolumeCensus } from './census.ts';
 
 /** Reports a broken invariant of one volume. */

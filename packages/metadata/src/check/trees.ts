@@ -1,8 +1,8 @@
 /** Checks what rollbacks left behind. */
 import type { VolumeNumber } from '@holdfast/protocol';
+import { REMOTE_BASE_GENERATION } from '../clones/remote-bases.ts';
 import { tallyOf } from '../content/pieces.ts';
-import type { HeadRecord, ShardVolumeRecord } from '../records.ts';
-import { REMOTE_BASE_GENERATION } from '../remote-bases.ts';
+import type { HeadRecord, ShardVolumeRecord } from '../format/records.ts';
 import type { Census, VolumeCensus } from './census.ts';
 import type { Report } from './names.ts';
 

@@ -1,8 +1,8 @@
 /** Checks snapshots and the old versions of records that they need. */
 import type { VolumeNumber } from '@holdfast/protocol';
-import { headOfHistory } from '../keys.ts';
-import { hasPin } from '../pins.ts';
-import type { ShardVolumeRecord } from '../records.ts';
+import { headOfHistory } from '../format/keys.ts';
+import type { ShardVolumeRecord } from '../format/records.ts';
+import { hasPin } from '../snapshots/pins.ts';
 import { type Census, type VolumeCensus, versionName } from './census.ts';
 import type { Report } from './names.ts';
 

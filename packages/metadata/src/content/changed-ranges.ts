@@ -1,13 +1,13 @@
 /** Says which ranges of a file differ from an older snapshot. */
 import type { View, ViewAnswers, VolumeNumber } from '@holdfast/protocol';
 import type { Context } from '../context.ts';
-import { contentRange, inodeKey, parseKey, regionKey } from '../keys.ts';
-import { recordsAt } from '../past-scan.ts';
-import { INODE, type InodeRecord, REGION, type RegionRecord } from '../records.ts';
-import { snapshotRecordOf } from '../snapshots.ts';
-import type { StateSource } from '../state.ts';
-import { treeAt } from '../trees.ts';
-import { recordAt } from '../versions.ts';
+import { contentRange, inodeKey, parseKey, regionKey } from '../format/keys.ts';
+import { INODE, type InodeRecord, REGION, type RegionRecord } from '../format/records.ts';
+import { recordsAt } from '../snapshots/past-scan.ts';
+import { snapshotRecordOf } from '../snapshots/snapshots.ts';
+import { treeAt } from '../snapshots/trees.ts';
+import { recordAt } from '../snapshots/versions.ts';
+import type { StateSource } from '../state/state.ts';
 import { REGION_BYTES } from './content-editor.ts';
 import { isCutOff } from './cuts.ts';
 import { differing, type Piece } from './pieces.ts';

@@ -9,10 +9,10 @@ import {
   parseKey,
   volumeIn,
   volumeKey,
-} from '../keys.ts';
-import { CHUNK, REGION, VOLUME } from '../records.ts';
-import { entriesOf } from '../scans.ts';
-import type { StateReader, StateSource } from '../state.ts';
+} from '../format/keys.ts';
+import { CHUNK, REGION, VOLUME } from '../format/records.ts';
+import { entriesOf } from '../state/range-scans.ts';
+import type { StateReader, StateSource } from '../state/state.ts';
 import { tallyOf } from './pieces.ts';
 
 /** A chunk, its bytes, and how many of them files and snapshots show. */

@@ -5,11 +5,11 @@
  * Only the shard counts. A host that holds a volume frees nothing, and would have to ask for each chunk that it overwrites.
  */
 import { type ChunkId, HoldfastError, madeAtOf, type VolumeNumber } from '@holdfast/protocol';
-import { changeCounters, countersOf } from '../counters.ts';
-import { borrowedKey, chunkKey, freedChunkKey, volumeKey } from '../keys.ts';
-import { BORROWED, CHUNK, type ChunkRecord, FREED_CHUNK, VOLUME } from '../records.ts';
-import type { Transaction } from '../transaction.ts';
-import { allTrees } from '../trees.ts';
+import { borrowedKey, chunkKey, freedChunkKey, volumeKey } from '../format/keys.ts';
+import { BORROWED, CHUNK, type ChunkRecord, FREED_CHUNK, VOLUME } from '../format/records.ts';
+import { changeCounters, countersOf } from '../sessions/counters.ts';
+import { allTrees } from '../snapshots/trees.ts';
+import type { Transaction } from '../state/transaction.ts';
 import { type Piece, tallyOf } from './pieces.ts';
 
 /** A chunk of one volume. */

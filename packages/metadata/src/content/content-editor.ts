@@ -7,12 +7,12 @@ import {
   type InodeNumber,
 } from '@holdfast/protocol';
 import { type Context, changeVolume, volumeOf } from '../context.ts';
-import { putHead, removeHead } from '../history.ts';
-import { outOfSight, takeNumber } from '../inodes.ts';
-import { blobKey, contentCutKey, perInodeKey, regionKey } from '../keys.ts';
-import { takeQuotaBytes } from '../quota.ts';
-import { BLOB, type InodeRecord, REGION } from '../records.ts';
-import { MARK } from '../shard-records.ts';
+import { blobKey, contentCutKey, perInodeKey, regionKey } from '../format/keys.ts';
+import { BLOB, type InodeRecord, REGION } from '../format/records.ts';
+import { MARK } from '../format/shard-records.ts';
+import { takeQuotaBytes } from '../free-space/quota.ts';
+import { outOfSight, takeNumber } from '../namespace/inodes.ts';
+import { putHead, removeHead } from '../snapshots/history.ts';
 import { countChunk, freeUnused, registerChunk } from './chunks.ts';
 import type { ContentCut } from './cut-record.ts';
 import { cutOffIn } from './cuts.ts';

@@ -5,9 +5,9 @@ import {
   HoldfastError,
   type VolumeNumber,
 } from '@holdfast/protocol';
-import { blobKey, regionKey } from '../keys.ts';
-import { BLOB, type InodeRecord, REGION } from '../records.ts';
-import type { Transaction } from '../transaction.ts';
+import { blobKey, regionKey } from '../format/keys.ts';
+import { BLOB, type InodeRecord, REGION } from '../format/records.ts';
+import type { Transaction } from '../state/transaction.ts';
 import { shownChunk } from './chunks.ts';
 import { REGION_BYTES, regionParts } from './content-editor.ts';
 import { isCutOff } from './cuts.ts';

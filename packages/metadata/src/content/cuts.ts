@@ -1,5 +1,5 @@
 /** Cuts: big parts of a file that were cut off in one go and are deleted in slices. */
-import type { RegionRecord } from '../records.ts';
+import type { RegionRecord } from '../format/records.ts';
 import type { ContentCut } from './cut-record.ts';
 
 type Region = Pick<RegionRecord, 'epoch'>;

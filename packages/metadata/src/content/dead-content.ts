@@ -1,15 +1,15 @@
 /** Marks the contents of deleted files, which are then removed in small steps. */
 import { HoldfastError } from '@holdfast/protocol';
 import { type Context, volumeOf } from '../context.ts';
-import { removeHead } from '../history.ts';
-import { blobKey, deadContentKey, regionKey } from '../keys.ts';
+import { blobKey, deadContentKey, regionKey } from '../format/keys.ts';
 import {
   BLOB,
   DEAD_CONTENT,
   type DeadContentRecord,
   type InodeRecord,
   REGION,
-} from '../records.ts';
+} from '../format/records.ts';
+import { removeHead } from '../snapshots/history.ts';
 import { countChunk, freeUnused } from './chunks.ts';
 import { cutOffIn } from './cuts.ts';
 import { tallyOf } from './pieces.ts';

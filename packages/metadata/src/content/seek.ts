@@ -1,11 +1,11 @@
 /** Finds the next data or hole in a file, as lseek(2) does. */
 import { HoldfastError, type View, type ViewAnswers } from '@holdfast/protocol';
 import { type Context, volumeOf } from '../context.ts';
-import { fileOf } from '../inodes.ts';
-import { contentRange, parseKey, regionKey } from '../keys.ts';
-import { recordsAt } from '../past-scan.ts';
-import { REGION } from '../records.ts';
-import type { StateSource } from '../state.ts';
+import { contentRange, parseKey, regionKey } from '../format/keys.ts';
+import { REGION } from '../format/records.ts';
+import { fileOf } from '../namespace/inodes.ts';
+import { recordsAt } from '../snapshots/past-scan.ts';
+import type { StateSource } from '../state/state.ts';
 import { REGION_BYTES } from './content-editor.ts';
 import { alivePieces } from './content-reader.ts';
 import type { Piece } from './pieces.ts';

@@ -1,7 +1,7 @@
 import { type ExtentWrite, type InodeNumber, LIMITS } from '@holdfast/protocol';
 import { describe, expect, it } from 'vitest';
-import { freedChunks } from '../background.ts';
-import { check } from '../check.ts';
+import { check } from '../check/check.ts';
+import { freedChunks } from '../gc/background.ts';
 import { chunkExtent, chunkId, TestShard } from '../test-shard.ts';
 
 /** A volume that chunk 1 fills up to its quota. */

@@ -1,7 +1,7 @@
 /** Frees chunks that a write brought and no file got. Else they would stay for a day, and count against no quota. */
 import type { ErrorCode, ExtentWrite } from '@holdfast/protocol';
+import { refusalOf } from '../commands/refusal.ts';
 import type { Context } from '../context.ts';
-import { refusalOf } from '../refusal.ts';
 import { freeUnused, registerChunk } from './chunks.ts';
 
 /** A write that reaches its volume and is refused with one of these has its chunks freed. Another try needs new ones. */

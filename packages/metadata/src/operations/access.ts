@@ -2,9 +2,10 @@
 
 import { HoldfastError, type Operation, type OperationAnswer } from '@holdfast/protocol';
 import { type Context, changeVolume, volumeOf } from '../context.ts';
-import { returnDirectories } from '../held/held-directories.ts';
-import { liveSessionsKey } from '../keys.ts';
-import { LIVE_SESSIONS } from '../shard-records.ts';
+import { returnDirectories } from '../delegation/delegated-directories.ts';
+import { liveSessionsKey } from '../format/keys.ts';
+import { LIVE_SESSIONS } from '../format/shard-records.ts';
+import { FOR_MANY_HOSTS } from '../format/use-record.ts';
 import {
   displaceOthers,
   enter,
@@ -14,8 +15,7 @@ import {
   openAmong,
   refuseBesideAlone,
   refuseBesideOthers,
-} from '../single-host.ts';
-import { FOR_MANY_HOSTS } from '../use-record.ts';
+} from '../sessions/single-host.ts';
 import { returnDelegation } from './volumes.ts';
 
 type Of<Name extends Operation['op']> = Extract<Operation, { op: Name }>;

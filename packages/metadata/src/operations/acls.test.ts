@@ -9,9 +9,9 @@ import {
   ROOT_INODE,
 } from '@holdfast/protocol';
 import { describe, expect, it } from 'vitest';
-import { check } from '../check.ts';
-import { xattrsKey } from '../keys.ts';
-import { XATTRS } from '../records.ts';
+import { check } from '../check/check.ts';
+import { xattrsKey } from '../format/keys.ts';
+import { XATTRS } from '../format/records.ts';
 import { TestShard } from '../test-shard.ts';
 
 const entry = (tag: AclEntry['tag'], permissions: number, id?: number): AclEntry =>

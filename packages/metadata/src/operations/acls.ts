@@ -19,8 +19,14 @@ import {
   withPermissions,
 } from '@holdfast/protocol';
 import type { Context } from '../context.ts';
-import { attributesOf, changeInode, type Inode, inodeOf } from '../inodes.ts';
-import { putXattrs, withoutXattr, withXattr, type Xattrs, xattrsOf } from '../xattr-entries.ts';
+import { attributesOf, changeInode, type Inode, inodeOf } from '../namespace/inodes.ts';
+import {
+  putXattrs,
+  withoutXattr,
+  withXattr,
+  type Xattrs,
+  xattrsOf,
+} from '../namespace/xattr-entries.ts';
 
 type Of<Name extends Operation['op']> = Extract<Operation, { op: Name }>;
 

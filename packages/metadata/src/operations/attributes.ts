@@ -9,7 +9,9 @@ import {
 } from '@holdfast/protocol';
 import { ContentEditor } from '../content/content-editor.ts';
 import type { Context } from '../context.ts';
-import { isAllUncached, isInOwnHold } from '../held/held-directories.ts';
+import { isAllUncached, isInOwnHold } from '../delegation/delegated-directories.ts';
+import { inodeKey } from '../format/keys.ts';
+import { INODE, type InodeRecord } from '../format/records.ts';
 import {
   attributesOf,
   changeInode,
@@ -17,11 +19,9 @@ import {
   type Inode,
   inodeOf,
   withoutPrivileges,
-} from '../inodes.ts';
-import { inodeKey } from '../keys.ts';
-import { INODE, type InodeRecord } from '../records.ts';
-import { isOutside } from '../single-host.ts';
-import { dropCapabilities } from '../xattr-entries.ts';
+} from '../namespace/inodes.ts';
+import { dropCapabilities } from '../namespace/xattr-entries.ts';
+import { isOutside } from '../sessions/single-host.ts';
 import { changeAclMode } from './acls.ts';
 import { checkDelegation } from './volumes.ts';
 

@@ -6,9 +6,9 @@ import {
   type VolumeNumber,
 } from '@holdfast/protocol';
 import { describe, expect, it } from 'vitest';
-import { freedChunks } from '../background.ts';
-import { check } from '../check.ts';
-import { KIND } from '../keys.ts';
+import { check } from '../check/check.ts';
+import { KIND } from '../format/keys.ts';
+import { freedChunks } from '../gc/background.ts';
 import { chunkExtent, chunkId, inlineExtent, TestShard } from '../test-shard.ts';
 import { view } from '../views.ts';
 

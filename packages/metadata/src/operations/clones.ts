@@ -10,11 +10,11 @@ import {
   type VolumeNumber,
 } from '@holdfast/protocol';
 import { type Context, changeVolume, volumeOf } from '../context.ts';
-import { deadVolumeKey, snapshotKey, volumeKey } from '../keys.ts';
-import { NEW_VOLUME, SNAPSHOT, type SnapshotRecord, VOLUME } from '../records.ts';
-import { DEAD_VOLUME } from '../shard-records.ts';
-import { snapshotRecordOf } from '../snapshots.ts';
-import { presentTree, treeAt } from '../trees.ts';
+import { deadVolumeKey, snapshotKey, volumeKey } from '../format/keys.ts';
+import { NEW_VOLUME, SNAPSHOT, type SnapshotRecord, VOLUME } from '../format/records.ts';
+import { DEAD_VOLUME } from '../format/shard-records.ts';
+import { snapshotRecordOf } from '../snapshots/snapshots.ts';
+import { presentTree, treeAt } from '../snapshots/trees.ts';
 import { generationOf } from './snapshots.ts';
 
 type Of<Name extends Operation['op']> = Extract<Operation, { op: Name }>;

@@ -1,8 +1,8 @@
 import { ROOT_INODE } from '@holdfast/protocol';
 import { expect, it } from 'vitest';
-import { planReclaim } from '../background.ts';
-import { check } from '../check.ts';
-import { inodeKey } from '../keys.ts';
+import { check } from '../check/check.ts';
+import { inodeKey } from '../format/keys.ts';
+import { planReclaim } from '../gc/background.ts';
 import { chunkExtent, chunkId, inlineExtent, TestShard } from '../test-shard.ts';
 
 const MiB = 2 ** 20;

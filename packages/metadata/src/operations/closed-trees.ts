@@ -4,11 +4,11 @@
  */
 import { releasePieces } from '../content/chunks.ts';
 import { type Context, volumeOf } from '../context.ts';
-import { headType } from '../head-types.ts';
-import { removeHead } from '../history.ts';
-import { closedTreeKey, KIND, parseKey, reachedIn } from '../keys.ts';
-import { REGION } from '../records.ts';
-import { CLOSED_TREE } from '../shard-records.ts';
+import { headType } from '../format/head-types.ts';
+import { closedTreeKey, KIND, parseKey, reachedIn } from '../format/keys.ts';
+import { REGION } from '../format/records.ts';
+import { CLOSED_TREE } from '../format/shard-records.ts';
+import { removeHead } from '../snapshots/history.ts';
 
 /** Deletes a head of a closed tree, with its claim on chunks, when no snapshot shows it; tells whether. */
 export function reclaimHead(context: Context, key: Uint8Array): boolean {

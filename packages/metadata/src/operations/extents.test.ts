@@ -7,11 +7,11 @@ import {
   ROOT_INODE,
 } from '@holdfast/protocol';
 import { describe, expect, it } from 'vitest';
-import { filesWithInline, freedChunks } from '../background.ts';
-import { check } from '../check.ts';
+import { check } from '../check/check.ts';
 import { REGION_BYTES } from '../content/content-editor.ts';
-import { blobKey, KIND } from '../keys.ts';
-import { BLOB } from '../records.ts';
+import { blobKey, KIND } from '../format/keys.ts';
+import { BLOB } from '../format/records.ts';
+import { filesWithInline, freedChunks } from '../gc/background.ts';
 import { chunkExtent, chunkId, inlineExtent, TestShard } from '../test-shard.ts';
 
 const MiB = REGION_BYTES;

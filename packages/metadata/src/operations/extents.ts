@@ -10,9 +10,15 @@ import { ContentEditor } from '../content/content-editor.ts';
 import { SeenExtents } from '../content/seen-extents.ts';
 import { freeUnusedOf } from '../content/unused-chunks.ts';
 import type { Context } from '../context.ts';
-import { attributesOf, changeInode, fileOf, type Inode, withoutPrivileges } from '../inodes.ts';
-import type { InodeRecord } from '../records.ts';
-import { dropCapabilities } from '../xattr-entries.ts';
+import type { InodeRecord } from '../format/records.ts';
+import {
+  attributesOf,
+  changeInode,
+  fileOf,
+  type Inode,
+  withoutPrivileges,
+} from '../namespace/inodes.ts';
+import { dropCapabilities } from '../namespace/xattr-entries.ts';
 
 type Of<Name extends Operation['op']> = Extract<Operation, { op: Name }>;
 

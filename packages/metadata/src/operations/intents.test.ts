@@ -7,8 +7,8 @@ import {
   type SessionId,
 } from '@holdfast/protocol';
 import { beforeEach, describe, expect, it } from 'vitest';
-import { check } from '../check.ts';
-import { hasEnded, intentLogsOf } from '../open-sessions.ts';
+import { check } from '../check/check.ts';
+import { hasEnded, intentLogsOf } from '../sessions/open-sessions.ts';
 import { TestShard } from '../test-shard.ts';
 import { writerToAsk } from '../views.ts';
 

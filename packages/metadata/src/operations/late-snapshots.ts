@@ -4,9 +4,9 @@
  */
 import { HoldfastError } from '@holdfast/protocol';
 import { type Context, volumeOf } from '../context.ts';
-import { snapshotKey } from '../keys.ts';
-import { SNAPSHOT } from '../records.ts';
-import { treeAt, treesOf } from '../trees.ts';
+import { snapshotKey } from '../format/keys.ts';
+import { SNAPSHOT } from '../format/records.ts';
+import { treeAt, treesOf } from '../snapshots/trees.ts';
 
 /** An earlier try is known by the snapshot that it has taken. CONFLICT when that may be gone. */
 export function refuseLateSnapshot(context: Context, since: number | undefined): void {

@@ -1,8 +1,8 @@
 import { type InodeNumber, LIMITS, type LockRequest, ROOT_INODE } from '@holdfast/protocol';
 import { describe, expect, it } from 'vitest';
-import { check } from '../check.ts';
-import { perInodeKey } from '../keys.ts';
-import { LOCKS } from '../shard-records.ts';
+import { check } from '../check/check.ts';
+import { perInodeKey } from '../format/keys.ts';
+import { LOCKS } from '../format/shard-records.ts';
 import { sessionId, TestShard } from '../test-shard.ts';
 
 const END = Number.MAX_SAFE_INTEGER;

@@ -9,12 +9,18 @@ import {
   type SessionId,
   type ViewAnswers,
 } from '@holdfast/protocol';
+import { CommittedRefusal } from '../commands/refusal.ts';
 import type { Context } from '../context.ts';
-import { inodeOf } from '../inodes.ts';
-import { locksKey, ordinalKey } from '../keys.ts';
-import { isOpen } from '../open-sessions.ts';
-import { CommittedRefusal } from '../refusal.ts';
-import { allLocks, type HeldLock, LOCKS, type LocksRecord, SESSION_ID } from '../shard-records.ts';
+import { locksKey, ordinalKey } from '../format/keys.ts';
+import {
+  allLocks,
+  type HeldLock,
+  LOCKS,
+  type LocksRecord,
+  SESSION_ID,
+} from '../format/shard-records.ts';
+import { inodeOf } from '../namespace/inodes.ts';
+import { isOpen } from '../sessions/open-sessions.ts';
 
 type Of<Name extends Operation['op']> = Extract<Operation, { op: Name }>;
 

@@ -1,7 +1,7 @@
 import { type InodeNumber, LIMITS, type Operation, ROOT_INODE } from '@holdfast/protocol';
 import { describe, expect, it } from 'vitest';
-import { inodeKey } from '../keys.ts';
-import { INODE } from '../records.ts';
+import { inodeKey } from '../format/keys.ts';
+import { INODE } from '../format/records.ts';
 import { TestShard } from '../test-shard.ts';
 
 type Create = Extract<Operation, { op: 'create' }>;

@@ -9,7 +9,9 @@ import {
   SET_GROUP_ID,
 } from '@holdfast/protocol';
 import { type Context, changeVolume, volumeOf } from '../context.ts';
-import { addEntry, checkName, entryOf, findEntry, removeEntry } from '../dentries.ts';
+import type { InodeRecord } from '../format/records.ts';
+import { takeQuotaInode } from '../free-space/quota.ts';
+import { addEntry, checkName, entryOf, findEntry, removeEntry } from '../namespace/dentries.ts';
 import {
   attributesOf,
   changeInode,
@@ -19,12 +21,15 @@ import {
   namedDirectoryOf,
   putInode,
   takeNumber,
-} from '../inodes.ts';
-import { adoptOrphan, isLeftToOthers, makeOrphan, makeOwnOrphan } from '../orphan-inodes.ts';
-import { takeQuotaInode } from '../quota.ts';
-import type { InodeRecord } from '../records.ts';
-import { keepingCached } from '../uncached.ts';
-import { putXattrs } from '../xattr-entries.ts';
+} from '../namespace/inodes.ts';
+import {
+  adoptOrphan,
+  isLeftToOthers,
+  makeOrphan,
+  makeOwnOrphan,
+} from '../namespace/orphan-inodes.ts';
+import { putXattrs } from '../namespace/xattr-entries.ts';
+import { keepingCached } from '../no-cache/subtrees.ts';
 import { type Inheritance, inheritAcls } from './acls.ts';
 
 type Of<Name extends Operation['op']> = Extract<Operation, { op: Name }>;

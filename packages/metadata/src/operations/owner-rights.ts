@@ -1,8 +1,8 @@
 /** Refuses what only an owner may do, when the user that an operation names is none: see OwnerOperation.asOwner. */
 import { type Attributes, HoldfastError, type OwnerOperation, STICKY } from '@holdfast/protocol';
 import type { Context } from '../context.ts';
-import { checkName, findEntry, type Place } from '../dentries.ts';
-import { inodeOf, namedDirectoryOf } from '../inodes.ts';
+import { checkName, findEntry, type Place } from '../namespace/dentries.ts';
+import { inodeOf, namedDirectoryOf } from '../namespace/inodes.ts';
 
 type Owned = Pick<Attributes, 'uid' | 'gid'>;
 

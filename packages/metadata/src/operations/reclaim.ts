@@ -5,7 +5,6 @@ import { ContentEditor } from '../content/content-editor.ts';
 import { isCutOff } from '../content/cuts.ts';
 import { deadContentOf, releaseRegion } from '../content/dead-content.ts';
 import { type Context, changeVolume, volumeOf } from '../context.ts';
-import { putInode } from '../inodes.ts';
 import {
   chunkIn,
   chunkKey,
@@ -18,11 +17,12 @@ import {
   parseKey,
   SHARD_KIND,
   volumeKey,
-} from '../keys.ts';
-import { isOpen } from '../open-sessions.ts';
-import { dropHolders } from '../orphan-inodes.ts';
-import { CHUNK, FREED_CHUNK, INODE, REGION, VOLUME } from '../records.ts';
-import { DEAD_VOLUME, LOCKS, MARK, ORPHAN } from '../shard-records.ts';
+} from '../format/keys.ts';
+import { CHUNK, FREED_CHUNK, INODE, REGION, VOLUME } from '../format/records.ts';
+import { DEAD_VOLUME, LOCKS, MARK, ORPHAN } from '../format/shard-records.ts';
+import { putInode } from '../namespace/inodes.ts';
+import { dropHolders } from '../namespace/orphan-inodes.ts';
+import { isOpen } from '../sessions/open-sessions.ts';
 import { advanceClosed, reclaimHead } from './closed-trees.ts';
 import { dropVoidLocks } from './locks.ts';
 import { advanceUnpinned, reclaimVersion } from './versions.ts';

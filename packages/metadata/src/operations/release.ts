@@ -10,10 +10,10 @@ import {
   treesKey,
   unpinnedKey,
   volumeKey,
-} from '../keys.ts';
-import { pinsOf } from '../pins.ts';
-import { PINS, type ShardVolumeRecord, SNAPSHOT, UNPINNED, VOLUME } from '../records.ts';
-import { CLOSED_TREE, DEAD_VOLUME, REMOTE_BASE, TREES } from '../shard-records.ts';
+} from '../format/keys.ts';
+import { PINS, type ShardVolumeRecord, SNAPSHOT, UNPINNED, VOLUME } from '../format/records.ts';
+import { CLOSED_TREE, DEAD_VOLUME, REMOTE_BASE, TREES } from '../format/shard-records.ts';
+import { pinsOf } from '../snapshots/pins.ts';
 
 /** Unpins the generation of a snapshot that was removed and that no clone holds. */
 export function unpinUnused(context: Context, generation: number): void {

@@ -8,10 +8,7 @@ import {
   type VolumeNumber,
 } from '@holdfast/protocol';
 import { describe, expect, it } from 'vitest';
-import { freedChunks } from '../background.ts';
-import { check } from '../check.ts';
-import { PieceList } from '../content/piece-list.ts';
-import { dentryKey, inodeKey, keyIn, regionKey, volumeRange } from '../keys.ts';
+import { check } from '../check/check.ts';
 import {
   BaseMemory,
   nextCopy,
@@ -19,9 +16,12 @@ import {
   partialRemoteBases,
   planAdoption,
   viewWithBase,
-} from '../partial-clones.ts';
-import { REGION } from '../records.ts';
-import { FIRST_TREE } from '../shard-records.ts';
+} from '../clones/partial-clones.ts';
+import { PieceList } from '../content/piece-list.ts';
+import { dentryKey, inodeKey, keyIn, regionKey, volumeRange } from '../format/keys.ts';
+import { REGION } from '../format/records.ts';
+import { FIRST_TREE } from '../format/shard-records.ts';
+import { freedChunks } from '../gc/background.ts';
 import { chunkExtent, inlineExtent, TestShard, textOf } from '../test-shard.ts';
 import { view } from '../views.ts';
 

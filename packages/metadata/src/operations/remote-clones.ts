@@ -10,9 +10,10 @@ import {
   type Operation,
   type OperationAnswer,
 } from '@holdfast/protocol';
+import { REMOTE_BASE_GENERATION } from '../clones/remote-bases.ts';
 import { tallyOf } from '../content/pieces.ts';
 import { type Context, volumeOf } from '../context.ts';
-import { headType } from '../head-types.ts';
+import { headType } from '../format/head-types.ts';
 import {
   borrowedKey,
   deadVolumeKey,
@@ -25,8 +26,8 @@ import {
   snapshotKey,
   volumeKey,
   whiteoutKey,
-} from '../keys.ts';
-import type { RecordType } from '../record-type.ts';
+} from '../format/keys.ts';
+import type { RecordType } from '../format/record-type.ts';
 import {
   BORROWED,
   type HeadRecord,
@@ -38,11 +39,10 @@ import {
   type SnapshotRecord,
   VOLUME,
   WHITEOUT,
-} from '../records.ts';
-import { REMOTE_BASE_GENERATION } from '../remote-bases.ts';
-import { DEAD_VOLUME, REMOTE_BASE } from '../shard-records.ts';
-import type { Transaction } from '../transaction.ts';
-import { treeAt } from '../trees.ts';
+} from '../format/records.ts';
+import { DEAD_VOLUME, REMOTE_BASE } from '../format/shard-records.ts';
+import { treeAt } from '../snapshots/trees.ts';
+import type { Transaction } from '../state/transaction.ts';
 import { holdSnapshot } from './clones.ts';
 import { releaseHold } from './release.ts';
 import { numberOfTree } from './rollback.ts';

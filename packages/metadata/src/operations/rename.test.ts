@@ -1,6 +1,6 @@
 import { type InodeNumber, type Operation, ROOT_INODE } from '@holdfast/protocol';
 import { describe, expect, it } from 'vitest';
-import { check } from '../check.ts';
+import { check } from '../check/check.ts';
 import { TestShard } from '../test-shard.ts';
 
 type Rename = Extract<Operation, { op: 'rename' }>;

@@ -16,7 +16,7 @@ import {
   type Place,
   removeEntry,
   replaceEntry,
-} from '../dentries.ts';
+} from '../namespace/dentries.ts';
 import {
   attributesOf,
   changeInode,
@@ -25,8 +25,8 @@ import {
   type Inode,
   inodeOf,
   namedDirectoryOf,
-} from '../inodes.ts';
-import { keepingCached } from '../uncached.ts';
+} from '../namespace/inodes.ts';
+import { keepingCached } from '../no-cache/subtrees.ts';
 import { create, dropLink } from './names.ts';
 
 /** The two names of a rename and the inode under the old one. */

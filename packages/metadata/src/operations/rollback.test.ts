@@ -9,10 +9,10 @@ import {
   type VolumeNumber,
 } from '@holdfast/protocol';
 import { describe, expect, it } from 'vitest';
-import { filesWithInline, freedChunks, orphansToAnnounce, planReclaim } from '../background.ts';
-import { check } from '../check.ts';
+import { check } from '../check/check.ts';
+import { filesWithInline, freedChunks, orphansToAnnounce, planReclaim } from '../gc/background.ts';
+import { treeShownBy } from '../snapshots/trees.ts';
 import { chunkExtent, chunkId, inlineExtent, sessionId, TestShard } from '../test-shard.ts';
-import { treeShownBy } from '../trees.ts';
 import { view } from '../views.ts';
 
 const C = 2 as VolumeNumber;

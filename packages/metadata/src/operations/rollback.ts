@@ -14,15 +14,15 @@ import {
   type VolumeNumber,
 } from '@holdfast/protocol';
 import { type Context, changeVolume, volumeOf } from '../context.ts';
-import { changeCounters, countersOf } from '../counters.ts';
-import { perInodeKey, snapshotKey, snapshotNameKey, treesKey, volumeKey } from '../keys.ts';
-import { pinsOf } from '../pins.ts';
-import { SNAPSHOT, SNAPSHOT_NAME, VOLUME } from '../records.ts';
-import { LOCKS, TREES } from '../shard-records.ts';
-import { acknowledgeDisplacement } from '../single-host.ts';
-import { snapshotOf } from '../snapshots.ts';
-import { allTrees, clientOf, treeAt, treesOf } from '../trees.ts';
-import { useIn } from '../use-record.ts';
+import { perInodeKey, snapshotKey, snapshotNameKey, treesKey, volumeKey } from '../format/keys.ts';
+import { SNAPSHOT, SNAPSHOT_NAME, VOLUME } from '../format/records.ts';
+import { LOCKS, TREES } from '../format/shard-records.ts';
+import { useIn } from '../format/use-record.ts';
+import { changeCounters, countersOf } from '../sessions/counters.ts';
+import { acknowledgeDisplacement } from '../sessions/single-host.ts';
+import { pinsOf } from '../snapshots/pins.ts';
+import { snapshotOf } from '../snapshots/snapshots.ts';
+import { allTrees, clientOf, treeAt, treesOf } from '../snapshots/trees.ts';
 import { holdSnapshot } from './clones.ts';
 import { refuseLateRollback } from './late-snapshots.ts';
 import { markClosed } from './release.ts';

@@ -1,10 +1,10 @@
 import { INTERNAL_SESSION, LIMITS, type Operation, ROOT_INODE } from '@holdfast/protocol';
 import { describe, expect, it } from 'vitest';
 import { apply } from '../apply.ts';
-import { openSessions, orphansToAnnounce } from '../background.ts';
-import { check } from '../check.ts';
-import { countersKey, liveSessionsKey, sessionKey } from '../keys.ts';
-import { COUNTERS, LIVE_SESSIONS } from '../shard-records.ts';
+import { check } from '../check/check.ts';
+import { countersKey, liveSessionsKey, sessionKey } from '../format/keys.ts';
+import { COUNTERS, LIVE_SESSIONS } from '../format/shard-records.ts';
+import { openSessions, orphansToAnnounce } from '../gc/background.ts';
 import { sessionId, TestShard, textOf } from '../test-shard.ts';
 
 const mkdir = (name: string): Operation => ({

@@ -7,7 +7,6 @@ import {
   type SessionId,
 } from '@holdfast/protocol';
 import type { Context } from '../context.ts';
-import { changeCounters, countersOf } from '../counters.ts';
 import {
   answerKey,
   endedRingKey,
@@ -15,8 +14,7 @@ import {
   liveSessionsKey,
   ordinalKey,
   sessionKey,
-} from '../keys.ts';
-import { dropHolders } from '../orphan-inodes.ts';
+} from '../format/keys.ts';
 import {
   ANSWER,
   LIVE_SESSIONS,
@@ -24,8 +22,10 @@ import {
   SESSION,
   SESSION_ID,
   type SessionRecord,
-} from '../shard-records.ts';
-import type { Transaction } from '../transaction.ts';
+} from '../format/shard-records.ts';
+import { dropHolders } from '../namespace/orphan-inodes.ts';
+import { changeCounters, countersOf } from '../sessions/counters.ts';
+import type { Transaction } from '../state/transaction.ts';
 
 type Of<Name extends Operation['op']> = Extract<Operation, { op: Name }>;
 

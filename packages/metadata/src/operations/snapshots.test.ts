@@ -7,11 +7,11 @@ import {
   type VolumeNumber,
 } from '@holdfast/protocol';
 import { describe, expect, it } from 'vitest';
-import { freedChunks, planReclaim } from '../background.ts';
-import { check } from '../check.ts';
-import { inodeKey, KIND, parseKey } from '../keys.ts';
-import { recordsAt } from '../past-scan.ts';
-import { DEAD_CONTENT, HISTORY, INODE, VOLUME } from '../records.ts';
+import { check } from '../check/check.ts';
+import { inodeKey, KIND, parseKey } from '../format/keys.ts';
+import { DEAD_CONTENT, HISTORY, INODE, VOLUME } from '../format/records.ts';
+import { freedChunks, planReclaim } from '../gc/background.ts';
+import { recordsAt } from '../snapshots/past-scan.ts';
 import { chunkExtent, chunkId, inlineExtent, TestShard, textOf } from '../test-shard.ts';
 
 const snapshot = (name: string): Operation => ({ op: 'create-snapshot', name });

@@ -8,11 +8,11 @@ import {
   ROOT_INODE,
 } from '@holdfast/protocol';
 import { type Context, changeVolume, volumeOf } from '../context.ts';
-import { pinsKey, snapshotKey, snapshotNameKey } from '../keys.ts';
-import { pinsOf } from '../pins.ts';
-import { PINS, SNAPSHOT, SNAPSHOT_NAME } from '../records.ts';
-import { snapshotOf, snapshotRecordOf } from '../snapshots.ts';
-import { treeAt } from '../trees.ts';
+import { pinsKey, snapshotKey, snapshotNameKey } from '../format/keys.ts';
+import { PINS, SNAPSHOT, SNAPSHOT_NAME } from '../format/records.ts';
+import { pinsOf } from '../snapshots/pins.ts';
+import { snapshotOf, snapshotRecordOf } from '../snapshots/snapshots.ts';
+import { treeAt } from '../snapshots/trees.ts';
 import { refuseLateSnapshot } from './late-snapshots.ts';
 import { conflictingLock } from './locks.ts';
 import { unpinUnused } from './release.ts';

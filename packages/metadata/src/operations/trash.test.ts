@@ -5,7 +5,7 @@ import {
   type VolumeNumber,
 } from '@holdfast/protocol';
 import { describe, expect, it } from 'vitest';
-import { check } from '../check.ts';
+import { check } from '../check/check.ts';
 import { chunkExtent, inlineExtent, TestShard, textOf } from '../test-shard.ts';
 import { view } from '../views.ts';
 

@@ -1,9 +1,9 @@
-/** Operations of the trash: see ../trash.ts. */
+/** Operations of the trash: see ../gc/trash.ts. */
 import type { Operation, OperationAnswer } from '@holdfast/protocol';
 import { type Context, changeVolume, volumeOf } from '../context.ts';
-import { checkHeldDirectories } from '../held/held-directories.ts';
-import { checkRemoval, checkTurn } from '../trash.ts';
-import { allTrees } from '../trees.ts';
+import { checkHeldDirectories } from '../delegation/delegated-directories.ts';
+import { checkRemoval, checkTurn } from '../gc/trash.ts';
+import { allTrees } from '../snapshots/trees.ts';
 import { checkDelegation, refuseContent, snapshotsOfUsers } from './volumes.ts';
 
 type Of<Name extends Operation['op']> = Extract<Operation, { op: Name }>;

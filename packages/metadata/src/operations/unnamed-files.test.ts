@@ -1,6 +1,6 @@
 import { type InodeNumber, type Operation, ROOT_INODE } from '@holdfast/protocol';
 import { describe, expect, it } from 'vitest';
-import { check } from '../check.ts';
+import { check } from '../check/check.ts';
 import { chunkExtent, TestShard } from '../test-shard.ts';
 
 const UNNAMED = { unnamed: true } as const;

@@ -6,9 +6,16 @@
 import type { VolumeNumber } from '@holdfast/protocol';
 import { releasePieces } from '../content/chunks.ts';
 import type { Context } from '../context.ts';
-import { deathKey, headOfHistory, KIND, reachedIn, unpinnedKey, versionsKey } from '../keys.ts';
-import { hasPin, pinsOf } from '../pins.ts';
-import { DEATH, HISTORY, REGION, UNPINNED, VERSIONS } from '../records.ts';
+import {
+  deathKey,
+  headOfHistory,
+  KIND,
+  reachedIn,
+  unpinnedKey,
+  versionsKey,
+} from '../format/keys.ts';
+import { DEATH, HISTORY, REGION, UNPINNED, VERSIONS } from '../format/records.ts';
+import { hasPin, pinsOf } from '../snapshots/pins.ts';
 
 const KIND_AT = 3;
 

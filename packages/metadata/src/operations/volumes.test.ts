@@ -6,10 +6,10 @@ import {
   type VolumeNumber,
 } from '@holdfast/protocol';
 import { describe, expect, it } from 'vitest';
-import { freedChunks, planReclaim } from '../background.ts';
-import { check } from '../check.ts';
-import { unpinnedKey } from '../keys.ts';
-import { ReclaimPlaces } from '../reclaim-places.ts';
+import { check } from '../check/check.ts';
+import { unpinnedKey } from '../format/keys.ts';
+import { freedChunks, planReclaim } from '../gc/background.ts';
+import { ReclaimPlaces } from '../gc/reclaim-places.ts';
 import { chunkExtent, inlineExtent, TestShard } from '../test-shard.ts';
 
 const init: Operation = {

@@ -11,14 +11,13 @@ import {
   type SessionId,
 } from '@holdfast/protocol';
 import { type Context, changeVolume, type InVolume, volumeOf } from '../context.ts';
-import { holdDirectories } from '../held/grants.ts';
 import {
   checkHeldDirectories,
   isHeldByOthers,
   returnDirectories,
-} from '../held/held-directories.ts';
-import { skipLostNumbers } from '../held/lost-numbers.ts';
-import { attributesOf, inodeOf, putInode } from '../inodes.ts';
+} from '../delegation/delegated-directories.ts';
+import { holdDirectories } from '../delegation/grants.ts';
+import { skipLostNumbers } from '../delegation/lost-numbers.ts';
 import {
   deadVolumeKey,
   ordinalKey,
@@ -26,14 +25,15 @@ import {
   snapshotKey,
   treesKey,
   volumeKey,
-} from '../keys.ts';
-import { isOpen } from '../open-sessions.ts';
-import { pinsOf } from '../pins.ts';
-import { NEW_VOLUME, type ShardVolumeRecord, SNAPSHOT, VOLUME } from '../records.ts';
-import { DEAD_VOLUME, SESSION, SESSION_ID, TREES } from '../shard-records.ts';
-import { mayCache } from '../single-host.ts';
-import { checkRemoval } from '../trash.ts';
-import { allTrees } from '../trees.ts';
+} from '../format/keys.ts';
+import { NEW_VOLUME, type ShardVolumeRecord, SNAPSHOT, VOLUME } from '../format/records.ts';
+import { DEAD_VOLUME, SESSION, SESSION_ID, TREES } from '../format/shard-records.ts';
+import { checkRemoval } from '../gc/trash.ts';
+import { attributesOf, inodeOf, putInode } from '../namespace/inodes.ts';
+import { isOpen } from '../sessions/open-sessions.ts';
+import { mayCache } from '../sessions/single-host.ts';
+import { pinsOf } from '../snapshots/pins.ts';
+import { allTrees } from '../snapshots/trees.ts';
 import { freshInode } from './names.ts';
 import { bury, releaseBase } from './release.ts';
 import { checkReplayed } from './sessions.ts';

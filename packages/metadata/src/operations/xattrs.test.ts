@@ -1,6 +1,6 @@
 import { type InodeNumber, type Operation, ROOT_INODE } from '@holdfast/protocol';
 import { describe, expect, it } from 'vitest';
-import { xattrsKey } from '../keys.ts';
+import { xattrsKey } from '../format/keys.ts';
 import { TestShard } from '../test-shard.ts';
 
 function set(

@@ -7,8 +7,8 @@ import {
   type OperationAnswer,
 } from '@holdfast/protocol';
 import type { Context } from '../context.ts';
-import { attributesOf, changeInode, inodeOf } from '../inodes.ts';
-import { putXattrs, withoutXattr, withXattr, xattrsOf } from '../xattr-entries.ts';
+import { attributesOf, changeInode, inodeOf } from '../namespace/inodes.ts';
+import { putXattrs, withoutXattr, withXattr, xattrsOf } from '../namespace/xattr-entries.ts';
 import { removeAcl, setAcl } from './acls.ts';
 
 type Of<Name extends Operation['op']> = Extract<Operation, { op: Name }>;

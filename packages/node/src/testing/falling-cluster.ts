@@ -211,7 +211,7 @@ export class FallingCluster {
   }
 }
 
-/** Kinds of keys, see packages/metadata/src/keys.ts. */
+/** Kinds of keys, see packages/metadata/src/format/keys.ts. */
 const VOLUME_KIND = 0x01;
 const SNAPSHOT_KIND = 0x41;
 

@@ -1,0 +1,55 @@
+/** Gives a session records of a volume that it holds. */
+
+import { HoldfastError, type KnownRecords, type View } from '@holdfast/protocol';
+import { type Context, volumeOf } from '../context.ts';
+import { isHeadKey, keyAfter, neighboursOf, volumeIn, volumeKey } from '../format/keys.ts';
+import { VOLUME } from '../format/records.ts';
+import { exclusiveHolder } from '../operations/volumes.ts';
+import type { StateSource } from '../state/state.ts';
+import { Transaction } from '../state/transaction.ts';
+import { ownHold } from './own-delegation.ts';
+import { basesOf, flatPage, storedPage } from './record-pages.ts';
+
+/** Records of one answer. */
+const COUNT_MAX = 1024;
+
+/** Answers the view 'records'. */
+export async function recordsFrom(
+  state: StateSource,
+  context: Context,
+  { from, count }: Extract<View, { view: 'records' }>,
+): Promise<KnownRecords> {
+  const isHolder = exclusiveHolder(context) === context.session || ownHold(context) !== undefined;
+  if (!isHolder || !mayBeTold(context, from))
+    throw new HoldfastError('CONFLICT', 'the volume is not held exclusively by this session');
+  // A scan costs several times as much.
+  const one = count === 1 ? state.get(from) : undefined;
+  if (one !== undefined)
+    return {
+      records: [[from, one]],
+      to: keyAfter(from),
+      finishedCuts: finishedCutsIn(state, context),
+    };
+  const pageOf = isHeadKey(from) && volumeOf(context).baseVolume !== 0 ? flatPage : storedPage;
+  for (;;) {
+    const finishedCuts = finishedCutsIn(state, context);
+    const page = await pageOf(state, neighboursOf(from), Math.min(count, COUNT_MAX));
+    if (finishedCuts === finishedCutsIn(state, context)) return { ...page, finishedCuts };
+  }
+}
+
+/** As it is now, whatever the look has read before. */
+function finishedCutsIn(state: StateSource, { volume }: Context): number {
+  return volumeOf({ transaction: new Transaction(state), volume }).finishedCuts;
+}
+
+/** Records of the shard and of the held tree; of the trees below and before it, all but names and contents. */
+function mayBeTold({ transaction, volume, home }: Context, key: Uint8Array): boolean {
+  const tree = volumeIn(key);
+  if (tree === 0 || tree === volume) return true;
+  if (isHeadKey(key)) return false;
+  // A tree from before a rollback goes with its last snapshot, and the session may not know yet.
+  const record = transaction.read(VOLUME, volumeKey(tree));
+  if (record === undefined || record.home === home || tree === home) return true;
+  return basesOf(transaction, volume).includes(tree);
+}

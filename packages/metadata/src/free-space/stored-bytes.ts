@@ -1,0 +1,26 @@
+/** Counts the bytes that a volume takes with all its snapshots. */
+import type { ViewAnswers } from '@holdfast/protocol';
+import type { Context } from '../context.ts';
+import { KIND, kindRange } from '../format/keys.ts';
+import { BLOB, CHUNK } from '../format/records.ts';
+import { allTrees } from '../snapshots/trees.ts';
+import type { StateSource } from '../state/state.ts';
+import { wholeRange } from '../state/whole-range.ts';
+
+/** Once for all copies. What a clone shares with the volume that it was made of is that volume's. */
+export async function storedBytes(
+  state: StateSource,
+  { transaction, home }: Context,
+): Promise<ViewAnswers['stored-bytes']> {
+  let bytes = 0;
+  for (const tree of allTrees(transaction, home)) {
+    for await (const [, record] of wholeRange(state, kindRange(tree, KIND.chunk))) {
+      const { length, freed } = CHUNK.decode(record);
+      if (freed === 0) bytes += length;
+    }
+    // Small writes that have not moved into a chunk yet.
+    for await (const [, record] of wholeRange(state, kindRange(tree, KIND.blob)))
+      bytes += BLOB.decode(record).bytes.length;
+  }
+  return { bytes };
+}

@@ -1,0 +1,125 @@
+/**
+ * Parts of a volume that no host caches, so that changing them recalls nothing. One rule keeps that safe: an inode only
+ * becomes uncached while nobody has a delegation. So what an answer allows to cache stays so until the next recall.
+ * The same goes for names, which are uncached only below the top of a part.
+ */
+import {
+  type Attributes,
+  type InodeNumber,
+  type OperationAnswer,
+  ROOT_INODE,
+  type UncachedPart,
+} from '@holdfast/protocol';
+import { type Context, changeVolume, type InVolume, volumeOf } from '../context.ts';
+import { inodeKey } from '../format/keys.ts';
+import { INODE } from '../format/records.ts';
+
+/** The directories in which an inode lies or lay last, the nearest first. None for a file that has, or had, names in several. */
+export function* directoriesAbove(context: InVolume, ino: InodeNumber): Generator<InodeNumber> {
+  let at = ino;
+  for (let left = volumeOf(context).usedInodes; at !== ROOT_INODE && left > 0; left--) {
+    const parent = context.transaction.read(INODE, inodeKey(context.volume, at))?.parent ?? 0;
+    if (parent === 0) return;
+    at = parent as InodeNumber;
+    yield at;
+  }
+}
+
+/** Whether an inode is there, and is a directory. */
+export function isDirectory({ transaction, volume }: InVolume, ino: InodeNumber): boolean {
+  return transaction.read(INODE, inodeKey(volume, ino))?.kind === 'directory';
+}
+
+/** Those of some parts that an inode lies in, the nearest first. A part whose top it is does not count. */
+function partsAbove(
+  context: InVolume,
+  ino: InodeNumber,
+  parts: readonly UncachedPart[],
+): UncachedPart[] {
+  const levels = parts.some(({ isTree }) => isTree) ? Number.POSITIVE_INFINITY : 1;
+  const above = [...directoriesAbove(context, ino).take(levels)];
+  const hasIt = ({ ino: top, isTree }: UncachedPart): boolean =>
+    isTree === true || (top === above[0] && !isDirectory(context, ino));
+  return above.flatMap((directory) => parts.filter((one) => one.ino === directory && hasIt(one)));
+}
+
+/** Whether the names of an inode may change without a recall. */
+export function hasUncachedNames(context: InVolume, ino: InodeNumber): boolean {
+  return partsAbove(context, ino, volumeOf(context).uncached).length > 0;
+}
+
+/** The widest of some parts that has an inode; by default of those that are uncached. */
+export function partWith(
+  context: InVolume,
+  ino: InodeNumber,
+  parts: readonly UncachedPart[] = volumeOf(context).uncached,
+): UncachedPart | undefined {
+  if (parts.length === 0) return undefined;
+  return partsAbove(context, ino, parts).at(-1) ?? parts.find((part) => part.ino === ino);
+}
+
+/**
+ * Moves a name. If that takes its inode into an uncached part, the part is cached again: the host that does it keeps its
+ * delegation, and what it has cached of the inode.
+ */
+export function keepingCached<T>(context: Context, ino: InodeNumber, move: () => T): T {
+  // A holder's list may be old, so it could end a part that the shard keeps. The answer to its batch tells which have ended.
+  if (context.isHolder === true && context.isDone !== true) return move();
+  const { uncached } = volumeOf(context);
+  if (uncached.length === 0 || hasUncachedNames(context, ino)) return move();
+  const moved = move();
+  const entered = partsAbove(context, ino, uncached);
+  if (entered.length > 0)
+    changeVolume(context, { uncached: uncached.filter((part) => !entered.includes(part)) });
+  return moved;
+}
+
+/** Attributes as a session is told them. Of a snapshot all may be cached. */
+export function withCaching(
+  context: InVolume & { readonly at?: number },
+  attributes: Attributes,
+): Attributes {
+  const isUncached = context.at === undefined && partWith(context, attributes.ino) !== undefined;
+  return isUncached ? { ...attributes, isUncached } : attributes;
+}
+
+/** {@link withCaching} for an inode that was found by its name. */
+export function withCachingOfName(
+  context: InVolume & { readonly at?: number },
+  attributes: Attributes,
+): Attributes {
+  const told = withCaching(context, attributes);
+  const isNameCached = told.isUncached === true && !hasUncachedNames(context, told.ino);
+  return isNameCached ? { ...told, isNameCached } : told;
+}
+
+/** {@link withCaching} for the many inodes of a listing: the way to the root, which may be long, is not gone for each. */
+export function withCachingOfMany(
+  context: InVolume & { readonly at?: number },
+): (attributes: Attributes, parent: InodeNumber) => Attributes {
+  const parts = context.at === undefined ? volumeOf(context).uncached : [];
+  if (parts.length === 0) return (attributes) => attributes;
+  const byPlace = new Map<string, readonly UncachedPart[]>();
+  return (attributes, parent) => {
+    const { ino, kind } = attributes;
+    const place = `${parent} ${kind}`;
+    const around = byPlace.get(place) ?? partsAbove(context, ino, parts);
+    byPlace.set(place, around);
+    const isUncached = around.length > 0 || parts.some((part) => part.ino === ino);
+    return isUncached ? { ...attributes, isUncached } : attributes;
+  };
+}
+
+/** {@link withCaching} of all attributes in the answer to a change of files. */
+export function answerWithCaching(context: InVolume, answer: OperationAnswer): OperationAnswer {
+  const { attributes, replaced, whiteout, directories } = answer;
+  if (attributes === undefined || volumeOf(context).uncached.length === 0) return answer;
+  const told = (one: Attributes): Attributes => withCaching(context, one);
+  return {
+    ...answer,
+    attributes: told(attributes),
+    ...(replaced && { replaced: told(replaced) }),
+    ...(whiteout && { whiteout: told(whiteout) }),
+    ...(directories && { directories: directories.map(told) }),
+  };
+}

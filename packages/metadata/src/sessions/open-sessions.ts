@@ -1,0 +1,52 @@
+/** Tells which sessions are open, and where what they have synced may be. */
+import type { Command, CommandResult, PeerNumber, SessionId } from '@holdfast/protocol';
+import type { InVolume } from '../context.ts';
+import { answerKey, ordinalKey, sessionKey } from '../format/keys.ts';
+import { ANSWER, SESSION, SESSION_ID } from '../format/shard-records.ts';
+import type { StateReader } from '../state/state.ts';
+import { Transaction } from '../state/transaction.ts';
+
+/** Whether the session of this ordinal is open. */
+export function isOpen({ transaction }: InVolume, ordinal: number): boolean {
+  return transaction.read(SESSION_ID, ordinalKey(ordinal)) !== undefined;
+}
+
+/** The intent logs of a session: the peers that have them, and their turn, 0 for none. */
+export function intentLogsOf(
+  state: StateReader,
+  session: SessionId,
+): { readonly peers: readonly PeerNumber[]; readonly turn: number } {
+  const record = new Transaction(state).read(SESSION, sessionKey(session));
+  return { peers: record?.intentPeers ?? [], turn: record?.intentTurn ?? 0 };
+}
+
+/** The host of a session; '' when it is not known any more. */
+export function hostOfSession(state: StateReader, session: SessionId): string {
+  return new Transaction(state).read(SESSION, sessionKey(session))?.host ?? '';
+}
+
+/** The certificate that opened a session (see 'open-session'); undefined when the session is not open. */
+export function ownerOfSession(state: StateReader, session: SessionId): string | undefined {
+  const record = new Transaction(state).read(SESSION, sessionKey(session));
+  return record?.ended === false ? record.owner : undefined;
+}
+
+/** Whether a session has ended: it never comes back. */
+export function hasEnded(state: StateReader, session: SessionId): boolean {
+  return new Transaction(state).read(SESSION, sessionKey(session))?.ended === true;
+}
+
+/**
+ * The answer of a batch that has taken effect, and is sent again. It needs no entry in the log: a shard that is slower than
+ * its clients are patient would be filled with repetitions, and answer none of them in time.
+ */
+export function repeatedBatch(state: StateReader, command: Command): CommandResult | undefined {
+  const { operation, session, sequence } = command;
+  if (operation.op !== 'batch') return undefined;
+  const transaction = new Transaction(state);
+  const record = transaction.read(SESSION, sessionKey(session));
+  if (record === undefined || record.ended === true || !record.kept.includes(sequence))
+    return undefined;
+  const result = transaction.read(ANSWER, answerKey(session, sequence))?.result;
+  return result?.ok === true ? result : undefined;
+}

@@ -1,0 +1,196 @@
+/**
+ * Volumes that one host at a time may use (access 'single'). A host uses such a volume from the first thing that
+ * one of its sessions does there until all of them have left it or ended. Each command and each look is judged
+ * here, in the order of the log: a host that was cut off is refused. Ordinals of sessions are
+ * never used again, so that they tell one use from the next.
+ */
+import {
+  BESIDE_DELEGATION,
+  HoldfastError,
+  INTERNAL_SESSION,
+  type Operation,
+  ROOT_INODE,
+  type SessionId,
+  SNAPSHOTS_NAME,
+  type UsedBy,
+  type View,
+} from '@holdfast/protocol';
+import { type Context, changeVolume, type InVolume, volumeOf } from '../context.ts';
+import { ordinalKey, sessionKey } from '../format/keys.ts';
+import { SESSION, SESSION_ID } from '../format/shard-records.ts';
+import type { Transaction } from '../state/transaction.ts';
+
+/** What every host may do in a volume that another one uses: it ends something, or tells. */
+const BESIDE_USE: ReadonlySet<Operation['op']> = new Set<Operation['op']>([
+  'acquire-delegation',
+  'return-delegation',
+  'leave-volume',
+  'acknowledge-rollback',
+  'release-orphans',
+  'release-locks',
+  'note-accesses',
+]);
+
+/** Whether a session has yet to enter the volume before it may do more than look at it from outside. */
+export function isOutside(context: InVolume & Pick<Context, 'session' | 'ordinal'>): boolean {
+  if (context.session === INTERNAL_SESSION) return false;
+  const { isSingle, users } = volumeOf(context);
+  return isSingle && !users.includes(context.ordinal);
+}
+
+/** What may be seen from outside: the volume's root itself, its size, and its snapshots. */
+export function isSeenOutside(view: View): boolean {
+  if (view.at !== undefined) return true;
+  switch (view.view) {
+    case 'space':
+    case 'snapshots':
+    case 'generation':
+      return true;
+    case 'attributes':
+    case 'xattr':
+    case 'xattr-names':
+    case 'test-lock':
+    case 'wait-for-lock':
+      return view.ino === ROOT_INODE;
+    case 'lookup':
+      return view.parent === ROOT_INODE && view.name === SNAPSHOTS_NAME;
+    default:
+      return false;
+  }
+}
+
+/** A session's command: has its host use the volume. DELEGATED while another one does. */
+export function useVolume(context: Context, operation: Operation): void {
+  const { op } = operation;
+  // Bytes of the root stand for snapshots: backups lock them, on whichever host.
+  const isBeside = BESIDE_USE.has(op) || (op === 'set-lock' && operation.ino === ROOT_INODE);
+  if (context.session === INTERNAL_SESSION) return;
+  // With a delegation, its mount would answer for the files of before by itself.
+  if (!isBeside || op === 'acquire-delegation') refuseDisplaced(context);
+  if (isBeside || !volumeOf(context).isSingle) return;
+  if (isOutside(context)) enter(context, context.session);
+  if (!BESIDE_DELEGATION.has(op)) refuseBesideAlone(context);
+}
+
+/** DELEGATED, with {@link UsedBy} in its detail, while another session than this one uses the volume alone. */
+export function refuseBesideAlone(context: Context): void {
+  const { aloneUser, attached } = volumeOf(context);
+  if (aloneUser === 0 || aloneUser === context.ordinal) return;
+  const [user] = openAmong(context.transaction, [aloneUser]);
+  if (user === undefined || isFromBeforeBoot(context, user)) return;
+  const detail: UsedBy = {
+    usedBy: user.host,
+    isAttached: attached.includes(user.host),
+    sessions: [user.session],
+  };
+  const message = `volume '${volumeOf(context).name}' is in use on ${user.host}`;
+  throw new HoldfastError('DELEGATED', message, { detail: { ...detail } });
+}
+
+/** Has the session's host use the volume. DELEGATED while another one does. */
+export function enter(context: Context, session: SessionId): void {
+  const record = context.transaction.read(SESSION, sessionKey(session));
+  if (record === undefined || record.ended) throw new HoldfastError('SESSION_EXPIRED');
+  if (volumeOf(context).users.includes(record.ordinal)) return;
+  refuseBesideOthers(context, record.host);
+  const users = openAmong(context.transaction, volumeOf(context).users);
+  changeVolume(context, { users: [...users.map(({ ordinal }) => ordinal), record.ordinal] });
+  displaceOthers(context, record);
+}
+
+/** A session has got the volume: what other hosts still have open, from when it was for many, is void. */
+export function displaceOthers(context: Context, user: Omit<HostSession, 'session'>): void {
+  const { transaction } = context;
+  const before = volumeOf(context);
+  if (before.earlier.length === 0) return;
+  const others = openAmong(transaction, before.earlier).filter(
+    ({ ordinal }) => ordinal !== user.ordinal,
+  );
+  const earlier = others.filter(({ host }) => host === user.host).map(({ ordinal }) => ordinal);
+  const lost = others.filter(({ host }) => host !== user.host).map(({ ordinal }) => ordinal);
+  const still = before.displaced.filter(
+    ({ ordinal }) => !lost.includes(ordinal) && openAmong(transaction, [ordinal]).length > 0,
+  );
+  const displaced = [...still, ...lost.map((ordinal) => ({ ordinal, knownAt: 0 }))];
+  changeVolume(context, { earlier, displaced });
+}
+
+/**
+ * Refuses what a displaced session sent, or sends, in ignorance of that, however long it was idle and whoever may use the
+ * volume by now. As after a rollback: ROLLED_BACK, here with `isTaken` in its detail.
+ */
+export function refuseDisplaced(context: Context): void {
+  const own = volumeOf(context).displaced.find(({ ordinal }) => ordinal === context.ordinal);
+  if (own === undefined || (own.knownAt > 0 && context.sequence >= own.knownAt)) return;
+  const message = `volume '${volumeOf(context).name}' was given to another host since; what was open before has to be opened again`;
+  throw new HoldfastError('ROLLED_BACK', message, {
+    detail: { volume: context.home, isTaken: true },
+  });
+}
+
+/** The session has made void what it had open. */
+export function acknowledgeDisplacement(context: Context): void {
+  const { ordinal, sequence } = context;
+  const { displaced } = volumeOf(context);
+  const at = displaced.findIndex((one) => one.ordinal === ordinal && one.knownAt === 0);
+  if (at >= 0)
+    changeVolume(context, { displaced: displaced.with(at, { ordinal, knownAt: sequence }) });
+}
+
+/** A session that has not ended. */
+export interface HostSession {
+  readonly ordinal: number;
+  readonly session: SessionId;
+  readonly host: string;
+}
+
+/** Those of some sessions that have not ended. */
+export function openAmong(transaction: Transaction, ordinals: readonly number[]): HostSession[] {
+  return ordinals.flatMap((ordinal) => {
+    const open = transaction.read(SESSION_ID, ordinalKey(ordinal));
+    if (open === undefined) return [];
+    return [{ ordinal, session: open.session, host: hostOf(transaction, open.session) }];
+  });
+}
+
+/** Of a session; '' when it is not known any more. */
+export function hostOf(transaction: Transaction, session: SessionId): string {
+  return transaction.read(SESSION, sessionKey(session))?.host ?? '';
+}
+
+/** Whether a session is of the same host as the sender, from before it was started again: its kernel is gone. */
+export function isFromBeforeBoot({ transaction, session }: Context, user: HostSession): boolean {
+  const [sender, other] = [session, user.session].map((one) =>
+    transaction.read(SESSION, sessionKey(one)),
+  );
+  if (sender === undefined || other === undefined || sender.host !== other.host) return false;
+  return sender.boot !== '' && other.boot !== '' && sender.boot !== other.boot;
+}
+
+/** The host that uses the volume, if it is another one. */
+function otherUser(context: InVolume, host: string): UsedBy | undefined {
+  const { users, earlier, attached } = volumeOf(context);
+  // Any of those may serve containers that have been idle since the volume was for many hosts.
+  const idle = openAmong(context.transaction, earlier).filter((one) => attached.includes(one.host));
+  const open = [...openAmong(context.transaction, users), ...idle];
+  const usedBy = open[0]?.host;
+  if (usedBy === undefined || usedBy === host) return undefined;
+  const sessions = open.map(({ session }) => session);
+  return { usedBy, isAttached: attached.includes(usedBy), sessions };
+}
+
+/** DELEGATED, with {@link UsedBy} in its detail, while another host than this one uses the volume. */
+export function refuseBesideOthers(context: InVolume, host: string): void {
+  const other = otherUser(context, host);
+  if (other === undefined) return;
+  const message = `volume '${volumeOf(context).name}' is in use on ${other.usedBy}`;
+  throw new HoldfastError('DELEGATED', message, { detail: { ...other } });
+}
+
+/** Whether the session may keep what it learns of the volume: not beside another host that uses it. */
+export function mayCache(context: Context): boolean {
+  if (!isOutside(context)) return true;
+  if (otherUser(context, hostOf(context.transaction, context.session)) !== undefined) return false;
+  enter(context, context.session);
+  return true;
+}
