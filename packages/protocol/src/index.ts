@@ -1,41 +1,51 @@
-export * from './access-times.ts';
-export { askAnew } from './ask-anew.ts';
-export type { Attributes, FileKind } from './attributes.ts';
-export * from './backup-jobs.ts';
-export * from './cluster.ts';
-export { decode, decodeRequest, encode, encodeBriefly } from './codec.ts';
-export type { CopyGoal, CopyProgress } from './copy-goal.ts';
-export type { CopyOnDisk } from './copy-on-disk.ts';
-export * from './databases.ts';
-export * from './errors.ts';
-export * from './file-system.ts';
-export { hostPortForShell, parseHostPort } from './host-port.ts';
+export * from './backups/backup-jobs.ts';
+export * from './backups/job-runs.ts';
+export * from './backups/repositories.ts';
+export * from './backups/restores.ts';
+export { SEND_STREAM_MAGIC } from './backups/send-stream.ts';
+export * from './cluster/cluster.ts';
+export type { CopyGoal, CopyProgress } from './cluster/copy-goal.ts';
+export type { CopyOnDisk } from './cluster/copy-on-disk.ts';
+export * from './cluster/peer-holdings.ts';
+export { decode, decodeRequest, encode, encodeBriefly } from './encoding/codec.ts';
+export { ownBytes } from './encoding/own-bytes.ts';
+export { askAnew } from './errors/ask-anew.ts';
+export * from './errors/errors.ts';
+export * from './errors/shortage.ts';
+export * from './file-system/access-times.ts';
+export type { Attributes, FileKind } from './file-system/attributes.ts';
+export * from './file-system/file-system.ts';
+export type {
+  AwaitedLock,
+  LockAnswer,
+  LockFamily,
+  LockRequest,
+} from './file-system/lock-request.ts';
+export { nodeKey } from './file-system/node-key.ts';
+export * from './file-system/posix-acl.ts';
+export * from './file-system/shared-memory.ts';
 export * from './ids.ts';
-export * from './job-runs.ts';
 export { LIMITS, storableTime } from './limits.ts';
-export type { AwaitedLock, LockAnswer, LockFamily, LockRequest } from './lock-request.ts';
-export { FILE_SYSTEM_TYPE, type MountEntry, parseMountinfo } from './mountinfo.ts';
-export { nodeKey } from './node-key.ts';
-export * from './operations.ts';
-export { ownBytes } from './own-bytes.ts';
-export * from './owner-operations.ts';
-export * from './peer-holdings.ts';
-export { parsePeriod, periodText } from './period.ts';
-export * from './posix-acl.ts';
-export { parseDuration, parseSize } from './quantities.ts';
-export * from './remote-clones.ts';
-export * from './repositories.ts';
-export * from './restores.ts';
-export { SEND_STREAM_MAGIC } from './send-stream.ts';
-export * from './session-notice.ts';
-export * from './shared-memory.ts';
-export * from './shortage.ts';
-export * from './single-host.ts';
-export * from './snapshot-names.ts';
-export { bytesText, countText, durationText, nameBytes, nameText } from './texts.ts';
-export * from './trash.ts';
-export * from './uncached.ts';
+export * from './shard/no-cache.ts';
+export * from './shard/operations.ts';
+export * from './shard/owner-operations.ts';
+export * from './shard/remote-clones.ts';
+export * from './shard/session-notice.ts';
+export * from './shard/views.ts';
+export { hostPortForShell, parseHostPort } from './text/host-port.ts';
+export { FILE_SYSTEM_TYPE, type MountEntry, parseMountinfo } from './text/mountinfo.ts';
+export { parsePeriod, periodText } from './text/period.ts';
+export { parseDuration, parseSize } from './text/quantities.ts';
+export { bytesText, countText, durationText, nameBytes, nameText } from './text/texts.ts';
 export * from './versions.ts';
-export * from './views.ts';
-export { checkVolumeName, type MeantVolume, nameAndNumber, replacedText } from './volume-names.ts';
-export * from './volume-policy.ts';
+export * from './volumes/databases.ts';
+export * from './volumes/single-host.ts';
+export * from './volumes/snapshot-names.ts';
+export * from './volumes/trash.ts';
+export {
+  checkVolumeName,
+  type MeantVolume,
+  nameAndNumber,
+  replacedText,
+} from './volumes/volume-names.ts';
+export * from './volumes/volume-policy.ts';

@@ -1,5 +1,5 @@
 /** The two numbers that tell releases of Holdfast apart: what they say to each other, and what they write on disk. */
-import { HoldfastError } from './errors.ts';
+import { HoldfastError } from './errors/errors.ts';
 
 /**
  * Version of the protocol between hosts: frames, gRPC calls, and the fields of both. Raise it with each

@@ -1,5 +1,5 @@
 /** Periods as people write them, such as 90m or 7d. */
-import { HoldfastError } from './errors.ts';
+import { HoldfastError } from '../errors/errors.ts';
 
 const UNIT_MS: Readonly<Record<string, number>> = {
   m: 60_000,

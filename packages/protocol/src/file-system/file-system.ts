@@ -2,12 +2,13 @@
  * The seam between the mount (packages/fuse-mount) and the client library (packages/client): one
  * namespace whose root lists the volumes. All methods throw HoldfastError; errnoOf gives the errno.
  */
+
+import type { InodeNumber, VolumeNumber } from '../ids.ts';
+import type { Extent } from '../shard/operations.ts';
+import type { RenameFlag, TimeStamp } from '../shard/owner-operations.ts';
+import type { ViewAnswers } from '../shard/views.ts';
 import type { Attributes, FileKind } from './attributes.ts';
-import type { InodeNumber, VolumeNumber } from './ids.ts';
 import type { LockAnswer, LockFamily, LockRequest } from './lock-request.ts';
-import type { Extent } from './operations.ts';
-import type { RenameFlag, TimeStamp } from './owner-operations.ts';
-import type { ViewAnswers } from './views.ts';
 
 /**
  * An inode of the namespace. The list of volumes is volume 0, inode 1; a volume's root is inode 1 of

@@ -1,5 +1,5 @@
 /** The operations for which it may matter who owns a file. */
-import type { InodeNumber } from './ids.ts';
+import type { InodeNumber } from '../ids.ts';
 
 /** Bit of a directory's mode: only its owner, and that of an entry, may remove the entry (inode(7)). */
 export const STICKY = 0o1000;

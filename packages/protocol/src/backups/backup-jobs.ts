@@ -1,6 +1,6 @@
 /** Work on repositories of backups that schedules ask for. */
-import type { VolumeRecord } from './cluster.ts';
-import type { VolumeNumber } from './ids.ts';
+import type { VolumeRecord } from '../cluster/cluster.ts';
+import type { VolumeNumber } from '../ids.ts';
 import type { RepositoryAccess } from './repositories.ts';
 
 /** Which job: a volume's backup, or the upkeep of a repository. */

@@ -1,5 +1,5 @@
 /** Attributes of files, as stat(2) has them. */
-import type { InodeNumber } from './ids.ts';
+import type { InodeNumber } from '../ids.ts';
 
 /** The seven file types of POSIX (sys/stat.h). */
 export type FileKind = 'file' | 'directory' | 'symlink' | 'fifo' | 'socket' | 'char' | 'block';

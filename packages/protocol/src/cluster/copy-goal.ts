@@ -1,4 +1,4 @@
-import type { ShardId, VolumeNumber } from './ids.ts';
+import type { ShardId, VolumeNumber } from '../ids.ts';
 
 /** How many copies all data of a volume should have, including data from before the number was changed. */
 export interface CopyGoal {

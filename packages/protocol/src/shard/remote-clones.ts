@@ -1,5 +1,5 @@
 /** Clones of snapshots that lie in another shard: packages/metadata/SNAPSHOTS.md, Clones across shards. */
-import type { ChunkId, ShardId, VolumeNumber } from './ids.ts';
+import type { ChunkId, ShardId, VolumeNumber } from '../ids.ts';
 
 /** A record of a snapshot as a clone takes it over, null when there is none; the key is without its volume. */
 export type BaseEntry = readonly [key: Uint8Array, record: Uint8Array | null];

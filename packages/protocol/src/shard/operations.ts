@@ -1,14 +1,19 @@
 /** Every change of a volume's metadata: an Operation, carried by a Command in the log of its shard. */
 
-import type { AccessOperation } from './access-times.ts';
-import type { Attributes, FileKind } from './attributes.ts';
-import type { ChunkId, InodeNumber, PeerNumber, SessionId, ShardId, VolumeNumber } from './ids.ts';
-import type { AwaitedLock, LockAnswer, LockFamily, LockRequest } from './lock-request.ts';
+import type { AccessOperation } from '../file-system/access-times.ts';
+import type { Attributes, FileKind } from '../file-system/attributes.ts';
+import type {
+  AwaitedLock,
+  LockAnswer,
+  LockFamily,
+  LockRequest,
+} from '../file-system/lock-request.ts';
+import type { ChunkId, InodeNumber, PeerNumber, SessionId, ShardId, VolumeNumber } from '../ids.ts';
+import type { UseOperation } from '../volumes/single-host.ts';
+import type { TrashOperation } from '../volumes/trash.ts';
+import type { UncachedOperation } from './no-cache.ts';
 import type { OwnerOperation } from './owner-operations.ts';
 import type { HeldSnapshot, RemoteCloneOperation } from './remote-clones.ts';
-import type { UseOperation } from './single-host.ts';
-import type { TrashOperation } from './trash.ts';
-import type { UncachedOperation } from './uncached.ts';
 
 /** Where the bytes of a written range are. */
 export type ExtentSource =

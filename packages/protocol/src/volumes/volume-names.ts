@@ -1,6 +1,6 @@
 /** Which names volumes may have: those that Docker and a file system allow. */
-import type { VolumeNumber } from './ids.ts';
-import { LIMITS } from './limits.ts';
+import type { VolumeNumber } from '../ids.ts';
+import { LIMITS } from '../limits.ts';
 
 /**
  * Which volume a call is for. A name alone means whichever has it now. With a number it means only that volume.

@@ -1,5 +1,5 @@
 /** Names of snapshots: VOLUME@NAME, and those that Holdfast gives by itself. */
-import { HoldfastError } from './errors.ts';
+import { HoldfastError } from '../errors/errors.ts';
 
 /** VOLUME or VOLUME@SNAPSHOT, as users write them. BAD_REQUEST when it is neither. */
 export function parseSnapshotName(text: string): {

@@ -1,5 +1,5 @@
 /** Parts of a volume that no host caches, because several keep changing them (docs/decisions/0016-uncached-parts.md). */
-import type { InodeNumber } from './ids.ts';
+import type { InodeNumber } from '../ids.ts';
 
 /** A file; or a directory and what it has besides directories; or, with `isTree`, a directory and all below it. */
 export interface UncachedPart {

@@ -3,9 +3,9 @@
  * the checks at every door, the options of `docker volume create -o`, `holdfast volume create` and `volume set`, the
  * schema of the admin API, and their help.
  */
-import { LIMITS } from './limits.ts';
-import { periodText } from './period.ts';
-import { bytesText } from './texts.ts';
+import { LIMITS } from '../limits.ts';
+import { periodText } from '../text/period.ts';
+import { bytesText } from '../text/texts.ts';
 
 /** What a value is, and how people write it. */
 export type PolicyKind =

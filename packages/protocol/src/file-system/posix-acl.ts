@@ -2,7 +2,7 @@
  * POSIX access control lists, acl(5): their meaning, and the binary form that the kernel gives them as
  * the value of an extended attribute (linux/posix_acl_xattr.h, version 2, little endian).
  */
-import { HoldfastError } from './errors.ts';
+import { HoldfastError } from '../errors/errors.ts';
 
 /** Extended attributes that hold an ACL: of any inode but a link, and what a directory hands down. */
 export const ACL_XATTR = {

@@ -1,7 +1,8 @@
 /** Says what a peer still has to give away before it can leave. */
+
+import type { PeerNumber } from '../ids.ts';
+import { countText } from '../text/texts.ts';
 import type { PartitionPlacement, ShardRecord } from './cluster.ts';
-import type { PeerNumber } from './ids.ts';
-import { countText } from './texts.ts';
 
 /** What a peer still has. */
 export interface PeerHoldings {

@@ -1,6 +1,7 @@
 /** Decides when an access time changes: as with the mount option `relatime` (mount(8)). */
+
+import type { InodeNumber } from '../ids.ts';
 import type { Attributes } from './attributes.ts';
-import type { InodeNumber } from './ids.ts';
 
 const DAY_NS = 86_400_000_000_000n;
 

@@ -1,4 +1,4 @@
-import type { ChunkId } from './ids.ts';
+import type { ChunkId } from '../ids.ts';
 
 /** What a shard knows of some chunks. */
 export interface KnownChunks {

@@ -1,6 +1,6 @@
 /** Sources of restores as text, and their state for people. */
-import type { BackupSource, VolumeRestore } from './cluster.ts';
-import { HoldfastError } from './errors.ts';
+import type { BackupSource, VolumeRestore } from '../cluster/cluster.ts';
+import { HoldfastError } from '../errors/errors.ts';
 
 /** Characters of a source, of what is told of a failure. */
 export const BACKUP_SOURCE_MAX = 1_024;

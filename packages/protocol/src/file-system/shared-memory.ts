@@ -3,7 +3,7 @@
  * reach other hosts one by one and in no order, so such a file belongs to one host from its first lock until it is
  * closed there. Meanwhile every other host finds it locked. See https://sqlite.org/wal.html, section 1.
  */
-import type { InodeNumber } from './ids.ts';
+import type { InodeNumber } from '../ids.ts';
 
 /** SQLite's index of the log, and LMDB's lock file in its own directory or beside the data (MDB_NOSUBDIR). */
 const NAMES = /-shm$|^lock\.mdb$|\.l?mdb-lock$/;

@@ -1,11 +1,11 @@
 /** Every linearizable look at a volume shard (a View), and what it answers. */
-import type { Attributes } from './attributes.ts';
-import type { ChunkId, InodeNumber, SessionId } from './ids.ts';
+import type { Attributes } from '../file-system/attributes.ts';
+import type { LockRequest, LockView } from '../file-system/lock-request.ts';
+import type { SharedMemoryUse, SharedMemoryView } from '../file-system/shared-memory.ts';
+import type { ChunkId, InodeNumber, SessionId } from '../ids.ts';
 import type { KnownChunks } from './known-chunks.ts';
-import type { LockRequest, LockView } from './lock-request.ts';
 import type { Extent, Operation, Snapshot } from './operations.ts';
 import type { BaseRecords, BaseView } from './remote-clones.ts';
-import type { SharedMemoryUse, SharedMemoryView } from './shared-memory.ts';
 
 /** One name in a directory. A listing goes on after its `cookie`, which is above 0 and above those before it. */
 export interface DirectoryEntry {

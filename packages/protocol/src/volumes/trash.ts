@@ -1,5 +1,5 @@
 /** The trash: removed volumes, which can be brought back until their time is over. */
-import { bytesText, countText } from './texts.ts';
+import { bytesText, countText } from '../text/texts.ts';
 
 /**
  * Operations that put a volume into the trash and take it out. All are internal, and again: success, no change.

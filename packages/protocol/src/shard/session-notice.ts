@@ -1,4 +1,4 @@
-import type { InodeNumber, VolumeNumber } from './ids.ts';
+import type { InodeNumber, VolumeNumber } from '../ids.ts';
 
 /** What a shard's leader tells a session without being asked. */
 export type SessionNotice =

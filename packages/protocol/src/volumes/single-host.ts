@@ -1,5 +1,5 @@
 /** Which hosts use a volume: any number of them, or, with access 'single', one at a time. */
-import type { SessionId } from './ids.ts';
+import type { SessionId } from '../ids.ts';
 import type { VolumePolicy } from './volume-policy.ts';
 
 /** Whether several hosts may use a volume at the same time, or one at a time. */

@@ -1,5 +1,5 @@
 /** File locks, as programs ask for them. */
-import type { InodeNumber } from './ids.ts';
+import type { InodeNumber } from '../ids.ts';
 
 /**
  * 'posix': a byte range lock of fcntl(2). 'flock': a whole-file lock of flock(2). 'open': a whole-file read lock that a

@@ -4,7 +4,7 @@
  * Numbers are safe integers or doubles; 64-bit times are bigint; undefined fields must be left out.
  */
 import { addExtension, Packr, RESERVE_START_SPACE, RESET_BUFFER_MODE } from 'msgpackr';
-import { describeFailure, HoldfastError } from './errors.ts';
+import { describeFailure, HoldfastError } from '../errors/errors.ts';
 
 const packr = new Packr({ useRecords: false, mapsAsObjects: true });
 

@@ -1,11 +1,11 @@
 /** What the registry holds: peers, shards, volumes, tokens, and the map made of them. */
 
-import type { Database } from './databases.ts';
-import type { Epoch, PartitionId, PeerNumber, ShardId, VolumeNumber } from './ids.ts';
-import type { JobRuns } from './job-runs.ts';
-import type { LastVerification } from './repositories.ts';
-import type { TrashRecord } from './trash.ts';
-import type { VolumePolicy } from './volume-policy.ts';
+import type { JobRuns } from '../backups/job-runs.ts';
+import type { LastVerification } from '../backups/repositories.ts';
+import type { Epoch, PartitionId, PeerNumber, ShardId, VolumeNumber } from '../ids.ts';
+import type { Database } from '../volumes/databases.ts';
+import type { TrashRecord } from '../volumes/trash.ts';
+import type { VolumePolicy } from '../volumes/volume-policy.ts';
 
 /** up: lease alive; down: missed it; draining: is being emptied; out: holds no data any more. */
 export type PeerState = 'up' | 'down' | 'draining' | 'out';
