@@ -1,5 +1,5 @@
 /** A session that holds a volume of a test exclusively, and tells the shard later what it did. */
-import { HeldVolume, isLookHere } from '@holdfast/metadata';
+import { DelegatedVolume, isLookHere } from '@holdfast/metadata';
 import {
   type ChunkId,
   type CommandResult,
@@ -32,7 +32,7 @@ export interface HolderOptions {
 
 interface Held {
   readonly session: TestSession;
-  readonly volume: HeldVolume;
+  readonly volume: DelegatedVolume;
   /** At the top of the volume; undefined: all of the volume is held. */
   readonly directory: InodeNumber | undefined;
   readonly steps: LoggedStep[];
@@ -127,7 +127,7 @@ export class Holder {
       acquired = await execute(session, acquire);
     if (!acquired.ok || acquired.answer.delegation?.granted !== true) return undefined;
     const [directory] = acquired.answer.delegation.directories ?? [];
-    const held = new HeldVolume({ session: session.id, volume, ask: this.#lagging(session) });
+    const held = new DelegatedVolume({ session: session.id, volume, ask: this.#lagging(session) });
     return { session, volume: held, steps: [], directory };
   }
 

@@ -2,7 +2,7 @@
 
 import { type InodeNumber, type Operation, ROOT_INODE } from '@holdfast/protocol';
 import { expect, it } from 'vitest';
-import { netEffect } from '../../packages/client/src/write-back/coalesce/coalesce.ts';
+import { coalesce } from '../../packages/client/src/write-back/coalesce/coalesce.ts';
 import type { AnsweredStep } from '../../packages/client/src/write-back/journal/log-records.ts';
 import { inlineExtent, TestShard } from '../../packages/metadata/src/test-shard.ts';
 import { Random } from '../simulation/random.ts';
@@ -81,7 +81,7 @@ it('a shard that gets only the net effect of a batch shows the same as one that 
       const operation = await withConditions(planned, each);
       steps.push({ operation, answer: each.do(operation), timeNs: each.nowNs });
     }
-    for (const { operation, timeNs } of netEffect(steps)) net.do(operation, { timeNs });
+    for (const { operation, timeNs } of coalesce(steps)) net.do(operation, { timeNs });
     expect(await seenOf(net), `HOLDFAST_SEED=${seed}`).toEqual(await seenOf(each));
   }
 });

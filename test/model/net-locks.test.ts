@@ -2,7 +2,7 @@
 import type { InodeNumber, LockRequest, Operation } from '@holdfast/protocol';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { withNetLocks } from '../../packages/client/src/write-back/coalesce/locks.ts';
+import { coalesceLocks } from '../../packages/client/src/write-back/coalesce/locks.ts';
 import { ModelLocks } from './model-locks.ts';
 
 const OWNERS = ['a', 'b'];
@@ -51,7 +51,7 @@ it('gives the shard the locks of the holder, without a conflict on the way', () 
     const shard = FILES.map(() => new ModelLocks());
     for (const batch of batches) {
       const done = batch.filter((operation) => isApplied(holder, operation));
-      const sent = withNetLocks(done.map((operation) => ({ timeNs: 1n, operation, answer: {} })));
+      const sent = coalesceLocks(done.map((operation) => ({ timeNs: 1n, operation, answer: {} })));
       expect(sent.filter(({ operation }) => !isApplied(shard, operation))).toEqual([]);
       expect(conflictsIn(shard)).toEqual(conflictsIn(holder));
     }

@@ -15,7 +15,7 @@ import {
   type ViewAnswers,
 } from '@holdfast/protocol';
 import { expect, it } from 'vitest';
-import { HeldVolume } from '../../packages/metadata/src/delegation/delegated-volume.ts';
+import { DelegatedVolume } from '../../packages/metadata/src/delegation/delegated-volume.ts';
 import { chunkExtent, inlineExtent, TestShard } from '../../packages/metadata/src/test-shard.ts';
 import { Random } from '../simulation/random.ts';
 import { modelRuns } from './run-counts.ts';
@@ -34,7 +34,7 @@ class HeldFile {
   readonly #neighbour = this.#shard.create('neighbour').ino;
   readonly #ino: InodeNumber = this.#shard.create('file').ino;
   readonly #random: Random;
-  readonly #held: HeldVolume;
+  readonly #held: DelegatedVolume;
   readonly #unsent: BatchStep[] = [];
   readonly #chunks = new Map<ChunkId, Uint8Array>();
   /** By offset; all others are zero. */
@@ -47,7 +47,7 @@ class HeldFile {
     const { session, volume } = this.#shard;
     const ask = (from: Uint8Array) =>
       this.#shard.view({ view: 'records', from, count: random.pick([1, 1, 64]) });
-    this.#held = new HeldVolume({ session, volume, ask });
+    this.#held = new DelegatedVolume({ session, volume, ask });
     this.#shard.write(this.#neighbour, inlineExtent(0, 'x'));
     this.#shard.do({ op: 'acquire-delegation', exclusive: true });
   }

@@ -5,7 +5,7 @@ import type { ChunkId, HoldfastError } from '@holdfast/protocol';
 import { pause } from '@holdfast/waiting';
 import type { ChunkIndex } from './chunk-index.ts';
 import type { NoteDamage } from './damaged-chunks.ts';
-import type { Room } from './free-space.ts';
+import type { FreeSpace } from './free-space.ts';
 import type { Retention } from './freed-chunk-retention.ts';
 import { CHUNK_STORE_LIMITS } from './limits.ts';
 import { RECORD_ALIGNMENT, recordBytes } from './record.ts';
@@ -22,7 +22,7 @@ export interface CompactionParts {
   readonly writer: SegmentWriter;
   readonly segmentBytes: number;
   readonly retention: Retention;
-  readonly room: Pick<Room, 'unpromised' | 'movableBytes' | 'checkMove' | 'freed'>;
+  readonly room: Pick<FreeSpace, 'unpromised' | 'movableBytes' | 'checkMove' | 'freed'>;
   /**
    * Asked before the bytes of freed chunks go for good; those that are needed after all are brought back
    * when it resolves. Rejects when that cannot be known now.

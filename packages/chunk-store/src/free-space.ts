@@ -7,7 +7,7 @@ import { CHUNK_STORE_LIMITS } from './limits.ts';
 import type { SegmentFiles } from './segment-files.ts';
 import type { SegmentSpace } from './segment-space.ts';
 import type { SegmentWriter } from './segment-writer.ts';
-import { PromisedRoom, type PromiseLimits, type RoomClaim } from './space-reservations.ts';
+import { type PromiseLimits, type RoomClaim, SpaceReservations } from './space-reservations.ts';
 
 /** Bytes of a chunk store: all that it may use, what is free of them, what records take. */
 export interface StoreSpace {
@@ -50,11 +50,11 @@ interface Bounds {
  * Keeps writes within the disk and the capacity, with a reserve for the log and the metadata, and out of
  * the room that is promised to others.
  */
-export class Room {
+export class FreeSpace {
   readonly #directory: string;
   readonly #parts: RoomParts;
   readonly #bounds: Bounds;
-  readonly #promised: PromisedRoom;
+  readonly #promised: SpaceReservations;
   #look: Look | undefined;
   /** The last look is not good enough for a refusal. */
   #isDoubted = false;
@@ -64,7 +64,7 @@ export class Room {
     this.#directory = directory;
     this.#parts = parts;
     this.#bounds = bounds;
-    this.#promised = new PromisedRoom(
+    this.#promised = new SpaceReservations(
       () => performance.now(),
       bounds.promises,
       parts.holders.found,
@@ -82,7 +82,7 @@ export class Room {
     return { ...space, freeBytes: Math.max(0, space.freeBytes - this.#promised.bytes) };
   }
 
-  /** See PromisedRoom.grant. True only when the share outlives a restart. */
+  /** See SpaceReservations.grant. True only when the share outlives a restart. */
   async grant(holder: string | undefined): Promise<boolean> {
     const { freeBytes } = this.#spaceBy(await this.#recentLook());
     if (!this.#promised.grant(freeBytes, holder)) return false;

@@ -1,13 +1,13 @@
 /** Decides how long the bytes of deleted chunks stay on the disk, so that they can be undeleted. */
 
-import type { Room } from './free-space.ts';
+import type { FreeSpace } from './free-space.ts';
 import { CHUNK_STORE_LIMITS } from './limits.ts';
 import type { SegmentSpace } from './segment-space.ts';
 
 /** What {@link Retention} works with. */
 export interface RetentionParts {
   readonly space: SegmentSpace;
-  readonly room: Pick<Room, 'unpromised'>;
+  readonly room: Pick<FreeSpace, 'unpromised'>;
   /** Milliseconds for which the bytes of a freed chunk stay. */
   readonly retentionMs: number;
   /** Milliseconds since the epoch. */

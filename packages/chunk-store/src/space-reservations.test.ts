@@ -17,7 +17,7 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { CHUNK_STORE_LIMITS } from './limits.ts';
 import { recordBytes } from './record.ts';
 import { RecordReader } from './record-reader.ts';
-import { PromisedRoom, type RoomClaim } from './space-reservations.ts';
+import { type RoomClaim, SpaceReservations } from './space-reservations.ts';
 import { ChunkStore } from './store.ts';
 import type { ChunkStoreOptions } from './store-options.ts';
 
@@ -26,11 +26,11 @@ const of = (holder: string, keepBytes = 0): RoomClaim => ({ holder, keepBytes })
 describe('the count of promised room', () => {
   const LIMITS = { ampleBytes: 1_000, promisedBytes: 100, promisedMs: 50, holdersMax: 3 };
   let nowMs: number;
-  let room: PromisedRoom;
+  let room: SpaceReservations;
 
   beforeEach(() => {
     nowMs = 0;
-    room = new PromisedRoom(() => nowMs, LIMITS);
+    room = new SpaceReservations(() => nowMs, LIMITS);
   });
 
   it('grants while there is ample room beside the shares of others', () => {
@@ -42,7 +42,7 @@ describe('the count of promised room', () => {
   });
 
   it('leaves most of what is ample to other writers, however many holders have come and gone', () => {
-    room = new PromisedRoom(() => nowMs, { ...LIMITS, holdersMax: 99 });
+    room = new SpaceReservations(() => nowMs, { ...LIMITS, holdersMax: 99 });
     for (let holder = 0; holder < 50; holder++) room.grant(3_000, String(holder));
     expect([901, 900].map((bytes) => room.fits(3_000, bytes, undefined))).toEqual([false, true]);
   });
@@ -78,7 +78,7 @@ describe('the count of promised room', () => {
   });
 
   it('keeps the shares of others from chunks that were not promised, when a restart has made all whole', () => {
-    room = new PromisedRoom(() => nowMs, LIMITS, ['a', 'b']);
+    room = new SpaceReservations(() => nowMs, LIMITS, ['a', 'b']);
     expect([6, 5].map((bytes) => room.fits(110, bytes, of('a', 4)))).toEqual([false, true]);
     expect(room.take(110, 100, of('b'))).toBe(true);
   });

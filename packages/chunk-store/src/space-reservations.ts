@@ -20,7 +20,7 @@ interface Share {
 }
 
 /** A share for each holder. In every `freeBytes`, the shares count as free. */
-export class PromisedRoom {
+export class SpaceReservations {
   readonly #nowMs: () => number;
   readonly #limits: PromiseLimits;
   /** In the order in which they lapse. */

@@ -15,7 +15,7 @@ import { ChunkIndex } from './chunk-index.ts';
 import { Compaction } from './compaction.ts';
 import { damageNoter, type NoteDamage } from './damaged-chunks.ts';
 import { PartitionDigests } from './digests.ts';
-import { Room, type RoomUse, type StoreSpace } from './free-space.ts';
+import { FreeSpace, type RoomUse, type StoreSpace } from './free-space.ts';
 import { Retention } from './freed-chunk-retention.ts';
 import { FreedChunks } from './freed-chunks.ts';
 import { HolderFile } from './holder-file.ts';
@@ -74,7 +74,7 @@ export class ChunkStore {
   readonly #metrics: ChunkMetrics;
   readonly #writer: SegmentWriter;
   readonly #ledger: Ledger;
-  readonly #room: Room;
+  readonly #room: FreeSpace;
   readonly #compaction: Compaction;
   readonly #reader: RecordReader;
   readonly #freed: FreedChunks;
@@ -119,7 +119,7 @@ export class ChunkStore {
     });
     this.#scanned = this.#ends();
     const { capacityBytes = 0 } = options;
-    this.#room = new Room(
+    this.#room = new FreeSpace(
       directory,
       { files, space, writer: this.#writer, holders: parts.holders },
       { ...options, capacityBytes },

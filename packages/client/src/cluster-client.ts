@@ -41,7 +41,7 @@ import { withSnapshots } from './snapshots/with-snapshots.ts';
 import { wallClockNs } from './wall-clock.ts';
 import { DirtyChunks } from './write-back/data/dirty-chunks.ts';
 import { ChangeLog } from './write-back/journal/change-log.ts';
-import { WriteBehind, type WriteBehindStatus } from './write-back/write-back.ts';
+import { WriteBack, type WriteBehindStatus } from './write-back/write-back.ts';
 
 /** Milliseconds for which an answer about free space is good enough for statfs. */
 const SPACE_VALID_MS = 5_000;
@@ -122,7 +122,7 @@ export class ClusterClient {
   readonly #voters = new Map<ShardId, { map: ClusterMap; peers: readonly PeerNumber[] }>();
   #session: Session | undefined;
   readonly #sessionEnds = new SessionEnds();
-  #writeBehind: WriteBehind | undefined;
+  #writeBack: WriteBack | undefined;
   #fileSystem: ClusterFileSystem | undefined;
   #browsable: FileSystem | undefined;
   #certificate: CertificateWatch | undefined;
@@ -210,7 +210,7 @@ export class ClusterClient {
    */
   inBulk<T>(volume: VolumeNumber, work: () => Promise<T>): Promise<T> {
     this.fileSystem();
-    return this.#writeBehind?.inBulk(volume, work) ?? work();
+    return this.#writeBack?.inBulk(volume, work) ?? work();
   }
 
   /**
@@ -243,7 +243,7 @@ export class ClusterClient {
       host: host ?? this.cluster.identity.name,
       boot: readFileSync('/proc/sys/kernel/random/boot_id', 'latin1').trim(),
       onNotice: (shard, notice) => this.#sessionNotice(shard, notice),
-      onIntentPeers: (shard, peers) => this.#writeBehind?.intentsAreOn(shard, peers),
+      onIntentPeers: (shard, peers) => this.#writeBack?.intentsAreOn(shard, peers),
       volumesOf: (shard) => this.volumes.numbersIn(shard),
       onEnded: async (volumes) => {
         this.#sessionEnds.ended(volumes);
@@ -272,12 +272,12 @@ export class ClusterClient {
       directory: journalDirectory && join(journalDirectory, 'dirty'),
       writer,
       source: new SegmentCache(new ChunkReader(this.cluster, memoryForSegment), cacheBytes),
-      isBehind: ({ number }) => this.#writeBehind?.isBehind(number) === true,
+      isBehind: ({ number }) => this.#writeBack?.isBehind(number) === true,
       policyOf: (volume) => this.volumes.recentPolicy(volume) ?? this.volumes.policyOf(volume),
       notes: log.chunkNotes,
     });
     const chunks = { sink: contents, source: contents, cacheBytes };
-    const session = new WriteBehind({
+    const session = new WriteBack({
       session: this.#beginSession(),
       log,
       isForBulkOnly: journalDirectory === undefined,
@@ -298,7 +298,7 @@ export class ClusterClient {
       onDamage: this.#options.onChangesDamaged,
       nowNs: wallClockNs,
     });
-    this.#writeBehind = session;
+    this.#writeBack = session;
     this.#fileSystem = new ClusterFileSystem({
       session,
       volumes: this.volumes,
@@ -374,7 +374,7 @@ export class ClusterClient {
     if (method !== 'session.notice') return;
     const told = header as { shard: ShardId; session: SessionId; notice: SessionNotice };
     this.#session?.notice(told);
-    const parts = { fileSystem: this.#fileSystem, writeBehind: this.#writeBehind };
+    const parts = { fileSystem: this.#fileSystem, writeBack: this.#writeBack };
     void answerLeader(told, { cluster: this.cluster, ...parts });
   }
 
@@ -384,7 +384,7 @@ export class ClusterClient {
       this.#fileSystem?.recalled(notice.volume, notice.directory);
     }
     if (notice.notice === 'recall-if-idle')
-      this.#writeBehind?.giveBackIfIdle({ shard, volume: notice.volume }, notice.directory);
+      this.#writeBack?.giveBackIfIdle({ shard, volume: notice.volume }, notice.directory);
     if (notice.notice === 'recall-cache-if-idle')
       this.#fileSystem?.recalled(notice.volume, undefined, { ifIdle: true });
     if (notice.notice === 'orphans') this.#fileSystem?.orphansAnnounced(notice);
@@ -397,17 +397,17 @@ export class ClusterClient {
   } {
     const none = { heldVolumes: 0, heldDirectories: 0, unsentChanges: 0, dirtyBytes: 0 };
     const uncachedAnswers = this.#fileSystem?.caching.uncachedAnswers ?? 0;
-    return { ...(this.#writeBehind?.holdings ?? none), recalls: this.#recalls, uncachedAnswers };
+    return { ...(this.#writeBack?.holdings ?? none), recalls: this.#recalls, uncachedAnswers };
   }
 
   /** Whether only this host has some changes of a volume. To a listener for void handles: whether these are being lost. */
   hasUnsent(volume: VolumeNumber): boolean {
-    return this.#writeBehind?.hasUnsent(volume) === true;
+    return this.#writeBack?.hasUnsent(volume) === true;
   }
 
   /** Resolves when all that was done to files has taken effect in the cluster. Throws outages, and SESSION_EXPIRED when it is lost. */
   async sync(): Promise<void> {
-    await this.#writeBehind?.syncAll();
+    await this.#writeBack?.syncAll();
   }
 
   /** Has the kernel drop all that it caches under delegations. Later answers may not be cached. */
@@ -417,7 +417,7 @@ export class ClusterClient {
 
   /** {@link sync}, and lets other hosts have what this one held for itself. A mount has to {@link stopCaching} first. */
   async release(): Promise<void> {
-    await this.#writeBehind?.release((volume) => this.#fileSystem?.leaving.isOpen(volume) === true);
+    await this.#writeBack?.release((volume) => this.#fileSystem?.leaving.isOpen(volume) === true);
   }
 
   /** Resolves when the cluster has heard which files were read here, or cannot be told. It waits for hosts that cache them. */
@@ -428,7 +428,7 @@ export class ClusterClient {
   /** Ends the session and every connection. */
   async close(): Promise<void> {
     this.#certificate?.close();
-    if ((await this.#writeBehind?.close()) === false) this.#session?.abandon();
+    if ((await this.#writeBack?.close()) === false) this.#session?.abandon();
     else await this.#session?.close();
     this.#snapshots?.close();
     await this.cluster.close();
@@ -437,7 +437,7 @@ export class ClusterClient {
   /** Ends the connections but leaves the session to whoever continues its journal. */
   async abandon(): Promise<void> {
     this.#certificate?.close();
-    this.#writeBehind?.abandon();
+    this.#writeBack?.abandon();
     this.#session?.abandon();
     this.#snapshots?.close();
     await this.cluster.close();

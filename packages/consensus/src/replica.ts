@@ -171,12 +171,12 @@ export class ShardReplica {
   }
 
   /** See ShardHost.propose. */
-  propose(data: Uint8Array, { signal, takesRoom }: ShardCallOptions): Promise<unknown> {
+  propose(data: Uint8Array, { signal, takesSpace }: ShardCallOptions): Promise<unknown> {
     const { wal, proposalsMax, now, waitMs, wake, shard, needsFullFollower } = this.#options;
     if (this.#isClosed) return Promise.reject(shuttingDown());
-    const isRefused = takesRoom === true ? wal.isScarce : wal.isFull;
+    const isRefused = takesSpace === true ? wal.isScarce : wal.isFull;
     if (isRefused && this.#isLeader) return Promise.reject(this.#noRoom());
-    if (takesRoom === true && this.#isLeader && needsFullFollower(shard)) {
+    if (takesSpace === true && this.#isLeader && needsFullFollower(shard)) {
       const message = `too many peers of shard ${shard} have a full disk; make room there, or delete files`;
       return Promise.reject(new HoldfastError('ENOSPC', message));
     }

@@ -66,7 +66,7 @@ export interface ShardMembers {
 export interface ShardCallOptions {
   readonly signal?: AbortSignal;
   /** Of a proposal: it needs room for good, and is refused before those are that make some. */
-  readonly takesRoom?: boolean;
+  readonly takesSpace?: boolean;
 }
 
 /** The Raft groups of this process. */

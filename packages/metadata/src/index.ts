@@ -30,7 +30,7 @@ export {
   nextInlineRegion,
 } from './content/inline-search.ts';
 export type { DirectoryHold } from './delegation/delegated-directories.ts';
-export { HeldVolume, isLookHere, type OwnUse } from './delegation/delegated-volume.ts';
+export { DelegatedVolume, isLookHere, type OwnUse } from './delegation/delegated-volume.ts';
 export { holdingsOfSession } from './delegation/holdings.ts';
 export { keyFromText, keyText } from './format/key-text.ts';
 export {

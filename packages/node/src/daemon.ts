@@ -33,7 +33,7 @@ import { roomsOf } from './jobs/trash-space.ts';
 import { serveShards } from './leaders/shard-calls.ts';
 import { DATA_NAMES, inspectDirectory, lockDirectory } from './membership/data-directory.ts';
 import { type Discovery, EventualDiscovery, LAST_KNOWN_ADDRESSES } from './membership/discovery.ts';
-import { refuseTwin, serveTwinSearch } from './membership/duplicate-identity.ts';
+import { refuseDuplicateIdentity, serveTwinSearch } from './membership/duplicate-identity.ts';
 import { found } from './membership/first-start.ts';
 import { HeartbeatSender } from './membership/heartbeat.ts';
 import {
@@ -98,7 +98,7 @@ export interface PeerSurroundings {
 /**
  * Starts the peer of a data directory made by initCluster or joinCluster. Resolves when it serves;
  * the cluster may still be without a quorum. Throws UNREACHABLE (no cluster there), BAD_CONFIG, DIRECTORY_IN_USE,
- * NEWER_FORMAT, CORRUPT, PORT_IN_USE, CONFLICT (see {@link refuseTwin}); then nothing runs and data is as it was.
+ * NEWER_FORMAT, CORRUPT, PORT_IN_USE, CONFLICT (see {@link refuseDuplicateIdentity}); then nothing runs and data is as it was.
  */
 export async function startPeer(
   config: PeerConfig,
@@ -117,7 +117,7 @@ export async function startPeer(
   setMaxListeners(0, stopping);
   try {
     const { identity, settings } = await openDirectory(config, teardown);
-    await refuseTwin(config, identity, log);
+    await refuseDuplicateIdentity(config, identity, log);
     const core = await buildCore({ config, identity, settings, log, teardown, stopping, onFatal });
     serveTwinSearch(core);
     const renewAdmin = await serve(core, o.hostParts ?? (() => []));

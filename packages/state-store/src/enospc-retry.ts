@@ -14,7 +14,7 @@ export const BEHIND_ROOM_BYTES = 2 ** 30;
 const RETRY_MS = 500;
 
 /** Keeps state from being written to a disk that is full; it waits in memory and in the Raft log. */
-export class DiskRoom {
+export class EnospcRetry {
   readonly #path: string;
   readonly #closed = new AbortController();
 

@@ -1,4 +1,4 @@
-export { BEHIND_ROOM_BYTES, DiskRoom, hadNoRoom } from './enospc-retry.ts';
+export { BEHIND_ROOM_BYTES, EnospcRetry, hadNoRoom } from './enospc-retry.ts';
 export { packFrames, unpackFrames } from './frames.ts';
 export { LevelState } from './level-state.ts';
 export { LevelStore, type LevelStoreOptions } from './level-store.ts';

@@ -30,7 +30,7 @@ import {
 } from '@holdfast/durable';
 import { keyFromText } from '@holdfast/metadata';
 import { encode, HoldfastError, type ShardId } from '@holdfast/protocol';
-import { DiskRoom, hadNoRoom } from './enospc-retry.ts';
+import { EnospcRetry, hadNoRoom } from './enospc-retry.ts';
 import { inspectShard } from './inspection.ts';
 import { EMPTY_HEAD, HEAD_VERSION, type Head, headKey, prefixOf } from './level-keys.ts';
 import { merge } from './merged-pairs.ts';
@@ -84,7 +84,7 @@ export class LevelStore {
   readonly #path: string;
   #database: StateDatabase;
   readonly #options: Required<LevelStoreOptions>;
-  readonly #room: DiskRoom;
+  readonly #room: EnospcRetry;
   readonly #copy: SecondCopy;
   readonly #open = new Set<ShardId>();
   /** Open shards of which the disk's records were not looked through yet. */
@@ -105,7 +105,7 @@ export class LevelStore {
 
   private constructor(path: string, database: StateDatabase, options: LevelStoreOptions) {
     this.#path = path;
-    this.#room = new DiskRoom(path);
+    this.#room = new EnospcRetry(path);
     this.#database = database;
     this.#options = { ...DEFAULTS, ...options };
     this.#copy = new SecondCopy({
@@ -193,7 +193,7 @@ export class LevelStore {
     return !this.#isDamaged;
   }
 
-  /** See DiskRoom. */
+  /** See EnospcRetry. */
   hasAmpleRoom(): Promise<boolean> {
     return this.#room.isAmple();
   }

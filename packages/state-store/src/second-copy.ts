@@ -1,11 +1,11 @@
 /** Keeps a second copy of a database, while no other peer has one. */
 import { isSecondCopySound, makeSecondCopy, removeSecondCopy } from '@holdfast/durable';
-import type { DiskRoom } from './enospc-retry.ts';
+import type { EnospcRetry } from './enospc-retry.ts';
 
 /** Options of {@link SecondCopy}. */
 export interface SecondCopyOptions {
   readonly path: string;
-  readonly room: DiskRoom;
+  readonly room: EnospcRetry;
   /** Whether no other peer has what is in the database. */
   readonly isOnlyCopy: () => boolean;
   /** The database is damaged, or is being closed: it must not take the place of its copy. */

@@ -15,7 +15,7 @@ import { Session } from '../../../packages/client/src/session/session.ts';
 import { wallClockNs } from '../../../packages/client/src/wall-clock.ts';
 import { DirtyChunks } from '../../../packages/client/src/write-back/data/dirty-chunks.ts';
 import { ChangeLog } from '../../../packages/client/src/write-back/journal/change-log.ts';
-import { WriteBehind } from '../../../packages/client/src/write-back/write-back.ts';
+import { WriteBack } from '../../../packages/client/src/write-back/write-back.ts';
 import type { SessionNoticeHeader } from '../../../packages/node/src/shards/sessions/leases.ts';
 import type { Random } from '../../simulation/random.ts';
 import type { ChunkRoom } from './chunk-room.ts';
@@ -66,7 +66,7 @@ class TellingLog extends ChangeLog {
 export class Mount {
   readonly wire: Wire;
   readonly fileSystem: FileSystem;
-  readonly writeBehind: WriteBehind;
+  readonly writeBack: WriteBack;
   readonly #cluster: ClusterFileSystem;
   readonly #session: Session;
 
@@ -85,7 +85,7 @@ export class Mount {
         else if (notice.notice === 'recall')
           this.#cluster.recalled(notice.volume, notice.directory);
         if (notice.notice === 'recall-if-idle')
-          this.writeBehind.giveBackIfIdle(ADDRESS, notice.directory);
+          this.writeBack.giveBackIfIdle(ADDRESS, notice.directory);
         if (notice.notice === 'recall-cache-if-idle')
           this.#cluster.recalled(notice.volume, undefined, { ifIdle: true });
         if (notice.notice === 'orphans') this.#cluster.orphansAnnounced(notice);
@@ -101,11 +101,11 @@ export class Mount {
       directory: `${directory}/dirty`,
       writer: chunks,
       source: chunks,
-      isBehind: ({ number }) => this.writeBehind.isBehind(number),
+      isBehind: ({ number }) => this.writeBack.isBehind(number),
       policyOf: () => POLICY,
       notes: log.chunkNotes,
     });
-    this.writeBehind = new WriteBehind({
+    this.writeBack = new WriteBack({
       session,
       log,
       // Files here are too small for the real bound.
@@ -116,15 +116,15 @@ export class Mount {
       onLost: (volume) => void this.#cluster.voided(volume, 'session-ended'),
       nowNs: wallClockNs,
     });
-    const refresh = (): Promise<void> => this.writeBehind.refresh(VOLUME);
+    const refresh = (): Promise<void> => this.writeBack.refresh(VOLUME);
     const chunksHere = { sink: contents, source: contents };
     const volumes = { byNumber: async () => RECORD, knownByNumber: () => RECORD };
     this.#cluster = new ClusterFileSystem({
-      session: this.writeBehind,
+      session: this.writeBack,
       volumes: volumes as never,
       data: new FileData({
         ...chunksHere,
-        session: this.writeBehind,
+        session: this.writeBack,
         isCached: (node) => this.#cluster.isCached(node),
         cachedAttributes: ({ volume, ino }) => this.#cluster.caching.known(volume, ino),
         refresh,
@@ -139,7 +139,7 @@ export class Mount {
 
   #notice(header: SessionNoticeHeader): void {
     this.#session.notice(header);
-    const parts = { fileSystem: this.#cluster, writeBehind: this.writeBehind };
+    const parts = { fileSystem: this.#cluster, writeBack: this.writeBack };
     void answerLeader(header, { cluster: this.wire as never, ...parts });
   }
 
@@ -150,14 +150,14 @@ export class Mount {
   /** As SIGKILL: nothing that it does reaches anybody any more. */
   kill(): void {
     this.wire.cut();
-    this.writeBehind.abandon();
+    this.writeBack.abandon();
     this.#session.abandon();
   }
 
   /** Sends what is left, and ends the session. */
   async close(): Promise<void> {
     await this.#cluster.close();
-    if (await this.writeBehind.close()) await this.#session.close();
+    if (await this.writeBack.close()) await this.#session.close();
     else this.#session.abandon();
   }
 }

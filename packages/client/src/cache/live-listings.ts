@@ -1,6 +1,6 @@
 /** Listings of directories that may change, kept in step with the cached names and attributes of their volume. */
 import { type InodeNumber, LIMITS, type VolumeNumber } from '@holdfast/protocol';
-import { ListAhead } from '../prefetch/stat-ahead.ts';
+import { StatAhead } from '../prefetch/stat-ahead.ts';
 import { type EntriesWanted, ListingCache, type Page } from './listing-cache.ts';
 import type { MetadataCache } from './metadata-cache.ts';
 import type { Name } from './write-set.ts';
@@ -26,7 +26,7 @@ const MENDED_ENTRIES_MAX = 8_192;
 /** The listings of all volumes of a mount. */
 export class LiveListings {
   readonly #listings = new ListingCache();
-  readonly #ahead = new ListAhead();
+  readonly #ahead = new StatAhead();
 
   /** A page, from memory if possible. */
   async page(source: ListingSource, wanted: PageWanted): Promise<Page> {

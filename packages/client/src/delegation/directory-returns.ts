@@ -1,10 +1,10 @@
 /** Gives held directories back together when they are wanted at about the same time, as for a snapshot. */
 import { type InodeNumber, LIMITS } from '@holdfast/protocol';
 import type { LastChanges } from './last-changes.ts';
-import type { VolumeHold } from './write-delegation.ts';
+import type { WriteDelegation } from './write-delegation.ts';
 
 interface DirectoryReturnsOptions {
-  readonly hold: Pick<VolumeHold, 'isInUse' | 'giveBack'>;
+  readonly hold: Pick<WriteDelegation, 'isInUse' | 'giveBack'>;
   readonly lastChanges: Pick<LastChanges, 'addSteady'>;
   /** Runs something when all changes have been sent, and lets no new ones begin meanwhile. */
   readonly afterSending: (act: () => Promise<void>) => Promise<void>;

@@ -1,6 +1,6 @@
 import { HoldfastError, LIMITS, type VolumeNumber } from '@holdfast/protocol';
 import { describe, expect, it } from 'vitest';
-import { Delegations } from './read-delegations.ts';
+import { ReadDelegations } from './read-delegations.ts';
 
 const VOLUME = 5 as VolumeNumber;
 
@@ -20,7 +20,7 @@ function bench() {
     unsendable: undefined as HoldfastError | undefined,
   };
   let release: (() => void) | undefined;
-  const delegations = new Delegations({
+  const delegations = new ReadDelegations({
     acquire: async () => {
       events.push('acquire');
       if (world.fail) throw new HoldfastError('NO_QUORUM');

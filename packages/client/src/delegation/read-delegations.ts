@@ -47,7 +47,7 @@ interface Hold {
   number: number;
   /** Of the session, when it was asked for. */
   silences: number;
-  /** A change of this session has got no verdict since then: see {@link Delegations.watch}. */
+  /** A change of this session has got no verdict since then: see {@link ReadDelegations.watch}. */
   isUnsure: boolean;
   /** The shard is being asked whether it takes commands again. */
   isProbing: boolean;
@@ -61,8 +61,8 @@ interface Hold {
   returns: number;
 }
 
-/** What {@link Delegations} works with. */
-export interface DelegationsOptions {
+/** What {@link ReadDelegations} works with. */
+export interface ReadDelegationsOptions {
   readonly acquire: (volume: VolumeNumber) => Promise<OperationAnswer>;
   readonly giveBack: (volume: VolumeNumber) => Promise<unknown>;
   /** Resolves when the shard has all that was done to the volume here. Throws outages and ENOSPC. */
@@ -89,15 +89,15 @@ export interface DelegationsOptions {
  * back after. The cache ends by itself, well before the lease does, when this process or its network
  * stands still.
  */
-export class Delegations {
-  readonly #options: DelegationsOptions;
+export class ReadDelegations {
+  readonly #options: ReadDelegationsOptions;
   readonly #holds = new Map<VolumeNumber, Hold>();
   #asks = 0;
   #isStopped = false;
   /** Until then the kernel may have what an earlier process told it. */
   readonly #inheritedUntilMs: number;
 
-  constructor(options: DelegationsOptions) {
+  constructor(options: ReadDelegationsOptions) {
     this.#options = options;
     this.#inheritedUntilMs = options.nowMs() + VALID_MS_MAX;
   }

@@ -1,4 +1,4 @@
-import type { HeldVolume } from '@holdfast/metadata';
+import type { DelegatedVolume } from '@holdfast/metadata';
 import {
   type InodeNumber,
   LIMITS,
@@ -9,9 +9,9 @@ import {
   type VolumeNumber,
 } from '@holdfast/protocol';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { VolumeHold } from './write-delegation.ts';
+import { WriteDelegation } from './write-delegation.ts';
 
-let hold: VolumeHold;
+let hold: WriteDelegation;
 let granted: boolean;
 let answerMs: number;
 let isCached: boolean;
@@ -26,7 +26,7 @@ beforeEach(() => {
   asked = [];
   directories = undefined;
   vi.useFakeTimers({ toFake: ['performance'] });
-  hold = new VolumeHold({
+  hold = new WriteDelegation({
     address: { shard: 1 as ShardId, volume: 1 as VolumeNumber },
     isCached: () => isCached,
     session: {
@@ -205,7 +205,7 @@ async function holdBeyondTrial(more: number): Promise<void> {
   directories = Array.from({ length }, (_, index) => (2 + index) as InodeNumber);
   await hold.acquire({ around: 2 as InodeNumber });
   // There is no shard to ask for their records.
-  vi.spyOn(hold.known as HeldVolume, 'directoryWith').mockImplementation((ino) => ino);
+  vi.spyOn(hold.known as DelegatedVolume, 'directoryWith').mockImplementation((ino) => ino);
 }
 
 it.each([

@@ -1,5 +1,5 @@
 /** What this session holds exclusively of one volume: all of it, or some directories while others use the rest. */
-import { HeldVolume } from '@holdfast/metadata';
+import { DelegatedVolume } from '@holdfast/metadata';
 import {
   HoldfastError,
   type InodeNumber,
@@ -54,8 +54,8 @@ const LONG_IDLE_MS = 10_000;
 /** Milliseconds without a delegation after which others seem to use the volume too: who is alone has one sooner. */
 const BESIDE_OTHERS_MS = 1_000;
 
-/** What {@link VolumeHold} works with. */
-export interface VolumeHoldOptions {
+/** What {@link WriteDelegation} works with. */
+export interface WriteDelegationOptions {
   readonly address: VolumeAddress;
   readonly session: Pick<Session, 'execute' | 'view' | 'idWith' | 'internalContext' | 'silences'>;
   /** Whether this session has a delegation of the volume, so that it is told when others want it. */
@@ -78,9 +78,9 @@ interface DirectoryUse {
 }
 
 /** Asks for it, and gives it back. Who calls has sent all that was done, and does nothing meanwhile. */
-export class VolumeHold {
-  readonly #options: VolumeHoldOptions;
-  #known: HeldVolume | undefined;
+export class WriteDelegation {
+  readonly #options: WriteDelegationOptions;
+  #known: DelegatedVolume | undefined;
   /** None while the whole volume is held. */
   readonly #directories = new Map<InodeNumber, DirectoryUse>();
   readonly #shared = new SharedDirectories(() => performance.now());
@@ -112,12 +112,12 @@ export class VolumeHold {
   #silences = 0;
   #madeWayFor: Operation | undefined;
 
-  constructor(options: VolumeHoldOptions) {
+  constructor(options: WriteDelegationOptions) {
     this.#options = options;
   }
 
   /** The volume, as far as it is known and held; undefined: nothing of it is held. */
-  get known(): HeldVolume | undefined {
+  get known(): DelegatedVolume | undefined {
     return this.#known;
   }
 
@@ -254,7 +254,7 @@ export class VolumeHold {
     this.#grantMs = now - askedAtMs;
     this.#silences = silences;
     this.awaitedLocks.granted(granted.awaited);
-    this.#known = new HeldVolume({
+    this.#known = new DelegatedVolume({
       session: session.idWith(address.shard),
       volume: address.volume,
       ask: (from, count, since) =>

@@ -20,7 +20,7 @@ import {
 } from '@holdfast/protocol';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { ChangeLog } from '../write-back/journal/change-log.ts';
-import { WriteBehind } from '../write-back/write-back.ts';
+import { WriteBack } from '../write-back/write-back.ts';
 import { ClusterFileSystem } from './cluster-file-system.ts';
 
 const V = 7 as VolumeNumber;
@@ -68,7 +68,7 @@ function bench(known: { readonly acls?: number; readonly hasXattrs?: true } = {}
     remove: async () => {},
   };
   const fileSystem = new ClusterFileSystem({
-    session: new WriteBehind({
+    session: new WriteBack({
       session: session as never,
       log,
       contents: {} as never,

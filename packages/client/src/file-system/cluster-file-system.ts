@@ -33,7 +33,7 @@ import { contentsChangedBy } from '../cache/write-set.ts';
 import { VolumeLeaving } from '../delegation/volume-leaving.ts';
 import { type Allocation, allocateInSteps, isOneStep } from '../free-space/fallocate.ts';
 import { type ClusterSpace, spaceOfCluster, spaceOfVolume } from '../free-space/statfs.ts';
-import type { WriteBehind } from '../write-back/write-back.ts';
+import type { WriteBack } from '../write-back/write-back.ts';
 import { attributesOf, staleWhenGone } from './answers.ts';
 import { addressOf, type FileData, type WriteOptions } from './file-data.ts';
 import { FilesInUse } from './files-in-use.ts';
@@ -43,7 +43,7 @@ import { type CachingMember, VolumeMetadata } from './volume-metadata.ts';
 
 /** What {@link ClusterFileSystem} works with. */
 export interface ClusterFileSystemOptions {
-  readonly session: WriteBehind;
+  readonly session: WriteBack;
   readonly volumes: Volumes;
   readonly data: FileData;
   readonly clusterSpace: () => Promise<ClusterSpace>;
@@ -59,7 +59,7 @@ export interface ClusterFileSystemOptions {
  * delegation, or all of the volume.
  */
 export class ClusterFileSystem implements FileSystem {
-  readonly #session: WriteBehind;
+  readonly #session: WriteBack;
   readonly #data: FileData;
   readonly #metadata: VolumeMetadata;
   readonly #list: VolumeList;

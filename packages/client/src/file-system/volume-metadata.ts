@@ -27,13 +27,13 @@ import { type ListingSource, LiveListings } from '../cache/live-listings.ts';
 import type { MetadataCache } from '../cache/metadata-cache.ts';
 import { MetadataCaches } from '../cache/metadata-caches.ts';
 import type { Name } from '../cache/write-set.ts';
-import { Delegations, VALID_MS_MAX } from '../delegation/read-delegations.ts';
+import { ReadDelegations, VALID_MS_MAX } from '../delegation/read-delegations.ts';
 import { VolumesAlone } from '../delegation/volumes-alone.ts';
 import { withFreedSpace } from '../free-space/enospc-retry.ts';
 import { ReopenedVolumes } from '../session/reopened-volumes.ts';
 import type { ExecuteOptions } from '../session/session.ts';
 import { wallClockNs } from '../wall-clock.ts';
-import type { WriteBehind } from '../write-back/write-back.ts';
+import type { WriteBack } from '../write-back/write-back.ts';
 import { AccessTimes } from './access-times.ts';
 import { addressOf } from './file-data.ts';
 import { isRoot } from './volume-list.ts';
@@ -46,10 +46,10 @@ export type CachingMember = 'hasDelegation' | 'known' | 'stop' | 'uncachedAnswer
 
 /** Names and attributes of all volumes: from memory while a volume's delegation is held, else from its shard each time. */
 export class VolumeMetadata {
-  readonly #session: WriteBehind;
+  readonly #session: WriteBack;
   readonly #volumes: Volumes;
   readonly #invalidations: Invalidations;
-  readonly #delegations: Delegations;
+  readonly #delegations: ReadDelegations;
   readonly #metadataCache = new MetadataCaches();
   readonly #details = new DetailCache(({ volume, ino }) => this.known(volume, ino));
   readonly #listings = new LiveListings();
@@ -62,13 +62,13 @@ export class VolumeMetadata {
   /** How many answers were about something that no host caches. */
   uncachedAnswers = 0;
 
-  constructor(session: WriteBehind, volumes: Volumes, invalidations: Invalidations) {
+  constructor(session: WriteBack, volumes: Volumes, invalidations: Invalidations) {
     this.#session = session;
     this.#volumes = volumes;
     this.#invalidations = invalidations;
     this.#reopened = new ReopenedVolumes(session, volumes);
     session.beforeOthersLook = (volume) => invalidations.tell({ what: 'hold', volume });
-    this.#delegations = new Delegations({
+    this.#delegations = new ReadDelegations({
       acquire: (volume) => this.#delegation(volume, { op: 'acquire-delegation' }),
       giveBack: (volume) => this.#delegation(volume, { op: 'return-delegation' }),
       sync: (volume) => session.sync(volume),
@@ -318,7 +318,7 @@ export class VolumeMetadata {
     return withFreedSpace(attempt, use, this.#session.hasRepeats, context);
   }
 
-  /** To be taken before a question is sent; see {@link Delegations}. */
+  /** To be taken before a question is sent; see {@link ReadDelegations}. */
   ticket(volume: VolumeNumber): number {
     return this.#delegations.ticket(volume);
   }
@@ -391,7 +391,7 @@ export class VolumeMetadata {
     await Promise.all(this.#delegations.stop().map((volume) => this.#invalidations.forget(volume)));
   }
 
-  /** See {@link Delegations.leave}. */
+  /** See {@link ReadDelegations.leave}. */
   leave(volume: VolumeNumber, isUsed: () => boolean): Promise<boolean> {
     return this.#delegations.leave(volume, isUsed);
   }

@@ -1,11 +1,11 @@
 import { beforeEach, expect, it } from 'vitest';
-import { HeldSpace } from './delegated-space.ts';
+import { DelegatedSpace } from './delegated-space.ts';
 
 const BASIS = Symbol();
 const QUOTAS = { quotaBytes: 1000, quotaInodes: 0 };
 let nowMs: number;
 let questions: number;
-let space: HeldSpace;
+let space: DelegatedSpace;
 
 /** The shard counts 100 bytes in 5 inodes. */
 const look = (use?: { usedBytes: number; usedInodes: number; basis?: symbol }) =>
@@ -17,7 +17,7 @@ const look = (use?: { usedBytes: number; usedInodes: number; basis?: symbol }) =
 beforeEach(async () => {
   nowMs = 0;
   questions = 0;
-  space = new HeldSpace(() => nowMs);
+  space = new DelegatedSpace(() => nowMs);
   // The holder has not seen that 200 bytes were freed.
   await look({ usedBytes: 300, usedInodes: 5 });
 });

@@ -1,5 +1,5 @@
 /** How much a held volume uses, without sending its changes for each statfs(2). */
-import type { HeldVolume, OwnUse } from '@holdfast/metadata';
+import type { DelegatedVolume, OwnUse } from '@holdfast/metadata';
 import type { VolumeSpace } from '@holdfast/protocol';
 
 /** Milliseconds until the shard is asked again: it frees the space of large files in the background. */
@@ -16,7 +16,7 @@ interface Told {
  * The shard's last answer, and what this host has added or freed since. Changes that were made while the shard was being
  * asked may count twice until the next answer.
  */
-export class HeldSpace {
+export class DelegatedSpace {
   readonly #nowMs: () => number;
   #told: Told | undefined;
 
@@ -27,7 +27,7 @@ export class HeldSpace {
 
   /** `held`: the volume, when all of it is held. `ask` sends all changes, and asks the shard. */
   async of(
-    held: Pick<HeldVolume, 'use'> | undefined,
+    held: Pick<DelegatedVolume, 'use'> | undefined,
     ask: () => Promise<VolumeSpace>,
   ): Promise<VolumeSpace> {
     const own = held?.use;

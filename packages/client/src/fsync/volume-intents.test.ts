@@ -27,7 +27,7 @@ import { ADDRESS, create, request, SessionShard } from '../session/test-shard.ts
 import { RETRY_MS } from '../write-back/batches/send-all.ts';
 import { BEHIND_MS } from '../write-back/batches/sending-limits.ts';
 import { ChangeLog } from '../write-back/journal/change-log.ts';
-import { WriteBehind } from '../write-back/write-back.ts';
+import { WriteBack } from '../write-back/write-back.ts';
 
 const VOTERS = [1, 2, 3] as PeerNumber[];
 const { volume } = ADDRESS;
@@ -44,7 +44,7 @@ describe('what a program syncs in a volume that its host has to itself', () => {
   let onLost: () => void;
   /** The chunk stores, and the second in which this host makes chunks. */
   let stores: { haveRoom: boolean; second: number };
-  let behind: WriteBehind;
+  let behind: WriteBack;
 
   beforeEach(async () => {
     // Nothing is sent because its time has come.
@@ -72,7 +72,7 @@ describe('what a program syncs in a volume that its host has to itself', () => {
     rmSync(directory, { recursive: true });
   });
 
-  function start(writeTo?: ConstructorParameters<typeof ChangeLog>[1]): WriteBehind {
+  function start(writeTo?: ConstructorParameters<typeof ChangeLog>[1]): WriteBack {
     const session = new Session({
       cluster: {
         callLeader: async (of, method, header) =>
@@ -86,7 +86,7 @@ describe('what a program syncs in a volume that its host has to itself', () => {
       onRolledBack: async () => {},
       nowNs: () => 1_000_000n,
     });
-    return new WriteBehind({
+    return new WriteBack({
       session,
       log: new ChangeLog(directory, writeTo),
       intents: { call, votersOf: () => voters },

@@ -16,7 +16,7 @@ interface Progress {
 }
 
 /** Counts by a directory's cached attributes, so each change of it starts the count again (see MetadataCache.attributes). */
-export class ListAhead {
+export class StatAhead {
   readonly #directories = new WeakMap<Attributes, Progress>();
 
   /** A name of a directory is not cached. Now and then this has the next page listed. Throws only the outages of that. */

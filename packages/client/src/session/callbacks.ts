@@ -7,12 +7,12 @@ import {
 } from '@holdfast/protocol';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { ClusterFileSystem } from '../file-system/cluster-file-system.ts';
-import type { WriteBehind } from '../write-back/write-back.ts';
+import type { WriteBack } from '../write-back/write-back.ts';
 
 interface ClientParts {
   readonly cluster: Pick<Cluster, 'callLeader'>;
   readonly fileSystem: ClusterFileSystem | undefined;
-  readonly writeBehind: WriteBehind | undefined;
+  readonly writeBack: WriteBack | undefined;
 }
 
 /** Ignores a notice that is no question. An outage on the way is left to the next question: the shard asks again. */
@@ -33,7 +33,7 @@ export async function answerLeader(
 
 async function isStillUsed(
   notice: Extract<SessionNotice, { question: string }>,
-  { fileSystem, writeBehind }: ClientParts,
+  { fileSystem, writeBack }: ClientParts,
 ): Promise<boolean> {
   const { volume } = notice;
   switch (notice.notice) {
@@ -41,7 +41,7 @@ async function isStillUsed(
       return notice.isAttached || (await fileSystem?.leaving.leave(volume)) === true;
     case 'confirm-locks':
       await fileSystem?.lockWanted({ volume, ino: notice.ino });
-      await writeBehind?.sync(volume);
+      await writeBack?.sync(volume);
       return false;
   }
 }

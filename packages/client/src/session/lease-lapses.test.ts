@@ -1,6 +1,6 @@
 import { HoldfastError, LIMITS } from '@holdfast/protocol';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { Delegations } from '../delegation/read-delegations.ts';
+import { ReadDelegations } from '../delegation/read-delegations.ts';
 import { MemoryJournal } from './request-journal.ts';
 import { Session } from './session.ts';
 import { ADDRESS, create, request, SessionShard, SHARD } from './test-shard.ts';
@@ -26,7 +26,7 @@ it('trusts no delegation after a silence, though it was asked for while a sessio
     session.abandon();
     vi.useRealTimers();
   });
-  const delegations: Delegations = new Delegations({
+  const delegations: ReadDelegations = new ReadDelegations({
     acquire: () =>
       session.execute(ADDRESS, { op: 'acquire-delegation' }, session.internalContext()),
     giveBack: async () => {},

@@ -2,18 +2,18 @@
 import { HoldfastError, type VolumeNumber } from '@holdfast/protocol';
 import type { Volumes } from '../admin/volumes.ts';
 import { addressOf } from '../file-system/file-data.ts';
-import type { WriteBehind } from '../write-back/write-back.ts';
+import type { WriteBack } from '../write-back/write-back.ts';
 
 /** Milliseconds after an outage until the shard is told again. */
 const RESUME_AGAIN_MS = 1_000;
 
 /** A shard has to hear from this process, however long programs lie idle. Else it ends the session, with their locks and open files. */
 export class ReopenedVolumes {
-  readonly #session: WriteBehind;
+  readonly #session: WriteBack;
   readonly #volumes: Volumes;
   readonly #known = new Set<VolumeNumber>();
 
-  constructor(session: WriteBehind, volumes: Volumes) {
+  constructor(session: WriteBack, volumes: Volumes) {
     this.#session = session;
     this.#volumes = volumes;
   }

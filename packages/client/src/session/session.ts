@@ -24,7 +24,7 @@ import { wasBegun } from './resuming.ts';
 import { Rollbacks } from './rollbacks.ts';
 import { type ShardLeaders, sendCommand } from './send-command.ts';
 import { newSessionId, newShardSession, type ShardSession } from './shard-session.ts';
-import { Voids } from './stale-files.ts';
+import { StaleFiles } from './stale-files.ts';
 
 /** A volume's metadata has an address: its shard and its number. */
 export interface VolumeAddress {
@@ -84,7 +84,7 @@ export class Session {
   readonly #options: SessionOptions;
   readonly #sessions = new Map<ShardId, ShardSession>();
   readonly #silences = new Map<ShardId, number>();
-  readonly #voids = new Voids();
+  readonly #voids = new StaleFiles();
   readonly #rollbacks: Rollbacks;
   readonly #numbers: RequestNumbers;
   /** Of each volume that was rolled back, its shard. */

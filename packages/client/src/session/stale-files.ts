@@ -8,7 +8,7 @@ export type VoidReason = 'ROLLED_BACK' | 'SESSION_EXPIRED';
  * When what had been begun became void, in the order in which this client learned of it. Who begins
  * something takes the {@link moment}; what it sends later is refused here if it became void in between.
  */
-export class Voids {
+export class StaleFiles {
   #moment = 0;
   readonly #volumes = new Map<VolumeNumber, { moment: number; reason: VoidReason }>();
   readonly #shards = new Map<ShardId, number>();

@@ -12,7 +12,7 @@ import {
 import { LRUCache } from 'lru-cache';
 import { DetailCache, type DetailView } from '../cache/detail-cache.ts';
 import { ListingCache, type Page } from '../cache/listing-cache.ts';
-import { ListAhead } from '../prefetch/stat-ahead.ts';
+import { StatAhead } from '../prefetch/stat-ahead.ts';
 import type { SnapshotViews } from './snapshot-views.ts';
 
 /** Attributes, and names, that are kept of all snapshots; the longest unused is dropped first. */
@@ -33,7 +33,7 @@ export class SnapshotMetadata {
   readonly #names = new LRUCache<string, InodeNumber | { absentUntilMs: number }>(BOUND);
   readonly #listings = new ListingCache();
   readonly #details = new DetailCache((node) => this.known(node));
-  readonly #listAhead = new ListAhead();
+  readonly #listAhead = new StatAhead();
 
   constructor(views: SnapshotViews, nowMs: () => number) {
     this.#views = views;

@@ -22,7 +22,7 @@ import { ClusterFileSystem } from '../file-system/cluster-file-system.ts';
 import { FileData } from '../file-system/file-data.ts';
 import { MemoryJournal } from '../session/request-journal.ts';
 import { Session } from '../session/session.ts';
-import { WriteBehind } from '../write-back/write-back.ts';
+import { WriteBack } from '../write-back/write-back.ts';
 import { SnapshotNumbers } from './snapshot-numbers.ts';
 import { withSnapshots } from './with-snapshots.ts';
 
@@ -72,7 +72,7 @@ export class SnapshotWorld {
     };
     const { session } = this;
     const live = new ClusterFileSystem({
-      session: new WriteBehind({
+      session: new WriteBack({
         session,
         isCached: () => false,
         onLost: () => {},

@@ -16,7 +16,7 @@ import { FileJournal } from '../session/request-journal.ts';
 import { Session } from '../session/session.ts';
 import { ADDRESS, create, request, SessionShard } from '../session/test-shard.ts';
 import { ChangeLog } from './journal/change-log.ts';
-import { WriteBehind } from './write-back.ts';
+import { WriteBack } from './write-back.ts';
 
 const { volume } = ADDRESS;
 /** A request of the kernel that is under way at the kill. Until it is answered, the shard takes all later numbers. */
@@ -28,7 +28,7 @@ let shard: SessionShard;
 let written: { readonly turn: number; readonly intent: Intent }[];
 let nowNs: bigint;
 let session: Session;
-let behind: WriteBehind;
+let behind: WriteBack;
 
 beforeEach(() => {
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
@@ -60,7 +60,7 @@ function start(): void {
     const { turn, intent } = header as IntentLogId & { intent: Uint8Array };
     if (method === 'intents.append') written.push({ turn, intent: decode(intent) });
   };
-  behind = new WriteBehind({
+  behind = new WriteBack({
     session,
     log: new ChangeLog(directory),
     intents: { call, votersOf: () => [1, 2, 3] as PeerNumber[] },

@@ -1,12 +1,12 @@
 import type { Operation, VolumeNumber } from '@holdfast/protocol';
 import { expect, it } from 'vitest';
-import { HeldBytes } from './memory-budget.ts';
+import { MemoryBudget } from './memory-budget.ts';
 
 const MIB = 2 ** 20;
 
-function begin(): { held: HeldBytes; forgotten: number[] } {
+function begin(): { held: MemoryBudget; forgotten: number[] } {
   const forgotten: number[] = [];
-  return { forgotten, held: new HeldBytes(async (volume) => void forgotten.push(volume)) };
+  return { forgotten, held: new MemoryBudget(async (volume) => void forgotten.push(volume)) };
 }
 
 it('has the longest unused volume forget its records when all together have too many', () => {

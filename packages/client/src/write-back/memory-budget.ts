@@ -13,7 +13,7 @@ const OTHERS_BYTES_MAX = 32 * 2 ** 20;
 const LOOK_BYTES = 2 ** 20;
 
 /** Has volumes forget their records: the longest unused ones, and those to which the most was written without a chunk. */
-export class HeldBytes {
+export class MemoryBudget {
   readonly #forget: (volume: VolumeNumber) => Promise<void>;
   readonly #written = new Map<VolumeNumber, number>();
   readonly #known = new LRUCache<VolumeNumber, number>({

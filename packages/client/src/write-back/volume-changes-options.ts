@@ -40,7 +40,7 @@ export interface VolumeChangesOptions {
   readonly onLost: (reason: unknown) => void;
   /** Called before a hold ends, while changes are still taken. Never rejects. */
   readonly beforeOthersLook?: (() => Promise<void>) | undefined;
-  /** See WriteBehind.hasRepeats. */
+  /** See WriteBack.hasRepeats. */
   readonly hasRepeats?: () => boolean;
   /** A batch that meets an outage is lost, and not tried again: its work is thrown away then. */
   readonly isForBulkOnly?: boolean | undefined;

@@ -1,6 +1,6 @@
 /** Changes of one volume: made here and sent later while it is held exclusively, else sent at once. */
 
-import { type HeldVolume, isLookHere } from '@holdfast/metadata';
+import { type DelegatedVolume, isLookHere } from '@holdfast/metadata';
 import {
   type AwaitedLock,
   type CommandResult,
@@ -19,7 +19,7 @@ import { interruptible } from '@holdfast/waiting';
 import { touchesAny } from '../delegation/awaited-locks.ts';
 import { DirectoryReturns } from '../delegation/directory-returns.ts';
 import { LastChanges } from '../delegation/last-changes.ts';
-import { type AttributesView, VolumeHold } from '../delegation/write-delegation.ts';
+import { type AttributesView, WriteDelegation } from '../delegation/write-delegation.ts';
 import type { ExecuteOptions, VolumeAddress } from '../session/session.ts';
 import { tellAfterRefusal } from './batches/after-refusal.ts';
 import { sendAll } from './batches/send-all.ts';
@@ -39,7 +39,7 @@ const WAITING = { mayWait: true };
  */
 export class VolumeChanges {
   readonly #options: VolumeChangesOptions;
-  readonly #hold: VolumeHold;
+  readonly #hold: WriteDelegation;
   readonly #sender: VolumeSender;
   readonly #writes: SequentialWrites;
   readonly #gate = new ChangeGate();
@@ -54,7 +54,7 @@ export class VolumeChanges {
 
   constructor(options: VolumeChangesOptions) {
     this.#options = options;
-    this.#hold = new VolumeHold(options);
+    this.#hold = new WriteDelegation(options);
     this.#returns = new DirectoryReturns({
       hold: this.#hold,
       lastChanges: this.#lastChanges,
@@ -102,12 +102,12 @@ export class VolumeChanges {
     return this.#lockWaits.length > 0;
   }
 
-  /** See HeldVolume.bytes and VolumeHold.directoryCount; both 0 when nothing is held. */
+  /** See DelegatedVolume.bytes and WriteDelegation.directoryCount; both 0 when nothing is held. */
   get holdSize(): { readonly knownBytes: number; readonly directories: number } {
     return { knownBytes: this.#hold.known?.bytes ?? 0, directories: this.#hold.directoryCount };
   }
 
-  /** See VolumeHold.turn. */
+  /** See WriteDelegation.turn. */
   get turn(): number {
     return this.#hold.turn;
   }
@@ -118,7 +118,7 @@ export class VolumeChanges {
   }
 
   /** The volume, while all of it is held and looks may be answered here. */
-  get whole(): HeldVolume | undefined {
+  get whole(): DelegatedVolume | undefined {
     return this.#hold.isWhole && this.#isTrusted ? this.#hold.known : undefined;
   }
 
@@ -166,7 +166,7 @@ export class VolumeChanges {
     { moment, hold }: ExecuteOptions,
   ): Promise<CommandResult | 'outside' | undefined> {
     const { session, address, contents, nowNs } = this.#options;
-    const held = this.#hold.known as HeldVolume;
+    const held = this.#hold.known as DelegatedVolume;
     const timeNs = nowNs();
     let isSafe = true;
     let logged = operation;
@@ -383,7 +383,7 @@ export class VolumeChanges {
     }
   }
 
-  /** Others want to look at the volume: they may when this resolves, and what is cached here stays valid. See VolumeHold.share. */
+  /** Others want to look at the volume: they may when this resolves, and what is cached here stays valid. See WriteDelegation.share. */
   share(): Promise<boolean> {
     this.#hold.lookedAt();
     this.#sharing ??= this.end()

@@ -15,7 +15,7 @@ import { FileJournal } from '../session/request-journal.ts';
 import { Session, type VolumeAddress } from '../session/session.ts';
 import { ADDRESS, create, request, SessionShard } from '../session/test-shard.ts';
 import { ChangeLog } from './journal/change-log.ts';
-import { WriteBehind } from './write-back.ts';
+import { WriteBack } from './write-back.ts';
 
 /** Bytes of contents that are not stored. */
 const CONTENT_BYTES = 1_000_000;
@@ -35,7 +35,7 @@ function begin(
   isForBulkOnly: boolean,
   failureOfBatches?: HoldfastError,
   shard = new SessionShard(),
-): WriteBehind {
+): WriteBack {
   const session = new Session({
     cluster: {
       callLeader: async (of, method, header) =>
@@ -51,7 +51,7 @@ function begin(
     nowNs: () => 1n,
   });
   let chunks = 0;
-  const behind: WriteBehind = new WriteBehind({
+  const behind: WriteBack = new WriteBack({
     session,
     log: new ChangeLog(isForBulkOnly ? undefined : directory),
     isForBulkOnly,
@@ -80,7 +80,7 @@ function begin(
   return behind;
 }
 
-async function makeThreeFiles(behind: WriteBehind): Promise<void> {
+async function makeThreeFiles(behind: WriteBack): Promise<void> {
   await behind.execute(ADDRESS, create('sent at once'), request(2));
   expect(behind.holdings).toMatchObject({ unsentChanges: 0, dirtyBytes: CONTENT_BYTES });
   await behind.view(ADDRESS, { view: 'attributes', ino: ROOT_INODE });
@@ -302,7 +302,7 @@ it('syncs all other volumes before it tells that one has failed', async () => {
 
 /** Makes a volume with one file, and holds it. Gives a way to write so many MiB more of the file. */
 async function heldFile(
-  behind: WriteBehind,
+  behind: WriteBack,
   shard: SessionShard,
   volume: number,
 ): Promise<{ address: VolumeAddress; ino: InodeNumber; write: (mib: number) => Promise<void> }> {

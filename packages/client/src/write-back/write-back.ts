@@ -17,14 +17,14 @@ import {
   type VolumeSpace,
 } from '@holdfast/protocol';
 import { interruptible } from '@holdfast/waiting';
-import { HeldSpace } from '../free-space/delegated-space.ts';
+import { DelegatedSpace } from '../free-space/delegated-space.ts';
 import { IntentLog, type IntentLogOptions } from '../fsync/intent-log.ts';
 import type { ExecuteOptions, Session, VolumeAddress } from '../session/session.ts';
 import type { DirtyChunks } from './data/dirty-chunks.ts';
 import { type ChangeLog, isOfKernel } from './journal/change-log.ts';
-import { inheritChanges } from './journal/recovery.ts';
+import { recoverChanges } from './journal/recovery.ts';
 import { LateAnswers } from './late-answers.ts';
-import { HeldBytes } from './memory-budget.ts';
+import { MemoryBudget } from './memory-budget.ts';
 import { isOutage, leaveRefusal } from './outcomes.ts';
 import { VolumeChanges } from './volume-changes.ts';
 import type { VolumeChangesOptions } from './volume-changes-options.ts';
@@ -32,12 +32,12 @@ import type { VolumeChangesOptions } from './volume-changes-options.ts';
 /** Unsent bytes of all volumes up to which writes are gathered: more than one volume may have. */
 const GATHERED_BYTES_MAX = 20 * 2 ** 20;
 
-/** What {@link WriteBehind} works with. */
-export interface WriteBehindOptions {
+/** What {@link WriteBack} works with. */
+export interface WriteBackOptions {
   readonly session: Session;
   /** Where changes are noted before programs are told; without one, each is sent at once. */
   readonly log?: ChangeLog | undefined;
-  /** The log ends with this process: so each change is waited for, except {@link WriteBehind.inBulk}. */
+  /** The log ends with this process: so each change is waited for, except {@link WriteBack.inBulk}. */
   readonly isForBulkOnly?: boolean;
   /** How peers are reached that keep intent logs, and which vote in a shard; without it there are no intent logs. */
   readonly intents?: Pick<IntentLogOptions, 'call'> & {
@@ -51,9 +51,9 @@ export interface WriteBehindOptions {
   readonly runBytesMin?: number | undefined;
   /** Whether a delegation of the volume is held. */
   readonly isCached: (volume: VolumeNumber) => boolean;
-  /** What programs were told of a volume is lost. Called while {@link WriteBehind.hasUnsent} still shows it. */
+  /** What programs were told of a volume is lost. Called while {@link WriteBack.hasUnsent} still shows it. */
   readonly onLost: (volume: VolumeNumber, reason: unknown) => void;
-  /** What an earlier process has noted is damaged in this place: see {@link inheritChanges}. */
+  /** What an earlier process has noted is damaged in this place: see {@link recoverChanges}. */
   readonly onDamage?: ((where: string) => void) | undefined;
   /** Nanoseconds since the epoch. */
   readonly nowNs: () => bigint;
@@ -82,11 +82,11 @@ interface Bulk {
  * The way to all volumes: a {@link Session}, but that changes of a volume which nobody else uses are answered
  * here and sent later, as a local file system writes later. {@link sync} waits for them.
  */
-export class WriteBehind {
-  readonly #options: WriteBehindOptions;
+export class WriteBack {
+  readonly #options: WriteBackOptions;
   readonly #volumes = new Map<VolumeNumber, VolumeChanges>();
-  readonly #spaces = new Map<VolumeNumber, HeldSpace>();
-  readonly #heldBytes = new HeldBytes((volume) => this.refresh(volume));
+  readonly #spaces = new Map<VolumeNumber, DelegatedSpace>();
+  readonly #heldBytes = new MemoryBudget((volume) => this.refresh(volume));
   readonly #late: LateAnswers | undefined;
   readonly #intents = new Map<ShardId, IntentLog>();
   /** Volumes that are being written {@link inBulk}. */
@@ -96,7 +96,7 @@ export class WriteBehind {
   /** See VolumeChangesOptions.beforeOthersLook. */
   beforeOthersLook: (volume: VolumeNumber) => Promise<void> = async () => {};
 
-  constructor(options: WriteBehindOptions) {
+  constructor(options: WriteBackOptions) {
     this.#options = options;
     const { log, session } = options;
     this.#repeats = new Set(log && [...session.requests(), ...log.requests].filter(isOfKernel));
@@ -110,7 +110,7 @@ export class WriteBehind {
       const reason = new HoldfastError('ROLLED_BACK', 'the volume was given to another host');
       this.#volumes.get(volume)?.refused(reason);
     };
-    const damage = log && inheritChanges(session, log, options.contents);
+    const damage = log && recoverChanges(session, log, options.contents);
     if (damage !== undefined) options.onDamage?.(damage);
     // What an earlier process did not send goes first.
     for (const address of log?.volumes ?? []) this.#of(address);
@@ -325,7 +325,7 @@ export class WriteBehind {
 
   /** What a volume uses and may use, with all that was done to it here; without what the peers have no room for. */
   space(address: VolumeAddress, signal?: AbortSignal): Promise<VolumeSpace> {
-    const space = this.#spaces.get(address.volume) ?? new HeldSpace(() => performance.now());
+    const space = this.#spaces.get(address.volume) ?? new DelegatedSpace(() => performance.now());
     this.#spaces.set(address.volume, space);
     const view = { view: 'space' } as const;
     return space

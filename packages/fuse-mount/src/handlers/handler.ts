@@ -9,7 +9,7 @@ import type { OpenHandles } from '../inodes/handles.ts';
 import type { OwnerRights } from '../inodes/owner-rights.ts';
 import { emptyReply, encodeAttributes, encodeEntry } from '../kernel/encode.ts';
 import type { BodyOf, RequestName } from '../kernel/requests.ts';
-import type { EndedLocks } from '../locks/deferred-release.ts';
+import type { DeferredRelease } from '../locks/deferred-release.ts';
 import type { LockOwners } from '../locks/lock-owners.ts';
 import type { WriteLocks } from '../locks/write-locks.ts';
 import type { MappedPages } from '../page-cache/mapped-pages.ts';
@@ -27,7 +27,7 @@ export interface MountState {
   readonly handles: OpenHandles;
   readonly invalidator: Invalidator;
   readonly lockOwners: LockOwners;
-  readonly endedLocks: EndedLocks;
+  readonly endedLocks: DeferredRelease;
   readonly mappedPages: MappedPages;
   readonly unlockedStores: UnlockedStores;
   readonly writeLocks: WriteLocks;

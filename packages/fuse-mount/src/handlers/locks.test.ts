@@ -1,6 +1,6 @@
 import type { LockAnswer, NodeReference } from '@holdfast/protocol';
 import { expect, it } from 'vitest';
-import { EndedLocks } from '../locks/deferred-release.ts';
+import { DeferredRelease } from '../locks/deferred-release.ts';
 import { LockOwners } from '../locks/lock-owners.ts';
 import { WriteLocks } from '../locks/write-locks.ts';
 import type { PendingRequest } from '../server/pending-request.ts';
@@ -31,7 +31,7 @@ it.each(['before', 'after'])(
       },
       writeLocks: new WriteLocks(),
       released: async () => {},
-      endedLocks: new EndedLocks({ releaseLocks: async () => {} }),
+      endedLocks: new DeferredRelease({ releaseLocks: async () => {} }),
       mappedPages: { locked: async () => {} },
     } as unknown as MountState;
     await LOCK_HANDLERS.setlkw(

@@ -6,12 +6,12 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { FILE_HANDLERS } from '../handlers/files.ts';
 import type { MountState } from '../handlers/handler.ts';
 import type { PendingRequest } from '../server/pending-request.ts';
-import { EndedLocks } from './deferred-release.ts';
+import { DeferredRelease } from './deferred-release.ts';
 import { LockOwners } from './lock-owners.ts';
 
 const node = { volume: 1, ino: 5 } as NodeReference;
 
-describe('EndedLocks', () => {
+describe('DeferredRelease', () => {
   let directory: string;
   let path: string;
   let isReachable: boolean;
@@ -35,7 +35,7 @@ describe('EndedLocks', () => {
   });
 
   it('confirms no lock of a file while its end is still to be told', async () => {
-    const locks = new EndedLocks(fileSystem);
+    const locks = new DeferredRelease(fileSystem);
     await locks.giveUp({ node, family: 'flock', owner: '20' });
     await expect(locks.allSettled(node)).rejects.toMatchObject({ code: 'NO_QUORUM' });
     isReachable = true;
@@ -48,7 +48,7 @@ describe('EndedLocks', () => {
       file.volume === 2
         ? Promise.reject(new HoldfastError('NO_QUORUM'))
         : fileSystem.releaseLocks(file, ...rest);
-    const locks = new EndedLocks({ releaseLocks });
+    const locks = new DeferredRelease({ releaseLocks });
     for (const volume of [2, 1])
       await locks.giveUp({
         node: { ...node, volume } as NodeReference,
@@ -61,23 +61,23 @@ describe('EndedLocks', () => {
   });
 
   it('tells the cluster when it is back, whichever daemon is there then', async () => {
-    const first = new EndedLocks(fileSystem, path);
+    const first = new DeferredRelease(fileSystem, path);
     await first.giveUp({ node, family: 'flock', owner: '20' });
     await first.giveUp({ node, family: 'posix', owner: '7' });
     await vi.advanceTimersByTimeAsync(20_000);
     first.close();
-    const second = new EndedLocks(fileSystem, path);
+    const second = new DeferredRelease(fileSystem, path);
     isReachable = true;
     await vi.advanceTimersByTimeAsync(5_000);
     expect(told).toEqual(['5 flock 20', '5 posix 7']);
     second.close();
-    new EndedLocks(fileSystem, path).close();
+    new DeferredRelease(fileSystem, path).close();
     await vi.advanceTimersByTimeAsync(60_000);
     expect(told).toHaveLength(2);
   });
 
   it('lets nobody lock under a name whose locks are still to end', async () => {
-    const locks = new EndedLocks(fileSystem, path);
+    const locks = new DeferredRelease(fileSystem, path);
     await locks.giveUp({ node, family: 'posix', owner: '7' });
     await locks.settled(node, '8');
     await expect(locks.settled(node, '7')).rejects.toMatchObject({ code: 'NO_QUORUM' });
@@ -91,7 +91,7 @@ describe('EndedLocks', () => {
 
   it('has no try left on its way when the owner may lock again', async () => {
     const releaseLocks = vi.fn<typeof fileSystem.releaseLocks>(fileSystem.releaseLocks);
-    const locks = new EndedLocks({ releaseLocks });
+    const locks = new DeferredRelease({ releaseLocks });
     await locks.giveUp({ node, family: 'posix', owner: '7' });
     const slow = Promise.withResolvers<void>();
     releaseLocks.mockImplementationOnce(() => slow.promise.then(() => void told.push('released')));
@@ -106,7 +106,7 @@ describe('EndedLocks', () => {
   });
 
   it('ends the locks of a process that exits in an outage, while its parent has the file open', async () => {
-    const [endedLocks, lockOwners] = [new EndedLocks(fileSystem), new LockOwners()];
+    const [endedLocks, lockOwners] = [new DeferredRelease(fileSystem), new LockOwners()];
     const handles = new Map([[2, { write: false }]]);
     const state = { endedLocks, fileSystem, handles, lockOwners } as unknown as MountState;
     lockOwners.locking(node, '7', 2);
@@ -119,7 +119,7 @@ describe('EndedLocks', () => {
   });
 
   it('does not end a lock that was waited for while a close of another thread failed', async () => {
-    const locks = new EndedLocks(fileSystem);
+    const locks = new DeferredRelease(fileSystem);
     await locks.locking(node, '7', async () => {
       if (!isReachable) await locks.giveUp({ node, family: 'posix', owner: '7' });
       isReachable = true;
@@ -133,7 +133,7 @@ describe('EndedLocks', () => {
   it('tells again when the release was stuck behind changes that had no room', async () => {
     const releaseLocks = vi.fn<typeof fileSystem.releaseLocks>(fileSystem.releaseLocks);
     releaseLocks.mockRejectedValueOnce(new HoldfastError('ENOSPC'));
-    const locks = new EndedLocks({ releaseLocks });
+    const locks = new DeferredRelease({ releaseLocks });
     await locks.giveUp({ node, family: 'flock', owner: '20' });
     isReachable = true;
     await vi.advanceTimersByTimeAsync(5_000);
@@ -142,7 +142,7 @@ describe('EndedLocks', () => {
 
   it('has nothing to tell of locks that ended with their file', async () => {
     const gone = { releaseLocks: () => Promise.reject(new HoldfastError('ENOENT')) };
-    const locks = new EndedLocks(gone, path);
+    const locks = new DeferredRelease(gone, path);
     await locks.giveUp({ node, family: 'posix', owner: '7' });
     await locks.settled(node, '7');
     locks.close();

@@ -22,7 +22,7 @@ interface LocksOfOwner {
  * is in everybody's way for as long as this mount lives. So what the cluster could not be told of in an
  * outage is kept, in a journal for the next daemon too, and told later.
  */
-export class EndedLocks {
+export class DeferredRelease {
   readonly #fileSystem: Pick<FileSystem, 'releaseLocks'>;
   readonly #left = new Map<string, LocksOfOwner>();
   readonly #telling = new Map<string, Promise<void>>();

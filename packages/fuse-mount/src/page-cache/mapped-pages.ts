@@ -13,7 +13,7 @@ import { LRUCache } from 'lru-cache';
 import { DelegatedPages, FREEZING_MAX, type ReadNow } from './delegated-pages.ts';
 import { FailedWrites } from './failed-writes.ts';
 import { PageJournal, type PageRecord } from './page-journal.ts';
-import { PageOriginals } from './twins.ts';
+import { PageTwins } from './twins.ts';
 import { type ByteSpan, WHOLE_FILE } from './write-order.ts';
 
 /** Milliseconds for which the kernel may keep pages of which no change would be told. */
@@ -67,7 +67,7 @@ export class MappedPages {
   readonly #cached = new Set<string>();
   readonly #unprotected = new Map<string, Unprotected>();
   /** Of unprotected pages. */
-  readonly #originals = new Map<string, PageOriginals>();
+  readonly #originals = new Map<string, PageTwins>();
   readonly #delegated: DelegatedPages;
   readonly #journal: PageJournal;
   readonly #failed = new FailedWrites((node, range) =>
@@ -136,7 +136,7 @@ export class MappedPages {
       this.#note(node, { what: 'delegated', offset: written.offset, length: written.bytes.length });
       return result;
     }
-    for (const page of (originals ?? new PageOriginals()).after(written))
+    for (const page of (originals ?? new PageTwins()).after(written))
       this.#note(node, { what: 'copy', ...page });
     this.#keepWithinShare(node);
     return result;
@@ -170,7 +170,7 @@ export class MappedPages {
 
   /** Returns whether it was news. */
   #apply(node: NodeReference, record: PageRecord): boolean {
-    const originals = this.#originals.get(nodeKey(node)) ?? new PageOriginals();
+    const originals = this.#originals.get(nodeKey(node)) ?? new PageTwins();
     switch (record.what) {
       case 'copy':
         originals.keep(record);
@@ -213,7 +213,7 @@ export class MappedPages {
     written: PlacedBytes,
     readNow: ReadNow,
   ): Promise<readonly PlacedBytes[]> {
-    const originals = this.#originals.get(nodeKey(node)) ?? new PageOriginals();
+    const originals = this.#originals.get(nodeKey(node)) ?? new PageTwins();
     if (originals.covers(written) === 'all') return originals.stored(written);
     const { offset, bytes } = written;
     const others = await this.#delegated.originals(node, offset, bytes.length, readNow);

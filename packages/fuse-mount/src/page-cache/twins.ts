@@ -21,7 +21,7 @@ interface Change {
  * another host may have written to the same ones since: only what differs from the original was stored
  * here, and is all that may be written.
  */
-export class PageOriginals {
+export class PageTwins {
   readonly #pages = new Map<number, Original>();
   #round = 0;
 

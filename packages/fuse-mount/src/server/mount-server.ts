@@ -38,7 +38,7 @@ import {
 import { encodeDropEntry, encodeResend } from '../kernel/notify.ts';
 import type { InitRequest, RequestHeader } from '../kernel/requests.ts';
 import { MOUNT_LIMITS } from '../limits.ts';
-import { EndedLocks } from '../locks/deferred-release.ts';
+import { DeferredRelease } from '../locks/deferred-release.ts';
 import { LockOwners } from '../locks/lock-owners.ts';
 import { WriteLocks } from '../locks/write-locks.ts';
 import { MappedPages, UNPROTECTED_MS_MAX } from '../page-cache/mapped-pages.ts';
@@ -100,7 +100,7 @@ export class MountServer {
   readonly #dispatcher: Dispatcher;
   readonly #handles: OpenHandles;
   readonly #lockOwners: LockOwners;
-  readonly #endedLocks: EndedLocks;
+  readonly #endedLocks: DeferredRelease;
   readonly #invalidator: Invalidator;
   readonly #mappedPages: MappedPages;
   readonly #writeOrder: WriteOrder;
@@ -137,7 +137,7 @@ export class MountServer {
     );
     this.#lockOwners = new LockOwners(directory && join(directory, STATE_FILE.locks));
     const endedLocks = directory && join(directory, STATE_FILE.endedLocks);
-    this.#endedLocks = new EndedLocks(options.fileSystem, endedLocks);
+    this.#endedLocks = new DeferredRelease(options.fileSystem, endedLocks);
     this.#channel = new Channel(options.descriptor, options.readiness);
     this.#invalidator = new Invalidator({
       channel: this.#channel,

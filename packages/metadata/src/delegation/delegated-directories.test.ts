@@ -10,14 +10,14 @@ import {
 import { beforeEach, describe, expect, it } from 'vitest';
 import { inlineExtent, TestShard } from '../test-shard.ts';
 import { holdsInTheWay } from '../views.ts';
-import { HeldVolume } from './delegated-volume.ts';
+import { DelegatedVolume } from './delegated-volume.ts';
 
 describe('a directory that one session holds', () => {
   let shard: TestShard;
   let other: SessionId;
   let mine: InodeNumber;
   let theirs: InodeNumber;
-  let held: HeldVolume;
+  let held: DelegatedVolume;
   let steps: BatchStep[];
 
   beforeEach(() => {
@@ -27,7 +27,7 @@ describe('a directory that one session holds', () => {
     steps = [];
     const { session, volume } = shard;
     const ask = (from: Uint8Array, count: number) => shard.view({ view: 'records', from, count });
-    held = new HeldVolume({ session, volume, ask });
+    held = new DelegatedVolume({ session, volume, ask });
     hold(mine);
   });
 

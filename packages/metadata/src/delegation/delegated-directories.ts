@@ -10,10 +10,10 @@ import {
   type InodeNumber,
   LIMITS,
   mayBeSentLater,
+  type NoCacheSubtree,
   type Operation,
   ROOT_INODE,
   type SessionId,
-  type UncachedPart,
   type View,
 } from '@holdfast/protocol';
 import { type Context, changeVolume, type InVolume, volumeOf } from '../context.ts';
@@ -25,7 +25,7 @@ import { isLeftToOthers } from '../namespace/orphan-inodes.ts';
 import { changesRights } from '../no-cache/rights.ts';
 import { hasUncachedNames, partWith } from '../no-cache/subtrees.ts';
 import { isOpen } from '../sessions/open-sessions.ts';
-import type { HeldDirectories } from './delegation-record.ts';
+import type { DelegatedDirectories } from './delegation-record.ts';
 import { ownHold, type Visitor } from './own-delegation.ts';
 
 /** A directory and the session that holds it. */
@@ -37,7 +37,7 @@ export interface DirectoryHold {
 const REMOVES_NAME: ReadonlySet<Operation['op']> = new Set(['rename', 'rmdir', 'unlink']);
 
 /** What open sessions hold of a volume. */
-export function openHolds(context: InVolume): readonly HeldDirectories[] {
+export function openHolds(context: InVolume): readonly DelegatedDirectories[] {
   const { heldDirectories } = volumeOf(context);
   return heldDirectories.filter(({ holder }) => isOpen(context, holder));
 }
@@ -70,7 +70,7 @@ function oneAround(
 function holdWith(
   { transaction, volume }: InVolume,
   ino: InodeNumber,
-  holds: readonly HeldDirectories[],
+  holds: readonly DelegatedDirectories[],
 ): HeldPlace | undefined {
   const hold = holdAround({ transaction, volume }, ino, holds);
   if (hold === undefined) return undefined;
@@ -81,7 +81,7 @@ function holdWith(
 function holdAround(
   context: InVolume,
   ino: InodeNumber,
-  holds: readonly HeldDirectories[],
+  holds: readonly DelegatedDirectories[],
 ): HeldPlace | undefined {
   for (const directory of wayUp(context, ino)) {
     const hold = holds.find(({ directories }) => directories.includes(directory));
@@ -192,7 +192,7 @@ function setsRightsOfPart(context: InVolume, operation: Operation): boolean {
 function movedBy(
   context: InVolume,
   operation: Operation,
-  holds: readonly HeldDirectories[],
+  holds: readonly DelegatedDirectories[],
 ): readonly HeldPlace[] {
   if (operation.op === 'link')
     return placesAmong(holds, (directory) => directory === operation.ino);
@@ -216,7 +216,7 @@ interface HeldPlace {
 }
 
 function placesAmong(
-  holds: readonly HeldDirectories[],
+  holds: readonly DelegatedDirectories[],
   isWanted: (directory: InodeNumber) => boolean = () => true,
 ): readonly HeldPlace[] {
   return holds.flatMap(({ holder, directories }) =>
@@ -265,7 +265,7 @@ export function checkNothingHeld(context: InVolume): void {
 }
 
 /** The same for what any session holds in a part of the volume. */
-export function checkHeldIn(context: InVolume, part: UncachedPart): void {
+export function checkHeldIn(context: InVolume, part: NoCacheSubtree): void {
   const isIn = (directory: InodeNumber): boolean =>
     partWith(context, directory, [part]) !== undefined;
   refuse(context, placesAmong(openHolds(context), isIn));

@@ -11,14 +11,14 @@ import {
 import { beforeEach, describe, expect, it, vi } from 'vitest';
 import { freedChunks } from '../gc/background.ts';
 import { chunkExtent, inlineExtent, TestShard } from '../test-shard.ts';
-import { HeldVolume } from './delegated-volume.ts';
+import { DelegatedVolume } from './delegated-volume.ts';
 import { KnownState } from './known-state.ts';
 
 const MiB = 2 ** 20;
 
 describe('a held volume', () => {
   let shard: TestShard;
-  let held: HeldVolume;
+  let held: DelegatedVolume;
   let steps: BatchStep[];
   /** Records that are told at once. */
   let count: number;
@@ -30,7 +30,7 @@ describe('a held volume', () => {
     const { session, volume } = shard;
     const ask = (from: Uint8Array): Promise<KnownRecords> =>
       shard.view({ view: 'records', from, count });
-    held = new HeldVolume({ session, volume, ask });
+    held = new DelegatedVolume({ session, volume, ask });
   });
 
   const hold = (): void => {
@@ -69,7 +69,12 @@ describe('a held volume', () => {
   it('keeps to its bound when it is only looked at', async () => {
     const files = Array.from({ length: 50 }, (_, at) => shard.create(`f${at}`).ino);
     const ask = (from: Uint8Array) => shard.view({ view: 'records', from, count });
-    held = new HeldVolume({ session: shard.session, volume: shard.volume, ask, bytesMax: 3_000 });
+    held = new DelegatedVolume({
+      session: shard.session,
+      volume: shard.volume,
+      ask,
+      bytesMax: 3_000,
+    });
     hold();
     const fills: boolean[] = [];
     for (const ino of files) {

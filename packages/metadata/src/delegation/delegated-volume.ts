@@ -63,14 +63,14 @@ const LOOKS_HERE: ReadonlySet<View['view']> = new Set<View['view']>([
   'parent',
 ]);
 
-/** Whether {@link HeldVolume.view} answers a look. */
+/** Whether {@link DelegatedVolume.view} answers a look. */
 export function isLookHere(wanted: View): boolean {
   if (wanted.at !== undefined) return false;
   return wanted.view === 'test-lock' ? wanted.confirmed !== true : LOOKS_HERE.has(wanted.view);
 }
 
 /** Which volume is held, by whom. */
-export interface HeldVolumeOptions {
+export interface DelegatedVolumeOptions {
   readonly session: SessionId;
   readonly volume: VolumeNumber;
   readonly ask: AskRecords;
@@ -90,15 +90,15 @@ export interface OwnUse extends Pick<VolumeSpace, 'usedBytes' | 'usedInodes'> {
  * A volume as the session that holds it exclusively sees and changes it, without the shard: with the same
  * answers. What was done has to be sent, in order, as batches.
  */
-export class HeldVolume {
-  readonly #options: HeldVolumeOptions;
+export class DelegatedVolume {
+  readonly #options: DelegatedVolumeOptions;
   #state: KnownState;
   #basis = Symbol();
   #isSpent = false;
   /** The share of the quota, as it was after the first change. */
   #firstShare: QuotaShare | undefined;
 
-  constructor(options: HeldVolumeOptions) {
+  constructor(options: DelegatedVolumeOptions) {
     this.#options = options;
     this.#state = new KnownState(options.ask, undefined, options.pause);
   }

@@ -2,7 +2,7 @@
 import type { InodeNumber } from '@holdfast/protocol';
 
 /** The directories of a volume that one session changes without telling at once: delegated-directories.ts. */
-export interface HeldDirectories {
+export interface DelegatedDirectories {
   /** Ordinal of the session; void once it has ended. */
   readonly holder: number;
   readonly directories: readonly InodeNumber[];

@@ -3,7 +3,7 @@ import { beforeEach, describe, expect, it, vi } from 'vitest';
 import { chunkKey, inodeKey, KIND, keyAfter, parseKey, regionKey } from '../format/keys.ts';
 import { freedChunks } from '../gc/background.ts';
 import { chunkExtent, chunkId, inlineExtent, TestShard } from '../test-shard.ts';
-import { HeldVolume } from './delegated-volume.ts';
+import { DelegatedVolume } from './delegated-volume.ts';
 import { type AskRecords, KnownState } from './known-state.ts';
 
 const MiB = 2 ** 20;
@@ -31,9 +31,9 @@ function writeOfChunk(ino: InodeNumber, extents = [chunkExtent(0, 15, 2)]): Batc
   };
 }
 
-function hold(): HeldVolume {
+function hold(): DelegatedVolume {
   shard.do({ op: 'acquire-delegation', exclusive: true });
-  return new HeldVolume({ session: shard.session, volume: shard.volume, ask });
+  return new DelegatedVolume({ session: shard.session, volume: shard.volume, ask });
 }
 
 describe('what a holder asks for', () => {
@@ -54,7 +54,11 @@ describe('what a holder asks for', () => {
     for (const ino of inos) shard.write(ino, inlineExtent(0, 'x'.repeat(2_000)));
     shard.do({ op: 'acquire-delegation', exclusive: true });
     const counted = vi.fn<typeof ask>(ask);
-    const held = new HeldVolume({ session: shard.session, volume: shard.volume, ask: counted });
+    const held = new DelegatedVolume({
+      session: shard.session,
+      volume: shard.volume,
+      ask: counted,
+    });
     const lock = { family: 'flock', owner: '1', type: 'write', start: 0, end: 1, pid: 1 } as const;
     for (const ino of inos.reverse())
       for (const look of [byteAt(ino, 0), { view: 'test-lock', ino, lock } as const])

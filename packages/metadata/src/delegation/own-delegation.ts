@@ -1,18 +1,18 @@
 /** What a session holds of a volume that others use too, and the numbers that it gives to new inodes there. */
 import { HoldfastError } from '@holdfast/protocol';
 import { type Context, changeVolume, type InVolume, volumeOf } from '../context.ts';
-import type { HeldDirectories } from './delegation-record.ts';
+import type { DelegatedDirectories } from './delegation-record.ts';
 
 /** Who looks or changes something, and where. */
 export type Visitor = InVolume & Pick<Context, 'ordinal' | 'isHolder'>;
 
 /** What the session of a context holds; undefined: nothing. */
-export function ownHold(context: Visitor): HeldDirectories | undefined {
+export function ownHold(context: Visitor): DelegatedDirectories | undefined {
   return volumeOf(context).heldDirectories.find(({ holder }) => holder === context.ordinal);
 }
 
 /** Changes fields of what the session holds. */
-export function changeOwnHold(context: Visitor, change: Partial<HeldDirectories>): void {
+export function changeOwnHold(context: Visitor, change: Partial<DelegatedDirectories>): void {
   const heldDirectories = volumeOf(context).heldDirectories.map((one) =>
     one.holder === context.ordinal ? { ...one, ...change } : one,
   );

@@ -8,7 +8,7 @@ import {
 import { describe, expect, it } from 'vitest';
 import { inlineExtent, TestShard } from '../test-shard.ts';
 import { view } from '../views.ts';
-import { HeldVolume } from './delegated-volume.ts';
+import { DelegatedVolume } from './delegated-volume.ts';
 
 const CLONE = 2 as VolumeNumber;
 const LISTING = { view: 'read-directory', ino: ROOT_INODE, after: 0, count: 100 } as const;
@@ -66,7 +66,7 @@ describe.each([
       shard.do(unlink('b'), { volume });
       const { delegation } = shard.do({ op: 'acquire-delegation', exclusive: true }, { volume });
       expect(delegation).toEqual({ granted: true });
-      const held = new HeldVolume({
+      const held = new DelegatedVolume({
         session,
         volume,
         ask: (from) => view(state, { session, volume, view: { view: 'records', from, count } }),

@@ -6,12 +6,12 @@ import type {
   ChunkId,
   FileKind,
   InodeNumber,
-  UncachedPart,
+  NoCacheSubtree,
   VolumeNumber,
 } from '@holdfast/protocol';
 import { type ContentCut, packCuts, unpackCuts } from '../content/cut-record.ts';
 import { PieceList } from '../content/piece-list.ts';
-import type { HeldDirectories } from '../delegation/delegation-record.ts';
+import type { DelegatedDirectories } from '../delegation/delegation-record.ts';
 import { recordType } from './record-type.ts';
 import { FOR_MANY_HOSTS, USE_FIELDS, type VolumeUse } from './use-record.ts';
 
@@ -48,9 +48,9 @@ export interface ShardVolumeRecord extends VolumeUse {
   /** The one holder changes the volume without telling at once. */
   readonly isExclusive: boolean;
   /** None while the volume is held exclusively as a whole. */
-  readonly heldDirectories: readonly HeldDirectories[];
+  readonly heldDirectories: readonly DelegatedDirectories[];
   /** What no host caches, likewise none then: no-cache/subtrees.ts. */
-  readonly uncached: readonly UncachedPart[];
+  readonly uncached: readonly NoCacheSubtree[];
   /**
    * Cuts whose regions were deleted while the volume, or a part of it, was held exclusively. An inode without the cut must not be
    * put beside a region from before: what was cut off would be there again.

@@ -2,8 +2,8 @@
 import type {
   Command,
   InodeNumber,
+  NoCacheSubtree,
   SessionId,
-  UncachedPart,
   VolumeNumber,
 } from '@holdfast/protocol';
 import type { InVolume } from '../context.ts';
@@ -31,7 +31,7 @@ export interface Position {
   /** The directories in which it lies, the nearest first; ABOVE_MAX at most. */
   readonly above: readonly InodeNumber[];
   /** The uncached part that has it. */
-  readonly part: UncachedPart | undefined;
+  readonly part: NoCacheSubtree | undefined;
 }
 
 /** Undefined: there is no such volume, it is for one host at a time, or some of its records are still in another shard. */
@@ -43,7 +43,7 @@ function inVolume(state: StateReader, home: VolumeNumber): InVolume | undefined 
 }
 
 /** The parts of a volume that no host caches. */
-export function uncachedPartsOf(state: StateReader, home: VolumeNumber): readonly UncachedPart[] {
+export function uncachedPartsOf(state: StateReader, home: VolumeNumber): readonly NoCacheSubtree[] {
   const transaction = new Transaction(state);
   return transaction.read(VOLUME, volumeKey(presentTree(transaction, home)))?.uncached ?? [];
 }

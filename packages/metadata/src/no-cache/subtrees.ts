@@ -6,9 +6,9 @@
 import {
   type Attributes,
   type InodeNumber,
+  type NoCacheSubtree,
   type OperationAnswer,
   ROOT_INODE,
-  type UncachedPart,
 } from '@holdfast/protocol';
 import { type Context, changeVolume, type InVolume, volumeOf } from '../context.ts';
 import { inodeKey } from '../format/keys.ts';
@@ -34,11 +34,11 @@ export function isDirectory({ transaction, volume }: InVolume, ino: InodeNumber)
 function partsAbove(
   context: InVolume,
   ino: InodeNumber,
-  parts: readonly UncachedPart[],
-): UncachedPart[] {
+  parts: readonly NoCacheSubtree[],
+): NoCacheSubtree[] {
   const levels = parts.some(({ isTree }) => isTree) ? Number.POSITIVE_INFINITY : 1;
   const above = [...directoriesAbove(context, ino).take(levels)];
-  const hasIt = ({ ino: top, isTree }: UncachedPart): boolean =>
+  const hasIt = ({ ino: top, isTree }: NoCacheSubtree): boolean =>
     isTree === true || (top === above[0] && !isDirectory(context, ino));
   return above.flatMap((directory) => parts.filter((one) => one.ino === directory && hasIt(one)));
 }
@@ -52,8 +52,8 @@ export function hasUncachedNames(context: InVolume, ino: InodeNumber): boolean {
 export function partWith(
   context: InVolume,
   ino: InodeNumber,
-  parts: readonly UncachedPart[] = volumeOf(context).uncached,
-): UncachedPart | undefined {
+  parts: readonly NoCacheSubtree[] = volumeOf(context).uncached,
+): NoCacheSubtree | undefined {
   if (parts.length === 0) return undefined;
   return partsAbove(context, ino, parts).at(-1) ?? parts.find((part) => part.ino === ino);
 }
@@ -99,7 +99,7 @@ export function withCachingOfMany(
 ): (attributes: Attributes, parent: InodeNumber) => Attributes {
   const parts = context.at === undefined ? volumeOf(context).uncached : [];
   if (parts.length === 0) return (attributes) => attributes;
-  const byPlace = new Map<string, readonly UncachedPart[]>();
+  const byPlace = new Map<string, readonly NoCacheSubtree[]>();
   return (attributes, parent) => {
     const { ino, kind } = attributes;
     const place = `${parent} ${kind}`;

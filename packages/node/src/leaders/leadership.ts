@@ -6,7 +6,7 @@ import { BEHIND_ROOM_BYTES } from '@holdfast/state-store';
 import type { Log } from '../process/log.ts';
 import type { LeaderRoom } from './leader-disk-space.ts';
 import { OwnReach } from './own-reach.ts';
-import { Standstills } from './stall-detector.ts';
+import { StallDetector } from './stall-detector.ts';
 
 /** Bytes free, beside the reserve, on a peer that is given a shard for balance: below, chunks may soon take the rest. */
 const AMPLE_BYTES = 64 * 2 ** 20;
@@ -39,7 +39,7 @@ export interface LeadershipOptions {
 
 /** Hands over what this peer leads. */
 export class Leadership {
-  readonly standstills: Standstills;
+  readonly standstills: StallDetector;
   readonly reach = new OwnReach();
   readonly #options: LeadershipOptions;
   /** Shards led here though the disk is full, since no other voter has room. */
@@ -50,7 +50,7 @@ export class Leadership {
   readonly #short = new Map<PeerNumber, LeaderRoom>();
   #slowUntilMs = 0;
 
-  constructor(options: LeadershipOptions, standstills = new Standstills()) {
+  constructor(options: LeadershipOptions, standstills = new StallDetector()) {
     this.standstills = standstills;
     this.#options = options;
   }

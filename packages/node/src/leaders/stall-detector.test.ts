@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import { Leadership, type LeadershipOptions } from './leadership.ts';
-import { Standstills } from './stall-detector.ts';
+import { StallDetector } from './stall-detector.ts';
 
 /** Peer 0 of three, which leads one shard. `gapsMs` lay between its ticks. */
 function peerAfter(gapsMs: readonly number[], { isWorking = false, slow = [0] } = {}) {
   let nowMs = 0;
-  const standstills = new Standstills(() => ({ nowMs, processorMs: isWorking ? nowMs : 0 }));
+  const standstills = new StallDetector(() => ({ nowMs, processorMs: isWorking ? nowMs : 0 }));
   for (const ms of [0, ...gapsMs]) {
     nowMs += ms;
     standstills.tick();

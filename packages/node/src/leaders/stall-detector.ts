@@ -22,7 +22,7 @@ function timesOfProcess(): Times {
 }
 
 /** Of this process. Its own work does not count: that would move with the shard. */
-export class Standstills {
+export class StallDetector {
   readonly #times: () => Times;
   #last: Times | undefined;
   #stops: { readonly endMs: number; readonly ms: number }[] = [];

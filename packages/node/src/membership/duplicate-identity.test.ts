@@ -8,7 +8,7 @@ import { nothing, shapeOf } from '@holdfast/wire/shape';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { eventually, LOOPBACK, TestCluster } from '../testing/peers.ts';
 import { DATA_NAMES } from './data-directory.ts';
-import { refuseTwin } from './duplicate-identity.ts';
+import { refuseDuplicateIdentity } from './duplicate-identity.ts';
 
 describe('a copy of a data directory', () => {
   let cluster: TestCluster;
@@ -121,7 +121,7 @@ describe('a copy of a data directory', () => {
     await cluster.stop('n1');
     const seeds = [{ host: LOOPBACK, port: ports.grpc }];
     for (let left = answers.length; left > 0; left--)
-      await refuseTwin({ ...config, seeds }, own, log);
+      await refuseDuplicateIdentity({ ...config, seeds }, own, log);
     expect(answers).toEqual([]);
   });
 

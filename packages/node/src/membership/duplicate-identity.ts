@@ -32,7 +32,7 @@ const SILENCES: readonly string[] = ['UNREACHABLE', 'DEADLINE', 'EINTR'];
  * Throws CONFLICT when a twin answers, or has answered at an earlier start. Silence refuses nothing, and takes up to
  * 3 s. Call it with the directory locked and before this process listens: only then is whoever answers a twin.
  */
-export async function refuseTwin(
+export async function refuseDuplicateIdentity(
   { dataDirectory, seeds }: { readonly dataDirectory: string; readonly seeds: readonly Seed[] },
   identity: PeerIdentityFiles,
   log: Log,

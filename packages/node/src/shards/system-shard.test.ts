@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { encode } from '@holdfast/protocol';
 import type { RegistryChange } from '@holdfast/registry';
-import { DiskRoom } from '@holdfast/state-store';
+import { EnospcRetry } from '@holdfast/state-store';
 import { Level } from 'level';
 import { afterAll, afterEach, describe, expect, it, vi } from 'vitest';
 import { FIRST_PEER } from '../testing/first-peer.ts';
@@ -117,7 +117,7 @@ it('is not flushed, and not damaged by a crash, while an earlier write is held u
   const shard = await SystemShard.open(path);
   const [first, second] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
   const { mock } = vi
-    .spyOn(DiskRoom.prototype, 'wait')
+    .spyOn(EnospcRetry.prototype, 'wait')
     .mockReturnValueOnce(first.promise)
     .mockReturnValueOnce(second.promise)
     .mockResolvedValue();
@@ -162,7 +162,7 @@ it('gathers all that comes during a slow write into one more', async () => {
   const shard = await SystemShard.open(freshPath());
   const slow = Promise.withResolvers<void>();
   const begun = Promise.withResolvers<void>();
-  const wait = vi.spyOn(DiskRoom.prototype, 'wait').mockImplementation(() => {
+  const wait = vi.spyOn(EnospcRetry.prototype, 'wait').mockImplementation(() => {
     begun.resolve();
     return slow.promise;
   });

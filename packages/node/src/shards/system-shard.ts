@@ -19,7 +19,7 @@ import {
 } from '@holdfast/registry';
 import {
   type DigestValue,
-  DiskRoom,
+  EnospcRetry,
   hadNoRoom,
   packFrames,
   SecondCopy,
@@ -107,7 +107,7 @@ export type StateListener = (state: RegistryState) => void;
  */
 export class SystemShard {
   readonly #store: Store;
-  readonly #room: DiskRoom;
+  readonly #room: EnospcRetry;
   #state: RegistryState;
   #applied: number;
   /** With what is staged. */
@@ -130,7 +130,7 @@ export class SystemShard {
     { store, state, applied, seals }: Stored & { readonly store: Store },
     { onDamage, isOnlyCopy }: Required<SystemShardOptions>,
   ) {
-    const room = new DiskRoom(path);
+    const room = new EnospcRetry(path);
     this.#room = room;
     this.#copy = new SecondCopy({ path, room, isOnlyCopy, isVoid: () => this.#isClosed });
     this.#store = store;

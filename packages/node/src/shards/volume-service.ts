@@ -38,14 +38,14 @@ import { withHints, withSteady } from './delegations/hints.ts';
 import { IdleRecalls } from './delegations/idle-recalls.ts';
 import { DelegationRecalls, type Recallable } from './delegations/recalls.ts';
 import { RecentWriters } from './delegations/recent-writers.ts';
-import { TakeBacks } from './delegations/revocations.ts';
+import { Revocations } from './delegations/revocations.ts';
 import { StoreAllowance } from './free-space/enospc-reserve.ts';
 import { Housekeeping } from './gc/housekeeping.ts';
 import { expireSilent, type ReplayOptions } from './intent-log/replay.ts';
-import { UncachedParts } from './no-cache/no-cache-subtrees.ts';
+import { NoCacheSubtrees } from './no-cache/no-cache-subtrees.ts';
 import { isDelegated, type Refusal, refusalOf } from './refusals.ts';
 import { BlockedVolumes } from './sessions/blocked-volumes.ts';
-import { SessionQuestions } from './sessions/callbacks.ts';
+import { SessionCallbacks } from './sessions/callbacks.ts';
 import { type SessionChannel, SessionLeases, SWEEP_MS } from './sessions/leases.ts';
 import { LockWaits } from './sessions/lock-waits.ts';
 import { waitUntilLeft } from './sessions/single-host.ts';
@@ -61,10 +61,10 @@ export class VolumeService {
   readonly #recalls: DelegationRecalls;
   readonly #writers = new RecentWriters(() => this.#now());
   readonly #stores = new StoreAllowance();
-  readonly #uncached: UncachedParts;
+  readonly #uncached: NoCacheSubtrees;
   readonly #idle: IdleRecalls;
-  readonly #questions: SessionQuestions;
-  readonly #takeBacks: TakeBacks;
+  readonly #questions: SessionCallbacks;
+  readonly #takeBacks: Revocations;
   readonly #lockWaits: LockWaits;
   readonly #housekeeping: Housekeeping;
   readonly #inlineMover: InlineMover | undefined;
@@ -103,11 +103,11 @@ export class VolumeService {
       ...(leaseMs !== undefined && { leaseMs }),
     });
     this.blocked = this.#watchForBlocked();
-    this.#takeBacks = new TakeBacks(replay, this.leases);
+    this.#takeBacks = new Revocations(replay, this.leases);
     this.#recalls = new DelegationRecalls((session, what) => this.#recall(session, what));
-    this.#uncached = new UncachedParts({ state, run: this.run.bind(this), nowMs: this.#now });
+    this.#uncached = new NoCacheSubtrees({ state, run: this.run.bind(this), nowMs: this.#now });
     this.#idle = new IdleRecalls(state, this.leases, this.#writers);
-    this.#questions = new SessionQuestions(this.leases.notify.bind(this.leases));
+    this.#questions = new SessionCallbacks(this.leases.notify.bind(this.leases));
     this.#lockWaits = new LockWaits(state, this.#now);
     this.#housekeeping = new Housekeeping({
       state,
@@ -327,8 +327,8 @@ export class VolumeService {
   ): Promise<CommandResult> {
     return this.#retryAfterRecall({ volume: command.volume, signal, waitMs }, async () => {
       const result = await this.#retryAfterFetch(command, () =>
-        this.#stores.run(command.operation, data.length, (takesRoom) =>
-          this.#proposeData(data, { ...(signal && { signal }), takesRoom }),
+        this.#stores.run(command.operation, data.length, (takesSpace) =>
+          this.#proposeData(data, { ...(signal && { signal }), takesSpace }),
         ),
       );
       if (!result.ok && result.code === 'DELEGATED') throw refusalOf(result);

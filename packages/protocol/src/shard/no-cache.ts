@@ -2,7 +2,7 @@
 import type { InodeNumber } from '../ids.ts';
 
 /** A file; or a directory and what it has besides directories; or, with `isTree`, a directory and all below it. */
-export interface UncachedPart {
+export interface NoCacheSubtree {
   readonly ino: InodeNumber;
   readonly isTree?: boolean;
 }
@@ -14,6 +14,6 @@ export type UncachedOperation =
    * until all delegations are back, and what is held in the part. Without effect when the volume has
    * LIMITS.uncachedPartsMax already, is for one host at a time, or is a clone that is still being copied.
    */
-  | ({ readonly op: 'stop-caching' } & UncachedPart)
+  | ({ readonly op: 'stop-caching' } & NoCacheSubtree)
   /** The part may be cached again. Nobody has to be told. */
   | { readonly op: 'resume-caching'; readonly ino: InodeNumber };

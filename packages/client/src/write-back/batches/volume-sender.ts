@@ -2,7 +2,7 @@
 import { HoldfastError, type Operation, type RequestContext } from '@holdfast/protocol';
 import { VolumeIntents } from '../../fsync/volume-intents.ts';
 import type { ExecuteOptions } from '../../session/session.ts';
-import { WriteWindow } from '../data/throttle.ts';
+import { WriteThrottle } from '../data/throttle.ts';
 import type { ChangeLog } from '../journal/change-log.ts';
 import { LostFiles } from '../lost-files.ts';
 import { hasNoVerdict, isConflict, leaveRefusal } from '../outcomes.ts';
@@ -28,7 +28,7 @@ export class VolumeSender {
   readonly #options: VolumeSenderOptions;
   readonly #next: NextBatch;
   readonly #intents: VolumeIntents;
-  readonly #window = new WriteWindow();
+  readonly #window = new WriteThrottle();
   readonly lostFiles = new LostFiles();
   #sending: Promise<void> | undefined;
   #timer: NodeJS.Timeout | undefined;

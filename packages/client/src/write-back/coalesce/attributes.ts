@@ -6,7 +6,7 @@ import { filesOfStep } from '../steps.ts';
 type SetAttributes = Extract<Operation, { op: 'set-attributes' }>;
 
 /** Changes of a file's attributes between which nothing else was done to it become one, at the place and time of the last. */
-export function withNetAttributes(steps: readonly AnsweredStep[]): readonly AnsweredStep[] {
+export function coalesceAttributes(steps: readonly AnsweredStep[]): readonly AnsweredStep[] {
   const net: (AnsweredStep | undefined)[] = [...steps];
   const open = new Map<InodeNumber | undefined, { operation: SetAttributes; at: number }>();
   for (const [at, step] of steps.entries()) {

@@ -10,7 +10,7 @@ import {
   ROOT_INODE,
 } from '@holdfast/protocol';
 import { expect, it } from 'vitest';
-import { netEffect } from './coalesce.ts';
+import { coalesce } from './coalesce.ts';
 
 const ino = 2 as InodeNumber;
 const RELEASE = { op: 'release-locks', ino, family: 'posix', owner: 'a' };
@@ -22,7 +22,7 @@ const CHUNK: ExtentWrite = {
 
 function net(...operations: Operation[]): Operation[] {
   const steps = operations.map((operation) => ({ timeNs: 1n, operation, answer: {} }));
-  return netEffect(steps).map(({ operation }) => operation);
+  return coalesce(steps).map(({ operation }) => operation);
 }
 
 function write(...extents: ExtentWrite[]): Extract<Operation, { op: 'write-extents' }> {
@@ -51,13 +51,13 @@ it.each([
     const operation = { op: 'set-attributes', ino, ...change } as const;
     return { timeNs: 1n, operation, answer: { attributes } };
   });
-  expect(netEffect(steps)).toHaveLength(count);
+  expect(coalesce(steps)).toHaveLength(count);
 });
 
 it('puts what was appended where it went, at the time of the last write', () => {
   const operation = { ...write(text(0, 'a')), append: true };
   const steps = [7, 8].map((offset) => ({ timeNs: BigInt(offset), operation, answer: { offset } }));
-  expect(netEffect(steps)).toMatchObject([
+  expect(coalesce(steps)).toMatchObject([
     { timeNs: 8n, operation: write(text(7, 'a'), text(8, 'a')) },
   ]);
 });
@@ -111,7 +111,7 @@ it('joins mapped pages that lie in the file, but not with other writes', () => {
     operation,
     answer,
   }));
-  expect(netEffect(steps).map(({ operation }) => operation)).toEqual([pages(b, a), ...others]);
+  expect(coalesce(steps).map(({ operation }) => operation)).toEqual([pages(b, a), ...others]);
 });
 
 it('sends one step for a range that is locked and unlocked again and again', () => {
@@ -179,8 +179,8 @@ it('leaves out what was written to a file only if it was made, removed and close
   });
   const removed = step({ op: 'unlink', ...name }, { orphan: ino });
   const closed = step({ op: 'release-orphans', inos: [ino] });
-  expect(netEffect([made, written, removed, closed])).toEqual([made, removed, closed]);
-  expect(netEffect([made, written, stored, emptied, removed, closed])).toEqual([
+  expect(coalesce([made, written, removed, closed])).toEqual([made, removed, closed]);
+  expect(coalesce([made, written, stored, emptied, removed, closed])).toEqual([
     made,
     emptied,
     removed,
@@ -194,5 +194,5 @@ it('leaves out what was written to a file only if it was made, removed and close
     [made, step(write(text(2 ** 30, 'a')), ofSize(2 ** 30 + 1)), emptied, removed, closed],
     [made, written, step({ ...write(CHUNK), keepSize: true }, ofSize(1)), removed, closed],
   ])
-    expect(netEffect(steps)).toHaveLength(steps.length);
+    expect(coalesce(steps)).toHaveLength(steps.length);
 });

@@ -11,14 +11,14 @@ import {
 } from '@holdfast/protocol';
 import type { AnsweredStep } from '../journal/log-records.ts';
 import { bytesOf, filesOfStep, SMALL_FILE_BYTES_MAX, type WriteExtents } from '../steps.ts';
-import { withNetAttributes } from './attributes.ts';
-import { withNetLocks } from './locks.ts';
-import { withNetRewrites } from './rewrites.ts';
+import { coalesceAttributes } from './attributes.ts';
+import { coalesceLocks } from './locks.ts';
+import { coalesceRewrites } from './rewrites.ts';
 
 /** Steps after which programs see the same files, times and locks as after `steps`. */
-export function netEffect(steps: readonly AnsweredStep[]): readonly AnsweredStep[] {
-  const joined = withWritesJoined(withNetLocks(withoutWritesToTemporaries(steps)));
-  return withNetAttributes(withNetRewrites(joined));
+export function coalesce(steps: readonly AnsweredStep[]): readonly AnsweredStep[] {
+  const joined = withWritesJoined(coalesceLocks(withoutWritesToTemporaries(steps)));
+  return coalesceAttributes(coalesceRewrites(joined));
 }
 
 /** Nobody can read a file any more that was made, removed and closed: such as the journal of each commit of SQLite. */

@@ -5,7 +5,7 @@ import type { AnsweredStep } from '../journal/log-records.ts';
 type Release = Extract<Operation, { op: 'release-locks' }>;
 
 /** Steps that leave the same locks as `steps`. None of them meets another owner's lock, if none of `steps` does. */
-export function withNetLocks(steps: readonly AnsweredStep[]): readonly AnsweredStep[] {
+export function coalesceLocks(steps: readonly AnsweredStep[]): readonly AnsweredStep[] {
   return withoutUnlockedRanges(withoutReleasedLocks(steps));
 }
 

@@ -5,7 +5,7 @@ import type { AnsweredStep } from '../journal/log-records.ts';
 import { filesOfStep, SMALL_FILE_BYTES_MAX, type WriteExtents } from '../steps.ts';
 
 /** Makes "empty, write" of "empty, write, empty, write", when nothing else is done to the file in between. Expects writes to be joined. */
-export function withNetRewrites(steps: readonly AnsweredStep[]): readonly AnsweredStep[] {
+export function coalesceRewrites(steps: readonly AnsweredStep[]): readonly AnsweredStep[] {
   const sinceEmptied = new Map<InodeNumber | undefined, AnsweredStep[]>();
   const needless = new Set<AnsweredStep>();
   for (const step of steps) {

@@ -17,7 +17,7 @@ import type { ChunkSource } from '../../file-system/extent-bytes.ts';
 import type { ChunkSink } from '../../file-system/file-data.ts';
 import { ChunkFiles } from '../journal/chunk-files.ts';
 import { type ChunkNote, checksumOf, GrowingChecksums } from './chunk-checksums.ts';
-import { WriteWindow } from './throttle.ts';
+import { WriteThrottle } from './throttle.ts';
 
 /** Chunks that are being stored at a time: a peer receives the next ones while it flushes several together. */
 const STORING_MAX = 16;
@@ -83,7 +83,7 @@ export class DirtyChunks implements ChunkSink, ChunkSource {
   readonly #buffers = new BodyBuffers();
   readonly #storing = new Semaphore(STORING_MAX, LIMITS.dirtyBytesMax);
   /** By `minReplicas`: chunks that lack peers must not stop those that need fewer. */
-  readonly #windows = new Map<number, WriteWindow>();
+  readonly #windows = new Map<number, WriteThrottle>();
   #dirtyBytes = 0;
   /** Programs that wait for room, with the `minReplicas` of what they write. */
   readonly #waiting = new Map<PromiseWithResolvers<void>, number>();
@@ -323,8 +323,8 @@ export class DirtyChunks implements ChunkSink, ChunkSource {
       if (needed >= minReplicas || this.#windows.get(needed)?.isEmpty !== false) reject(error);
   }
 
-  #windowOf({ minReplicas }: CopyPolicy): WriteWindow {
-    const window = this.#windows.get(minReplicas) ?? new WriteWindow(this.#options.nowMs);
+  #windowOf({ minReplicas }: CopyPolicy): WriteThrottle {
+    const window = this.#windows.get(minReplicas) ?? new WriteThrottle(this.#options.nowMs);
     this.#windows.set(minReplicas, window);
     return window;
   }

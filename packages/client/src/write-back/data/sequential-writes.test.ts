@@ -16,7 +16,7 @@ import { FileJournal } from '../../session/request-journal.ts';
 import { Session } from '../../session/session.ts';
 import { ADDRESS, create, request, SessionShard } from '../../session/test-shard.ts';
 import { ChangeLog } from '../journal/change-log.ts';
-import { inheritChanges } from '../journal/recovery.ts';
+import { recoverChanges } from '../journal/recovery.ts';
 import { VolumeChanges } from '../volume-changes.ts';
 import { DirtyChunks } from './dirty-chunks.ts';
 
@@ -97,7 +97,7 @@ function start(): Daemon {
       },
     },
   });
-  const damage = inheritChanges(session, log, contents);
+  const damage = recoverChanges(session, log, contents);
   const changes: VolumeChanges = new VolumeChanges({
     address: ADDRESS,
     session,

@@ -11,7 +11,7 @@ import {
   type InodeNumber,
   LIMITS,
 } from '@holdfast/protocol';
-import { netEffect } from '../coalesce/coalesce.ts';
+import { coalesce } from '../coalesce/coalesce.ts';
 import { INTENDED_BYTES_MAX } from '../journal/change-log.ts';
 import type { AnsweredStep, LoggedStep } from '../journal/log-records.ts';
 import { allocatedBy, bytesOf, chunkLengths, EXTENT_BYTES } from '../steps.ts';
@@ -95,7 +95,7 @@ export async function packed(
   store: (bytes: Uint8Array) => Promise<ChunkId>,
   bytesMin = PACKED_BYTES_MIN,
 ): Promise<readonly BatchStep[]> {
-  const steps = netEffect(logged);
+  const steps = coalesce(logged);
   const moved = new Map<ExtentWrite, ExtentWrite>();
   const packs = packsOf(steps, bytesMin);
   const storing = (growsTooMuch(logged, packs) ? [] : packs).map(async (writes) => {

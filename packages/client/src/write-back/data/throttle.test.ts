@@ -1,12 +1,12 @@
 import { expect, it } from 'vitest';
-import { WriteWindow } from './throttle.ts';
+import { WriteThrottle } from './throttle.ts';
 
 const MiB = 2 ** 20;
 
 /** A program that writes as fast as it may, and peers that store one chunk after the other. */
 class Writer {
   nowMs = 0;
-  readonly window = new WriteWindow(() => this.nowMs);
+  readonly window = new WriteThrottle(() => this.nowMs);
   readonly #waiting: (() => Promise<void>)[] = [];
 
   /** Returns how many MiB wait. */

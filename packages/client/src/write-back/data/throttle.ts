@@ -7,7 +7,7 @@ const DRAIN_MS = 1_000;
 const BYTES_MIN = 2 * 2 ** 20;
 
 /** Measures how many bytes are stored while each chunk, or each batch, is on its way. */
-export class WriteWindow {
+export class WriteThrottle {
   readonly #nowMs: () => number;
   #windowBytes = BYTES_MIN;
   #waitingBytes = 0;

@@ -7,7 +7,7 @@ import type { ChangeLog } from './change-log.ts';
  * Answers what was found damaged, if anything. Then all unsent changes are lost, as when the host is cut off: open files
  * become void, and the shards take what was synced from the intent logs.
  */
-export function inheritChanges(
+export function recoverChanges(
   session: Pick<Session, 'ids' | 'giveUp' | 'requests' | 'sequenceOf'>,
   log: ChangeLog,
   contents: Pick<DirtyChunks, 'damage'> | undefined,

@@ -1,14 +1,14 @@
 import { type InodeNumber, ROOT_INODE, type SessionId } from '@holdfast/protocol';
 import { beforeEach, expect, it } from 'vitest';
-import { SteadyPlaces } from './hot-set.ts';
+import { HotSet } from './hot-set.ts';
 
 const [A, B] = ['a' as SessionId, 'b' as SessionId];
 const DIRECTORY = 2 as InodeNumber;
-let places: SteadyPlaces;
+let places: HotSet;
 let nowMs = 0;
 let files = 10;
 beforeEach(() => {
-  places = new SteadyPlaces();
+  places = new HotSet();
 });
 
 /** Changes new files of DIRECTORY. Returns what the last change is told. */

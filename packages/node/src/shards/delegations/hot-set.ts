@@ -21,7 +21,7 @@ interface Streak {
 }
 
 /** Nothing that is promised rests on it. All times are of a clock that never goes back. */
-export class SteadyPlaces {
+export class HotSet {
   readonly #streaks = new LRUCache<InodeNumber, Streak>({
     maxSize: PLACES_MAX,
     sizeCalculation: () => 1,

@@ -6,7 +6,7 @@ import type { SessionLeases } from '../sessions/leases.ts';
 import type { Recallable } from './recalls.ts';
 
 /** Answers recalls in place of such sessions. */
-export class TakeBacks {
+export class Revocations {
   readonly #options: ReplayOptions;
   readonly #leases: Pick<SessionLeases, 'isVacant'>;
   /** Those under way, by session and volume. */

@@ -1,11 +1,11 @@
 import { HoldfastError, type Operation } from '@holdfast/protocol';
 import { expect, it } from 'vitest';
-import { StoreAllowance, takesRoom } from './enospc-reserve.ts';
+import { StoreAllowance, takesSpace } from './enospc-reserve.ts';
 
 it('keeps the reserve for removals, and for writes that programs were already told of', () => {
   const write = { op: 'write-extents' };
   const operations = [write, { op: 'unlink' }, { op: 'batch', steps: [{ operation: write }] }];
-  expect((operations as Operation[]).map(takesRoom)).toEqual([true, false, false]);
+  expect((operations as Operation[]).map(takesSpace)).toEqual([true, false, false]);
 });
 
 it('lets a MiB of small mapped stores pass a full disk, and more only after it had room', async () => {

@@ -18,7 +18,7 @@ const TAKES_ROOM: ReadonlySet<OperationName> = new Set<OperationName>([
  * Whether an operation fills disks. On a full one it is refused early, so that files can still be removed. Not so a batch:
  * programs were told that it is done, and removals would wait behind it. Mounts stop making batches long before a disk is full.
  */
-export function takesRoom(operation: Operation): boolean {
+export function takesSpace(operation: Operation): boolean {
   return TAKES_ROOM.has(operation.op);
 }
 
@@ -34,9 +34,9 @@ export class StoreAllowance {
   async run<T>(
     operation: Operation,
     bytes: number,
-    propose: (takesRoom: boolean) => Promise<T>,
+    propose: (takesSpace: boolean) => Promise<T>,
   ): Promise<T> {
-    if (!takesRoom(operation)) return propose(false);
+    if (!takesSpace(operation)) return propose(false);
     try {
       const result = await propose(true);
       this.#usedBytes = 0;

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync, statfsSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { encode, type ShardId } from '@holdfast/protocol';
-import { DiskRoom, LevelStore, type Pair, packPairs } from '@holdfast/state-store';
+import { EnospcRetry, LevelStore, type Pair, packPairs } from '@holdfast/state-store';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { SystemShard } from '../system-shard.ts';
 
@@ -69,7 +69,7 @@ describe('state on a disk that others fill', () => {
     const store = await openStore();
     const head = await store.openShard(SHARD);
     const giveBack = fill();
-    const look = vi.spyOn(DiskRoom.prototype, 'isThere');
+    const look = vi.spyOn(EnospcRetry.prototype, 'isThere');
     const replaced = store.replace(SHARD, head, { applied: 7, stream: packPairs(pairs()) });
     try {
       const refused = vi.waitFor(() => expect(look).toHaveResolvedWith(false));

@@ -1,5 +1,5 @@
 import type { Position } from '@holdfast/metadata';
-import type { InodeNumber, SessionId, UncachedPart } from '@holdfast/protocol';
+import type { InodeNumber, NoCacheSubtree, SessionId } from '@holdfast/protocol';
 import { beforeEach, describe, expect, it } from 'vitest';
 import {
   Contention,
@@ -33,7 +33,7 @@ function inTurn(
   count: number,
   where: (index: number) => Position,
   everyMs = TURN_MS,
-): UncachedPart | undefined {
+): NoCacheSubtree | undefined {
   for (let index = 0; index < count; index++) {
     nowMs += everyMs;
     const session = index % 2 === 0 ? A : B;
@@ -89,7 +89,7 @@ describe('what is to be uncached', () => {
   });
 
   it('is a directory that one host changes and another one watches, unless holding it serves better', () => {
-    const watched = (between: () => void): UncachedPart | undefined => {
+    const watched = (between: () => void): NoCacheSubtree | undefined => {
       contention = new Contention();
       for (let turn = 0; turn < 100; turn++) {
         contention.looked(B, DIRECTORY);

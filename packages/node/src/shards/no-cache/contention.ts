@@ -1,6 +1,6 @@
 /** Finds the parts of a volume that hosts keep taking from each other, and that are better not cached at all. */
 import type { Position } from '@holdfast/metadata';
-import type { InodeNumber, SessionId, UncachedPart } from '@holdfast/protocol';
+import type { InodeNumber, NoCacheSubtree, SessionId } from '@holdfast/protocol';
 import { LRUCache } from 'lru-cache';
 import { GOES_ON_MS } from '../delegations/recent-writers.ts';
 
@@ -120,7 +120,7 @@ export class Contention {
     position: Position,
     nowMs: number,
     { isSteady = false } = {},
-  ): UncachedPart | undefined {
+  ): NoCacheSubtree | undefined {
     const change = { session, isSteady };
     this.#surplus = Math.max(-SURPLUS_MAX, this.#surplus - 1);
     if (position.part !== undefined) {
@@ -152,7 +152,7 @@ export class Contention {
   }
 
   /** The lowest directory below which hosts change many others, as in a cache. Never the root: that would leave nothing. */
-  #changedBelow(change: Change, position: Position, nowMs: number): UncachedPart | undefined {
+  #changedBelow(change: Change, position: Position, nowMs: number): NoCacheSubtree | undefined {
     const way = position.isDirectory ? [position.ino, ...position.above] : position.above;
     let branch = way[0] as InodeNumber;
     for (const ino of way.slice(1, -1)) {
@@ -195,7 +195,7 @@ export class Contention {
   }
 
   /** Of all parts that are uncached now, those that should be cached again. One that is new gets a whole window. */
-  calmAmong(parts: readonly UncachedPart[], nowMs: number): readonly UncachedPart[] {
+  calmAmong(parts: readonly NoCacheSubtree[], nowMs: number): readonly NoCacheSubtree[] {
     for (const known of this.#parts.keys())
       if (!parts.some(({ ino }) => ino === known)) this.#parts.delete(known);
     return parts.filter(({ ino }) => {

@@ -15,15 +15,15 @@ import {
   type VolumeNumber,
 } from '@holdfast/protocol';
 import { LRUCache } from 'lru-cache';
-import { SteadyPlaces } from '../delegations/hot-set.ts';
+import { HotSet } from '../delegations/hot-set.ts';
 import { BUSY_STEPS } from '../delegations/recent-writers.ts';
 import { Contention, IN_A_ROW_MAX, WINDOW_MS } from './contention.ts';
 
 /** Volumes that are watched; the longest unused is dropped first. */
 const VOLUMES_MAX = 256;
 
-/** What {@link UncachedParts} works with. */
-export interface UncachedPartsOptions {
+/** What {@link NoCacheSubtrees} works with. */
+export interface NoCacheSubtreesOptions {
   readonly state: StateReader;
   /** Applies an operation of the leader's own, after the recalls that it needs. */
   readonly run: (volume: VolumeNumber, operation: Operation) => Promise<unknown>;
@@ -33,18 +33,18 @@ export interface UncachedPartsOptions {
 
 interface Watched {
   readonly contention: Contention;
-  readonly steady: SteadyPlaces;
+  readonly steady: HotSet;
   changedAtMs: number;
   /** An operation is under way: one at a time is enough, and each stop costs all hosts their caches. */
   isBusy: boolean;
 }
 
 /** Acts only when a session uses the volume. What an idle volume leaves uncached costs nothing. */
-export class UncachedParts {
-  readonly #options: UncachedPartsOptions;
+export class NoCacheSubtrees {
+  readonly #options: NoCacheSubtreesOptions;
   readonly #volumes = new LRUCache<VolumeNumber, Watched>({ max: VOLUMES_MAX });
 
-  constructor(options: UncachedPartsOptions) {
+  constructor(options: NoCacheSubtreesOptions) {
     this.#options = options;
   }
 
@@ -113,7 +113,7 @@ export class UncachedParts {
     if (watched === undefined) {
       watched = {
         contention: new Contention(),
-        steady: new SteadyPlaces(),
+        steady: new HotSet(),
         changedAtMs: -Infinity,
         isBusy: false,
       };

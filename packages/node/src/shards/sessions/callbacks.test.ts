@@ -8,14 +8,14 @@ import {
   type VolumeNumber,
 } from '@holdfast/protocol';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { SessionQuestions } from './callbacks.ts';
+import { SessionCallbacks } from './callbacks.ts';
 
 const [A, B] = ['a'.repeat(16), 'b'.repeat(16)] as [SessionId, SessionId];
 const FILE = { volume: 1 as VolumeNumber, ino: 2 as InodeNumber };
 
 function leader() {
   const asked: { session: SessionId; question: string }[] = [];
-  const questions = new SessionQuestions((session: SessionId, notice: SessionNotice) => {
+  const questions = new SessionCallbacks((session: SessionId, notice: SessionNotice) => {
     if (notice.notice === 'confirm-locks') asked.push({ session, question: notice.question });
   });
   const outcome = (session: SessionId, signal?: AbortSignal): Promise<string> =>

@@ -26,7 +26,7 @@ type Unnumbered<Notice> = Notice extends { readonly question: string }
  * may use. The kernel lets close(2) return before a mount daemon hears of it, so something may be free to its old
  * holder, and to everybody who was told so, while the shard still has it.
  */
-export class SessionQuestions {
+export class SessionCallbacks {
   readonly #notify: (session: SessionId, notice: SessionNotice) => void;
   readonly #open = new Map<string, Question>();
 

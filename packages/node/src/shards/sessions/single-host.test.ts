@@ -5,7 +5,7 @@ import {
   type VolumeNumber,
 } from '@holdfast/protocol';
 import { describe, expect, it } from 'vitest';
-import { SessionQuestions } from './callbacks.ts';
+import { SessionCallbacks } from './callbacks.ts';
 import { waitUntilLeft } from './single-host.ts';
 
 const A = 'a'.repeat(16) as SessionId;
@@ -20,7 +20,7 @@ function want({
   isAttached?: boolean;
   waitMs?: number;
 }) {
-  const questions: SessionQuestions = new SessionQuestions((session, notice: SessionNotice) => {
+  const questions: SessionCallbacks = new SessionCallbacks((session, notice: SessionNotice) => {
     if (notice.notice !== 'volume-wanted' || answer === undefined) return;
     expect(notice.isAttached).toBe(isAttached);
     queueMicrotask(() => questions.answered(session, notice.question, answer));

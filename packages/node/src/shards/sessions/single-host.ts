@@ -6,7 +6,7 @@ import {
   type UsedBy,
   type VolumeNumber,
 } from '@holdfast/protocol';
-import type { SessionQuestions } from './callbacks.ts';
+import type { SessionCallbacks } from './callbacks.ts';
 
 /** A refusal that names the host that uses a volume. */
 export interface WantedVolume {
@@ -23,7 +23,7 @@ export interface WantedVolume {
  * the signal, NOT_LEADER.
  */
 export async function waitUntilLeft(
-  questions: Pick<SessionQuestions, 'ask'>,
+  questions: Pick<SessionCallbacks, 'ask'>,
   { volume, refusal, waitMs, signal }: WantedVolume,
 ): Promise<void> {
   const { sessions, isAttached, usedBy } = refusal.detail as unknown as UsedBy;
