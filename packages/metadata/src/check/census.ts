@@ -86,13 +86,13 @@ export class VolumeCensus {
   /** Of a remote base: lengths of the chunks that it shows. */
   readonly borrowed = new Map<ChunkId, number>();
   readonly history: Counted<HistoryRecord>[] = [];
-  /** Lists of versions and the table of deaths: "head death", and the birth. */
+  /** The lists of versions and the table of deaths, each as births by {@link versionName}. */
   readonly versions = new Map<string, number>();
   readonly deaths = new Map<string, number>();
   pins: readonly number[] = [];
   /** Names by generation, and generations by name. */
   readonly snapshots = new Map<number, string>();
-  /** Of these, what only clones hold has no name. */
+  /** The generations of removed snapshots, which only clones hold and which have no name. */
   readonly removedSnapshots = new Set<number>();
   readonly snapshotNames = new Map<string, number>();
   keyCount = 0;
@@ -121,7 +121,7 @@ export class Census {
   readonly deadContents = new Set<string>();
   /** By volume, inode and epoch. */
   readonly contentCuts = new Set<string>();
-  /** What snapshots say: their clones, with what they were made of. */
+  /** The clones that snapshots list, each with the volume and generation of its snapshot. */
   readonly clones = new Map<
     VolumeNumber,
     { readonly volume: number; readonly generation: number }
@@ -129,7 +129,7 @@ export class Census {
   readonly unpinned: { readonly volume: VolumeNumber; readonly generation: number }[] = [];
   /** By volume. */
   readonly trees = new Map<VolumeNumber, TreesRecord>();
-  /** Those with a mark. */
+  /** The closed trees that still have a mark. */
   readonly closedTrees = new Set<VolumeNumber>();
   /** By tree. */
   readonly remoteBases = new Map<VolumeNumber, RemoteBaseRecord>();
@@ -147,7 +147,7 @@ export class Census {
     }
   }
 
-  /** What lies below a volume, nothing at first. */
+  /** The census of a volume, created empty on first use. */
   volumeOf(number: VolumeNumber): VolumeCensus {
     let volume = this.volumes.get(number);
     if (volume === undefined) {
@@ -157,7 +157,7 @@ export class Census {
     return volume;
   }
 
-  // A table of all kinds below a volume.
+  // Files a volume's record by its kind.
   #addOfVolume(volume: VolumeCensus, entry: Entry): void {
     const { key, at, bytes } = entry;
     volume.keyCount++;
@@ -236,7 +236,7 @@ export class Census {
     }
   }
 
-  // A table of all kinds of the shard.
+  // Files a shard-wide record by its kind.
   #addOfShard(entry: Entry): void {
     const { key, at, bytes } = entry;
     const inode = `${at.subject} ${at.ino}`;

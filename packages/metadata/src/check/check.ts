@@ -53,7 +53,7 @@ function checkVolumes(census: Census, report: Report): void {
     if (dead !== undefined) say('it is alive and destroyed');
     checkVersions(census, found, found.volume, say);
     checkTree(census, found, found.volume, say);
-    // What a clone reads through its snapshot is not among its own records; of a closed tree some are gone.
+    // A clone's inherited records are not among its own, and a closed tree has lost some.
     if (found.volume.baseVolume !== 0 || found.volume.isClosed) {
       checkChunks(census, found, say);
       continue;
@@ -85,7 +85,7 @@ function checkSessions(census: Census, report: Report): void {
   if (!isSame || census.ordinals.size !== open.size) report('the list of open sessions is wrong');
 }
 
-/** Tables of the shard against the volumes they speak of. */
+/** Checks the shard-wide tables against the volumes that they refer to. */
 function checkTables(census: Census, report: Report): void {
   const exists = (volume: VolumeNumber, ino: InodeNumber): boolean => {
     if (census.deadVolumes.has(volume)) return true;

@@ -9,7 +9,7 @@ import { REGION, type RegionRecord, type ShardVolumeRecord } from '../format/rec
 import { type Census, type Counted, isBorn, type VolumeCensus } from './census.ts';
 import type { Report } from './names.ts';
 
-/** Regions, blobs, chunks and bytes in use of one volume. */
+/** Checks the regions, blobs, chunks and used bytes of one volume. */
 export function checkContents(
   census: Census,
   found: VolumeCensus,
@@ -138,7 +138,9 @@ function checkBlobs(found: VolumeCensus, report: Report): void {
   for (const name of lengths.keys()) if (!shown.has(name)) report(`nothing shows blob ${name}`);
 }
 
-/** Live bytes of a volume's chunks; a clone's pieces may show chunks of other volumes. */
+/**
+ * Checks the live bytes of a volume's chunks. A clone's pieces may refer to other volumes' chunks.
+ */
 export function checkChunks(census: Census, found: VolumeCensus, report: Report): void {
   const live = new Map<ChunkId, number>();
   const count = (pieces: readonly Piece[]): void => {
@@ -163,11 +165,11 @@ export function checkChunks(census: Census, found: VolumeCensus, report: Report)
       report(`chunk ${chunk}: it is not where it should be in the list of freed chunks`);
     }
   }
-  // Of a remote base: check/trees.ts.
+  // check/trees.ts checks the chunks of a remote base.
   if (found.volume?.baseVolume !== 0 || found.volume.isRemoteBase) return;
   for (const chunk of live.keys())
     if (!found.chunks.has(chunk)) report(`chunk ${chunk} is unknown`);
 }
 
-/** Volume, kind of history, then the head's kind. */
+/** The offset of the head's kind in a history key, after the volume and KIND.history. */
 const HISTORY_KIND_AT = 4;

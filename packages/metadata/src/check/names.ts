@@ -7,7 +7,7 @@ import { type Census, isBorn, type VolumeCensus } from './census.ts';
 /** Reports a broken invariant of one volume. */
 export type Report = (problem: string) => void;
 
-/** Names, links, parents, orphans and use of inodes of one volume. */
+/** Checks the names, links, parents, orphans and inode count of one volume. */
 export function checkNames(
   census: Census,
   found: VolumeCensus,
@@ -33,7 +33,7 @@ export function checkNames(
   }
 }
 
-/** Of a clone, extended attributes may lie with what it was made of. */
+/** Not for clones, whose extended attributes may be stored in their base. */
 function checkXattrs({ acls, hasXattrs, kind }: InodeRecord, entries: Xattrs, say: Report): void {
   if (hasXattrs !== entries.length > 0) say('whether it has extended attributes is wrong');
   for (const name of Object.values(ACL_XATTR)) {

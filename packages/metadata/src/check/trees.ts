@@ -6,7 +6,10 @@ import type { HeadRecord, ShardVolumeRecord } from '../format/records.ts';
 import type { Census, VolumeCensus } from './census.ts';
 import type { Report } from './names.ts';
 
-/** That the trees of each volume are there, closed but for the last, and follow each other. */
+/**
+ * Checks that each volume's trees exist, are closed except for the last, and have ascending
+ * generations.
+ */
 export function checkTrees(census: Census, report: Report): void {
   for (const [home, { present, former }] of census.trees) {
     const say: Report = (problem) => report(`trees of volume ${home}: ${problem}`);
@@ -31,7 +34,7 @@ export function checkTrees(census: Census, report: Report): void {
   }
 }
 
-/** What a rollback left behind in one tree. */
+/** Checks one tree against its volume's list of trees, and a closed one for leftover garbage. */
 export function checkTree(
   census: Census,
   found: VolumeCensus,
@@ -65,7 +68,7 @@ function headsOf(found: VolumeCensus): readonly HeadRecord[] {
   ];
 }
 
-/** A copy of a snapshot of another shard: what is there of it, and for whom. */
+/** Checks a remote base's records, and that its clone rests on it. */
 function checkRemoteBase(
   census: Census,
   found: VolumeCensus,

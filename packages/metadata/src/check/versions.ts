@@ -6,7 +6,7 @@ import { hasPin } from '../snapshots/pins.ts';
 import { type Census, type VolumeCensus, versionName } from './census.ts';
 import type { Report } from './names.ts';
 
-/** Snapshots, pins, and versions in history of one volume. */
+/** Checks the snapshots, pins and history of one volume. */
 export function checkVersions(
   census: Census,
   found: VolumeCensus,
@@ -60,7 +60,7 @@ function checkPins(
   checkSnapshotNames(census, found, volume, report);
 }
 
-/** The names of all snapshots of a volume lie with its present tree. */
+/** Checks that the names of all of a volume's snapshots are stored with its current tree. */
 function checkSnapshotNames(
   census: Census,
   found: VolumeCensus,
