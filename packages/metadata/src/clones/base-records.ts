@@ -1,7 +1,7 @@
 /**
- * What a shard tells others of a snapshot that clones there hold: its records, as clones take them over.
- * They never change while the snapshot is held, but for those that nothing shows any more (of dropped
- * contents, and the like), which may be gone the next time.
+ * Serves a snapshot's records to other shards whose clones hold it, in the form in which clones
+ * inherit them. They never change while the snapshot is held, except that garbage (such as dropped
+ * contents) may be gone at the next request.
  */
 import {
   type BaseEntry,
@@ -48,13 +48,13 @@ import type { Transaction } from '../state/transaction.ts';
 
 type Of<Name extends BaseView['view']> = Extract<BaseView, { view: Name }>;
 
-/** Records of one answer, what goes with those that were asked for included; and their bytes. */
+/** The most records and bytes in one response, including prefetched records. */
 const RECORDS_MAX = 1024;
 const BYTES_MAX = 256 * 1024;
-/** Regions that go with an inode. */
+/** The most regions that are prefetched with an inode. */
 const REGIONS_BESIDE = 8;
 
-/** That a clone of another shard holds a generation of a tree. ESTALE. */
+/** Throws ESTALE unless the clone `by` of another shard holds this generation of the tree. */
 export function checkHolder(
   transaction: Transaction,
   {
@@ -88,7 +88,7 @@ class Gathering {
     return this.entries.length >= RECORDS_MAX || this.bytes >= BYTES_MAX;
   }
 
-  /** Reads a record, and adds it, or that there is none. */
+  /** Reads a record and adds it, or adds its absence. */
   read<T extends HeadRecord>(type: RecordType<T>, key: Uint8Array): T | undefined {
     const record = borrowedRecord(this.#state, type, key, this.#at);
     this.add(type, key, record);
@@ -123,7 +123,10 @@ class Gathering {
 /** About what a chunk's id and length take. */
 const CHUNK_BYTES = 40;
 
-/** Records by their keys, with what is likely to be asked for next. BAD_REQUEST for what is no key of a record. */
+/**
+ * Returns records by key, and prefetches those likely to be needed next. Throws BAD_REQUEST for
+ * anything but a head key.
+ */
 export function baseRecords(
   state: StateSource,
   context: Context,
@@ -140,7 +143,7 @@ export function baseRecords(
   return { records, beside: [], chunks: [...chunks] };
 }
 
-/** What whoever reads a record is about to read. */
+/** Prefetches the records that a reader of `key` is likely to need next. */
 function addNext(gathering: Gathering, { volume }: Context, key: Uint8Array): void {
   const { kind, ino, number } = parseKey(key);
   if (kind === KIND.dentry) {
@@ -179,7 +182,10 @@ function addBlobs(
   }
 }
 
-/** All records of a range, in the order of their keys, as far as one answer goes; with the inodes of listed names. */
+/**
+ * Returns the records of a range in key order, as many as fit in one response, with the inodes of
+ * listed names.
+ */
 export async function baseRange(
   state: StateSource,
   context: Context,

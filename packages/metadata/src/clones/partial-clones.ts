@@ -1,8 +1,8 @@
 /**
- * Reads and tries commands on clones of snapshots in other shards, before all their records are copied. The
- * leader works on the state of its own shard, which is complete, and beside it on single records of the
- * snapshots, as far as they were asked for. These records never change, so what is known of them stays right.
- * Asking the other shard is the caller's part: there is no I/O here.
+ * Runs queries and dry-runs commands on clones of snapshots in other shards, before all their
+ * records are copied. The leader works on its own shard's complete state, plus the snapshot records
+ * that were fetched so far. Those never change, so they can be cached. The caller does the
+ * fetching: there is no I/O here.
  */
 import {
   type BaseRecords,
@@ -44,13 +44,16 @@ type Adopt = Extract<Operation, { op: 'adopt-base-records' }>;
 /** Where the snapshot of a remote base is. */
 export type BaseOrigin = Pick<RemoteBaseRecord, 'shard' | 'volume' | 'generation'>;
 
-/** Looks at a snapshot in another shard, wherever that is led. Throws ESTALE, or an outage after a bounded wait. */
+/**
+ * Queries a snapshot at the leader of another shard. Throws ESTALE, or an outage after a bounded
+ * wait.
+ */
 export type LookAtBase = (
   origin: BaseOrigin,
   wanted: BaseView & { readonly at: number },
 ) => Promise<BaseRecords>;
 
-/** Records that are remembered; above it all are forgotten. */
+/** The most cached records. Beyond that, the cache starts afresh. */
 const REMEMBERED_MAX = 50_000;
 /** Records, and their bytes, that one command adopts. */
 const ADOPTED_MAX = 512;
@@ -58,19 +61,27 @@ const ADOPTED_BYTES_MAX = 256 * 1024;
 /** Records of one page of a range. */
 const PAGE = 1024;
 
-/** What was learned of remote bases, by key; null: not there. */
+/** Fetched records of remote bases, by key; null if the snapshot has no such record. */
 type Learned = Map<string, Uint8Array | null>;
 
-/** What a leader remembers of snapshots in other shards, beside what is copied. */
+/**
+ * A leader's cache of records of snapshots in other shards, in addition to those already copied.
+ */
 export class BaseMemory {
   #learned: Learned = new Map();
 
-  /** What is remembered now. Nothing is ever taken out of it: whoever has begun with one goes on with it. */
+  /**
+   * The current cache. Entries are never removed from a map, so a caller can keep using the one it
+   * has.
+   */
   get learned(): Learned {
     return this.#learned;
   }
 
-  /** Where `count` more are put, all in the same: a region is worth nothing without its chunks. */
+  /**
+   * The map for the next `count` records. They must share one, because a region is useless without
+   * its chunks.
+   */
   roomFor(count: number): Learned {
     if (this.#learned.size + count > REMEMBERED_MAX) this.#learned = new Map();
     return this.#learned;
@@ -84,7 +95,10 @@ export interface PartialClonesParts {
   readonly look: LookAtBase;
 }
 
-/** For one look or command. Throws BASE_MISSING where something is not known yet, for `askUntilKnown`. */
+/**
+ * The state for one query or command. Throws BASE_MISSING for records not fetched yet, for
+ * `askUntilKnown`.
+ */
 class PartialClones implements StateSource {
   readonly #state: StateSource;
   readonly #memory: BaseMemory;
@@ -116,7 +130,7 @@ class PartialClones implements StateSource {
     const volume = volumeIn(key);
     if (bytes !== undefined) {
       const isRemoteBase = volume === 0 && parseKey(key).kind === SHARD_KIND.remoteBase;
-      // Whole, for whoever asks: what is missing throws here.
+      // Report the base as complete, because this class throws for missing records itself.
       return isRemoteBase
         ? REMOTE_BASE.encode({ ...REMOTE_BASE.decode(bytes), isWhole: true })
         : bytes;
@@ -183,12 +197,12 @@ class PartialClones implements StateSource {
     return page;
   }
 
-  /** Asks for what is missing. */
+  /** Fetches missing records. */
   async ask(keys: readonly Uint8Array[]): Promise<true> {
     const byRemoteBase = Map.groupBy(keys, volumeIn);
     for (const [volume, some] of byRemoteBase) {
       const remoteBase = this.#partOf(volume);
-      if (remoteBase === undefined) continue; // it is here, or gone, by now
+      if (remoteBase === undefined) continue; // it is complete, or gone, by now
       const { generation: at, holder: by } = remoteBase;
       const bare = some.map((key) => Uint8Array.from(bareKey(key)));
       this.#learn(
@@ -212,7 +226,7 @@ class PartialClones implements StateSource {
     for (const [bare, bytes] of [...records, ...beside]) put(keyIn(volume, bare), bytes);
   }
 
-  /** What a command that read this needs. */
+  /** The operations that adopt the fetched records which the command has read. */
   adoptions(): Adopt[] {
     const adoptions: Adopt[] = [];
     for (const [volume, keys] of Map.groupBy(this.used.values(), volumeIn)) {
@@ -242,7 +256,7 @@ class PartialClones implements StateSource {
     return adoptions;
   }
 
-  /** What a key that was used has in the snapshot. */
+  /** The snapshot's record for a key in `used`. */
   #known(key: Uint8Array): Uint8Array | null {
     const learned = this.#learnedOf(keyText(key));
     if (learned === undefined) throw new HoldfastError('INTERNAL', 'it was known, and is not');
@@ -256,7 +270,10 @@ class PartialClones implements StateSource {
   }
 }
 
-/** {@link view}, that asks other shards for what clones here lack of their snapshots. Throws an outage besides, and ESTALE. */
+/**
+ * Like {@link view}, but fetches the snapshot records that clones lack from other shards. May also
+ * throw an outage or ESTALE.
+ */
 export async function viewWithBase<V extends View>(
   parts: PartialClonesParts,
   request: ViewRequest<V>,
@@ -279,7 +296,7 @@ export async function viewWithBase<V extends View>(
   return answer;
 }
 
-/** Reads through, keeps what is written to itself. */
+/** An overlay for a dry run: reads fall through to the state, and writes stay here. */
 class Attempt implements StateWriter {
   readonly #state: StateReader;
   readonly #written = new Map<string, Uint8Array | undefined>();
@@ -303,8 +320,8 @@ class Attempt implements StateWriter {
 }
 
 /**
- * What has to be adopted for a command that was refused with BASE_MISSING: found by trying it, without
- * effect, and asking. Throws an outage, ESTALE when the snapshot is not held any more.
+ * Finds the records to adopt for a command that was refused with BASE_MISSING, by dry-running it
+ * and fetching what it misses. Throws an outage, or ESTALE if the snapshot is no longer held.
  */
 export async function planAdoption(parts: PartialClonesParts, command: Command): Promise<Adopt[]> {
   const clones = new PartialClones(parts);
@@ -326,7 +343,10 @@ export async function partialRemoteBases(state: StateSource): Promise<VolumeNumb
   return found;
 }
 
-/** The next piece of a remote base, in the order of keys; undefined when it is whole or gone. Throws an outage, ESTALE. */
+/**
+ * Fetches the next page of a remote base in key order, as an operation that adopts it; undefined if
+ * the base is complete or gone. Throws an outage or ESTALE.
+ */
 export async function nextCopy(
   { state, look }: Pick<PartialClonesParts, 'state' | 'look'>,
   remoteBase: VolumeNumber,

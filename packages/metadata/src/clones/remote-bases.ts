@@ -1,8 +1,9 @@
 /**
- * Remote bases: closed trees of records of a snapshot that lies in another shard. A clone of it rests on its
- * remote base as others rest on their base. Records come when they are needed, and one after the other in the
- * background; they never change, for the snapshot does not. So what is here is right, and what is not here
- * is *not known*, unless it is known to be absent: then BASE_MISSING, never a guess.
+ * Remote bases: closed trees that copy the records of a snapshot in another shard. A clone rests on
+ * its remote base as other clones rest on their base. Records are copied on demand, and in order in
+ * the background. They never change, because the snapshot does not. So a record that is here is
+ * correct. One that is not here is *unknown*, unless it is known to be absent, and reading it
+ * throws BASE_MISSING.
  */
 import { HoldfastError, type VolumeNumber } from '@holdfast/protocol';
 import {
@@ -18,17 +19,17 @@ import { REMOTE_BASE, type RemoteBaseRecord } from '../format/shard-records.ts';
 import { recordMissing } from '../state/ask-until-known.ts';
 import type { StateReader } from '../state/state.ts';
 
-/** The generation that is all of a remote base. */
+/** The only generation of a remote base's records. */
 export const REMOTE_BASE_GENERATION = 1;
 
-/** Where a remote base comes from. INTERNAL when it is none. */
+/** The source of a remote base. Throws INTERNAL if the tree is not one. */
 function remoteBaseOf(state: StateReader, remoteBase: VolumeNumber): RemoteBaseRecord {
   const bytes = state.get(remoteBaseKey(remoteBase));
   if (bytes === undefined) throw new HoldfastError('INTERNAL', 'a remoteBase without its origin');
   return REMOTE_BASE.decode(bytes);
 }
 
-/** Whether a head key that a remote base has no record of is known to have none in the snapshot. */
+/** Whether a head key that a remote base lacks is known to be absent from the snapshot too. */
 export function isKnownAbsent(
   state: StateReader,
   remoteBase: RemoteBaseRecord,
