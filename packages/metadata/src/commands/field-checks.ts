@@ -1,6 +1,6 @@
 /** Checks of single values, from which the shapes of commands and views are made. */
 
-/** Tells what is wrong with a value, or undefined. */
+/** Returns what is wrong with a value, or undefined. */
 export type Check = (value: unknown) => string | undefined;
 /** The check of each field of an object. */
 export type Shape = Readonly<Record<string, Check>>;

@@ -1,4 +1,4 @@
-/** Tells refusals, which are answers, from errors, which are not. */
+/** Separates refusals, which are answers, from errors, which are not. */
 import { type CommandResult, ERROR_TABLE, HoldfastError } from '@holdfast/protocol';
 
 /** A refusal that leaves changes behind: those staged before it was thrown are kept. */
@@ -9,9 +9,9 @@ export class CommittedRefusal extends HoldfastError {
 }
 
 /**
- * The error as an answer. Inside this package operations refuse by throwing, so that a check deep
- * down needs no help from its callers; where callers come in (apply, view) a refusal is a value. What is not
- * a refusal of the caller's request but a broken state is thrown on.
+ * Converts a refusal into a result. Inside this package, operations refuse by throwing, so that a
+ * deeply nested check needs no help from its callers; `apply` returns refusals as values. Errors
+ * that indicate a broken state or a bug are rethrown.
  */
 export function refusalOf(error: unknown): Extract<CommandResult, { ok: false }> {
   if (!(error instanceof HoldfastError)) throw error;
@@ -25,7 +25,10 @@ export function refusalOf(error: unknown): Extract<CommandResult, { ok: false }>
   };
 }
 
-/** Whether the same request would be refused again whatever happens: only then is the answer kept. */
+/**
+ * Whether a result is a success or a refusal, rather than an outage. Only final results are stored
+ * for retries.
+ */
 export function isFinal(result: CommandResult): boolean {
   if (result.ok) return true;
   const row = ERROR_TABLE[result.code as keyof typeof ERROR_TABLE];

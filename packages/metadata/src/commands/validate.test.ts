@@ -98,7 +98,7 @@ describe('malformed input', () => {
       expect(() => checkOperation(batch(step) as Operation)).toThrow(HoldfastError);
   });
 
-  it('is refused in looks', async () => {
+  it('is refused in queries', async () => {
     const shard = new TestShard();
     await fc.assert(
       fc.asyncProperty(strange, strange, async (ino, offset) => {

@@ -1,8 +1,8 @@
 /**
- * The shape of commands and views. They come from other processes: whatever they hold, every replica
- * answers the same refusal and none stops. Only shape is judged here (types, ranges that the code
- * behind relies on); meaning is judged by the operations. Offsets and sizes may be any whole numbers:
- * beyond LIMITS.fileBytesMax the answer is EFBIG, not BAD_REQUEST.
+ * Validates the shape of commands and queries. They come from other processes, so whatever they
+ * contain, every replica must give the same refusal and none may stop. Only shape is checked here
+ * (types, and ranges that later code relies on); the operations check meaning. Offsets and sizes
+ * may be any whole numbers: beyond LIMITS.fileBytesMax the answer is EFBIG, not BAD_REQUEST.
  */
 import {
   type BatchStep,
@@ -31,16 +31,16 @@ const SHARDS_MAX = 65_534;
 const PEER_NUMBER_MAX = UINT32_MAX;
 /** Voters of a shard whose intent logs a session may use. */
 const INTENT_PEERS_MAX = 16;
-/** Batches of one volume in the intent logs of a session: one on its way, and the next. */
+/** The most batches of one volume in a replay of a session's intent logs. */
 const BATCHES_MAX = 4_096;
-/** Volumes, and above them the trees of rollbacks, that keys have room for. */
+/** The highest tree number that fits in a key. Trees of rollbacks are numbered above volumes. */
 const TREES_MAX = 2 ** 24 - 1;
 
 const session: Check = (value) =>
   typeof value === 'string' && isSessionId(value) ? undefined : 'must be 16 hex digits';
 
 const ino = whole(LIMITS.inodesMax, 1);
-// Longer ones than are allowed, so that they get the errno of their own.
+// Accepts names that are too long, so that the operation can refuse them with their proper errno.
 const name = latin1(65_536);
 const uint32 = whole(UINT32_MAX);
 const quota = whole(Number.MAX_SAFE_INTEGER);
@@ -61,7 +61,7 @@ const chunk: Check = (value) =>
 
 const chunkOrNone: Check = (value) => (value === '' ? undefined : chunk(value));
 
-/** Checked elsewhere: which fields there are depends on it. */
+/** For a field that is checked elsewhere, because the shape depends on its value. */
 const any: Check = () => undefined;
 
 const chunkSource: Shape = {
@@ -120,7 +120,7 @@ const batch = {
 };
 const intended = { sequence: count, ...batch };
 
-/** A list of one check for each place. */
+/** Checks a list of fixed length, with one check per position. */
 const tuple =
   (...checks: readonly Check[]): Check =>
   (value) => {
@@ -138,7 +138,7 @@ const nullOr =
 const baseEntry = tuple(bytes(KEY_BYTES_MAX), nullOr(bytes(LIMITS.entryBytesMax)));
 const borrowedChunk = tuple(chunk, whole(LIMITS.chunkBytesMax, 1));
 
-/** A check for each field of a type, and for no other: the compiler misses one that was forgotten. */
+/** Exactly one check for each field of a type, so that the compiler reports a forgotten one. */
 type ChecksOf<T> = { readonly [Field in keyof T]-?: Check };
 
 const OPERATIONS: {
@@ -360,7 +360,7 @@ const VIEWS: {
   records: { from: bytes(KEY_BYTES_MAX), count, since: optional(whole(Number.MAX_SAFE_INTEGER)) },
 };
 
-/** What all of a table have beside their own: their name, and which snapshot a view looks at. */
+/** Adds the common fields to each shape of a table: the name and, for a query, the snapshot. */
 function withName<Name extends string>(
   table: Readonly<Record<Name, Shape>>,
   common: Shape,
@@ -371,7 +371,7 @@ function withName<Name extends string>(
 
 const OPERATION_SHAPES = withName(OPERATIONS, { op: any });
 const VIEW_SHAPES = withName(VIEWS, { view: any, at: optional(generation) });
-/** These look at a snapshot, not at what is there now. */
+/** Queries that must name a snapshot. */
 const OF_SNAPSHOTS: ReadonlySet<View['view']> = new Set<View['view']>([
   'snapshot-space',
   'base-records',
@@ -394,8 +394,9 @@ function refuse(what: string, wrong: string | undefined): void {
 }
 
 /**
- * Checks the whole shape of a command, its operation's too: before it is proposed, so that it costs
- * nobody but its sender, and again when it is applied. BAD_REQUEST; NEWER_FORMAT for another version.
+ * Checks the shape of a command and its operation. This runs before the command is proposed, so
+ * that a bad one costs only its sender, and again when it is applied. Throws BAD_REQUEST, or
+ * NEWER_FORMAT for another version.
  */
 export function checkCommand(command: Command): void {
   refuse('command', wrongField(command, COMMAND));
@@ -406,7 +407,7 @@ export function checkCommand(command: Command): void {
   checkOperation(command.operation);
 }
 
-/** The shape of a name in a table; undefined for whatever else a foreign value is. */
+/** The shape for a name in a table; undefined for any other value. */
 function shapeOf(table: Readonly<Record<string, Shape>>, name: unknown): Shape | undefined {
   return typeof name === 'string' && Object.hasOwn(table, name) ? table[name] : undefined;
 }
@@ -427,7 +428,7 @@ export function checkOperation(operation: Operation): void {
 
 function checkSteps(steps: readonly BatchStep[]): void {
   for (const step of steps) {
-    // Before its own check: a batch within a batch could go as deep as the message is long.
+    // Check this before recursing: nested batches could go as deep as the message is long.
     if (!isObject(step.operation) || !mayBeSentLater(step.operation))
       throw new HoldfastError('BAD_REQUEST', 'batch: there is no such step');
     checkOperation(step.operation);
