@@ -16,7 +16,7 @@ type Wanted = Extract<View, { view: 'changed-ranges' }>;
 type Answer = ViewAnswers['changed-ranges'];
 type Range = Answer['ranges'][number];
 
-/** Regions that are read at first: a few that have changed much fill an answer. */
+/** Regions in the first page of the scan. A few heavily changed ones can fill a response. */
 const FIRST_REGIONS = 16;
 
 /** A file as one generation saw it. */
@@ -27,9 +27,9 @@ interface Side {
 }
 
 /**
- * Ranges of a file that may show other bytes than at an older snapshot, ascending, cut at the later
- * end of file. Ranges of which both sides show the same bytes of the same chunk are left out, and so
- * are holes and zeros on both sides. One record for each MiB of the file is looked at, no bytes.
+ * The ranges of a file that may differ from an older snapshot, ascending and clipped to the newer
+ * file size. It leaves out ranges where both sides refer to the same bytes of the same chunk, or
+ * both have holes or zeros. It reads one record per MiB of the file, and no data.
  */
 export async function changedRanges(
   state: StateSource,
@@ -64,7 +64,10 @@ export async function changedRanges(
 
 type Pair = [number, readonly Piece[], readonly Piece[]];
 
-/** Regions that one of the sides has, with the pieces of both; those of one record in both are left out. */
+/**
+ * Yields each region that either side has, with the pieces of both, unless both see the same
+ * record.
+ */
 async function* pairs(
   state: StateSource,
   [old, young]: readonly [Side, Side],
@@ -80,14 +83,14 @@ async function* pairs(
     const index = Math.min(left?.index ?? Infinity, right?.index ?? Infinity);
     const mine = left?.index === index ? left : undefined;
     const theirs = right?.index === index ? right : undefined;
-    // Births are counted in each tree on its own.
+    // Births are comparable only within one tree.
     const isSameRecord =
       old.tree === young.tree &&
       old.inode?.content === young.inode?.content &&
       mine?.record.birth === theirs?.record.birth;
     const shown = alive(old, mine);
     const shownNow = alive(young, theirs);
-    // One record may be alive at first and cut off since.
+    // The same record may be alive on the old side and cut off on the new one.
     if (!isSameRecord || shown.length !== shownNow.length) yield [index, shown, shownNow];
     if (mine !== undefined) a = await before.next();
     if (theirs !== undefined) b = await after.next();

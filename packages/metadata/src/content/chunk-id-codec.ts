@@ -21,7 +21,8 @@ export function setChunkId(view: DataView, at: number, chunk: ChunkId): void {
   const slot = lastTwoBytesOf(chunk) % SLOTS;
   const start = slot * CHUNK_ID_BYTES;
   if (texts[slot] !== chunk) {
-    // Not `isChunkId`: what was read must pass here whether or not the table still has it, or replicas would differ.
+    // Do not use `isChunkId`: an id that was read must pass whether or not it is still in the
+    // table, or replicas would differ.
     if (!HEX_ID.test(chunk)) throw new HoldfastError('INTERNAL', `malformed chunk id '${chunk}'`);
     table.write(chunk, start, CHUNK_ID_BYTES, 'hex');
     texts[slot] = chunk;

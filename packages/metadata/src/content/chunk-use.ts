@@ -1,4 +1,4 @@
-/** Tells how much of a tree's chunks is in use, and where. Nothing is changed here. */
+/** Reports how much of a tree's chunks is in use, and where. It changes nothing. */
 import type { ChunkId, InodeNumber, VolumeNumber } from '@holdfast/protocol';
 import {
   afterVolume,
@@ -15,15 +15,15 @@ import { entriesOf } from '../state/range-scans.ts';
 import type { StateReader, StateSource } from '../state/state.ts';
 import { tallyOf } from './pieces.ts';
 
-/** A chunk, its bytes, and how many of them files and snapshots show. */
+/** A chunk, its length, and how many of its bytes files and snapshots refer to. */
 export interface ChunkUse {
   readonly chunk: ChunkId;
   readonly length: number;
-  /** A byte that is shown twice counts twice; 0 when the chunk is freed. */
+  /** A byte with two references counts twice; 0 if the chunk is freed. */
   readonly liveBytes: number;
 }
 
-/** A region of a file, and the bytes that it shows of each chunk. */
+/** A region of a file, and how many bytes of each chunk it refers to. */
 export interface RegionUse {
   readonly ino: InodeNumber;
   readonly region: number;
@@ -56,7 +56,10 @@ export function liveBytesOf(state: StateReader, tree: VolumeNumber, chunk: Chunk
   return bytes === undefined ? 0 : CHUNK.decode(bytes).liveBytes;
 }
 
-/** A tree's own chunks: not those that a clone takes over. Changes on the way may show or not. */
+/**
+ * Yields a tree's own chunks, without those that a clone inherits. Concurrent changes may or may
+ * not show.
+ */
 export async function* chunkUses(state: StateSource, tree: VolumeNumber): AsyncGenerator<ChunkUse> {
   for await (const [key, bytes] of entriesOf(state, kindRange(tree, KIND.chunk))) {
     const { length, liveBytes } = CHUNK.decode(bytes);
@@ -64,7 +67,10 @@ export async function* chunkUses(state: StateSource, tree: VolumeNumber): AsyncG
   }
 }
 
-/** The same of its regions, file by file and from front to back. Those that wait to be deleted are among them. */
+/**
+ * Like {@link chunkUses} for regions, file by file and front to back. Includes regions that await
+ * deletion.
+ */
 export async function* regionUses(
   state: StateSource,
   tree: VolumeNumber,

@@ -1,8 +1,10 @@
 /**
- * Liveness of chunks. A chunk's live bytes are the sum over all pieces that refer to it; at zero it
- * goes on the list of freed chunks and is never taken back: the leader may be deleting it already.
+ * Liveness of chunks. A chunk's live bytes are the sum over all pieces that refer to it. At zero it
+ * goes on the list of freed chunks and never becomes live again, because the leader may already be
+ * deleting it.
  *
- * Only the shard counts. A host that holds a volume frees nothing, and would have to ask for each chunk that it overwrites.
+ * Only the shard counts. The holder of a write delegation frees nothing, and would have to fetch
+ * the record of each chunk that it overwrites.
  */
 import { type ChunkId, HoldfastError, madeAtOf, type VolumeNumber } from '@holdfast/protocol';
 import { borrowedKey, chunkKey, freedChunkKey, volumeKey } from '../format/keys.ts';
@@ -19,8 +21,9 @@ export interface ChunkOfVolume {
 }
 
 /**
- * Makes a chunk known before pieces refer to it. CHUNK_FREED when it was given up or is fenced, EINVAL
- * when it is known with another length. A holder checks only the fence.
+ * Registers a chunk before pieces refer to it. Throws CHUNK_FREED if it was freed, belongs to
+ * another tree, or is unknown and below the GC watermark; EINVAL if it is known with another
+ * length. A holder checks only the watermark.
  */
 export function registerChunk(
   transaction: Transaction,
@@ -34,7 +37,8 @@ export function registerChunk(
   }
   const known = transaction.read(CHUNK, chunkKey(volume, chunk));
   if (known === undefined) {
-    // Its snapshot may not show it, and then nothing would keep it for the clone.
+    // The clone's snapshot may not refer to that chunk, and then nothing would keep it for the
+    // clone.
     const elsewhere =
       borrowedChunk(transaction, { volume, chunk }) ?? leftChunk(transaction, { volume, chunk });
     if (elsewhere !== undefined) {
@@ -61,7 +65,10 @@ function addChunk(
   transaction.write(CHUNK, chunkKey(volume, chunk), { length, liveBytes: 0, freed: 0 });
 }
 
-/** Peers may be deleting it already: see packages/repair/README.md. */
+/**
+ * Refuses a chunk below the GC watermark: peers may already be deleting it
+ * (packages/repair/README.md).
+ */
 function checkFence(transaction: Transaction, chunk: ChunkId): void {
   const { fencedBefore } = countersOf(transaction);
   if (madeAtOf(chunk) >= fencedBefore) return;
@@ -70,7 +77,7 @@ function checkFence(transaction: Transaction, chunk: ChunkId): void {
   });
 }
 
-/** A chunk of the volumes that a clone comes from, the nearest first. */
+/** Looks a chunk up in a clone's bases, nearest first. */
 function borrowedChunk(
   transaction: Transaction,
   { volume, chunk }: ChunkOfVolume,
@@ -85,7 +92,10 @@ function borrowedChunk(
   }
 }
 
-/** A chunk that records of a remote base show: of another shard, which keeps it as long as the remote base is there. */
+/**
+ * Looks a chunk up in a remote base. Another shard owns it, and keeps it while the remote base
+ * exists.
+ */
 function inRemoteBase(
   transaction: Transaction,
   volume: VolumeNumber,
@@ -110,7 +120,7 @@ function leftChunk(
   return undefined;
 }
 
-/** A chunk that pieces of a volume may show: its own, or one that a clone took over. */
+/** A chunk that pieces of a volume may refer to: its own, or one that it inherited as a clone. */
 export function shownChunk(transaction: Transaction, of: ChunkOfVolume): ChunkRecord | undefined {
   return transaction.read(CHUNK, chunkKey(of.volume, of.chunk)) ?? borrowedChunk(transaction, of);
 }
@@ -124,7 +134,7 @@ export function countChunk(
   if (delta === 0 || transaction.isOfHolder) return;
   const key = chunkKey(volume, chunk);
   const known = transaction.read(CHUNK, key);
-  // The pin that holds a clone's snapshot keeps what the clone takes over: nothing to count.
+  // Inherited chunks are not counted, because the pin on the clone's snapshot keeps them.
   if (known === undefined && borrowedChunk(transaction, { volume, chunk }) !== undefined) return;
   const liveBytes = (known?.liveBytes ?? 0) + delta;
   if (known === undefined || known.freed !== 0 || liveBytes < 0) {
@@ -135,7 +145,7 @@ export function countChunk(
   transaction.write(CHUNK, key, { ...known, liveBytes });
 }
 
-/** Counts the chunks of pieces once more. */
+/** Adds the pieces' bytes to the live bytes of their chunks. */
 export function retainChunks(
   transaction: Transaction,
   volume: VolumeNumber,
@@ -146,7 +156,7 @@ export function retainChunks(
   }
 }
 
-/** Gives up what pieces of a record that is deleted show. */
+/** Drops the chunk references of a deleted record's pieces, and frees chunks that become unused. */
 export function releasePieces(
   {
     transaction,
@@ -162,8 +172,8 @@ export function releasePieces(
 }
 
 /**
- * Puts a chunk on the list of freed chunks when nothing refers to it and it is not there yet; within a batch, when none
- * of its steps does.
+ * Puts a chunk on the list of freed chunks if nothing refers to it and it is not there yet. Within
+ * a batch, that is decided after the last step.
  */
 export function freeUnused(transaction: Transaction, of: ChunkOfVolume, nowNs: bigint): void {
   if (!transaction.isOfHolder) transaction.judge(() => freeIfUnused(transaction, of, nowNs));

@@ -33,26 +33,31 @@ import type { SeenExtents } from './seen-extents.ts';
 
 /** Bytes of a file that one region record describes. */
 export const REGION_BYTES = 1024 * 1024;
-/** Regions that one command clears by itself; more are cut off and deleted in slices. */
+/** The most regions that one command clears itself. Longer ranges are cut off and deleted later. */
 const CLEARED_REGIONS_MAX = 64;
-/** Up to this length, an allocation looks at each of its regions. */
+/** Up to this length, an allocation reads each of its regions. */
 const SHORT_ALLOCATION_BYTES = 2 * REGION_BYTES;
 /** Cuts of one file that wait to be cleaned up. */
 const CUTS_MAX = 64;
-/** Pieces of one region; more must wait until inline bytes and fragments have moved into a chunk. */
+/**
+ * The most pieces in one region. Beyond that, writes wait until inline bytes and fragments have
+ * moved into a chunk.
+ */
 const REGION_PIECES_MAX = 8192;
-/** Inline bytes that go on where the last ones end join them up to this length: appends to a log. */
+/** Adjacent inline writes, such as appends to a log, are coalesced up to this length. */
 const BLOB_JOIN_BYTES_MAX = 4096;
 
 interface OpenRegion {
   readonly index: number;
   readonly key: Uint8Array;
-  /** As stored, dead pieces included: what allocated bytes and live bytes count. */
+  /** The pieces as stored, including dead ones. Allocated bytes and live bytes count these. */
   readonly stored: PieceList;
   /** Generation of the stored record; undefined: there is none. */
   readonly birth: number | undefined;
   readonly newBlobs: Map<number, Uint8Array>;
-  /** When what is stored came out of sight of later snapshots; none: with this change. */
+  /**
+   * The generation from which snapshots no longer see the stored record; absent: the current one.
+   */
   readonly death: { readonly death?: number };
   readonly draft: PieceDraft;
   nextBlob: number;
@@ -89,16 +94,16 @@ export type ContentFields = Pick<
 >;
 
 /**
- * Changes the content of one file in one command: opens the regions it touches, works on their
- * pieces in memory, and `finish` stages what has changed with all that is counted: allocated bytes,
- * quota, live bytes of chunks, blobs.
+ * Changes the content of one file in one command. It opens the regions that it touches and edits
+ * their pieces in memory. `finish` then stages the changes and updates allocated bytes, quota, live
+ * bytes of chunks, and blobs.
  */
 export class ContentEditor {
   readonly #context: Context;
   readonly #ino: InodeNumber;
   readonly #inode: InodeRecord;
   readonly #regions = new Map<number, OpenRegion>();
-  /** Each with its length. */
+  /** The chunks that this change has registered, each with its length. */
   readonly #namedChunks = new Map<ChunkId, number>();
   #content: number;
   #regionEnd: number;
@@ -106,7 +111,10 @@ export class ContentEditor {
   #cuts: readonly ContentCut[];
   #allocatedBytes: number;
   #inlineBytes: number;
-  /** `modified` cannot tell this. A holder with the inode from before a move uses the same version as that move did. */
+  /**
+   * This cannot be derived from `modified`: a holder whose inode predates a move uses the same
+   * version as that move did.
+   */
   #hasChangedPieces = false;
 
   /** The content version that this change makes. */
@@ -125,7 +133,10 @@ export class ContentEditor {
     this.version = inode.contentVersion + 1;
   }
 
-  /** Puts a range in the place of what it covers. CHUNK_FREED, EINVAL for a chunk that cannot be named. */
+  /**
+   * Writes an extent over whatever it covers. Throws CHUNK_FREED or EINVAL for a chunk that cannot
+   * be registered.
+   */
   place({ offset, length, source }: ExtentWrite): void {
     if (source.kind === 'zero' && !source.allocated) {
       this.clear(offset, offset + length);
@@ -147,7 +158,7 @@ export class ContentEditor {
     }
   }
 
-  /** Gives the holes of a range allocated zeros. */
+  /** Fills the holes in a range with allocated zeros. */
   allocate(offset: number, length: number): void {
     // Some programs grow a file by allocating all of it again.
     const start = length > SHORT_ALLOCATION_BYTES ? Math.max(offset, this.#fullUpTo()) : offset;
@@ -165,7 +176,7 @@ export class ContentEditor {
   #fullUpTo(): number {
     const { allocatedBytes, cuts, regionEnd } = this.#inode;
     const start = (regionEnd - 1) * REGION_BYTES;
-    // What is cut off still counts.
+    // Regions that are cut off still count as allocated, so the count proves nothing then.
     if (cuts.length > 0 || start <= 0 || allocatedBytes < start) return 0;
     return allocatedBytes - tallyOf(this.#open(regionEnd - 1).stored.all()).bytes === start
       ? start
@@ -190,9 +201,9 @@ export class ContentEditor {
   }
 
   /**
-   * Refers to a chunk instead of what a range shows now, where that is known to be the same bytes:
-   * inline bytes not newer than `contentVersion`, all but zeros of regions unchanged since, and what
-   * is as it was seen.
+   * Points a range at a chunk, wherever the chunk is known to have the same bytes: inline bytes not
+   * newer than `contentVersion`, all but zeros in regions unchanged since then, and whatever still
+   * matches `seen`.
    */
   move(
     { offset, length, source }: ExtentWrite,
@@ -202,7 +213,8 @@ export class ContentEditor {
     this.#name(source);
     for (const part of regionParts(offset, length)) {
       const region = this.#open(part.index);
-      // It was emptied meanwhile. Filling it would raise `regionEnd`, and whoever holds the file would number its inodes otherwise.
+      // The region was emptied meanwhile. Filling it would raise `regionEnd`, and a holder of the
+      // file would then allocate inode numbers differently from the shard.
       if (part.index >= this.#regionEnd) continue;
       const isSame = region.modified <= contentVersion;
       const base = part.index * REGION_BYTES;
@@ -237,7 +249,8 @@ export class ContentEditor {
   /** Whether anything was placed, cleared or cut off. */
   get hasChanges(): boolean {
     if (this.#epoch !== this.#inode.epoch || this.#content !== this.#inode.content) return true;
-    // Holder and shard take inode numbers by `regionEnd`. So it is stored whatever the pieces are: theirs may differ.
+    // Holder and shard both use `regionEnd` to decide when to allocate a number. So it is stored
+    // even if no piece changed, since their pieces may differ.
     return this.#hasChangedPieces || this.#regionEnd !== this.#inode.regionEnd;
   }
 
@@ -261,8 +274,9 @@ export class ContentEditor {
   }
 
   /**
-   * The leader fills small holes and frees what was cut off, so a holder's regions may have more bytes than its inode counts.
-   * That must not end in a file with data and no blocks: `tar` takes it for zeros. The shard then has to do the change.
+   * The leader fills small holes and frees what was cut off, so a holder's regions may have more
+   * bytes than its inode counts. That must not yield a file with data and no blocks, which `tar`
+   * takes for zeros. Throwing leaves the change to the shard.
    */
   #checkCount(): void {
     const isLess = this.#allocatedBytes < this.#inode.allocatedBytes;
@@ -367,7 +381,8 @@ export class ContentEditor {
       if (region.index >= from && region.index < to)
         this.#change(region, 0, REGION_BYTES, () => []);
     }
-    // An older generation's cut stays: it tells since when no snapshot sees what it cut off.
+    // Keep the cuts of older generations: they record since when no snapshot sees what they cut
+    // off.
     const { generation } = volumeOf(this.#context);
     const rest = this.#cuts.filter(
       (cut) => cut.from < from || cut.to > to || cut.generation < generation,
@@ -461,7 +476,7 @@ export class ContentEditor {
     }
     const mark = (): Uint8Array => perInodeKey('inlineFile', volume, this.#ino);
     const { baseVolume } = volumeOf(this.#context);
-    // A clone takes over inline bytes, but no marks of them.
+    // A clone inherits inline bytes but not their marks.
     if (this.#inlineBytes > 0 && (this.#inode.inlineBytes === 0 || baseVolume !== 0)) {
       transaction.write(MARK, mark(), { timeNs: nowNs });
     }

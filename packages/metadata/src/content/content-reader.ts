@@ -14,7 +14,7 @@ import { isCutOff } from './cuts.ts';
 import { PieceList } from './piece-list.ts';
 import { type Piece, within } from './pieces.ts';
 
-/** The alive pieces of a region, none when there are none. */
+/** The live pieces of a region; empty if it is absent or cut off. */
 export function alivePieces(
   transaction: Transaction,
   volume: VolumeNumber,
@@ -61,7 +61,7 @@ class ExtentReader {
     this.#add({ offset: from, length: to - from, source: { kind: 'zero', allocated: false } });
   }
 
-  /** Adds an extent; joins it to the last one where it goes on in the same source. */
+  /** Adds an extent, or merges it into the last one if it continues the same source. */
   #add(extent: Extent): void {
     const last = this.#extents.at(-1);
     if (last !== undefined && goesOn(last, extent)) {

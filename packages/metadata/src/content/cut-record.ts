@@ -1,15 +1,15 @@
 /** How records keep what was cut off a file and is still to be deleted. */
 
-/** Regions [from, to) that were cut off in one go: those with an epoch below this one are dead. */
+/** Regions [from, to) that were cut off at once. Those with an epoch below the cut's are dead. */
 export interface ContentCut {
   readonly from: number;
   readonly to: number;
   readonly epoch: number;
-  /** The volume's generation at the cut: what was cut off is seen by no later one. */
+  /** The volume's generation at the cut. Later generations do not see what was cut off. */
   readonly generation: number;
 }
 
-/** A cut as stored; those made before there were snapshots are of generation 1 and do not say so. */
+/** A cut as stored. Generation 1 is the default and is omitted. */
 type StoredCut = [number, number, number, number?];
 
 /** Cuts as they are stored. */

@@ -1,4 +1,4 @@
-/** Cuts: big parts of a file that were cut off in one go and are deleted in slices. */
+/** Cuts: large parts of a file that were cut off at once and are deleted later in small steps. */
 import type { RegionRecord } from '../format/records.ts';
 import type { ContentCut } from './cut-record.ts';
 

@@ -14,9 +14,15 @@ import { countChunk, freeUnused } from './chunks.ts';
 import { cutOffIn } from './cuts.ts';
 import { tallyOf } from './pieces.ts';
 
-/** Regions that the command which drops a content deletes by itself; more are deleted in slices. */
+/**
+ * The most regions that the command which drops a content deletes itself. Larger contents are
+ * deleted later.
+ */
 const RELEASED_REGIONS_MAX = 8;
-/** Pieces that one command deletes by itself, of all its files together. It may free a thousand files, and blocks the peer meanwhile. */
+/**
+ * The most pieces that one command deletes itself, over all its files. It may free a thousand
+ * files, and blocks the peer meanwhile.
+ */
 const RELEASED_PIECES_MAX = 4_096;
 
 /** When a content died, and what had been cut off before. */
@@ -40,7 +46,7 @@ export function releaseRegion(context: Context, content: number, index: number, 
   }
 }
 
-/** Gives up the content of a file that dies. */
+/** Deletes the content of a deleted file, or marks it for garbage collection if it is large. */
 export function dropContent(context: Context, inode: InodeRecord): void {
   if (inode.kind !== 'file' || (inode.regionEnd === 0 && inode.cuts.length === 0)) return;
   const { cuts, unlinked } = inode;
@@ -54,17 +60,17 @@ export function dropContent(context: Context, inode: InodeRecord): void {
   }
 }
 
-/** Counts the pieces of a content against what one command may delete; tells whether they are within that. */
+/** Counts a content's pieces against the command's budget, and returns whether they fit. */
 function mayRelease({ transaction, volume }: Context, inode: InodeRecord): boolean {
   const isWithin = (): boolean => transaction.droppedPieces <= RELEASED_PIECES_MAX;
   for (let index = 0; index < inode.regionEnd && isWithin(); index++) {
     const region = transaction.read(REGION, regionKey(volume, inode.content, index));
-    transaction.droppedPieces += region?.pieces.count ?? 1; // a hole costs a look too
+    transaction.droppedPieces += region?.pieces.count ?? 1; // a hole costs a read too
   }
   return isWithin();
 }
 
-/** Marks a content for deletion in slices. */
+/** Marks a content for garbage collection. */
 export function markDead(
   { transaction, volume, nowNs }: Context,
   content: number,
@@ -73,7 +79,7 @@ export function markDead(
   transaction.write(DEAD_CONTENT, deadContentKey(volume, content), { timeNs: nowNs, ...drop });
 }
 
-/** The mark of a content that is to be deleted, if it is. */
+/** The deletion mark of a content, if it has one. */
 export function deadContentOf(context: Context, content: number): DeadContentRecord | undefined {
   if (content === 0) throw new HoldfastError('INTERNAL', 'content 0 is nobody’s');
   return context.transaction.read(DEAD_CONTENT, deadContentKey(context.volume, content));

@@ -20,7 +20,7 @@ async function regionsOf({ shard, file }: ReturnType<typeof fileOf>): Promise<nu
   }
 }
 
-describe('a look at inline bytes', () => {
+describe('a search for inline bytes', () => {
   it('reads those that a clone shows of its snapshot', () => {
     const { shard, ino } = fileOf();
     shard.write(ino, inlineExtent(0, 'of the snapshot'));
@@ -73,7 +73,7 @@ describe('a look at inline bytes', () => {
     ]);
   });
 
-  it('tells when a file changed last, and nothing of what is not a file', () => {
+  it('reports when a file last changed, and nothing for other kinds of inode', () => {
     const { shard, ino, file } = fileOf();
     shard.write(ino, inlineExtent(0, 'abc'));
     expect(inlineFile(shard.state, file)).toEqual({

@@ -22,13 +22,13 @@ interface FileOfShard {
   readonly ino: InodeNumber;
 }
 
-/** Where the key of inline bytes has the region: behind volume, kind and content; and its width. */
+/** The offset and width of the region in a blob key. It follows the volume, kind and content. */
 const REGION_AT = 9;
 const REGION_WIDTH = 5;
 
 /** A file that may have inline bytes. */
 export interface InlineFile {
-  /** Its contents now: pieces that are there have this version or an older one. */
+  /** The current content version. Existing pieces have this version or an older one. */
   readonly contentVersion: number;
   /** Time of the command that changed it last. */
   readonly ctimeNs: bigint;
@@ -50,11 +50,11 @@ export interface InlineRegion {
   readonly contentVersion: number;
   /** All pieces of the region, inline or not. */
   readonly pieceCount: number;
-  /** Chunks of which the region shows something. */
+  /** The number of chunks that the region refers to. */
   readonly chunkCount: number;
   /** The inline ones, ascending. */
   readonly inline: readonly InlinePiece[];
-  /** Bytes of an inline piece; only in the turn in which the region was looked at. */
+  /** Reads an inline piece. Valid only synchronously after {@link inlineRegion}. */
   read(piece: InlinePiece): Uint8Array;
 }
 
@@ -87,8 +87,8 @@ export async function nextInlineRegion(
 }
 
 /**
- * Looks at one region of a file; undefined when the file is gone, or in a clone that has not yet copied
- * it from another shard. All in one turn.
+ * Reads one region of a file synchronously. Returns undefined if the file is gone, or is in a clone
+ * that has not yet copied it from another shard.
  */
 export function inlineRegion(
   state: StateReader,
@@ -117,7 +117,7 @@ function lookAt(state: StateReader, file: FileOfShard, region: number): InlineRe
     if (source.kind !== 'blob') continue;
     const piece: InlinePiece = { offset: base + at, length, version: source.version };
     places.set(piece, { blob: source.blob, from: source.offset });
-    // Else it is missed when it is read.
+    // Probe the blob now. Otherwise `read` would throw BASE_MISSING later.
     if (isPart) transaction.read(BLOB, blobKey(file.volume, inode.content, region, source.blob));
   }
   return {
@@ -129,7 +129,7 @@ function lookAt(state: StateReader, file: FileOfShard, region: number): InlineRe
       const place = places.get(piece);
       if (place === undefined) throw new RangeError('a piece of another look');
       const key = blobKey(file.volume, inode.content, region, place.blob);
-      // A clone may show bytes that are its snapshot's.
+      // Read through a transaction, because a clone may inherit the bytes from its snapshot.
       const blob = transaction.fresh().read(BLOB, key);
       if (blob === undefined) throw new RangeError('the turn of the look is over');
       return blob.bytes.subarray(place.from, place.from + piece.length);

@@ -5,17 +5,20 @@ import { exchanged, type Piece } from './pieces.ts';
 /** Each change of the stored form searches and copies it. After so many, decoding all of it once is cheaper. */
 const STORED_CHANGES_MAX = 16;
 
-/** Adds changes up: a piece that one puts in and a later one takes out is neither gone nor added. */
+/**
+ * Coalesces changes: a piece that one change adds and a later one removes is neither gone nor
+ * added.
+ */
 export class PieceDraft {
   #list: PieceList;
   readonly #gone: Piece[];
   /** By where they begin. */
   readonly #added = new Map<number, Piece>();
   #changes = 0;
-  /** All of `#list`, and what has become of it since. */
+  /** All of `#list` decoded, and its current version. */
   #decoded: { readonly old: readonly Piece[]; young: readonly Piece[] } | undefined;
 
-  /** `isDead`: it begins empty, and all stored pieces are gone. */
+  /** With `isDead`, the draft starts empty and all stored pieces count as gone. */
   constructor(stored: PieceList, isDead: boolean) {
     this.#list = isDead ? PieceList.EMPTY : stored;
     this.#gone = isDead ? stored.all() : [];
@@ -30,7 +33,10 @@ export class PieceDraft {
     return this.#decoded?.young ?? this.#list.touching(at, at);
   }
 
-  /** As {@link PieceList.changed}, but `change` may get more pieces. False: it returned what it got. */
+  /**
+   * Like {@link PieceList.changed}, but `change` may get more pieces. Returns false if `change`
+   * returned its input.
+   */
   change(from: number, to: number, change: (near: readonly Piece[]) => readonly Piece[]): boolean {
     if (this.#changes++ === STORED_CHANGES_MAX) {
       const old = this.#list.all();

@@ -45,7 +45,10 @@ export class PieceList {
     return unpackPieces(this.bytes, spanTouching(this.bytes, from, to));
   }
 
-  /** `change` gets the pieces {@link touching} a range, and returns what replaces them. It may change only what the range shows. */
+  /**
+   * Calls `change` with the pieces {@link touching} a range, and replaces them with its result.
+   * `change` may alter only the content of that range.
+   */
   changed(
     from: number,
     to: number,
@@ -66,8 +69,8 @@ export class PieceList {
 }
 
 /**
- * Numbers of the blobs that occur in `gone` and no longer in `pieces`. Only nearby pieces are looked at: bytes never move
- * in a file, and a blob is at most LIMITS.inlineBytesMax long.
+ * Numbers of the blobs that occur in `gone` and no longer in `pieces`. Only nearby pieces are
+ * checked: bytes never move in a file, and a blob is at most LIMITS.inlineBytesMax long.
  */
 export function unshownBlobs(gone: readonly Piece[], pieces: PieceList): Set<number> {
   const blobs = new Set<number>();

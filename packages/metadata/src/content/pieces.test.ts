@@ -117,7 +117,7 @@ describe('what writes exchange', () => {
       return placed(list, { at: at * unit, length: length * unit, source });
     }, pieces);
 
-  it('is what a look at all pieces finds', () => {
+  it('is what a scan of all pieces finds', () => {
     const property = fc.property(writes, writes, (earlier, later) => {
       const old = after([], earlier, 0);
       const young = after(old, later, earlier.length);

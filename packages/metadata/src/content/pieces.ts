@@ -38,7 +38,7 @@ function clipped(piece: Piece, from: number, to: number): Piece {
   return { at, length: end - at, source: advanced(piece.source, at - piece.at) };
 }
 
-/** Index of the first piece that ends behind `at`: the one that covers it, or the next one. */
+/** Index of the first piece that ends after `at`: the one that covers it, or the next one. */
 function indexAt(pieces: readonly Piece[], at: number): number {
   let low = 0;
   let high = pieces.length;
@@ -98,7 +98,10 @@ function continues(first: Piece, second: Piece): boolean {
   return b.kind === 'blob' && a.blob === b.blob && a.version === b.version;
 }
 
-/** The pieces with `piece` in place of what it covers; neighbours that continue each other are one. */
+/**
+ * The pieces with `piece` in place of what it covers. Neighbours that continue each other are
+ * merged.
+ */
 export function placed(pieces: readonly Piece[], piece: Piece): Piece[] {
   const [first, last] = overlap(pieces, piece.at, endOf(piece));
   // The neighbours, or what stays of the pieces that it covers in part.
@@ -146,9 +149,9 @@ function isSameSource(a: PieceSource, b: PieceSource): boolean {
 }
 
 /**
- * Half-open ranges of which two lists may show different bytes; neighbours are one. Holes and zeros
- * are the same bytes. Inline bytes of two trees always differ: each tree counts blobs and versions
- * on its own, so after a rollback the same numbers can stand for other bytes.
+ * The half-open ranges in which two lists may have different bytes, with adjacent ranges merged.
+ * Holes and zeros are equal. Inline bytes of two trees always differ: each tree counts blobs and
+ * versions on its own, so after a rollback the same numbers can stand for other bytes.
  */
 export function differing(
   old: readonly Piece[],
@@ -176,7 +179,7 @@ export function differing(
   return found;
 }
 
-/** Two lists without the pieces that both have. */
+/** The pieces that only `old` has and those that only `young` has, compared by identity. */
 export function exchanged(
   old: readonly Piece[],
   young: readonly Piece[],
@@ -193,7 +196,7 @@ export function exchanged(
   return { gone, added: added.concat(young.slice(next)) };
 }
 
-/** What pieces show, counted. */
+/** Totals over a list of pieces. */
 export interface Tally {
   /** Bytes that they cover. */
   readonly bytes: number;
@@ -205,7 +208,7 @@ export interface Tally {
   readonly blobs: ReadonlySet<number>;
 }
 
-/** Counts what pieces show. */
+/** Adds up the bytes, chunks and blobs of pieces. */
 export function tallyOf(pieces: readonly Piece[]): Tally {
   const chunks = new Map<ChunkId, number>();
   const blobs = new Set<number>();

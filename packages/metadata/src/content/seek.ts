@@ -17,14 +17,18 @@ import type { Piece } from './pieces.ts';
 const BLOCK_BYTES = 4_096;
 /** Regions in a row that are read without a pause: a file of 1 TiB has a million. */
 const REGIONS_AT_ONCE = 256;
-/** An answer of {@link dataRanges} ends after so many regions, or with the region that makes it so many ranges. */
+/**
+ * A response of {@link dataRanges} ends after this many regions, or with the region that reaches
+ * this many ranges.
+ */
 const PAGE = { regions: 64, ranges: 4_096 };
 
 type Seek = Extract<View, { view: 'seek' }>;
 
 /**
- * lseek(2) with SEEK_DATA and SEEK_HOLE. A block is data if any byte of it was written; allocated zeros were not. Goes
- * from region to region that exists; the state may change between two of them.
+ * lseek(2) with SEEK_DATA and SEEK_HOLE. A block is data if any byte of it was written; allocated
+ * zeros do not count. The search visits the existing regions in turn, and the state may change
+ * between two of them.
  */
 export async function seek(
   state: StateSource,
@@ -39,7 +43,7 @@ export async function seek(
   let looked = 0;
   while (at < size) {
     const index = Math.floor(at / REGION_BYTES);
-    // Else each record that is not known would have the whole search begin again.
+    // Prefetch the region. Otherwise each missing record would restart the whole search.
     const fetching = state.fetch?.(regionKey(context.volume, content, index));
     if (fetching !== undefined) await fetching;
     const now = { ...context, transaction: context.transaction.fresh() };

@@ -1,13 +1,13 @@
-/** Compares what somebody read of a file with what it is now. */
+/** Compares the extents that a caller read earlier with the file's current ones. */
 import type { ExtentWrite } from '@holdfast/protocol';
 import type { PieceSource } from './pieces.ts';
 
 /** A half-open range of a file. */
 type Range = readonly [from: number, to: number];
 
-/** What somebody saw of a file, to be compared with what it shows now. */
+/** The extents that a caller read earlier. */
 export class SeenExtents {
-  /** Ascending, none over another. */
+  /** Ascending and without overlaps. */
   readonly #extents: readonly ExtentWrite[];
 
   constructor(extents: readonly ExtentWrite[]) {
@@ -15,8 +15,9 @@ export class SeenExtents {
   }
 
   /**
-   * The parts of [from, to) that were seen to show what they show now: `source` from `from` on, or
-   * nothing (undefined). Zeros are zeros, allocated or not; of inline bytes nothing is concluded.
+   * The parts of [from, to) whose source is still the one that was seen. `source` is the current
+   * source at `from`, or undefined for a hole. Zeros match whether allocated or not; inline bytes
+   * never match.
    */
   unchanged(from: number, to: number, source: PieceSource | undefined): Range[] {
     const found: Range[] = [];
@@ -29,7 +30,7 @@ export class SeenExtents {
     return found;
   }
 
-  /** The first extent that ends behind `at`. */
+  /** Index of the first extent that ends after `at`. */
   #indexAt(at: number): number {
     let low = 0;
     let high = this.#extents.length;
@@ -43,11 +44,11 @@ export class SeenExtents {
   }
 }
 
-/** Whether what was seen is what `source` shows from file offset `at` on. */
+/** Whether a seen extent matches `source`, which begins at file offset `at`. */
 function isSame(seen: ExtentWrite, at: number, source: PieceSource | undefined): boolean {
   if (seen.source.kind === 'zero') return source === undefined || source.kind === 'zero';
   if (seen.source.kind !== 'chunk' || source?.kind !== 'chunk') return false;
-  // The same chunk, laid on the file at the same place.
+  // It must be the same chunk, at the same alignment in the file.
   const isAligned = seen.source.chunkOffset - seen.offset === source.offset - at;
   return seen.source.chunk === source.chunk && isAligned;
 }

@@ -1,10 +1,16 @@
-/** Frees chunks that a write brought and no file got. Else they would stay for a day, and count against no quota. */
+/**
+ * Frees chunks that a write named but no file uses. Otherwise they would stay for a day and count
+ * against no quota.
+ */
 import type { ErrorCode, ExtentWrite } from '@holdfast/protocol';
 import { refusalOf } from '../commands/refusal.ts';
 import type { Context } from '../context.ts';
 import { freeUnused, registerChunk } from './chunks.ts';
 
-/** A write that reaches its volume and is refused with one of these has its chunks freed. Another try needs new ones. */
+/**
+ * A write that reaches its volume and is refused with one of these has its chunks freed. A retry
+ * needs new ones.
+ */
 export const FREEING_REFUSALS: ReadonlySet<string> = new Set<ErrorCode>([
   'EDQUOT',
   'EFBIG',
@@ -23,7 +29,7 @@ export function freeUnusedOf(
     try {
       registerChunk(transaction, chunk, source.chunkLength);
     } catch (error) {
-      refusalOf(error); // it is freed already, fenced, or a snapshot's
+      refusalOf(error); // already freed, below the GC watermark, or a snapshot's
       continue;
     }
     freeUnused(transaction, chunk, nowNs);
