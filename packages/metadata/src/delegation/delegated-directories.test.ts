@@ -12,7 +12,7 @@ import { inlineExtent, TestShard } from '../test-shard.ts';
 import { holdsInTheWay } from '../views.ts';
 import { DelegatedVolume } from './delegated-volume.ts';
 
-describe('a directory that one session holds', () => {
+describe('a delegated directory', () => {
   let shard: TestShard;
   let other: SessionId;
   let mine: InodeNumber;
@@ -49,7 +49,7 @@ describe('a directory that one session holds', () => {
   const send = (): string =>
     shard.code({ op: 'batch', steps: steps.splice(0), nextInode: held.nextInode });
 
-  /** What a look of the other session has to wait for. */
+  /** The delegations that a query of the other session has to wait for. */
   const inTheWay = (view: View): unknown =>
     holdsInTheWay(shard.state, { session: other, volume: shard.volume, view });
 
@@ -58,7 +58,7 @@ describe('a directory that one session holds', () => {
     expect(await execute(create(mine, 'a'))).toBeUndefined();
   });
 
-  it('stays held when its name is made again, as by mkdir -p', async () => {
+  it('stays delegated when its name is made again, as by mkdir -p', async () => {
     expect(await execute(create(ROOT_INODE, 'mine'))).toBe('outside');
     expect(shard.code(create(ROOT_INODE, 'mine'))).toBe('EEXIST');
   });
@@ -80,7 +80,7 @@ describe('a directory that one session holds', () => {
     expect(made).toMatchObject({ ok: true, answer: { attributes: { ino: attributes.ino } } });
   });
 
-  it('lets its holder release a file that another host made after its last look, and removed', async () => {
+  it('lets its holder release a file that another host made and removed after its last fetch', async () => {
     const by = { session: other };
     // It learns that there are no inodes after the last one, and nothing of orphans.
     await execute(create(mine, 'a'));
@@ -108,7 +108,7 @@ describe('a directory that one session holds', () => {
     expect(send()).toBe('CONFLICT');
   });
 
-  it('stays held when its holder changes a name above it, unless the name leads to it', async () => {
+  it('stays delegated when its holder changes a name above it, unless the name leads to it', async () => {
     const around = shard.create('deep', { parent: theirs, kind: 'directory' }).ino;
     shard.do({ op: 'acquire-delegation', exclusive: true, around, shared: [theirs] });
     const move = (name: string, newName: string) => {
@@ -124,7 +124,7 @@ describe('a directory that one session holds', () => {
     }
   });
 
-  it('lets its holder look elsewhere without sending, unless unsent changes could show there', async () => {
+  it('lets its holder read elsewhere without a write-back, unless unsent changes could show there', async () => {
     const at = (ino: InodeNumber) => held.view({ view: 'attributes', ino });
     const list = (ino: InodeNumber) =>
       held.view({ view: 'read-directory', ino, after: 0, count: 9 });
@@ -224,7 +224,7 @@ describe('a directory that one session holds', () => {
     expect(inTheWay({ view: 'attributes', ino })).toEqual([]);
   });
 
-  it('leaves it to the shard to end an uncached part, and hears of that', async () => {
+  it('leaves it to the shard to end a no-cache subtree, and learns of that', async () => {
     const sub = shard.mkdir('sub', theirs);
     shard.internal({ op: 'stop-caching', ino: theirs, isTree: true });
     hold(sub);
@@ -254,7 +254,7 @@ describe('a directory that one session holds', () => {
     );
   });
 
-  it('is in the way of whoever looks into it, and of nobody else', () => {
+  it('blocks queries that read inside it, and no others', () => {
     const { ino } = shard.create('a', { parent: mine });
     const holds = [{ session: shard.session, directory: mine }];
     expect(inTheWay({ view: 'attributes', ino })).toEqual(holds);
@@ -277,14 +277,14 @@ describe('a directory that one session holds', () => {
     expect(shard.code(create(mine, 'b'), by)).toBe('ok');
   });
 
-  it('is held by one session, until that ends', () => {
+  it('is delegated to one session, until that ends', () => {
     expect(shard.do(acquire(mine), { session: other }).delegation).toEqual({ granted: false });
     shard.internal({ op: 'expire-session', expired: shard.session });
     const { delegation } = shard.do(acquire(mine), { session: other });
     expect(delegation).toEqual({ granted: true, directories: [mine] });
   });
 
-  it('is not held any more where it was moved to, whoever has forgotten to give it back', () => {
+  it('is revoked when it is moved by a holder that forgot to return it', () => {
     const move = (parent: InodeNumber, newParent: InodeNumber): Operation => {
       return { op: 'rename', parent, name: 'mine', newParent, newName: 'mine', flag: 'replace' };
     };
@@ -312,7 +312,7 @@ describe('a directory that one session holds', () => {
       expect(delegation).toEqual({ granted: true, directories: [second] });
     });
 
-    it('lets nobody else hold a directory above it or in it', () => {
+    it('lets nobody else get a delegation above it or in it', () => {
       for (const around of [theirs, deep]) {
         const { delegation } = shard.do(acquire(around), { session: other });
         expect(delegation).toEqual({ granted: false });
@@ -331,7 +331,7 @@ describe('a directory that one session holds', () => {
       expect(list(second)).toEqual([]);
     });
 
-    it('is given back before a directory above it is moved', async () => {
+    it('is returned before a directory above it is moved', async () => {
       const move = { op: 'rename', parent: ROOT_INODE, name: 'theirs', ...toRoot } as const;
       expect(shard.code(move, { session: other })).toBe('DELEGATED');
       expect(
@@ -372,7 +372,7 @@ describe('a directory that one session holds', () => {
       holdFile(log);
     });
 
-    it('is changed without the shard, while others hold and make files beside it', async () => {
+    it('is changed without the shard, while others get and make files beside it', async () => {
       expect(await execute(chmod())).toMatchObject({ ok: true });
       expect(holdFile(next, other)).toEqual({ granted: true, directories: [next] });
       expect(holdFile(log, other)).toEqual({ granted: false });
@@ -380,13 +380,13 @@ describe('a directory that one session holds', () => {
       expect(send()).toBe('ok');
     });
 
-    it('is held only where that is asked for, and its directory is not free', () => {
+    it('is delegated only on request, and when its directory is not free', () => {
       const { ino } = shard.create('free', { parent: shard.mkdir('free') });
       expect(holdFile(ino)).not.toMatchObject({ directories: expect.arrayContaining([ino]) });
       expect(shard.do(acquire(next), { session: other }).delegation).toEqual({ granted: false });
     });
 
-    it('is in the way of whoever looks at it, or changes it or its name', () => {
+    it('blocks whoever reads it, or changes it or its name', () => {
       const holds = [{ session: shard.session, directory: log }];
       expect(inTheWay({ view: 'lookup', ...place() })).toEqual(holds);
       expect(inTheWay({ view: 'read-directory', ino: theirs, after: 0, count: 9 })).toEqual(holds);
@@ -398,7 +398,7 @@ describe('a directory that one session holds', () => {
       expect(await execute({ op: 'link', ino: log, parent: mine, name: 'second' })).toBeUndefined();
     });
 
-    it.each([0, 1, 2, 3])('is not held any more when its holder changes its name (%i)', (way) => {
+    it.each([0, 1, 2, 3])('is revoked when its holder changes its name (%i)', (way) => {
       shard.do(changesOfItsName()[way] as Operation);
       expect(hold(mine)).toEqual({ granted: true, directories: [mine] });
     });
@@ -421,7 +421,7 @@ describe('a directory that one session holds', () => {
       return { op: 'write-extents', ino, extents, append: true, killPrivileges: false };
     };
 
-    it('grows by itself within a share, and asks for more in time', async () => {
+    it('grows locally within a quota grant, and asks for more in time', async () => {
       const { ino } = shard.create('a', { parent: mine });
       quota(4_000, 0);
       expect(await execute(fill(ino, 100))).toMatchObject({ ok: true });
@@ -432,7 +432,7 @@ describe('a directory that one session holds', () => {
       expect(send()).toBe('ok');
     });
 
-    it('leaves others all that is not in the share, and the rest when it was given back', () => {
+    it('leaves others all quota that is not granted, and the rest once it is returned', () => {
       const { ino } = shard.create('a', { parent: theirs });
       quota(4_000, 0);
       const by = { session: other };
@@ -445,7 +445,7 @@ describe('a directory that one session holds', () => {
       expect(hold(mine)).toEqual({ granted: false });
     });
 
-    it('has a share of the inodes, too', async () => {
+    it('has a grant of inodes, too', async () => {
       quota(0, 3 + 8);
       for (const name of ['a', 'b']) expect(await execute(create(mine, name))).toBeDefined();
       expect(await execute(create(mine, 'c'))).toBeUndefined();

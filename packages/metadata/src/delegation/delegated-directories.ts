@@ -1,9 +1,11 @@
 /**
- * Directories that one session each changes without telling at once, while other hosts use the rest of the volume. None
- * lies in another one. What lies below one is told by the parents that inodes know.
- * A single file can be held too. It counts as a directory with nothing in it, wherever directories are named as held.
- * A file that has, or had, names in several directories knows no parent, so only the shard changes it.
- * A removed file that the holder still has open stays in its last directory, until that is removed too.
+ * Subtree delegations: directories that one session each changes with write-back, while other hosts
+ * use the rest of the volume. They never nest. Whether an inode is inside one follows from its
+ * chain of parents.
+ *
+ * A single file can be delegated too, and then counts as an empty delegated directory. A file that
+ * has, or had, names in several directories has no parent, so only the shard changes it. A removed
+ * file that the holder still has open stays in its last directory until that is removed too.
  */
 import {
   HoldfastError,
@@ -28,7 +30,7 @@ import { isOpen } from '../sessions/open-sessions.ts';
 import type { DelegatedDirectories } from './delegation-record.ts';
 import { ownHold, type Visitor } from './own-delegation.ts';
 
-/** A directory and the session that holds it. */
+/** A delegated directory and the session that holds the delegation. */
 export interface DirectoryHold {
   readonly session: SessionId;
   readonly directory: InodeNumber;
@@ -36,13 +38,13 @@ export interface DirectoryHold {
 
 const REMOVES_NAME: ReadonlySet<Operation['op']> = new Set(['rename', 'rmdir', 'unlink']);
 
-/** What open sessions hold of a volume. */
+/** The subtree delegations of open sessions in a volume. */
 export function openHolds(context: InVolume): readonly DelegatedDirectories[] {
   const { heldDirectories } = volumeOf(context);
   return heldDirectories.filter(({ holder }) => isOpen(context, holder));
 }
 
-/** An inode and the directories in which it lies, the nearest first, without the root. */
+/** Yields an inode and its ancestors, nearest first, without the root. */
 export function* wayUp(context: InVolume, ino: InodeNumber): Generator<InodeNumber> {
   let at = ino;
   for (let depth = 0; at !== ROOT_INODE && depth <= LIMITS.directoryDepthMax; depth++) {
@@ -54,7 +56,7 @@ export function* wayUp(context: InVolume, ino: InodeNumber): Generator<InodeNumb
   }
 }
 
-/** Which of some directories an inode lies in, or is. */
+/** The nearest of `directories` that is the inode itself or an ancestor of it. */
 function oneAround(
   context: InVolume,
   ino: InodeNumber,
@@ -64,8 +66,9 @@ function oneAround(
 }
 
 /**
- * Which of some holds has an inode. None has a removed file that its holder has closed: that may be gone by the time the shard
- * judges a batch, and others who still use it are not to disturb the holder.
+ * The delegation among `holds` that covers an inode. None covers a removed file that the holder has
+ * closed: it may be gone when the shard applies a batch, and others who still use it should not
+ * disturb the holder.
  */
 function holdWith(
   { transaction, volume }: InVolume,
@@ -77,7 +80,7 @@ function holdWith(
   return isLeftToOthers({ transaction, volume, ordinal: hold.holder }, ino) ? undefined : hold;
 }
 
-/** The hold in which an inode lies, or which it is. */
+/** The delegation whose top is the inode itself or an ancestor of it. */
 function holdAround(
   context: InVolume,
   ino: InodeNumber,
@@ -90,7 +93,7 @@ function holdAround(
   return undefined;
 }
 
-/** Undefined: there is no such inode. */
+/** An inode's record; undefined if there is no such inode. */
 export function inodeRecordOf(
   { transaction, volume }: InVolume,
   ino: InodeNumber,
@@ -98,7 +101,7 @@ export function inodeRecordOf(
   return transaction.read(INODE, inodeKey(volume, ino));
 }
 
-/** The names that an operation looks up, and the inodes that it is about besides; undefined: the whole volume. */
+/** The names and inodes that an operation addresses; undefined if it addresses the whole volume. */
 function aboutOf(
   operation: Operation,
 ): { readonly places: readonly Place[]; readonly inodes: readonly InodeNumber[] } | undefined {
@@ -120,7 +123,7 @@ function aboutOf(
   }
 }
 
-/** The inodes that an operation changes or tells of, the directories of names first. */
+/** The inodes that an operation changes or reports. Directories come before their entries. */
 function* inodesOf(
   context: InVolume,
   { places, inodes }: NonNullable<ReturnType<typeof aboutOf>>,
@@ -138,8 +141,8 @@ function* inodesAt(context: InVolume, places: readonly Place[]): Generator<Inode
 }
 
 /**
- * Whether all that a session's operation is about lies in what it holds itself. DELEGATED, with the `holds` in its
- * way, when some of it lies in what others hold.
+ * Whether an operation lies entirely within the session's own subtree delegations. Throws
+ * DELEGATED, with the conflicting `holds`, if it touches those of other sessions.
  */
 export function isInOwnHold(context: Visitor, operation: Operation): boolean {
   const holds = openHolds(context);
@@ -153,12 +156,13 @@ export function isInOwnHold(context: Visitor, operation: Operation): boolean {
   const touched = around.filter((hold) => hold !== undefined);
   const moved = movedBy(context, operation, holds);
   refuse(context, [...touched, ...moved].filter(isOfOthers(context)));
-  // Who moves or removes one gives it back before, or has forgotten that it holds it. It must not come to lie in another.
+  // Clients return a delegated directory before they rename or remove it. Revoke any that is left,
+  // so that delegations never nest.
   for (const { holder, directory } of moved) returnDirectories(context, holder, [directory]);
   return around.every((hold) => hold !== undefined) && !setsRightsOfPart(context, operation);
 }
 
-/** Whether an operation changes files, and only such as no host caches. */
+/** Whether an operation changes files, and only those in no-cache subtrees. */
 export function isAllUncached(context: Visitor, operation: Operation): boolean {
   if (volumeOf(context).uncached.length === 0 || !mayBeSentLater(operation)) return false;
   if (changesRightsOfCachedName(context, operation)) return false;
@@ -179,7 +183,7 @@ function changesRightsOfCachedName(context: InVolume, operation: Operation): boo
   );
 }
 
-/** Other hosts may have cached the name of an uncached file even while it is held. */
+/** Other hosts may have cached the name of a no-cache file even while it is delegated. */
 function setsRightsOfPart(context: InVolume, operation: Operation): boolean {
   return (
     'ino' in operation &&
@@ -188,7 +192,7 @@ function setsRightsOfPart(context: InVolume, operation: Operation): boolean {
   );
 }
 
-/** The held directories that an operation moves or removes, by themselves or with one in which they lie. */
+/** The delegated directories that an operation moves or removes, directly or with an ancestor. */
 function movedBy(
   context: InVolume,
   operation: Operation,
@@ -200,7 +204,7 @@ function movedBy(
   const named = (aboutOf(operation)?.places ?? []).flatMap(
     (place) => findEntry(context, place)?.ino ?? [],
   );
-  // No hold lies in another one, so most changes need not go through all of them.
+  // Delegations never nest, so most changes need not check all of them.
   const mayBeAbove = (ino: InodeNumber): boolean =>
     inodeRecordOf(context, ino)?.kind === 'directory' &&
     holdAround(context, ino, holds) === undefined;
@@ -242,36 +246,38 @@ function holdsAt({ transaction }: InVolume, places: readonly HeldPlace[]): Direc
   });
 }
 
-/** What any session holds below a directory. */
+/** The subtree delegations of all sessions at or below a directory. */
 export function holdsBelow(context: InVolume, top: InodeNumber): readonly DirectoryHold[] {
   const isBelow = (directory: InodeNumber): boolean =>
     top === ROOT_INODE || oneAround(context, directory, [top]) !== undefined;
   return holdsAt(context, placesAmong(openHolds(context), isBelow));
 }
 
-/** Whether other sessions hold directories of the volume. */
+/** Whether other sessions have subtree delegations in the volume. */
 export function isHeldByOthers(context: Visitor): boolean {
   return openHolds(context).some(({ holder }) => holder !== context.ordinal);
 }
 
-/** Refuses with DELEGATED while others hold any directory of the volume. */
+/** Throws DELEGATED while another session has a subtree delegation in the volume. */
 export function checkHeldDirectories(context: Visitor): void {
   refuse(context, placesAmong(openHolds(context).filter(isOfOthers(context))));
 }
 
-/** The same for those of the session itself, too. */
+/**
+ * Throws DELEGATED while any session, including this one, has a subtree delegation in the volume.
+ */
 export function checkNothingHeld(context: InVolume): void {
   refuse(context, placesAmong(openHolds(context)));
 }
 
-/** The same for what any session holds in a part of the volume. */
+/** Throws DELEGATED while any session has a subtree delegation within `part`. */
 export function checkHeldIn(context: InVolume, part: NoCacheSubtree): void {
   const isIn = (directory: InodeNumber): boolean =>
     partWith(context, directory, [part]) !== undefined;
   refuse(context, placesAmong(openHolds(context), isIn));
 }
 
-/** The same for one inode that is held by itself. */
+/** Throws DELEGATED while the inode is the top of a subtree delegation. */
 export function checkNotHeld(context: InVolume, ino: InodeNumber): void {
   refuse(
     context,
@@ -279,7 +285,7 @@ export function checkNotHeld(context: InVolume, ino: InodeNumber): void {
   );
 }
 
-/** What has to be given back before another session may see what a look asks for. */
+/** The subtree delegations of other sessions that must be recalled before a query is answered. */
 export function holdsToAsk(context: Visitor, wanted: View): readonly DirectoryHold[] {
   const holds = openHolds(context).filter(isOfOthers(context));
   if (holds.length === 0) return [];
@@ -297,12 +303,12 @@ function listedWithAttributes(wanted: View): InodeNumber | undefined {
   return wanted.view === 'read-directory' && wanted.leavesHolds !== true ? wanted.ino : undefined;
 }
 
-/** The directories and single files that any session holds, without what lies below them. */
+/** The tops of all subtree delegations, both directories and single files. */
 export function heldInodes(context: InVolume): ReadonlySet<InodeNumber> {
   return new Set(openHolds(context).flatMap(({ directories }) => directories));
 }
 
-/** The inodes that a look tells of; undefined: of any. */
+/** The inodes that a query reports on; undefined if it may be any. */
 function seenBy(context: Visitor, wanted: View): readonly InodeNumber[] | undefined {
   if (wanted.view === 'lookup') {
     const entry = findEntry(context, wanted);
@@ -311,12 +317,15 @@ function seenBy(context: Visitor, wanted: View): readonly InodeNumber[] | undefi
   return 'ino' in wanted ? [wanted.ino] : undefined;
 }
 
-/** Some inodes, and all directories in which they lie, without the root. */
+/** The given inodes and all their ancestors, without the root. */
 export function withAllAround(context: InVolume, inodes: readonly InodeNumber[]): Set<InodeNumber> {
   return new Set(inodes.flatMap((ino) => [...wayUp(context, ino)]));
 }
 
-/** A session gives back some directories, or all. Without effect for those that it does not hold. */
+/**
+ * Ends a session's delegations of `some` directories, or of all. Ignores those that it does not
+ * have.
+ */
 export function returnDirectories(
   context: InVolume,
   holder: number,
@@ -334,27 +343,34 @@ export function returnDirectories(
   changeVolume(context, { heldDirectories: left });
 }
 
-/** Where something lies, to a session that holds directories: 'across' is partly inside, or not to be told here. */
+/**
+ * Where something lies relative to a session's subtree delegations. 'across' means partly inside,
+ * or not decidable locally.
+ */
 export type Whereabouts = 'inside' | 'outside' | 'across';
 
-/** Where the holder of directories finds what an operation is about, by what it knows of the volume. */
+/**
+ * Where an operation lies relative to the session's subtree delegations, judged from its local copy
+ * of the volume.
+ */
 export function whereIs(context: Visitor, operation: Operation): Whereabouts {
-  // Whoever else has them open, this only takes the session off their lists.
+  // This only removes the session from the orphans' holders, whoever else has them open.
   if (operation.op === 'release-orphans') return 'inside';
   const about = aboutOf(operation);
   if (about === undefined) return 'across';
   const { directories = [] } = ownHold(context) ?? {};
-  // A second name ends the hold of a file, so it is given back before.
+  // A second name ends the delegation of a file, so the delegation must be returned first.
   if (operation.op === 'link' && directories.includes(operation.ino)) return 'across';
   const { places, inodes } = about;
   const first = [...inodes, ...places.map(({ parent }) => parent)];
   const isInside = insideOf(context);
   if (first.some(isInside))
     return [...inodesOf(context, about)].every(isInside) ? 'inside' : 'across';
-  // If its name leads to a hold, it is only refused. Finding that out would take the record of each held directory.
+  // If the name leads to a delegation, the create merely fails. Finding that out would need the
+  // record of every delegated directory.
   if (operation.op === 'create' && operation.exclusive) return 'outside';
-  // Other hosts change names above what is held, so these may be out of date here. Those that lead to it cannot be: it is
-  // recalled before one of them changes.
+  // Other hosts change names above the delegations, so the local copy of those may be stale. The
+  // names on the path to a delegation cannot be: it is recalled before one of them changes.
   const above = withAllAround(context, directories).add(ROOT_INODE);
   const leadsToHeld = (place: Place): boolean => {
     const entry = above.has(place.parent) ? findEntry(context, place) : undefined;
@@ -364,8 +380,8 @@ export function whereIs(context: Visitor, operation: Operation): Whereabouts {
 }
 
 /**
- * The same for what a look sees. 'outside': the shard can answer it, whatever the session has not sent yet. Only a name may
- * then still lead to something that is held.
+ * Like {@link whereIs}, for a query. 'outside' means that the shard can answer it without a
+ * write-back first, although a name may still lead to a delegated inode.
  */
 export function whereIsSeen(context: Visitor, wanted: View): Whereabouts {
   const isInside = insideOf(context);
@@ -380,13 +396,16 @@ export function whereIsSeen(context: Visitor, wanted: View): Whereabouts {
     : 'outside';
 }
 
-/** What has no parent or no name may have been inside until a change that is not sent yet. */
+/**
+ * An inode without a parent or name may have been inside until a change that is not written back
+ * yet.
+ */
 function mayHaveLeft(context: InVolume, ino: InodeNumber): boolean {
   const record = inodeRecordOf(context, ino);
   return record === undefined || record.parent === 0 || record.nlink === 0;
 }
 
-/** Which of the directories that a session holds an operation changes, moves or removes. */
+/** The session's delegated directories that an operation changes, moves or removes. */
 export function ownDirectoriesAt(context: Visitor, operation: Operation): readonly InodeNumber[] {
   const { directories = [] } = ownHold(context) ?? {};
   const about = aboutOf(operation);
@@ -403,7 +422,7 @@ export function ownDirectoriesAt(context: Visitor, operation: Operation): readon
   );
 }
 
-/** Which of the directories that a session holds an inode lies in, or is. */
+/** The session's delegated directory that is the inode itself or an ancestor of it. */
 export function ownDirectoryWith(context: Visitor, ino: InodeNumber): InodeNumber | undefined {
   return oneAround(context, ino, ownHold(context)?.directories ?? []);
 }

@@ -16,11 +16,11 @@ import { KnownState } from './known-state.ts';
 
 const MiB = 2 ** 20;
 
-describe('a held volume', () => {
+describe('a volume under a write delegation', () => {
   let shard: TestShard;
   let held: DelegatedVolume;
   let steps: BatchStep[];
-  /** Records that are told at once. */
+  /** Records that are returned at once. */
   let count: number;
 
   beforeEach(() => {
@@ -46,7 +46,7 @@ describe('a held volume', () => {
     shard.do({ op: 'batch', steps: steps.splice(0), nextInode: held.nextInode });
   }
 
-  /** As the mount looks: what the holder cannot answer, the shard does. */
+  /** Queries as the mount does: the shard answers what the holder cannot. */
   async function look<V extends View>(wanted: V): Promise<ViewAnswers[V['view']]> {
     const answer = await held.view(wanted);
     if (answer !== undefined && typeof answer !== 'string') return answer;
@@ -66,7 +66,7 @@ describe('a held volume', () => {
     killPrivileges: false,
   });
 
-  it('keeps to its bound when it is only looked at', async () => {
+  it('keeps to its memory limit when it is only read', async () => {
     const files = Array.from({ length: 50 }, (_, at) => shard.create(`f${at}`).ino);
     const ask = (from: Uint8Array) => shard.view({ view: 'records', from, count });
     held = new DelegatedVolume({

@@ -1,4 +1,7 @@
-/** A volume that one session holds exclusively: the session applies its changes here, with the shard's own code. */
+/**
+ * A volume under a write delegation. The holder applies its changes locally, with the shard's own
+ * code.
+ */
 
 import {
   type BatchStep,
@@ -32,12 +35,18 @@ import { nextNumberOf, ownHold, type Visitor } from './own-delegation.ts';
 import { KNOWN_BYTES_MAX } from './page-choice.ts';
 import { isShareSpent } from './quota-shares.ts';
 
-/** Pieces whose chunks the shard has to count for unsent changes. So many block each peer for about 0.2 s. */
+/**
+ * The limit on pieces whose chunks the shard must recount for unsent changes. This many block each
+ * peer for about 0.2 s.
+ */
 const RECOUNTS_MAX = 8_192;
-/** Numbers for new inodes that are left when it is time for more: several changes may be under way. */
+/** With fewer inode numbers left, the session needs more. The margin covers changes in flight. */
 const NUMBERS_MIN = 128;
 
-/** Refusals that the shard may see otherwise: others release space and locks without telling. */
+/**
+ * Refusals that the shard may decide differently: others release space and locks without notifying
+ * the holder.
+ */
 const ASK_THE_SHARD: ReadonlySet<string> = new Set<ErrorCode>([
   'EDQUOT',
   'ENOSPC',
@@ -49,7 +58,10 @@ const ASK_THE_SHARD: ReadonlySet<string> = new Set<ErrorCode>([
   'CONFLICT',
 ]);
 
-/** Looks that are answered here: of what is there now, and of nothing that the shard does by itself. */
+/**
+ * Queries that are answered locally: they read the current state, and nothing that the shard
+ * changes by itself.
+ */
 const LOOKS_HERE: ReadonlySet<View['view']> = new Set<View['view']>([
   'lookup',
   'attributes',
@@ -63,39 +75,43 @@ const LOOKS_HERE: ReadonlySet<View['view']> = new Set<View['view']>([
   'parent',
 ]);
 
-/** Whether {@link DelegatedVolume.view} answers a look. */
+/** Whether {@link DelegatedVolume.view} can answer a query. */
 export function isLookHere(wanted: View): boolean {
   if (wanted.at !== undefined) return false;
   return wanted.view === 'test-lock' ? wanted.confirmed !== true : LOOKS_HERE.has(wanted.view);
 }
 
-/** Which volume is held, by whom. */
+/** The delegated volume, its holder, and how to fetch its records. */
 export interface DelegatedVolumeOptions {
   readonly session: SessionId;
   readonly volume: VolumeNumber;
   readonly ask: AskRecords;
-  /** Lets the process do other work in the middle of a long look. */
+  /** Yields to the event loop during a long query. */
   readonly pause?: () => Promise<void>;
-  /** KNOWN_BYTES_MAX, but for tests. */
+  /** Overrides KNOWN_BYTES_MAX in tests. */
   readonly bytesMax?: number;
 }
 
-/** What a volume uses by its holder's count, which lacks what the shard has freed in the background. */
+/**
+ * A volume's usage as its holder counts it, which misses what the shard has freed in the
+ * background.
+ */
 export interface OwnUse extends Pick<VolumeSpace, 'usedBytes' | 'usedInodes'> {
-  /** The same for counts that differ by nothing but the holder's own changes. */
+  /** Two counts with the same basis differ only by the holder's own changes. */
   readonly basis: symbol;
 }
 
 /**
- * A volume as the session that holds it exclusively sees and changes it, without the shard: with the same
- * answers. What was done has to be sent, in order, as batches.
+ * The holder's local copy of a volume under a write delegation. It answers queries and applies
+ * changes as the shard would, without a round trip. The caller must write the changes back in
+ * order, as batches.
  */
 export class DelegatedVolume {
   readonly #options: DelegatedVolumeOptions;
   #state: KnownState;
   #basis = Symbol();
   #isSpent = false;
-  /** The share of the quota, as it was after the first change. */
+  /** The quota grant as it was after the first change. */
   #firstShare: QuotaShare | undefined;
 
   constructor(options: DelegatedVolumeOptions) {
@@ -103,30 +119,31 @@ export class DelegatedVolume {
     this.#state = new KnownState(options.ask, undefined, options.pause);
   }
 
-  /** So much is known that it is time to {@link forget}. */
+  /** Whether the cache is so large that the caller should {@link forget} it. */
   get isFull(): boolean {
     return this.#state.bytes > (this.#options.bytesMax ?? KNOWN_BYTES_MAX);
   }
 
   /**
-   * The changes since {@link caughtUp} will take the shard long, however few their bytes are: as do the first writes to a
-   * database after a snapshot. They are to be sent before more are made.
+   * Whether the changes since {@link caughtUp} will be slow for the shard to apply, however small
+   * they are, like the first writes to a database after a snapshot. The caller should write them
+   * back before it makes more.
    */
   get isCostly(): boolean {
     return this.#state.recounts >= RECOUNTS_MAX;
   }
 
-  /** The shard has applied what was done. */
+  /** Notes that the shard has applied all changes so far. */
   caughtUp(): void {
     this.#state.recounts = 0;
   }
 
-  /** The numbers for new inodes are nearly used up, or half of the share of the quota. */
+  /** Whether nearly all inode numbers, or half of the quota grant, are used up. */
   get isSpent(): boolean {
     return this.#isSpent;
   }
 
-  /** The next number for an inode, which a batch tells. Only after a step was done. */
+  /** The next inode number, which a batch reports. Valid only after a step has been applied. */
   get nextInode(): number {
     return nextNumberOf(this.#visitor(this.#state));
   }
@@ -138,36 +155,47 @@ export class DelegatedVolume {
     return { usedBytes: record.usedBytes, usedInodes: record.usedInodes, basis: this.#basis };
   }
 
-  /** Whether a part counts as uncached here that is not among these any more. It stays so until {@link forget}. */
+  /**
+   * Whether the local copy has a no-cache subtree that is no longer in `uncached`. It keeps that
+   * subtree until {@link forget}.
+   */
   hasEndedPart(uncached: readonly InodeNumber[]): boolean {
     return this.#ifKnown(volumeOf)?.uncached.some(({ ino }) => !uncached.includes(ino)) === true;
   }
 
-  /** Whether it is known, without asking, that an inode lies in a directory that is held by itself. */
+  /**
+   * Whether the cached records show that an inode lies in one of the session's subtree delegations.
+   */
   isInDirectories(ino: InodeNumber): boolean {
     const isInside = (visitor: Visitor): boolean =>
       whereIsSeen(visitor, { view: 'attributes', ino }) === 'inside';
     return this.#ifKnown(isInside) === true;
   }
 
-  /** Whether it is known that an inode has exactly one name. Only a link can then take it out of a hold that goes on. */
+  /**
+   * Whether the cached records show that an inode has exactly one name. Only a link can then take
+   * it out of a delegation that is still in force.
+   */
   hasOneName(ino: InodeNumber): boolean {
     const read = ({ transaction, volume }: Visitor) =>
       transaction.read(INODE, inodeKey(volume, ino));
     return this.#ifKnown(read)?.nlink === 1;
   }
 
-  /** The held directory in which an inode lies, if that is known without asking. */
+  /** The delegated directory that contains an inode, if the cached records show it. */
   directoryWith(ino: InodeNumber): InodeNumber | undefined {
     return this.#ifKnown((visitor) => ownDirectoryWith(visitor, ino));
   }
 
-  /** The held directories that an operation touches. Undefined: what is known contradicts itself. Throws outages of questions. */
+  /**
+   * The delegated directories that an operation touches; undefined if the cached records are
+   * inconsistent. Throws outages from fetching records.
+   */
   directoriesAt(operation: Operation): Promise<readonly InodeNumber[] | undefined> {
     return this.#untilKnown((state) => ownDirectoriesAt(this.#visitor(state), operation));
   }
 
-  /** Undefined when the shard would have to be asked. */
+  /** Runs `read` on the cached records; undefined if one would have to be fetched. */
   #ifKnown<T>(read: (visitor: Visitor) => T): T | undefined {
     try {
       return read(this.#visitor(this.#state));
@@ -184,22 +212,25 @@ export class DelegatedVolume {
     return { transaction, volume: presentTree(transaction, volume), ordinal, isHolder: true };
   }
 
-  /** Bytes of memory that what is known takes, about. */
+  /** The approximate size of the cached records in bytes. */
   get bytes(): number {
     return this.#state.bytes;
   }
 
-  /** Forgets what is known. Only when all that was done has been sent, and applied. */
+  /** Drops the cached records. The shard must have applied all local changes first. */
   forget(): void {
     this.#basis = Symbol();
     this.#state = this.#state.emptied();
   }
 
   /**
-   * Does an operation. `prepare` is called right before each try: it may throw, or give another operation to do in its place.
-   * `done` is called right after it takes effect, with the next number for an inode, before anything else can happen.
-   * Undefined: this is for the shard to judge, and what is known is to be forgotten. 'outside': it is about nothing that is
-   * held, and what is known stays. Throws outages of questions.
+   * Applies an operation locally. `prepare` is called right before each attempt, and may throw or
+   * return another operation to apply instead. `done` is called synchronously after the operation
+   * takes effect, with the next inode number.
+   *
+   * Returns undefined if the shard must decide; the caller must then drop the cache. Returns
+   * 'outside' if the operation touches nothing delegated; the cache stays valid. Throws outages
+   * from fetching records.
    */
   async execute(
     step: BatchStep,
@@ -229,12 +260,14 @@ export class DelegatedVolume {
     return result.detail?.['where'] === 'outside' ? 'outside' : undefined;
   }
 
-  /** Undefined: when the attempt says so, or the answers do not go with what is known. */
+  /**
+   * Returns undefined if the attempt does, or if fetched records are inconsistent with the cache.
+   */
   #untilKnown<T>(attempt: (state: KnownState) => T | Promise<T>): Promise<T | undefined> {
     let state = this.#state;
     return askUntilKnown(
       () => {
-        state = this.#state; // after `forget` it is another one
+        state = this.#state; // `forget` may have replaced it
         return attempt(state);
       },
       async (keys) => {
@@ -245,7 +278,7 @@ export class DelegatedVolume {
   }
 
   #isFinal({ code, detail }: Extract<CommandResult, { ok: false }>): boolean {
-    // A lock of our own programs, which nobody else gives up.
+    // The conflicting lock is this session's own, so no other host can release it.
     if (code === 'EAGAIN' && detail?.['session'] === this.#options.session) return true;
     return ERROR_TABLE[code as ErrorCode].kind === 'refusal' && !ASK_THE_SHARD.has(code);
   }
@@ -264,8 +297,9 @@ export class DelegatedVolume {
   }
 
   /**
-   * Answers a look of {@link isLookHere}. Undefined: the shard has to, and what is known is to be forgotten.
-   * 'outside' and 'across': see {@link whereIsSeen}. Throws the view's refusals, and outages of questions.
+   * Answers a query that passes {@link isLookHere}. Returns undefined if the shard must answer; the
+   * caller must then drop the cache. For 'outside' and 'across', see {@link whereIsSeen}. Throws
+   * the query's refusals, and outages from fetching records.
    */
   async view<V extends View>(
     wanted: V,
@@ -279,9 +313,10 @@ export class DelegatedVolume {
         const where = isWhole ? 'inside' : whereIsSeen(visitor, wanted);
         if (where !== 'inside') return where;
         const answer = await view(state, { session, volume, view: wanted });
-        // Others give their locks up without telling.
+        // Other sessions release their locks without notifying the holder.
         if ('conflict' in answer && answer.isOwn !== true) return 'across';
-        // Files with names in several directories are listed here, and changed elsewhere.
+        // Files with names in several directories appear in the listing, but only the shard changes
+        // them.
         const listed = 'entries' in answer ? answer.entries : [];
         const isInside = ({ attributes: { ino } }: (typeof listed)[number]): boolean =>
           whereIsSeen(visitor, { view: 'attributes', ino }) === 'inside';
@@ -294,7 +329,7 @@ export class DelegatedVolume {
   }
 }
 
-/** Undefined: what is known contradicts itself. */
+/** Returns undefined if the cached records are inconsistent. */
 function applyIn(state: KnownState, command: Command): CommandResult | undefined {
   try {
     return applyHeld(state, command);
@@ -305,8 +340,9 @@ function applyIn(state: KnownState, command: Command): CommandResult | undefined
 }
 
 /**
- * Records that contradict each other: some were told before the shard moved bytes in the background, others
- * after it. If the shard's own records do, it says so itself.
+ * Whether an error may come from inconsistent cached records: some fetched before the shard moved
+ * bytes in the background, others after. If the shard's own records are inconsistent, it reports
+ * that itself.
  */
 function isMisfit(error: unknown): boolean {
   if (!(error instanceof HoldfastError)) return false;

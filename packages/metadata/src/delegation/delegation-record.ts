@@ -1,19 +1,22 @@
-/** What a volume's record tells of directories that sessions hold. */
+/** The part of a volume's record that describes subtree delegations. */
 import type { InodeNumber } from '@holdfast/protocol';
 
-/** The directories of a volume that one session changes without telling at once: delegated-directories.ts. */
+/** One session's subtree delegations in a volume: delegated-directories.ts. */
 export interface DelegatedDirectories {
-  /** Ordinal of the session; void once it has ended. */
+  /** The session's ordinal. The entry is stale once the session has ended. */
   readonly holder: number;
   readonly directories: readonly InodeNumber[];
-  /** Numbers for inodes and contents that the session may give by itself: [next, end). */
+  /** The inode and content numbers that the session may allocate locally: [next, end). */
   readonly next: number;
   readonly end: number;
   /** Absent when the volume has no quota. */
   readonly share?: QuotaShare;
 }
 
-/** What a session may still add to a volume without asking; each is absent when it has no bound. */
+/**
+ * A quota grant: what a session may still add to a volume without asking. A field is absent if that
+ * quota has no limit.
+ */
 export interface QuotaShare {
   readonly bytes?: number;
   readonly inodes?: number;

@@ -36,11 +36,11 @@ it('grants few directories on trial, and more for steady places', () => {
   expect(hold({ steady: directories(LIMITS.heldDirectoriesMax) })).toHaveLength(
     LIMITS.heldDirectoriesMax,
   );
-  // New numbers come however much is held.
+  // New numbers are granted however many delegations there are.
   expect(hold({ around })).toHaveLength(LIMITS.heldDirectoriesMax);
 });
 
-it('grants only as many as on trial when the volume has too many holds', () => {
+it('grants only as many as on trial when the volume has too many delegations', () => {
   for (let host = 0; host < LIMITS.heldInVolumeMax / LIMITS.heldDirectoriesMax; host++)
     hold({ steady: directories(LIMITS.heldDirectoriesMax) }, shard.open(host + 2));
   expect(hold({ steady: directories(20) })).toHaveLength(LIMITS.heldOnTrialMax);
@@ -81,14 +81,14 @@ it('has caches recalled when any one of the new directories may be cached', () =
   expect(hold({ around })).toEqual([around]);
 });
 
-it('leaves out a steady place in a directory that the session holds', () => {
+it('leaves out a steady place in a directory that is delegated to the session', () => {
   const jobs = shard.mkdir('jobs');
   const steady = [shard.mkdir('a', jobs)];
   hold({ around: jobs });
   expect(hold({ steady, shared: [jobs] })).toBeUndefined();
 });
 
-it('grants a directory in place of those below it, however many are held', () => {
+it('grants a directory in place of those below it, however many are delegated', () => {
   const jobs = shard.mkdir('jobs');
   const beside = directories(LIMITS.heldOnTrialMax);
   hold({ steady: [...beside, shard.mkdir('a', jobs)], shared: [jobs] });

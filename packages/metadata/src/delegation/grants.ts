@@ -1,4 +1,4 @@
-/** Chooses the directories that a session gets to hold. */
+/** Chooses the subtree delegations that a session is granted. */
 import { type InodeNumber, LIMITS } from '@holdfast/protocol';
 import { type Context, changeVolume, volumeOf } from '../context.ts';
 import { isDirectory, partWith } from '../no-cache/subtrees.ts';
@@ -6,12 +6,15 @@ import { inodeRecordOf, openHolds, wayUp, withAllAround } from './delegated-dire
 import { ownHold } from './own-delegation.ts';
 import { newShare } from './quota-shares.ts';
 
-/** Numbers for inodes and contents that a session gets at a time; what it does not use of them is not used at all. */
+/** Inode and content numbers per grant. Those that the session does not use are never used. */
 const NUMBERS = 16_384;
-/** The same at first in a place that others use too, which may be granted many times a second. */
+/**
+ * The smaller first grant for a place that others use too, which may be granted many times a
+ * second.
+ */
 const SHARED_NUMBERS = 1_024;
 
-/** What a session says when it asks for directories: see 'acquire-delegation'. */
+/** A request for subtree delegations: see 'acquire-delegation'. */
 interface HoldWish {
   readonly around: InodeNumber;
   readonly shared: readonly InodeNumber[];
@@ -20,8 +23,9 @@ interface HoldWish {
 }
 
 /**
- * Gives a session the directories in which some inodes lie, or new numbers and a new share when it has them. Answers
- * all that it holds then; undefined: nothing has changed. DELEGATED while others may have cached what they saw in them.
+ * Grants a session subtree delegations around the requested inodes, or renews its numbers and quota
+ * grant if it has them already. Returns all its delegated directories, or undefined if nothing
+ * changed. Throws DELEGATED while other sessions may have cached their contents.
  */
 export function holdDirectories(
   context: Context,
@@ -32,13 +36,14 @@ export function holdDirectories(
   const { isSingle, nextInode } = volumeOf(context);
   const share = newShare(context, ordinal);
   if (share === undefined || isSingle) return undefined;
-  // What sessions do not use of their numbers must not cost the volume all that it has.
+  // Unused numbers are wasted, and that must not exhaust the volume's inode numbers.
   if (nextInode > LIMITS.inodesMax / 2) return undefined;
   const others = openHolds(context).filter(({ holder }) => holder !== ordinal);
   if (others.length >= LIMITS.delegationHoldersMax) return undefined;
   const ofOthers = others.flatMap((hold) => hold.directories);
   const choice = new Choice(context, ofOthers, wish.shared);
-  // First, or a steady log would bring the directory that it shares with the logs of others.
+  // Add the steady places first. Otherwise a steadily written log file would pull in the directory
+  // that it shares with other hosts' logs.
   for (const place of wish.steady) choice.addSteady(place);
   const hasAround = choice.addAround(wish);
   const { directories } = choice;
@@ -50,7 +55,7 @@ export function holdDirectories(
   const numbers = { next: nextInode, end: nextInode + (isShared ? SHARED_NUMBERS : NUMBERS) };
   const bounds = Object.keys(share).length > 0 && { share };
   changeVolume(context, {
-    // It had all of the volume, and does not know any more.
+    // The session may have had a write delegation of the whole volume that it has forgotten.
     isExclusive: false,
     nextInode: numbers.end,
     heldDirectories: [...others, { holder: ordinal, directories, ...numbers, ...bounds }],
@@ -58,17 +63,20 @@ export function holdDirectories(
   return directories;
 }
 
-/** What a session will hold, as places are added. From each it goes up as far as it can without taking in what others hold or use. */
+/**
+ * Builds a session's set of delegated directories. From each added place it climbs as far as it can
+ * without including what other sessions hold or use.
+ */
 class Choice {
   readonly #context: Context;
   readonly #ofOthers: ReadonlySet<InodeNumber>;
   readonly #uncached: readonly InodeNumber[];
-  /** What others hold, what is uncached, and all above these. */
+  /** The tops of other sessions' delegations and of no-cache subtrees, and all their ancestors. */
   readonly #blocked: ReadonlySet<InodeNumber>;
   readonly #aboveShared: ReadonlySet<InodeNumber>;
-  /** Each with its way up. */
+  /** The chosen directories, each with its path towards the root. */
   readonly #own: Map<InodeNumber, readonly InodeNumber[]>;
-  /** How many the session may hold, with steady places. */
+  /** The most directories that the session may have when steady places are added. */
   readonly #steadyMax: number;
 
   constructor(context: Context, ofOthers: readonly InodeNumber[], shared: readonly InodeNumber[]) {
@@ -87,7 +95,10 @@ class Choice {
     return [...this.#own.keys()];
   }
 
-  /** If others use even the inode's own directory, it is that one all the same, or with `orFile` the file. False: refused. */
+  /**
+   * Adds the requested place. If others use even the inode's own directory, it still takes that
+   * directory or, with `orFile`, the file. Returns false if it is refused.
+   */
   addAround({ around, orFile }: HoldWish): boolean {
     const way = this.#wayUp(around);
     if (way.some((ino) => this.#own.has(ino))) return true;
@@ -95,14 +106,14 @@ class Choice {
     return this.#add(this.#highestUnshared(free) ?? free[0], LIMITS.heldOnTrialMax);
   }
 
-  /** Never takes what others are known to use. */
+  /** Adds a steady place, but never one that others are known to use. */
   addSteady(place: InodeNumber): void {
     const way = this.#wayUp(place);
     if (way.some((ino) => this.#own.has(ino))) return;
     this.#add(this.#highestUnshared(this.#freeOn(way)), this.#steadyMax);
   }
 
-  /** A removed file is not held by itself: it could be gone before it is given back. */
+  /** Skips removed files: one could be deleted before its delegation is returned. */
   #wayUp(from: InodeNumber): readonly InodeNumber[] {
     const context = this.#context;
     return [...wayUp(context, from)].filter((ino) => inodeRecordOf(context, ino)?.nlink !== 0);
@@ -110,7 +121,8 @@ class Choice {
 
   #freeOn(way: readonly InodeNumber[]): readonly InodeNumber[] {
     if (way.some((ino) => this.#ofOthers.has(ino))) return [];
-    // Nobody caches anything of such a file but its name, so its hold costs other hosts nothing.
+    // Nobody caches anything of such a file but its name, so delegating it costs other hosts
+    // nothing.
     const isUncachedFile = (ino: InodeNumber): boolean =>
       this.#uncached.includes(ino) && !isDirectory(this.#context, ino);
     return way.filter((ino) => !this.#blocked.has(ino) || isUncachedFile(ino));
@@ -120,7 +132,7 @@ class Choice {
     return way.findLast((ino) => !this.#aboveShared.has(ino));
   }
 
-  /** It takes the place of those below it. */
+  /** Adds a directory, which replaces the chosen directories below it. */
   #add(chosen: InodeNumber | undefined, countMax: number): boolean {
     if (chosen === undefined) return false;
     const below = [...this.#own].filter(([, way]) => way.includes(chosen));

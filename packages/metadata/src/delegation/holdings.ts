@@ -1,4 +1,4 @@
-/** Tells what one session holds of a volume. */
+/** Reports one session's delegations of a volume. */
 import type { InodeNumber, SessionId, VolumeNumber } from '@holdfast/protocol';
 import { sessionKey, volumeKey } from '../format/keys.ts';
 import { VOLUME } from '../format/records.ts';
@@ -12,11 +12,14 @@ export interface SessionHoldings {
   readonly volumeName: string;
   /** Its delegation of the whole volume. */
   readonly whole: 'none' | 'shared' | 'exclusive';
-  /** The directories that it holds exclusively. */
+  /** The tops of its subtree delegations. */
   readonly directories: readonly InodeNumber[];
 }
 
-/** Undefined when the session is not open, or there is no such volume. */
+/**
+ * A session's delegations of a volume; undefined if the session is not open or there is no such
+ * volume.
+ */
 export function holdingsOfSession(
   state: StateReader,
   home: VolumeNumber,

@@ -123,7 +123,7 @@ it('keeps its own changes when a page brings the older records', async () => {
   expect([state.get(changed), state.get(deleted)]).toEqual([Uint8Array.of(7), undefined]);
 });
 
-it('takes no older records than it was told before, and only the newest after it has forgotten', async () => {
+it('takes no records older than those it fetched before, and only the newest after a reset', async () => {
   const indexes = [7, 9, 8, 9, 9];
   const asked: (number | undefined)[] = [];
   const state = new KnownState(async (from, _count, since) => {
@@ -140,7 +140,7 @@ it('forgets the lengths of chunks too when they are very many', () => {
   expect(new KnownState(ask, lengths).emptied().chunkLengths.size).toBe(0);
 });
 
-it('leaves a write to the shard when its chunk is fenced', async () => {
+it('leaves a write to the shard when its chunk is below the GC watermark', async () => {
   const { ino } = shard.create('file');
   shard.internal({ op: 'fence-chunks', before: 1 });
   expect(await hold().execute(writeOfChunk(ino), { done: () => {} })).toBeUndefined();
@@ -187,7 +187,7 @@ describe('a database whose records do not fit in memory', () => {
     expect(counts).toEqual([1, 64]);
   });
 
-  it('gets one record without a scan, and no word about the next', async () => {
+  it('gets one record without a scan, and learns nothing about the next', async () => {
     const { ino } = shard.create('file');
     shard.write(ino, chunkExtent(0, 2 * MiB, 1));
     hold();

@@ -1,4 +1,4 @@
-/** The part of a shard's state that a session knows. What is missing is asked for. */
+/** The part of a shard's state that a session has cached. Missing records are fetched. */
 import { type ChunkId, HoldfastError, type KnownRecords } from '@holdfast/protocol';
 import { keyFromText, keyText } from '../format/key-text.ts';
 import { chunkIn, isHeadKey, KIND, parseKey } from '../format/keys.ts';
@@ -13,29 +13,36 @@ import { PAGE_RECORDS, PageChoice, type WantedPage } from './page-choice.ts';
 /** Asks the shard for its records from a key on: see the view 'records'. Throws outages. */
 export type AskRecords = (from: Uint8Array, count: number, since?: number) => Promise<KnownRecords>;
 
-/** Records that are asked for at a time, in a row of questions that go on. */
+/** The most records per request. Consecutive requests grow to this size. */
 const ASKED_MAX = 1024;
-/** Chunks whose lengths are kept when all else is forgotten, and the bytes that one of them takes, about. */
+/**
+ * The most chunk lengths that are kept when the cache is dropped, and the approximate bytes of
+ * each.
+ */
 const CHUNK_LENGTHS_MAX = 131_072;
 const CHUNK_LENGTH_BYTES = 100;
 
-/** What a record costs beside its bytes, about. */
+/** The approximate memory overhead of a record. */
 const RECORD_OVERHEAD_BYTES = 200;
-/** Changes that are kept as values, with up to 32 KiB each: more of them are put where scans find them. */
+/**
+ * The most changes that stay decoded, at up to 32 KiB each. Beyond that they are encoded into the
+ * ordered store.
+ */
 const VALUES_MAX = 1024;
 /** Pieces that an ordinary write replaces in a region, at most. The limits of a batch allow for these. */
 const ORDINARY_PIECES = 4;
 
 /**
- * As much of a shard's state as one session knows, with what it has changed itself. It knows ranges of keys:
- * whatever is not in one of them throws BASE_MISSING, for `askUntilKnown`. Scans {@link ask} by themselves.
+ * The part of a shard's state that one session has cached, including its own changes. It tracks
+ * which key ranges it has. Reading any other key throws BASE_MISSING, for `askUntilKnown`; scans
+ * call {@link ask} themselves.
  */
 export class KnownState implements StateWriter, StateScanner {
   readonly decoded = new DecodedRecords();
   readonly isOfHolder = true;
   readonly chunkLengths: Map<ChunkId, number>;
   readonly pause: () => Promise<void>;
-  /** Pieces beyond the ordinary that {@link willRecount} was told of. */
+  /** The pieces reported to {@link willRecount}, beyond those of ordinary writes. */
   recounts = 0;
   readonly #records = new MemoryState();
   readonly #known = new KeyRanges();
@@ -43,13 +50,16 @@ export class KnownState implements StateWriter, StateScanner {
   /** Keys outside these ranges that were written here. */
   readonly #written = new Set<string>();
   readonly #ask: AskRecords;
-  /** Questions on their way. */
+  /** Requests in flight. */
   readonly #asking = new Set<WantedPage & { readonly told: Promise<boolean> }>();
   #bytes = 0;
   #askedUpTo = '';
   #askedCount = PAGE_RECORDS;
   #finishedCuts: number | undefined;
-  /** Log index of the newest answer. Later ones need be no newer: the records that are kept here are just as old. */
+  /**
+   * Log index of the newest response. Later responses need not be newer, because the cached records
+   * are just as old.
+   */
   #applied: number | undefined;
 
   constructor(ask: AskRecords, chunkLengths = new Map<ChunkId, number>(), pause = async () => {}) {
@@ -58,7 +68,7 @@ export class KnownState implements StateWriter, StateScanner {
     this.chunkLengths = chunkLengths;
   }
 
-  /** A state that knows only the lengths of chunks: these never change. */
+  /** A new state that keeps only the chunk lengths, which never change. */
   emptied(): KnownState {
     const isTooMany = this.chunkLengths.size > CHUNK_LENGTHS_MAX;
     const next = new KnownState(this.#ask, isTooMany ? undefined : this.chunkLengths, this.pause);
@@ -66,7 +76,7 @@ export class KnownState implements StateWriter, StateScanner {
     return next;
   }
 
-  /** Bytes of memory that it takes, about; without the lengths of chunks that it has taken over. */
+  /** Its approximate size in bytes, without the chunk lengths inherited from the previous state. */
   get bytes(): number {
     return this.#bytes;
   }
@@ -111,14 +121,15 @@ export class KnownState implements StateWriter, StateScanner {
     this.recounts += Math.max(0, pieces - ORDINARY_PIECES);
   }
 
-  /** To be called after a change, so that not too much is kept twice. */
+  /** Call this after a change, to bound the records that are kept both decoded and encoded. */
   settle(): void {
     if (this.decoded.changes > VALUES_MAX) this.decoded.moveInto(this);
   }
 
   /**
-   * Has the records around a key told, and keeps them. What is known already may be newer here.
-   * False: they do not go with what is known. Nothing is kept, and it is time for a new state.
+   * Fetches and caches the records around a key. Cached records are not overwritten, because they
+   * may be newer. Returns false if the response is inconsistent with the cache: it is discarded,
+   * and the caller needs a new state.
    */
   async ask(key: Uint8Array): Promise<boolean> {
     for (const page of this.#pages.pagesFor(key)) {
@@ -130,7 +141,8 @@ export class KnownState implements StateWriter, StateScanner {
   async #askFor(page: WantedPage, wanted: Uint8Array): Promise<boolean> {
     const { from } = page;
     while ([from, wanted].every((key) => this.#known.endFrom(keyText(key)) === undefined)) {
-      // Deleted files are released side by side: each would ask for nearly the same records.
+      // Join a nearby request. Deleted files are released concurrently, and each would fetch nearly
+      // the same records.
       const near = this.#asking.values().find((other) => mayBring(other, from));
       if (near === undefined) {
         const question = { ...page, told: this.#learn(page) };
@@ -205,7 +217,7 @@ function bytesOf(key: Uint8Array, value: Uint8Array | undefined): number {
   return value === undefined ? 0 : key.length + value.length + RECORD_OVERHEAD_BYTES;
 }
 
-/** Whether a page will most likely have a key: it is the first one, or of one of the next files. */
+/** Whether a page is likely to contain a key: its first key, or one of the next few files. */
 function mayBring({ from: first, count }: WantedPage, key: Uint8Array): boolean {
   if (keyText(key) === keyText(first)) return true;
   if (count === 1 || !isHeadKey(key) || !isHeadKey(first)) return false;

@@ -29,7 +29,7 @@ it('nor when the leader has taken the volume from it', () => {
   expect(shard.create('first').ino).toBeGreaterThan(sent + LIMITS.unsentStepsMax);
 });
 
-it('leaves no number out after a volume was given back', () => {
+it('skips no number after a write delegation was returned', () => {
   shard.do({ op: 'return-delegation' });
   expect(shard.create('first').ino).toBe(sent + 1);
 });

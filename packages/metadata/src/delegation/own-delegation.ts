@@ -1,17 +1,19 @@
-/** What a session holds of a volume that others use too, and the numbers that it gives to new inodes there. */
+/**
+ * A session's own subtree delegations, and the numbers that it allocates for new inodes in them.
+ */
 import { HoldfastError } from '@holdfast/protocol';
 import { type Context, changeVolume, type InVolume, volumeOf } from '../context.ts';
 import type { DelegatedDirectories } from './delegation-record.ts';
 
-/** Who looks or changes something, and where. */
+/** The session that reads or changes something, and the volume in which it does. */
 export type Visitor = InVolume & Pick<Context, 'ordinal' | 'isHolder'>;
 
-/** What the session of a context holds; undefined: nothing. */
+/** The session's subtree delegations; undefined if it has none. */
 export function ownHold(context: Visitor): DelegatedDirectories | undefined {
   return volumeOf(context).heldDirectories.find(({ holder }) => holder === context.ordinal);
 }
 
-/** Changes fields of what the session holds. */
+/** Changes fields of the record of the session's subtree delegations. */
 export function changeOwnHold(context: Visitor, change: Partial<DelegatedDirectories>): void {
   const heldDirectories = volumeOf(context).heldDirectories.map((one) =>
     one.holder === context.ordinal ? { ...one, ...change } : one,
@@ -19,7 +21,10 @@ export function changeOwnHold(context: Visitor, change: Partial<DelegatedDirecto
   changeVolume(context, { heldDirectories });
 }
 
-/** The next number of what a session holds. Undefined: it takes those of the volume. CONFLICT when all are used. */
+/**
+ * Allocates the next number from the session's grant. Returns undefined if the volume's counter
+ * applies instead. Throws CONFLICT if the grant is used up.
+ */
 export function takeOwnNumber(context: Visitor): number | undefined {
   const own = context.isHolder === true ? ownHold(context) : undefined;
   if (own === undefined) return undefined;

@@ -1,9 +1,10 @@
 /**
- * Chooses the pages of records that a holder asks for. The shard tells records from a key upwards. If the holder always began
- * at the missing key, a program that goes through files backwards would cost a page for each file, and one that jumps about
- * would get each record several times.
+ * Chooses the pages of records that a holder fetches. The shard returns records from a key upwards.
+ * If the holder always began at the missing key, a program that goes through files backwards would
+ * cost a page for each file, and one that jumps about would get each record several times.
  *
- * Of a large database, the regions and chunks do not all fit in memory. Most of a page would be forgotten unused, so these are asked for one by one.
+ * The regions and chunks of a large database do not all fit in memory. Most of a page would be
+ * dropped unused, so these are fetched one by one.
  */
 import type { InodeNumber } from '@holdfast/protocol';
 import { keyFromText, keyText } from '../format/key-text.ts';
@@ -25,33 +26,39 @@ import type { KeyRanges } from './key-ranges.ts';
 export const PAGE_RECORDS = 64;
 /** The same for names and chunks, whose records are short. */
 const LONG_PAGE_RECORDS = 256;
-/** Between so many missing names of a directory, each also brings the directory's first unknown page. */
+/**
+ * While a directory's count of name misses is in this range, each miss also prefetches its first
+ * unknown page.
+ */
 const NAME_MISSES_MIN = 3;
 const NAME_MISSES_MAX = 256;
-/** Bytes of memory for what a holder knows of one volume. */
+/** The memory limit, in bytes, of a holder's cache of one volume. */
 export const KNOWN_BYTES_MAX = 64 * 2 ** 20;
-/** When one state was told so many bytes of regions and chunks, they are too many to keep. */
+/** Once a state has fetched this many bytes of regions and chunks, they are too many to cache. */
 const TOO_MANY_BYTES = (KNOWN_BYTES_MAX * 3) / 4;
-/** Bytes of regions, and of chunks, that each later state still gets in pages: the programs may need less by then. */
+/**
+ * Bytes of regions, and of chunks, that each later state still fetches in pages, in case the
+ * working set has shrunk.
+ */
 const PAGED_BYTES = KNOWN_BYTES_MAX / 4;
 
-/** Records from a key on. */
+/** A request for `count` records from a key on. */
 export interface WantedPage {
   readonly from: Uint8Array;
   readonly count: number;
 }
 
-/** For one state. */
+/** Chooses the pages for one KnownState. */
 export class PageChoice {
   readonly #known: Pick<KeyRanges, 'endFrom'>;
   readonly #nameMisses = new Map<InodeNumber, number>();
-  /** Bytes of memory for the records that were told, by kind. */
+  /** Bytes of memory that the fetched records take, by kind. */
   readonly #told = new Map<number, number>();
   readonly #areTooMany: boolean;
   /** The region that follows the last one that was asked for alone. */
   #nextRegion = '';
 
-  /** `before`: that of the state which this one replaces. */
+  /** `before` belongs to the state that this one replaces. */
   constructor(known: Pick<KeyRanges, 'endFrom'>, before?: PageChoice) {
     this.#known = known;
     this.#areTooMany =
@@ -60,7 +67,7 @@ export class PageChoice {
         before.#toldOf(KIND.region) + before.#toldOf(KIND.chunk) > TOO_MANY_BYTES);
   }
 
-  /** A page has come, and takes so many bytes of memory. */
+  /** Notes that a page has arrived and takes `bytes` of memory. */
   told(kind: number, bytes: number): void {
     this.#told.set(kind, this.#toldOf(kind) + bytes);
   }
@@ -82,7 +89,7 @@ export class PageChoice {
     return [...before, pageAt(key)];
   }
 
-  /** A program that goes from front to back still gets pages. */
+  /** Requests a single region, unless access is sequential: that still gets whole pages. */
   #regionAlone(key: Uint8Array): WantedPage {
     if (keyText(key) === this.#nextRegion) return pageAt(key);
     const { volume, ino, number } = parseKey(key);

@@ -1,4 +1,4 @@
-/** Reads a shard's records in pages of a bounded size, for a session that holds a volume. */
+/** Reads a shard's records in pages of bounded size, for the holder of a write delegation. */
 import type { KnownRecords, VolumeNumber } from '@holdfast/protocol';
 import { volumeOf } from '../context.ts';
 import { headType } from '../format/head-types.ts';
@@ -14,7 +14,7 @@ import {
 import type { StateSource } from '../state/state.ts';
 import { Transaction } from '../state/transaction.ts';
 
-/** Bytes of one page, beyond its last record. */
+/** The most bytes in one page, not counting its last record. */
 const BYTES_MAX = 256 * 1024;
 
 /** All records from a key on, up to `to`. */
@@ -37,9 +37,10 @@ export async function storedPage(
 }
 
 /**
- * The same for head records of a clone, with those that it takes over from its bases. The session could not merge them itself:
- * it would learn at different times of a record and of its whiteout, and see what was deleted.
- * The page may be empty where the clone has deleted much; so its cost is bounded, too.
+ * Like {@link storedPage} for a clone's head records, including those that it inherits from its
+ * bases. The session could not merge them itself: it would fetch a record and its whiteout at
+ * different times, and see deleted records. The cost is bounded too, so the page may be empty where
+ * the clone has deleted much.
  */
 export async function flatPage(
   state: StateSource,
@@ -66,7 +67,7 @@ function takenOverBytes(transaction: Transaction, key: Uint8Array): Uint8Array |
   return record && type.encode(record);
 }
 
-/** The trees that a clone rests on, the nearest first. */
+/** The chain of a clone's bases, nearest first. */
 export function basesOf(transaction: Transaction, volume: VolumeNumber): VolumeNumber[] {
   const { baseVolume } = volumeOf({ transaction, volume });
   return baseVolume === 0 ? [] : [baseVolume, ...basesOf(transaction, baseVolume)];

@@ -1,4 +1,4 @@
-/** Gives a session records of a volume that it holds. */
+/** Serves a volume's records to the holder of a write or subtree delegation. */
 
 import { HoldfastError, type KnownRecords, type View } from '@holdfast/protocol';
 import { type Context, volumeOf } from '../context.ts';
@@ -10,7 +10,7 @@ import { Transaction } from '../state/transaction.ts';
 import { ownHold } from './own-delegation.ts';
 import { basesOf, flatPage, storedPage } from './record-pages.ts';
 
-/** Records of one answer. */
+/** The most records in one response. */
 const COUNT_MAX = 1024;
 
 /** Answers the view 'records'. */
@@ -22,7 +22,7 @@ export async function recordsFrom(
   const isHolder = exclusiveHolder(context) === context.session || ownHold(context) !== undefined;
   if (!isHolder || !mayBeTold(context, from))
     throw new HoldfastError('CONFLICT', 'the volume is not held exclusively by this session');
-  // A scan costs several times as much.
+  // Read a single record directly, because a scan costs several times as much.
   const one = count === 1 ? state.get(from) : undefined;
   if (one !== undefined)
     return {
@@ -38,17 +38,21 @@ export async function recordsFrom(
   }
 }
 
-/** As it is now, whatever the look has read before. */
+/** Reads the current count, bypassing what the query's transaction has cached. */
 function finishedCutsIn(state: StateSource, { volume }: Context): number {
   return volumeOf({ transaction: new Transaction(state), volume }).finishedCuts;
 }
 
-/** Records of the shard and of the held tree; of the trees below and before it, all but names and contents. */
+/**
+ * A holder may read shard-wide records and those of the delegated tree. Of its bases and former
+ * trees it may read all but head records.
+ */
 function mayBeTold({ transaction, volume, home }: Context, key: Uint8Array): boolean {
   const tree = volumeIn(key);
   if (tree === 0 || tree === volume) return true;
   if (isHeadKey(key)) return false;
-  // A tree from before a rollback goes with its last snapshot, and the session may not know yet.
+  // A tree from before a rollback is deleted with its last snapshot, and the session may not know
+  // yet.
   const record = transaction.read(VOLUME, volumeKey(tree));
   if (record === undefined || record.home === home || tree === home) return true;
   return basesOf(transaction, volume).includes(tree);
