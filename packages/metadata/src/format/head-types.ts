@@ -13,7 +13,7 @@ const TYPES: Readonly<Record<number, unknown>> = {
   [KIND.blob]: BLOB,
 };
 
-/** How head records of a kind of keys are stored, as far as all of them are alike. */
+/** The record type for a kind of head key, reduced to the fields that all head records share. */
 export function headType(kind: number): RecordType<HeadRecord> {
   const type = TYPES[kind];
   if (type === undefined) throw new HoldfastError('INTERNAL', `kind ${kind} is none of a head`);

@@ -24,7 +24,7 @@ export function numberIn(key: Uint8Array, at: number, width: number): number {
 /** Parts of a key: [width, value] of numbers, bytes, or latin1 text. */
 export type KeyPart = readonly [number, number] | Uint8Array | string;
 
-/** The key of a kind, with its parts one behind the other. */
+/** Builds a key of the given kind by concatenating its parts. */
 export function keyOf(
   volume: VolumeNumber,
   kind: number,
@@ -54,10 +54,10 @@ function isNumber(part: KeyPart): part is readonly [number, number] {
   return Array.isArray(part);
 }
 
-/** Keys of one kind that are remembered; with more, all are forgotten. */
+/** Cached keys per kind. A full cache is cleared. */
 const REMEMBERED_MAX = 512;
 
-/** As `make`, but a key that was made lately is not made again: making it costs more than reading its record. */
+/** Memoizes `make`, because building a key costs more than reading its record. */
 export function remembered<Id>(
   make: (volume: VolumeNumber, id: Id) => Uint8Array,
 ): (volume: VolumeNumber, id: Id) => Uint8Array {

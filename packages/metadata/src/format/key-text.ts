@@ -1,13 +1,16 @@
-/** Keys as text, one character a byte: it names them in maps, and sorts as the bytes do. */
+/** Keys as text, one character per byte. The text serves as a map key and sorts like the bytes. */
 
-/** Bytes up to which a key's text is made faster here than by a call into Node.js. */
+/** Up to this many bytes, a loop builds a key's text faster than a call into Node.js. */
 const SHORT_BYTES_MAX = 64;
 
-/** A key that remembers its text: one command looks some keys up dozens of times. It must not change once it is used. */
+/**
+ * A key that caches its text, because one command looks some keys up dozens of times. It must not
+ * be changed after its first use.
+ */
 export class RecordKey extends Uint8Array {
   #text: string | undefined;
 
-  /** Parts and copies are plain bytes. */
+  /** Slices and copies are plain byte arrays. */
   static readonly [Symbol.species] = Uint8Array;
 
   get text(): string {
@@ -29,7 +32,7 @@ function textOf(key: Uint8Array): string {
   return String.fromCharCode(...codes);
 }
 
-/** The key again. */
+/** The inverse of {@link keyText}. */
 export function keyFromText(text: string): Buffer {
   return Buffer.from(text, 'latin1');
 }

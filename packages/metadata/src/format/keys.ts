@@ -93,12 +93,12 @@ export function xattrsKey(volume: VolumeNumber, ino: InodeNumber): Uint8Array {
   return keyOf(volume, KIND.xattrs, inode(ino));
 }
 
-/** Extents of 1 MiB of a file's content; a content has a number of its own, see InodeRecord. */
+/** The extents of 1 MiB of a file's content. For the content number, see InodeRecord. */
 export function regionKey(volume: VolumeNumber, content: number, region: number): Uint8Array {
   return keyOf(volume, KIND.region, inode(content), [WIDTH.region, region]);
 }
 
-/** Inline bytes that extents of a region show. */
+/** Inline bytes that extents of a region refer to. */
 export function blobKey(
   volume: VolumeNumber,
   content: number,
@@ -139,24 +139,27 @@ export function versionsKey(head: Uint8Array): Uint8Array {
   return keyOf(volumeIn(head), KIND.versions, head.subarray(WIDTH.volume));
 }
 
-/** A version in history, by its death: what died between two snapshots is one range. */
+/**
+ * Indexes a version in history by its death, so that the versions which died between two snapshots
+ * form one range.
+ */
 export function deathKey(head: Uint8Array, death: number): Uint8Array {
   return keyOf(volumeIn(head), KIND.death, [WIDTH.blob, death], head.subarray(WIDTH.volume));
 }
 
-/** Versions of a kind (0: of any) that died in `death`, and what is ordered behind them. */
+/** The lower bound for versions of a kind (0: any) that died in generation `death`. */
 export function deathsFrom(volume: VolumeNumber, death: number, kind = 0): Uint8Array {
   return keyOf(volume, KIND.death, [WIDTH.blob, death], Uint8Array.of(kind));
 }
 
-/** A key of the table of deaths taken apart: the head that died, and when. */
+/** Splits a key of deathKey into the head key and the generation of its death. */
 export function headOfDeath(key: Uint8Array): { readonly head: Uint8Array; death: number } {
   const at = WIDTH.volume + 1;
   const head = Buffer.concat([key.subarray(0, WIDTH.volume), key.subarray(at + WIDTH.blob)]);
   return { head, death: numberIn(key, at, WIDTH.blob) };
 }
 
-/** A key of history taken apart. */
+/** Splits a key of historyKey into the head key and the generation of its death. */
 export function headOfHistory(key: Uint8Array): { readonly head: Uint8Array; death: number } {
   const end = key.length - WIDTH.blob;
   const rest = key.subarray(WIDTH.volume + 1, end - NUL.length);
@@ -172,12 +175,12 @@ export function isHeadKey(key: Uint8Array): boolean {
   return kind >= KIND.inode && kind <= KIND.blob && volumeIn(key) !== SHARD;
 }
 
-/** The volume of a key; 0: of the whole shard. */
+/** The volume of a key; 0 for a shard-wide key. */
 export function volumeIn(key: Uint8Array): VolumeNumber {
   return numberIn(key, 0, WIDTH.volume) as VolumeNumber;
 }
 
-/** In a clone: a head record of its snapshot that was deleted in the clone. */
+/** In a clone: the tombstone of a head record that its snapshot has and the clone has deleted. */
 export function whiteoutKey(head: Uint8Array): Uint8Array {
   return keyOf(volumeIn(head), KIND.whiteout, head.subarray(WIDTH.volume));
 }
@@ -204,7 +207,10 @@ export function snapshotNameKey(volume: VolumeNumber, name: string): Uint8Array 
   return keyOf(volume, KIND.snapshotName, Buffer.from(name, 'latin1'));
 }
 
-/** A generation that was unpinned; with `reached` behind it, the progress of the look for its garbage. */
+/**
+ * A generation that was unpinned. With `reached` appended, the key reports the progress of the scan
+ * for its garbage.
+ */
 export function unpinnedKey(
   volume: VolumeNumber,
   generation: number,
@@ -214,7 +220,7 @@ export function unpinnedKey(
   return keyOf(SHARD, SHARD_KIND.unpinned, ...parts);
 }
 
-/** What follows a key of unpinnedKey or closedTreeReachedKey: how far the look has come. */
+/** The suffix of a key of unpinnedKey or closedTreeReachedKey: how far the scan has come. */
 export function reachedIn(key: Uint8Array): Uint8Array {
   return key.subarray(WIDTH.volume + 1 + WIDTH.volume + WIDTH.inode);
 }
@@ -244,7 +250,7 @@ export function ordinalKey(ordinal: number): Uint8Array {
   return keyOf(SHARD, SHARD_KIND.ordinal, number(ordinal));
 }
 
-/** Place in the ring of remembered ended sessions. */
+/** A slot in the ring of recently ended sessions. */
 export function endedRingKey(slot: number): Uint8Array {
   return keyOf(SHARD, SHARD_KIND.endedRing, number(slot));
 }
@@ -276,22 +282,25 @@ export function contentCutKey(volume: VolumeNumber, ino: InodeNumber, epoch: num
   return keyOf(SHARD, SHARD_KIND.contentCut, [WIDTH.volume, volume], inode(ino), number(epoch));
 }
 
-/** A destroyed volume; stays, so that its number is never used again. */
+/** The tombstone of a destroyed volume. It stays, so that the number is never reused. */
 export function deadVolumeKey(volume: VolumeNumber): Uint8Array {
   return keyOf(SHARD, SHARD_KIND.deadVolume, [WIDTH.volume, volume]);
 }
 
-/** Which trees a volume that was rolled back consists of; none for other volumes. */
+/** The trees of a volume that was rolled back. Other volumes have no such record. */
 export function treesKey(volume: VolumeNumber): Uint8Array {
   return keyOf(SHARD, SHARD_KIND.trees, [WIDTH.volume, volume]);
 }
 
-/** A tree that changes no more, not cleaned up yet. */
+/** A closed tree whose garbage has not been collected yet. */
 export function closedTreeKey(tree: VolumeNumber): Uint8Array {
   return keyOf(SHARD, SHARD_KIND.closedTree, [WIDTH.volume, tree]);
 }
 
-/** The progress of the look through a closed tree, done when this was its newest pin; empty: at the end. */
+/**
+ * The progress of a scan of a closed tree, made while `newestPin` was its newest pin. An empty
+ * `reached` means that the scan is complete.
+ */
 export function closedTreeReachedKey(
   tree: VolumeNumber,
   newestPin: number,
@@ -301,7 +310,7 @@ export function closedTreeReachedKey(
   return keyOf(SHARD, SHARD_KIND.closedTree, ...parts);
 }
 
-/** What a remote base is a copy of, and how far it has come. */
+/** The source of a remote base and the progress of its copy. */
 export function remoteBaseKey(remoteBase: VolumeNumber): Uint8Array {
   return keyOf(SHARD, SHARD_KIND.remoteBase, [WIDTH.volume, remoteBase]);
 }
@@ -311,7 +320,7 @@ export function bareKey(key: Uint8Array): Uint8Array {
   return key.subarray(WIDTH.volume);
 }
 
-/** A key of {@link bareKey} in a volume. */
+/** Puts a key of {@link bareKey} into a volume. */
 export function keyIn(volume: VolumeNumber, bare: Uint8Array): Uint8Array {
   return keyOf(volume, bare[0] ?? 0, bare.subarray(1));
 }
@@ -321,7 +330,7 @@ export function headsRange(volume: VolumeNumber): KeyRange {
   return { from: keyOf(volume, KIND.inode), to: keyOf(volume, KIND.blob + 1) };
 }
 
-/** A chunk up for collection, in the order in which chunks were given up. */
+/** A chunk that awaits garbage collection, in the order in which chunks were freed. */
 export function freedChunkKey(place: number): Uint8Array {
   return keyOf(SHARD, SHARD_KIND.freedChunk, number(place));
 }
@@ -344,8 +353,9 @@ export function rangeOf(prefix: Uint8Array): KeyRange {
 }
 
 /**
- * From a key up to the end of those that are told with it: of its kind and volume. Itself only where the
- * records of others lie beside it.
+ * The range that one page of records may cover: from `key` to the end of its kind and volume. For
+ * shard-wide kinds that are not grouped by volume it is only the key itself, because its neighbours
+ * belong to others.
  */
 export function neighboursOf(key: Uint8Array): KeyRange {
   const volume = volumeIn(key);
@@ -360,7 +370,9 @@ export function keyAfter(key: Uint8Array): Uint8Array {
   return Buffer.concat([key, NUL]);
 }
 
-/** All keys of a shard-wide kind; of one volume where the kind is by volume and one is given. */
+/**
+ * All keys of a shard-wide kind. For kinds grouped by volume, `volume` narrows it to that volume.
+ */
 export function shardKindRange(kind: keyof typeof SHARD_KIND, volume?: VolumeNumber): KeyRange {
   const parts: KeyPart[] = volume === undefined ? [] : [[WIDTH.volume, volume]];
   return rangeOf(keyOf(SHARD, SHARD_KIND[kind], ...parts));
@@ -376,7 +388,7 @@ export function kindRange(volume: VolumeNumber, kind: number): KeyRange {
   return rangeOf(keyOf(volume, kind));
 }
 
-/** Above all keys below a volume, and below those of the next one. */
+/** A key that sorts after all keys of a volume and before those of the next one. */
 export function afterVolume(volume: VolumeNumber): Uint8Array {
   return keyOf(volume, 0xff);
 }
@@ -415,7 +427,7 @@ export function deathsRange(volume: VolumeNumber, from: number, to: number): Key
 export interface ParsedKey {
   readonly volume: VolumeNumber;
   readonly kind: number;
-  /** Of shard-wide kinds by volume: that volume. */
+  /** For shard-wide kinds that are grouped by volume: that volume. */
   readonly subject: VolumeNumber;
   /** Inode, parent, content, or generation that was unpinned or is the newest pin. */
   readonly ino: InodeNumber;
@@ -436,7 +448,7 @@ const SUBJECT_KINDS: ReadonlySet<number> = new Set([
   SHARD_KIND.remoteBase,
 ]);
 
-/** Takes a key apart; total: foreign bytes give fields that name nothing. */
+/** Parses a key. It never throws: arbitrary bytes give fields that refer to nothing. */
 export function parseKey(key: Uint8Array): ParsedKey {
   const volume = numberIn(key, 0, WIDTH.volume) as VolumeNumber;
   const kind = key[WIDTH.volume] ?? 0;

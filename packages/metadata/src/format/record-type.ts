@@ -3,11 +3,11 @@ import { decode, encode, encodeBriefly, HoldfastError } from '@holdfast/protocol
 
 /** How one field of a record is stored. */
 export interface Field<V> {
-  /** Key in the stored map: never changes, never used again for something else. */
+  /** The key in the stored map. It must never change or be reused. */
   readonly short: string;
-  /** A field of this value is left out. */
+  /** The default: a field with this value is not stored. */
   readonly absent?: V;
-  /** Form in the stored map where it differs from that in memory. */
+  /** Converts to the stored form, where that differs from the form in memory. */
   readonly pack?: (value: V) => unknown;
   readonly unpack?: (stored: never) => V;
 }
@@ -22,9 +22,9 @@ export type Fields<T> = { readonly [K in keyof T]-?: Field<T[K]> };
 export interface RecordType<T> {
   readonly name: string;
   readonly encode: (record: T) => Uint8Array;
-  /** The same bytes, to be copied before anything else is encoded. */
+  /** Like `encode`, but the caller must copy the result before anything else is encoded. */
   readonly encodeBriefly: (record: T) => Uint8Array;
-  /** A copy of the record as it comes back from its bytes: every field there, none besides. */
+  /** A copy of the record as decoding would return it: with every field, and no others. */
   readonly normal: (record: T) => T;
   /** Throws CORRUPT when the bytes are not such a record, NEWER_FORMAT for a later version. */
   readonly decode: (bytes: Uint8Array) => T;
@@ -81,9 +81,9 @@ export function recordType<T extends object>(name: string, fields: Fields<T>): R
 }
 
 /**
- * A function of `from`, with a line for each field. A loop over the table would do the same, but V8 keeps objects that
- * are filled by a loop as hash tables, and copying those was a large part of each change. The text comes from the tables
- * in the source alone.
+ * Compiles a function of `from` with one statement per field. A loop over the table would do the
+ * same, but V8 stores objects that are filled by a loop as hash tables, and copying those is a
+ * large part of the cost of a change. The code is built only from the tables in the source.
  */
 function compiled<From, To>(table: readonly StoredField[], body: string): (from: From) => To {
   const fields = table.map((_, index) => `field${index}`);

@@ -21,12 +21,14 @@ export interface HeadRecord {
   readonly birth: number;
 }
 
-/** A volume: bounds, use, generations. */
+/** A volume's quota, usage, delegations and generations. */
 export interface ShardVolumeRecord extends VolumeUse {
   readonly name: string;
-  /** Counter of snapshots, >= 1: what changes now is born in this generation. */
+  /** The current generation, >= 1. Each snapshot increments it; new versions are born in it. */
   readonly generation: number;
-  /** The newest generation that a snapshot pins, below `generation`; 0: none. All of them: PinsRecord. */
+  /**
+   * The newest generation that a snapshot pins, below `generation`; 0: none. PinsRecord lists all.
+   */
   readonly newestPin: number;
   /** Next number for an inode or a content. */
   readonly nextInode: number;
@@ -34,48 +36,59 @@ export interface ShardVolumeRecord extends VolumeUse {
   readonly usedBytes: number;
   /** Inodes, the root and orphans included. */
   readonly usedInodes: number;
-  /** Of these, what orphans use: no snapshot shows it. */
+  /** The part of the usage that orphans account for. Snapshots do not include it. */
   readonly orphanBytes: number;
   readonly orphanInodes: number;
   /** 0: no limit. */
   readonly quotaBytes: number;
   readonly quotaInodes: number;
-  /** Of the last 'set-quota', and of the last 'set-access'. */
+  /** The registry revisions of the last 'set-quota' and of the last 'set-access'. */
   readonly quotaTurn: number;
   readonly accessTurn: number;
-  /** Ordinals of the sessions that hold a delegation of the volume; void once a session has ended. */
+  /**
+   * Ordinals of the sessions with a delegation of the volume. Entries of ended sessions are stale.
+   */
   readonly holders: readonly number[];
-  /** The one holder changes the volume without telling at once. */
+  /** True if the only holder has a write delegation, and so may have changes to write back. */
   readonly isExclusive: boolean;
-  /** None while the volume is held exclusively as a whole. */
+  /** The subtree delegations. Empty during a write delegation of the whole volume. */
   readonly heldDirectories: readonly DelegatedDirectories[];
-  /** What no host caches, likewise none then: no-cache/subtrees.ts. */
+  /**
+   * The no-cache subtrees (no-cache/subtrees.ts). Empty during a write delegation of the whole
+   * volume.
+   */
   readonly uncached: readonly NoCacheSubtree[];
   /**
-   * Cuts whose regions were deleted while the volume, or a part of it, was held exclusively. An inode without the cut must not be
-   * put beside a region from before: what was cut off would be there again.
+   * Counts the cuts whose regions were deleted during a write or subtree delegation. A holder must
+   * not combine an inode read after such a deletion with a region read before it: the truncated
+   * data would reappear.
    */
   readonly finishedCuts: number;
-  /** A clone: the volume and the generation that it was made of; 0: no clone. */
+  /** For a clone: the volume and generation that it was made from; 0 if it is not a clone. */
   readonly baseVolume: VolumeNumber;
   readonly baseGeneration: number;
-  /** Clones between it and a volume that is none. */
+  /** The length of its chain of bases; 0 if it is not a clone. */
   readonly depth: number;
-  /** Clones of its snapshots, trees of rollbacks among them. */
+  /** The number of clones of its snapshots, including trees made by rollbacks. */
   readonly cloneCount: number;
-  /** A tree of a rollback: the number of the volume that it belongs to; 0: it is that volume's first. */
+  /** For a tree made by a rollback: the number of its volume. 0 for a volume's first tree. */
   readonly home: VolumeNumber;
   /** A rollback has put another tree in its place: only its snapshots show it. */
   readonly isClosed: boolean;
-  /** A tree of a snapshot's records copied from another shard, on which a clone rests: remote-bases.ts. */
+  /**
+   * The tree is a copy of a snapshot in another shard, and the base of a clone: remote-bases.ts.
+   */
   readonly isRemoteBase: boolean;
-  /** It is in the trash: nobody reaches it. */
+  /** The volume is in the trash and cannot be accessed. */
   readonly isTrashed: boolean;
-  /** Of its last way into the trash or out of it, or one above that of a refused removal; 0: there was none. */
+  /**
+   * The registry revision of its last move into or out of the trash, or one above that of a refused
+   * removal; 0 if there was none.
+   */
   readonly trashTurn: number;
 }
 
-/** What all volumes begin with that are neither clones nor trees of rollbacks. */
+/** The initial fields of a volume that is neither a clone nor a tree made by a rollback. */
 export const NEW_VOLUME = {
   generation: 1,
   newestPin: 0,
@@ -155,7 +168,10 @@ export interface InodeRecord extends HeadRecord {
   readonly ctimeNs: bigint;
   readonly birthNs: bigint;
   readonly rdev: number;
-  /** Bits of ACL_BIT: the ACLs that are among its extended attributes; others of these names mean nothing. */
+  /**
+   * Bits of ACL_BIT: which ACLs it has among its extended attributes. An attribute with an ACL's
+   * name is ignored unless its bit is set.
+   */
   readonly acls: number;
   /** Whether there are extended attributes, ACLs among them. */
   readonly hasXattrs: boolean;
@@ -164,21 +180,23 @@ export interface InodeRecord extends HeadRecord {
   /** Symbolic link: its target as latin1. */
   readonly target: string;
   /**
-   * The directory with all its names; the root holds itself. 0 for a file that has, or had, names in several directories: it
-   * lies in no hold and in no uncached directory, until it has one name left and is renamed.
+   * The directory that has all its names; the root is its own parent. 0 for a file that has, or
+   * had, names in several directories. Such a file is in no subtree delegation and no no-cache
+   * directory until it has one name left and is renamed.
    */
   readonly parent: InodeNumber;
-  /** Directory: its entries. */
+  /** Directory: the number of its entries. */
   readonly children: number;
-  /** Directory: cookie of the next entry; never used again, so that listings go on where they were. */
+  /** Directory: the cookie of the next entry. Cookies are never reused, so listings can resume. */
   readonly nextCookie: number;
   /** File: grows by one with each change of its content. */
   readonly contentVersion: number;
-  /** File: how many of these changes moved its bytes to another place, and were no change to its users. */
+  /** File: how many of these changes only relocated its bytes, invisibly to its users. */
   readonly moves: number;
   /**
-   * File: the number under which its regions are kept: its own at first, a new one when all content
-   * is dropped at once, so that this costs nothing and the old regions are deleted in slices.
+   * File: the number under which its regions are stored. It is the inode's number at first, and a
+   * new one whenever all content is dropped at once. That makes the drop cheap: the old regions are
+   * deleted later, in small steps.
    */
   readonly content: number;
   /** File: no region at or above this index is alive. */
@@ -192,8 +210,9 @@ export interface InodeRecord extends HeadRecord {
   /** File: cuts of which dead regions are still to be deleted. */
   readonly cuts: readonly ContentCut[];
   /**
-   * The generation in which it lost its last name; 0: it has one. No snapshot shows it from then on.
-   * 0 too for a file that has never had a name (O_TMPFILE). It may still get one, so its versions are kept like those of any file.
+   * The generation in which it lost its last name; later snapshots do not show it. 0 while it has a
+   * name, and also for a file that has never had one (O_TMPFILE). That file may still get a name,
+   * so its versions are kept like those of any file.
    */
   readonly unlinked: number;
 }
@@ -281,9 +300,12 @@ export const XATTRS = recordType<XattrsRecord>('xattrs', {
 
 /** Extents of one region: REGION_BYTES of a file's content. */
 export interface RegionRecord extends HeadRecord {
-  /** The inode whose content it is; 0: that of the content's own number. */
+  /** The inode that owns the content; 0 if its number equals the content number. */
   readonly owner: InodeNumber;
-  /** The inode's epoch when it was last written: dead when a cut has a later one. */
+  /**
+   * The inode's epoch when the region was last written. A cut of a later epoch that covers it makes
+   * it dead.
+   */
   readonly epoch: number;
   /** The inode's content version when it was last changed. */
   readonly modified: number;
@@ -308,7 +330,9 @@ export const REGION = recordType<RegionRecord>('region', {
   },
 });
 
-/** Inline bytes; shown by pieces of one region, gone with the last of them. */
+/**
+ * Inline bytes. Pieces of one region refer to them, and they are deleted with the last such piece.
+ */
 export interface BlobRecord extends HeadRecord {
   readonly bytes: Uint8Array;
 }
@@ -325,7 +349,7 @@ export interface ChunkRecord {
   readonly length: number;
   /** Bytes of all pieces that refer to it, in heads and in history; a byte shown twice counts twice. */
   readonly liveBytes: number;
-  /** Place in the list of freed chunks; 0: alive. Once given up, a chunk is never taken back. */
+  /** Its place in the list of freed chunks; 0: alive. A freed chunk never becomes live again. */
   readonly freed: number;
 }
 
@@ -336,7 +360,7 @@ export const CHUNK = recordType<ChunkRecord>('chunk', {
   freed: { short: 'f', absent: 0 },
 });
 
-/** In a remote base: a chunk that its records show. Another shard counts it, and gives it up. */
+/** In a remote base: a chunk that its records refer to. Another shard counts and frees it. */
 export interface BorrowedRecord {
   /** Whole length in bytes. */
   readonly length: number;
@@ -413,13 +437,13 @@ export interface SnapshotRecord {
   /** What the volume used then, without orphans. */
   readonly usedBytes: number;
   readonly usedInodes: number;
-  /** The next number for an inode or content: what has it or a higher one is younger. */
+  /** The next inode or content number at that time. Anything numbered from here on is newer. */
   readonly nextInode: number;
-  /** Volumes that were cloned from it and exist, here or in another shard; trees that rest on it. */
+  /** The existing clones of it, in this shard or another, and the trees that are based on it. */
   readonly clones: readonly VolumeNumber[];
-  /** Its user gave it up: it has no name, and goes with its last clone. */
+  /** The user has removed it. It has no name, and is deleted with its last clone. */
   readonly removed: boolean;
-  /** Of one that was received, else ''. */
+  /** The origin of a snapshot that was received; '' for others. */
   readonly origin: string;
 }
 
@@ -435,7 +459,10 @@ export const SNAPSHOT = recordType<SnapshotRecord>('snapshot', {
   origin: { short: 'o', absent: '' },
 });
 
-/** A head record of a clone's snapshot that was deleted in the clone; stays, whatever comes in its place. */
+/**
+ * The tombstone of a head record that a clone inherited and then deleted. It stays even if the key
+ * is written again.
+ */
 export type WhiteoutRecord = HeadRecord;
 
 /** {@link WhiteoutRecord} in bytes. */
@@ -455,7 +482,9 @@ export const SNAPSHOT_NAME = recordType<SnapshotNameRecord>('snapshot-name', {
 export interface UnpinnedRecord {
   /** Time of the command that unpinned it. */
   readonly timeNs: bigint;
-  /** The look for garbage has come so far in the table ordered by death; empty: nowhere. */
+  /**
+   * How far the garbage scan has come in the table ordered by death; empty if it has not started.
+   */
   readonly after: Uint8Array;
 }
 
@@ -465,12 +494,12 @@ export const UNPINNED = recordType<UnpinnedRecord>('unpinned', {
   after: { short: 'a' },
 });
 
-/** A chunk up for collection. */
+/** A chunk that awaits garbage collection. */
 export interface FreedChunkRecord {
   readonly chunk: ChunkId;
   readonly volume: number;
   readonly length: number;
-  /** Time of the command that gave it up. */
+  /** Time of the command that freed it. */
   readonly timeNs: bigint;
 }
 

@@ -22,7 +22,9 @@ export interface CountersRecord {
   readonly nextFreed: number;
   /** Next number for a tree of a rollback, above those of volumes; never used again. */
   readonly nextTree: number;
-  /** Chunks made before this second that are not known are refused; never falls. */
+  /**
+   * The GC watermark, in seconds: unknown chunks made before it are refused. It never decreases.
+   */
   readonly fencedBefore: number;
 }
 
@@ -51,26 +53,31 @@ export const LIVE_SESSIONS = recordType<LiveSessionsRecord>('live-sessions', {
 
 /** A session; an ended one stays for a while, so that its late commands cannot revive it. */
 export interface SessionRecord {
-  /** Short name inside the shard; 0 when ended. */
+  /** The session's number in this shard; 0 once it has ended. */
   readonly ordinal: number;
-  /** Ordinal of the first session of its client, which may have files open since; 0: not known any more. */
+  /**
+   * Ordinal of the client's first session, since which it may have had files open; 0 if forgotten.
+   */
   readonly origin: number;
   readonly host: string;
-  /** Of the host's kernel, another one after each boot; '' when it was not said. */
+  /** The boot id of the host's kernel; '' if none was given. */
   readonly boot: string;
   /** The certificate that opened it: see 'open-session'. */
   readonly owner: string;
-  /** It has received every answer below. */
+  /** The client has received the answers to all lower sequence numbers. */
   readonly answeredBelow: number;
   /** Sequences at or above it whose answers are kept, in the order of their commands. */
   readonly kept: readonly number[];
   /** The latest of its processes that has sent a command: see Command.process. */
   readonly process: number;
-  /** Peers whose intent logs may have what the shard has not; and which of the session's logs, 0: none. */
+  /**
+   * The peers whose intent logs may have changes that the shard lacks, and the epoch of those logs
+   * (0: none).
+   */
   readonly intentPeers: readonly PeerNumber[];
   readonly intentTurn: number;
   readonly ended: boolean;
-  /** Its process has ended on a host that lives, and its successor was not heard yet. */
+  /** Its process has ended while its host is still up, and no successor has reported yet. */
   readonly isAway: boolean;
 }
 
@@ -90,7 +97,7 @@ export const SESSION = recordType<SessionRecord>('session', {
   isAway: { short: 'w', absent: false },
 });
 
-/** A kept answer. */
+/** An answer that is stored for retries. */
 export interface AnswerRecord {
   readonly result: CommandResult;
 }
@@ -112,7 +119,7 @@ export interface SessionIdRecord {
 /** {@link SessionIdRecord} in bytes. */
 export const SESSION_ID = recordType<SessionIdRecord>('session-id', { session: { short: 's' } });
 
-/** A lock that a session holds. Void once the session has ended. */
+/** A lock that a session holds. It is stale once the session has ended. */
 export interface HeldLock {
   /** The session's ordinal. */
   readonly holder: number;
@@ -170,7 +177,7 @@ export interface OrphanRecord {
 /** {@link OrphanRecord} in bytes. */
 export const ORPHAN = recordType<OrphanRecord>('orphan', { holders: { short: 'h', absent: [] } });
 
-/** A mark in a table whose keys say it all. */
+/** A mark whose key carries all the information. */
 export interface MarkRecord {
   /** Time of the command that made it. */
   readonly timeNs: bigint;
@@ -179,7 +186,7 @@ export interface MarkRecord {
 /** {@link MarkRecord} in bytes. */
 export const MARK = recordType<MarkRecord>('mark', { timeNs: { short: 't' } });
 
-/** A destroyed volume. */
+/** The tombstone of a destroyed volume. */
 export interface DeadVolumeRecord {
   /** Nothing of it is left but this record. */
   readonly empty: boolean;
@@ -193,7 +200,7 @@ export const DEAD_VOLUME = recordType<DeadVolumeRecord>('dead-volume', {
 /** A tree that a rollback has closed. */
 export interface FormerTree {
   readonly tree: VolumeNumber;
-  /** The last generation that it had: that of the snapshot which keeps what it was at the end. */
+  /** Its last generation, which is pinned by the snapshot that preserves its final state. */
   readonly last: number;
 }
 
@@ -201,21 +208,24 @@ export interface FormerTree {
 export interface Acknowledgement {
   /** Its origin, or, where that is not known, its session's ordinal. */
   readonly client: number;
-  /** The session in which it did, and its sequence: what was sent before is refused. */
+  /** The session and sequence number of the acknowledgement. Earlier commands are refused. */
   readonly ordinal: number;
   readonly sequence: number;
 }
 
 /**
- * The trees of a volume that was rolled back. Generations are counted on from tree to tree: each of
- * them is in one tree only.
+ * The trees of a volume that was rolled back. Generation numbers continue from tree to tree, so
+ * each belongs to exactly one tree.
  */
 export interface TreesRecord {
   /** The one that the volume shows. */
   readonly present: VolumeNumber;
   /** Those that snapshots still need, by the generations they had. */
   readonly former: readonly FormerTree[];
-  /** Clients with a lower origin, older than the last rollback, are fenced until they acknowledge. */
+  /**
+   * Clients with a lower origin predate the last rollback, and are refused until they acknowledge
+   * it.
+   */
   readonly fenced: number;
   readonly acknowledged: readonly Acknowledgement[];
   /** The generation that the last rollback ended, also when its tree is forgotten; 0: not noted. */
@@ -246,7 +256,7 @@ export const TREES = recordType<TreesRecord>('trees', {
 export interface ClosedTreeRecord {
   /** Time of the command that made the mark. */
   readonly timeNs: bigint;
-  /** The look for heads has come so far; empty: nowhere. */
+  /** How far the scan of its heads has come; empty if it has not started. */
   readonly after: Uint8Array;
 }
 
@@ -263,11 +273,11 @@ export interface RemoteBaseRecord {
   readonly generation: number;
   /** The clone that holds the snapshot there. */
   readonly holder: VolumeNumber;
-  /** The snapshot shows nothing of this number or a higher one. */
+  /** The snapshot has no inode or content with this number or a higher one. */
   readonly nextInode: number;
   /** All records with lower keys (without the volume) are here; others may be. */
   readonly copied: Uint8Array;
-  /** All are. */
+  /** All records have been copied. */
   readonly isWhole: boolean;
 }
 

@@ -1,28 +1,36 @@
-/** What a volume's record tells of the hosts that use it: single-host.ts. */
+/** The fields of a volume's record that say which hosts use it: single-host.ts. */
 import type { Fields } from './record-type.ts';
 
-/** Part of a volume's record. Sessions are named by their ordinals, which are void once they have ended. */
+/** Part of a volume's record. Sessions appear as ordinals, which are stale once they have ended. */
 export interface VolumeUse {
   /** One host at a time may use the volume: see operations/access.ts. */
   readonly isSingle: boolean;
-  /** Then: the sessions that use it, all of one host. */
+  /** With `isSingle`: the sessions that use the volume, all on one host. */
   readonly users: readonly number[];
-  /** The one of them that uses it alone; 0: none. */
+  /** The user that has the volume to itself; 0: none. */
   readonly aloneUser: number;
-  /** And the hosts that have it mounted for containers, those that have lost it included. */
+  /** The hosts that have it mounted for containers, including those that have lost it. */
   readonly attached: readonly string[];
-  /** And the last hosts that have detached it, each with the registry's turn of that, the newest at the end. */
+  /**
+   * The last hosts that detached it, each with the registry revision of the detach, newest last.
+   */
   readonly detached: readonly (readonly [host: string, turn: number])[];
-  /** And sessions that may have files open from when it was for many hosts. They have not used it since, nor has another host. */
+  /**
+   * Sessions that may have files open from when the volume was for many hosts. Neither they nor
+   * another host have used it since.
+   */
   readonly earlier: readonly number[];
-  /** Those that were earlier when another host got it. They stay when it is for many hosts again. */
+  /**
+   * Sessions that were in `earlier` when another host took the volume. They stay listed when it is
+   * for many hosts again.
+   */
   readonly displaced: readonly DisplacedSession[];
 }
 
-/** A session whose open files are void, because another host has had the volume to itself. */
+/** A session whose open files are stale, because another host has had the volume to itself. */
 export interface DisplacedSession {
   readonly ordinal: number;
-  /** Sequence number of the command by which it said that it knows; 0: it does not yet. */
+  /** Sequence number of the command that acknowledged this; 0 if none has yet. */
   readonly knownAt: number;
 }
 
@@ -36,7 +44,7 @@ export const FOR_MANY_HOSTS = {
   earlier: [],
 } as const;
 
-/** Just that part of a record. */
+/** Picks the {@link VolumeUse} fields from a record. */
 export function useIn(record: VolumeUse): VolumeUse {
   const { isSingle, users, aloneUser, attached, detached, earlier, displaced } = record;
   return { isSingle, users, aloneUser, attached, detached, earlier, displaced };
