@@ -1,6 +1,7 @@
 /**
- * A volume's quota: how many bytes and inodes it may have. Only what would add to them is refused. A session that holds
- * directories sees only a part of the volume: it has a share of what is left, and goes by that.
+ * Enforces a volume's quota of bytes and inodes. Only changes that add to them are refused. A
+ * session with subtree delegations sees only part of the volume, so it checks against its grant of
+ * the remaining quota.
  */
 import { HoldfastError } from '@holdfast/protocol';
 import { type Context, volumeOf } from '../context.ts';
@@ -9,7 +10,10 @@ import type { QuotaShare } from '../delegation/delegation-record.ts';
 import { changeOwnHold, ownHold } from '../delegation/own-delegation.ts';
 import { leftOfQuota } from '../delegation/quota-shares.ts';
 
-/** To be called before the volume grows by so many bytes. EDQUOT; DELEGATED when that depends on what sessions hold. */
+/**
+ * Call this before the volume grows by `addedBytes`. Throws EDQUOT, or DELEGATED if the outcome
+ * depends on subtree delegations.
+ */
 export function takeQuotaBytes(context: Context, addedBytes: number): void {
   const { usedBytes, quotaBytes, orphanBytes } = volumeOf(context);
   if (addedBytes <= 0 || quotaBytes === 0) return;
@@ -18,7 +22,7 @@ export function takeQuotaBytes(context: Context, addedBytes: number): void {
   throw new HoldfastError('EDQUOT', undefined, { detail: { usedBytes, quotaBytes, ...later } });
 }
 
-/** The same before it gets one more inode. */
+/** Like {@link takeQuotaBytes}, before the volume gets one more inode. */
 export function takeQuotaInode(context: Context): void {
   const { usedInodes, quotaInodes, orphanInodes } = volumeOf(context);
   if (quotaInodes === 0) return;
@@ -27,12 +31,14 @@ export function takeQuotaInode(context: Context): void {
   throw new HoldfastError('EDQUOT', undefined, { detail: { usedInodes, quotaInodes, ...later } });
 }
 
-/** Tells the use up to which a change fits, if it would once the files without a name are gone. */
+/**
+ * If the change would fit once the orphans are gone, reports the highest usage at which it fits.
+ */
 function withoutOrphans(used: number, fitsUpTo: number): { readonly fitsUpTo?: number } {
   return used <= fitsUpTo ? { fitsUpTo } : {};
 }
 
-/** False: there is not so much. */
+/** Returns false if not enough quota is left. */
 function take(context: Context, what: keyof QuotaShare, count: number): boolean {
   const own = context.isHolder === true ? ownHold(context) : undefined;
   if (own !== undefined) {
@@ -42,7 +48,7 @@ function take(context: Context, what: keyof QuotaShare, count: number): boolean 
     return true;
   }
   if (context.isDone === true || count <= (leftOfQuota(context)[what] ?? 0)) return true;
-  // Holders may not have used their shares, and may have removed files.
+  // Recall before refusing: holders may not have used their grants, and may have removed files.
   checkNothingHeld(context);
   return false;
 }

@@ -7,7 +7,10 @@ import { allTrees } from '../snapshots/trees.ts';
 import type { StateSource } from '../state/state.ts';
 import { wholeRange } from '../state/whole-range.ts';
 
-/** Once for all copies. What a clone shares with the volume that it was made of is that volume's. */
+/**
+ * Counts one copy of the data, not each replica. What a clone shares with its base counts for the
+ * base.
+ */
 export async function storedBytes(
   state: StateSource,
   { transaction, home }: Context,
