@@ -149,7 +149,7 @@ describe('background work', () => {
     expect(await check(shard.state)).toEqual([]);
   });
 
-  it('works in slices of about the given number of keys', async () => {
+  it('works in steps of about the given number of keys', async () => {
     const shard = new TestShard();
     const { ino } = shard.create('a');
     for (let index = 0; index < 100; index++)

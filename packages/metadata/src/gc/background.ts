@@ -1,6 +1,6 @@
 /**
- * Work that the leader of a shard does beside its clients: what to look for, on settled state. Every
- * function only looks; the change is a command of INTERNAL_SESSION.
+ * Finds the background work of a shard's leader, in settled state. These functions only read; the
+ * changes are commands of INTERNAL_SESSION.
  */
 import type { ChunkId, InodeNumber, Operation, SessionId, VolumeNumber } from '@holdfast/protocol';
 import { restsOnPart } from '../clones/remote-bases.ts';
@@ -38,9 +38,9 @@ import { planClosedTrees } from './plan-closed-trees.ts';
 import { planVersions } from './plan-versions.ts';
 import { ReclaimPlaces } from './reclaim-places.ts';
 
-/** A freed chunk and its place in the list of all. */
+/** A freed chunk and its place in the list of freed chunks. */
 export interface FreedPlace {
-  /** For 'chunks-collected' and for going on after it; ascending in the order of giving up. */
+  /** Ascends in the order of freeing. Used in 'chunks-collected' and as a cursor. */
   readonly place: number;
   readonly chunk: ChunkId;
 }
@@ -50,7 +50,10 @@ export interface FreedChunk extends FreedPlace {
   readonly volume: VolumeNumber;
   /** Bytes of the whole chunk. */
   readonly length: number;
-  /** Time of the command that gave it up: collect only after a grace, readers may still be at it. */
+  /**
+   * Time of the command that freed it. Collect it only after a grace period: readers may still use
+   * it.
+   */
   readonly timeNs: bigint;
 }
 
@@ -70,7 +73,10 @@ export async function freedChunks(
   return found;
 }
 
-/** Whether this state too has given up a chunk, as the same one: for a leader that wants to delete it. */
+/**
+ * Whether this replica has also freed the chunk, at the same place. A leader asks before deleting
+ * it.
+ */
 export function isFreedHere(state: StateReader, { place, chunk }: FreedPlace): boolean {
   const bytes = state.get(freedChunkKey(place));
   return bytes !== undefined && FREED_CHUNK.decode(bytes).chunk === chunk;
@@ -110,8 +116,9 @@ interface AnnouncedOrphan extends InodeOfShard {
 }
 
 /**
- * The orphans that a session has not released yet: to be announced to it when it connects to a new
- * leader, and now and then. Later ones are told by `orphan` in the answers of the commands that made them.
+ * The orphans that a session has not released yet. They are announced to it when it connects to a
+ * new leader, and periodically. Later ones are reported by `orphan` in the answers to the commands
+ * that made them.
  */
 export async function orphansToAnnounce(
   state: StateSource,
@@ -124,7 +131,7 @@ export async function orphansToAnnounce(
   for await (const [key, record] of entriesOf(state, shardKindRange('orphan'))) {
     if (!ORPHAN.decode(record).holders.includes(ordinal)) continue;
     const { subject, ino } = parseKey(key);
-    // What was open before a rollback is void, and released by itself.
+    // Files that were open before a rollback are stale, and garbage collection releases them.
     if (isClosed(state, subject)) continue;
     const inode = state.get(inodeKey(subject, ino));
     const isDirectory = inode !== undefined && INODE.decode(inode).kind === 'directory';
@@ -137,7 +144,7 @@ export async function orphansToAnnounce(
 export interface OpenSession {
   readonly session: SessionId;
   readonly host: string;
-  /** Its process had ended when the shard was told last, and its host was alive. */
+  /** At the last report, its process had ended and its host was alive. */
   readonly isAway: boolean;
 }
 
@@ -155,10 +162,10 @@ export async function openSessions(state: StateSource): Promise<OpenSession[]> {
 }
 
 /**
- * The next 'reclaim' of at most about `count` keys, or undefined when the state holds no garbage.
- * First comes what programs may be waiting for: what ended sessions held, and cut-off parts of files, which count against
- * a quota. The rest takes turns: destroyed volumes, contents, what only removed snapshots saw, and what a rollback left behind.
- * Give it the same `places` each time.
+ * Plans the next 'reclaim' of at most about `count` keys; undefined if there is no garbage. Garbage
+ * that programs may be waiting for comes first: what ended sessions held, and cut-off parts of
+ * files, which count against a quota. The other kinds take turns: destroyed volumes, dead contents,
+ * versions of removed snapshots, and closed trees. Pass the same `places` each time.
  */
 export async function planReclaim(
   state: StateSource,
@@ -191,7 +198,7 @@ async function planSessions(state: StateSource, keys: Uint8Array[], count: numbe
     if (ORPHAN.decode(bytes).holders.some(isOver)) keys.push(key);
     if (keys.length >= count) return;
   }
-  // All that the sessions held is in the plan, or was gone before: their marks may go with it.
+  // All that the ended sessions held is in the plan or already gone, so their marks can go too.
   keys.push(...ended);
 }
 
@@ -253,7 +260,7 @@ async function planContents(
   }
 }
 
-/** Cuts share the plan, so that a short one does not wait for a long one. */
+/** Divides the plan among the cuts, so that a short one does not wait for a long one. */
 async function planCuts(
   state: StateSource,
   keys: Uint8Array[],
@@ -263,7 +270,7 @@ async function planCuts(
   const marks: Uint8Array[] = [];
   for await (const [key] of marksOfLiving(state, 'contentCut', count)) {
     const { subject: volume } = parseKey(key);
-    // What was cut off below is found when all of it is here.
+    // The cut-off regions of a base can be found only once it is fully copied.
     if (restsOnPart(state, volume)) continue;
     if (marks.push(key) >= count - keys.length) break;
   }

@@ -14,7 +14,7 @@ import type { StateSource } from '../state/state.ts';
 import { Transaction } from '../state/transaction.ts';
 import type { ViewRequest } from '../view-request.ts';
 
-/** The look. */
+/** The query 'known-chunks'. */
 export type KnownChunksView = Extract<View, { view: 'known-chunks' }>;
 
 /** Records that one scan takes from the state. */
@@ -26,9 +26,10 @@ const LOOKUPS_MAX = 64;
 const END = Uint8Array.of(0xff, 0xff, 0xff, 0xff);
 
 /**
- * Which of some chunks any tree of the shard has a record of, and which of these were not given up. Behind the fence no record
- * comes, however long the scans take: so it is read first. And again at the end, since a state that is
- * taken away under our hands has neither.
+ * Reports which of the given chunks any tree of the shard has a record of, and which of those are
+ * not freed. No record appears below the GC watermark however long the scans take, so the watermark
+ * is read first. It is read again at the end, because a state that is discarded meanwhile has
+ * neither records nor a watermark.
  */
 export async function knownChunks(
   state: StateSource,
@@ -54,7 +55,7 @@ function fenceOn(state: StateSource): number {
   return countersOf(new Transaction(state)).fencedBefore;
 }
 
-/** Numbers under which anything lies: volumes, their trees and remote bases, dead ones included. */
+/** Yields every number that has records: volumes, their trees and remote bases, even dead ones. */
 async function* treesOf(state: StateSource): AsyncGenerator<VolumeNumber> {
   let from = volumeRange(1 as VolumeNumber).from;
   for (;;) {
@@ -67,8 +68,9 @@ async function* treesOf(state: StateSource): AsyncGenerator<VolumeNumber> {
 }
 
 /**
- * Those of the wanted ones (ascending) that a tree has. Scans are cheaper where they are neighbours or the tree is small, and
- * lookups where they lie far apart, like the chunks of a segment. So the two take turns.
+ * Yields the wanted chunks (ascending) that a tree has. Scans are cheaper if the chunks are
+ * neighbours or the tree is small, and lookups if they lie far apart, like the chunks of a segment.
+ * So the two alternate.
  */
 async function* knownIn(
   state: StateSource,

@@ -1,7 +1,7 @@
 /**
- * Finds what a rollback left behind, for the leader of the shard. First come locks, orphans and marks of the
- * closed tree. When contents that were dropped or cut off before are deleted, heads that no snapshot shows
- * follow. One call looks at some of them, and the next one goes on where the last command stopped.
+ * Finds the garbage in trees that a rollback has closed, for the shard's leader. Locks, orphans and
+ * marks come first. Heads that no snapshot shows follow, once dropped and cut-off contents are
+ * deleted. Each call scans some of them, starting where the last command stopped.
  */
 import { headType } from '../format/head-types.ts';
 import {
@@ -17,13 +17,13 @@ import { VOLUME } from '../format/records.ts';
 import { CLOSED_TREE } from '../format/shard-records.ts';
 import type { StateSource } from '../state/state.ts';
 
-/** Heads that one look passes over. */
+/** The most heads that one scan reads. */
 const LOOKED_AT_MAX = 4096;
 
 const USED_BY_NOBODY = ['locks', 'orphan', 'inlineFile'] as const;
 const DELETED_FIRST = ['deadContent', 'contentCut'] as const;
 
-/** Adds keys for 'reclaim': what is garbage in a closed tree, and how far the look has come. */
+/** Adds keys for 'reclaim': the garbage in a closed tree, and the progress of the scan. */
 export async function planClosedTrees(
   state: StateSource,
   keys: Uint8Array[],
@@ -31,11 +31,11 @@ export async function planClosedTrees(
 ): Promise<void> {
   const { from, to } = shardKindRange('closedTree');
   for await (const [key, bytes] of state.scan(from, to, count)) {
-    // Nothing is added to a full plan, which would look as if the tree had no orphans left.
+    // Stop at a full plan. Nothing could be added, so the tree would seem to have no orphans left.
     if (keys.length >= count) return;
     const { subject: tree } = parseKey(key);
     const volumeBytes = state.get(volumeKey(tree));
-    // A destroyed one goes as a whole.
+    // A destroyed tree is deleted as a whole.
     if (volumeBytes === undefined) continue;
     const before = keys.length;
     for (const kind of USED_BY_NOBODY) {
@@ -70,7 +70,10 @@ async function isAwaited(
   return found.length > 0;
 }
 
-/** Gives the last entry looked at, or undefined when the range is done. */
+/**
+ * Collects heads born after `newestPin`. Returns the last key read, or undefined at the end of the
+ * range.
+ */
 async function collectYounger(
   state: StateSource,
   { from, to }: KeyRange,

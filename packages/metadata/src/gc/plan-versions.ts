@@ -1,7 +1,7 @@
 /**
- * The leader's look for what only removed snapshots saw. A snapshot of generation g that was removed
- * is the reason for garbage only among versions that died after g and not after the next pin, so the
- * look is one range of the table of deaths; it goes on where the last command left it.
+ * Finds versions that only removed snapshots saw. Removing the snapshot of generation g creates
+ * garbage only among versions that died after g and not after the next pin. So the scan covers one
+ * range of the table of deaths, and resumes where the last command stopped.
  */
 import {
   deathsRange,
@@ -19,10 +19,10 @@ import { hasPin, pinAfter } from '../snapshots/pins.ts';
 import { marksOfLiving } from '../state/range-scans.ts';
 import type { StateSource } from '../state/state.ts';
 
-/** Entries of the table of deaths that one look passes over. */
+/** The most entries of the table of deaths that one scan reads. */
 const LOOKED_AT_MAX = 4096;
 
-/** Adds keys for 'reclaim': versions that are garbage, and how far the look has come. */
+/** Adds keys for 'reclaim': versions that are garbage, and the progress of the scan. */
 export async function planVersions(
   state: StateSource,
   keys: Uint8Array[],
@@ -44,7 +44,7 @@ export async function planVersions(
   }
 }
 
-/** Gives the last entry looked at, or undefined when the range is done. */
+/** Collects unpinned versions. Returns the last key read, or undefined at the end of the range. */
 async function collectGarbage(
   state: StateSource,
   { from, to }: KeyRange,

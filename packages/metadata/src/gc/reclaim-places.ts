@@ -1,16 +1,22 @@
-/** Remembers how far ranges of garbage have been deleted. A scan from their beginning would pass over all that is gone, each time. */
+/**
+ * Remembers how far ranges of garbage have been deleted. Otherwise each scan would start at the
+ * beginning and step over everything that is already deleted.
+ */
 import { keyFromText, keyText } from '../format/key-text.ts';
 import type { KeyRange } from '../format/keys.ts';
 
-/** Ranges that are remembered. With more, all begin anew. */
+/** The most ranges that are remembered. Beyond that, all scans restart. */
 const RANGES_MAX = 1024;
 
-/** A wrong place only costs time: before a range counts as done, all of it is scanned once more. */
+/**
+ * Cursors into ranges of garbage. A wrong cursor only costs time: a range is scanned once more in
+ * full before it counts as done.
+ */
 export class ReclaimPlaces {
   readonly #places = new Map<string, string>();
   #turn = 0;
 
-  /** The same kinds of garbage, with the next one first at each call. */
+  /** Rotates `kinds` by one more at each call, so that each kind of garbage comes first in turn. */
   inTurn<Kind>(kinds: readonly Kind[]): Kind[] {
     const first = this.#turn++ % kinds.length;
     return [...kinds.slice(first), ...kinds.slice(0, first)];
@@ -30,7 +36,7 @@ export class ReclaimPlaces {
     for await (const [key] of garbageIn({ from, to: range.to })) if (keys.push(key) >= count) break;
     if (keys.length < count) return place === undefined ? keys : this.next(range, count, garbageIn);
     if (this.#places.size >= RANGES_MAX) this.#places.clear();
-    // The first one, since this plan may never be carried out.
+    // Remember the first key, not the last, because this plan may never be applied.
     this.#places.set(name, keyText(keys[0] as Uint8Array));
     return keys;
   }

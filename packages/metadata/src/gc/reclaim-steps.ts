@@ -2,7 +2,7 @@
 import { headOfHistory, KIND, parseKey, volumeKey } from '../format/keys.ts';
 import type { StateReader } from '../state/state.ts';
 
-/** Bytes of records of regions after which a step ends: about a thousand pieces. */
+/** A step ends after this many bytes of region records, about a thousand pieces. */
 const REGION_BYTES_MAX = 32 * 1024;
 
 /** Cuts the keys of a plan into commands. Each must be applied before the next: marks follow the work that they stand for. */
@@ -20,7 +20,7 @@ export function reclaimSteps(state: StateReader, keys: readonly Uint8Array[]): U
   return steps;
 }
 
-/** The regions of a destroyed volume go unread. */
+/** Whether deleting a key releases chunks. The regions of a destroyed volume are deleted unread. */
 function releasesChunks(state: StateReader, key: Uint8Array): boolean {
   const { volume, kind } = parseKey(key);
   if (volume === 0) return false;

@@ -1,9 +1,11 @@
-/** The trash: a removed volume keeps all its records, and nobody reaches it until it is brought back. */
+/**
+ * The trash: a removed volume keeps all its records, but cannot be accessed until it is restored.
+ */
 import { HoldfastError, type Operation } from '@holdfast/protocol';
 import { CommittedRefusal } from '../commands/refusal.ts';
 import { type Context, changeVolume, type InVolume, volumeOf } from '../context.ts';
 
-/** What may still be done to a volume in the trash: it ends something, or is the leader's own work. */
+/** Operations that are allowed on a volume in the trash: releases, and the leader's own work. */
 const IN_TRASH: ReadonlySet<Operation['op']> = new Set<Operation['op']>([
   'trash-volume',
   'untrash-volume',
@@ -16,7 +18,7 @@ const IN_TRASH: ReadonlySet<Operation['op']> = new Set<Operation['op']>([
   'move-inline',
 ]);
 
-/** ENOENT for a volume in the trash, as if it were not there; `op` is what is to be done to it. */
+/** Throws ENOENT for a volume in the trash, unless `op` is allowed there. */
 export function checkReachable(context: InVolume, op?: Operation['op']): void {
   if (!volumeOf(context).isTrashed || (op !== undefined && IN_TRASH.has(op))) return;
   throw new HoldfastError(
@@ -25,7 +27,7 @@ export function checkReachable(context: InVolume, op?: Operation['op']): void {
   );
 }
 
-/** ENOENT for a volume that is asked for by a name that it gave up when it went into the trash. */
+/** Throws ENOENT if a volume is addressed by a name that it lost when it went into the trash. */
 export function checkVolumeName(context: InVolume, name: string | undefined): void {
   if (name === undefined) return;
   checkReachable(context);
@@ -33,7 +35,10 @@ export function checkVolumeName(context: InVolume, name: string | undefined): vo
   throw new HoldfastError('ENOENT', 'the volume has another name by now');
 }
 
-/** Throws CONFLICT for what comes too late: the volume went into the trash, came out, or was refused, since. */
+/**
+ * Throws CONFLICT for a stale registry revision: since then the volume was trashed or restored, or
+ * its removal was refused.
+ */
 export function checkTurn(context: InVolume, turn: number): void {
   if (turn >= volumeOf(context).trashTurn) return;
   throw new HoldfastError(
@@ -43,8 +48,9 @@ export function checkTurn(context: InVolume, turn: number): void {
 }
 
 /**
- * Asks `check` whether the volume may be removed. Its refusal ends the turn: the registry cancels the removal then, so
- * no other try of it may succeed. Those hear the reason too, as long as it holds, and CONFLICT after that.
+ * Runs `check` to decide whether the volume may be removed. A refusal makes the revision `turn`
+ * stale, because the registry then cancels the removal and no retry may succeed. Retries get the
+ * same refusal as long as it applies, and CONFLICT after that.
  */
 export function checkRemoval(context: Context, turn: number, check: () => void): void {
   checkTurn(context, turn + 1);
