@@ -38,7 +38,7 @@ export function entryOf(context: Context, place: Place): DentryRecord {
 function putEntry(context: Context, { parent, name }: Place, target: Inode, cookie: number) {
   const { transaction, volume } = context;
   const { ino, record } = target;
-  // Locks go by inode, so the inode has to remember what its name says.
+  // Locks are per inode, so the inode must remember that it had the name of a shared memory file.
   if (record.kind === 'file' && isSharedMemoryName(name))
     changeInode(context, ino, { isSharedMemory: true });
   const listing = { volume, key: listingKey(volume, parent, cookie) };
@@ -87,7 +87,7 @@ export function removeEntry(context: Context, directory: Inode, name: string, ta
   });
 }
 
-/** Makes a name that exists name another inode, in its old place of the listing. */
+/** Points an existing name at another inode, keeping its place in the listing. */
 export function replaceEntry(
   context: Context,
   directory: Inode,

@@ -68,7 +68,7 @@ class Scene {
     if (act === 'uncache') shard.run(part, { session: INTERNAL_SESSION });
   }
 
-  /** As a mount does, it first gives back what a change touches, unless all of that is held. */
+  /** Like a mount, first returns the delegations that a change touches, unless they cover all of it. */
   #change(by: number, operation: Operation): void {
     const { shard } = this;
     const session = this.sessions[by]!;
@@ -83,13 +83,13 @@ class Scene {
 }
 
 describe('a file with names in several directories', () => {
-  it('comes to be held or uncached only when caches are recalled', async () => {
+  it('becomes delegated or no-cache only when caches are recalled', async () => {
     const steps = fc.array(STEP, { minLength: 30, maxLength: 30 });
     const property = fc.asyncProperty(steps, async (all) => {
       const scene = new Scene();
       for (const step of all) {
         const before = scene.files.map((ino) => ({ ino, ...scene.stateOf(ino) }));
-        // A directory in an uncached tree is handed out without a recall.
+        // A directory in a no-cache subtree is granted without a recall.
         const isQuiet = scene.stateOf(scene.directories[step.from]!).isUncached;
         scene.do(step);
         for (const { ino, holder, isUncached } of before) {
@@ -104,7 +104,7 @@ describe('a file with names in several directories', () => {
     await fc.assert(property, { numRuns: 300, unbiased: true });
   });
 
-  it('stays cached when all of them are uncached, in listings too', async () => {
+  it('stays cached when all of them are no-cache, in listings too', async () => {
     const scene = new Scene();
     for (const from of [1, 2]) scene.do({ act: 'uncache', by: 0, from, to: 0, which: 0 });
     const ino = scene.directories[1]!;
@@ -112,7 +112,7 @@ describe('a file with names in several directories', () => {
     expect(entries.map(({ attributes }) => attributes.isUncached)).toEqual([undefined, undefined]);
   });
 
-  it('ends no uncached part by being delivered into it', () => {
+  it('ends no no-cache subtree by being delivered into it', () => {
     const scene = new Scene();
     scene.do({ act: 'uncache', by: 0, from: 2, to: 0, which: 0 });
     scene.do({ act: 'unlink', by: 0, from: 1, to: 0, which: 1 });
@@ -120,7 +120,7 @@ describe('a file with names in several directories', () => {
     expect(scene.stateOf(scene.files[1]!).isUncached).toBe(false);
   });
 
-  it('is not held although all of them are, until it has one name left and is renamed', () => {
+  it('is not delegated although all of them are, until it has one name left and is renamed', () => {
     const scene = new Scene();
     const holder = () => scene.stateOf(scene.files[0]!).holder;
     const hold = () => scene.do({ act: 'hold', by: 0, from: 0, to: 0, which: 0 });

@@ -23,7 +23,7 @@ export interface Inode {
 /** The inode. ESTALE when it does not exist (any more). */
 export function inodeOf(context: Context, ino: InodeNumber): Inode {
   const record = context.transaction.read(INODE, inodeKey(context.volume, ino));
-  // Who had an orphan open at a snapshot is gone from what the snapshot shows.
+  // A snapshot does not show orphans that were still open when it was taken.
   const isHidden = context.at !== undefined && record?.nlink === 0;
   if (record === undefined || isHidden) {
     throw new HoldfastError('ESTALE', undefined, { detail: { ino } });
@@ -55,7 +55,10 @@ export function fileOf(context: Context, ino: InodeNumber): Inode {
   return inode;
 }
 
-/** Changes fields of an inode; gives it as it is now. Reads it again: an operation may change it twice. */
+/**
+ * Changes fields of an inode and returns the result. It re-reads the inode, because an operation
+ * may change it twice.
+ */
 export function changeInode(
   context: Context,
   ino: InodeNumber,
@@ -78,7 +81,10 @@ export function putInode(
   putHead(context.transaction, INODE, head, record);
 }
 
-/** A clone takes over cuts of a file, but no marks of them: the file's first change there makes them. */
+/**
+ * A clone inherits a file's cuts but not their marks, so changing the file in the clone writes
+ * them.
+ */
 function markCuts(
   { transaction, volume, nowNs }: Context,
   ino: InodeNumber,
@@ -91,7 +97,9 @@ function markCuts(
   }
 }
 
-/** When what belongs to an inode came out of every snapshot's sight: for orphans, with the last name. */
+/**
+ * For an orphan, the generation in which it lost its last name: no later snapshot sees its records.
+ */
 export function outOfSight(inode: InodeRecord | undefined): { readonly death?: number } {
   return inode === undefined || inode.unlinked === 0 ? {} : { death: inode.unlinked };
 }
@@ -108,7 +116,7 @@ export function takeNumber(context: Context): number {
   return nextInode;
 }
 
-/** What stat(2) tells. */
+/** The attributes that stat(2) reports. */
 export function attributesOf({ ino, record }: Inode): Attributes {
   return {
     ino,
@@ -118,7 +126,8 @@ export function attributesOf({ ino, record }: Inode): Attributes {
     gid: record.gid,
     nlink: record.nlink,
     size: record.size,
-    // What was cut off counts until it is reclaimed, and hosts that cache the file never hear of that.
+    // Truncated regions count until they are reclaimed, and hosts that cache the file are not
+    // notified of that. So cap the count at the size.
     allocatedBytes:
       record.cuts.length === 0
         ? record.allocatedBytes
@@ -147,14 +156,15 @@ export function withoutPrivileges({ kind, mode }: InodeRecord): number {
 }
 
 /**
- * The parent of a file that gets a name in `directory` and keeps others. It has one as long as all its names lie side by
- * side: git, for one, gives each object its name with link(2), and then removes the first name.
+ * The parent of a file that gets a name in `directory` and keeps others. It keeps its parent as
+ * long as all its names are in one directory: git, for example, names each object with link(2) and
+ * then removes the first name.
  */
 export function commonParent({ parent }: InodeRecord, directory: InodeNumber): InodeNumber {
   return parent === directory ? parent : (0 as InodeNumber);
 }
 
-/** Where an inode's only name is, when that is known. */
+/** The directory of an inode's only name, if that is known. */
 export function parentOf({ parent, kind, nlink }: InodeRecord): { readonly parent?: InodeNumber } {
   return parent === 0 || (kind !== 'directory' && nlink > 1) ? {} : { parent };
 }

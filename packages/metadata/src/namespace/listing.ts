@@ -23,9 +23,10 @@ type Listing = ViewAnswers['read-directory'];
 type Placed = readonly [key: Uint8Array, entry: ListingRecord];
 
 /**
- * Entries of a directory in the order in which they were made. One page shows the directory as it is at one moment: a file
- * that is renamed meanwhile is there once, under one of its names. Between pages, changes may show or not (readdir(3)).
- * CORRUPT for a name without an inode; ESTALE or ENOENT when what it lists was given up meanwhile.
+ * Lists a directory's entries in creation order. Each page is a consistent view: a file that is
+ * renamed meanwhile appears once, under one of its names. Changes between pages may or may not show
+ * (readdir(3)). Throws CORRUPT for a name without an inode, and ESTALE or ENOENT if the listed
+ * directory, snapshot or volume was removed meanwhile.
  */
 export async function listEntries(
   state: StateSource,
@@ -41,11 +42,12 @@ export async function listEntries(
   const scanned: Placed[] = [];
   for await (const placed of placesIn(state, context, range, wanted)) {
     if (scanned.push(placed) > wanted) break;
-    // Else the listing would begin anew for each inode that is missing.
+    // Prefetch the inode. Otherwise the listing would restart for each one that is missing.
     const fetching = state.fetch?.(inodeKey(volume, placed[1].ino));
     if (fetching !== undefined) await fetching;
   }
-  // The directory may have changed during the scan. So all is read again, with what was added, and nothing is awaited.
+  // The directory may have changed during the scan, so re-read the page, and any new entries,
+  // without awaiting anything.
   const now = { ...context, transaction: context.transaction.fresh() };
   const page = scanned.slice(0, wanted);
   const end = scanned.length <= wanted;
@@ -61,7 +63,8 @@ export async function listEntries(
   });
   const entries = entriesOf(now, present.slice(0, wanted), held);
   if (end && present.length <= wanted) return { entries, end };
-  // All of the page was removed meanwhile. The kernel would take an empty one for the end.
+  // The whole page was removed meanwhile. The kernel would take an empty page for the end, so go
+  // on.
   if (present.length === 0)
     return listEntries(state, now, { ...view, after: parseKey(keys.at(-1) as Uint8Array).number });
   return { entries, end: false, nextCookie: directoryOf(now, ino).record.nextCookie };
@@ -123,7 +126,10 @@ function entriesOf(
   });
 }
 
-/** Inodes go before their names only in what nobody sees any more. Left out, the name would be missing from backups unnoticed. */
+/**
+ * An inode is deleted before its names only in a removed snapshot or a closed tree. Skipping the
+ * name would silently leave it out of backups.
+ */
 function refuseWithoutInode(context: Context, ino: InodeNumber): never {
   const { transaction, volume, at } = context;
   if (at !== undefined) snapshotRecordOf(transaction, volume, at);

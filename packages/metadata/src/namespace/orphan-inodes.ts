@@ -11,7 +11,10 @@ import { LIVE_SESSIONS, LOCKS, MARK, ORPHAN } from '../format/shard-records.ts';
 import { removeHead } from '../snapshots/history.ts';
 import { type Inode, inodeOf, outOfSight } from './inodes.ts';
 
-/** Keeps an inode that lost its last name, or lets it die at once when nobody can have it open; tells which. */
+/**
+ * Makes an inode that lost its last name an orphan, or deletes it at once if nobody can have it
+ * open. Returns which.
+ */
 export function makeOrphan(context: Context, ino: InodeNumber): { readonly livesOn: boolean } {
   const { transaction, volume } = context;
   const holders = transaction.read(LIVE_SESSIONS, liveSessionsKey())?.ordinals ?? [];
@@ -38,8 +41,8 @@ export function adoptOrphan(context: Context, inode: Inode): void {
 }
 
 /**
- * Whether an inode without names lives on for other sessions only: then it dies without a word to this one, which may
- * still know its number from a working directory.
+ * Whether an orphan lives on only for other sessions. It may then be deleted without notice to this
+ * session, which may still know its number from a working directory.
  */
 export function isLeftToOthers(
   { transaction, volume, ordinal }: Pick<Context, 'transaction' | 'volume' | 'ordinal'>,
@@ -65,7 +68,8 @@ export function dropHolders(
     context.transaction.write(ORPHAN, key, { holders });
     return;
   }
-  // Who holds directories may have looked for inodes before another host made this one. The shard has it, and buries it.
+  // A holder of subtree delegations may have cached this range of inodes before another host
+  // created this one. The shard has the inode and deletes it.
   const isForeseen = context.isHolder === true && context.isDone !== true;
   if (isForeseen && context.transaction.read(INODE, inodeKey(context.volume, ino)) === undefined)
     return;
@@ -82,7 +86,7 @@ function countOrphan(context: Context, { record }: Inode, by: 1 | -1): void {
   });
 }
 
-/** Deletes an inode and all that belongs to it; a big content is deleted in slices. */
+/** Deletes an inode and all its records. Large contents are deleted later in small steps. */
 function bury(context: Context, { ino, record }: Inode): void {
   const { transaction, volume } = context;
   const death = outOfSight(record);

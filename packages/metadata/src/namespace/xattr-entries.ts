@@ -9,12 +9,12 @@ import { changeInode, type Inode, outOfSight } from './inodes.ts';
 /** Extended attributes of one inode, in the order in which they were made. */
 export type Xattrs = XattrsRecord['entries'];
 
-/** All that are stored; those that are shown: {@link shownXattrs}. */
+/** All stored extended attributes of an inode. {@link shownXattrs} selects the visible ones. */
 export function xattrsOf({ transaction, volume }: Context, ino: InodeNumber): Xattrs {
   return transaction.read(XATTRS, xattrsKey(volume, ino))?.entries ?? [];
 }
 
-/** Those that mean something: not what bears the name of an ACL and was stored before there were any. */
+/** The visible attributes. One with an ACL's name is hidden unless the inode has that ACL's bit. */
 export function shownXattrs(entries: Xattrs, { acls }: Pick<InodeRecord, 'acls'>): Xattrs {
   return entries.filter(([name]) => {
     const bit = aclBitOf(name);
@@ -22,14 +22,14 @@ export function shownXattrs(entries: Xattrs, { acls }: Pick<InodeRecord, 'acls'>
   });
 }
 
-/** With a value in its place, or at the end. */
+/** Replaces an attribute's value in place, or appends the attribute. */
 export function withXattr(entries: Xattrs, name: string, value: Uint8Array): Xattrs {
   const exists = entries.some(([other]) => other === name);
   if (!exists) return [...entries, [name, value]];
   return entries.map((entry) => (entry[0] === name ? [name, value] : entry));
 }
 
-/** Without one. */
+/** Removes an attribute from the list. */
 export function withoutXattr(entries: Xattrs, name: string): Xattrs {
   return entries.filter(([other]) => other !== name);
 }
@@ -39,15 +39,15 @@ const CAPABILITIES = 'security.capability';
 
 /** Takes the capabilities of a file away. */
 export function dropCapabilities(context: Context, inode: Inode): void {
-  if (!inode.record.hasXattrs) return; // saves each replica a look at its disk
+  if (!inode.record.hasXattrs) return; // saves each replica a disk read
   const entries = xattrsOf(context, inode.ino);
   const left = withoutXattr(entries, CAPABILITIES);
   if (left.length < entries.length) putXattrs(context, inode, left);
 }
 
 /**
- * Stores all extended attributes of an inode, and notes in the inode whether there are some, so that nobody has to ask.
- * ENOSPC when together they would be too large.
+ * Stores all extended attributes of an inode, and notes in the inode whether it has any, which
+ * saves readers a lookup. Throws ENOSPC if together they are too large.
  */
 export function putXattrs(context: Context, { ino, record }: Inode, entries: Xattrs): void {
   const { transaction, volume } = context;
