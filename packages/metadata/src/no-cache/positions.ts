@@ -1,4 +1,4 @@
-/** Tells a leader where in a volume sessions are at work, and what of it is uncached. */
+/** Lets the leader find where in a volume sessions are working, and which subtrees are no-cache. */
 import type {
   Command,
   InodeNumber,
@@ -21,20 +21,26 @@ import type { StateReader } from '../state/state.ts';
 import { Transaction } from '../state/transaction.ts';
 import { directoriesAbove, isDirectory, partWith } from './subtrees.ts';
 
-/** Directories above an inode that are told: each change is looked up so, and trees may be thousands deep. */
+/**
+ * The most ancestors that are reported. This runs for every change, and trees can be thousands
+ * deep.
+ */
 const ABOVE_MAX = 8;
 
 /** Where an inode is. */
 export interface Position {
   readonly ino: InodeNumber;
   readonly isDirectory: boolean;
-  /** The directories in which it lies, the nearest first; ABOVE_MAX at most. */
+  /** Its ancestors, nearest first; at most ABOVE_MAX. */
   readonly above: readonly InodeNumber[];
-  /** The uncached part that has it. */
+  /** The no-cache subtree that contains it. */
   readonly part: NoCacheSubtree | undefined;
 }
 
-/** Undefined: there is no such volume, it is for one host at a time, or some of its records are still in another shard. */
+/**
+ * Returns undefined if the volume does not exist, is single-host, or still has records in another
+ * shard.
+ */
 function inVolume(state: StateReader, home: VolumeNumber): InVolume | undefined {
   const transaction = new Transaction(state);
   const volume = presentTree(transaction, home);
@@ -42,13 +48,13 @@ function inVolume(state: StateReader, home: VolumeNumber): InVolume | undefined 
   return isForMany && !transaction.restsOnPart(volume) ? { transaction, volume } : undefined;
 }
 
-/** The parts of a volume that no host caches. */
+/** The no-cache subtrees of a volume. */
 export function uncachedPartsOf(state: StateReader, home: VolumeNumber): readonly NoCacheSubtree[] {
   const transaction = new Transaction(state);
   return transaction.read(VOLUME, volumeKey(presentTree(transaction, home)))?.uncached ?? [];
 }
 
-/** Undefined for a volume that can have no uncached parts. */
+/** The position of an inode; undefined for a volume that cannot have no-cache subtrees. */
 export function positionOf(
   state: StateReader,
   home: VolumeNumber,
@@ -60,7 +66,7 @@ export function positionOf(
   return { ino, isDirectory: isDirectory(context, ino), above, part: partWith(context, ino) };
 }
 
-/** What a name stands for. Undefined: nothing, or as with {@link positionOf}. */
+/** The inode that a name refers to; undefined if there is none, or as for {@link positionOf}. */
 export function inodeNamed(
   state: StateReader,
   home: VolumeNumber,
@@ -70,7 +76,10 @@ export function inodeNamed(
   return context && findEntry(context, place)?.ino;
 }
 
-/** The holds that keep a directory, or that of a file, from being held. None for an uncached one: nobody could hold it anyway. */
+/**
+ * The subtree delegations that prevent delegating a directory, or a file's directory. Empty in a
+ * no-cache subtree, which nobody could be granted anyway.
+ */
 export function blockingHolds(
   state: StateReader,
   home: VolumeNumber,
@@ -82,13 +91,13 @@ export function blockingHolds(
   return top === undefined || partWith(context, top) !== undefined ? [] : holdsBelow(context, top);
 }
 
-/** The sessions whose caches keep others from holding a volume. */
+/** The sessions whose delegations prevent others from getting a write delegation of a volume. */
 export function cachingSessions(state: StateReader, home: VolumeNumber): readonly SessionId[] {
   const context = inVolume(state, home);
   return context === undefined ? [] : delegationHolders(context);
 }
 
-/** Whether a command would now change only what no host caches. */
+/** Whether a command would now change only no-cache subtrees. */
 export function changesUncached(state: StateReader, { volume, operation }: Command): boolean {
   const context = inVolume(state, volume);
   return context !== undefined && isAllUncached({ ...context, ordinal: 0 }, operation);

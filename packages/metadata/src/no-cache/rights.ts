@@ -1,6 +1,7 @@
 /**
- * While a kernel has a name cached, it judges chmod(2), link(2) and the like by the owner and mode that it knows, without
- * asking. So a change of these recalls, even if the inode itself is uncached.
+ * While a kernel has a name cached, it checks chmod(2), link(2) and the like against the cached
+ * owner and mode, without asking. Changing those therefore needs a recall, even for an inode in a
+ * no-cache subtree.
  */
 import { ACL_XATTR, type Operation } from '@holdfast/protocol';
 import type { InVolume } from '../context.ts';

@@ -44,7 +44,7 @@ function move(parent: InodeNumber, name: string, newParent: InodeNumber): Operat
   return { op: 'rename', parent, name, newParent, newName: 'moved', flag: 'replace' };
 }
 
-describe('an uncached part', () => {
+describe('a no-cache subtree', () => {
   it.each([
     ['a file', () => stop(file), () => [file]],
     ['a directory', () => stop(top), () => [top, file]],
@@ -59,7 +59,7 @@ describe('an uncached part', () => {
     }
   });
 
-  it('begins only when nobody has a delegation or holds some of it, and only by the leader', () => {
+  it('is added only by the leader, and only when no delegation covers any of it', () => {
     expect(shard.code({ op: 'stop-caching', ino: top })).toBe('FORBIDDEN');
     expect(hold(top)).toMatchObject({ directories: [top] });
     expect([stop(sub), stop(ROOT_INODE, true), stop(beside)]).toEqual([
@@ -72,7 +72,7 @@ describe('an uncached part', () => {
     expect(stop(top)).toBe('DELEGATED');
   });
 
-  it('is no inode that is yet to be made: who holds a directory would make it unaware', () => {
+  it('cannot be a future inode, which the holder of a directory would create unaware', () => {
     expect(stop((beside + 1) as InodeNumber)).toBe('ESTALE');
   });
 
@@ -118,7 +118,7 @@ describe('an uncached part', () => {
     expect([set(top, 7), set(top, same), set(file, 7)]).toEqual(['DELEGATED', 'ok', 'ok']);
   });
 
-  describe.each([false, true])('that is a file (held: %s)', (isHeld) => {
+  describe.each([false, true])('that is a file (delegated: %s)', (isHeld) => {
     function share(mode: number): void {
       shard.do({ op: 'set-attributes', ino: file, mode });
       stop(file);
@@ -179,7 +179,7 @@ describe('an uncached part', () => {
     expect(parts()).toEqual([]);
   });
 
-  it('likewise as a tree, by a directory that is uncached and has others that are not', () => {
+  it('likewise as a tree, by a directory that is no-cache and has others that are not', () => {
     const tree = shard.mkdir('tree');
     stop(top);
     stop(tree, true);
@@ -187,7 +187,7 @@ describe('an uncached part', () => {
     expect(parts()).toEqual([top]);
   });
 
-  it('is not held as a whole; a file of it is, and nobody has to drop anything for that', () => {
+  it('is not delegated as a whole, but a file in it is, without a recall', () => {
     stop(top);
     expect(shard.do({ op: 'acquire-delegation', exclusive: true }).delegation?.granted).toBe(false);
     otherCaches();
@@ -195,7 +195,7 @@ describe('an uncached part', () => {
     expect(hold(file)).toEqual({ granted: true, directories: [file] });
   });
 
-  it('is held without a recall when it is a file, and ends only after that hold', () => {
+  it('is delegated without a recall when it is a file, and ends only after that delegation', () => {
     stop(file);
     otherCaches();
     expect(hold(file)).toEqual({ granted: true, directories: [file] });
@@ -207,14 +207,14 @@ describe('an uncached part', () => {
     expect(resume()).toBe('ok');
   });
 
-  it('uses up few inode numbers when a polled file is held again and again', () => {
+  it('uses up few inode numbers when a polled file is delegated again and again', () => {
     stop(file);
     const wish = { exclusive: true, around: file, orFile: true, shared: [file] };
     shard.do({ op: 'acquire-delegation', ...wish });
     expect(shard.create('next').ino - beside).toBe(1_025);
   });
 
-  it('is not in a volume for one host at a time, which could not hold all of it', () => {
+  it('does not exist in a single-host volume, where it would prevent a write delegation', () => {
     stop(top);
     shard.internal({ op: 'set-access', access: 'single', attached: [] });
     stop(beside);

@@ -1,7 +1,8 @@
 /**
- * Parts of a volume that no host caches, so that changing them recalls nothing. One rule keeps that safe: an inode only
- * becomes uncached while nobody has a delegation. So what an answer allows to cache stays so until the next recall.
- * The same goes for names, which are uncached only below the top of a part.
+ * No-cache subtrees: parts of a volume that no host caches, so that changing them needs no recall.
+ * One rule keeps that safe: an inode only becomes no-cache while nobody has a delegation. So
+ * whatever a response allows a host to cache stays cacheable until the next recall. The same goes
+ * for names, which are no-cache only below the top of a subtree.
  */
 import {
   type Attributes,
@@ -14,7 +15,10 @@ import { type Context, changeVolume, type InVolume, volumeOf } from '../context.
 import { inodeKey } from '../format/keys.ts';
 import { INODE } from '../format/records.ts';
 
-/** The directories in which an inode lies or lay last, the nearest first. None for a file that has, or had, names in several. */
+/**
+ * Yields an inode's ancestors (its last ones, if it was removed), nearest first. A file that has,
+ * or had, names in several directories has none.
+ */
 export function* directoriesAbove(context: InVolume, ino: InodeNumber): Generator<InodeNumber> {
   let at = ino;
   for (let left = volumeOf(context).usedInodes; at !== ROOT_INODE && left > 0; left--) {
@@ -30,7 +34,7 @@ export function isDirectory({ transaction, volume }: InVolume, ino: InodeNumber)
   return transaction.read(INODE, inodeKey(volume, ino))?.kind === 'directory';
 }
 
-/** Those of some parts that an inode lies in, the nearest first. A part whose top it is does not count. */
+/** The subtrees among `parts` that contain an inode, nearest first, except one whose top it is. */
 function partsAbove(
   context: InVolume,
   ino: InodeNumber,
@@ -48,7 +52,9 @@ export function hasUncachedNames(context: InVolume, ino: InodeNumber): boolean {
   return partsAbove(context, ino, volumeOf(context).uncached).length > 0;
 }
 
-/** The widest of some parts that has an inode; by default of those that are uncached. */
+/**
+ * The outermost of `parts` that contains an inode. The default is the volume's no-cache subtrees.
+ */
 export function partWith(
   context: InVolume,
   ino: InodeNumber,
@@ -59,11 +65,12 @@ export function partWith(
 }
 
 /**
- * Moves a name. If that takes its inode into an uncached part, the part is cached again: the host that does it keeps its
- * delegation, and what it has cached of the inode.
+ * Runs `move`, which moves a name. If that takes the inode into a no-cache subtree, the subtree
+ * becomes cacheable again, because the moving host keeps its delegation and its cache of the inode.
  */
 export function keepingCached<T>(context: Context, ino: InodeNumber, move: () => T): T {
-  // A holder's list may be old, so it could end a part that the shard keeps. The answer to its batch tells which have ended.
+  // A holder's list may be stale, so it could end a subtree that the shard keeps. It learns which
+  // ones have ended from the reply to its batch.
   if (context.isHolder === true && context.isDone !== true) return move();
   const { uncached } = volumeOf(context);
   if (uncached.length === 0 || hasUncachedNames(context, ino)) return move();
@@ -74,7 +81,7 @@ export function keepingCached<T>(context: Context, ino: InodeNumber, move: () =>
   return moved;
 }
 
-/** Attributes as a session is told them. Of a snapshot all may be cached. */
+/** Marks attributes that a session must not cache. Everything in a snapshot may be cached. */
 export function withCaching(
   context: InVolume & { readonly at?: number },
   attributes: Attributes,
@@ -93,7 +100,7 @@ export function withCachingOfName(
   return isNameCached ? { ...told, isNameCached } : told;
 }
 
-/** {@link withCaching} for the many inodes of a listing: the way to the root, which may be long, is not gone for each. */
+/** {@link withCaching} for the inodes of a listing, without walking to the root for each one. */
 export function withCachingOfMany(
   context: InVolume & { readonly at?: number },
 ): (attributes: Attributes, parent: InodeNumber) => Attributes {
