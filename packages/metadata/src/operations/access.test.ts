@@ -104,7 +104,7 @@ describe("a volume with access 'single'", () => {
     expect(shard.code({ op: 'set-lock', ino, lock: range }, two)).toBe('DELEGATED');
   });
 
-  it('is entered before a look, unless another host uses it', async () => {
+  it('is entered before a query, unless another host uses it', async () => {
     const { shard, one, two } = single();
     const look = { view: 'read-directory', ino: ROOT_INODE, after: 0, count: 9 } as const;
     await expect(shard.view(look, two.session)).rejects.toMatchObject({ code: 'DELEGATED' });
@@ -199,7 +199,7 @@ describe("a volume with access 'single'", () => {
     expect(shard.run(TOUCH, other)).toMatchObject({ detail: { usedBy: 'host-2' } });
   });
 
-  it('stays with the host that holds it exclusively, and that one is not interrupted', () => {
+  it('stays with the host that has its write delegation, without a recall', () => {
     const shard = new TestShard();
     const [user, other] = [{ session: shard.open(2) }, { session: shard.session }];
     shard.do({ op: 'acquire-delegation', exclusive: true }, user);

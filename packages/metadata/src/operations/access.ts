@@ -20,16 +20,20 @@ import { returnDelegation } from './volumes.ts';
 
 type Of<Name extends Operation['op']> = Extract<Operation, { op: Name }>;
 
-/** Hosts whose last detach is kept: the record is written with most changes, and a late attach is seconds behind. */
+/**
+ * The most hosts whose last detach is kept. The record is written with most changes, and a late
+ * attach is only seconds late.
+ */
 const DETACHED_MAX = 4;
 
-/** See the operation; likewise all below. */
+/** See 'set-access'. The functions below are likewise documented at their operations. */
 export function setAccess(
   context: Context,
   { access, attached, keptBy, turn = 0 }: Of<'set-access'>,
 ): OperationAnswer {
   const isSingle = access === 'single';
-  // Also when it comes too late: who asks takes success as leave to change the registry.
+  // Check this even for a late command: the caller takes success as permission to change the
+  // registry.
   if (!isSingle) refuseBesideAlone(context);
   if (turn < volumeOf(context).accessTurn) return {};
   // The shard may have missed a detach, or have got it before its attach.
@@ -41,7 +45,8 @@ export function setAccess(
     return {};
   }
   const users = usersLeft(context, keptBy ?? attached[0]);
-  // The shard does not know who has files open. Nobody has in a volume that has none, such as a new one.
+  // The shard does not know who has files open, but nobody can in an empty volume, such as a new
+  // one.
   const isUnused = volumeOf(context).usedInodes === 1 && attached.length === 0;
   const earlier = (isUnused ? [] : allSessions(context))
     .map(({ ordinal }) => ordinal)
@@ -53,14 +58,15 @@ export function setAccess(
 }
 
 /**
- * The sessions that go on using a volume when it becomes one host's: those of the host that is to keep it, if there
- * is one, so that a running database does not lose it to somebody who only looks. DELEGATED while other hosts keep
- * in memory what they learned of it: they would go on showing it.
+ * The sessions that keep using a volume when it becomes single-host. They are those of the host
+ * that is to keep it, if there is one, so that a running database does not lose it to a mere
+ * reader. Throws DELEGATED while other hosts have delegations, since they would keep serving their
+ * caches.
  */
 function usersLeft(context: Context, keptBy: string | undefined): number[] {
   const holders = openAmong(context.transaction, volumeOf(context).holders);
   const user = keptBy ?? holders[0]?.host;
-  // Then nothing tells which of its sessions serves the containers.
+  // Without a delegation, nothing shows which of the host's sessions serves the containers.
   if (holders.length === 0 && user !== undefined) return sessionsOf(context, user);
   const others = holders.filter(({ host }) => host !== user);
   if (others.length === 0) return holders.map(({ ordinal }) => ordinal);

@@ -100,7 +100,7 @@ export function changeAclMode(context: Context, { ino, record }: Inode, mode: nu
   putXattrs(context, { ino, record }, withXattr(entries, ACL_XATTR.access, encodeAcl(changed)));
 }
 
-/** What an inode is made with. */
+/** The mode and ACLs that a new inode starts with. */
 export interface Inheritance {
   readonly mode: number;
   readonly acls: number;
@@ -108,7 +108,7 @@ export interface Inheritance {
   readonly xattrs: Xattrs;
 }
 
-/** What a new inode takes over of its directory's default ACL (posix_acl_create in Linux). */
+/** What a new inode inherits from its directory's default ACL (posix_acl_create in Linux). */
 export function inheritAcls(
   context: Context,
   directory: Inode,

@@ -155,7 +155,7 @@ it.each([
   );
 });
 
-// Who holds the volume is not told of moves, and must come to the same numbers.
+// The holder of a write delegation is not notified of moves, and must arrive at the same numbers.
 it('takes no number for emptying an empty file, though bytes were being moved when it was cut', () => {
   const shard = new TestShard();
   const { ino } = shard.create('a');

@@ -29,9 +29,9 @@ type SetAttributes = Extract<Operation, { op: 'set-attributes' }>;
 type Change = Partial<Omit<InodeRecord, 'birth'>>;
 
 /**
- * chmod(2), chown(2), truncate(2), utimensat(2) in one. A mode changes the access ACL too. ctime changes always, mtime with
- * truncation, to the same size too.
- * A new owner or group of anything but a directory costs its set-id bits unless a mode is given too.
+ * chmod(2), chown(2), truncate(2) and utimensat(2) in one. A new mode changes the access ACL too.
+ * ctime always changes; mtime changes on truncation, even to the same size. A new owner or group
+ * clears the set-id bits of anything but a directory, unless a mode is given too.
  */
 export function setAttributes(context: Context, operation: SetAttributes): OperationAnswer {
   const { ino, mode, uid, gid, size, atime, mtime, killPrivileges } = operation;
@@ -54,12 +54,15 @@ export function setAttributes(context: Context, operation: SetAttributes): Opera
   return { attributes: attributesOf(changeInode(context, ino, change)) };
 }
 
-/** Access times alone: no snapshot, backup or program takes the file for changed. DELEGATED when one moves. */
+/**
+ * Updates only access times, so that no snapshot, backup or program takes the file for changed.
+ * Throws DELEGATED if an update needs a recall.
+ */
 export function noteAccesses(
   context: Context,
   { accesses }: Extract<Operation, { op: 'note-accesses' }>,
 ): OperationAnswer {
-  // It has left the volume since: another host may use it.
+  // The session has left the volume since the read, and another host may use it.
   if (isOutside(context)) return {};
   const moving = accesses.filter(({ ino, readNs }) => {
     const record = context.transaction.read(INODE, inodeKey(context.volume, ino));
@@ -76,7 +79,8 @@ function resized(context: Context, ino: Inode['ino'], size: number): Change {
   const { record } = fileOf(context, ino);
   if (size > LIMITS.fileBytesMax) throw new HoldfastError('EFBIG');
   const editor = new ContentEditor(context, ino, record);
-  // Goes beyond the old end: space allocated there (fallocate with keepSize) is given up too, as on ext4.
+  // Clear beyond the old end too: space allocated there (fallocate with keepSize) is freed, as on
+  // ext4.
   if (size <= record.size) editor.clear(size, Number.MAX_SAFE_INTEGER);
   if (size === record.size && !editor.hasChanges) return { mtimeNs: context.nowNs };
   return {

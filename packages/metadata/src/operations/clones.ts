@@ -19,7 +19,10 @@ import { generationOf } from './snapshots.ts';
 
 type Of<Name extends Operation['op']> = Extract<Operation, { op: Name }>;
 
-/** Makes a volume of a snapshot, whatever its size; one that exists is left as it is. */
+/**
+ * Creates a volume from a snapshot, at a cost independent of its size. An existing volume is left
+ * as it is.
+ */
 export function cloneVolume(context: Context, operation: Of<'clone-volume'>): OperationAnswer {
   const { transaction, volume } = context;
   const { name, from, snapshot, quotaBytes, quotaInodes } = operation;
@@ -48,8 +51,8 @@ export function cloneVolume(context: Context, operation: Of<'clone-volume'>): Op
 }
 
 /**
- * Notes that a clone, or a tree, is made of a snapshot; gives the snapshot, and the depth of what it was
- * taken of. ESTALE, EINVAL too deep, ENOSPC.
+ * Registers a clone or tree with its snapshot. Returns the snapshot and the clone depth of the
+ * snapshot's tree. Throws ESTALE, EINVAL (too deep) or ENOSPC (too many clones).
  */
 export function holdSnapshot(
   context: Context,

@@ -10,21 +10,25 @@ import { REGION } from '../format/records.ts';
 import { CLOSED_TREE } from '../format/shard-records.ts';
 import { removeHead } from '../snapshots/history.ts';
 
-/** Deletes a head of a closed tree, with its claim on chunks, when no snapshot shows it; tells whether. */
+/**
+ * Deletes a head of a closed tree, and its chunk references, if no snapshot shows it. Returns
+ * whether it did.
+ */
 export function reclaimHead(context: Context, key: Uint8Array): boolean {
   const { transaction } = context;
   const { isClosed, newestPin } = volumeOf(context);
   if (!isClosed) return false;
   const { kind } = parseKey(key);
   const type = headType(kind);
-  // What is taken over from below is of the first generation, which each pin sees.
+  // Inherited records count as born in the first generation, which every pin sees.
   const head = transaction.read(type, key);
   if (head === undefined || head.birth <= newestPin) return false;
   if (kind === KIND.region) {
     const region = transaction.read(REGION, key);
     if (region !== undefined) releasePieces(context, region.pieces.all());
   }
-  // With a whiteout. Else a cut would find the record of the tree below, and put that in place of a snapshot's version.
+  // Leave a whiteout. Otherwise a cut would find the base tree's record and put it in place of a
+  // snapshot's version.
   if (kind === KIND.region || kind === KIND.inode)
     removeHead(transaction, type, { volume: context.volume, key });
   else transaction.remove(type, key);
@@ -32,8 +36,8 @@ export function reclaimHead(context: Context, key: Uint8Array): boolean {
 }
 
 /**
- * Notes how far the look through a closed tree has come; at its end the mark goes. Once another pin is
- * the newest one, the look has begun anew, and what came of the one before counts no more.
+ * Records the progress of the scan of a closed tree, and removes the mark at its end. Progress made
+ * under another newest pin is ignored, because the scan has restarted since.
  */
 export function advanceClosed(context: Context, key: Uint8Array): void {
   const { transaction, volume } = context;

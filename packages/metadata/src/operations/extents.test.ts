@@ -110,7 +110,7 @@ describe('write-extents', () => {
     expect(await check(shard.state)).toEqual([]);
   });
 
-  it('appends at the end of the moment, and tells where', () => {
+  it('appends at the current end, and reports where', () => {
     const { shard, ino } = fileOf();
     const append = { ...write(ino, [inlineExtent(0, 'abc')]), append: true } as Operation;
     expect(shard.do(append).offset).toBe(0);
@@ -273,7 +273,7 @@ describe('truncation', () => {
     expect(await shown(shard, ino)).toEqual(['0+10 chunk 1@0', '10+90 hole']);
   });
 
-  it('costs the same for a file of any size: what it drops is gone at once, deleted in slices', async () => {
+  it('costs the same for a file of any size: what it drops is gone at once, deleted in steps', async () => {
     const { shard, ino } = fileOf();
     for (let index = 0; index < 200; index++)
       shard.write(ino, chunkExtent(index * MiB, 10, index + 1));

@@ -51,7 +51,7 @@ function finished(
 /** write(2), with the bytes where the extents say. */
 export function writeExtents(context: Context, operation: Of<'write-extents'>): OperationAnswer {
   const answer = placeExtents(context, operation);
-  // Another host may have cut the file short of these pages.
+  // Another host may have truncated the file below these pages.
   if (operation.keepSize === true) freeUnusedOf(context, operation.extents);
   return answer;
 }
@@ -79,14 +79,14 @@ function placeExtents(context: Context, operation: Of<'write-extents'>): Operati
     size = Math.max(size, offset + extent.length);
   }
   if (bytes === 0) return { attributes: attributesOf(inode) };
-  // Only a store through a mapping leaves them, as on a local disk.
+  // Only a store through a mapping keeps the file's capabilities, as on a local disk.
   if (operation.keepSize !== true) dropCapabilities(context, inode);
   const mode = operation.killPrivileges ? withoutPrivileges(record) : record.mode;
   const answer = finished(context, editor, inode, { size, mode });
   return operation.append ? { ...answer, offset: base } : answer;
 }
 
-/** At most the first bytes of a range. */
+/** Trims an extent to its first `bytesMax` bytes. */
 function upTo(bytesMax: number, extent: ExtentWrite): ExtentWrite {
   if (extent.length <= bytesMax) return extent;
   const length = Math.max(0, bytesMax);
@@ -116,7 +116,10 @@ export function fallocate(context: Context, operation: Of<'fallocate'>): Operati
   return finished(context, editor, inode, { size, mode: permissions });
 }
 
-/** Moves bytes into chunks; times stay, the content version grows: extents seen before are out of date. */
+/**
+ * Moves bytes into chunks. The times stay, but the content version grows, because extents read
+ * earlier are now stale.
+ */
 export function moveInline(context: Context, operation: Of<'move-inline'>): OperationAnswer {
   const { record } = fileOf(context, operation.ino);
   const editor = new ContentEditor(context, operation.ino, record);

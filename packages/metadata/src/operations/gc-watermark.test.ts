@@ -35,7 +35,7 @@ function shardWithFile() {
   return { shard, ino, writing, fence, look };
 }
 
-describe('a fence', () => {
+describe('the GC watermark', () => {
   it('keeps chunks out that were made before it and are named only now, and says so', () => {
     const { shard, writing, fence } = shardWithFile();
     fence(100);
@@ -56,7 +56,7 @@ describe('a fence', () => {
     expect(fenceOf(late.ok ? {} : late.detail)).toBe(0);
   });
 
-  it('holds for what the leader moves', async () => {
+  it('applies to what the leader moves', async () => {
     const { shard, ino, fence } = shardWithFile();
     shard.write(ino, inlineExtent(0, '0123456789'));
     const { contentVersion } = await shard.view({ view: 'extents', ino, offset: 0, length: 10 });
@@ -104,7 +104,7 @@ describe('a fence', () => {
   });
 });
 
-describe('the look for known chunks', () => {
+describe('the query for known chunks', () => {
   it('finds those of every volume, given up or not, and no others', async () => {
     const { shard, writing, fence, look } = shardWithFile();
     const other = 9 as VolumeNumber;
@@ -168,7 +168,7 @@ describe('the look for known chunks', () => {
     expect(await look(1)).toEqual({ known: [], inUse: [], fencedBefore: 0 });
   });
 
-  it('does not say that a chunk never comes which came while it looked, before the fence', async () => {
+  it('does not rule out a chunk that was registered during the query, before the watermark rose', async () => {
     const { shard, writing, fence, look } = shardWithFile();
     const scan = shard.state.scan.bind(shard.state);
     shard.state.scan = async function* (...range) {

@@ -4,7 +4,10 @@ import { changeCounters, countersOf } from '../sessions/counters.ts';
 
 type Of<Name extends Operation['op']> = Extract<Operation, { op: Name }>;
 
-/** Chunks made before a second that are not known here never will be. */
+/**
+ * Raises the GC watermark: chunks made before this second that the shard does not know yet will be
+ * refused.
+ */
 export function fenceChunks(
   { transaction }: Context,
   { before }: Of<'fence-chunks'>,

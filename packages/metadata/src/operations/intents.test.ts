@@ -58,7 +58,7 @@ describe('intent logs of a session', () => {
     expect(hasEnded(shard.state, session)).toBe(true);
   });
 
-  it('have to be replayed before it is ended, or loses what it holds', () => {
+  it('have to be replayed before it is ended, or its delegations are revoked', () => {
     for (const intents of [undefined, 3]) {
       const turn = intents === undefined ? {} : { intents };
       const code = (operation: Operation) => shard.code(operation, LEADER);
@@ -104,7 +104,7 @@ describe('intent logs of a session', () => {
     expect(await names()).toEqual(['a']);
   });
 
-  it('end where the session does not hold the volume any more', async () => {
+  it('end where the session no longer has the write delegation', async () => {
     shard.do({ op: 'return-delegation' }, { session });
     shard.internal(replay(1));
     expect(await names()).toEqual([]);

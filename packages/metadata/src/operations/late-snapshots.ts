@@ -1,6 +1,7 @@
 /**
- * Refuses snapshots and rollbacks that were held up while others went on. Their caller has read the volume's generation before
- * its first try, and sends it as `since`. Commands of older logs have none. See docs/decisions/0028-late-changes.md.
+ * Refuses snapshots and rollbacks that were delayed and overtaken by others. The caller reads the
+ * volume's generation before its first attempt and sends it as `since`. Commands in older logs have
+ * none. See docs/decisions/0028-late-changes.md.
  */
 import { HoldfastError } from '@holdfast/protocol';
 import { type Context, volumeOf } from '../context.ts';
@@ -8,7 +9,9 @@ import { snapshotKey } from '../format/keys.ts';
 import { SNAPSHOT } from '../format/records.ts';
 import { treeAt, treesOf } from '../snapshots/trees.ts';
 
-/** An earlier try is known by the snapshot that it has taken. CONFLICT when that may be gone. */
+/**
+ * An earlier attempt is recognized by its snapshot. Throws CONFLICT if that may have been removed.
+ */
 export function refuseLateSnapshot(context: Context, since: number | undefined): void {
   if (since === undefined) return;
   const { transaction, home } = context;
@@ -25,7 +28,7 @@ export function refuseLateSnapshot(context: Context, since: number | undefined):
   }
 }
 
-/** CONFLICT when another rollback has come first: it may have been an earlier try. */
+/** Throws CONFLICT if another rollback came first, since that may have been an earlier attempt. */
 export function refuseLateRollback(context: Context, since: number | undefined): void {
   if (since === undefined) return;
   const last = treesOf(context.transaction, context.home)?.rolledBackIn ?? 0;

@@ -43,7 +43,7 @@ describe('posix locks', () => {
     expect(lock(posix('write', 20, END), 2)).toBe('ok');
   });
 
-  it('tell who holds what stands in the way', async () => {
+  it('report who holds the conflicting locks', async () => {
     const { shard, ino, lock } = fileOf();
     lock(posix('write', 0, 10), 2);
     const wanted = posix('read', 5, 6);
@@ -134,7 +134,7 @@ describe('posix locks', () => {
     ).toBe('ok');
   });
 
-  it('are void when their session ends, at once', async () => {
+  it('are revoked as soon as their session ends', async () => {
     const { shard, ino, lock } = fileOf();
     lock(posix('write', 0, END), 2);
     shard.internal({ op: 'expire-session', expired: sessionId(2) });

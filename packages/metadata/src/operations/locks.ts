@@ -31,7 +31,7 @@ const WHOLE_FILE = { start: 0, end: Number.MAX_SAFE_INTEGER };
 function locksOf(context: Context, ino: Of<'set-lock'>['ino']): LocksRecord {
   const key = locksKey(context.volume, ino);
   const record = context.transaction.read(LOCKS, key) ?? NO_LOCKS;
-  // Thousands of locks belong to a few sessions.
+  // Check each session only once: thousands of locks may belong to a few sessions.
   const sessions = new Map<number, boolean>();
   const inForce = ({ holder }: HeldLock): boolean => {
     if (!sessions.has(holder)) sessions.set(holder, isOpen(context, holder));
@@ -65,7 +65,8 @@ function putLocks(context: Context, ino: Of<'set-lock'>['ino'], record: LocksRec
   if (count === 0) context.transaction.remove(LOCKS, key);
   else context.transaction.write(LOCKS, key, record);
   if (count <= LIMITS.locksPerInodeMax) return;
-  // A batch leaves out locks that were given up again. Without them, others may lie in more pieces until its end.
+  // A batch omits locks that were released again. Without them, other locks may be split into more
+  // ranges until the batch ends.
   context.transaction.judge(() => {
     const atEnd = context.transaction.read(LOCKS, key) ?? NO_LOCKS;
     if (countOf(atEnd) > LIMITS.locksPerInodeMax) throw new HoldfastError('ENOLCK');
@@ -76,7 +77,7 @@ function countOf({ posix, flock, open }: LocksRecord): number {
   return posix.length + flock.length + open.length;
 }
 
-/** Deletes what ended sessions held. */
+/** Deletes the stale locks of ended sessions. */
 export function dropVoidLocks(context: Context, ino: Of<'set-lock'>['ino']): void {
   putLocks(context, ino, locksOf(context, ino));
 }
@@ -92,7 +93,7 @@ function rangeOf({ family, start, end }: LockRequest): Pick<HeldLock, 'start' | 
   return { start, end };
 }
 
-/** The first lock of the file, by its start, that another owner holds and that stands in the way. */
+/** The conflicting lock of another owner with the lowest start. */
 function conflictOf(
   context: Context,
   locks: readonly HeldLock[],
@@ -153,8 +154,8 @@ export function setLock(context: Context, { ino, lock }: Of<'set-lock'>): Operat
   if (conflict !== undefined) {
     const refusal = heldElsewhere(context, lock.family, conflict);
     if (lock.family === 'posix' || kept.length === family.length) throw refusal;
-    // Two readers that both want to write would wait for each other for ever: as in Linux, the
-    // conversion gives up the old lock before it asks for the new one.
+    // Two readers that both upgrade would deadlock. As in Linux, the conversion releases the old
+    // lock before it asks for the new one.
     putLocks(context, ino, { ...locks, flock: kept });
     throw new CommittedRefusal(refusal);
   }
@@ -167,7 +168,10 @@ export function setLock(context: Context, { ino, lock }: Of<'set-lock'>): Operat
   return isSharedMemory && type !== 'unlock' ? { isSharedMemory } : {};
 }
 
-/** Own locks without the range, split where it cuts them; others as they are. */
+/**
+ * Removes a range from the owner's locks, splitting them where needed. Other locks stay as they
+ * are.
+ */
 function without(
   locks: readonly HeldLock[],
   own: (lock: HeldLock) => boolean,
@@ -230,8 +234,8 @@ export function holdersOf(
 }
 
 /**
- * fcntl(2) F_GETLK: the first lock that stands in the way of `lock`, if any. The number of a process
- * means something on its own host only: of others it is 0.
+ * fcntl(2) F_GETLK: the first lock that conflicts with `lock`, if any. A pid is meaningful only on
+ * its own host, so it is 0 for locks of other sessions.
  */
 export function conflictingLock(
   context: Context,

@@ -1,4 +1,4 @@
-/** Refuses what only an owner may do, when the user that an operation names is none: see OwnerOperation.asOwner. */
+/** Refuses owner-only operations if the named user is not the owner: see OwnerOperation.asOwner. */
 import { type Attributes, HoldfastError, type OwnerOperation, STICKY } from '@holdfast/protocol';
 import type { Context } from '../context.ts';
 import { checkName, findEntry, type Place } from '../namespace/dentries.ts';
@@ -6,7 +6,10 @@ import { inodeOf, namedDirectoryOf } from '../namespace/inodes.ts';
 
 type Owned = Pick<Attributes, 'uid' | 'gid'>;
 
-/** An operation that first throws EPERM, with the `owner` and the `group` in its detail. */
+/**
+ * Wraps an operation in the ownership check, which throws EPERM with `owner` and `group` in its
+ * detail.
+ */
 export function forOwners<Op extends OwnerOperation, Answer>(
   act: (context: Context, operation: Op) => Answer,
 ): typeof act {

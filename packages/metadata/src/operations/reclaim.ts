@@ -30,10 +30,10 @@ import { advanceUnpinned, reclaimVersion } from './versions.ts';
 type Of<Name extends Operation['op']> = Extract<Operation, { op: Name }>;
 
 /**
- * Deletes garbage that the leader's look (planReclaim) found. The kind of each key says what it is
- * and what makes it garbage; that is judged again on the present state, and what is none (any more)
- * is passed over. Marks of finished work are deleted on the leader's word: its look came after the
- * mark, and nothing is added below a mark once it is there.
+ * Deletes garbage that the leader's scan (planReclaim) found. The kind of each key says what makes
+ * it garbage. That is checked again against the current state, and keys that are not garbage are
+ * skipped. Marks of finished work are deleted without a check: the scan came after the mark, and
+ * nothing is added below a mark once it exists.
  */
 export function reclaim(context: Context, { keys }: Of<'reclaim'>): OperationAnswer {
   for (const key of keys) {
@@ -69,7 +69,7 @@ function reclaimOfShard(context: Context, key: Uint8Array, parsed: ParsedKey): v
   }
 }
 
-/** Kinds of the shard whose records are about a volume and go with it. */
+/** Whether a shard-wide kind has records that belong to a volume and are deleted with it. */
 function isOfVolume(kind: number): boolean {
   return (
     (kind >= SHARD_KIND.locks && kind <= SHARD_KIND.contentCut) ||
@@ -134,7 +134,7 @@ function reclaimOfVolume(context: Context, key: Uint8Array, parsed: ParsedKey): 
   if (parsed.kind === KIND.history) reclaimVersion(context, key);
 }
 
-/** Anything below a dead volume is garbage; its chunks are given up whatever refers to them. */
+/** Every record of a destroyed volume is garbage. Its chunks are freed whatever refers to them. */
 function reclaimOfDeadVolume(context: Context, key: Uint8Array, { kind }: ParsedKey): void {
   const { transaction, volume, nowNs } = context;
   if (kind === KIND.chunk) {
@@ -147,7 +147,7 @@ function reclaimOfDeadVolume(context: Context, key: Uint8Array, { kind }: Parsed
   transaction.remove(MARK, key);
 }
 
-/** A region of a content that nobody shows, or one that was cut off. */
+/** Deletes a region if its content is dead or it was cut off. */
 function reclaimRegion(context: Context, key: Uint8Array, parsed: ParsedKey): void {
   const { transaction, volume } = context;
   const content: number = parsed.ino;

@@ -36,7 +36,7 @@ export function unpinUnused(context: Context, generation: number): void {
   if (isClosed) markClosed(context);
 }
 
-/** A clone, or a tree, that ends releases its snapshot. */
+/** Releases the base snapshot of a clone or tree that is being deleted. */
 export function releaseBase(context: Context, clone: ShardVolumeRecord): void {
   const { baseVolume, baseGeneration } = clone;
   if (baseVolume !== 0)
@@ -67,12 +67,12 @@ export function releaseHold(
   unpinUnused(parent, baseGeneration);
 }
 
-/** Has the leader look through a closed tree for what no snapshot shows. */
+/** Marks a closed tree, so that the leader scans it for records that no snapshot shows. */
 export function markClosed({ transaction, volume, nowNs }: Context): void {
   transaction.write(CLOSED_TREE, closedTreeKey(volume), { timeNs: nowNs, after: new Uint8Array() });
 }
 
-/** A closed tree without snapshots goes as a destroyed volume does; its volume stays. */
+/** Deletes a closed tree without snapshots like a destroyed volume. The volume itself stays. */
 function dropTree(context: Context): void {
   const { transaction, volume } = context;
   const record = volumeOf(context);
@@ -90,7 +90,9 @@ function dropTree(context: Context): void {
   releaseBase(context, record);
 }
 
-/** Makes a tree unreachable; its records are deleted in slices. */
+/**
+ * Replaces a tree's record with a tombstone. Its other records are deleted later, in small steps.
+ */
 export function bury({ transaction, volume }: Context): void {
   transaction.remove(VOLUME, volumeKey(volume));
   transaction.write(DEAD_VOLUME, deadVolumeKey(volume), { empty: false });

@@ -167,7 +167,7 @@ describe('a clone of which nothing is copied', () => {
     expect(records()).toEqual(before);
   });
 
-  it('refuses looks at what is not there, ranges too', async () => {
+  it('refuses queries for records that are not copied yet, ranges too', async () => {
     const { there, directory } = new TwoShards();
     const request = { session: INTERNAL_SESSION, ...OF_CLONE };
     const looks = [
@@ -193,7 +193,7 @@ describe('a clone of which nothing is copied', () => {
     const range = { view: 'extents', ino: file, offset: 0, length: 2000 } as const;
     const { extents } = await viewWithBase(pair.parts, { ...request, view: range });
     expect(extents.map(({ source }) => source.kind)).toEqual(['chunk', 'inline']);
-    // Looks leave no trace in the shard.
+    // Queries leave no trace in the shard.
     expect(there.state.entries(...bounds(volumeRange(REMOTE_BASE))).length).toBeLessThan(5);
     expect(await pair.carryOut(create('f'))).toBe('EEXIST');
     expect(await pair.carryOut(create('new'))).toBe('ok');

@@ -1,8 +1,9 @@
 /**
- * Clones of snapshots that lie in another shard. There the snapshot is held as by a clone of its own
- * shard; here the clone rests on a remote base (remote-bases.ts), of which nothing is there at first. Order across
- * the shards: held, cloned; destroyed, released. A clone that has released its snapshot never comes again, so
- * commands that are late, or come twice, do no harm.
+ * Clones of snapshots in another shard. That shard holds the snapshot as it would for a local
+ * clone. In this shard the clone rests on a remote base (remote-bases.ts), which starts empty.
+ *
+ * Across the shards the order is hold, then clone; and destroy, then release. A clone that has
+ * released its snapshot can never hold it again, so late or repeated commands do no harm.
  */
 import {
   type HeldSnapshot,
@@ -77,7 +78,7 @@ function heldOf(
   return { usedBytes, usedInodes, nextInode, depth };
 }
 
-/** A clone elsewhere releases what it held here, for ever; see the operation. */
+/** Permanently releases the snapshot that a clone in another shard held; see the operation. */
 export function releaseForRemoteClone(
   context: Context,
   { by, generation }: Of<'release-snapshot'>,
@@ -130,7 +131,7 @@ export function cloneRemote(context: Context, operation: Of<'clone-remote'>): Op
     nextInode,
     clones: [volume],
     origin: '',
-    removed: true, // nobody names it: it goes with the clone
+    removed: true, // it has no name, and is deleted with the clone
   });
   transaction.write(REMOTE_BASE, remoteBaseKey(remoteBase), {
     shard,
@@ -152,7 +153,10 @@ export function cloneRemote(context: Context, operation: Of<'clone-remote'>): Op
   return { created: true };
 }
 
-/** Puts records into a remote base that it does not have yet; see the operation. Without effect on one that is gone or whole. */
+/**
+ * Adds missing records to a remote base; see the operation. Has no effect if the base is gone or
+ * complete.
+ */
 export function adoptBaseRecords(
   { transaction }: Context,
   { remoteBase, records, chunks, copied }: Of<'adopt-base-records'>,
@@ -211,5 +215,5 @@ function decoded(type: RecordType<HeadRecord>, bytes: Uint8Array): HeadRecord {
   }
 }
 
-/** Behind all keys of records. */
+/** Sorts after the bare keys of all head records. */
 export const COPY_END = Uint8Array.of(KIND.blob + 1);

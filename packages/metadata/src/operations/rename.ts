@@ -61,7 +61,7 @@ export function rename(
   return { ...answer, ...(attributes !== undefined && { whiteout: attributes }) };
 }
 
-/** In the place of what was moved away: overlayfs takes a character device 0/0 for a removed name. */
+/** Creates a character device 0/0 at the old name, which overlayfs takes for a removed name. */
 function makeWhiteout(
   context: Context,
   { parent, name, uid = 0, gid = 0 }: Extract<Operation, { op: 'rename' }>,

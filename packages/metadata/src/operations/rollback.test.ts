@@ -111,7 +111,7 @@ describe('a rollback', () => {
     expect(shard.create('other').ino).toBeGreaterThan(young.ino);
   });
 
-  it('fences who was there before until he has acknowledged, and for ever what he sent before', () => {
+  it('refuses earlier clients until they acknowledge, and for ever what they sent before', () => {
     const shard = new RolledBack();
     const open = { answeredBelow: 1 };
     const late = shard.command({ op: 'unlink', parent: ROOT_INODE, name: 'f' }, open);
@@ -138,7 +138,7 @@ describe('a rollback', () => {
     expect(shard.code(write)).toBe('ok');
   });
 
-  it('fences a client too whose session has ended meanwhile, as long as its files are of before', async () => {
+  it('also refuses a client whose session has ended meanwhile, while its files are stale', async () => {
     const shard = new RolledBack();
     shard.do({ op: 'expire-session', expired: shard.session }, BY_CLUSTER);
     shard.do(back(), BY_CLUSTER);
@@ -212,7 +212,7 @@ describe('a rollback', () => {
     }
   });
 
-  it('has what it left behind looked through again when another pin becomes the newest', async () => {
+  it('has its closed tree scanned again when another pin becomes the newest', async () => {
     const shard = new RolledBack();
     shard.do({ op: 'create-snapshot', name: 't' });
     shard.write(shard.ino, chunkExtent(0, 100, 3));

@@ -1,8 +1,8 @@
 /**
- * Rollback: the volume shows a snapshot again. One command makes a clone of the snapshot and puts it in the place of
- * the volume's present tree; nothing is copied and no record of content is touched. Inodes keep
- * their numbers, and none is given twice: what was made since the snapshot is not there any more, and
- * what comes later is something else.
+ * Rolls a volume back to a snapshot. One command clones the snapshot and puts the clone in place of
+ * the volume's current tree, without copying or touching any content record. Inodes keep their
+ * numbers, and no number is reused, so a later inode is never mistaken for one that the rollback
+ * removed.
  */
 import {
   HOLDS_FROM,
@@ -31,7 +31,7 @@ import { checkDelegation } from './volumes.ts';
 
 type Of<Name extends Operation['op']> = Extract<Operation, { op: Name }>;
 
-/** The highest number that keys have room for. */
+/** The highest tree number that fits in a key. */
 const TREE_MAX = 2 ** 24 - 1;
 
 /** Shows a snapshot again; see the operation. */
@@ -64,7 +64,8 @@ export function rollbackVolume(
   const present = volumeOf(context);
   transaction.write(VOLUME, volumeKey(tree), {
     name: present.name,
-    // Counted on, so that a generation is in one tree only and an inode's number is that of one inode only.
+    // Both counters continue, so that a generation belongs to one tree and an inode number to one
+    // inode.
     generation: present.generation,
     nextInode: present.nextInode,
     newestPin: 0,
@@ -102,12 +103,13 @@ export function rollbackVolume(
     former: [...former, { tree: volume, last }],
     fenced: countersOf(transaction).nextOrdinal,
     acknowledged: [],
-    rolledBackIn: operation.since === undefined ? 0 : last, // older logs store nothing new
+    // older logs must give the same record as before
+    rolledBackIn: operation.since === undefined ? 0 : last,
   });
   return { created: true, ...(snapshot !== undefined && { snapshot }) };
 }
 
-/** A number for a tree that is no volume. ENOSPC. */
+/** Allocates a number for a tree that is not a volume. Throws ENOSPC when none is left. */
 export function numberOfTree({ transaction }: Context): VolumeNumber {
   const { nextTree } = countersOf(transaction);
   if (nextTree > TREE_MAX) {
@@ -117,7 +119,7 @@ export function numberOfTree({ transaction }: Context): VolumeNumber {
   return nextTree as VolumeNumber;
 }
 
-/** The names of all snapshots of the volume go along: they lie with the present tree. */
+/** Moves the names of all the volume's snapshots, which are stored with the current tree. */
 function moveNames({ transaction, volume, home }: Context, to: VolumeNumber): void {
   for (const tree of allTrees(transaction, home)) {
     for (const generation of pinsOf(transaction, tree)) {
@@ -129,7 +131,7 @@ function moveNames({ transaction, volume, home }: Context, to: VolumeNumber): vo
   }
 }
 
-/** Locks that stand for snapshots which someone reads go along; those on bytes of files end. */
+/** Carries over the locks that stand for snapshots being read. Locks on bytes of files end. */
 function moveHolds({ transaction, volume }: Context, to: VolumeNumber): void {
   const held = transaction.read(LOCKS, perInodeKey('locks', volume, ROOT_INODE));
   const posix = held?.posix.filter(({ start }) => start >= HOLDS_FROM) ?? [];
@@ -137,7 +139,9 @@ function moveHolds({ transaction, volume }: Context, to: VolumeNumber): void {
   transaction.write(LOCKS, perInodeKey('locks', to, ROOT_INODE), { posix, flock: [], open: [] });
 }
 
-/** What the client sends from now on it sends in the knowledge of the last rollback, and that it was displaced. */
+/**
+ * Notes that the client knows of the last rollback, and of its displacement, from this command on.
+ */
 export function acknowledgeRollback(context: Context): OperationAnswer {
   const { transaction, home, origin, ordinal, sequence } = context;
   acknowledgeDisplacement(context);

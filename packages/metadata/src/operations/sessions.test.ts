@@ -21,7 +21,7 @@ const mkdir = (name: string): Operation => ({
 });
 
 describe('sessions', () => {
-  it('must be open: commands and looks of unknown ones are refused', async () => {
+  it('must be open: commands and queries of unknown ones are refused', async () => {
     const shard = new TestShard();
     const unknown = sessionId(99);
     expect(shard.code(mkdir('a'), { session: unknown })).toBe('SESSION_EXPIRED');

@@ -73,8 +73,8 @@ export function openSession(
 }
 
 /**
- * Ends a session; without effect when it is not open. Its locks and delegations are void from now
- * on, since they name its ordinal; their records, and orphans that it held, are cleaned up in slices.
+ * Ends a session, if it is open. Its locks and delegations name its ordinal, so they are revoked at
+ * once. Their records, and the orphans that it held, are cleaned up later in small steps.
  */
 function endSession({ transaction, nowNs }: Context, session: SessionId): void {
   const record = transaction.read(SESSION, sessionKey(session));
@@ -103,13 +103,16 @@ function rememberEnded(transaction: Transaction, session: SessionId): void {
   changeCounters(transaction, { endedSessions: endedSessions + 1 });
 }
 
-/** Ends the own session; again: success. */
+/** Ends the sender's session. A retry succeeds too. */
 export function closeSession(context: Context): OperationAnswer {
   endSession(context, context.session);
   return {};
 }
 
-/** Ends another session by the leader's verdict. CONFLICT when it has intent logs that were not replayed. */
+/**
+ * Ends a session that the leader has declared expired. Throws CONFLICT if it has intent logs that
+ * were not replayed.
+ */
 export function expireSession(
   context: Context,
   { expired, intents = 0 }: Of<'expire-session'>,
@@ -119,7 +122,10 @@ export function expireSession(
   return {};
 }
 
-/** Throws CONFLICT unless all that a session has synced is in the shard, once the logs of this turn were replayed. */
+/**
+ * Throws CONFLICT unless `turn` is the epoch of the session's intent logs. Only then does replaying
+ * those logs bring everything that it has synced into the shard.
+ */
 export function checkReplayed(transaction: Transaction, session: SessionId, turn: number): void {
   const kept = transaction.read(SESSION, sessionKey(session))?.intentTurn ?? 0;
   if (kept !== turn)
@@ -141,7 +147,10 @@ export function keepIntents(
   return {};
 }
 
-/** Tells the next leader what this one has heard of a session's process; nothing, when the session has ended. */
+/**
+ * Records whether a session's process is away, for the next leader. Has no effect if the session
+ * has ended.
+ */
 export function noteAbsence(
   { transaction }: Context,
   { of, isAway }: Of<'note-absence'>,
@@ -151,7 +160,7 @@ export function noteAbsence(
   return {};
 }
 
-/** The session has none of these inodes open; those that are no orphans are passed over. */
+/** Notes that the session has closed these inodes. Those that are not orphans are ignored. */
 export function releaseOrphans(context: Context, { inos }: Of<'release-orphans'>): OperationAnswer {
   for (const ino of inos) dropHolders(context, ino, (ordinal) => ordinal === context.ordinal);
   return {};

@@ -82,7 +82,7 @@ describe('snapshots', () => {
     expect(await shard.viewCode({ view: 'space', at: 1 })).toBe('ESTALE');
   });
 
-  it('are read whoever holds the volume, and taken only when nobody else does', async () => {
+  it('are read during any delegation, and taken only when nobody else has one', async () => {
     const shard = new TestShard();
     shard.do(snapshot('s'));
     const other = shard.open(2);
@@ -278,7 +278,7 @@ describe('snapshots', () => {
     expect(shard.code({ op: 'destroy-volume', force: true })).toBe('ok');
   });
 
-  it('go in slices that begin where the last one ended', async () => {
+  it('go in steps that begin where the last one ended', async () => {
     const shard = new TestShard();
     for (let index = 0; index < 20; index++) shard.create(`f${index}`);
     shard.do(snapshot('s'));

@@ -72,15 +72,16 @@ export function createSnapshot(
   });
   transaction.write(SNAPSHOT_NAME, snapshotNameKey(volume, name), { generation });
   transaction.write(PINS, pinsKey(volume), { generations: [...pins, generation] });
-  // Differences know a new inode by its number: none that was handed out before may be used from now on.
+  // Diffs recognize a new inode by its number, so numbers granted before the snapshot must not be
+  // used after it.
   const heldDirectories = record.heldDirectories.map((held) => ({ ...held, next: held.end }));
   changeVolume(context, { generation: generation + 1, newestPin: generation, heldDirectories });
   return { snapshot: snapshotOf(transaction, volume, generation) };
 }
 
 /**
- * Gives a snapshot up. Its generation is unpinned, and the versions that only it saw are deleted in
- * slices; while clones hold it, that is put off until the last of them is destroyed.
+ * Removes a snapshot. Its generation is unpinned, and the versions that only it saw are deleted
+ * later in small steps. If clones hold it, that waits until the last of them is destroyed.
  */
 export function removeSnapshot(
   context: Context,
@@ -99,7 +100,10 @@ export function removeSnapshot(
   return { snapshot };
 }
 
-/** The generation of a snapshot by its name, and no other than the one that was meant. ENOENT. */
+/**
+ * The generation of the named snapshot. Throws ENOENT if there is none, or if it differs from
+ * `meant.generation`.
+ */
 export function generationOf(
   { transaction, volume }: Context,
   meant: { readonly name: string; readonly generation?: number },

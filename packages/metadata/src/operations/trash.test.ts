@@ -32,7 +32,7 @@ const recordsOf = (shard: TestShard): string[] =>
 describe('a volume in the trash', () => {
   it('is out of reach for every session, and comes back as it was', async () => {
     const shard = used();
-    // The number of the turn stays with the volume: it has one already, so that all else can be compared.
+    // The revision stays with the volume. Give it one first, so that all else can be compared.
     const back: Operation = { op: 'untrash-volume', name: 'v', turn: 4 };
     for (const operation of [trash, back]) shard.internal(operation);
     const before = recordsOf(shard);

@@ -8,7 +8,7 @@ import { checkDelegation, refuseContent, snapshotsOfUsers } from './volumes.ts';
 
 type Of<Name extends Operation['op']> = Extract<Operation, { op: Name }>;
 
-/** See the operation; likewise below. */
+/** See 'trash-volume'. The function below is likewise documented at its operation. */
 export function trashVolume(
   context: Context,
   { force, turn }: Of<'trash-volume'>,
@@ -21,7 +21,7 @@ export function trashVolume(
     return { snapshots };
   }
   checkRemoval(context, turn, () => {
-    // Whoever holds the volume sends what it did, and forgets what it knows.
+    // Recall all delegations, so that their holders write back and drop their caches.
     checkDelegation(context);
     checkHeldDirectories(context);
     if (!force) refuseContent(context, snapshots);

@@ -19,7 +19,7 @@ import { hasPin, pinsOf } from '../snapshots/pins.ts';
 
 const KIND_AT = 3;
 
-/** Deletes a version that no pinned generation sees, with its claim on chunks. */
+/** Deletes a version that no pinned generation sees, and its chunk references. */
 export function reclaimVersion(context: Context, key: Uint8Array): void {
   const { transaction, volume } = context;
   const version = transaction.read(HISTORY, key);
@@ -36,7 +36,10 @@ export function reclaimVersion(context: Context, key: Uint8Array): void {
   if (head[KIND_AT] === KIND.region) releasePieces(context, REGION.decode(record).pieces.all());
 }
 
-/** Notes how far the look for a removed snapshot's garbage has come; at its end the mark goes. */
+/**
+ * Records the progress of the scan for a removed snapshot's garbage, and removes the mark at its
+ * end.
+ */
 export function advanceUnpinned(
   { transaction, volume }: Context,
   key: Uint8Array,

@@ -128,14 +128,14 @@ describe('delegation', () => {
     for (const session of [first, ...others]) expect(granted(session)).toBe(true);
     expect(granted(first)).toBe(true);
     expect(granted(last)).toBe(false);
-    // Whoever holds none gives none back.
+    // Returning a delegation that one does not have has no effect.
     shard.do({ op: 'return-delegation' }, { session: last });
     expect(granted(last)).toBe(false);
     shard.do({ op: 'return-delegation' }, { session: first });
     expect(granted(last)).toBe(true);
   });
 
-  it('keeps others from changes, not from looks or locks, until all have given theirs back', async () => {
+  it('blocks changes by others, but not queries or locks, until all are returned', async () => {
     const shard = new TestShard();
     const [two, three] = [shard.open(2), shard.open(3)];
     const { ino } = shard.create('f');
@@ -165,7 +165,7 @@ describe('delegation', () => {
     expect(shard.code(chmod)).toBe('ok');
   });
 
-  it('is taken back by the leader, and by nobody else, from a session that is silent', () => {
+  it('is revoked from a silent session by the leader, and by nobody else', () => {
     const shard = new TestShard();
     const [two, three] = [shard.open(2), shard.open(3)];
     shard.do(acquire, { session: two });

@@ -1,4 +1,4 @@
-/** Operations that make and destroy volumes, set their quota, and hand out delegations. */
+/** Operations that create and destroy volumes, set their quota, and grant delegations. */
 import {
   BACKUP_SNAPSHOTS,
   countText,
@@ -40,7 +40,10 @@ import { checkReplayed } from './sessions.ts';
 
 type Of<Name extends Operation['op']> = Extract<Operation, { op: Name }>;
 
-/** Makes an empty volume; one that exists is left as it is. CONFLICT for the number of a destroyed one. */
+/**
+ * Creates an empty volume; an existing one is left as it is. Throws CONFLICT if a volume of this
+ * number was destroyed.
+ */
 export function initVolume(context: Context, operation: Of<'init-volume'>): OperationAnswer {
   const { transaction, volume, nowNs } = context;
   if (transaction.read(DEAD_VOLUME, deadVolumeKey(volume)) !== undefined) {
@@ -64,7 +67,7 @@ export function initVolume(context: Context, operation: Of<'init-volume'>): Oper
   return { attributes: attributesOf(inodeOf(context, ROOT_INODE)), created: true };
 }
 
-/** Changes the bounds; use above a new bound stays, but does not grow. */
+/** Changes the quota. Usage above the new limit stays, but cannot grow. */
 export function setQuota(context: Context, operation: Of<'set-quota'>): OperationAnswer {
   const { quotaBytes, quotaInodes, turn = 0 } = operation;
   if (turn >= volumeOf(context).quotaTurn)
@@ -72,7 +75,10 @@ export function setQuota(context: Context, operation: Of<'set-quota'>): Operatio
   return {};
 }
 
-/** Makes a volume unreachable at once; its records are deleted in slices. Again: success, no change. DELEGATED. */
+/**
+ * Makes a volume unreachable at once; its records are deleted later in small steps. A retry
+ * succeeds without effect. Throws DELEGATED while other sessions have delegations.
+ */
 export function destroyVolume(
   context: Context,
   { force, turn }: Of<'destroy-volume'>,
@@ -89,7 +95,7 @@ export function destroyVolume(
     if (clones > records.filter(isOwn).length) {
       throw new HoldfastError('EBUSY', 'the volume has clones');
     }
-    // Whoever holds a delegation counts on its being there, until it has been given back.
+    // A holder relies on the volume's existence until it has returned its delegation.
     checkDelegation(context);
     checkHeldDirectories(context);
     if (!force) refuseContent(context, snapshots);
@@ -119,7 +125,7 @@ export function refuseContent(context: Context, snapshots: number): void {
     );
 }
 
-/** How many snapshots the trees of a volume have. What backups keep for themselves stands in nobody's way. */
+/** Counts the snapshots in a volume's trees, except those that backups keep for themselves. */
 export function snapshotsOfUsers(trees: readonly Context[]): number {
   return trees.flatMap(({ transaction, volume }) =>
     pinsOf(transaction, volume).filter((generation) => {
@@ -129,9 +135,9 @@ export function snapshotsOfUsers(trees: readonly Context[]): number {
   ).length;
 }
 
-/** Refuses with DELEGATED while another session may cache what it learned of the volume. */
+/** Throws DELEGATED while another session has a delegation of the volume. */
 export function checkDelegation(context: Context): void {
-  // A delegation ends with its session. For who is alone, as most are, no session is looked up.
+  // A delegation ends with its session. The common case, a sole holder, needs no session lookup.
   const others = volumeOf(context).holders.filter(
     (ordinal) => ordinal !== context.ordinal && isOpen(context, ordinal),
   );
@@ -140,7 +146,7 @@ export function checkDelegation(context: Context): void {
   throw new HoldfastError('DELEGATED', undefined, { detail: { sessions } });
 }
 
-/** The session that holds a volume exclusively; undefined when none does. */
+/** The session with a write delegation of the whole volume; undefined if there is none. */
 export function exclusiveHolder(context: InVolume): SessionId | undefined {
   const { holders, isExclusive } = volumeOf(context);
   const holder = isExclusive ? holders.find((ordinal) => isOpen(context, ordinal)) : undefined;
@@ -159,7 +165,7 @@ function sessionOf({ transaction }: InVolume, ordinal: number): SessionId {
   return open.session;
 }
 
-/** Takes a delegation of the volume, beside those that others hold, or alone. */
+/** Grants the session a read, write or subtree delegation, or downgrades its write delegation. */
 export function acquireDelegation(
   context: Context,
   { exclusive, around, shared = [], orFile = false, steady = [] }: Of<'acquire-delegation'>,
@@ -192,7 +198,7 @@ export function acquireDelegation(
   return { delegation };
 }
 
-/** Gives a session's delegation back, the sender's own by default; without effect when it holds none. */
+/** Ends a session's delegation, by default the sender's. Has no effect if it has none. */
 export function returnDelegation(
   context: Context,
   { of, directory, also = [], intents = 0, isLost = false }: Omit<Of<'return-delegation'>, 'op'>,
@@ -200,7 +206,7 @@ export function returnDelegation(
   if (of !== undefined && context.session !== INTERNAL_SESSION)
     throw new HoldfastError('FORBIDDEN', 'only the leader of the shard does this');
   const { transaction } = context;
-  // Caches alone can always be taken back.
+  // A read delegation can always be revoked. For a writer, the intent logs must be replayed first.
   const isOfWriter = directory !== undefined || volumeOf(context).isExclusive || intents > 0;
   if (of !== undefined && isOfWriter) checkReplayed(transaction, of, intents);
   const holder =
