@@ -1,4 +1,4 @@
-/** Tells which sessions are open, and where what they have synced may be. */
+/** Reports which sessions are open, and where their intent logs are. */
 import type { Command, CommandResult, PeerNumber, SessionId } from '@holdfast/protocol';
 import type { InVolume } from '../context.ts';
 import { answerKey, ordinalKey, sessionKey } from '../format/keys.ts';
@@ -11,7 +11,7 @@ export function isOpen({ transaction }: InVolume, ordinal: number): boolean {
   return transaction.read(SESSION_ID, ordinalKey(ordinal)) !== undefined;
 }
 
-/** The intent logs of a session: the peers that have them, and their turn, 0 for none. */
+/** The intent logs of a session: the peers that have them, and their epoch (0: none). */
 export function intentLogsOf(
   state: StateReader,
   session: SessionId,
@@ -37,8 +37,9 @@ export function hasEnded(state: StateReader, session: SessionId): boolean {
 }
 
 /**
- * The answer of a batch that has taken effect, and is sent again. It needs no entry in the log: a shard that is slower than
- * its clients are patient would be filled with repetitions, and answer none of them in time.
+ * The stored answer to a retried batch that has already taken effect. The retry needs no log entry.
+ * Otherwise a shard that is slower than its clients' timeout would fill up with retries and answer
+ * none of them in time.
  */
 export function repeatedBatch(state: StateReader, command: Command): CommandResult | undefined {
   const { operation, session, sequence } = command;

@@ -1,4 +1,4 @@
-/** Tells which host uses which shared memory file. The locks decide that: operations/locks.ts. */
+/** Reports which host uses which shared memory file. The locks decide that: operations/locks.ts. */
 import {
   type InodeNumber,
   nameText,
@@ -15,7 +15,7 @@ import { entriesOf } from '../state/range-scans.ts';
 import type { StateSource } from '../state/state.ts';
 import { openAmong } from './single-host.ts';
 
-/** Files in one answer. Finding each path costs a scan of its directories. */
+/** The most files in one response. Finding each path costs a scan of its directories. */
 const FILES_MAX = 32;
 
 /** The shared memory files of a volume that other sessions than the caller's are using. */

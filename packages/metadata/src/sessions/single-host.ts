@@ -1,8 +1,8 @@
 /**
- * Volumes that one host at a time may use (access 'single'). A host uses such a volume from the first thing that
- * one of its sessions does there until all of them have left it or ended. Each command and each look is judged
- * here, in the order of the log: a host that was cut off is refused. Ordinals of sessions are
- * never used again, so that they tell one use from the next.
+ * Volumes that only one host at a time may use (access 'single'). A host uses such a volume from
+ * the first action of one of its sessions there until all of them have left it or ended. Every
+ * command and query is checked here, in log order, so a host that was cut off is refused. Session
+ * ordinals are never reused, which distinguishes one period of use from the next.
  */
 import {
   BESIDE_DELEGATION,
@@ -20,7 +20,9 @@ import { ordinalKey, sessionKey } from '../format/keys.ts';
 import { SESSION, SESSION_ID } from '../format/shard-records.ts';
 import type { Transaction } from '../state/transaction.ts';
 
-/** What every host may do in a volume that another one uses: it ends something, or tells. */
+/**
+ * Operations that any host may send while another uses the volume. They do not count as using it.
+ */
 const BESIDE_USE: ReadonlySet<Operation['op']> = new Set<Operation['op']>([
   'acquire-delegation',
   'return-delegation',
@@ -31,7 +33,10 @@ const BESIDE_USE: ReadonlySet<Operation['op']> = new Set<Operation['op']>([
   'note-accesses',
 ]);
 
-/** Whether a session has yet to enter the volume before it may do more than look at it from outside. */
+/**
+ * Whether a session has not entered a single-host volume, and so is limited to {@link
+ * isSeenOutside}.
+ */
 export function isOutside(context: InVolume & Pick<Context, 'session' | 'ordinal'>): boolean {
   if (context.session === INTERNAL_SESSION) return false;
   const { isSingle, users } = volumeOf(context);
@@ -59,13 +64,15 @@ export function isSeenOutside(view: View): boolean {
   }
 }
 
-/** A session's command: has its host use the volume. DELEGATED while another one does. */
+/**
+ * Makes the sender's host the user of a single-host volume. Throws DELEGATED while another host is.
+ */
 export function useVolume(context: Context, operation: Operation): void {
   const { op } = operation;
-  // Bytes of the root stand for snapshots: backups lock them, on whichever host.
+  // Locks on bytes of the root stand for snapshots, and backups take them from any host.
   const isBeside = BESIDE_USE.has(op) || (op === 'set-lock' && operation.ino === ROOT_INODE);
   if (context.session === INTERNAL_SESSION) return;
-  // With a delegation, its mount would answer for the files of before by itself.
+  // With a delegation, a displaced mount would serve its stale open files from its cache.
   if (!isBeside || op === 'acquire-delegation') refuseDisplaced(context);
   if (isBeside || !volumeOf(context).isSingle) return;
   if (isOutside(context)) enter(context, context.session);
@@ -87,7 +94,7 @@ export function refuseBesideAlone(context: Context): void {
   throw new HoldfastError('DELEGATED', message, { detail: { ...detail } });
 }
 
-/** Has the session's host use the volume. DELEGATED while another one does. */
+/** Adds a session to the volume's users. Throws DELEGATED while another host uses the volume. */
 export function enter(context: Context, session: SessionId): void {
   const record = context.transaction.read(SESSION, sessionKey(session));
   if (record === undefined || record.ended) throw new HoldfastError('SESSION_EXPIRED');
@@ -98,7 +105,10 @@ export function enter(context: Context, session: SessionId): void {
   displaceOthers(context, record);
 }
 
-/** A session has got the volume: what other hosts still have open, from when it was for many, is void. */
+/**
+ * Called when a session takes the volume. Files that other hosts still have open from when it was
+ * for many hosts become stale.
+ */
 export function displaceOthers(context: Context, user: Omit<HostSession, 'session'>): void {
   const { transaction } = context;
   const before = volumeOf(context);
@@ -116,8 +126,9 @@ export function displaceOthers(context: Context, user: Omit<HostSession, 'sessio
 }
 
 /**
- * Refuses what a displaced session sent, or sends, in ignorance of that, however long it was idle and whoever may use the
- * volume by now. As after a rollback: ROLLED_BACK, here with `isTaken` in its detail.
+ * Refuses whatever a displaced session sent before it acknowledged the displacement, however long
+ * it was idle and whoever may use the volume by now. Throws ROLLED_BACK as after a rollback, but
+ * with `isTaken` in the detail.
  */
 export function refuseDisplaced(context: Context): void {
   const own = volumeOf(context).displaced.find(({ ordinal }) => ordinal === context.ordinal);
@@ -128,7 +139,7 @@ export function refuseDisplaced(context: Context): void {
   });
 }
 
-/** The session has made void what it had open. */
+/** Notes that a displaced session has invalidated its open files. */
 export function acknowledgeDisplacement(context: Context): void {
   const { ordinal, sequence } = context;
   const { displaced } = volumeOf(context);
@@ -144,7 +155,7 @@ export interface HostSession {
   readonly host: string;
 }
 
-/** Those of some sessions that have not ended. */
+/** The sessions among `ordinals` that have not ended. */
 export function openAmong(transaction: Transaction, ordinals: readonly number[]): HostSession[] {
   return ordinals.flatMap((ordinal) => {
     const open = transaction.read(SESSION_ID, ordinalKey(ordinal));
@@ -153,12 +164,12 @@ export function openAmong(transaction: Transaction, ordinals: readonly number[])
   });
 }
 
-/** Of a session; '' when it is not known any more. */
+/** The host of a session; '' if the session has been forgotten. */
 export function hostOf(transaction: Transaction, session: SessionId): string {
   return transaction.read(SESSION, sessionKey(session))?.host ?? '';
 }
 
-/** Whether a session is of the same host as the sender, from before it was started again: its kernel is gone. */
+/** Whether a session is from an earlier boot of the sender's host, so that its kernel is gone. */
 export function isFromBeforeBoot({ transaction, session }: Context, user: HostSession): boolean {
   const [sender, other] = [session, user.session].map((one) =>
     transaction.read(SESSION, sessionKey(one)),
@@ -187,7 +198,10 @@ export function refuseBesideOthers(context: InVolume, host: string): void {
   throw new HoldfastError('DELEGATED', message, { detail: { ...other } });
 }
 
-/** Whether the session may keep what it learns of the volume: not beside another host that uses it. */
+/**
+ * Whether the session may cache the volume, which it may not while another host uses it. Enters a
+ * single-host volume if it is free.
+ */
 export function mayCache(context: Context): boolean {
   if (!isOutside(context)) return true;
   if (otherUser(context, hostOf(context.transaction, context.session)) !== undefined) return false;
