@@ -1,7 +1,7 @@
 /**
- * What differs between snapshots of which a rollback lies in between. An inode's number is that of one
- * file in all trees of a volume, so both sides are walked by number, side by side: the cost is that of
- * the volume, not of the change. A cursor is the number of the inode looked at last.
+ * Diffs two snapshots with a rollback between them. An inode number means the same file in all
+ * trees of a volume, so both sides are walked in parallel by number. The cost depends on the size
+ * of the volume, not of the change. A cursor is the number of the last inode visited.
  */
 import {
   HoldfastError,
@@ -24,7 +24,7 @@ type Answer = ViewAnswers['difference'];
 
 /** What the cursors begin with. */
 const WALK = 'w';
-/** Inodes that one look passes over. */
+/** The most inodes that one query reads. */
 const LOOKED_AT_MAX = 16_384;
 
 interface Side {
@@ -32,7 +32,9 @@ interface Side {
   readonly generation: number;
 }
 
-/** One page of the difference. ESTALE, EINVAL for a cursor that is none. */
+/**
+ * One page of the difference. Throws ESTALE if a snapshot is gone, EINVAL for an invalid cursor.
+ */
 export async function differenceOfTrees(
   state: StateSource,
   context: Context,
@@ -134,7 +136,7 @@ function changeOf(
   if (theirs === undefined) return { kind: 'removed', ino, before };
   if (isUnchanged(state, ino, { ...old, record: mine }, { ...young, record: theirs }))
     return undefined;
-  // Versions of content are counted in each tree on its own: equal numbers say nothing.
+  // Each tree counts content versions on its own, so equal numbers prove nothing.
   return {
     kind: 'changed',
     ino,

@@ -4,7 +4,7 @@ import type { StateSource } from '../state/state.ts';
 import { chunkExtent, TestShard } from '../test-shard.ts';
 import { view } from '../views.ts';
 
-/** A look during which the snapshot 'old' is removed, and all that only it saw is deleted. */
+/** A query during which the snapshot 'old' is removed, and all that only it saw is deleted. */
 function lookDuringRemoval(shard: TestShard, wanted: View): Promise<unknown> {
   const remove = async (): Promise<void> => {
     shard.internal({ op: 'remove-snapshot', name: 'old' });

@@ -1,13 +1,13 @@
 /**
- * What differs between a snapshot and a later one, or the present. Every change of an inode, its
- * names, extended attributes or content changes its record, so that the inodes to look at are those
- * with a version that died in between, and those whose number was not given yet: the cost is that of
- * the change, not of the volume. What the leader has moved or tidied up since is no difference.
+ * Diffs a snapshot against a later one or the current state. Every change to an inode, its names,
+ * extended attributes or content changes its record. So the candidates are the inodes with a
+ * version that died in between, and those numbered since, and the cost depends on the size of the
+ * change, not of the volume. The leader's moves and cleanups do not count as differences.
  *
- * Order: inodes that existed at the older one, by the generation in which they changed first, then by
- * number; then those made since, by number. A cursor is the place in that order.
+ * Inodes that existed in the older snapshot come first, by the generation of their first change and
+ * then by number. Newer inodes follow by number. A cursor is a position in that order.
  *
- * Where the volume was rolled back in between, there is no such table: difference-of-trees.ts.
+ * If the volume was rolled back in between, difference-of-trees.ts does the work instead.
  */
 import {
   HoldfastError,
@@ -34,7 +34,7 @@ type Wanted = Extract<View, { view: 'difference' }>;
 type Answer = ViewAnswers['difference'];
 
 const PAGE_ENTRIES = 256;
-/** Entries of the table of deaths that one look passes over. */
+/** The most entries of the table of deaths that one query reads. */
 const LOOKED_AT_MAX = 16_384;
 
 interface Span {
@@ -43,7 +43,7 @@ interface Span {
   readonly from: number;
   /** The later snapshot, or the present generation. */
   readonly to: number;
-  /** Numbers that were not given at the older one, and not yet at the later one. */
+  /** The half-open range of inode numbers allocated between the two. */
   readonly young: readonly [number, number];
 }
 
@@ -70,7 +70,7 @@ export async function difference(
   const answer = isInFirstPart
     ? await changedInodes(span, after, wanted)
     : await madeInodes(span, after, wanted);
-  // The older one may have been removed, and its versions with it, while they were looked for.
+  // The older snapshot, and its versions, may have been removed during the scan.
   snapshotRecordOf(transaction.fresh(), volume, from);
   return answer;
 }
@@ -79,7 +79,10 @@ export async function difference(
 const OLD = 'o';
 const NEW = 'n';
 
-/** Inodes that the older snapshot shows: the one version of each that died after it, and not after the later one. */
+/**
+ * Finds changed inodes of the older snapshot, by their versions that died after it and not after
+ * the later one.
+ */
 async function changedInodes(span: Span, after: string, count: number): Promise<Answer> {
   const changes: InodeDifference[] = [];
   const { state, volume, from, to } = span;
@@ -94,7 +97,7 @@ async function changedInodes(span: Span, after: string, count: number): Promise<
     for await (const [key, bytes] of state.scan(page, end, PAGE_ENTRIES)) {
       const { head, death } = headOfDeath(key);
       const { kind, ino } = parseKey(head);
-      // Behind the inodes of a generation lie its other records: on to the next generation.
+      // A generation's other records sort after its inodes, so skip to the next generation.
       if (kind !== KIND.inode) {
         next = deathsFrom(volume, death + 1, KIND.inode);
         break;
@@ -126,7 +129,7 @@ function changeOf(span: Span, ino: InodeNumber): InodeDifference | undefined {
   const old = attributesOf({ ino, record: before });
   if (after === undefined || after.nlink === 0) return { kind: 'removed', ino, before: old };
   const was = { tree, generation: from, record: before };
-  // Nobody tidies up a directory: what has changed is its names, if nothing else.
+  // The leader never tidies up a directory, so a new version means that at least its names changed.
   const isTidied = before.kind !== 'directory';
   if (isTidied && isUnchanged(state, ino, was, { tree, generation: to, record: after }))
     return undefined;

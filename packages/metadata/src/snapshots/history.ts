@@ -1,7 +1,7 @@
 /**
- * Generations: what a snapshot sees. The one rule: before a head record that a pinned generation
- * still sees is changed or deleted, it moves to the history table with (birth, death). Without pins
- * nothing is ever moved. Reading it again: past.ts; deleting it: operations/versions.ts.
+ * Generations decide what a snapshot sees. There is one rule: before a head record that a pinned
+ * generation still sees is changed or deleted, it moves to the history table with (birth, death).
+ * Without pins nothing is moved. past.ts reads history, and operations/versions.ts deletes it.
  */
 import { HoldfastError, type VolumeNumber } from '@holdfast/protocol';
 import { retainChunks } from '../content/chunks.ts';
@@ -25,8 +25,8 @@ interface Head {
   readonly volume: VolumeNumber;
   readonly key: Uint8Array;
   /**
-   * The generation in which the record came out of sight, where that was before it is deleted: cut
-   * off, content dropped, last name gone. Default: the present one.
+   * The generation in which the record became invisible, if that was before its deletion: it was
+   * cut off, its content was dropped, or its last name was removed. Defaults to the current one.
    */
   readonly death?: number;
 }
@@ -47,7 +47,7 @@ function preserve<T extends HeadRecord>(
   const death = head.death ?? generation;
   if (!isPinned(transaction, head.volume, { birth, death, newestPin })) return generation;
   keep(transaction, head.key, { birth, death, record: type.encode(present) });
-  // The old version goes on showing its chunks beside whatever the head shows from now on.
+  // The old version keeps its own chunk references, in addition to those of the new head.
   if ((type as unknown) === REGION) {
     retainChunks(transaction, head.volume, (present as unknown as RegionRecord).pieces.all());
   }
@@ -62,7 +62,7 @@ function keep(
 ): void {
   const { birth, death } = version;
   const lives = transaction.read(VERSIONS, versionsKey(head))?.lives ?? [];
-  // No known case. A refusal, since an error would stop every replica of the shard.
+  // No known case leads here. Refuse rather than fail, since an error would stop every replica.
   if (lives.some(([, other]) => other === death))
     throw new HoldfastError('CONFLICT', 'this would change what a snapshot shows');
   transaction.write(HISTORY, historyKey(head, death), version);
@@ -71,8 +71,8 @@ function keep(
 }
 
 /**
- * In a clone: keeps what its snapshot has from showing again, since it came out of sight. What the
- * clone made itself leaves nothing behind.
+ * In a clone, writes a tombstone that hides the inherited record from the generation of its death
+ * on. Records that the clone created itself need none.
  */
 function whiteOut<T extends HeadRecord>(
   transaction: Transaction,
@@ -95,7 +95,7 @@ export function putHead<T extends HeadRecord>(
   record: Omit<T, 'birth'>,
 ): void {
   const birth = preserve(transaction, type, head);
-  // Snapshots since then see neither the old version nor the new one.
+  // Snapshots taken since its death must see neither the old version nor the new one.
   if (head.death !== undefined && head.death < birth) whiteOut(transaction, type, head, birth);
   const born: T & { birth: number } = type.normal(record as T);
   born.birth = birth;
@@ -109,7 +109,7 @@ export function removeHead<T extends HeadRecord>(
   head: Head,
 ): void {
   const present = preserve(transaction, type, head);
-  // A holder makes no whiteouts, and would have to ask for the record.
+  // A holder writes no whiteouts, and would have to fetch the record.
   const isThere = !transaction.isOfHolder && transaction.read(type, head.key) !== undefined;
   transaction.remove(type, head.key);
   if (isThere) whiteOut(transaction, type, head, present);

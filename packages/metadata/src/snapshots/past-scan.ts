@@ -22,10 +22,10 @@ const PAGE_ENTRIES = 1024;
 type Entry = [Uint8Array, Uint8Array];
 
 /**
- * The records of [from, to), keys of one volume and kind, that a pinned generation saw (or the
- * present one does: any number above it), in the order of their keys. A clone's own records are
- * merged with those of the snapshot that it was made of. `pageEntries`: what is looked at first, for
- * who wants but a few; later pages are larger.
+ * Yields the records of [from, to) as a pinned generation saw them, in key order. The range must be
+ * of one volume and kind. Any generation from the current one up gives the current state. A clone's
+ * own records are merged with those of its snapshot. `pageEntries` is the size of the first page,
+ * for callers that need only a few; later pages are larger.
  */
 export async function* recordsAt<T extends HeadRecord>(
   state: StateSource,
@@ -64,15 +64,15 @@ export async function* recordsAt<T extends HeadRecord>(
   }
 }
 
-/** Which of two keys comes first; undefined: behind all others. */
+/** Compares two keys; undefined sorts last. */
 function orderOf(a: Uint8Array | undefined, b: Uint8Array | undefined): number {
   if (a === undefined) return 1;
   return b === undefined ? -1 : Buffer.compare(a, b);
 }
 
 /**
- * What a volume has of its own, in the order of the keys. The heads of a page are read before its older versions: a
- * record that moves in between is found in both places, never in none.
+ * Yields a volume's own records in key order. The heads of a page are read before its older
+ * versions, so a record that moves in between is found twice and never missed.
  */
 async function* ownRecordsAt<T extends HeadRecord>(
   state: StateSource,
@@ -114,7 +114,7 @@ async function page(
   return entries;
 }
 
-/** What a full page does not tell begins here. */
+/** The first key that a full page does not cover; undefined if the page is not full. */
 function endOfPage(entries: readonly Entry[], pageEntries: number): Uint8Array | undefined {
   return entries.length < pageEntries ? undefined : keyAfter((entries.at(-1) as Entry)[0]);
 }
@@ -126,7 +126,7 @@ function firstOf(to: Uint8Array, ...ends: (Uint8Array | undefined)[]): Uint8Arra
   );
 }
 
-/** Entries below `end`, sorted; one that moved while it was looked for was found twice. */
+/** Sorts the entries below `end`, and drops duplicates of records that moved during the scan. */
 function inOrder<T>(found: readonly [Uint8Array, T][], end: Uint8Array): [Uint8Array, T][] {
   const sorted = found
     .filter(([key]) => Buffer.compare(key, end) < 0)

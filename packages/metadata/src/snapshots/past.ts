@@ -17,7 +17,10 @@ export class PastReader extends Transaction {
     this.#generation = generation;
   }
 
-  /** What a pinned generation saw does not change, but other records do: a snapshot may be removed during a look. */
+  /**
+   * What a pinned generation saw never changes, but other records do: a snapshot may be removed
+   * during a query.
+   */
   override fresh(): PastReader {
     return new PastReader(this.#state, this.#generation);
   }

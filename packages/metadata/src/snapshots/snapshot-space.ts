@@ -1,9 +1,9 @@
 /**
- * What removing one snapshot would give back. Its own versions are those that no other pin sees; they
- * died after it and not after the next pin, one range of the table of deaths. A chunk comes free when
- * all its live bytes are theirs. Those of what nothing shows any more count until they are deleted: so it
- * is told whether there is any. Cost: the versions that died in that range, and memory for the ids of
- * their chunks.
+ * Computes the space that removing one snapshot would free. Its own versions are those that no
+ * other pin sees. They died after it and not after the next pin, which is one range of the table of
+ * deaths. A chunk is freed if all its live bytes belong to them. Garbage keeps its live bytes until
+ * it is collected, so the response says whether there is any. The cost is a scan of that range, and
+ * memory for the ids of its chunks.
  */
 import type { ChunkId, ViewAnswers } from '@holdfast/protocol';
 import { tallyOf } from '../content/pieces.ts';
@@ -29,22 +29,27 @@ import { snapshotRecordOf } from './snapshots.ts';
 type Space = ViewAnswers['snapshot-space'];
 
 const NOTHING: Space = { chunkBytes: 0, inlineBytes: 0, isSettled: true };
-/** Marks of what nothing shows any more and is not deleted yet. */
+/** The kinds of marks of uncollected garbage. */
 const WAITING = ['unpinned', 'deadContent', 'contentCut', 'closedTree'] as const;
 
-/** Exact when it is settled, else the least that it is; of the state when it was asked. ESTALE. */
+/**
+ * The space that removing a snapshot would free at the time of the query: exact if `isSettled`,
+ * otherwise a lower bound. Throws ESTALE if the snapshot is gone.
+ */
 export async function snapshotSpace(
   state: StateSource,
   context: Context,
   generation: number,
 ): Promise<Space> {
   const record = snapshotRecordOf(context.transaction, context.volume, generation);
-  // Its clones, or what the volume was rolled back to, go on showing all of it.
+  // Its clones, or a tree rolled back to it, keep all of it alive.
   if (record.clones.length > 0) return NOTHING;
   return spaceOf(state, context, generation);
 }
 
-/** What unpinning a generation gives back, together with what ends with it. */
+/**
+ * The space that unpinning a generation frees, including base snapshots that are released with it.
+ */
 async function spaceOf(state: StateSource, context: Context, generation: number): Promise<Space> {
   const { volume, transaction } = context;
   // What a remote base shows belongs to another shard.
@@ -72,7 +77,7 @@ async function isTreeSettled(state: StateSource, { volume }: Context): Promise<b
   return true;
 }
 
-/** What unpinning a generation gives back of the tree that it is in. */
+/** The space that unpinning a generation frees in its own tree. */
 async function ownSpace(state: StateSource, context: Context, generation: number): Promise<Space> {
   const { volume, transaction } = context;
   const pins = pinsOf(transaction, volume);
@@ -108,8 +113,8 @@ async function* concat(...parts: readonly AsyncIterable<Found>[]): AsyncGenerato
 }
 
 /**
- * Heads of a tree that a rollback closed, as far as only its last snapshot shows them: nothing of them
- * has died. Costs as much as the tree holds.
+ * Yields the heads of a closed tree that only its last snapshot shows. They have not died, so the
+ * table of deaths lacks them. This scans the whole tree.
  */
 async function* headsSeenBy(
   state: StateSource,

@@ -7,9 +7,11 @@ import type { StateSource } from '../state/state.ts';
 import { Transaction } from '../state/transaction.ts';
 import { allTrees } from './trees.ts';
 
-/** Snapshots of one answer. */
+/** The most snapshots in one response. */
 const LISTED_MAX = 1024;
-/** All of a volume: those that only clones hold are passed over. */
+/**
+ * Enough to scan all snapshots of a tree, because removed ones that clones still hold are skipped.
+ */
 const LISTED_AT_ONCE = LIMITS.snapshotsMax + 1;
 
 /** The record of the snapshot that pins a generation. ESTALE when there is none (any more). */
@@ -34,7 +36,7 @@ export function snapshotOf(
 
 function shown(generation: number, record: SnapshotRecord): Snapshot {
   const { name, timeNs, usedBytes, usedInodes, clones, origin } = record;
-  // The volume itself, rolled back to it, is no clone.
+  // A tree from a rollback to this snapshot does not count as a clone.
   const volumes = clones.filter((clone) => clone < FIRST_TREE).length;
   const shownOrigin = origin === '' ? {} : { origin };
   return { name, generation, timeNs, usedBytes, usedInodes, clones: volumes, ...shownOrigin };

@@ -1,7 +1,8 @@
 /**
- * Trees: what a rollback changes between. A volume begins as one tree of records, under its own number.
- * A rollback closes it and puts a new one in its place, a clone of the snapshot that was asked for.
- * Names of snapshots lie with the present tree; all else of a snapshot, in the tree that it was taken of.
+ * Trees: the sets of records between which a rollback switches. A volume begins as one tree, under
+ * its own number. A rollback closes it and replaces it with a clone of the requested snapshot.
+ * Snapshot names are stored with the current tree; the rest of a snapshot stays in the tree that it
+ * was taken of.
  */
 import { HoldfastError, type VolumeNumber } from '@holdfast/protocol';
 import type { Context } from '../context.ts';
@@ -13,8 +14,8 @@ import { Transaction } from '../state/transaction.ts';
 
 /** The trees of a volume that was rolled back; undefined for all others. */
 export function treesOf(transaction: Transaction, home: VolumeNumber): TreesRecord | undefined {
-  if (home === 0) return undefined; // of the whole shard
-  // Most volumes never were: their own record, which everybody reads, says so.
+  if (home === 0) return undefined; // volume 0 stands for the whole shard
+  // Most volumes were never rolled back. Their own record, which is read anyway, shows that.
   const first = transaction.read(VOLUME, volumeKey(home));
   if (first !== undefined && !first.isClosed) return undefined;
   return transaction.read(TREES, treesKey(home));
@@ -53,14 +54,15 @@ export function allTrees(transaction: Transaction, home: VolumeNumber): readonly
   return trees === undefined ? [home] : [...trees.former.map(({ tree }) => tree), trees.present];
 }
 
-/** By what a client is known that acknowledges a rollback. */
+/** The number that identifies a client in rollback acknowledgements. */
 export function clientOf({ origin, ordinal }: Pick<Context, 'origin' | 'ordinal'>): number {
   return origin === 0 ? ordinal : origin;
 }
 
 /**
- * Refuses what a client that was there before the last rollback sent, or sends, in ignorance of it: files
- * that it had open are void. ROLLED_BACK. A look needs the acknowledgement only, whenever it was sent.
+ * The rollback check. Throws ROLLED_BACK for whatever a client that predates the last rollback sent
+ * before acknowledging it, because its open files are stale. A query only needs the acknowledgement
+ * to exist, whenever it was sent.
  */
 export function checkFence(
   context: Pick<Context, 'transaction' | 'home' | 'origin' | 'ordinal' | 'sequence'>,

@@ -1,4 +1,7 @@
-/** Whether two versions of an inode are the same to users: what the leader tidies up behind them does not count. */
+/**
+ * Decides whether two versions of an inode look the same to users. The leader's background cleanups
+ * do not count.
+ */
 import type { InodeNumber, VolumeNumber } from '@holdfast/protocol';
 import { xattrsKey } from '../format/keys.ts';
 import { type InodeRecord, XATTRS } from '../format/records.ts';
@@ -18,8 +21,8 @@ export function bytesVersionOf({ contentVersion, moves }: InodeRecord): number {
 }
 
 /**
- * Whether no user has changed the inode or its extended attributes between the two. The names in a
- * directory are not looked at: that they changed shows in its times alone.
+ * Whether no user has changed the inode or its extended attributes between the two versions. A
+ * directory's entries are not compared; changes to them show only in its times.
  */
 export function isUnchanged(state: StateSource, ino: InodeNumber, a: Shown, b: Shown): boolean {
   return (
@@ -28,7 +31,10 @@ export function isUnchanged(state: StateSource, ino: InodeNumber, a: Shown, b: S
   );
 }
 
-/** All of it that a user can change: who sets an access time changes ctime too, who reads does not. */
+/**
+ * The fields that a user can change, as text. It omits atime: setting that changes ctime too, and a
+ * read is not a change.
+ */
 function stateText(record: InodeRecord): string {
   const {
     birth: _birth,

@@ -1,9 +1,9 @@
 /**
- * Records as a generation saw them, by point reads only: the head when it was there already, else
- * the version in history whose [birth, death) holds the generation, which the list of the record's
- * versions names. A clone goes on in the snapshot it was made of. Between two settled states a
- * version moves from head to history in one batch, and neither place ever changes what a pinned
- * generation sees.
+ * Reads records as a generation saw them, by point reads only. The result is the head if it existed
+ * by then, or else the version in history whose [birth, death) contains the generation, found
+ * through the record's list of versions. A clone falls back to its snapshot. Between two settled
+ * states a version moves from head to history in one batch, so what a pinned generation sees never
+ * changes.
  */
 
 import { wantKnownAbsent } from '../clones/remote-bases.ts';
@@ -29,7 +29,7 @@ import {
 } from '../format/records.ts';
 import type { StateReader } from '../state/state.ts';
 
-/** The generation of a volume in which all that a clone takes over is born. */
+/** The generation in which a clone's inherited records count as born. */
 const FIRST_GENERATION = 1;
 
 /** Death of the version that a generation saw; undefined when none of them is it. */
@@ -72,8 +72,8 @@ export function recordAt<T extends HeadRecord>(
 }
 
 /**
- * A record as clones take it over from a pinned generation; undefined where that shows none. Born in
- * the first generation.
+ * A record as clones inherit it from a pinned generation, born in the first generation; undefined
+ * if the snapshot does not show it.
  */
 export function borrowedRecord<T extends HeadRecord>(
   state: StateReader,
@@ -99,8 +99,8 @@ function isOrphan<T>(type: RecordType<T>, record: T): boolean {
 }
 
 /**
- * What a clone has of a key that it never wrote: the record of the snapshot that it was made of,
- * unless it was deleted in the clone up to the generation. Born when the clone was.
+ * The record that a clone inherits for a key that it never wrote: that of its snapshot, unless the
+ * clone had deleted it by `generation`. It counts as born with the clone.
  */
 export function takenOver<T extends HeadRecord>(
   state: StateReader,
@@ -115,8 +115,8 @@ export function takenOver<T extends HeadRecord>(
 }
 
 /**
- * A record in the generations of the clone, not of the volume that it comes from: no generation of
- * the clone has seen what was cut off before it was made.
+ * Translates an inherited inode's cuts into the clone's generations: none of those has seen what
+ * was cut off before the clone was made.
  */
 function asFirst<T extends HeadRecord>(type: RecordType<T>, record: T): T {
   if ((type as unknown) !== INODE) return record;
