@@ -10,7 +10,7 @@ describe('askUntilKnown', () => {
     ['c', ''],
   ]);
 
-  /** Follows records from one to the next, as a look follows names. */
+  /** Follows records from one to the next, as a query follows names. */
   function follow(known: ReadonlyMap<string, string>, first: string): string[] {
     const seen: string[] = [];
     for (let name = first; name !== ''; name = known.get(name) ?? '') {
@@ -42,7 +42,7 @@ describe('askUntilKnown', () => {
     expect(asked).toEqual(['a', 'b', 'c']);
   });
 
-  it('takes the refusal of a command as it takes the error of a look', async () => {
+  it('treats the refusal of a command like the error of a query', async () => {
     const { known, asked, ask } = asking();
     const command = () =>
       known.has('a')

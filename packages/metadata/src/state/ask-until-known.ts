@@ -1,26 +1,30 @@
 /**
- * Working on a state of which only a part is known. Reading a record that is not known refuses with BASE_MISSING
- * and names it. So: try, ask for what was missing, and try again, until nothing is missing any more.
+ * Runs code on a partially known state. Reading an unknown record throws BASE_MISSING with its key,
+ * so the caller fetches that record and retries until nothing is missing.
  */
 import { HoldfastError } from '@holdfast/protocol';
 
-/** Questions after which it is given up. */
+/** Rounds of fetching after which `askUntilKnown` gives up. */
 const QUESTIONS_MAX = 10_000;
 
-/** The refusal to guess what a record holds that is not known here. */
+/** The error for reading a record that has not been fetched. */
 export function recordMissing(key: Uint8Array): HoldfastError {
   return new HoldfastError('BASE_MISSING', undefined, { detail: { keys: [Uint8Array.from(key)] } });
 }
 
-/** The keys that an error of a look, or the result of a command, names as missing; undefined: it is another one. */
+/**
+ * The keys that a query's error or a command's result reports as missing; undefined for any other
+ * outcome.
+ */
 export function missingIn(outcome: unknown): readonly Uint8Array[] | undefined {
   const { code, detail } = (outcome ?? {}) as Partial<HoldfastError>;
   return code === 'BASE_MISSING' ? (detail?.['keys'] as readonly Uint8Array[]) : undefined;
 }
 
 /**
- * What `attempt` returns, or throws, as soon as it lacks nothing. It must have no effect while it does. `ask` gets
- * to know what is missing; with false it says that asking is no use. Undefined: then, and after too many questions.
+ * Retries `attempt` until it misses no record, then returns or throws its outcome. An attempt that
+ * misses a record must have no effect. `ask` fetches the missing keys, and returns false if that
+ * cannot help. The result is undefined then, and after too many rounds.
  */
 export async function askUntilKnown<T>(
   attempt: () => T | Promise<T>,

@@ -1,11 +1,11 @@
 /** Keeps records decoded between commands, which saves decoding them each time. */
 import type { RecordType } from '../format/record-type.ts';
 
-/** Bytes of records that were read and not changed, which are remembered; some more for each one. */
+/** The size limit of the cache of unchanged records, and the overhead counted for each record. */
 const READ_BYTES_MAX = 1024 * 1024;
 const READ_OVERHEAD_BYTES = 256;
 
-/** Where records go as bytes. */
+/** The destination of encoded records. */
 interface Target {
   /** Has to copy `value` before it encodes anything. */
   put(key: Uint8Array, value: Uint8Array): void;
@@ -20,12 +20,13 @@ interface Decoded {
 }
 
 /**
- * Records as values, in front of a state that keeps them as bytes. Most commands change what the command
- * before them changed: a record that stays a value in between is decoded and encoded once for many commands,
- * and one that is made and deleted in between, never. Names are keys as text ({@link keyText}).
+ * A write-back cache of decoded records, in front of a state that stores bytes. Most commands
+ * change the same records as the command before. Such a record is decoded and encoded once for many
+ * commands, and one that is created and deleted in between is never encoded. A `name` is a key as
+ * text ({@link keyText}).
  */
 export class DecodedRecords {
-  /** Newer than the state: the newest of each key. */
+  /** The latest change of each key that the state does not have yet. */
   readonly #changed = new Map<string, Decoded>();
   readonly #read = new Map<string, Decoded>();
   #readBytes = 0;
@@ -35,12 +36,12 @@ export class DecodedRecords {
     return this.#changed.size;
   }
 
-  /** What is known of a key; undefined: ask the state. */
+  /** The cached entry of a key; undefined if the state has to be read. */
   find(name: string): Decoded | undefined {
     return this.#changed.get(name) ?? this.#read.get(name);
   }
 
-  /** The state has this record, in so many bytes. */
+  /** Caches a record that was read from the state. `bytes` is its encoded size. */
   learned(name: string, decoded: Decoded, bytes: number): void {
     this.#readBytes += bytes + READ_OVERHEAD_BYTES;
     if (this.#readBytes > READ_BYTES_MAX) this.#forgetRead();
@@ -52,13 +53,13 @@ export class DecodedRecords {
     this.#readBytes = 0;
   }
 
-  /** This is the record from now on; the state hears of it with {@link moveInto}. */
+  /** Notes a change, which reaches the state with {@link moveInto}. */
   changed(name: string, decoded: Decoded): void {
     this.#read.delete(name);
     this.#changed.set(name, decoded);
   }
 
-  /** The state was given other bytes for a key. */
+  /** Drops a key from the cache, because it was written directly to the state. */
   outdated(name: string): void {
     this.#read.delete(name);
     this.#changed.delete(name);
@@ -71,7 +72,7 @@ export class DecodedRecords {
     return changed.record === undefined ? null : changed.type.encode(changed.record);
   }
 
-  /** Gives the state all that was changed, and then forgets everything. */
+  /** Writes all changes to the state and, if there were any, empties the cache. */
   moveInto(state: Target): void {
     if (this.#changed.size === 0) return;
     const changes = [...this.#changed.values()];

@@ -3,7 +3,7 @@ import { keyFromText, keyText } from '../format/key-text.ts';
 import { lowerBound, SortedKeys } from './sorted-keys.ts';
 import type { StateScanner, StateWriter } from './state.ts';
 
-/** Keys of one block at most. */
+/** The most keys in one block. */
 const BLOCK_KEYS_MAX = 512;
 
 /**
@@ -43,7 +43,7 @@ export class MemoryState implements StateWriter, StateScanner {
     yield* this.entries(from, toExclusive, limit);
   }
 
-  /** As scan, in one turn. The whole state when no range is given. */
+  /** Like `scan`, but synchronous. Returns the whole state if no range is given. */
   entries(
     from: Uint8Array = new Uint8Array(),
     toExclusive?: Uint8Array,

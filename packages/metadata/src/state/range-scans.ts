@@ -8,7 +8,7 @@ import {
 } from '../format/keys.ts';
 import type { StateSource } from './state.ts';
 
-/** Records that one look takes from the state at a time. */
+/** The most records that one scan takes from the state. */
 const SCAN_ENTRIES_MAX = 1024;
 
 /** All entries of a range, a bounded scan at a time. */
@@ -29,7 +29,10 @@ export async function* entriesOf(
   }
 }
 
-/** The marks of work of one kind. It jumps over those of destroyed volumes, which go with their volume. */
+/**
+ * The marks of pending work of one kind. Skips those of destroyed volumes, which are deleted with
+ * their volume.
+ */
 export async function* marksOfLiving(
   state: StateSource,
   kind: 'contentCut' | 'deadContent' | 'unpinned',

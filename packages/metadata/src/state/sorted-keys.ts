@@ -4,7 +4,7 @@ export class SortedKeys {
   readonly blocks: string[][] = [];
   readonly #blockKeysMax: number;
 
-  /** `blockKeysMax`: keys of one block at most; a full block splits into halves. */
+  /** `blockKeysMax` is the most keys in one block; a block that exceeds it splits in half. */
   constructor(blockKeysMax: number) {
     this.#blockKeysMax = blockKeysMax;
   }
@@ -42,7 +42,7 @@ export class SortedKeys {
     if (block.length === 0) this.blocks.splice(at, 1);
   }
 
-  /** Takes these keys, which are in order, in place of all. */
+  /** Replaces all keys with these, which must be sorted. */
   replace(sorted: readonly string[]): void {
     const half = this.#blockKeysMax >>> 1;
     this.blocks.length = 0;

@@ -8,16 +8,17 @@ import type { DecodedRecords } from './decoded-records.ts';
 
 /** Point reads. */
 export interface StateReader {
-  /** Where a state keeps records as values for a while; `get` and scans know of them. */
+  /** The state's cache of decoded records, if it has one. `get` and scans include its changes. */
   readonly decoded?: DecodedRecords;
   /**
-   * Set for the copy that a host has of a volume that it holds. That has only the present: no history, and no counts of
-   * chunks. A clone has under its own keys what it takes over from its snapshot, too.
+   * True for the local copy that a host keeps under a write delegation. It has only the current
+   * state: no history and no chunk counts. For a clone, it also has the records inherited from the
+   * snapshot, under the clone's own keys.
    */
   readonly isOfHolder?: boolean;
   /** Bytes of chunks, as far as they are known without reading a record. */
   readonly chunkLengths?: ReadonlyMap<ChunkId, number>;
-  /** Tells a holder that a change will have the shard count the chunks of so many pieces anew. */
+  /** Notifies a holder that a change will make the shard recount the chunks of this many pieces. */
   willRecount?(pieces: number): void;
   /** The value of a key, staged changes included. The caller must not change the bytes. */
   get(key: Uint8Array): Uint8Array | undefined;
@@ -39,9 +40,9 @@ export interface StateScanner {
     toExclusive: Uint8Array,
     limit: number,
   ): AsyncIterable<[Uint8Array, Uint8Array]>;
-  /** Of a state that is known in part: asks for a record that is about to be read. Undefined: it is known. */
+  /** For a partially known state: prefetches a record. Returns undefined if it is already known. */
   fetch?(key: Uint8Array): Promise<unknown> | undefined;
-  /** Of a state in memory, whose scans wait for nothing: lets the process do other work. */
+  /** For a state in memory, whose scans never wait: yields to the event loop. */
   pause?(): Promise<void>;
 }
 

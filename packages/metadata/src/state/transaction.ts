@@ -18,14 +18,15 @@ interface Staged {
 }
 
 /**
- * The records that one command reads and changes. Changes are seen by later reads of the same
- * transaction and reach the state with `commit`, all or, when it is dropped, none: an operation may
- * refuse at any point. Each record is decoded and encoded once. Records are never changed in place.
+ * The records that one command reads and changes. Later reads of the same transaction see its
+ * changes. They reach the state all together with `commit`, or not at all if the transaction is
+ * dropped, so an operation may refuse at any point. Each record is decoded and encoded once.
+ * Records are never changed in place.
  */
 export class Transaction {
   readonly #state: StateReader;
   readonly #staged = new Map<string, Staged>();
-  /** While a batch is applied: what to look at when all of it is done. */
+  /** While a batch is applied: the checks that are deferred to its end. */
   #later: (() => void)[] | undefined;
   /** Pieces of the files that have died in this command, as far as they were counted: see content/dead-content.ts. */
   droppedPieces = 0;
@@ -34,7 +35,7 @@ export class Transaction {
     this.#state = state;
   }
 
-  /** Does several things as one: what is to be judged by their outcome is judged after the last. */
+  /** Runs `act`, and defers the checks that it passes to {@link judge} until it has finished. */
   together(act: () => void): void {
     const later: (() => void)[] = [];
     this.#later = later;
@@ -43,7 +44,7 @@ export class Transaction {
     for (const judge of later) judge();
   }
 
-  /** Judges now, or at the end of {@link together}. */
+  /** Runs a check now or, inside {@link together}, at its end. */
   judge(judge: () => void): void {
     if (this.#later === undefined) judge();
     else this.#later.push(judge);
@@ -64,7 +65,7 @@ export class Transaction {
     this.#state.willRecount?.(pieces);
   }
 
-  /** A reader of what the state holds now, whatever this one has read. */
+  /** A new transaction that sees the current state, not what this one has read or staged. */
   fresh(): Transaction {
     return new Transaction(this.#state);
   }
@@ -82,7 +83,8 @@ export class Transaction {
   #recordOf<T>(type: RecordType<T>, key: Uint8Array, name: string): T | undefined {
     const { decoded } = this.#state;
     const known = decoded?.find(name);
-    // A look at volume 0 reads keys of the shard as those of a volume. What that gives must not reach a command.
+    // A query of volume 0 decodes shard-wide keys as volume records. Compare the types, so that
+    // such a result never reaches a command.
     if (known !== undefined && (known.type === type || known.record === undefined))
       return known.record as T | undefined;
     const bytes = this.#state.get(key);
@@ -92,7 +94,7 @@ export class Transaction {
     return record;
   }
 
-  /** Puts a record; history.ts is the way for records that snapshots see. */
+  /** Stages a record. Records that snapshots can see must be written through history.ts instead. */
   write<T>(type: RecordType<T>, key: Uint8Array, record: T): void {
     this.#stage(type, key, record);
   }
@@ -107,7 +109,8 @@ export class Transaction {
     const { decoded } = state;
     for (const [name, { key, type, record, isChanged }] of this.#staged) {
       if (!isChanged) continue;
-      // As it will come back from its bytes, or replicas would differ by when theirs were written.
+      // Cache the record as decoding would return it. Otherwise replicas would differ depending on
+      // when each wrote its cache out.
       if (decoded !== undefined) {
         decoded.changed(name, {
           key,
@@ -119,12 +122,16 @@ export class Transaction {
     }
   }
 
-  /** What a clone has of its snapshot, whatever it wrote itself; undefined for all but head keys of clones. */
+  /**
+   * The record that a clone inherits from its snapshot, ignoring the clone's own version. Undefined
+   * for anything but head keys of clones.
+   */
   takenOver<T>(type: RecordType<T>, key: Uint8Array): T | undefined {
     if (this.isOfHolder || !isHeadKey(key)) return undefined;
     const volume = this.read(VOLUME, volumeKey(volumeIn(key)));
     if (volume === undefined || volume.baseVolume === 0) return undefined;
-    // The snapshot has nothing under a number that was given later. Finding that out would take four reads a level.
+    // The snapshot has nothing under a number that was allocated later. Looking it up would take
+    // four reads per level.
     const snapshot = this.read(SNAPSHOT, snapshotKey(volume.baseVolume, volume.baseGeneration));
     if (snapshot !== undefined && parseKey(key).ino >= snapshot.nextInode) return undefined;
     const head = type as unknown as RecordType<HeadRecord>;
@@ -132,7 +139,7 @@ export class Transaction {
     return takenOver(this.#state, head, key, { volume, generation }) as T | undefined;
   }
 
-  /** Whether some of what a clone takes over is still in another shard. */
+  /** Whether some records that a clone inherits have yet to be copied from another shard. */
   restsOnPart(volume: VolumeNumber): boolean {
     return restsOnPart(this.#state, volume);
   }
