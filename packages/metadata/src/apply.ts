@@ -34,30 +34,32 @@ import { checkFence, presentTree } from './snapshots/trees.ts';
 import type { StateWriter } from './state/state.ts';
 import { Transaction } from './state/transaction.ts';
 
-/** What became of a command. */
+/** The outcome of applying a command. */
 export interface Outcome {
   readonly result: CommandResult;
-  /** The result is the answer of an earlier command with the same number: this one did nothing. */
+  /** True if the command is a retry: it had no effect, and `result` is the stored first answer. */
   readonly isRepeated: boolean;
-  /** Of a batch: its steps, each with its answer. */
+  /** For a batch: the steps that were applied, each with its answer. */
   readonly steps?: readonly AppliedStep[];
 }
 
 /**
- * The only door to a change: applies one command of the shard's log and gives its result, the same
- * on every replica. All of its change is put into `state`, or, when it is refused, none. Only the chunks
- * of a refused write may be freed ({@link FREEING_REFUSALS}).
- * A command that a session sends again gets its first answer. Throws only when the state itself is broken
- * (CORRUPT, NEWER_FORMAT, INTERNAL): then nothing was put, and this replica must stop.
+ * Applies one command of the shard's log and returns its result, which is the same on every
+ * replica. This is the only way to change the state. A command is atomic: if it is refused, none of
+ * its changes reach `state`, except that the chunks of a refused write may be freed ({@link
+ * FREEING_REFUSALS}). A retried command gets its first answer.
+ *
+ * Throws only if the state itself is broken (CORRUPT, NEWER_FORMAT, INTERNAL). Nothing has been
+ * written then, and this replica must stop.
  */
 export function apply(state: StateWriter, command: Command): CommandResult {
   return outcomeOf(state, command).result;
 }
 
-/** As {@link apply}, and tells whether the result is an answer of before. */
+/** Like {@link apply}, but also reports whether the result is the stored answer to a retry. */
 export function outcomeOf(state: StateWriter, command: Command): Outcome {
   try {
-    // Nothing behind this line sees a value of a wrong shape, whoever sent it.
+    // Check the shape first, so that the code below can trust it, whoever sent the command.
     checkCommand(command);
     const { operation } = command;
     const { op } = operation;
@@ -67,10 +69,11 @@ export function outcomeOf(state: StateWriter, command: Command): Outcome {
         : first(run(state, command, NOBODY));
     if (op === 'open-session') return first(run(state, command, NOBODY));
     const session = new Transaction(state).read(SESSION, sessionKey(command.session));
-    // It could undo what the next process has done. `answeredBelow` does not keep it out while an older request is repeated.
+    // A command from an earlier process could undo its successor's work. `answeredBelow` does not
+    // reject it while an older request is still being retried.
     if ((command.process ?? 0) < (session?.process ?? 0))
       throw new HoldfastError('CONFLICT', 'a later process has taken over the session');
-    // A session that closed itself may ask again.
+    // A session that has closed itself may retry the close.
     if (op === 'close-session' && session !== undefined) {
       return first(run(state, command, session));
     }
@@ -81,8 +84,9 @@ export function outcomeOf(state: StateWriter, command: Command): Outcome {
 }
 
 /**
- * Applies an operation that mayBeSentLater for the session that holds the volume exclusively, on what it knows of the
- * shard's state: with the result that the shard comes to later, when it gets it in a batch.
+ * Applies an operation that can be written back (`mayBeSentLater`) to the holder's local copy of
+ * the shard's state, under a write delegation. The shard reaches the same result later, when it
+ * receives the operation in a batch.
  */
 export function applyHeld(state: StateWriter, command: Command): CommandResult {
   try {
@@ -107,7 +111,10 @@ function first(result: CommandResult): Outcome {
   return { result, isRepeated: false };
 }
 
-/** See 'replay-intents'. What follows a batch that is refused is void, as it is when the session sends it. */
+/**
+ * See 'replay-intents'. Batches after a refused one are dropped, as they are when the session sends
+ * them.
+ */
 function replayIntents(
   state: StateWriter,
   command: Command,
@@ -130,7 +137,8 @@ function replayIntents(
       break;
     }
     const tried = run(state, own, session, steps);
-    // A batch that can never be applied must not be waited for: the session could not end, and would keep its other volumes.
+    // Do not wait for a batch that can never be applied: the session could not end, and would keep
+    // its other volumes.
     const result = isFinal(tried) || mayWriteBack(state, own) ? tried : NOT_HELD;
     if (!isFinal(result)) return first(result);
     const book = new Transaction(state);
@@ -158,14 +166,19 @@ const NOT_HELD: CommandResult = {
   message: 'the volume is not held exclusively by this session',
 };
 
-/** What a session hears that sends a batch of which the shard took a part from its intent logs. */
+/**
+ * The reply to a session that sends a batch which the shard has already replayed, at least in part,
+ * from its intent logs.
+ */
 const REPLAYED: CommandResult = {
   ok: false,
   code: 'CONFLICT',
   message: 'the session was silent, and the shard has taken from its intent logs what was synced',
 };
 
-/** Applies a command of an open session unless its answer is known, and keeps the answer. */
+/**
+ * Applies a command of an open session unless its answer is already stored, and stores the answer.
+ */
 function applyOnce(state: StateWriter, command: Command, session: SessionRecord): Outcome {
   const { sequence, process = 0 } = command;
   if (sequence < session.answeredBelow) {
@@ -176,14 +189,15 @@ function applyOnce(state: StateWriter, command: Command, session: SessionRecord)
   }
   const answeredBelow = Math.max(session.answeredBelow, command.answeredBelow);
   const kept = session.kept.filter((other) => other >= answeredBelow);
-  // The oldest request always gets in: the answers of all others are kept until it has its own.
+  // Always admit the oldest request: the answers to all others are stored until it has its own.
   if (kept.length >= LIMITS.sessionRequestsMax && sequence > answeredBelow) {
     throw new HoldfastError('OVERLOADED', 'the session has too many requests without an answer');
   }
   const steps: AppliedStep[] = [];
   const result = run(state, command, session, steps);
   const book = new Transaction(state);
-  // A write or batch whose chunks were too old comes again with new ones, under the same number.
+  // A write or batch whose chunks were below the GC watermark is retried with new chunks, under the
+  // same sequence number.
   const comesAgain = !result.ok && fenceOf(result.detail) > 0;
   if (isFinal(result) && !comesAgain) {
     kept.push(sequence);
@@ -192,7 +206,7 @@ function applyOnce(state: StateWriter, command: Command, session: SessionRecord)
   for (const other of session.kept) {
     if (other < answeredBelow) book.remove(ANSWER, answerKey(command.session, other));
   }
-  // The only operation that changes the record itself.
+  // 'keep-intents' is the only operation here that changes the session's record, so re-read it.
   const after =
     command.operation.op === 'keep-intents'
       ? openSessionOf(new Transaction(state), command.session)
@@ -208,13 +222,13 @@ function keptAnswer(state: StateWriter, { session, sequence }: Command): Command
   return answer.result;
 }
 
-/** Who sends a command. */
+/** The sender of a command. */
 type Sender = Pick<SessionRecord, 'ordinal' | 'origin'> & Pick<Context, 'isHolder'>;
 
-/** Nobody's session: the leader itself, and who has none yet. */
+/** The sender of commands without an open session: the leader, or a client that is opening one. */
 const NOBODY: Sender = { ordinal: 0, origin: 0 };
 
-/** Runs the operation; what it staged is put when it succeeds. */
+/** Runs the operation and commits its staged changes if it succeeds. */
 function run(
   state: StateWriter,
   command: Command,
@@ -223,7 +237,8 @@ function run(
 ): CommandResult {
   const transaction = new Transaction(state);
   const { volume: home, operation, session, sequence } = command;
-  // What the leader moves it has found in a tree, whichever of them the volume shows.
+  // The leader names the tree in which it found the inline data, even if the volume now shows
+  // another.
   const isOfTree = operation.op === 'move-inline' && session === INTERNAL_SESSION;
   const volume = isOfTree ? home : presentTree(transaction, home);
   const nowNs = command.timeNs;
@@ -266,7 +281,7 @@ function run(
       freeing.commit(state);
     }
     if (!(error instanceof CommittedRefusal)) return refusal;
-    // A batch has no steps that are refused.
+    // A batch cannot contain refused steps, so the holder leaves this operation to the shard.
     if (isHolder) return { ok: false, code: 'CONFLICT', message: 'only the shard does this' };
     transaction.commit(state);
     return refusal;
@@ -278,7 +293,10 @@ export interface AppliedStep extends BatchStep {
   readonly answer: OperationAnswer;
 }
 
-/** Does what the exclusive holder of a volume has done. CONFLICT when the two do not agree. */
+/**
+ * Applies the changes that the holder of a write delegation writes back. Throws CONFLICT if the
+ * shard and the holder disagree.
+ */
 function performBatch(
   context: Context,
   { steps, nextInode }: Extract<Operation, { op: 'batch' }>,
@@ -301,7 +319,10 @@ function performBatch(
   return {};
 }
 
-/** ENOSPC would tell the session that a disk is full, and it would send the batch again for ever. */
+/**
+ * Turns ENOSPC into CONFLICT. The session would take ENOSPC for a full disk and retry the batch for
+ * ever.
+ */
 function performStep(context: Context, operation: Operation): OperationAnswer {
   try {
     return perform(context, operation);
@@ -311,7 +332,7 @@ function performStep(context: Context, operation: Operation): OperationAnswer {
   }
 }
 
-/** Operations of the whole shard: they look at no volume. */
+/** Operations on the shard as a whole, which address no volume. */
 export const OF_SHARD: ReadonlySet<Operation['op']> = new Set<Operation['op']>([
   'open-session',
   'close-session',
@@ -346,7 +367,7 @@ const INTERNAL: ReadonlySet<Operation['op']> = new Set<Operation['op']>([
   'resume-caching',
 ]);
 
-/** Operations on a volume that is not there yet, or not any more. */
+/** Operations that may address a volume that does not exist yet, or no longer exists. */
 const ON_ANY: ReadonlySet<Operation['op']> = new Set<Operation['op']>([
   'init-volume',
   'clone-volume',
@@ -355,7 +376,10 @@ const ON_ANY: ReadonlySet<Operation['op']> = new Set<Operation['op']>([
   'release-snapshot',
 ]);
 
-/** What others may do in a volume that someone holds exclusively: it changes nothing that he tells programs. */
+/**
+ * Operations that others may perform during a write delegation of the volume, because they change
+ * nothing that the holder reports to programs.
+ */
 const BESIDE_EXCLUSIVE: ReadonlySet<Operation['op']> = new Set<Operation['op']>([
   'set-access',
   'attach-volume',
@@ -372,7 +396,7 @@ const BESIDE_EXCLUSIVE: ReadonlySet<Operation['op']> = new Set<Operation['op']>(
   'resume-caching',
 ]);
 
-/** The same for directories that others hold. */
+/** Operations that others may perform during subtree delegations. */
 const BESIDE_DIRECTORIES: ReadonlySet<Operation['op']> = BESIDE_EXCLUSIVE.difference(
   new Set<Operation['op']>(['set-access']),
 ).union(new Set<Operation['op']>(['acquire-delegation']));
@@ -387,26 +411,28 @@ function checkDoor(context: Context, operation: Operation): void {
   if (context.volume === 0) throw new HoldfastError('ENOENT', 'volume 0 has no records');
   if (ON_ANY.has(op)) return;
   checkReachable(context, op);
-  // A tree that was left behind shows what it showed, and nothing else.
+  // A tree that a rollback has closed must not change any more.
   if (volumeOf(context).isClosed) throw new HoldfastError('ESTALE', 'the volume was rolled back');
   if (!isInternal && op !== 'acknowledge-rollback') checkFence(context);
   if (isHolderGone(context)) skipLostNumbers(context);
   useVolume(context, operation);
-  // Most reads move no access time, and are to interrupt nobody: it looks itself.
+  // Most reads change no access time and should recall nothing, so `noteAccesses` checks the
+  // delegations itself.
   if (op === 'note-accesses') return;
-  // Without a hold it is refused for good. Nobody recalls for a replay, which would wait for ever.
+  // A batch without a write delegation is refused for good, not with DELEGATED: nobody recalls on
+  // behalf of a replay, so it would wait for ever.
   if (op === 'batch') return;
   if (volumeOf(context).isExclusive) {
     if (!BESIDE_EXCLUSIVE.has(op)) checkDelegation(context);
     return;
   }
-  // Nobody else caches anything of what the session holds.
+  // No other session caches anything inside this session's subtree delegations.
   const isOwn = !BESIDE_DIRECTORIES.has(op) && isInOwnHold(context, operation);
   if (isOwn || isInternal || BESIDE_DELEGATION.has(op)) return;
   if (!isAllUncached(context, operation)) checkDelegation(context);
 }
 
-/** Spares who changed a name the question what became of its directory. */
+/** Adds the attributes of the changed directories to the answer, which saves the client a query. */
 function withDirectories(
   context: Context,
   operation: Operation,

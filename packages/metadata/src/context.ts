@@ -1,4 +1,4 @@
-/** What an operation works with: the state, the session, the volume, the time. */
+/** The context of an operation: the transaction, the session, the volume and the time. */
 import { HoldfastError, type SessionId, type VolumeNumber } from '@holdfast/protocol';
 import { volumeKey } from './format/keys.ts';
 import { type ShardVolumeRecord, VOLUME } from './format/records.ts';
@@ -8,30 +8,36 @@ import type { Transaction } from './state/transaction.ts';
 export interface Context {
   readonly transaction: Transaction;
   /**
-   * Under whose number the records lie: the volume's own, or that of the tree which a rollback has put
-   * in its place (trees.ts).
+   * The number under which the records are stored: the volume's own or, after a rollback, that of
+   * the tree which replaced it (trees.ts).
    */
   readonly volume: VolumeNumber;
   /** The volume's own number. */
   readonly home: VolumeNumber;
-  /** The command's own time. */
+  /** The timestamp that the command carries. */
   readonly nowNs: bigint;
   readonly session: SessionId;
-  /** The command's number in its session. */
+  /** The command's sequence number in its session. */
   readonly sequence: number;
-  /** Ordinal of the first session of its client; 0: of one so old that it is not known any more. */
+  /** Ordinal of the client's first session; 0 if that session has been forgotten. */
   readonly origin: number;
-  /** The session's short name in the shard; 0 for the leader itself. */
+  /** The session's number in this shard; 0 for the leader itself. */
   readonly ordinal: number;
-  /** The session holds the volume exclusively and has told programs that this is done: no bound is in its way. */
+  /**
+   * The change is being written back. Programs already saw it succeed, so neither the quota nor the
+   * limits on pieces and cuts may refuse it.
+   */
   readonly isDone?: boolean;
-  /** The session does what it has done, or does, by itself in what it holds: new inodes get the numbers that it was given. */
+  /**
+   * The session acts under its write delegation, locally or in a batch. New inodes take their
+   * numbers from the range that it was granted.
+   */
   readonly isHolder?: boolean;
-  /** Looks at a snapshot: the generation that it pins. */
+  /** Set when reading a snapshot: the generation that the snapshot pins. */
   readonly at?: number;
 }
 
-/** Enough of it to look at the volume's record. */
+/** The part of a context that is needed to read the volume's record. */
 export type InVolume = Pick<Context, 'transaction' | 'volume'>;
 
 /** The volume's record. ENOENT when there is no such volume. */

@@ -106,7 +106,7 @@ const OPERATIONS: {
   'fence-chunks': fenceChunks,
 };
 
-/** Stages what an operation of a checked shape changes; throws its refusal. */
+/** Stages the changes of a validated operation. Throws if the operation is refused. */
 export function perform(context: Context, operation: Operation): OperationAnswer {
   const act: (context: Context, operation: never) => OperationAnswer = OPERATIONS[operation.op];
   return act(context, operation as never);

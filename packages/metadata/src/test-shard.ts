@@ -23,19 +23,19 @@ import { view } from './views.ts';
 
 type Create = Extract<Operation, { op: 'create' }>;
 
-/** A session id of a small number. */
+/** Makes a session id from a small number. */
 export function sessionId(number: number): SessionId {
   return number.toString(16).padStart(16, '0') as SessionId;
 }
 
-/** A chunk's id of a small number. */
+/** Makes a chunk id from a small number. */
 export function chunkId(
   number: number,
 ): Extract<ExtentWrite['source'], { kind: 'chunk' }>['chunk'] {
   return number.toString(16).padStart(32, '0') as ReturnType<typeof chunkId>;
 }
 
-/** An extent of a chunk of the same length, unless given. */
+/** An extent that covers a chunk from byte `at` to the chunk's end. */
 export function chunkExtent(offset: number, length: number, chunk: number, at = 0): ExtentWrite {
   const source = { chunk: chunkId(chunk), chunkOffset: at, chunkLength: Math.max(length + at, 1) };
   return { offset, length, source: { kind: 'chunk', ...source } };
@@ -47,7 +47,7 @@ export function inlineExtent(offset: number, text: string): ExtentWrite {
   return { offset, length: bytes.length, source: { kind: 'inline', bytes } };
 }
 
-/** The whole state as text, to compare: a decoder may leave its marks on the arrays themselves. */
+/** The whole state as hex text, for comparisons: a decoder may add properties to the arrays. */
 export function textOf(state: MemoryState): string[] {
   const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
   return state.entries().map(([key, value]) => `${hex(key)} ${hex(value)}`);
@@ -68,7 +68,7 @@ export class TestShard {
     this.open(1);
   }
 
-  /** A command with the next sequence of its session; fields may be given. */
+  /** Builds a command with its session's next sequence number. `fields` override the defaults. */
   command(operation: Operation, fields: Partial<Command> = {}): Command {
     const session = fields.session ?? this.session;
     const sequence = (this.#sequences.get(session) ?? 0) + 1;
@@ -91,7 +91,7 @@ export class TestShard {
     return apply(this.state, this.command(operation, fields));
   }
 
-  /** Applies and wants success. */
+  /** Applies an operation and throws if it is refused. */
   do(operation: Operation, fields: Partial<Command> = {}): OperationAnswer {
     const result = this.run(operation, fields);
     if (result.ok) return result.answer;
@@ -104,7 +104,7 @@ export class TestShard {
     return result.ok ? 'ok' : result.code;
   }
 
-  /** A command of the leader. */
+  /** Applies an operation as the leader and throws if it is refused. */
   internal(operation: Operation): OperationAnswer {
     return this.do(operation, { session: INTERNAL_SESSION, answeredBelow: 0 });
   }
@@ -144,7 +144,7 @@ export class TestShard {
     return this.do({ op: 'write-extents', ino, extents, append: false, killPrivileges: false });
   }
 
-  /** A look of session 1. */
+  /** Runs a query, by default as session 1. */
   view<V extends View>(wanted: V, session = this.session): Promise<ViewAnswers[V['view']]> {
     return view(this.state, { session, volume: this.volume, view: wanted });
   }
@@ -154,7 +154,7 @@ export class TestShard {
     return (await this.view({ view: 'attributes', ino })).attributes;
   }
 
-  /** The code of a refused look. */
+  /** Runs a query and returns the code of the refusal, or 'ok'. */
   async viewCode(wanted: View): Promise<string> {
     try {
       await this.view(wanted);

@@ -1,6 +1,6 @@
 import type { SessionId, View, VolumeNumber } from '@holdfast/protocol';
 
-/** A look at one volume on behalf of a session. */
+/** A query about one volume on behalf of a session. */
 export interface ViewRequest<V extends View = View> {
   readonly session: SessionId;
   readonly volume: VolumeNumber;

@@ -1,4 +1,4 @@
-/** Answers questions about a volume, without changing it. */
+/** Answers queries about a volume without changing it. */
 import {
   type BaseView,
   HoldfastError,
@@ -47,9 +47,10 @@ type Of<Name extends View['view']> = Extract<View, { view: Name }>;
 type Answer<Name extends View['view']> = ViewAnswers[Name];
 
 /**
- * Answers a look from the present state. All but 'read-directory', 'seek' and 'data-ranges' read in the turn of the
- * call and see staged changes; those also scan, so the caller settles the state first. Throws
- * HoldfastError: the refusals of {@link ViewAnswers}, SESSION_EXPIRED, BAD_REQUEST.
+ * Answers a query from the current state. All queries but 'read-directory', 'seek' and
+ * 'data-ranges' read synchronously and see staged changes. Those three also scan, so the caller
+ * must settle the state first. Throws HoldfastError: the refusals of {@link ViewAnswers},
+ * SESSION_EXPIRED, BAD_REQUEST.
  */
 export async function view<V extends View>(
   state: StateSource,
@@ -61,7 +62,7 @@ export async function view<V extends View>(
     return endedSessions(state, request.session, request.view) as Answer<V['view']>;
   const context = contextOf(state, request);
   const answer = (await answerOf(state, context, request.view)) as Answer<V['view']>;
-  // Else the versions that it read may have been deleted under its hands.
+  // Check again: if the snapshot was removed meanwhile, versions may have vanished during the read.
   if (context.at !== undefined) {
     checkShown(new Transaction(state), { ...context, at: context.at }, request.view);
   }
@@ -69,8 +70,8 @@ export async function view<V extends View>(
 }
 
 /**
- * Who holds locks in the way of the one that a session wants, as the state is in the turn of the call.
- * Throws SESSION_EXPIRED, ROLLED_BACK, ENOENT.
+ * The holders of locks that conflict with the requested one, at the time of the call. Throws
+ * SESSION_EXPIRED, ROLLED_BACK, ENOENT.
  */
 export function lockHolders(
   state: StateSource,
@@ -79,7 +80,10 @@ export function lockHolders(
   return holdersOf(contextOf(state, request), request.view);
 }
 
-/** Looks that need not know what the exclusive holder of a volume has not told yet. */
+/**
+ * Queries that do not depend on changes which the holder of a write delegation has yet to write
+ * back.
+ */
 const BESIDE_EXCLUSIVE: ReadonlySet<View['view']> = new Set<View['view']>([
   'space',
   'shared-memory',
@@ -92,8 +96,8 @@ const BESIDE_EXCLUSIVE: ReadonlySet<View['view']> = new Set<View['view']>([
 ]);
 
 /**
- * The session that has to be asked before a look at a volume: it holds it exclusively, and may not have told
- * yet what it changed. Undefined when nobody is in the way.
+ * The session that must write back before a query is answered, because it has a write delegation of
+ * the volume. Undefined if there is none in the way.
  */
 export function writerToAsk(
   state: StateSource,
@@ -101,18 +105,19 @@ export function writerToAsk(
 ): SessionId | undefined {
   if (wanted.at !== undefined || BESIDE_EXCLUSIVE.has(wanted.view)) return undefined;
   const holder = exclusiveHolderOf(state, home);
-  // Who only looks from outside sees the volume's root as the shard knows it, and interrupts nobody.
+  // A session outside a single-host volume sees the root as the shard knows it, and recalls
+  // nothing.
   if (holder === undefined || holder === session || isStranger(state, home, session))
     return undefined;
   return holder;
 }
 
-/** Directories that other sessions hold, and have to give back before a look is answered. */
+/** The subtree delegations of other sessions that must be recalled before a query is answered. */
 export function holdsInTheWay(
   state: StateSource,
   { session, volume: home, view: wanted }: ViewRequest,
 ): readonly DirectoryHold[] {
-  // Records are for who holds some of the volume, and uses no others.
+  // Only holders ask for 'records', and they use only those that their own delegations cover.
   const isBeside = BESIDE_EXCLUSIVE.has(wanted.view) || wanted.view === 'records';
   if (wanted.at !== undefined || isBeside) return [];
   const transaction = new Transaction(state);
@@ -122,7 +127,7 @@ export function holdsInTheWay(
   return holdsToAsk({ transaction, volume, ordinal }, wanted);
 }
 
-/** Whether a session looks at a volume with access 'single' from outside. */
+/** Whether the volume has access 'single' and the session has not entered it. */
 function isStranger(state: StateReader, home: VolumeNumber, session: SessionId): boolean {
   const transaction = new Transaction(state);
   const volume = presentTree(transaction, home);
@@ -131,7 +136,10 @@ function isStranger(state: StateReader, home: VolumeNumber, session: SessionId):
   return isOutside({ transaction, volume, session, ordinal });
 }
 
-/** The session that holds a volume exclusively; undefined when none does, or there is no such volume. */
+/**
+ * The session with a write delegation of the whole volume; undefined if there is none, or no such
+ * volume.
+ */
 export function exclusiveHolderOf(state: StateReader, home: VolumeNumber): SessionId | undefined {
   const transaction = new Transaction(state);
   const volume = presentTree(transaction, home);
@@ -175,7 +183,8 @@ function contextOf(
     volume,
     home,
     session,
-    // What was sent before it was acknowledged looks at what is there now: it is the caller's to know.
+    // Queries have no sequence number. One that was sent before a rollback was acknowledged sees
+    // the current state; the caller must allow for that.
     sequence: Number.MAX_SAFE_INTEGER,
     ordinal,
     origin,
@@ -203,7 +212,9 @@ function isOfBase(wanted: View): wanted is BaseView {
   return wanted.view === 'base-records' || wanted.view === 'base-range';
 }
 
-/** That a snapshot is there for a look: with its name, or held by the clone that asks. ESTALE. */
+/**
+ * Throws ESTALE unless the queried snapshot still has its name, or is held by the clone that asks.
+ */
 function checkShown(
   transaction: Transaction,
   { volume, at }: Pick<Context, 'volume'> & { readonly at: number },
