@@ -27,8 +27,9 @@ export type PartitionId = Brand<number, 'PartitionId'>;
 export type Epoch = Brand<number, 'Epoch'>;
 
 /**
- * The session of commands that a shard's leader makes by itself (expire-session, reclaim,
- * chunks-collected, init-volume ...): always open, no answers are kept. Never accepted from the wire.
+ * The session of commands that a shard's leader issues itself (expire-session, reclaim,
+ * chunks-collected, init-volume ...). It is always open, keeps no replies, and is never accepted
+ * from the wire.
  */
 export const INTERNAL_SESSION = '0000000000000000' as SessionId;
 
@@ -37,24 +38,24 @@ export const ROOT_INODE = 1 as InodeNumber;
 /** The pseudo volume whose root lists the volumes. */
 export const ROOT_VOLUME = 0 as VolumeNumber;
 /**
- * Numbers from here up to 2^23-1 stand for snapshots in the nodes of a mount, which gives them: no
- * volume has one. None above is used: `st_ino` would be negative for programs that take it as signed.
+ * A mount assigns the numbers from here up to 2^23-1 to snapshots; no volume has one. Higher
+ * numbers are unused, because `st_ino` would be negative in programs that treat it as signed.
  */
 export const SNAPSHOT_NUMBERS_FROM = 2 ** 22;
-/** How many there are. */
+/** How many numbers there are for snapshots. */
 export const SNAPSHOT_NUMBERS = 2 ** 22;
-/** The directory `.snapshots` of a volume, in the nodes of a mount: no inode of a volume has it. */
+/** The inode number that a mount gives to `.snapshots`. No real inode has it. */
 export const SNAPSHOTS_INODE = (2 ** 40 - 1) as InodeNumber;
 /**
- * Who reads a snapshot and wants no schedule to remove it holds a read lock on the volume's root, of
- * the byte at this place plus the snapshot's generation: beyond what any program locks.
+ * A reader protects a snapshot from scheduled removal with a read lock on the volume's root, at
+ * this offset plus the snapshot's generation. No program locks such high offsets.
  */
 export const SNAPSHOT_HOLDS_AT = 2 ** 51;
 /** Locks on a volume's root from this byte on stand for snapshots, not for bytes. */
 export const HOLDS_FROM = 2 ** 50;
-/** The byte that stands for a receive into the volume: its lock lasts as long as who receives. */
+/** The byte that a receive into the volume locks. The lock ends with the receiving process. */
 export const RECEIVES_AT = HOLDS_FROM + 2 ** 45;
-/** The byte that stands for a restore into the volume as it is, likewise. */
+/** The byte that an in-place restore of the volume locks in the same way. */
 export const RESTORES_AT = RECEIVES_AT + 2;
 export const PARTITION_COUNT = 16_384;
 
@@ -89,15 +90,15 @@ export function makeChunkId(
 }
 
 /**
- * The second since the epoch in which a chunk was made, as its id says: by the clock of its writer, or
- * later where that was fenced. Throws RangeError when the id is malformed.
+ * When a chunk was made, in Unix seconds, according to its id. This is the writer's clock, or later
+ * if that was below the GC watermark. Throws RangeError when the id is malformed.
  */
 export function madeAtOf(chunk: ChunkId): number {
   if (!isChunkId(chunk)) throw new RangeError(`malformed chunk id '${chunk}'`);
   return Number.parseInt(chunk.slice(16, 24), 16);
 }
 
-/** Of a refusal with CHUNK_FREED: the second before which chunks are fenced; 0 when that is not why. */
+/** The GC watermark (Unix seconds) in a CHUNK_FREED refusal; 0 if it had another cause. */
 export function fenceOf(detail: Readonly<Record<string, unknown>> | undefined): number {
   const before = detail?.['fencedBefore'];
   return typeof before === 'number' && before > 0 ? before : 0;
@@ -111,7 +112,7 @@ export function partitionOf(chunk: ChunkId): PartitionId {
 
 /** Whether a foreign value has the form of a chunk id. */
 export function isChunkId(text: unknown): text is ChunkId {
-  // A pattern alone would take a list of one id for it.
+  // The pattern alone would also match an array that contains one id.
   return typeof text === 'string' && CHUNK_ID_PATTERN.test(text);
 }
 

@@ -13,13 +13,16 @@ export const LIMITS = {
   xattrTotalBytesMax: 131_072,
   /** Bytes of an extended attribute's name (XATTR_NAME_MAX). */
   xattrNameBytesMax: 255,
-  /** Milliseconds from the making of a host's certificate to its end. It is renewed when a third is left. */
+  /** Milliseconds for which a host's certificate is valid. It is renewed when a third is left. */
   certificateValidMs: 365 * 86_400_000,
   /** Bytes of one chunk. */
   chunkBytesMax: 4 * 1024 * 1024,
   /** Bytes that one checksum covers, in a chunk and on the wire. */
   checksumBlockBytes: 64 * 1024,
-  /** Bytes of a write that ride in the log as an inline extent. Never lower it: shards rely on it for the extents they have stored. */
+  /**
+   * Bytes of a write that is stored in the log as an inline extent. Never lower it: shards rely on
+   * it for the extents that they have stored.
+   */
   inlineBytesMax: 32 * 1024,
   /** Bytes of one FUSE read or write. */
   ioBytesMax: 1024 * 1024,
@@ -27,39 +30,43 @@ export const LIMITS = {
   frameBytesMax: 5 * 1024 * 1024,
   /** Bytes of one log entry: an inline write and its names. */
   entryBytesMax: 1024 * 1024,
-  /** Steps of one batch: applied in one turn, in which the shard does nothing else. */
+  /** Steps of one batch. The shard applies them in one go and does nothing else meanwhile. */
   batchStepsMax: 1024,
-  /** Steps that a host may have done to a volume and not sent; then programs wait. */
+  /** Steps of one volume that may await write-back on a host. Beyond that, programs wait. */
   unsentStepsMax: 8192,
-  /** Bytes of such steps, of all volumes of a mount: the small writes among them may be packed into chunks. */
+  /**
+   * Bytes of such steps, over all volumes of a mount. Their small writes may be packed into chunks.
+   */
   unsentBytesMax: 32 * 1024 * 1024,
-  /** Bytes of chunks that a mount has told programs of and not stored yet; then programs wait. */
+  /** Chunk bytes that a mount has acknowledged but not yet stored. Beyond that, programs wait. */
   dirtyBytesMax: 32 * 1024 * 1024,
-  /** Bytes of a writer's chunks of which some copy is still under way; then its writes wait. */
+  /** Bytes of a writer's chunks that still have a copy in flight. Beyond that, its writes wait. */
   unfinishedBytesMax: 64 * 1024 * 1024,
-  /** Milliseconds for which a mount makes promises on a peer's word that it has set room aside. */
+  /** Milliseconds for which a mount relies on a space reservation that a peer has confirmed. */
   roomKnownMs: 5_000,
-  /** Milliseconds for which a writer goes by a volume's number of copies without asking again. */
+  /** Milliseconds for which a writer caches a volume's number of copies. */
   policyKnownMs: 10_000,
-  /** Answers of one session kept for retries; a session has at most so many requests in flight. */
+  /** Replies of one session kept for retries, and so also its maximum of requests in flight. */
   sessionRequestsMax: 1024,
-  /** Milliseconds without a sign of life after which a session is fenced. */
+  /** Milliseconds without a heartbeat after which a session expires. */
   sessionLeaseMs: 10_000,
   /**
-   * The same for a mount whose process has ended, unless its host's peer is down too: its programs still have their files
-   * open, and another process goes on with the session. At a load of 30 one took 11 s to start.
+   * The same for a mount whose process has ended while its host's peer is up. Its programs still
+   * have their files open, and a new process resumes the session. At a load of 30, such a process
+   * took 11 s to start.
    */
   sessionReturnMs: 60_000,
   /**
-   * Milliseconds of silence after which a volume is taken from who held it exclusively, when its process has
-   * ended and its host lives: the next one could still tell what was done. Below operationWaitMs, for who waits.
+   * Milliseconds without a heartbeat after which a write delegation is revoked, if the holder's
+   * process has ended but its host is up. Until then, the next process can still write its changes
+   * back. This is below operationWaitMs, so that waiting operations do not time out.
    */
   exclusiveReturnMs: 20_000,
-  /** Milliseconds after its last confirmed sign of life when a session must stop trusting its caches. */
+  /** Milliseconds after its last acknowledged heartbeat when a session must distrust its caches. */
   sessionTrustMs: 6_000,
-  /** Milliseconds between signs of life of a session. */
+  /** Milliseconds between a session's heartbeats. */
   sessionKeepaliveMs: 1_000,
-  /** Milliseconds after which a session that waits for a lock is answered, to ask again. */
+  /** Milliseconds after which a session that waits for a lock gets a reply and must ask again. */
   lockWaitMs: 4_000,
   /** Milliseconds that an operation waits for a quorum before it fails (P4). */
   operationWaitMs: 30_000,
@@ -73,15 +80,21 @@ export const LIMITS = {
   sessionsMax: 4096,
   /** Bytes of the path of a unix socket: sun_path of unix(7) without its final zero. */
   socketPathBytesMax: 107,
-  /** Sessions that hold a delegation of one volume: a change by anyone has all of them recalled. */
+  /** Sessions that may hold a delegation of one volume. Any change recalls them all. */
   delegationHoldersMax: 64,
-  /** Directories of one volume that a session holds by themselves. */
+  /** Subtree delegations that one session may hold in one volume. */
   heldDirectoriesMax: 256,
-  /** Up to this many, one change in a directory is enough to get it. More are only for places that the session keeps changing. */
+  /**
+   * Up to this many, one change in a directory earns a subtree delegation. Further ones are only
+   * for the session's hot set.
+   */
   heldOnTrialMax: 16,
-  /** When all sessions together hold so many, each gets only heldOnTrialMax: all are in one record. */
+  /**
+   * Once a volume has this many subtree delegations, each session gets only heldOnTrialMax, because
+   * all are stored in one record.
+   */
   heldInVolumeMax: 1024,
-  /** Files, directories and trees of one volume that no host caches: all are in one record. */
+  /** No-cache subtrees of one volume. All are stored in one record. */
   uncachedPartsMax: 32,
   /** Ended sessions that a shard remembers, so that a late command cannot revive one. */
   sessionsEndedMax: 65_536,
@@ -97,9 +110,9 @@ export const LIMITS = {
   allocateBytesMax: 1024 * 1024 * 1024,
   /** Bytes that programs expect a disk to allocate together: see `claimsBlocks` of 'write-extents'. */
   claimedBlockBytes: 4096,
-  /** Bytes that one look at extents covers: they may all be inline and must fit a frame. */
+  /** Bytes that one query for extents covers. They may all be inline, and must fit in a frame. */
   extentsViewBytesMax: 4 * 1024 * 1024,
-  /** Entries of one answer to read-directory; more are cut, not refused. */
+  /** Entries of one reply to read-directory. A larger count is capped, not refused. */
   directoryEntriesMax: 1024,
   /** Directories between one that is moved and the root: bounds the search for a loop. */
   directoryDepthMax: 16_384,
@@ -108,15 +121,21 @@ export const LIMITS = {
   /** Clones of one snapshot, and how deep clones of clones go: bounds reading through them. */
   clonesMax: 256,
   cloneDepthMax: 8,
-  /** States that a volume was rolled back from and that its snapshots, or what rests on them, still need. */
+  /**
+   * Trees that rollbacks left behind in a volume, and that its snapshots or their dependents still
+   * need.
+   */
   treesMax: 256,
-  /** Changes in one answer to 'difference'; more are cut, not refused. */
+  /** Changes in one reply to 'difference'. A larger count is capped, not refused. */
   differencesMax: 1024,
   /** Voters of one shard. */
   votersMax: 5,
 } as const;
 
-/** The nearest time, in nanoseconds since 1970, that 64 bits hold: 1677 to 2262. Local file systems cut times to their range too. */
+/**
+ * Clamps a time, in nanoseconds since 1970, to what 64 bits hold: the years 1677 to 2262. Local
+ * file systems clamp times to their range too.
+ */
 export function storableTime(ns: bigint): bigint {
   const [least, most] = [-(2n ** 63n), 2n ** 63n - 1n];
   if (ns < least) return least;

@@ -1,4 +1,4 @@
-/** The two numbers that tell releases of Holdfast apart: what they say to each other, and what they write on disk. */
+/** The versions of the wire protocol and of the on-disk format. */
 import { HoldfastError } from './errors/errors.ts';
 
 /**
@@ -13,7 +13,7 @@ export const PROTOCOL_VERSION = 1;
  */
 export const DATA_VERSION = 1;
 
-/** The error for a host of another protocol version, as the host `here` has to hear it. */
+/** The error for a peer with another protocol version, worded for the host with version `here`. */
 export function otherProtocol(version: {
   readonly here: number;
   readonly there: number;

@@ -1,57 +1,57 @@
-/** Work on repositories of backups that schedules ask for. */
+/** Scheduled jobs on backup repositories. */
 import type { VolumeRecord } from '../cluster/cluster.ts';
 import type { VolumeNumber } from '../ids.ts';
 import type { RepositoryAccess } from './repositories.ts';
 
-/** Which job: a volume's backup, or the upkeep of a repository. */
+/** Identifies a job: the backup of a volume, or maintenance of a repository. */
 export type JobName =
   | { readonly kind: 'backup'; readonly volume: VolumeNumber }
   | { readonly kind: 'prune' | 'verify'; readonly repository: string };
 
-/** A job as text, one for each: `backup/7`, `prune/nightly`. */
+/** A job's unique key: `backup/7`, `prune/nightly`. */
 export function jobKey(job: JobName): string {
   return `${job.kind}/${job.kind === 'backup' ? job.volume : job.repository}`;
 }
 
-/** How far a run is. */
+/** The progress of a run. */
 export interface RunProgress {
   readonly files: number;
   readonly bytes: number;
-  /** What there is to do, as far as it is known. */
+  /** The total to process, as far as it is known. */
   readonly bytesExpected?: number;
 }
 
-/** All that a worker is told of a run that it has. */
+/** Everything that a worker needs for a run that it has claimed. */
 export interface JobOrder extends RepositoryAccess {
   readonly job: JobName;
-  /** ISO 8601: what the run is known by. */
+  /** When the run was due, ISO 8601. Identifies the run. */
   readonly due: string;
-  /** Of a backup. */
+  /** For a backup: the volume to back up. */
   readonly volume?: VolumeRecord;
-  /** Of a prune: volumes that are backed up into the repository by schedule. */
+  /** For a prune: the volumes whose scheduled backups go into the repository. */
   readonly volumes: readonly VolumeRecord[];
 }
 
-/** A worker's word on a run that it has. */
+/** A worker's progress report for a run that it has claimed. */
 export interface RunReport {
   readonly job: JobName;
   readonly due: string;
   readonly progress?: RunProgress;
 }
 
-/** What came of a run: without `failure` and `waits` it is done. */
+/** The outcome of a run. It succeeded if it has neither `failure` nor `waits`. */
 export interface RunEnd {
   readonly failure?: string | undefined;
-  /** The volume is incomplete: its time has not come, and it is no failure. */
+  /** The volume is incomplete, so the run has to wait. This does not count as a failure. */
   readonly waits?: boolean | undefined;
-  /** A UUID, the same each time that this end is told: then it is answered as the first time. */
+  /** A UUID that makes the report idempotent: a retry with the same one gets the first reply. */
   readonly request?: string | undefined;
 }
 
-/** Times of claims on jobs, milliseconds. */
+/** The timing of job claims, in milliseconds. */
 export const JOB_TIMES = {
-  /** A worker that was not heard of for so long has lost its job, and stops by itself. */
+  /** After so long without a heartbeat, a worker loses its job and stops by itself. */
   claimMs: 15_000,
-  /** Between two signs of life. */
+  /** The interval between heartbeats. */
   renewMs: 3_000,
 } as const;

@@ -1,30 +1,30 @@
-/** How far scheduled jobs are, and which worker has one. */
+/** The progress of scheduled jobs, and the claims of workers on them. */
 
-/** A worker has a job: nobody else runs it until it is done, given back, or the worker falls silent. */
+/** A worker's claim on a job. It lasts until the job is done or released, or heartbeats stop. */
 export interface JobClaim {
-  /** When the run was due, ISO 8601: what the run is known by. */
+  /** When the run was due, ISO 8601. Identifies the run. */
   readonly due: string;
   /** Chosen at random by each worker process. */
   readonly worker: string;
-  /** Name of its host. */
+  /** The name of the worker's host. */
   readonly host: string;
   /** ISO 8601. */
   readonly since: string;
 }
 
-/** How far a job's schedule is. Times are ISO 8601. */
+/** The state of a job's schedule. Times are ISO 8601. */
 export interface JobRuns {
-  /** When the schedule was set: what was due before is not made up. */
+  /** When the schedule was set. Runs that were due earlier are skipped. */
   readonly since: string;
-  /** The newest time that was due whose run is done; absent before the first. */
+  /** The due time of the latest completed run; absent before the first. */
   readonly due?: string;
-  /** When the last run was done, by an earlier schedule too, and how many were. */
+  /** When the last run completed, even under an earlier schedule, and how many have. */
   readonly doneAt?: string;
   readonly done: number;
-  /** When someone last asked for a run at once. */
+  /** When someone last requested an immediate run. */
   readonly askedAt?: string;
   readonly claim?: JobClaim;
-  /** Tries that failed since the last run that was done; when and why the last one did. */
+  /** Failed attempts since the last completed run, and the time and reason of the latest. */
   readonly failures: number;
   readonly failedAt?: string;
   readonly failure?: string;

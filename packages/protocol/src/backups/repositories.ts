@@ -2,7 +2,7 @@
 
 import type { JobRuns } from './job-runs.ts';
 
-/** Characters of the name of a repository: it is a label of metrics. */
+/** The maximum length of a repository's name, which is used as a metric label. */
 export const REPOSITORY_NAME_MAX = 64;
 
 /** Whether a word may name a repository: letters, digits, '_', '.' and '-', a letter or digit first. */
@@ -10,55 +10,57 @@ export function isRepositoryName(text: string): boolean {
   return text.length <= REPOSITORY_NAME_MAX && /^[a-zA-Z0-9][a-zA-Z0-9_.-]*$/.test(text);
 }
 
-/** A repository as anyone may see it. */
+/** The public part of a repository's settings, without secrets. */
 export interface RepositoryRecord {
   readonly name: string;
   /** An absolute directory, or a store as `holdfast backup --repo` takes it: `s3:https://HOST/BUCKET/PREFIX`, `azure:CONTAINER:/PREFIX`. */
   readonly place: string;
-  /** Of the repository itself, 64 hexadecimal digits. */
+  /** The repository's own id, 64 hexadecimal digits. */
   readonly id: string;
-  /** Names of the peers that may work with it: where a directory is. Empty: all. */
+  /** Names of the peers that may use it, such as those that have its directory. Empty: all. */
   readonly hosts: readonly string[];
   /** Region that requests are signed for. */
   readonly region?: string;
   /** PEM of the authority that signed the store's certificate. */
   readonly ca?: string;
-  /** Whether the bucket stands in the path, not in the host's name; by default but for AWS. */
+  /** Whether the bucket goes in the URL's path instead of its host. Default: true except on AWS. */
   readonly pathStyle?: boolean;
-  /** Address of the blobs of an account of Azure, in place of Azure's own. */
+  /** The blob endpoint of an Azure account, if it is not the standard one. */
   readonly endpoint?: string;
-  /** Bytes per second of one host; absent: no limit. */
+  /** Rate limits for each host, in bytes per second; absent: no limit. */
   readonly sendBytesPerSecond?: number;
   readonly fetchBytesPerSecond?: number;
-  /** When it is pruned, and verified: cron's five fields, in UTC. Absent: never by the cluster. */
+  /** Schedules for pruning and verifying: five cron fields, in UTC. Absent: not scheduled. */
   readonly pruneSchedule?: string;
   readonly verifySchedule?: string;
-  /** Each verification reads one of so many parts of the data in turn; 0: none of it. */
+  /** The data is split into this many parts, and each verification reads the next. 0: none. */
   readonly verifyParts: number;
   readonly pruneRuns?: JobRuns;
   readonly verifyRuns?: JobRuns;
   /** What the last verification by schedule found. */
   readonly lastVerification?: LastVerification;
-  /** Names of the credentials that are kept with it; none: each host has its own. */
+  /** Names of the credentials stored with it. If empty, each host uses its own. */
   readonly credentialNames: readonly string[];
   /** ISO 8601. */
   readonly createdAt: string;
 }
 
-/** What a repository and its store are opened with. Never shown, logged or measured. */
+/**
+ * The secrets that open a repository and its store. They never appear in output, logs or metrics.
+ */
 export interface RepositorySecrets {
   readonly password: string;
-  /** Variables of the environment in which the store's own tools find their credentials, by name. */
+  /** The store's credentials, keyed by the environment variables that its own tools read. */
   readonly credentials: Readonly<Record<string, string>>;
 }
 
-/** A repository with what opens it: for administrators and peers. */
+/** A repository together with its secrets. Only for administrators and peers. */
 export interface RepositoryAccess {
   readonly repository: RepositoryRecord;
   readonly secrets: RepositorySecrets;
 }
 
-/** What the last verification of a repository found that has a volume's last backup. */
+/** The result of the last verification of the repository that has a volume's last backup. */
 export interface LastVerification {
   /** ISO 8601. */
   readonly at: string;

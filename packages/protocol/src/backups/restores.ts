@@ -1,12 +1,12 @@
-/** Sources of restores as text, and their state for people. */
+/** Parses and formats the sources of restores, and describes their state. */
 import type { BackupSource, VolumeRestore } from '../cluster/cluster.ts';
 import { HoldfastError } from '../errors/errors.ts';
 
-/** Characters of a source, of what is told of a failure. */
+/** The maximum lengths, in characters, of a source and of a failure message. */
 export const BACKUP_SOURCE_MAX = 1_024;
 export const RESTORE_TROUBLE_MAX = 512;
 
-/** REPOSITORY:VOLUME, its latest backup, or REPOSITORY:VOLUME@BACKUP. BAD_REQUEST. */
+/** Parses REPOSITORY:VOLUME (its latest backup) or REPOSITORY:VOLUME@BACKUP. Throws BAD_REQUEST. */
 export function parseBackupSource(text: string): BackupSource {
   const [, repository = '', volume = '', backup = 'latest'] =
     /^(.+):([a-zA-Z0-9][\w.-]*)(?:@([a-zA-Z0-9][\w.-]*))?$/.exec(text) ?? [];
@@ -17,13 +17,13 @@ export function parseBackupSource(text: string): BackupSource {
   );
 }
 
-/** The reverse of {@link parseBackupSource}; of a local Docker volume, words. */
+/** The inverse of {@link parseBackupSource}. A local Docker volume is described in words. */
 export function backupSourceText({ repository, volume, backup, host }: BackupSource): string {
   if (host !== undefined) return `the local Docker volume '${volume}' of ${host}`;
   return `${repository}:${volume}${backup === 'latest' ? '' : `@${backup}`}`;
 }
 
-/** Percent of a restore that are done, rounded down; undefined while nobody knows how much there is. */
+/** A restore's progress in percent, rounded down; undefined while the total is unknown. */
 export function restoredPercent({ progress }: VolumeRestore): number | undefined {
   const { bytes = 0, bytesExpected = 0 } = progress ?? {};
   if (bytesExpected === 0) return undefined;

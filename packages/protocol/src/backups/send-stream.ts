@@ -1,2 +1,2 @@
-/** What a stream of `holdfast volume send` begins with, before its version. */
+/** The first bytes of a `holdfast volume send` stream. The version follows them. */
 export const SEND_STREAM_MAGIC = 'HFSEND';

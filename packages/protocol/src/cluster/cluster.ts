@@ -7,7 +7,10 @@ import type { Database } from '../volumes/databases.ts';
 import type { TrashRecord } from '../volumes/trash.ts';
 import type { VolumePolicy } from '../volumes/volume-policy.ts';
 
-/** up: lease alive; down: missed it; draining: is being emptied; out: holds no data any more. */
+/**
+ * up: its lease is valid; down: its lease has expired; draining: it is being emptied; out: it holds
+ * no data any more.
+ */
 export type PeerState = 'up' | 'down' | 'draining' | 'out';
 
 /** A peer as the map shows it. */
@@ -27,7 +30,7 @@ export interface PeerRecord {
   readonly state: PeerState;
   /** An administrator wants it to be emptied, and to stay empty. */
   readonly isDrained?: true;
-  /** New with every data directory made: a peer that lost its disk has another one. */
+  /** Changes with each new data directory, which reveals a peer that has lost its disk. */
   readonly incarnation: string;
 }
 
@@ -42,9 +45,9 @@ export interface ShardRecord {
 export interface LastBackup {
   /** Of the backup in its repository, 64 hexadecimal digits. */
   readonly id: string;
-  /** The moment whose content it has, ISO 8601. */
+  /** The point in time that it captures, ISO 8601. */
   readonly at: string;
-  /** Where it lies, without credentials. */
+  /** The repository's location, without credentials. */
   readonly repository: string;
   readonly files: number;
   /** Bytes: of all files; read from the volume; sent to the repository. */
@@ -55,11 +58,11 @@ export interface LastBackup {
   readonly tookMs: number;
 }
 
-/** How far a volume's snapshot schedule is. Times are ISO 8601. */
+/** The state of a volume's snapshot schedule. Times are ISO 8601. */
 export interface SnapshotRuns {
-  /** When the schedule was set: what was due before is not made up. */
+  /** When the schedule was set. Snapshots that were due earlier are skipped. */
   readonly since: string;
-  /** The newest time that was due whose snapshot is made; absent before the first. */
+  /** The due time of the latest snapshot that was made; absent before the first. */
   readonly due?: string;
   /** When the last scheduled snapshot was made, by an earlier schedule of the volume too. */
   readonly madeAt?: string;
@@ -68,8 +71,10 @@ export interface SnapshotRuns {
 }
 
 /**
- * creating: its shard does not have it yet, or not back from the trash; ready; trashed: removed, but can be brought
- * back; removing: its shard is giving its space back.
+ * - creating: its shard has not yet created it, or not yet restored it from the trash
+ * - ready: it can be used
+ * - trashed: it was removed, but can be restored
+ * - removing: its shard is freeing its space
  */
 export type VolumeState = 'creating' | 'ready' | 'trashed' | 'removing';
 
@@ -79,35 +84,35 @@ export interface VolumeOrigin {
   readonly volumeName: string;
   readonly snapshot: string;
   readonly generation: number;
-  /** The shard of the snapshot, where the clone lies in another one. */
+  /** The snapshot's shard, if the clone is in a different one. */
   readonly shard?: ShardId;
 }
 
 /** A backup of a volume, as users name it. */
 export interface BackupSource {
-  /** A repository that the cluster knows by name; on the command line also a place. */
+  /** The name of a registered repository. The command line also accepts a location. */
   readonly repository: string;
   /** The volume as it was called when it was backed up. */
   readonly volume: string;
   /** `latest`, the name of a snapshot that was backed up, or the beginning of an id. */
   readonly backup: string;
   /**
-   * Present when it is no backup, but the volume of Docker's own `local` driver on this host, which only that host can
-   * read. Then `repository` and `backup` are ''.
+   * Present if the source is not a backup but a volume of Docker's `local` driver. Only this host
+   * can read it, and `repository` and `backup` are ''.
    */
   readonly host?: string | undefined;
 }
 
-/** Who restores, and until when nobody else does. */
+/** A process's exclusive, expiring claim on a restore. */
 export interface RestoreClaim {
-  /** Of one process: random. */
+  /** A random id of the process. */
   readonly by: string;
   readonly host: string;
   /** ISO 8601; renewed while the process lives. */
   readonly until: string;
 }
 
-/** How far a restore is; what there is to do is unknown at first. */
+/** The progress of a restore. The totals are unknown at first. */
 export interface RestoreProgress {
   readonly files: number;
   readonly bytes: number;
@@ -115,23 +120,23 @@ export interface RestoreProgress {
   readonly bytesExpected?: number;
 }
 
-/** How a volume was filled, or is being filled: until it is done nobody attaches it. */
+/** The restore that filled a volume, or is filling it. The volume cannot be attached meanwhile. */
 export interface VolumeRestore {
   readonly source: BackupSource;
-  /** failed: until it is asked for once more, or removed. */
+  /** A failed restore stays failed until it is requested again, or the volume is removed. */
   readonly state: 'restoring' | 'failed' | 'done';
-  /** ISO 8601; of this state. */
+  /** When it entered this state, ISO 8601. */
   readonly since: string;
-  /** Whether the volume gets the policy that it had, but for what is asked for. */
+  /** Whether the volume gets the backed-up policy. Fields in `asked` override it. */
   readonly withPolicy: boolean;
   readonly asked: Partial<VolumePolicy>;
-  /** 64 hexadecimal digits: the backup that `source` meant when the first one began. */
+  /** 64 hexadecimal digits: the backup that `source` resolved to in the first attempt. */
   readonly backupId?: string;
-  /** 64 hexadecimal digits that stand for the state in which a local volume was copied. */
+  /** 64 hexadecimal digits that identify the state in which a local volume was copied. */
   readonly sourceStamp?: string;
   readonly claim?: RestoreClaim;
   readonly progress?: RestoreProgress;
-  /** All of it is there, and is only to be moved to its place. */
+  /** All content is restored, and only has to be moved into place. */
   readonly isComplete?: boolean;
   /** Why the last try failed. */
   readonly trouble?: string;
@@ -140,9 +145,9 @@ export interface VolumeRestore {
 /** The right of one Mount to populate an empty volume from a container's image. */
 export interface PopulateClaim {
   readonly host: string;
-  /** A UUID that tells this claim from all others. */
+  /** A UUID that identifies this claim. */
   readonly token: string;
-  /** Counts up while its holder lives, so that others need no common clock to find out that it has died. */
+  /** A heartbeat counter, so that others can detect the holder's death without a common clock. */
   readonly heartbeats: number;
 }
 
@@ -160,15 +165,21 @@ export interface VolumeRecord {
   readonly snapshotRuns?: SnapshotRuns;
   /** Present while the volume has a backup schedule. */
   readonly backupRuns?: JobRuns;
-  /** Of a clone: what it began as, and still shows where it was not changed. */
+  /** For a clone: its snapshot, which still provides whatever the clone has not changed. */
   readonly from?: VolumeOrigin;
-  /** Of one that was made from a backup. */
+  /** Present if the volume was made from a backup. */
   readonly restore?: VolumeRestore;
   /** Present once its number of copies, or that of a clone, was changed: see CopyGoal. */
   readonly copiesTurn?: number;
-  /** The server whose files were recognized there, until somebody chooses the access. Access 'single' is then because of it. */
+  /**
+   * The database server whose files were detected, which is then why the access is 'single'.
+   * Cleared when somebody chooses the access.
+   */
   readonly database?: Database;
-  /** The host that keeps the volume when it gets access 'single' for a database. Present until its shard has been told. */
+  /**
+   * The host that keeps the volume when a database makes its access 'single'. Present until the
+   * shard has been notified.
+   */
   readonly databaseHost?: string;
   /** Present while a container engine may be copying the files of an image into the volume. */
   readonly populating?: PopulateClaim;
@@ -176,14 +187,17 @@ export interface VolumeRecord {
   readonly lastBackup?: LastBackup;
   /** Present once its repository has been verified since. */
   readonly lastVerification?: LastVerification;
-  /** Present while the volume is in the trash, and until its shard has it back from there. */
+  /** Present while the volume is in the trash, and until its shard has restored it. */
   readonly trash?: TrashRecord;
 }
 
-/** Replicas of a partition, the first is preferred for nothing: all are equal. */
+/** The replicas of a partition. All are equal: the first is not a primary. */
 export interface PartitionPlacement {
   readonly replicas: readonly PeerNumber[];
-  /** Replicas of the table before, still holding what new ones have not fetched yet; absent when settled. */
+  /**
+   * The previous table's replicas, which still hold data that the new ones have not fetched. Absent
+   * once rebalancing is complete.
+   */
   readonly previous?: readonly PeerNumber[];
 }
 
@@ -193,15 +207,19 @@ export interface ClusterMap {
   readonly epoch: Epoch;
   readonly peers: readonly PeerRecord[];
   readonly shards: readonly ShardRecord[];
-  /** Index is the PartitionId; length PARTITION_COUNT. Peers of maximal replica order; a volume takes its first `replicas`. */
+  /**
+   * Indexed by PartitionId; the length is PARTITION_COUNT. Each lists its peers in order, enough
+   * for the most copies. A volume uses the first `replicas` of them.
+   */
   readonly partitions: readonly PartitionPlacement[];
   /** Serial numbers of revoked certificates, lower-case hexadecimal. */
   readonly revoked: readonly string[];
 }
 
 /**
- * The peers that vote in a shard, first those that live: whoever looks for its leader waits for each dead one that it asks.
- * None when the map does not have the shard, or there is no map. `order` sorts the living, and the dead, among themselves.
+ * The voters of a shard. Live ones come first, because a search for the leader waits for each dead
+ * peer that it asks. Empty if there is no map, or the shard is not in it. `order` sorts within the
+ * live peers and within the dead ones.
  */
 export function membersOf(
   map: ClusterMap | undefined,
@@ -212,7 +230,7 @@ export function membersOf(
   return members.toSorted((a, b) => Number(isDead(map, a)) - Number(isDead(map, b)) || order(a, b));
 }
 
-/** Whether the cluster takes a peer for dead. */
+/** Whether the cluster considers a peer dead. */
 export function isDead(map: ClusterMap | undefined, peer: PeerNumber): boolean {
   const state = map?.peers.find((record) => record.number === peer)?.state;
   return state === 'down' || state === 'out';
@@ -231,7 +249,7 @@ export interface PeerReplacement {
 export interface TokenRecord {
   readonly id: string;
   readonly role: TokenRole;
-  /** Who joins with it takes the place of this peer: so it admits one host only. */
+  /** The host that joins with this token replaces this peer, so the token admits only one. */
   readonly replaces?: PeerReplacement;
   /** SHA-256 of the secret, hexadecimal. */
   readonly secretDigest: string;
@@ -248,7 +266,7 @@ export function placementOf(map: ClusterMap, partition: PartitionId): PartitionP
   return placement;
 }
 
-/** Whether a peer takes no data though nobody asked for that: it is away, or its disk has failed. */
+/** Whether a peer takes no data although it was not drained: it is away, or its disk failed. */
 export function hasPeerFailed({ state, isDrained }: PeerRecord): boolean {
   return state !== 'up' && isDrained !== true;
 }

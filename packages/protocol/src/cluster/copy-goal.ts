@@ -6,16 +6,16 @@ export interface CopyGoal {
   readonly name: string;
   readonly shard: ShardId;
   readonly copies: number;
-  /** Changes whenever somebody changes the number. */
+  /** A revision that changes whenever somebody changes the number. */
   readonly turn: number;
 }
 
 /** What a peer still has to do for a {@link CopyGoal}. */
 export interface CopyProgress extends Pick<CopyGoal, 'volume' | 'copies' | 'turn'> {
-  /** Bytes that it should have, and lacks. */
+  /** Bytes that the peer should have but lacks. */
   readonly missingBytes: number;
-  /** Bytes that it has, and should not have any more. */
+  /** Bytes that the peer has but no longer needs. */
   readonly surplusBytes: number;
-  /** It has counted while writers may still have used the old number, and will count again. */
+  /** The peer counted while writers may still have used the old number, and will count again. */
   readonly isEarly?: boolean;
 }

@@ -1,4 +1,4 @@
-/** Says what a peer still has to give away before it can leave. */
+/** Counts what a peer still has to hand over before it can leave. */
 
 import type { PeerNumber } from '../ids.ts';
 import { countText } from '../text/texts.ts';
@@ -6,13 +6,13 @@ import type { PartitionPlacement, ShardRecord } from './cluster.ts';
 
 /** What a peer still has. */
 export interface PeerHoldings {
-  /** Partitions of which it has data that the cluster wants, or that is on its way to others. */
+  /** Partitions for which it is a replica, or whose data it is still handing over. */
   readonly partitions: number;
   /** Shards whose metadata it keeps. */
   readonly shards: number;
 }
 
-/** Of a peer; both are 0 when nothing is lost with it. */
+/** Counts a peer's holdings. If both counts are 0, removing it loses nothing. */
 export function holdingsOf(
   peer: PeerNumber,
   partitions: readonly PartitionPlacement[],
@@ -27,12 +27,12 @@ export function holdingsOf(
   };
 }
 
-/** Whether others have all that the peer has. */
+/** Whether the peer has handed everything over. */
 export function isEmpty({ partitions, shards }: PeerHoldings): boolean {
   return partitions + shards === 0;
 }
 
-/** For people: '120 partitions and 1 shard'; only what there is. */
+/** Formats holdings as '120 partitions and 1 shard', omitting counts of zero. */
 export function holdingsText({ partitions, shards }: PeerHoldings): string {
   const parts = [
     ...(partitions > 0 ? [countText(partitions, 'partition')] : []),
@@ -41,12 +41,15 @@ export function holdingsText({ partitions, shards }: PeerHoldings): string {
   return parts.length === 0 ? 'nothing' : parts.join(' and ');
 }
 
-/** Why a peer that is being drained is not forgotten, and what to do. */
+/** Explains why a draining peer cannot be removed yet, and what to do. */
 export function notEmptyText(name: string, left: PeerHoldings): string {
   return `peer '${name}' is not empty yet: ${holdingsText(left)} left; 'holdfast status' says whether to wait or to add a peer, or force it (--force)`;
 }
 
-/** Whether a drained peer has given away all that it can: below three usable peers, shards keep their members (decision 0002). */
+/**
+ * Whether a drained peer has handed over all that it can, and remains only as a voter. With fewer
+ * than three usable peers, shards keep their members (decision 0002).
+ */
 export function isLeftVoting(
   left: PeerHoldings,
   peers: readonly { readonly state: string }[],

@@ -22,25 +22,29 @@ for (const type of FOREIGN_EXTENSIONS) {
   });
 }
 
-/** Value to bytes. The caller owns them; they may be a view of a larger buffer, see ownBytes. */
+/** Encodes a value. The caller owns the bytes, which may view a larger buffer: see ownBytes. */
 export function encode(value: unknown): Uint8Array {
   return packr.pack(value);
 }
 
 /**
- * As {@link encode}, for bytes that are copied or written at once: they take no new memory, and the next call of
- * either function overwrites them. The first `headBytes` (0 to 255) come before the value, and are for the caller to fill.
+ * Like {@link encode}, but reuses one buffer, which the next call of either function overwrites.
+ * The caller must copy or write the bytes at once. The first `headBytes` (0 to 255) precede the
+ * value, and are for the caller to fill.
  */
 export function encodeBriefly(value: unknown, headBytes = 0): Buffer {
   return packr.pack(value, RESET_BUFFER_MODE | RESERVE_START_SPACE | headBytes);
 }
 
-/** Bytes to value; byte strings in it may be views of `bytes`. Throws on malformed input. */
+/** Decodes a value, whose byte strings may be views of `bytes`. Throws on malformed input. */
 export function decode<T>(bytes: Uint8Array): T {
   return packr.unpack(bytes) as T;
 }
 
-/** As {@link decode}, for what a caller has sent. Throws BAD_REQUEST, naming `what`; the value's shape is still to be checked. */
+/**
+ * Like {@link decode}, for a request. Throws BAD_REQUEST, naming `what`. The caller must still
+ * validate the value's shape.
+ */
 export function decodeRequest<T>(bytes: Uint8Array, what: string): T {
   try {
     return decode<T>(bytes);

@@ -1,11 +1,12 @@
-/** Asks anew for a change that the cluster has refused only because it cannot tell whether it is late. */
+/** Retries a change that the cluster refused only because it might be a delayed request. */
 import { HoldfastError } from './errors.ts';
 
 const TIMES_MAX = 10;
 
 /**
- * `ask` reads where the cluster stands, and sends that with its change. Only a caller that still waits may read it anew:
- * see docs/decisions/0028-late-changes.md.
+ * Retries `ask` while its error says `mayBeLate`. `ask` must read the cluster's current position
+ * and send it with the change. Only a caller that is still waiting may read the position again: see
+ * docs/decisions/0028-late-changes.md.
  */
 export async function askAnew<T>(ask: () => Promise<T>): Promise<T> {
   for (let times = 1; ; times++) {

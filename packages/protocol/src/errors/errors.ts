@@ -53,7 +53,7 @@ export const ERROR_TABLE = {
   ELOOP: row('refusal', 'ELOOP', 400, 9, 'never', 'too many symbolic links or directories'),
   EBUSY: row('refusal', 'EBUSY', 409, 9, 'never', 'in use'),
   EBADF: row('refusal', 'EBADF', 400, 3, 'never', 'not an open file'),
-  // A volume is a disk to its programs: many take EDQUOT for a broken one, and all know a full one.
+  // Programs see ENOSPC: all of them handle a full disk, but many take EDQUOT for a broken one.
   EDQUOT: row(
     'refusal',
     'ENOSPC',
@@ -234,8 +234,9 @@ export class HoldfastError extends Error {
 
   /** `message` says what was wrong, what is allowed and what to do next; default: the table's meaning. */
   constructor(code: ErrorCode, message?: string, options: HoldfastErrorOptions = {}) {
-    // A refusal is an answer, such as "no such file", and its stack would cost more than the rest of the call.
-    // So is BASE_MISSING, to a holder that then asks for the record.
+    // A refusal such as "no such file" is a normal reply, and capturing its stack would cost more
+    // than the rest of the call. The same goes for BASE_MISSING, after which a delegation holder
+    // fetches the record.
     const { stackTraceLimit } = Error;
     if (ERROR_TABLE[code]?.kind === 'refusal' || code === 'BASE_MISSING') Error.stackTraceLimit = 0;
     super(
@@ -292,7 +293,10 @@ export function codeOf(error: unknown): string | undefined {
   return error instanceof HoldfastError ? error.code : undefined;
 }
 
-/** Whether the answer was no. EINTR is not: the caller has ended its own wait, and the call may still take effect. */
+/**
+ * Whether the call was definitely refused. EINTR does not count: the caller stopped waiting, and
+ * the call may still take effect.
+ */
 export function isRefusal(error: unknown): boolean {
   return error instanceof HoldfastError && error.kind === 'refusal' && error.code !== 'EINTR';
 }
@@ -315,7 +319,7 @@ export interface WireError {
   readonly detail?: Readonly<Record<string, unknown>>;
 }
 
-/** Error to wire; a foreign error becomes INTERNAL and keeps its text for the log only. */
+/** Serializes an error. A foreign error becomes INTERNAL, and its text is only for the log. */
 export function toWireError(error: unknown): WireError {
   if (error instanceof HoldfastError) {
     return { code: error.code, message: error.message, detail: error.detail };
@@ -324,7 +328,7 @@ export function toWireError(error: unknown): WireError {
   return { code: 'INTERNAL', message: text };
 }
 
-/** Wire to error; a code of a newer version becomes INTERNAL with the code in its detail. */
+/** Deserializes an error. An unknown code becomes INTERNAL, with that code in its detail. */
 export function fromWireError(wire: WireError): HoldfastError {
   if (Object.hasOwn(ERROR_TABLE, wire.code)) {
     return new HoldfastError(wire.code as ErrorCode, wire.message, { detail: wire.detail ?? {} });
@@ -334,14 +338,17 @@ export function fromWireError(wire: WireError): HoldfastError {
   });
 }
 
-/** Whether an error says that a volume is incomplete: it passes by itself, or with what its message names. */
+/**
+ * Whether an error says that a volume is incomplete. That either resolves by itself, or the message
+ * says what to do.
+ */
 export function isIncompleteError(error: unknown): boolean {
   return error instanceof HoldfastError && error.detail['incomplete'] === true;
 }
 
 /** One sentence for people; a foreign error shows its text, never its stack. */
 export function describeFailure(error: unknown): string {
-  // A shard refuses with the code alone; nobody need know errno by heart.
+  // A shard's refusal may carry only the code. Add its meaning for the reader.
   if (error instanceof HoldfastError && error.message === error.code)
     return `${ERROR_TABLE[error.code].meaning} (${error.code})`;
   return error instanceof Error ? error.message : String(error);

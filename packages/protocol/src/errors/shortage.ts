@@ -15,10 +15,10 @@ export function isShortage(error: unknown): boolean {
   return false;
 }
 
-/** Node.js has these words in its messages, too. */
+/** Node.js uses the same wording in its messages. */
 const DENIED = /permission denied|operation not permitted|read-only file system/i;
 
-/** Whether the host kept a file from being read: by a shortage, or by denying access. The file may well be sound. */
+/** Whether a shortage or denied access prevented a read. The file itself may be intact. */
 export function isWithheld(error: unknown): boolean {
   for (let at = error; at instanceof Error; at = at.cause) if (DENIED.test(at.message)) return true;
   return isShortage(error);

@@ -11,16 +11,16 @@ export interface FileAccess {
   readonly readNs: bigint;
 }
 
-/** Moves the access times of files that were read, where {@link movesAccessTime} says so, and no other times. */
+/** Updates the access times of files, where {@link movesAccessTime} says so, and no other times. */
 export interface AccessOperation {
   readonly op: 'note-accesses';
-  /** At most LIMITS.accessesMax; files that are gone are passed over. */
+  /** At most LIMITS.accessesMax. Files that no longer exist are skipped. */
   readonly accesses: readonly FileAccess[];
 }
 
 /**
- * Whether a read moves the access time: when this is not after the last change, or older than a day. A
- * read from before the last change leaves no trace.
+ * Whether a read updates the access time. It does if that time is not after the last change, or is
+ * at least a day old. A read from before the last change is ignored.
  */
 export function movesAccessTime(
   { atimeNs, mtimeNs, ctimeNs }: Pick<Attributes, 'atimeNs' | 'mtimeNs' | 'ctimeNs'>,

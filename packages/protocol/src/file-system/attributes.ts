@@ -4,7 +4,7 @@ import type { InodeNumber } from '../ids.ts';
 /** The seven file types of POSIX (sys/stat.h). */
 export type FileKind = 'file' | 'directory' | 'symlink' | 'fifo' | 'socket' | 'char' | 'block';
 
-/** What stat(2) tells of an inode. */
+/** What stat(2) reports for an inode. */
 export interface Attributes {
   readonly ino: InodeNumber;
   readonly kind: FileKind;
@@ -28,8 +28,11 @@ export interface Attributes {
   readonly acls?: number;
   /** Whether it has extended attributes, ACLs among them; absent: none. */
   readonly hasXattrs?: true;
-  /** Other hosts change it without a recall: nothing of it may be cached, nor its name, nor that a name is absent in it. */
+  /**
+   * The inode is in a no-cache subtree, where other hosts change it without a recall. Do not cache
+   * its attributes, content or name, nor failed lookups in it.
+   */
   readonly isUncached?: true;
-  /** Beside `isUncached`, in the answer to a lookup: the name may be cached all the same. */
+  /** With `isUncached`, in the reply to a lookup: the name may still be cached. */
   readonly isNameCached?: true;
 }

@@ -20,29 +20,37 @@ export interface NodeReference {
   readonly ino: InodeNumber;
 }
 
-/** Who asks. */
+/** The caller of a request. */
 export interface RequestContext {
-  /** The owner of what is made; 2^32 - 1, both, when nothing is. The kernel has judged by them already. */
+  /**
+   * The owner of a new inode. Both ids are 2^32 - 1 if the request creates none. The kernel has
+   * already checked permissions.
+   */
   readonly uid: number;
   readonly gid: number;
   readonly pid: number;
   /**
-   * Makes a change exactly-once: the same id after a restart of the mount daemon gets the first
-   * answer again. The kernel's `unique` without the resend bit; unique in the life of the mount, and
-   * to be followed by {@link FileSystem.answered}. 0: the request will never be repeated.
+   * Makes a change exactly-once: after a restart of the mount daemon, the same id gets the first
+   * reply again. It is the kernel's `unique` without the resend bit, so it is unique for the life
+   * of the mount. Call {@link FileSystem.answered} afterwards. 0: the request is never repeated.
    */
   readonly requestId: number;
-  /** An earlier mount daemon may have carried it out. For changes that do not go by {@link requestId}. */
+  /**
+   * An earlier mount daemon may have executed it. For changes that do not use {@link requestId}.
+   */
   readonly isResent?: boolean | undefined;
   /** See OwnerOperation.asOwner. */
   readonly asOwner?: number | undefined;
-  /** For a listing: the caller can do without the attributes of held entries. See {@link ListedEntry.isHeld}. */
+  /**
+   * For a listing: the caller does not need the attributes of write-delegated entries. See {@link
+   * ListedEntry.isHeld}.
+   */
   readonly leavesHolds?: boolean | undefined;
   /** Aborted when the kernel interrupts the request: the call then throws EINTR, unless it took effect already. */
   readonly signal?: AbortSignal;
   /**
-   * Resolves when the caller looks no more at the bytes that a read gave it: their memory may then get other bytes. Without
-   * it they never change.
+   * Resolves when the caller has finished with the bytes that a read returned, so that their memory
+   * can be reused. If absent, those bytes never change.
    */
   readonly doneReading?: Promise<void> | undefined;
 }
@@ -51,13 +59,16 @@ export interface RequestContext {
 export interface ListedPage {
   readonly entries: readonly ListedEntry[];
   readonly end: boolean;
-  /** When more follow, in a directory that can change: names that are made from now on get this cookie, or a higher one. */
+  /**
+   * Set if more entries follow and the directory can change. Names created from now on get this
+   * cookie or a higher one.
+   */
   readonly nextCookie?: number;
 }
 
 /**
- * Attributes of a node and how long the kernel may cache name and attributes without asking (milliseconds; 0: not at all).
- * Beside attributes that say `isUncached`, that time is only for the name.
+ * A node's attributes, and how long the kernel may cache them and its name (milliseconds; 0: not at
+ * all). If the attributes say `isUncached`, the time applies only to the name.
  */
 export interface NodeAnswer {
   readonly node: NodeReference;
@@ -68,9 +79,12 @@ export interface NodeAnswer {
 /** A directory entry with attributes, for READDIRPLUS. Names are latin1 text, one character a byte. */
 export interface ListedEntry extends NodeAnswer {
   readonly name: string;
-  /** Opaque, > 0; a later call goes on after it. */
+  /** Opaque, > 0. A later call resumes after it. */
   readonly cookie: number;
-  /** Only with {@link RequestContext.leavesHolds}: use its node and kind, and nothing else. A lookup tells the rest. */
+  /**
+   * Only with {@link RequestContext.leavesHolds}: the entry is write-delegated, so only its node
+   * and kind are valid. A lookup returns the rest.
+   */
   readonly isHeld?: true | undefined;
 }
 
@@ -89,9 +103,9 @@ export interface AttributeChange {
 /** What {@link FileSystem.create} makes. */
 export interface CreateOptions {
   readonly kind: FileKind;
-  /** As the umask leaves it. */
+  /** The mode after the umask. */
   readonly mode: number;
-  /** Before the umask: what counts where the parent has a default ACL. Default: `mode`. */
+  /** The mode before the umask, used if the parent has a default ACL. Default: `mode`. */
   readonly unmaskedMode?: number;
   /** Set-group-id is left out unless the file gets this group. */
   readonly setGroupOf?: number;
@@ -99,17 +113,18 @@ export interface CreateOptions {
   readonly target: string;
   readonly exclusive: boolean;
   /**
-   * O_TMPFILE: a regular file that is in no directory, and whose name is given as ''. It lives as a removed file does, until
-   * {@link FileSystem.link} gives it a name. It has to be opened next, by a request with an id.
+   * O_TMPFILE: a regular file in no directory, whose name is passed as ''. It behaves like an
+   * unlinked file until {@link FileSystem.link} names it. The caller must open it next, in a
+   * request that has an id.
    */
   readonly unnamed?: boolean;
 }
 
-/** How {@link FileSystem.setXattr} sets. */
+/** Options of {@link FileSystem.setXattr}. */
 export interface XattrOptions {
-  /** setxattr(2): either, XATTR_CREATE, XATTR_REPLACE. */
+  /** The flags of setxattr(2): none, XATTR_CREATE, XATTR_REPLACE. */
   readonly mode: 'set' | 'create' | 'replace';
-  /** Of an access ACL: clears set-group-id. */
+  /** When setting an access ACL: also clears set-group-id. */
   readonly killSetGroup?: boolean;
 }
 
@@ -130,24 +145,30 @@ export interface PlacedBytes {
 /** How a file was opened. */
 export interface Opened {
   /**
-   * Nobody but this file system changes the file until it is released, or made void: the kernel may answer reads from
-   * its own pages, for as long as the attributes may be cached. Only said of what is opened for reading.
+   * Only this file system changes the file until it is released or becomes stale. The kernel may
+   * therefore serve reads from its page cache for as long as the attributes may be cached. Only set
+   * for files that are opened for reading.
    */
   readonly isAlone: boolean;
 }
 
 /** The inodes that the kernel has in memory. It refers to some without opening them: for a bind mount, O_PATH or a FIFO. */
 export interface KernelInodes {
-  /** Whether it has an inode now, in use or merely cached. If so, {@link FileSystem.forgotten} is called when it drops it. */
+  /**
+   * Whether the kernel has the inode, in use or merely cached. If so, {@link FileSystem.forgotten}
+   * is called when the kernel drops it.
+   */
   readonly has: (node: NodeReference) => boolean;
-  /** Asks it to drop those of the inodes that are merely cached. Absent before Linux 6.18. */
+  /**
+   * Asks the kernel to drop those of the inodes that are merely cached. Absent before Linux 6.18.
+   */
   readonly prune?: (nodes: readonly NodeReference[]) => void;
 }
 
 export interface FileSystem {
   /**
-   * What a name stands for. ENOENT when there is no such name; `validMs` in its detail, if it is there, says for how many
-   * milliseconds that may be cached, as {@link NodeAnswer.validMs} does.
+   * Resolves a name. Throws ENOENT if it does not exist. The error's detail may have `validMs`, the
+   * milliseconds for which the miss may be cached, like {@link NodeAnswer.validMs}.
    */
   lookup(parent: NodeReference, name: string, context: RequestContext): Promise<NodeAnswer>;
   getAttributes(node: NodeReference, context: RequestContext): Promise<NodeAnswer>;
@@ -163,10 +184,13 @@ export interface FileSystem {
     count: number,
     context: RequestContext,
   ): Promise<ListedPage>;
-  /** The directory that holds a directory; its own for a root of the namespace. */
+  /** The parent of a directory. The root of the namespace is its own parent. */
   parentOf(node: NodeReference, context: RequestContext): Promise<NodeReference>;
   readLink(node: NodeReference, context: RequestContext): Promise<string>;
-  /** Any kind. `exclusive` false: an existing regular file is the answer. mkdir in the list of volumes makes a volume. */
+  /**
+   * Creates an inode of any kind. Unless `exclusive` is set, an existing regular file is returned.
+   * A mkdir in the list of volumes creates a volume.
+   */
   create(
     parent: NodeReference,
     name: string,
@@ -188,8 +212,8 @@ export interface FileSystem {
     context: RequestContext,
   ): Promise<void>;
   /**
-   * Counts an open; an unlinked file stays readable until as many releases. ESTALE when the inode is gone.
-   * `truncate`: O_TRUNC, which takes set-id bits away with `killPrivileges`.
+   * Counts an open. An unlinked file stays readable until every open is released. Throws ESTALE if
+   * the inode is gone. `truncate` is O_TRUNC; with `killPrivileges` it also clears the set-id bits.
    */
   open(
     node: NodeReference,
@@ -198,18 +222,24 @@ export interface FileSystem {
   ): Promise<Opened>;
   /** After a restart of the daemon: counts an open that the kernel still holds, without asking the cluster. */
   reopen(node: NodeReference, options: { write: boolean } & Opened): void;
-  /** Counts an open directory, without asking: when it is removed it stays, empty, until as many releases. */
+  /**
+   * Counts an open directory, without asking the cluster. If it is removed, it remains as an empty
+   * directory until every open is released.
+   */
   openDirectory(node: NodeReference): void;
   release(node: NodeReference, options: { write: boolean }): Promise<void>;
   /**
-   * The kernel has dropped a node that {@link lookup}, {@link create} and {@link link} told it of: so many
-   * of their answers are void. Until then, or for some seconds, the node can be opened even if it has
-   * lost its name since; not so for requests without an id.
+   * The kernel has dropped `times` references to a node, which it got from {@link lookup}, {@link
+   * create} and {@link link}. Until then, or for some seconds, the node can be opened even if it
+   * has since been unlinked. That does not apply to requests without an id.
    */
   forgotten(node: NodeReference, times: number): void;
   /** From now on a removed file also stays for as long as this kernel refers to it. To be called once, before the first request. */
   keepReferenced(kernel: KernelInodes): void;
-  /** Up to `length` bytes (<= LIMITS.ioBytesMax) from `offset`; fewer only at the end of file; in pieces, one behind the other, that may be shared: do not change them. */
+  /**
+   * Reads up to `length` bytes (<= LIMITS.ioBytesMax) from `offset`; fewer only at the end of file.
+   * Returns consecutive buffers, which may be shared and must not be modified.
+   */
   read(
     node: NodeReference,
     offset: number,
@@ -217,9 +247,10 @@ export interface FileSystem {
     context: RequestContext,
   ): Promise<readonly Uint8Array[]>;
   /**
-   * All bytes or an error; `append` writes at the end of file, atomically across hosts. Resolves with the
-   * offset at which the bytes are. The buffer may be reused then, unless `mayKeep` says that it never changes. Takes the file's capabilities
-   * (`security.capability`) away, which the kernel leaves to us here, and here alone.
+   * Writes all bytes or fails, and resolves with their offset. `append` writes at the end of file,
+   * atomically across hosts. The caller may reuse the buffer afterwards, unless `mayKeep` promises
+   * that it never changes. Also removes the file's capabilities (`security.capability`): this is
+   * the only call for which the kernel leaves that to us.
    */
   write(
     node: NodeReference,
@@ -229,9 +260,10 @@ export interface FileSystem {
     context: RequestContext,
   ): Promise<number>;
   /**
-   * Writes what was stored through a mapping (mmap(2)): all pieces or an error. As on a local disk the file
-   * does not grow by it, whatever became of its size meanwhile, and set-id bits and capabilities stay.
-   * With `hold`, from {@link holdOf}: EAGAIN, and nothing is written, unless that same hold still lasts and takes the change.
+   * Writes pages that were dirtied through mmap(2): all pieces or an error. As on a local disk,
+   * this never grows the file, even if its size has changed meanwhile, and it keeps set-id bits and
+   * capabilities. If `hold` (from {@link holdOf}) is given, that same write delegation must still
+   * be valid and accept the change. Otherwise the call writes nothing and throws EAGAIN.
    */
   writeBack(
     node: NodeReference,
@@ -239,9 +271,9 @@ export interface FileSystem {
     context: RequestContext,
     hold?: number,
   ): Promise<void>;
-  /** close(2) of one descriptor: reports a failed write-behind. */
+  /** Called on close(2) of a descriptor. Reports a failed write-back. */
   flush(node: NodeReference, context: RequestContext): Promise<void>;
-  /** P1. */
+  /** fsync(2): makes the node durable, as promise P1 requires. */
   sync(node: NodeReference, options: { dataOnly: boolean }, context: RequestContext): Promise<void>;
   allocate(
     node: NodeReference,
@@ -254,7 +286,7 @@ export interface FileSystem {
     },
     context: RequestContext,
   ): Promise<void>;
-  /** A program has read the file: its access time moves as with `relatime`, on other hosts later. */
+  /** Records a read. The access time is updated as with `relatime`; other hosts see it later. */
   accessed(node: NodeReference): void;
   /** lseek(2) with SEEK_DATA or SEEK_HOLE, by blocks of 4 KiB. Throws ENXIO at the end of the file, or if no data follows. */
   seek(
@@ -263,7 +295,7 @@ export interface FileSystem {
     whence: 'data' | 'hole',
     context: RequestContext,
   ): Promise<number>;
-  /** Where a range of a file has data, many stretches at a time. Reserved room is a hole, as for `seek`. */
+  /** Lists the parts of a range that have data. Preallocated space is a hole, as for `seek`. */
   dataRanges(
     node: NodeReference,
     range: { offset: number; length: number },
@@ -279,13 +311,16 @@ export interface FileSystem {
     context: RequestContext,
   ): Promise<void>;
   removeXattr(node: NodeReference, name: string, context: RequestContext): Promise<void>;
-  /** The lock that stands in the way, if any. */
+  /** Returns the conflicting lock, if any. */
   testLock(
     node: NodeReference,
     lock: LockRequest,
     context: RequestContext,
   ): Promise<LockRequest | undefined>;
-  /** `wait`: until granted, or EINTR by the signal; else EAGAIN. Nobody waits for a shared memory file that another host uses. */
+  /**
+   * With `wait`, blocks until the lock is granted or the signal aborts (EINTR). Without it, a
+   * conflict throws EAGAIN. Never waits for a shared memory file that another host uses.
+   */
   setLock(
     node: NodeReference,
     lock: LockRequest,
@@ -295,51 +330,58 @@ export interface FileSystem {
   releaseLocks(node: NodeReference, family: LockFamily, owner: string): Promise<void>;
   space(node: NodeReference, context: RequestContext): Promise<SpaceAnswer>;
   /**
-   * The answer of a request has left, or nobody waits for it any more: what would be needed to answer
-   * it again is forgotten. Without effect for requests that changed nothing.
+   * The reply to a request was sent, or nobody waits for it any more, so the state needed to repeat
+   * it can be dropped. Has no effect for requests that changed nothing.
    */
   answered(requestId: number): void;
   /**
-   * After a restart of the daemon: all requests that the kernel sends again have come, and are those
-   * of which `isUnderWay` is true. What is kept for others, answered just before the daemon died, is
-   * forgotten.
+   * Called after a restart of the daemon, once the kernel has resent all its requests; `isUnderWay`
+   * is true for those. Drops the state of all others, which were answered just before the daemon
+   * died.
    */
   resumed(isUnderWay: (requestId: number) => boolean): void;
   /**
-   * Whether what is read of an inode now may be cached until {@link onInvalidate} tells otherwise; of a
-   * snapshot always.
+   * Whether what is now read of an inode may be cached until {@link onInvalidate} fires. Always
+   * true in a snapshot.
    */
   isCached(node: NodeReference): boolean;
   readonly readFrozen: ReadFrozen;
   /**
-   * The number of this host's exclusive hold on an inode, if it has one. While that stays the same, no other host changes it.
-   * `mustLast`: only one whose end is still to be announced by {@link onInvalidate}. Ask again when the inode has got or lost a name.
+   * The epoch of this host's write delegation for an inode, if it has one. While the epoch stays
+   * the same, no other host changes the inode. `mustLast` counts only a delegation whose end {@link
+   * onInvalidate} has yet to announce. Call it again after the inode gains or loses a name.
    */
   holdOf(node: NodeReference, mustLast?: boolean): number | undefined;
-  /** What the kernel may cache must be dropped: the mount invalidates and then resolves. Asynchronous by nature (fuse.md: never before a reply). */
+  /**
+   * Registers the listener that invalidates kernel caches and then resolves. Invalidation is
+   * inherently asynchronous (fuse.md: never before a reply).
+   */
   onInvalidate(listener: (what: Invalidation) => Promise<void>): void;
   /**
-   * Someone wants a lock that may be held here: the listener resolves when this file system has been told
-   * of all files that were closed before.
+   * Registers a listener for when someone wants a lock that may be held here. It resolves once this
+   * file system has been notified of all earlier closes.
    */
   onLockWanted(listener: (node: NodeReference) => Promise<void>): void;
   close(): Promise<void>;
 }
 
-/** Notes where up to 1 MiB of a file lies now. */
+/** Captures the current extents of up to 1 MiB of a file. */
 export type FreezeBytes = (
   node: NodeReference,
   offset: number,
   length: number,
 ) => Promise<FrozenBytes>;
 
-/** Where these bytes lay, and the size of the file then. Plain data: another process can use it. */
+/** The captured extents and the file's size at that time. Plain data, usable by another process. */
 export interface FrozenBytes {
   readonly size: number;
   readonly extents: readonly Extent[];
 }
 
-/** Reads some of them, from an offset of the file; fewer at its end. Fails once their chunks are deleted. */
+/**
+ * Reads captured bytes from a file offset; fewer at the end of file. Fails once their chunks are
+ * deleted.
+ */
 export type ReadFrozen = (
   frozen: FrozenBytes,
   offset: number,
@@ -350,22 +392,29 @@ export type ReadFrozen = (
 export type Invalidation =
   | { readonly what: 'inode'; readonly node: NodeReference }
   | { readonly what: 'entry'; readonly parent: NodeReference; readonly name: string }
-  /** Another host has removed them. Their room is free sooner if the kernel forgets them now. */
+  /** Another host has removed these. Their space is freed sooner if the kernel forgets them now. */
   | { readonly what: 'orphans'; readonly nodes: readonly NodeReference[] }
   /** Everything the kernel knows of one volume. */
   | { readonly what: 'volume'; readonly volume: VolumeNumber }
-  /** A hold in the volume ends when the listener resolves. It may still write until then, and must not reject. */
-  | { readonly what: 'hold'; readonly volume: VolumeNumber }
-  /** A recall waits no longer for that: others may change the volume when the listener resolves. If it rejects, the recall comes again. */
-  | { readonly what: 'overdue'; readonly volume: VolumeNumber; readonly freeze: FreezeBytes }
   /**
-   * What was opened before in the volume is void, at once, when the listener returns.
+   * A write delegation in the volume ends when the listener resolves. The listener may still write
+   * until then, and must not reject.
    */
+  | { readonly what: 'hold'; readonly volume: VolumeNumber }
+  /**
+   * A recall has stopped waiting for the 'hold' listener. Others may change the volume once this
+   * listener resolves. If it rejects, the recall is repeated.
+   */
+  | { readonly what: 'overdue'; readonly volume: VolumeNumber; readonly freeze: FreezeBytes }
+  /** All open handles in the volume become stale as soon as the listener returns. */
   | {
       readonly what: 'handles';
       readonly volume: VolumeNumber;
       readonly why: WhyVoid;
     };
 
-/** The volume was rolled back, the session with its shard has ended, or another host has taken it (access 'single'). */
+/**
+ * Why handles are stale: the volume was rolled back, the session with its shard has ended, or
+ * another host has taken the volume (access 'single').
+ */
 export type WhyVoid = 'rollback' | 'session-ended' | 'taken';

@@ -15,12 +15,15 @@ export interface LockRequest {
   /** First byte; end is exclusive, Number.MAX_SAFE_INTEGER stands for the end of file. Whole-file locks: 0 … max. */
   readonly start: number;
   readonly end: number;
-  /** Unique within the session; decimal text. Of a mount the kernel's number of the owner, for whole-file locks the file's handle. */
+  /**
+   * Decimal text, unique within the session. A mount uses the kernel's lock owner, or the file
+   * handle for whole-file locks.
+   */
   readonly owner: string;
   readonly pid: number;
 }
 
-/** What is known when a lock has been granted. */
+/** The reply to a granted lock. */
 export interface LockAnswer {
   /** The file is a shared memory file, and belongs to this host for as long as the host has any lock on it. */
   readonly isSharedMemory?: boolean;
@@ -31,11 +34,11 @@ export interface AwaitedLock extends Pick<LockRequest, 'family' | 'start' | 'end
   readonly ino: InodeNumber;
 }
 
-/** A look at the locks of a file. */
+/** A query about the locks of a file. */
 export type LockView =
   /**
-   * The first lock in the way. `confirmed`: who holds one is asked before, as a file may have been closed
-   * there whose locks are still being given up.
+   * Returns the first conflicting lock. With `confirmed`, the holders are asked first, because they
+   * may have closed a file whose locks are still being released.
    */
   | {
       readonly view: 'test-lock';
@@ -44,13 +47,13 @@ export type LockView =
       readonly confirmed?: boolean;
     }
   /**
-   * Answered when the lock may be free, or after lockWaitMs. EDEADLK when the owners of the locks in the way
-   * wait for this one, directly or through others.
+   * Replies when the lock may be free, or after lockWaitMs. Throws EDEADLK if the owners of the
+   * conflicting locks wait for this owner, directly or through others.
    */
   | {
       readonly view: 'wait-for-lock';
       readonly ino: InodeNumber;
       readonly lock: LockRequest;
-      /** Milliseconds that the caller has waited already: who has waited longest goes first. */
+      /** Milliseconds that the caller has already waited. The longest waiter goes first. */
       readonly waitedMs: number;
     };

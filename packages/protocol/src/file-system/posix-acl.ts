@@ -4,7 +4,10 @@
  */
 import { HoldfastError } from '../errors/errors.ts';
 
-/** Extended attributes that hold an ACL: of any inode but a link, and what a directory hands down. */
+/**
+ * The extended attributes that hold ACLs: the access ACL of any inode but a symlink, and the
+ * default ACL that a directory passes on.
+ */
 export const ACL_XATTR = {
   access: 'system.posix_acl_access',
   default: 'system.posix_acl_default',
@@ -13,10 +16,10 @@ export const ACL_XATTR = {
 /** Which ACLs an inode has, as bits of Attributes.acls. */
 export const ACL_BIT = { access: 1, default: 2 } as const;
 
-/** Entries of one ACL: the kernel's FUSE reads and sends a page of 4 KiB at most. */
+/** The maximum entries of one ACL, because FUSE transfers at most a page of 4 KiB. */
 export const ACL_ENTRIES_MAX = 511;
 
-/** Who an entry is about, in the order in which entries stand. */
+/** The kinds of entry, in the order in which they must appear. */
 const TAGS = {
   owner: 0x01,
   user: 0x02,
@@ -26,7 +29,7 @@ const TAGS = {
   other: 0x20,
 } as const;
 
-/** `owner` and `group`: those of the file; `user` and `namedGroup`: of the id that the entry names. */
+/** `owner` and `group` are the file's own. `user` and `namedGroup` refer to the entry's id. */
 export type AclTag = keyof typeof TAGS;
 
 /** One entry of an ACL. */
@@ -133,12 +136,12 @@ export function encodeAcl(acl: Acl): Uint8Array {
   return value;
 }
 
-/** The entry whose place the group bits of the mode take: the mask, where there is one. */
+/** Whether the mode's group bits map to this entry. They map to the mask, if there is one. */
 function isGroupClass({ tag }: AclEntry, hasMask: boolean): boolean {
   return tag === (hasMask ? 'mask' : 'group');
 }
 
-/** Bits that a mode's place for an entry is shifted by; `undefined`: it has no place in the mode. */
+/** The shift of an entry's permission bits within the mode; `undefined` if it has none there. */
 function shiftOf(entry: AclEntry, hasMask: boolean): number | undefined {
   if (entry.tag === 'owner') return 6;
   if (entry.tag === 'other') return 0;
@@ -154,7 +157,7 @@ export function permissionsOf(acl: Acl): number {
   }, 0);
 }
 
-/** Whether a mode says all that an ACL says. */
+/** Whether a mode alone can express the ACL. */
 export function isPlain(acl: Acl): boolean {
   return acl.every((entry) => !isNamed(entry) && entry.tag !== 'mask');
 }
@@ -168,7 +171,7 @@ export function withPermissions(acl: Acl, mode: number): Acl {
   });
 }
 
-/** The ACL of what is made with a mode in a directory of this default ACL: both must grant. */
+/** The ACL that a new inode inherits from a default ACL: only what that and `mode` both grant. */
 export function inherited(acl: Acl, mode: number): Acl {
   return withPermissions(acl, permissionsOf(acl) & mode);
 }

@@ -20,7 +20,10 @@ export interface SharedMemoryUse {
   readonly host: string;
 }
 
-/** Asks for the shared memory files of a volume that are in use: the first 32, or only `ino`. Does not recall delegations. */
+/**
+ * Queries the shared memory files in use in a volume: the first 32, or only `ino`. Does not recall
+ * delegations.
+ */
 export interface SharedMemoryView {
   readonly view: 'shared-memory';
   readonly ino?: InodeNumber;

@@ -2,10 +2,13 @@ import type { ChunkId } from '../ids.ts';
 
 /** What a shard knows of some chunks. */
 export interface KnownChunks {
-  /** Those that it has a record of. What was made before `fencedBefore` and is not here never will be. */
+  /**
+   * The chunks that it has a record of. A chunk that was made before `fencedBefore` and is not
+   * listed will never be accepted.
+   */
   readonly known: readonly ChunkId[];
-  /** Those of `known` that were not given up. */
+  /** Those of `known` that have not been freed. */
   readonly inUse: readonly ChunkId[];
-  /** Second. */
+  /** The GC watermark, in Unix seconds. */
   readonly fencedBefore: number;
 }

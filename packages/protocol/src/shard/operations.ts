@@ -17,7 +17,7 @@ import type { HeldSnapshot, RemoteCloneOperation } from './remote-clones.ts';
 
 /** Where the bytes of a written range are. */
 export type ExtentSource =
-  /** Bytes that ride in the log, at most LIMITS.inlineBytesMax. */
+  /** Bytes that are stored in the log itself, at most LIMITS.inlineBytesMax. */
   | { readonly kind: 'inline'; readonly bytes: Uint8Array }
   /** Part of a chunk that is already durable on min_replicas peers. */
   | {
@@ -42,7 +42,7 @@ export type Extent = ExtentWrite;
 
 /** A change of one volume's metadata. Names are bytes as text in latin1 ("binary") so that any byte survives. */
 export type Operation =
-  /** Makes an empty volume whose root has the given owner and mode. Again with the same number: success, no change. */
+  /** Creates an empty volume whose root has the given owner and mode. Idempotent. */
   | {
       readonly op: 'init-volume';
       readonly name: string;
@@ -52,7 +52,10 @@ export type Operation =
       readonly quotaBytes: number;
       readonly quotaInodes: number;
     }
-  /** 0 means no limit. `turn` grows with the registry's changes, from 0: what comes after a later one changes nothing. */
+  /**
+   * 0 means no limit. `turn` is the registry's revision, counted from 0. A command that arrives
+   * after one with a higher revision has no effect.
+   */
   | {
       readonly op: 'set-quota';
       readonly quotaBytes: number;
@@ -60,8 +63,8 @@ export type Operation =
       readonly turn?: number;
     }
   /**
-   * Refuses ENOTEMPTY unless `force`; then the volume is gone and its space is given back in slices. `turn`: see
-   * {@link TrashOperation}.
+   * Removes the volume, whose space is then freed incrementally. Refused with ENOTEMPTY if it has
+   * content, unless `force` is set. For `turn`, see {@link TrashOperation}.
    */
   | { readonly op: 'destroy-volume'; readonly force: boolean; readonly turn?: number }
   | TrashOperation
@@ -74,21 +77,25 @@ export type Operation =
       readonly op: 'create-snapshot';
       readonly name: string;
       readonly origin?: string;
-      /** CONFLICT when a snapshot of this generation or a later one was removed: an earlier try may have taken it. */
+      /**
+       * Refused with CONFLICT if a snapshot of this generation or a later one was removed, because
+       * an earlier attempt may have created that one.
+       */
       readonly since?: number;
       /** CONFLICT while somebody has the lock at RESTORES_AT. */
       readonly unlessRestoring?: boolean;
     }
   /**
-   * Gives a snapshot up; what nobody else shows is given back in slices. ENOENT, also when the name
-   * is that of another snapshot than `generation`: so a late repetition cannot remove a younger one.
+   * Removes a snapshot. Space that only it used is freed incrementally. Refused with ENOENT if the
+   * name is unknown or belongs to another `generation`, so that a late retry cannot remove a newer
+   * snapshot.
    */
   | { readonly op: 'remove-snapshot'; readonly name: string; readonly generation?: number }
   /**
-   * Makes the volume of the command as a clone of a snapshot of another volume of this shard, in
-   * constant time. While it exists the snapshot's generation stays pinned: removing the snapshot takes
-   * its name away and is put off for the rest, destroying its volume is refused with EBUSY. Again with
-   * the same number: success, no change. ENOENT (as with remove-snapshot), ENOSPC above LIMITS.clonesMax, EINVAL too deep.
+   * Creates the command's volume as a clone of a snapshot of another volume in this shard, in
+   * constant time. The clone pins the snapshot's generation: removing the snapshot only removes its
+   * name and defers the rest, and destroying its volume is refused with EBUSY. Idempotent. Errors:
+   * ENOENT (as for remove-snapshot), ENOSPC above LIMITS.clonesMax, EINVAL if clones nest too deep.
    */
   | {
       readonly op: 'clone-volume';
@@ -101,11 +108,11 @@ export type Operation =
     }
   | RemoteCloneOperation
   /**
-   * Shows the volume as a snapshot of it again, in time that does not grow with what the volume holds.
-   * What it was until now stays as a snapshot of the name `keep`; all its snapshots stay. Handles opened
-   * before are void, see ROLLED_BACK. Again with the same `keep` and time: success, no change. ENOENT (as
-   * with remove-snapshot), EEXIST and the rest as with create-snapshot, ENOSPC above LIMITS.clonesMax and
-   * LIMITS.treesMax, EINVAL too deep.
+   * Rolls the volume back to one of its snapshots, in a time independent of its size. The current
+   * state is kept as a snapshot named `keep`, and all other snapshots stay. Open handles become
+   * stale: see ROLLED_BACK. Idempotent for the same `keep` and time. Errors: ENOENT (as for
+   * remove-snapshot), EEXIST and the others of create-snapshot, ENOSPC above LIMITS.clonesMax or
+   * LIMITS.treesMax, EINVAL if nesting is too deep.
    */
   | {
       readonly op: 'rollback-volume';
@@ -116,15 +123,16 @@ export type Operation =
       readonly since?: number;
     }
   /**
-   * The session has heard that the volume was rolled back, or given to another host, and given up what it had open there:
-   * what it sends from now on is of the time after. What it sent before (by sequence) is refused for ever.
+   * The session confirms that it has dropped its open files after the volume was rolled back or
+   * given to another host. Its later commands refer to the new state. Those with an earlier
+   * sequence number are refused for ever.
    */
   | { readonly op: 'acknowledge-rollback' }
   /**
-   * Makes an inode of any kind under a name. `exclusive`: EEXIST when the name exists; else an
-   * existing regular file is the answer (`created: false`), any other kind EEXIST.
-   * A set-gid parent hands down its gid, to directories its set-gid bit too; one with a default ACL that
-   * ACL, which then takes the umask's place.
+   * Creates an inode of any kind under a name. If the name exists, the result is EEXIST, except
+   * that without `exclusive` an existing regular file is returned (`created: false`). A set-gid
+   * parent passes on its gid, and to directories also its set-gid bit. A parent's default ACL is
+   * inherited, and replaces the umask.
    */
   | {
       readonly op: 'create';
@@ -156,12 +164,14 @@ export type Operation =
     }
   | OwnerOperation
   /**
-   * Publishes written ranges in the order given, all or none. `append`: offsets are relative to the
-   * end of file at this moment. Sets mtime and ctime; grows the size as needed, never shrinks it.
-   * `keepSize`, for stores through a mapping: what lies beyond the end of file is left out instead, and
-   * the file's capabilities (security.capability) stay, which are lost otherwise. At most LIMITS.writeExtentsMax
-   * ranges and LIMITS.allocateBytesMax bytes. Only a chunk that was never given up and is not fenced
-   * (CHUNK_FREED, see fenceOf), and that is used by no other volume, may be named.
+   * Publishes written ranges in the given order, all or none. Sets mtime and ctime, and grows the
+   * size as needed, but never shrinks it. With `append`, offsets are relative to the current end of
+   * file. `keepSize` is for writes through a mapping: it drops whatever lies beyond the end of
+   * file, and keeps the file's capabilities (security.capability), which are otherwise removed.
+   *
+   * Takes at most LIMITS.writeExtentsMax ranges and LIMITS.allocateBytesMax bytes. A chunk must not
+   * have been freed or be rejected by the GC watermark (CHUNK_FREED, see fenceOf), and no other
+   * volume may use it.
    */
   | {
       readonly op: 'write-extents';
@@ -187,10 +197,10 @@ export type Operation =
       readonly killPrivileges?: boolean;
     }
   /**
-   * Moves bytes into chunks without changing them. Within the given ranges, inline bytes that are
-   * not newer than `contentVersion` are replaced; so are other extents of a region of 1 MiB that has
-   * not changed since, and whatever is still as in `seen`. Other holes stay holes. A chunk of which
-   * nothing is used is put up for collection.
+   * Moves bytes into chunks without changing them. Within the given ranges it replaces inline bytes
+   * that are not newer than `contentVersion`, other extents in any 1 MiB region that has not
+   * changed since then, and whatever still matches `seen`. Other holes stay holes. A chunk that
+   * ends up unused is queued for garbage collection.
    */
   | {
       readonly op: 'move-inline';
@@ -199,8 +209,9 @@ export type Operation =
       readonly contentVersion: number;
       readonly extents: readonly ExtentWrite[];
       /**
-       * What the new chunk shows beside inline bytes, as the mover saw it: parts of other chunks, and
-       * zeros. Holes among these are filled, whatever the quota: a block is not worth many pieces.
+       * What the new chunk contains besides inline bytes, as the mover saw it: parts of other
+       * chunks, and zeros. Holes among these are filled regardless of the quota, because saving a
+       * block is not worth the fragmentation.
        */
       readonly seen?: readonly ExtentWrite[];
     }
@@ -208,9 +219,9 @@ export type Operation =
   | UseOperation
   | UncachedOperation
   /**
-   * Never waits: EAGAIN with the holder in detail (`session`, `lock`) when it conflicts, and with
-   * `isOnOtherHost` when another session uses this shared memory file. As in
-   * flock(2), a refused conversion of a flock has given up the lock held before.
+   * Never waits. A conflict is refused with EAGAIN, whose detail has the holder (`session`,
+   * `lock`), and `isOnOtherHost` if another session uses this shared memory file. As in flock(2), a
+   * refused conversion of a flock releases the previous lock.
    */
   | { readonly op: 'set-lock'; readonly ino: InodeNumber; readonly lock: LockRequest }
   /** Drops all locks that (session, owner) holds on the inode: close(2), process exit. */
@@ -223,68 +234,87 @@ export type Operation =
   /** The session holds none of these orphans open (any more). */
   | { readonly op: 'release-orphans'; readonly inos: readonly InodeNumber[] }
   /**
-   * Begins a session, or renews it under the same id: success, no change; SESSION_EXPIRED once it has
-   * ended, an id is never used again. Of the whole shard, as are all session operations: `volume` is 0.
+   * Opens a session. Idempotent while the session is open. Ids are never reused: once it has ended,
+   * this is refused with SESSION_EXPIRED. Like all session operations it applies to the whole
+   * shard, so `volume` is 0.
    */
   | {
       readonly op: 'open-session';
       readonly host: string;
-      /** The first session of the client, of which it may still have files open; default: this one. */
+      /** The client's first session, from which it may still have open files. Default: this one. */
       readonly origin?: SessionId;
-      /** Of the host's kernel, another one after each boot: then nothing is left of what the kernel of before kept. */
+      /**
+       * The boot id of the host's kernel. A new one means that the previous kernel's state is gone.
+       */
       readonly boot?: string;
       /** The certificate that opens it, the only one that may write its intent logs. The leader sets it, whatever was sent. */
       readonly owner?: string;
     }
   /** Ends a session: locks, delegations and orphans that only it held go with it. */
   | { readonly op: 'close-session' }
-  /** Internal: the session's process has ended on a host that lives, or another one goes on. For the next leader. */
+  /**
+   * Internal: records for the next leader that the session's process has ended while its host is
+   * up, or that a new process has resumed the session.
+   */
   | { readonly op: 'note-absence'; readonly of: SessionId; readonly isAway: boolean }
   /**
-   * The leader's verdict on another session; later commands of it are refused with SESSION_EXPIRED. `intents`: the turn
-   * of its intent logs that was replayed before, 0 for none; CONFLICT when it has begun others since.
+   * The leader expires a session, whose later commands are refused with SESSION_EXPIRED. `intents`
+   * is the epoch of the intent logs that were replayed first, or 0 for none. Refused with CONFLICT
+   * if the session has started other logs since.
    */
   | { readonly op: 'expire-session'; readonly expired: SessionId; readonly intents?: number }
   | IntentOperation
   /**
-   * The right to cache what was learned of the volume. Several sessions may hold one; while any
-   * other does, an operation that changes what may be cached is refused with DELEGATED, whose detail
-   * has the `sessions` that are in its way. Not granted when delegationHoldersMax hold it.
+   * Acquires a read delegation: the right to cache the volume. Several sessions may hold one. While
+   * another session does, any operation that changes cacheable state is refused with DELEGATED,
+   * whose detail lists the conflicting `sessions`. Not granted if there are already
+   * delegationHoldersMax holders.
    */
   | {
       readonly op: 'acquire-delegation';
       /**
-       * The right to change the volume without telling at once: see 'batch'. Granted to who is alone, and
-       * not while a clone is copied from another shard.
-       * Whatever another session asks of the volume waits until it was given back. False:
-       * gives this right back, and keeps the delegation.
+       * True requests a write delegation: the right to change the volume locally and write back
+       * later (see 'batch'). It is granted only to a session that is alone in the volume, and not
+       * while a clone is being copied from another shard. Other sessions' requests wait until it is
+       * returned. False downgrades it to a read delegation.
        */
       readonly exclusive?: boolean;
       /**
-       * With `exclusive`: an inode. Only a directory in which it lies is held then: the highest that has nothing in
-       * it of what others hold. `delegation.directories` are all that the session holds so. Others may use all else.
+       * With `exclusive`: requests only a subtree delegation, for the highest directory above this
+       * inode that contains nothing delegated to others. Others may use the rest of the volume.
+       * `delegation.directories` in the reply lists all of the session's subtrees.
        */
       readonly around?: InodeNumber;
-      /** With `around`: directories and files that others are known to use, heldDirectoriesMax at most. One beside or below them is preferred. */
+      /**
+       * With `around`: at most heldDirectoriesMax directories and files that others are known to
+       * use. A subtree beside or below them is preferred.
+       */
       readonly shared?: readonly InodeNumber[];
-      /** With `around`: that file by itself is held where its directory is not to be had, or is used by others. */
+      /**
+       * With `around`: delegate only that file if its directory is unavailable or used by others.
+       */
       readonly orFile?: boolean;
-      /** With `around`: further directories and files, heldDirectoriesMax at most. They may exceed heldOnTrialMax. `shared` ones are left out. */
+      /**
+       * With `around`: the hot set, at most heldDirectoriesMax further directories and files to
+       * delegate. They may exceed heldOnTrialMax. Those in `shared` are skipped.
+       */
       readonly steady?: readonly InodeNumber[];
     }
   /**
-   * What the session did to a volume that it holds exclusively, in order: all of it takes effect, or none. It
-   * has judged each step itself, so that a refusal (CONFLICT besides) means that the two do not agree any more.
+   * Writes back the changes made under a write delegation, in order, all or none. The session has
+   * already validated each step, so any refusal other than CONFLICT means that its state has
+   * diverged from the shard's.
    */
   | {
       readonly op: 'batch';
       readonly steps: readonly BatchStep[];
-      /** The volume's next number for an inode afterwards: the session has told programs of those below. */
+      /** The volume's next inode number afterwards. Programs have already seen the lower ones. */
       readonly nextInode: number;
     }
   /**
-   * `directory`: only the right to change that one without telling. `of`: internal, by the leader, for another session
-   * that was silent for as long as a lease; `intents` as of 'expire-session'.
+   * Returns the session's delegation, or with `directory` only that subtree delegation. `of` is
+   * internal: the leader revokes the delegation of a session that has been silent for a whole
+   * lease. `intents` is as in 'expire-session'.
    */
   | {
       readonly op: 'return-delegation';
@@ -293,25 +323,34 @@ export type Operation =
       readonly directory?: InodeNumber;
       /** With `directory`: further ones, heldDirectoriesMax at most. */
       readonly also?: readonly InodeNumber[];
-      /** Only an exclusive hold of the volume, whose unsent changes are lost: their inode numbers are skipped. */
+      /**
+       * Ends only the volume's write delegation, whose unsent changes are lost. Their inode numbers
+       * are skipped.
+       */
       readonly isLost?: boolean;
     }
   /**
-   * Internal, by the leader: keys of the shard's state that a look found to be garbage (planReclaim in
-   * packages/metadata). Each is judged again before it is deleted, so that a stale look does no harm.
+   * Issued by the leader: deletes keys that a scan found to be garbage (planReclaim in
+   * packages/metadata). Each key is checked again first, so a stale scan does no harm.
    */
   | { readonly op: 'reclaim'; readonly keys: readonly Uint8Array[] }
-  /** Internal, by the leader: the chunks at these places of the list of freed chunks are gone from all replicas. */
+  /**
+   * Issued by the leader: all replicas have deleted the chunks at these positions in the list of
+   * freed chunks.
+   */
   | { readonly op: 'chunks-collected'; readonly places: readonly number[] }
   /**
-   * Internal: from here on, chunks that were made before a second (see madeAtOf) and that the shard does
-   * not know are refused, CHUNK_FREED, whoever names them. A fence is never lowered: no change.
+   * Internal: raises the GC watermark. From now on, unknown chunks that were made before this
+   * second (see madeAtOf) are refused with CHUNK_FREED. A lower value has no effect.
    */
   | { readonly op: 'fence-chunks'; readonly before: number };
 
 export type OperationName = Operation['op'];
 
-/** Operations that change nothing of what is cached under a delegation: none holds them up, and they are no reason for one. */
+/**
+ * Operations that change nothing that a delegation caches. No delegation blocks them, and they are
+ * no reason to acquire one.
+ */
 export const BESIDE_DELEGATION: ReadonlySet<OperationName> = new Set<OperationName>([
   'leave-volume',
   'use-alone',
@@ -340,7 +379,9 @@ const HELD_OPERATIONS: ReadonlySet<OperationName> = new Set<OperationName>([
   'release-locks',
 ]);
 
-/** Whether the exclusive holder of a volume may do an operation by itself, and send it later. */
+/**
+ * Whether the holder of a write delegation may apply an operation locally and write it back later.
+ */
 export function mayBeSentLater(operation: Operation): boolean {
   return HELD_OPERATIONS.has(operation.op);
 }
@@ -361,11 +402,13 @@ export interface Command {
    * gets the first answer again. Requests of a session may arrive in any order.
    */
   readonly sequence: number;
-  /** The session has received every answer of this shard below this number: those may be forgotten. */
+  /**
+   * The session has received all of this shard's replies below this number, so they can be dropped.
+   */
   readonly answeredBelow: number;
   /**
-   * Which of the session's processes sends it: higher for each later one, absent for the first. Once the shard has taken a
-   * command of a later process, it refuses those of earlier ones (CONFLICT).
+   * Which of the session's processes sends it: absent for the first, higher for each later one.
+   * Once the shard has accepted a command of a later process, it refuses earlier ones (CONFLICT).
    */
   readonly process?: number;
   /** Nanoseconds since the epoch at the caller: the 'now' of this command. */
@@ -374,7 +417,7 @@ export interface Command {
   readonly operation: Operation;
 }
 
-/** What an operation answers when it is not refused. Unused fields are absent. */
+/** The reply to an operation that succeeded. Unused fields are absent. */
 export interface OperationAnswer extends LockAnswer {
   /** Of the inode made, changed, moved or unlinked, after the change. */
   readonly attributes?: Attributes;
@@ -383,7 +426,7 @@ export interface OperationAnswer extends LockAnswer {
   readonly offset?: number;
   /** An inode that lost its last name with this operation and lives on as an orphan. */
   readonly orphan?: InodeNumber;
-  /** rename: attributes of what the new name named before, or (exchange) of the other inode. */
+  /** rename: the attributes of the replaced inode, or of the other inode in an exchange. */
   readonly replaced?: Attributes;
   /** rename: of the whiteout that has the old name now. */
   readonly whiteout?: Attributes;
@@ -394,45 +437,53 @@ export interface OperationAnswer extends LockAnswer {
     readonly directories?: readonly InodeNumber[];
     /** Added by the leader: other sessions have one too. */
     readonly isShared?: boolean;
-    /** Added by the leader: locks in what is now held exclusively, for which other sessions wait. */
+    /**
+     * Added by the leader: the locks that other sessions wait for within the new write delegation.
+     */
     readonly awaited?: readonly AwaitedLock[];
-    /** The volume has uncached parts, so some answers may say `isUncached` while it lasts. */
+    /** The volume has no-cache subtrees, so replies may say `isUncached` despite the delegation. */
     readonly hasUncached?: boolean;
   };
-  /** Added by the leader to a change of files: the `placeOf` of what other sessions have changed just now. */
+  /** Added by the leader to a change of files: the `placeOf` of other sessions' recent changes. */
   readonly othersAt?: readonly InodeNumber[];
-  /** Likewise: places of this change, or directories above them, that the session keeps changing while no other uses them. */
+  /**
+   * Added by the leader: the hot set. These are places of this change, or directories above them,
+   * that the session keeps changing while no other session uses them.
+   */
   readonly steady?: readonly InodeNumber[];
-  /** Added by the leader to a batch: the tops of the volume's uncached parts. */
+  /** Added by the leader to a batch: the roots of the volume's no-cache subtrees. */
   readonly uncached?: readonly InodeNumber[];
   /** leave-volume: see there. */
   readonly isUsed?: boolean;
   /** use-alone: see there. */
   readonly isAlone?: boolean;
-  /** create-snapshot, remove-snapshot; rollback-volume: what keeps the state of before. */
+  /** create-snapshot, remove-snapshot: the snapshot. rollback-volume: the one of the old state. */
   readonly snapshot?: Snapshot;
-  /** destroy-volume (absent when it was done before), trash-volume: how many snapshots went along. */
+  /** destroy-volume (absent on a retry), trash-volume: how many snapshots went with the volume. */
   readonly snapshots?: number;
   /** hold-snapshot. */
   readonly held?: HeldSnapshot;
-  /** replay-intents: why a batch was refused. It is lost, and so are those behind it. */
+  /** replay-intents: why a batch was refused. It and all later batches are lost. */
   readonly refused?: string;
 }
 
 /** A snapshot of a volume. */
 export interface Snapshot {
   readonly name: string;
-  /** What it pins; its number in views, growing, never used again in the volume. */
+  /**
+   * The generation that it pins, which identifies it in queries. Grows, and is never reused in the
+   * volume.
+   */
   readonly generation: number;
   readonly timeNs: bigint;
   /** Volumes that were cloned from it and exist. */
   readonly clones: number;
-  /** What the volume used then; files without names, still open somewhere, are not part of it. */
+  /** The volume's usage at that time, without unlinked files that were still open. */
   readonly usedBytes: number;
   readonly usedInodes: number;
   /**
-   * Of one that was received: what tells the snapshot that it was sent from everywhere, at most 128
-   * characters. Kept, and never read, by the shard.
+   * For a received snapshot: a globally unique id of the snapshot that was sent, at most 128
+   * characters. The shard stores it but never interprets it.
    */
   readonly origin?: string;
 }
@@ -450,29 +501,31 @@ export type CommandResult =
 /** Operations that belong to intent logs. */
 type IntentOperation =
   /**
-   * From now on, what the session has synced may lie in the intent logs of these peers and nowhere else: in each of
-   * them. They are a majority of the shard's voters, so that one of them is there whenever the shard is. `turn`
-   * tells these logs from those that the session had before: all that is in these has reached the shard.
+   * Registers intent logs. From now on, changes that the session has fsynced may exist only in the
+   * logs of these peers, each of which has all of them. The peers are a majority of the shard's
+   * voters, so one is reachable whenever the shard is. `turn` is the logs' epoch. Everything in the
+   * logs of earlier epochs has already reached the shard.
    */
   | { readonly op: 'keep-intents'; readonly peers: readonly PeerNumber[]; readonly turn: number }
   /**
-   * Internal, by the leader: takes back what a silent session holds of a volume, after all that it has synced there: the
-   * batches from its intent logs, in order, as far as the shard does not have them. CONFLICT when `turn` is not that of its
-   * logs. When the session sends one of these batches all the same it is refused: it may be longer by then.
+   * Issued by the leader: replays, in order, those batches from a silent session's intent logs that
+   * the shard lacks, then revokes the session's delegations in the volume. Refused with CONFLICT if
+   * `turn` is not the epoch of its logs. If the session later sends one of these batches itself,
+   * that is refused, because the batch may have grown since.
    */
   | {
       readonly op: 'replay-intents';
       readonly of: SessionId;
       readonly turn: number;
       readonly batches: readonly IntendedBatch[];
-      /** Nothing is taken back: the session is about to be ended. */
+      /** Revokes nothing, because the session is about to be ended. */
       readonly keepsHold?: boolean;
     };
 
-/** A batch, as far as it was synced. */
+/** The part of a batch that was fsynced. */
 export type IntendedBatch = Omit<Intent, 'volume'>;
 
-/** Which intent log: that of a session with a shard, and which of those that it has had. */
+/** Identifies an intent log by shard, session and epoch. */
 export interface IntentLogId {
   readonly shard: ShardId;
   readonly session: SessionId;
@@ -484,6 +537,6 @@ export interface Intent {
   readonly volume: VolumeNumber;
   readonly sequence: number;
   readonly steps: readonly BatchStep[];
-  /** The volume's next number for an inode after them. */
+  /** The volume's next inode number after these steps. */
   readonly nextInode: number;
 }

@@ -25,8 +25,9 @@ export type RenameFlag = 'replace' | 'noreplace' | 'exchange' | 'whiteout';
 /** Removals of names, and changes of attributes. */
 export type OwnerOperation = Change & {
   /**
-   * A user id. EPERM, with the `owner` and the `group` in its detail, unless this user owns the inode. For removals, that holds only in
-   * {@link STICKY} directories of other users.
+   * A user id. Unless this user owns the inode, the operation is refused with EPERM, whose detail
+   * has `owner` and `group`. Removals are checked only in {@link STICKY} directories of other
+   * users.
    */
   readonly asOwner?: number;
 };
@@ -42,7 +43,7 @@ type Change =
       readonly newParent: InodeNumber;
       readonly newName: string;
       readonly flag: RenameFlag;
-      /** Who makes the whiteout; default: root. */
+      /** The owner of the whiteout. Default: root. */
       readonly uid?: number;
       readonly gid?: number;
     }
@@ -63,17 +64,21 @@ type Change =
       readonly killPrivileges?: boolean;
     }
   /**
-   * ACL_XATTR are judged and mean what acl(5) says: an access ACL changes the mode, and one that says no
-   * more than a mode becomes it; a value without entries removes. EACCES: a default ACL of no directory.
+   * The attributes in ACL_XATTR are validated and follow acl(5). An access ACL changes the mode,
+   * and is not stored if the mode alone expresses it. A value without entries removes the ACL. A
+   * default ACL on anything but a directory is refused with EACCES.
    */
   | {
       readonly op: 'set-xattr';
       readonly ino: InodeNumber;
       readonly name: string;
       readonly value: Uint8Array;
-      /** setxattr(2): either, XATTR_CREATE, XATTR_REPLACE. */
+      /** The flags of setxattr(2): none, XATTR_CREATE, XATTR_REPLACE. */
       readonly mode: 'set' | 'create' | 'replace';
-      /** An access ACL that is set clears set-group-id: its setter is not of the group, and may not do all. */
+      /**
+       * Setting an access ACL clears set-group-id, because the caller is neither in the group nor
+       * privileged.
+       */
       readonly killSetGroup?: boolean;
     }
   | { readonly op: 'remove-xattr'; readonly ino: InodeNumber; readonly name: string };

@@ -1,25 +1,25 @@
 /** Clones of snapshots that lie in another shard: packages/metadata/SNAPSHOTS.md, Clones across shards. */
 import type { ChunkId, ShardId, VolumeNumber } from '../ids.ts';
 
-/** A record of a snapshot as a clone takes it over, null when there is none; the key is without its volume. */
+/** A snapshot's record as a clone copies it, or null if there is none. The key omits the volume. */
 export type BaseEntry = readonly [key: Uint8Array, record: Uint8Array | null];
 
-/** What a clone in another shard begins with. */
+/** The initial state of a clone in another shard. */
 export interface HeldSnapshot {
   readonly usedBytes: number;
   readonly usedInodes: number;
-  /** What has this number, or a higher one, the snapshot does not show. */
+  /** The snapshot contains no inode with this number or a higher one. */
   readonly nextInode: number;
-  /** Clones, and trees of rollbacks, that the snapshot's records rest on. */
+  /** How many layers of clones and rollback trees lie beneath the snapshot's records. */
   readonly depth: number;
 }
 
-/** Operations of the cluster itself on clones across shards. */
+/** Internal operations on clones across shards. */
 export type RemoteCloneOperation =
   /**
-   * By the cluster itself: a clone in another shard, `by`, shows a snapshot of this volume; it keeps the
-   * snapshot as a clone here does, until it releases it. Again: the same answer (`held`). ENOENT, ENOSPC and
-   * EINVAL as with clone-volume; CONFLICT once `by` has released it.
+   * Pins a snapshot of this volume for `by`, a clone in another shard, as a local clone would,
+   * until it is released. A retry gets the same reply (`held`). Errors: ENOENT, ENOSPC and EINVAL
+   * as for clone-volume; CONFLICT once `by` has released it.
    */
   | {
       readonly op: 'hold-snapshot';
@@ -28,15 +28,15 @@ export type RemoteCloneOperation =
       readonly by: VolumeNumber;
     }
   /**
-   * By the cluster itself: `by`, a clone elsewhere, is gone and never comes again; what it held of a
-   * generation of this volume (0: nothing) is released. Also where the volume is not. Again: success. EBUSY
-   * while `by` lives in this shard.
+   * The clone `by` is gone for good: releases the generation of this volume that it pinned (0:
+   * none). Idempotent, and succeeds even if the volume does not exist. Refused with EBUSY while
+   * `by` exists in this shard.
    */
   | { readonly op: 'release-snapshot'; readonly generation: number; readonly by: VolumeNumber }
   /**
-   * By the cluster itself: makes the volume of the command as a clone of a snapshot that it holds in
-   * another shard, in constant time. Records of the snapshot are copied when they are needed, see
-   * BASE_MISSING. Again with the same number: success, no change. EINVAL too deep.
+   * Creates the command's volume as a clone of a snapshot that it has pinned in another shard, in
+   * constant time. The snapshot's records are copied on demand: see BASE_MISSING. Idempotent.
+   * Refused with EINVAL if clones nest too deep.
    */
   | {
       readonly op: 'clone-remote';
@@ -50,10 +50,11 @@ export type RemoteCloneOperation =
       readonly quotaInodes: number;
     }
   /**
-   * By the leader: records of a snapshot in another shard, or null for those that it does not have, for
-   * the tree in which clones of it read. What is there already stays. Keys are without their volume;
-   * `chunks` are those that the records show, with their lengths. `copied`: besides, `records` are all
-   * of [from, to), keys likewise; without effect unless `from` is how far the copying had come.
+   * Issued by the leader: stores records of a snapshot from another shard in the tree that its
+   * clones read. Null marks a record that the snapshot lacks. Existing records are kept. Keys omit
+   * the volume. `chunks` lists the chunks that the records refer to, with their lengths. `copied`
+   * says that `records` covers all of [from, to); it is ignored unless copying had reached exactly
+   * `from`.
    */
   | {
       readonly op: 'adopt-base-records';
@@ -64,17 +65,17 @@ export type RemoteCloneOperation =
     };
 
 /**
- * By the leader of another shard, in which `by` lies, a clone that holds the snapshot `at`: records as it
- * takes them over. Keys are without their volume. ESTALE when it does not hold it.
+ * Queries with which the leader of another shard copies records of the snapshot `at` for its clone
+ * `by`. Keys omit the volume. Throws ESTALE if the clone has not pinned the snapshot.
  */
 export type BaseView =
-  /** Those of the keys, and what is likely to be asked for next. */
+  /** The records of these keys, plus a prefetch of those likely to be needed next. */
   | {
       readonly view: 'base-records';
       readonly by: VolumeNumber;
       readonly keys: readonly Uint8Array[];
     }
-  /** Those of [from, to), at most `count`. */
+  /** At most `count` records of [from, to). */
   | {
       readonly view: 'base-range';
       readonly by: VolumeNumber;
@@ -86,10 +87,10 @@ export type BaseView =
 /** Records of a snapshot for a clone in another shard. */
 export interface BaseRecords {
   readonly records: readonly BaseEntry[];
-  /** base-range: records outside of it that go with them. */
+  /** base-range: related records outside the range. */
   readonly beside: readonly BaseEntry[];
-  /** The chunks that they show, and their lengths. */
+  /** The chunks that the records refer to, and their lengths. */
   readonly chunks: readonly (readonly [ChunkId, number])[];
-  /** base-range: where it goes on; absent at the end. */
+  /** base-range: the key at which to continue; absent at the end. */
   readonly next?: Uint8Array;
 }

@@ -1,6 +1,6 @@
 import type { InodeNumber, VolumeNumber } from '../ids.ts';
 
-/** What a shard's leader tells a session without being asked. */
+/** A notification from a shard's leader to a session. */
 export type SessionNotice =
   /** These inodes have lost their last name; answer with release-orphans once none is open here. */
   | {
@@ -11,26 +11,32 @@ export type SessionNotice =
       readonly directories?: readonly InodeNumber[];
     }
   /**
-   * Give the volume's delegation back: flush, drop caches, then return-delegation. With a directory: only the right to
-   * change that without telling.
+   * Recalls the volume's delegation: flush, drop caches, then send return-delegation. With
+   * `directory`, it recalls only that subtree delegation.
    */
   | {
       readonly notice: 'recall';
       readonly volume: VolumeNumber;
       readonly directory?: InodeNumber | undefined;
     }
-  /** Another session could hold a directory above this one. Give it back unless it is in use; nobody waits for that. */
+  /**
+   * Another session could get a delegation above this directory. Return this one unless it is in
+   * use. Nobody waits for it.
+   */
   | {
       readonly notice: 'recall-if-idle';
       readonly volume: VolumeNumber;
       readonly directory: InodeNumber;
     }
-  /** Another session could hold the volume. As 'recall' of its delegation, unless that is in use; nobody waits for that. */
+  /**
+   * Another session could get the volume's write delegation. Treat this as a 'recall' unless the
+   * delegation is in use. Nobody waits for it.
+   */
   | { readonly notice: 'recall-cache-if-idle'; readonly volume: VolumeNumber }
   /**
-   * Someone wants a lock that the session holds: once the locks of all files that were closed before have
-   * been given up, and the volume's changes have been sent, answer with meta.answer and the question's number. Asked
-   * again until then.
+   * Someone wants a lock that the session holds. Release the locks of all files closed so far,
+   * write back the volume's changes, then reply with meta.answer and `question`. The leader repeats
+   * the notice until then.
    */
   | {
       readonly notice: 'confirm-locks';
@@ -39,9 +45,9 @@ export type SessionNotice =
       readonly question: string;
     }
   /**
-   * Another host wants a volume with access 'single': leave it ('leave-volume'), unless programs have files open
-   * there or `isAttached`, which says that containers have it mounted. Then answer as above, with `isUsed`. Asked
-   * again until then.
+   * Another host wants a volume with access 'single'. Send 'leave-volume', unless programs have
+   * files open in it or containers have it mounted (`isAttached`). Then reply as above, with
+   * `isUsed`. The leader repeats the notice until then.
    */
   | {
       readonly notice: 'volume-wanted';
@@ -49,5 +55,5 @@ export type SessionNotice =
       readonly isAttached: boolean;
       readonly question: string;
     }
-  /** The session was fenced. */
+  /** The session has expired. */
   | { readonly notice: 'expired' };

@@ -1,4 +1,4 @@
-/** Every linearizable look at a volume shard (a View), and what it answers. */
+/** Every linearizable query of a volume shard (a View), and its reply. */
 import type { Attributes } from '../file-system/attributes.ts';
 import type { LockRequest, LockView } from '../file-system/lock-request.ts';
 import type { SharedMemoryUse, SharedMemoryView } from '../file-system/shared-memory.ts';
@@ -7,33 +7,42 @@ import type { KnownChunks } from './known-chunks.ts';
 import type { Extent, Operation, Snapshot } from './operations.ts';
 import type { BaseRecords, BaseView } from './remote-clones.ts';
 
-/** One name in a directory. A listing goes on after its `cookie`, which is above 0 and above those before it. */
+/** One name in a directory. Cookies are above 0 and ascend; a listing resumes after one. */
 export interface DirectoryEntry {
   readonly name: string;
   readonly cookie: number;
   readonly attributes: Attributes;
-  /** Only with `leavesHolds`: a session holds the inode. Its number and kind are right; its other attributes may be old. */
+  /**
+   * Only with `leavesHolds`: the inode is write-delegated. Its number and kind are correct, but its
+   * other attributes may be stale.
+   */
   readonly isHeld?: true;
 }
 
 /**
- * A linearizable look at one volume: as it is now, or, with `at`, as the snapshot of that generation
- * saw it. ESTALE when there is no such snapshot (any more).
+ * A linearizable query of one volume's current state, or with `at` of the snapshot of that
+ * generation. Throws ESTALE if there is no such snapshot.
  */
 export type View = LookAt & { readonly at?: number };
 
 type LookAt =
   | { readonly view: 'lookup'; readonly parent: InodeNumber; readonly name: string }
-  /** With `volumeName`: ENOENT unless that is the volume's name. It can come out of the trash under another one. */
+  /**
+   * With `volumeName`: throws ENOENT unless the volume has that name. A volume can be restored from
+   * the trash under another name.
+   */
   | { readonly view: 'attributes'; readonly ino: InodeNumber; readonly volumeName?: string }
   | {
       readonly view: 'read-directory';
       readonly ino: InodeNumber;
       readonly after: number;
       readonly count: number;
-      /** No program has asked for it. Where another session would have to give something back, the page is empty and not the last. */
+      /** The query is a prefetch. If it would need a recall, the page is empty and not the last. */
       readonly isAhead?: boolean;
-      /** Held entries are not recalled, but marked with `isHeld`. A hold of the directory itself is still recalled. */
+      /**
+       * Write-delegated entries are marked with `isHeld` instead of being recalled. A delegation of
+       * the directory itself is still recalled.
+       */
       readonly leavesHolds?: boolean;
     }
   | { readonly view: 'read-link'; readonly ino: InodeNumber }
@@ -55,7 +64,7 @@ type LookAt =
       readonly offset: number;
       readonly whence: 'data' | 'hole';
     }
-  /** Where a range has data, to the byte; 'seek' goes by blocks. */
+  /** The parts of a range that have data, exact to the byte. 'seek' works in blocks. */
   | {
       readonly view: 'data-ranges';
       readonly ino: InodeNumber;
@@ -65,19 +74,20 @@ type LookAt =
   | LockView
   | SharedMemoryView
   | { readonly view: 'space' }
-  /** What deleting the volume with all its snapshots would give back. Costs as much as it has chunks. */
+  /** The bytes that deleting the volume and its snapshots would free. Linear in its chunks. */
   | { readonly view: 'stored-bytes' }
   | { readonly view: 'parent'; readonly ino: InodeNumber }
   /** Snapshots in the order in which they were made, after a generation (0: from the first). */
   | { readonly view: 'snapshots'; readonly after: number; readonly count: number }
   /** The generation that the next snapshot gets. */
   | { readonly view: 'generation' }
-  /** What removing the snapshot `at` would give back. */
+  /** The space that removing the snapshot `at` would free. */
   | { readonly view: 'snapshot-space' }
   /**
-   * Inodes that differ between the snapshot `from` and `at` (or now): first those that were there,
-   * by the generation of their first change and number, then those made since, by number. Goes on
-   * after `next` of the last answer; '' at first. Up to now, what changes meanwhile may be missed.
+   * The inodes that differ between the snapshot `from` and `at` (or the live volume). Inodes that
+   * existed in `from` come first, ordered by the generation of their first change and then by
+   * number. Newer inodes follow, by number. `after` is `next` of the previous reply, or '' at
+   * first. A comparison with the live volume may miss concurrent changes.
    */
   | {
       readonly view: 'difference';
@@ -98,19 +108,23 @@ type LookAt =
   /** Internal, of the whole shard (`volume` is 0): which of these sessions are not open. At most sessionsMax. */
   | { readonly view: 'ended-sessions'; readonly sessions: readonly SessionId[] }
   /**
-   * Internal: the chunks that a volume has of its own, for snapshots too, in order of their ids. Goes on after `next` of
-   * the last answer; '' at first.
+   * Internal: the chunks that a volume and its snapshots own, ordered by id. `after` is `next` of
+   * the previous reply, or '' at first.
    */
   | { readonly view: 'chunks'; readonly after: ChunkId | ''; readonly count: number }
   | BaseView
   /**
-   * For who holds the volume exclusively: its records as they are kept, from a key on. CONFLICT for others.
+   * The volume's raw records from a key on, for the holder of a write delegation. Other sessions
+   * get CONFLICT.
    */
   | {
       readonly view: 'records';
       readonly from: Uint8Array;
       readonly count: number;
-      /** {@link KnownRecords.applied} of an earlier answer. Any state from then on will do, so no quorum is asked. */
+      /**
+       * {@link KnownRecords.applied} of an earlier reply. Any state at least that new will do, so
+       * the query needs no quorum.
+       */
       readonly since?: number;
     };
 
@@ -133,16 +147,16 @@ export interface ViewAnswers {
     readonly contentVersion: number;
   };
   seek: { readonly offset: number };
-  /** Ascending. `next`: where to ask again, if this is not all; a range may go on there. */
+  /** Ascending. If there is more, `next` is the offset to resume at, which may split a range. */
   'data-ranges': {
     readonly ranges: readonly { readonly offset: number; readonly length: number }[];
     readonly next?: number;
   };
   'test-lock': {
     readonly conflict?: LockRequest;
-    /** All locks in the way are those of the session that asks. */
+    /** All conflicting locks belong to the session that asks. */
     readonly isOwn?: boolean;
-    /** All sessions with a lock in the way may be dead. */
+    /** All sessions with a conflicting lock may be dead. */
     readonly isSilent?: boolean;
     /** Another session uses this shared memory file. The conflict is then a write lock on the whole file. */
     readonly isOnOtherHost?: boolean;
@@ -156,11 +170,11 @@ export interface ViewAnswers {
   snapshots: { readonly snapshots: readonly Snapshot[]; readonly end: boolean };
   generation: { readonly generation: number };
   'snapshot-space': {
-    /** Bytes of chunks that nobody else shows. */
+    /** Bytes of chunks that only this snapshot uses. */
     readonly chunkBytes: number;
-    /** Inline bytes in the metadata that nobody else shows. */
+    /** Inline bytes in the metadata that only this snapshot uses. */
     readonly inlineBytes: number;
-    /** False while the leader has not gone through what came free before: it may be more. */
+    /** False until the leader has processed earlier removals. The figures may still grow. */
     readonly isSettled: boolean;
   };
   /** `next` is absent at the end. */
@@ -182,12 +196,12 @@ export interface ViewAnswers {
   records: KnownRecords;
 }
 
-/** All records of a shard from the key that was asked for up to another one: there are no more between them. */
+/** All records of a shard from the requested key up to `to`, without gaps. */
 export interface KnownRecords {
   readonly records: readonly (readonly [key: Uint8Array, value: Uint8Array])[];
   /** Exclusive. */
   readonly to: Uint8Array;
-  /** What was told before goes with this only while it stays the same: see VolumeRecord. */
+  /** Earlier replies are consistent with this one only if this count is equal: see VolumeRecord. */
   readonly finishedCuts: number;
   /** The index of the log up to which the peer had applied. No record here is newer. */
   readonly applied?: number;
@@ -207,24 +221,24 @@ export type InodeDifference =
       readonly ino: InodeNumber;
       readonly before: Attributes;
       readonly after: Attributes;
-      /** The directory that holds it then; absent: not known, it may have several names. */
+      /** Its parent directory in the later state. Absent if unknown: it may have several names. */
       readonly parent?: InodeNumber;
       /** Its bytes may differ; else only attributes, names or extended attributes do. */
       readonly content: boolean;
     };
 
-/** Use and bounds of one volume. */
+/** The usage and quotas of one volume. */
 export interface VolumeSpace {
   readonly usedBytes: number;
   readonly usedInodes: number;
   /** 0: no limit. */
   readonly quotaBytes: number;
   readonly quotaInodes: number;
-  /** Parts that were cut off files still count against the quota, and are being freed. */
+  /** Truncated parts of files are being freed, and still count against the quota. */
   readonly isShrinking?: true;
 }
 
-/** An inode that an operation or a look is about, or the directory of its name. */
+/** The inode that an operation or query refers to, or the parent if it refers to a name. */
 export function placeOf(what: Operation | View): InodeNumber | undefined {
   if ('parent' in what) return what.parent;
   return 'ino' in what ? what.ino : undefined;

@@ -21,7 +21,7 @@ export function parseSize(text: string): number | undefined {
   return Number.isSafeInteger(bytes) ? bytes : undefined;
 }
 
-/** A century: what it ends with is still a date. */
+/** A century, so that the current time plus a duration is still a valid date. */
 const DURATION_MS_MAX = 36_525 * 86_400_000;
 
 /** Milliseconds of a duration such as 500ms, 5s, 10m, 12h or 7d, at most a century. Undefined when it is none. */

@@ -29,7 +29,10 @@ export function nameText(name: string): string {
   return Buffer.from(name, 'latin1').toString('utf8');
 }
 
-/** Text as a name or path is held: its UTF-8 as latin1, one character a byte. The reverse of {@link nameText}. */
+/**
+ * Encodes text as a stored name or path: its UTF-8 bytes as latin1, one character a byte. The
+ * inverse of {@link nameText}.
+ */
 export function nameBytes(text: string): string {
   return Buffer.from(text, 'utf8').toString('latin1');
 }

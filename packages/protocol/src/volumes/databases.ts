@@ -78,8 +78,9 @@ export function isMadeByServer(name: string): boolean {
 }
 
 /**
- * What people are told of a volume in which a database was recognized, with the command that changes it. `isSingle`: the volume
- * got access 'single' for that. If not, containers of several hosts were using it already.
+ * The advice for a volume in which a database was detected, with the command that changes its
+ * access. `isSingle` says that the volume was given access 'single' for that reason. Otherwise,
+ * containers on several hosts were already using it.
  */
 export function databaseAdvice(volume: string, database: Database, isSingle: boolean): string {
   const set = `holdfast volume set ${volume}`;

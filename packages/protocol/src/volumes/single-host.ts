@@ -5,12 +5,16 @@ import type { VolumePolicy } from './volume-policy.ts';
 /** Whether several hosts may use a volume at the same time, or one at a time. */
 export type VolumeAccess = NonNullable<VolumePolicy['access']>;
 
-/** Operations on who may use a volume, and who does. All but 'leave-volume' and 'use-alone' are internal. */
+/**
+ * Operations that control and track which hosts use a volume. All but 'leave-volume' and
+ * 'use-alone' are internal.
+ */
 export type UseOperation =
   /**
-   * `attached`: the hosts that have the volume mounted for containers now; others are detached. It is not for many
-   * hosts as long as a session uses it alone: DELEGATED, with {@link UsedBy} in its detail. `turn`: as with 'set-quota'.
-   * `keptBy`: the host that goes on using the volume if this makes it 'single'; by default the first of `attached`.
+   * Sets the access. `attached` lists the hosts that now have the volume mounted for containers;
+   * all others are detached. A change to 'many' is refused while a session uses the volume alone:
+   * DELEGATED, with {@link UsedBy} in its detail. `turn` is as in 'set-quota'. `keptBy` is the host
+   * that keeps the volume if this makes it 'single', by default the first of `attached`.
    */
   | {
       readonly op: 'set-access';
@@ -20,15 +24,16 @@ export type UseOperation =
       readonly turn?: number;
     }
   /**
-   * A host is about to mount the volume for containers. DELEGATED, with {@link UsedBy} in its detail, while
-   * another host uses a volume with access 'single'. Without effect when a 'detach-volume' of that host and of a later
-   * `turn` is noted.
+   * A host is about to mount the volume for containers. Refused with DELEGATED, with {@link UsedBy}
+   * in its detail, while another host uses a volume with access 'single'. Has no effect if a
+   * 'detach-volume' of that host with a later revision (`turn`) is recorded.
    */
   | { readonly op: 'attach-volume'; readonly host: string; readonly turn?: number }
   /**
-   * A host has no container left that has the volume mounted, as the registry said in that `turn`. Without effect after
-   * a 'set-access' of a later turn, which has told who is attached: the host may be again. `isNoted`: the turn is kept
-   * either way. Entries of older logs lack that, and must lead to the same state as they did.
+   * As of the registry's revision `turn`, no container of the host has the volume mounted. Has no
+   * effect after a 'set-access' of a later revision, whose list of attached hosts is newer. With
+   * `isNoted`, the revision is recorded either way. Entries of older logs lack that flag, and must
+   * still produce the state that they did.
    */
   | {
       readonly op: 'detach-volume';
@@ -37,19 +42,21 @@ export type UseOperation =
       readonly isNoted?: boolean;
     }
   /**
-   * Before a look at a volume with access 'single': the session's host uses it from now on, until
-   * 'leave-volume' or the end of its sessions. Refused as 'attach-volume' is. Changes do this by themselves.
+   * Precedes a query of a volume with access 'single'. The session's host becomes the volume's user
+   * until 'leave-volume' or the end of its sessions. Refused like 'attach-volume'. Changes enter
+   * the volume implicitly.
    */
   | { readonly op: 'enter-volume'; readonly of: SessionId }
   /**
-   * The sender uses the volume no more, and gives its delegation back. `isUsed` in the answer: containers of its
-   * host have the volume mounted, so that the host goes on using it.
+   * The sender stops using the volume and returns its delegation. `isUsed` in the reply means that
+   * its host remains the user, because containers there have the volume mounted.
    */
   | { readonly op: 'leave-volume' }
   /**
-   * The sender wants to be the only one that changes the volume, until it leaves it or has ended: its kernel may read
-   * files from its own pages then. `isAlone` in the answer: it is. Commands of other sessions, of the same host too,
-   * are refused as 'attach-volume' is. Only with access 'single', and not beside other sessions that use the volume.
+   * The sender asks to be the volume's only writer until it leaves or ends, so that its kernel may
+   * serve reads from the page cache. `isAlone` in the reply means that this was granted. Commands
+   * of other sessions, even on the same host, are then refused like 'attach-volume'. Granted only
+   * with access 'single', and only if no other session uses the volume.
    */
   | { readonly op: 'use-alone' };
 

@@ -26,38 +26,41 @@ function noSnapshotName(text: string): HoldfastError {
   return new HoldfastError('BAD_REQUEST', `name a snapshot as VOLUME@NAME, not '${shown}'`);
 }
 
-/** What the names of snapshots begin with that backups and exports make for themselves. */
+/** The name prefix of the snapshots that backups and exports make for themselves. */
 export const BACKUP_SNAPSHOTS = 'holdfast-backup-';
 
-/** What the name of a snapshot begins with to which a volume goes back that was receiving and did not end. */
+/** The name prefix of the snapshot to which a volume is rolled back after an unfinished receive. */
 export const RECEIVE_SNAPSHOTS = 'holdfast-receive-';
 
-/** What the name of a snapshot begins with that keeps what a volume was until a rollback. */
+/** The name prefix of the snapshot that keeps a volume's state from before a rollback. */
 export const ROLLBACK_SNAPSHOTS = 'before-rollback-';
 
 /** Name of the directory of snapshots, in the root of every volume. */
 export const SNAPSHOTS_NAME = '.snapshots';
 
 /**
- * A hidden directory in a volume's root while it receives a change from another cluster: what is there
- * is neither what was before nor what is to be.
+ * A hidden directory that exists in a volume's root during a receive from another cluster. It marks
+ * the content as being between the old state and the new one.
  */
 export const RECEIVING_NAME = '.holdfast-receive';
 
 /**
- * Begins the name of a hidden directory in a volume's root in which content is built that then moves up, all
- * or nothing. It is made in an empty root: no other entry is older.
+ * The name prefix of a hidden staging directory in a volume's root. Content is built there and then
+ * moved up, all or nothing. It is created in an empty root, so it is the oldest entry.
  */
 export const STAGE_PREFIX = '.holdfast-import-';
-/** Ends the name of such a directory when its content is complete and is being moved up. */
+/** The name suffix of a staging directory whose content is complete and is being moved up. */
 export const STAGE_COMPLETE = '-complete';
 
-/** What to do about a stage whose filling was killed. Removing one that is complete would lose a part of the content. */
+/**
+ * The advice for a staging directory whose writer was killed. Removing a complete one would lose
+ * part of the content.
+ */
 export function stageAdvice(stage: string): string {
   return stage.endsWith(STAGE_COMPLETE)
     ? `do it again: '${stage}' has the rest of its content`
     : `do it again, or remove '${stage}' from the volume's root`;
 }
 
-/** Entries of a root, in the order in which they were made, that are looked at to find one. */
+/** How many of a root's oldest entries are searched for a staging directory. */
 export const STAGE_AMONG = 16;

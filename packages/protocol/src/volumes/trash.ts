@@ -1,15 +1,15 @@
-/** The trash: removed volumes, which can be brought back until their time is over. */
+/** The trash: removed volumes, which can be restored until their retention period ends. */
 import { bytesText, countText } from '../text/texts.ts';
 
 /**
- * Operations that put a volume into the trash and take it out. All are internal, and again: success, no change.
- * `turn` grows with each way in, out, or to the end: one that comes late, after the next one, is refused (CONFLICT).
- * A removal that was refused once stays refused in its turn.
+ * Operations that move a volume into and out of the trash. All are internal and idempotent. The
+ * revision `turn` grows with each removal, restore or final deletion. A command that arrives after
+ * a later one is refused (CONFLICT). A refused removal stays refused for its revision.
  */
 export type TrashOperation =
   /**
-   * Makes the volume unreachable and keeps all that it has. ENOTEMPTY as with 'destroy-volume', DELEGATED; clones
-   * are in nobody's way.
+   * Makes the volume unreachable but keeps its content. Errors: ENOTEMPTY as for 'destroy-volume',
+   * and DELEGATED. Clones do not prevent it.
    */
   | { readonly op: 'trash-volume'; readonly force: boolean; readonly turn: number }
   /** Makes it reachable again, under this name. */
@@ -22,19 +22,19 @@ export interface TrashRecord {
   readonly until: string;
   /** Snapshots that it has. */
   readonly snapshots: number;
-  /** Of its last way into the trash or out of it: see {@link TrashOperation}. */
+  /** The revision of its last move into or out of the trash: see {@link TrashOperation}. */
   readonly turn: number;
-  /** What deleting it gives back, once for all copies; absent until it is measured. */
+  /** The bytes that deleting it frees, counting one copy. Absent until it is measured. */
   readonly bytes?: number;
 }
 
 /** What became of a volume that was removed. */
 export interface RemovedVolume {
-  /** Snapshots that went along. */
+  /** How many snapshots were removed with it. */
   readonly snapshots: number;
   /** ISO 8601: until when it can be brought back; absent when it is gone for good. */
   readonly until?: string;
-  /** ISO 8601, told by the admin API while space is short: it may be deleted from then on already. */
+  /** ISO 8601. Set by the admin API while space is short: the earliest time it may be deleted. */
   readonly atRiskFrom?: string;
 }
 

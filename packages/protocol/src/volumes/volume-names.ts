@@ -3,22 +3,22 @@ import type { VolumeNumber } from '../ids.ts';
 import { LIMITS } from '../limits.ts';
 
 /**
- * Which volume a call is for. A name alone means whichever has it now. With a number it means only that volume.
- * When that has another name by now, calls for snapshots follow it, and a removal fails with NOT_FOUND.
- * Work that takes a while gives the record that it began with.
+ * Identifies the volume of a call. A name alone means whichever volume has it now. With a number,
+ * it means only that volume: if that was renamed, snapshot calls follow it, and a removal fails
+ * with NOT_FOUND. Long-running work passes the record that it started with.
  */
 export type MeantVolume =
   | string
   | { readonly name: string; readonly number?: VolumeNumber | undefined };
 
-/** The name of the volume that is meant, and its number if that is said. */
+/** The volume's name, and its number if one was given. */
 export function nameAndNumber(volume: MeantVolume): { name: string; number?: VolumeNumber } {
   if (typeof volume === 'string') return { name: volume };
   const { name, number } = volume;
   return number === undefined ? { name } : { name, number };
 }
 
-/** Why a call for a {@link MeantVolume} is refused when its name has gone to another one. */
+/** The message for a {@link MeantVolume} whose name now belongs to another volume. */
 export function replacedText(name: string): string {
   return `volume '${name}' was removed meanwhile, and another one has its name now`;
 }

@@ -1,7 +1,7 @@
 /**
- * The policy of a volume: how it is kept. This table is the only definition of its fields. From it follow the type,
- * the checks at every door, the options of `docker volume create -o`, `holdfast volume create` and `volume set`, the
- * schema of the admin API, and their help.
+ * The policy of a volume. This table is the only definition of its fields. The type, all
+ * validation, the options of `docker volume create -o`, `holdfast volume create` and `volume set`,
+ * the schema of the admin API, and their help are derived from it.
  */
 import { LIMITS } from '../limits.ts';
 import { periodText } from '../text/period.ts';
@@ -43,11 +43,11 @@ export interface PolicyField {
   readonly range?: readonly [number, number];
   /** The words that are allowed, each with what it means. */
   readonly choices?: Readonly<Record<string, string>>;
-  /** Every policy has the field, and this is its value when nobody says another. */
+  /** The default of a field that every policy has. */
   readonly default?: number;
-  /** A policy need not have the field. This value, when it is set, takes the field away. */
+  /** Marks an optional field. Setting it to this value removes it from the policy. */
   readonly absent?: number | string;
-  /** The policy keeps the field also when it is set to `absent`, because that somebody chose the value makes a difference. */
+  /** The field is kept even when set to `absent`, because an explicit choice matters. */
   readonly isChoiceKept?: true;
   /** The word for 0 or '', where these are allowed. */
   readonly none?: string;
@@ -55,9 +55,9 @@ export interface PolicyField {
   readonly usually?: string;
   /** The value of a field that goes with a schedule, when only the schedule is given. */
   readonly withSchedule?: string;
-  /** Set when the volume is made, and not changed here later: says what to do instead. */
+  /** Marks a field that can only be set at creation. The text says what to do instead. */
   readonly fixed?: string;
-  /** A clone does not get it from the volume that it is cloned from. */
+  /** A clone does not inherit the field. */
   readonly isOwn?: true;
 }
 
@@ -177,7 +177,7 @@ export const POLICY_FIELDS = {
     none: 'none',
     isOwn: true,
   },
-  /** There with a schedule of snapshots only. */
+  /** Present only with a snapshot schedule. */
   snapshotKeep: {
     option: 'snapshot-keep',
     aliases: ['snap_keep'],
@@ -200,7 +200,7 @@ export const POLICY_FIELDS = {
     none: 'none',
     isOwn: true,
   },
-  /** Where scheduled backups go; there with a schedule of backups only. */
+  /** Where scheduled backups go. Present only with a backup schedule. */
   backupRepository: {
     option: 'backup-repository',
     aliases: ['backup', 'backup_target'],
@@ -266,7 +266,7 @@ export function policyField(key: PolicyKey): PolicyField {
   return POLICY_FIELDS[key];
 }
 
-/** A volume as it is kept when nothing else is asked for. */
+/** The policy of a volume that is created without options. */
 export const DEFAULT_POLICY = Object.fromEntries(
   POLICY_KEYS.flatMap((key) => {
     const { default: value } = policyField(key);
@@ -274,7 +274,7 @@ export const DEFAULT_POLICY = Object.fromEntries(
   }),
 ) as unknown as VolumePolicy;
 
-/** Characters of a value that is a text. */
+/** The maximum length of a text value, in characters. */
 export const POLICY_TEXT_MAX = 256;
 
 /** What is wrong with a field's value, as half a sentence; undefined when it is right. What schedules mean is not checked here. */
