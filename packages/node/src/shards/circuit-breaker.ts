@@ -1,4 +1,4 @@
-/** Keeps work that can do without some peers from waiting for the same silent one again and again. */
+/** A circuit breaker: keeps optional work from waiting for the same silent peer again and again. */
 import { HoldfastError, type PeerNumber } from '@holdfast/protocol';
 import { withDeadline } from '@holdfast/waiting';
 
@@ -6,14 +6,17 @@ import { withDeadline } from '@holdfast/waiting';
 const PATIENCE_MS = 250;
 
 /**
- * A host without power refuses nothing: each call to it takes its whole deadline. The map is not asked, because it does not
- * know of a cut link or a hanging disk.
+ * A host without power does not refuse connections, so each call to it runs to its deadline. The
+ * cluster map is no help here, because it does not show a cut link or a hanging disk.
  */
 export class CircuitBreaker {
   readonly #silent = new Set<PeerNumber>();
   readonly #tried = new Set<PeerNumber>();
 
-  /** As `send`. A silent peer gets one call at a time, which goes on after a DEADLINE; others are UNREACHABLE at once. */
+  /**
+   * Calls `send`. A silent peer gets one probe at a time, which continues in the background after
+   * it has thrown DEADLINE. Other calls meanwhile fail at once with UNREACHABLE.
+   */
   async call<T>(peer: PeerNumber, send: () => Promise<T>): Promise<T> {
     if (!this.#silent.has(peer)) return this.#watched(peer, send);
     if (this.#tried.has(peer)) throw new HoldfastError('UNREACHABLE', `peer ${peer} is silent`);

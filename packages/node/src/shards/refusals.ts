@@ -2,7 +2,7 @@
 import type { DirectoryHold } from '@holdfast/metadata';
 import { type CommandResult, type ErrorCode, HoldfastError, type UsedBy } from '@holdfast/protocol';
 
-/** What a refusal with DELEGATED names as being in the way. */
+/** The detail of a DELEGATED refusal: what blocks the request. */
 export interface Refusal extends UsedBy {
   readonly holds: readonly DirectoryHold[];
 }

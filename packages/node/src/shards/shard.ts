@@ -13,8 +13,8 @@ import type { LevelState } from '@holdfast/state-store';
 import { type DigestMark, DigestMarks } from './integrity/state-comparison.ts';
 
 /**
- * Told of each command that changed something, right after it was applied here; of a batch, of each step as if
- * it had come alone. Of what was refused or answered as before, only the sender hears.
+ * Called right after each command that changed something was applied here. Each step of a batch is
+ * reported like a command of its own. Refused and repeated commands are not reported.
  */
 export type AppliedListener = (command: Command, answer: OperationAnswer) => void;
 
@@ -38,13 +38,19 @@ export class VolumeShard implements StateMachine {
     return this.state.applied;
   }
 
-  /** Listens for applied commands; the answer ends it. A listener must not throw. */
+  /**
+   * Listens for applied commands, and returns a function that unsubscribes. A listener must not
+   * throw.
+   */
   onApplied(listener: AppliedListener): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
   }
 
-  /** Listens for states that take the place of this one: nobody is told of the commands in between. A listener must not throw. */
+  /**
+   * Listens for the installation of a whole new state. The commands that it skips are not reported.
+   * A listener must not throw.
+   */
   onInstalled(listener: () => void): void {
     this.#installListeners.push(listener);
   }
@@ -61,7 +67,7 @@ export class VolumeShard implements StateMachine {
     return results;
   }
 
-  /** Grows whenever another state takes the place of this one: what was read across that is void. */
+  /** Grows whenever the state is replaced. Anything that was read across such a change is stale. */
   get installs(): number {
     return this.#installs;
   }
@@ -86,7 +92,7 @@ export class VolumeShard implements StateMachine {
     for (const listener of this.#listeners) listener(command, answer);
   }
 
-  /** A record that cannot be decoded refuses what needs it: the rest can still be used and saved. */
+  /** An undecodable record fails only the commands that need it. The rest stays usable. */
   #outcomeOf(command: Command): ReturnType<typeof outcomeOf> {
     try {
       return outcomeOf(this.state, command);
@@ -98,7 +104,7 @@ export class VolumeShard implements StateMachine {
     }
   }
 
-  /** At once, as fast as the disk reads. */
+  /** Checks the whole state now, without throttling. */
   async verify(): Promise<void> {
     await this.state.inspect(() => Promise.resolve());
   }

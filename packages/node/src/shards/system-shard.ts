@@ -29,10 +29,10 @@ import {
 } from '@holdfast/state-store';
 import type { Level } from 'level';
 
-/** Of the record that says up to which entry all others are, and what their digest is. */
+/** The key of the record that stores the applied index and the digest of all other records. */
 const HEAD_KEY = 'head';
 const RECORD_PREFIX = 'r/';
-/** Milliseconds that a change waits for others before it is written. */
+/** Milliseconds for which changes are gathered before they are written. */
 const WRITE_BEHIND_MS = 200;
 /** Records that may wait to be written; the whole state of a large cluster is a few times that. */
 const STAGED_RECORDS_MAX = 10_000;
@@ -42,13 +42,13 @@ type Write =
   | { readonly type: 'put'; readonly key: string; readonly value: Uint8Array }
   | { readonly type: 'del'; readonly key: string };
 
-/** What lies under HEAD_KEY. */
+/** The value under HEAD_KEY. */
 interface Head {
   readonly applied: number;
   readonly digest: DigestValue;
 }
 
-/** What a disk has. */
+/** The state as it is stored on disk. */
 interface Stored {
   readonly state: RegistryState;
   readonly applied: number;
@@ -68,7 +68,7 @@ class Seals {
     return this.#seals.has(key);
   }
 
-  /** undefined: there is no such record any more. */
+  /** A seal of undefined means that the record was deleted. */
   set(key: string, seal: number | undefined): void {
     const before = this.#seals.get(key);
     if (before !== undefined) this.#digest.removed(before);
@@ -83,40 +83,40 @@ class Seals {
 
 /** Options of {@link SystemShard.open}. */
 interface SystemShardOptions {
-  /** Told what is wrong with the disk's copy. */
+  /** Called with a description when the copy on disk is damaged. */
   readonly onDamage?: (problem: string) => void;
-  /** Whether no other peer has the state: then there is a second copy on the disk. False. */
+  /** Whether no other peer has the state, so the disk must keep a second copy. Default: false. */
   readonly isOnlyCopy?: () => boolean;
-  /** The last entry that the log no longer has: the state must be as late as that. 0. */
+  /** The last entry that was compacted out of the log. The state must include it. Default: 0. */
   readonly logBegin?: number;
 }
 
 const DEFAULTS = { onDamage: () => {}, isOnlyCopy: () => false, logBegin: 0 };
 
-/** Called after entries were applied that changed what it looks at. */
+/** Called with the state after entries were applied, or a new state was installed. */
 export type StateListener = (state: RegistryState) => void;
 
 /**
- * Applies in memory at once and writes behind: the records changed by many entries and the applied
- * index go to disk in one flushed batch, so that after a crash the log is replayed from exactly
- * there. Batches are never written unflushed: LevelDB starts new log files without flushing old ones,
- * so that a power cut could keep a later batch and lose an earlier one.
+ * Applies entries in memory at once, and writes back later. The records changed by many entries go
+ * to disk with the applied index in one fsynced batch, so after a crash the log is replayed from
+ * exactly there. Every batch is fsynced, because LevelDB starts new log files without flushing old
+ * ones: a power cut could otherwise keep a later batch and lose an earlier one.
  *
- * Each record carries a seal (sealed-value.ts), and the head the digest of all: what does not match is set
- * aside, and the state fetched from another peer.
+ * Each record carries a seal (sealed-value.ts), and the head carries the digest of all. A state
+ * that does not match is set aside, and fetched again from another peer.
  */
 export class SystemShard {
   readonly #store: Store;
   readonly #room: EnospcRetry;
   #state: RegistryState;
   #applied: number;
-  /** With what is staged. */
+  /** Includes the staged records. */
   #seals: Seals;
-  /** By key, sealed; undefined: to be deleted. */
+  /** Sealed values that await writing, by key. Undefined marks a deletion. */
   #staged = new Map<string, Uint8Array | undefined>();
   /** Resolves when all writes that were asked for are over. */
   #writing: Promise<void> = Promise.resolve();
-  /** The one that has not begun yet: it takes all that is staged until then. */
+  /** The queued write that has not begun. It takes everything that is staged by then. */
   #nextWrite: Promise<void> | undefined;
   #timer: NodeJS.Timeout | undefined;
   #failure: HoldfastError | undefined;
@@ -178,7 +178,7 @@ export class SystemShard {
     await this.#store.batch(batch, { sync: true });
   }
 
-  /** What the commands applied so far made; a new object after a state from the leader was installed. */
+  /** The result of all commands applied so far. Installing a state replaces this object. */
   get state(): RegistryState {
     return this.#state;
   }
@@ -188,7 +188,7 @@ export class SystemShard {
     return this.#applied;
   }
 
-  /** Listens for applied entries; the answer ends it. */
+  /** Listens for applied entries, and returns a function that unsubscribes. */
   onApplied(listener: StateListener): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
@@ -206,7 +206,7 @@ export class SystemShard {
   }
 
   #applyOne(data: Uint8Array): RegistryResult {
-    // An entry that cannot be understood is refused alike by every replica: none may stop on it.
+    // Every replica refuses a malformed entry in the same way. None may crash on it.
     try {
       return this.#state.apply(decode<RegistryCommand>(data));
     } catch {
@@ -224,7 +224,7 @@ export class SystemShard {
     this.#timer ??= setTimeout(() => void this.#write(), WRITE_BEHIND_MS);
   }
 
-  /** Writes all that is staged when the disk has room; while one write runs the next gathers. */
+  /** Writes all staged records once the disk has free space. Calls during a write coalesce. */
   #write(): Promise<void> {
     clearTimeout(this.#timer);
     this.#timer = undefined;
@@ -264,7 +264,7 @@ export class SystemShard {
     if (this.#staged.size > STAGED_RECORDS_MAX) await this.#writing;
   }
 
-  /** Writes and flushes; the log up to the answer is no longer needed. Throws DISK_FAILED. */
+  /** Makes the state durable. Returns the index up to which the log can go. Throws DISK_FAILED. */
   async flushed(): Promise<number> {
     const applied = this.#applied;
     await this.#flush();
@@ -276,7 +276,9 @@ export class SystemShard {
     await this.settled();
   }
 
-  /** Sees to a second copy, if there has to be one. False: it cannot be made, and the last copy stays. */
+  /**
+   * Renews the second copy, if one is needed. Returns false if that fails; the old copy then stays.
+   */
   async #secure(): Promise<boolean> {
     try {
       await this.#copy.renew();
@@ -293,7 +295,7 @@ export class SystemShard {
     return packFrames(records.map(({ key, value }) => encode([key, value])));
   }
 
-  /** Puts a state from the leader in place of this one; durable when it resolves. Throws CORRUPT and changes nothing. */
+  /** Replaces the state with one from the leader, durably. On CORRUPT, nothing has changed. */
   async install(
     meta: { readonly index: number },
     stream: AsyncIterable<Uint8Array>,
@@ -337,7 +339,7 @@ export class SystemShard {
   }
 }
 
-/** The one batch that takes a disk with `keys` to `state`. */
+/** Builds the batch that replaces a stored state, whose keys are `keys`, with `state`. */
 function replacementOf(
   keys: readonly string[],
   state: RegistryState,
@@ -376,7 +378,7 @@ async function openReaching(path: string, logBegin: number): Promise<Stored & { 
   }
 }
 
-/** Reads and checks everything. Throws CORRUPT, or what level does. */
+/** Reads and checks everything. Throws CORRUPT, or LevelDB's own errors. */
 async function storedIn(store: Store): Promise<Stored> {
   const state = new RegistryState();
   const seals = new Seals();

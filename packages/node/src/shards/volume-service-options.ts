@@ -17,17 +17,17 @@ export interface VolumeServiceOptions {
   ) => Promise<ReadonlySet<number>>;
   /** See HousekeepingOptions.onRefusal. */
   readonly onReclaimRefused?: (shard: ShardId, error: HoldfastError) => void;
-  /** Looks at snapshots in other shards, of which clones lie in this one. NO_QUORUM when absent. */
+  /** Queries snapshots in other shards that have clones in this one. If absent: NO_QUORUM. */
   readonly lookAtBase?: LookAtBase;
   /** Reads intent logs, wherever they are. NO_QUORUM when absent. */
   readonly takeIntents?: TakeIntents;
-  /** Told when intent logs are gone, or cannot be replayed. */
+  /** Called when intent logs are gone, or cannot be replayed. */
   readonly onSyncedLost?: (loss: SyncedLoss) => void;
-  /** Told when a volume has waited for one session for `recallWaitMs`. */
+  /** Called when a volume has waited for one session for `recallWaitMs`. */
   readonly onBlocked?: (blocked: BlockedVolume) => void;
-  /** Where small writes go in the end; they stay in the metadata when absent. */
+  /** Where inline writes are eventually moved. If absent, they stay in the metadata. */
   readonly inline?: InlineDestination;
-  /** Milliseconds on a clock that never goes back. */
+  /** Milliseconds of a monotonic clock. */
   readonly now?: () => number;
   /** Nanoseconds since the epoch. */
   readonly nowNs?: () => bigint;
@@ -35,6 +35,6 @@ export interface VolumeServiceOptions {
   readonly isPeerDown?: (host: string) => boolean;
   readonly leaseMs?: number;
   readonly collectGraceMs?: number;
-  /** Milliseconds that a request waits for a delegation to come back. LIMITS.operationWaitMs. */
+  /** Milliseconds that a request waits for a recall. Default: LIMITS.operationWaitMs. */
   readonly recallWaitMs?: number;
 }

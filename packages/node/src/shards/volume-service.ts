@@ -172,7 +172,7 @@ export class VolumeService {
     return this.#shard.shard;
   }
 
-  /** Leadership came or went. */
+  /** Called when this peer gains or loses leadership. */
   leaderChanged({ isLeader }: LeaderChange): void {
     this.#leadership += 1;
     this.#stopLeading();
@@ -183,7 +183,8 @@ export class VolumeService {
     try {
       await this.#options.host.readBarrier(this.#id);
     } catch {
-      // Lost before it was confirmed: another change tells of it, or the next call finds out.
+      // Leadership was not confirmed. Retry while this peer still leads; else leaderChanged
+      // follows.
       if (leadership === this.#leadership && this.#options.host.isLeader(this.#id)) {
         setTimeout(() => {
           if (leadership === this.#leadership) this.#beginning = this.#beginLeading(leadership);
@@ -216,7 +217,7 @@ export class VolumeService {
     void this.#copier.stop();
   }
 
-  /** An operation of the shard's own. */
+  /** Proposes an internal operation. */
   async #propose(operation: Operation, volume: VolumeNumber = ROOT_VOLUME): Promise<CommandResult> {
     const command = this.#own(operation, volume);
     return this.#retryAfterFetch(
@@ -226,8 +227,8 @@ export class VolumeService {
   }
 
   /**
-   * Proposes a command until nothing is missing of snapshots in other shards: what is, is asked for and
-   * copied. Throws an outage of theirs besides.
+   * Proposes a command. While it fails with BASE_MISSING, copies the missing records from the
+   * snapshot's shard and retries. Also throws outages of that shard.
    */
   async #retryAfterFetch(
     command: Command,
@@ -244,7 +245,7 @@ export class VolumeService {
     throw new HoldfastError('OVERLOADED', 'the clone is copied too slowly for this change');
   }
 
-  /** A command that no session stands behind. */
+  /** Builds an internal command, which belongs to no client's session. */
   #own(operation: Operation, volume: VolumeNumber): Command {
     return {
       v: 1,
@@ -258,8 +259,8 @@ export class VolumeService {
   }
 
   /**
-   * Applies a session's command. Delegations in its way are recalled and waited for. Throws
-   * NOT_LEADER, NO_QUORUM, OVERLOADED, ENOSPC, DELEGATED; safe to repeat after any of them.
+   * Applies a session's command, after recalling conflicting delegations. Throws NOT_LEADER,
+   * NO_QUORUM, OVERLOADED, ENOSPC or DELEGATED, and is safe to retry after any of them.
    */
   async execute(command: Command, signal?: AbortSignal): Promise<CommandResult> {
     const isLeader = this.#options.host.isLeader(this.#id);
@@ -269,7 +270,7 @@ export class VolumeService {
     if (data.byteLength > LIMITS.entryBytesMax) {
       throw new HoldfastError('BAD_REQUEST', `a command has at most ${LIMITS.entryBytesMax} bytes`);
     }
-    // Else one that changes could wait for ever, while ever more hosts begin to look.
+    // Grant nothing during a recall, or new readers could starve the writer.
     const { operation } = command;
     const isWanted = this.#recalls.isWanted(command.volume);
     const sources = {
@@ -289,15 +290,16 @@ export class VolumeService {
     const steady = isLeader ? this.#uncached.changed(command) : [];
     if (isLeader) this.#idle.note(command, this.#now());
     const result = () => this.#execute(command, data, { signal, waitMs }).then(withSteady(steady));
-    // It disturbs nobody.
+    // A change in a no-cache subtree disturbs nobody, so its session does not count as a writer.
     if (isLeader && changesUncached(this.#shard.state, command)) return result();
     this.#writers.note(command);
     return withHints(sources, command, await result().finally(() => this.#writers.note(command)));
   }
 
   /**
-   * Others have to give back what they hold or cached: if that takes long, there is no hurry. The log refuses it then,
-   * because the session may have asked before, and may have got it without being told.
+   * Acquires a write delegation. Others must return theirs first, and the request gives up if that
+   * takes long. Even the refusal goes through the log, because this may be a retry of a request
+   * that was granted but whose reply was lost.
    */
   async #acquireAlone(
     command: Command,
@@ -313,7 +315,7 @@ export class VolumeService {
         if (!isDelegated(error)) throw error;
       }
     }
-    // Another session holds all of the volume.
+    // Another session has the write delegation of the whole volume.
     return NOT_GRANTED;
   }
 
@@ -334,7 +336,7 @@ export class VolumeService {
       if (!result.ok && result.code === 'DELEGATED') throw refusalOf(result);
       if (!result.ok) this.#inlineMover?.refused(command, result.detail);
       if (!result.ok && result.code === 'EDQUOT') this.#housekeeping.wake();
-      // A flock whose conversion was refused is given up.
+      // A refused conversion of a flock releases the old lock, so waiters may proceed.
       if (!result.ok && result.code === 'EAGAIN') this.#lockWaits.applied(command);
       return result;
     });
@@ -343,18 +345,18 @@ export class VolumeService {
   async #proposeData(data: Uint8Array, options: ShardCallOptions): Promise<CommandResult> {
     const { host } = this.#options;
     try {
-      // The log keeps the bytes; a second try needs its own.
+      // The log keeps the buffer, so each attempt needs its own copy.
       const copy = new Uint8Array(data);
       return (await host.propose(this.#id, copy, options)) as CommandResult;
     } catch (error) {
       if (!(error instanceof HoldfastError) || error.code !== 'UNKNOWN_OUTCOME') throw error;
-      // The new leader knows the outcome: commands carry the number of their request.
+      // A retry at the new leader is safe: it recognizes the command by its sequence number.
       const detail = { leader: host.leaderOf(this.#id), isOutcomeUnknown: true };
       throw new HoldfastError('NOT_LEADER', undefined, { detail, cause: error });
     }
   }
 
-  /** Applies an operation of the cluster's own, which may be repeated. Throws its refusal, or an outage. */
+  /** Applies an internal operation, which must be idempotent. Throws its refusal, or an outage. */
   async run(
     volume: VolumeNumber,
     operation: Operation,
@@ -368,8 +370,9 @@ export class VolumeService {
   }
 
   /**
-   * A linearizable look, unless it says how old its answer may be. Throws the view's refusals, NOT_LEADER, NO_QUORUM, OVERLOADED;
-   * EBUSY when a blocked volume is looked up by its name.
+   * Answers a query, linearizably unless the query accepts an older state. Throws the query's
+   * refusals, NOT_LEADER, NO_QUORUM, OVERLOADED, and EBUSY if a blocked volume is looked up by
+   * name.
    */
   async view(call: ViewRequest, signal?: AbortSignal): Promise<ViewAnswers[View['view']]> {
     const name = call.view.view === 'attributes' ? call.view.volumeName : undefined;
@@ -404,7 +407,7 @@ export class VolumeService {
       try {
         return await viewWithBase(this.#base, call);
       } catch (error) {
-        // Its session has to enter the volume first: the next try finds it inside.
+        // The session must enter the volume first. The retry then succeeds.
         if (isDelegated(error)) await this.#enter(session, volume);
         throw error;
       }
@@ -424,7 +427,10 @@ export class VolumeService {
     return viewWithBase(this.#base, call);
   }
 
-  /** Whether a look makes a session confirm its lock. It sends all its changes for that, so it may keep what it holds. */
+  /**
+   * Whether this query makes the writer confirm its lock. The writer writes back all its changes to
+   * do so, so its delegation need not be recalled.
+   */
   #willConfirm(writer: SessionId, call: ViewRequest): boolean {
     const isConfirmed = call.view.view === 'test-lock' && call.view.confirmed === true;
     return isConfirmed && !this.leases.isSilent(writer) && this.#lockHolders(call).includes(writer);
@@ -439,17 +445,19 @@ export class VolumeService {
 
   #isNewEnoughFor(view: View): boolean {
     if (view.view !== 'records' || view.since === undefined) return false;
-    // Leadership may have ended while the look waited for a recall.
+    // Leadership may have ended while the query waited for a recall.
     return view.since <= this.#shard.applied && this.#options.host.isLeader(this.#id);
   }
 
-  /** A look at a volume with access 'single' begins its use by the session's host. Throws DELEGATED. */
+  /** Enters a volume with access 'single' for a query by the session. Throws DELEGATED. */
   async #enter(session: SessionId, volume: VolumeNumber): Promise<void> {
     const result = await this.#propose({ op: 'enter-volume', of: session }, volume);
     if (!result.ok) throw refusalOf(result);
   }
 
-  /** Asks a session for what it holds; called every second until it is back. */
+  /**
+   * Recalls a session's delegation, or revokes it if the process is gone. Repeated every second.
+   */
   #recall(session: SessionId, what: Recallable): void {
     this.blocked.recalled(session, what);
     if (!this.leases.isVacant(session)) {
@@ -464,13 +472,15 @@ export class VolumeService {
     this.#questions.answered(session, question, isUsed);
   }
 
-  /** A sign of life; answers how long the lease is. Throws SESSION_EXPIRED, NOT_LEADER, NO_QUORUM. */
+  /**
+   * Handles a heartbeat, and returns the lease time. Throws SESSION_EXPIRED, NOT_LEADER, NO_QUORUM.
+   */
   async keepalive(
     session: SessionId,
     channel: SessionChannel,
     o: { readonly hasSuccessor: boolean },
   ): Promise<{ leaseMs: number; intentPeers: readonly number[] }> {
-    // A leader that was deposed while it stood still must not prolong what its successor has ended.
+    // A leader that was deposed during a stall must not renew a lease that its successor has ended.
     await this.#options.host.readBarrier(this.#id);
     await this.#beginning;
     await this.leases.heard(session, channel, o);
@@ -499,7 +509,7 @@ export class VolumeService {
       } catch (error) {
         const leftMs = deadline - this.#now();
         if (!isDelegated(error) || leftMs <= 0 || signal?.aborted === true) throw error;
-        // Who was in the way may have ended since, and would never answer.
+        // A blocking session may have ended since, and would never answer a recall.
         if (releases !== this.#recalls.releases) continue;
         const { sessions = [], usedBy, holds = [] } = error.detail as Partial<Refusal>;
         const how = { waitMs: leftMs, signal };
@@ -512,7 +522,7 @@ export class VolumeService {
     }
   }
 
-  /** Ends all that the service does by itself. */
+  /** Stops all background work. */
   async close(): Promise<void> {
     this.#leadership += 1;
     this.#stopListening();
@@ -531,8 +541,8 @@ const BLOCKED_WAIT_MS = 500;
 
 const NOT_GRANTED: CommandResult = { ok: true, answer: { delegation: { granted: false } } };
 
-/** Milliseconds that a session waits to have something to itself: what it does meanwhile has to wait too. */
+/** Milliseconds that a request for a write delegation waits. The session's changes wait with it. */
 const ACQUIRE_WAIT_MS = 1_000;
 
-/** Proposals of one command: after the first, what it lacks is there. */
+/** The most proposals of one command. Normally the first fetch gets all that it lacks. */
 const ADOPTIONS_MAX = 8;

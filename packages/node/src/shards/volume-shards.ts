@@ -51,14 +51,15 @@ export interface VolumeShardsOptions extends Omit<VolumeServiceOptions, 'host'>,
   readonly intents?: IntentLogs;
   /** Whether a shard's quorum depends on another peer whose disk is getting full. */
   readonly needsShortFollower?: (shard: ShardId) => boolean;
-  /** Deletes chunks on all their replicas; answers those that are gone from every one. */
+  /** Deletes chunks on all their replicas, and returns those that are gone from every one. */
   readonly deleteChunks: (chunks: readonly ChunkId[]) => Promise<readonly ChunkId[]>;
 }
 
 const SHARD = z.int().min(1).max(65_534) as unknown as z.ZodType<ShardId>;
 const SESSION = z.custom<SessionId>(isSessionId, 'a session has an id of 16 hexadecimal digits');
 const VOLUME = z.int().min(0).max(LIMITS.volumesMax) as unknown as z.ZodType<VolumeNumber>;
-// What commands and views hold is checked by the functions that also check them where they are applied.
+// The content of commands and queries is validated later, by the same functions that check it when
+// it is applied.
 const EXECUTE = shapeOf(z.strictObject({ shard: SHARD, command: z.custom<Command>() }));
 const VIEW = shapeOf(
   z.strictObject({ shard: SHARD, session: SESSION, volume: VOLUME, view: z.custom<View>() }),
@@ -76,7 +77,7 @@ const ANSWER = shapeOf(
 );
 const EVERYONE = ['client', 'node', 'admin'] as const;
 
-/** Operations that the cluster orders by itself, by a way of its own: never accepted from a session. */
+/** Internal operations, which the cluster issues by another path. No session may send them. */
 const OF_CLUSTER: ReadonlySet<OperationName> = new Set<OperationName>([
   'init-volume',
   'clone-volume',
@@ -102,7 +103,7 @@ const OF_CLUSTER: ReadonlySet<OperationName> = new Set<OperationName>([
   'move-inline',
 ]);
 
-/** Milliseconds between two looks whether a replica has caught up. */
+/** Milliseconds between checks of whether a replica has caught up. */
 const CATCH_UP_LOOK_MS = 20;
 
 interface OpenShard {
@@ -156,12 +157,12 @@ export class VolumeShards {
     return Array.from(this.#open, ([shard, { machine }]) => [shard, machine.digests()]);
   }
 
-  /** Most other replicas have another state at the same entry. */
+  /** Reports that most replicas have a different state at this log index. */
   outvoted(shard: ShardId, index: number): void {
     this.#store.damaged(`shard ${shard}: most replicas have another state at entry ${index}`);
   }
 
-  /** Looks through all that is on disk: the tables, then the states, one after the other. */
+  /** The steps of a complete scrub: first the tables, then each shard's state. */
   *inspections(): Generator<Inspection> {
     yield (rest) => this.#store.inspectTables(rest);
     for (const { machine } of this.#open.values()) yield (rest) => machine.state.inspect(rest);
@@ -180,7 +181,7 @@ export class VolumeShards {
     return open && ownerOfSession(open.machine.state, session);
   }
 
-  /** Intent logs are of no use any more when their session has ended. */
+  /** Drops the intent logs of sessions that have ended, now and from now on. */
   #dropIntents(machine: VolumeShard): void {
     const { intents } = this.#options;
     const { shard, state } = machine;
@@ -194,7 +195,7 @@ export class VolumeShards {
       try {
         dropEnded();
       } catch (error) {
-        // This state is damaged too: the next one tells.
+        // This state is damaged too. The check runs again when the next one is installed.
         if (!(error instanceof HoldfastError)) throw error;
       }
     });
@@ -212,8 +213,8 @@ export class VolumeShards {
   }
 
   /**
-   * What this replica says by itself, whoever leads. Throws NOT_LEADER when the leader was asked for,
-   * and outages.
+   * Replies from the local replica, whoever leads. Throws NOT_LEADER if the question is for the
+   * leader and this peer is not, and outages.
    */
   async replicaWord(question: ReplicaQuestion, signal: AbortSignal): Promise<ReplicaWord> {
     const { shard, applied, chunks, freed } = question;
@@ -240,14 +241,14 @@ export class VolumeShards {
       freed: freed.filter((one) => isFreedHere(state, one)).map(({ place }) => place),
       second: Math.floor(Date.now() / 1000),
     };
-    // A state that is void, or was taken away meanwhile, knows nothing.
+    // A state that was discarded or replaced meanwhile would wrongly report chunks as unknown.
     const isThere = this.#open.get(shard)?.machine === machine && !host.stateless().includes(shard);
     if (machine.installs !== installs || !isThere)
       throw new HoldfastError('OVERLOADED', `the replica of shard ${shard} is being replaced`);
     return word;
   }
 
-  /** Waits until a replica has applied an entry, which its leader has. Throws OVERLOADED when it is too late. */
+  /** Waits until the replica has applied an entry. Throws OVERLOADED if the signal aborts first. */
   async #reached(shard: ShardId, applied: number, signal: AbortSignal): Promise<void> {
     while ((this.#options.host.status(shard)?.applied ?? 0) < applied) {
       if (signal.aborted)
@@ -275,12 +276,12 @@ export class VolumeShards {
     });
   }
 
-  /** Sessions with a lease, of each shard; 0 where this peer does not lead. */
+  /** The number of sessions with a lease in each shard; 0 where this peer does not lead. */
   *sessions(): Generator<readonly [ShardId, number]> {
     for (const [shard, { service }] of this.#open) yield [shard, service.leases.count];
   }
 
-  /** Of the shards that this peer leads. */
+  /** The blocked volumes in the shards that this peer leads. */
   blockedVolumes(): readonly BlockedVolume[] {
     return [...this.#open.values()].flatMap(({ service }) => service.blocked.list());
   }
@@ -293,7 +294,7 @@ export class VolumeShards {
     return sessions.map(({ session }) => intentLogsOf(state, session).peers);
   }
 
-  /** The service of a shard; throws NOT_LEADER with who leads. */
+  /** The service of a shard. Throws NOT_LEADER, with a leader hint, unless this peer leads it. */
   service(shard: ShardId): VolumeService {
     const { host } = this.#options;
     const open = this.#open.get(shard);
@@ -302,8 +303,8 @@ export class VolumeShards {
   }
 
   /**
-   * Runs an operation of the cluster's own in a shard that this peer leads; a delegation in its way
-   * is recalled first. Throws the shard's refusal, NOT_LEADER, or an outage.
+   * Runs an internal operation in a shard that this peer leads, after recalling conflicting
+   * delegations. Throws the shard's refusal, NOT_LEADER, or an outage.
    */
   async run(
     {
@@ -317,7 +318,9 @@ export class VolumeShards {
     return this.service(shard).run(volume, operation, { timeNs, signal });
   }
 
-  /** A look of the cluster's own, whoever holds the volume. Throws the view's refusals, NOT_LEADER, or an outage. */
+  /**
+   * Runs an internal query, whoever uses the volume. Throws its refusals, NOT_LEADER or an outage.
+   */
   async look(
     { shard, volume, view }: { shard: ShardId; volume: VolumeNumber; view: View },
     signal?: AbortSignal,
@@ -325,7 +328,10 @@ export class VolumeShards {
     return this.service(shard).view({ session: INTERNAL_SESSION, volume, view }, signal);
   }
 
-  /** What the replica here has of a volume. It may be old, and lack what hosts hold, but it disturbs nobody. Throws the view's refusals. */
+  /**
+   * Queries the local replica without recalling anything. The result may be stale, and lacks
+   * changes that await write-back. Throws the query's refusals.
+   */
   async glance<V extends View>(shard: ShardId, volume: VolumeNumber, wanted: V) {
     const state = this.#open.get(shard)?.machine.state;
     if (state === undefined) throw new HoldfastError('NOT_LEADER');
@@ -342,7 +348,7 @@ export class VolumeShards {
     if (session === INTERNAL_SESSION || OF_CLUSTER.has(operation.op)) {
       throw new HoldfastError('FORBIDDEN', 'this is done by the cluster itself only');
     }
-    // Numbers above are those of trees, which only the leader names.
+    // Higher numbers identify trees, which only the leader may address.
     if (volume > LIMITS.volumesMax) throw new HoldfastError('ENOENT', `no volume ${volume}`);
     if (operation.op === 'keep-intents') this.#checkIntentPeers(shard, operation.peers);
     const owned =
@@ -352,7 +358,10 @@ export class VolumeShards {
     return { header: await this.service(shard).execute(owned, signal) };
   }
 
-  /** Only a majority of the voters is there whenever the shard is. Who knows others by now asks again. */
+  /**
+   * Only a majority of the voters is sure to include a reachable peer whenever the shard is up. A
+   * client with an outdated list of voters is refused, and asks again.
+   */
   #checkIntentPeers(shard: ShardId, peers: readonly PeerNumber[]): void {
     const { voters = [], votersOutgoing = [] } = this.#options.host.status(shard)?.membership ?? {};
     const all: readonly number[] = [...new Set([...voters, ...votersOutgoing])];
@@ -378,7 +387,7 @@ export class VolumeShards {
   }> {
     const answer = await this.service(shard).keepalive(session, connection, { hasSuccessor });
     this.#bound(connection);
-    // It may have ended while its last sign of life was being heard.
+    // The connection may have closed while its last heartbeat was being handled.
     if (!connection.isOpen) this.#left(connection);
     const isShort = this.#options.needsShortFollower?.(shard) === true;
     return { header: { ...answer, hasAmpleRoom: !isShort && (await this.#store.hasAmpleRoom()) } };
@@ -397,7 +406,7 @@ export class VolumeShards {
     for (const { service } of this.#open.values()) service.leases.left(connection, { isHostAlive });
   }
 
-  /** Closes all; their replicas are closed already. */
+  /** Closes all shards. Their replicas must be closed already. */
   async close(): Promise<void> {
     await this.#stop();
     await this.#store.close();

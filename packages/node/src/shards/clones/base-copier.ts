@@ -1,51 +1,53 @@
-/** Copies the records of a snapshot in another shard to the clone that shows them. */
+/** Copies the records of a snapshot in another shard to the clone that is based on it. */
 import { nextCopy, type PartialClonesParts, partialRemoteBases } from '@holdfast/metadata';
 import type { Command, Operation, VolumeNumber } from '@holdfast/protocol';
 import { Rounds } from '@holdfast/waiting';
 
 /** What {@link BaseCopier} works with. */
 export interface BaseCopierOptions extends Pick<PartialClonesParts, 'state' | 'look'> {
-  /** Proposes an operation of the shard's own; rejects when this peer does not lead any more. */
+  /** Proposes an internal operation. Rejects if this peer is no longer the leader. */
   readonly propose: (operation: Operation) => Promise<unknown>;
 }
 
-/** Records of one page: small, so that clients do not wait for it. */
+/** Records in one page. Pages are small, so that they do not delay clients. */
 const PAGE_RECORDS = 512;
-/** Milliseconds between pages: about 10,000 records a second, so that both shards go on with their clients. */
+/** Milliseconds between pages. About 10,000 records a second leave both shards time for clients. */
 const BUSY_MS = 50;
-/** Milliseconds until the next look when there is nothing to copy, or all has failed. */
+/** Milliseconds until the next check when there is nothing to copy, or every base has failed. */
 const IDLE_MS = 5_000;
-/** Pages of the others after which a remote base that has failed is tried again: a try may take many seconds. */
+/**
+ * Backoff for a remote base that failed, in pages of the others. An attempt can take many seconds.
+ */
 const PASSED_OVER_PAGES = 500;
 
 /**
- * Copies the records of snapshots in other shards that clones of this one rest on, while this peer leads:
- * in the order of their keys, going on where the last leader was. What clients need sooner is fetched
- * beside it.
+ * While this peer leads, copies the remote snapshots that this shard's clones are based on. It
+ * works in key order, and resumes where the previous leader stopped. Records that clients need
+ * sooner are fetched on demand.
  */
 export class BaseCopier {
   readonly #options: BaseCopierOptions;
   readonly #rounds = new Rounds(() => this.#round());
-  /** Remote bases take turns. */
+  /** Counts rounds, to serve the remote bases round-robin. */
   #turn = 0;
-  /** Those that have failed, each with the turn from which it takes part again. */
+  /** The bases that have failed, each with the round from which it is tried again. */
   readonly #failed = new Map<VolumeNumber, number>();
 
   constructor(options: BaseCopierOptions) {
     this.#options = options;
   }
 
-  /** Begins, or goes on, with leadership. */
+  /** Starts or resumes copying. Called when this peer becomes the leader. */
   start(): void {
     this.#rounds.start();
   }
 
-  /** Ends after the page under way. */
+  /** Stops after the current page. */
   async stop(): Promise<void> {
     await this.#rounds.stop();
   }
 
-  /** Keeps up with what was applied. */
+  /** Called for each applied command. */
   applied({ operation }: Command): void {
     if (operation.op === 'clone-remote') this.#rounds.wake();
   }
@@ -64,7 +66,7 @@ export class BaseCopier {
       const page = await nextCopy({ state, look }, remoteBase, PAGE_RECORDS);
       if (page !== undefined) await propose(page);
     } catch {
-      // The other shard cannot be reached, or the clone is about to go: nothing is lost, a later round goes on.
+      // The other shard is unreachable, or the clone is being removed. A later round retries.
       this.#failed.set(remoteBase, turn + PASSED_OVER_PAGES);
     }
     return BUSY_MS;

@@ -1,4 +1,4 @@
-/** Looks at snapshots in other shards, of which clones lie in this one. */
+/** Queries of snapshots in other shards that have clones in this one. */
 import type { LookAtBase } from '@holdfast/metadata';
 import { HoldfastError } from '@holdfast/protocol';
 
@@ -6,14 +6,17 @@ const nobody: LookAtBase = async () => {
   throw new HoldfastError('NO_QUORUM', 'this peer reaches no other shards');
 };
 
-/** Who leads another shard, or does not, is of no use to callers of this one: only that it does not answer. */
+/**
+ * Reports every outage of the other shard as NO_QUORUM. Its leader hints would be of no use to this
+ * shard's callers.
+ */
 export function toldAsOutage(look: LookAtBase = nobody): LookAtBase {
   return async (origin, wanted) => {
     try {
       return await look(origin, wanted);
     } catch (cause) {
       if (!(cause instanceof HoldfastError)) throw cause;
-      // Of a look it does not matter what became of it.
+      // A query changes nothing, so an unknown outcome is just an outage.
       if (cause.kind !== 'outage' && cause.code !== 'UNKNOWN_OUTCOME') throw cause;
       const { shard } = origin;
       const message = `shard ${shard}, which has the snapshot that this clone shows, does not answer`;

@@ -1,4 +1,6 @@
-/** Hints that the leader adds to its answers, and that are not in the log. Nothing that is promised rests on them. */
+/**
+ * Hints that the leader adds to its replies. They are not in the log, and no guarantee needs them.
+ */
 import { delegationsOf, type StateReader, uncachedPartsOf } from '@holdfast/metadata';
 import type { Command, CommandResult, InodeNumber } from '@holdfast/protocol';
 import type { LockWaits } from '../sessions/lock-waits.ts';

@@ -1,18 +1,25 @@
-/** Finds the places of a volume that one session keeps changing while no other uses them. It should hold these. */
+/**
+ * Finds the hot set: places in a volume that one session keeps changing while no other uses them.
+ * That session should get write delegations for them.
+ */
 import type { Position } from '@holdfast/metadata';
 import { type InodeNumber, ROOT_INODE, type SessionId } from '@holdfast/protocol';
 import { LRUCache } from 'lru-cache';
 
-/** Changes that make a place steady. A directory that is made for a file or two gets fewer. */
+/** Changes that put a place in the hot set. A directory made for a file or two gets fewer. */
 const STEADY_CHANGES = 8;
-/** Milliseconds over which they must be spread. A short job would be over before its hold has paid. */
+/**
+ * Milliseconds that those changes must span. A short job would end before a delegation pays off.
+ */
 const STEADY_MS = 500;
-/** Milliseconds without a change after which counting begins anew. */
+/** Milliseconds without a change after which the count starts again. */
 const BREAK_MS = 8_000;
-/** Places that are watched; the longest unchanged is dropped first. Each new file is one. */
+/**
+ * The most places that are tracked; the least recently changed is evicted. Each new file is one.
+ */
 const PLACES_MAX = 4_096;
 
-/** Changes of one session in a row, in a place or below it. */
+/** Consecutive changes by one session, in a place or below it. */
 interface Streak {
   readonly session: SessionId;
   readonly sinceMs: number;
@@ -20,20 +27,23 @@ interface Streak {
   changes: number;
 }
 
-/** Nothing that is promised rests on it. All times are of a clock that never goes back. */
+/** A heuristic on which no guarantee depends. All times come from a monotonic clock. */
 export class HotSet {
   readonly #streaks = new LRUCache<InodeNumber, Streak>({
     maxSize: PLACES_MAX,
     sizeCalculation: () => 1,
   });
 
-  /** A session has asked the leader about these places, or about something below them. */
+  /** Records a session's query about these places, or about something below them. */
   looked(session: SessionId, places: readonly InodeNumber[]): void {
     for (const place of places)
       if (this.#streaks.peek(place)?.session !== session) this.#streaks.delete(place);
   }
 
-  /** A session has the leader change an inode, or a name in it. Returns the lowest steady place on its way up. */
+  /**
+   * Records a session's change of an inode, or of a name in it. Returns the lowest place in the hot
+   * set among the inode and its ancestors.
+   */
   changed(
     session: SessionId,
     { ino, above }: Pick<Position, 'ino' | 'above'>,

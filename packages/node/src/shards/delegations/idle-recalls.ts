@@ -1,4 +1,7 @@
-/** Clears away what finished tasks have held or cached. It would keep busy hosts from holding what they need, for good. */
+/**
+ * Recalls the delegations that finished tasks left behind. These would otherwise keep busy hosts
+ * from ever getting the write delegations that they need.
+ */
 import { blockingHolds, cachingSessions, type StateReader } from '@holdfast/metadata';
 import {
   type Command,
@@ -14,21 +17,28 @@ import { LRUCache } from 'lru-cache';
 import type { SessionLeases } from '../sessions/leases.ts';
 import type { RecentWriters } from './recent-writers.ts';
 
-/** Milliseconds for which only one session must have sent commands. Others are asked no more often. */
+/**
+ * Milliseconds for which one session must be the only sender. Others are asked at most this often.
+ */
 const ALONE_MS = 4_000;
-/** Changes and locks a second, committed one by one, from which a hold is worth asking others. */
+/**
+ * The rate of singly committed changes and locks from which a write delegation is worth a recall.
+ */
 const COMMITS_PER_SECOND_MIN = 16;
-/** Volumes that are watched; the longest unused is dropped first. */
+/** The most volumes that are tracked; the least recently used is evicted. */
 const VOLUMES_MAX = 256;
 
-/** Commands of one session in a row. */
+/** Consecutive commands of one session. */
 interface Row {
   readonly session: SessionId;
   readonly sinceMs: number;
   commits: number;
 }
 
-/** Only the mounts know what they still use, so they may say no. Nothing that is promised rests on it, and nobody waits for them. */
+/**
+ * These recalls are advisory: only a mount knows what it still uses, so it may decline. Nobody
+ * waits for them, and no guarantee depends on them.
+ */
 export class IdleRecalls {
   readonly #state: StateReader;
   readonly #leases: Pick<SessionLeases, 'notify'>;
@@ -41,7 +51,10 @@ export class IdleRecalls {
     this.#writers = writers;
   }
 
-  /** To be told how each wish for a hold has ended. When a busy session is refused a directory, asks for the holds below it. */
+  /**
+   * Call with the result of each request for a write delegation. If a busy session is refused a
+   * directory, this recalls the idle delegations below it.
+   */
   answered(command: Command, result: CommandResult): void {
     const { operation, volume, session } = command;
     if (operation.op !== 'acquire-delegation' || operation.around === undefined) return;
@@ -50,8 +63,8 @@ export class IdleRecalls {
   }
 
   /**
-   * To be told of commands when they come. When one session alone has been busy, asks for all that others have of the volume.
-   * `nowMs` is of a clock that never goes back.
+   * Call when a command arrives. If only one session has been busy, this recalls the idle
+   * delegations of all others in the volume. `nowMs` comes from a monotonic clock.
    */
   note({ volume, session, operation }: Command, nowMs: number): void {
     // Idle hosts send these too, for each file that another one removes.
@@ -72,7 +85,8 @@ export class IdleRecalls {
     const readers = cachingSessions(this.#state, volume).filter((session) => session !== lone);
     for (const reader of readers)
       this.#leases.notify(reader, { notice: 'recall-cache-if-idle', volume });
-    // Beside a reader nothing would be won, and a hold that is taken again would cost it its cache.
+    // While a reader remains this gains nothing, and a reacquired write delegation would cost the
+    // reader its cache.
     if (readers.length === 0) this.#askHolders(volume, lone, ROOT_INODE);
   }
 

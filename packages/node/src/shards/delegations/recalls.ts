@@ -1,10 +1,13 @@
-/** Recalls what sessions hold of a volume before another session looks at it or changes it. */
+/** Recalls the delegations of a volume before another session reads or changes it. */
 import type { DirectoryHold } from '@holdfast/metadata';
 import type { Command, InodeNumber, SessionId, VolumeNumber } from '@holdfast/protocol';
 
-/** Milliseconds between recalls while a holder has not answered; one may get lost with its connection. */
+/** Milliseconds between repeats of an unanswered recall, which can be lost with its connection. */
 const RECALL_AGAIN_MS = 1000;
-/** Milliseconds that holders of directories get to drop their caches first. Who is slower may be waiting for the one who asks. */
+/**
+ * Milliseconds that holders of subtree delegations get to drop their caches first. A slower holder
+ * may be waiting for the requester.
+ */
 const CACHES_FIRST_MS = 1000;
 
 interface Patience {
@@ -12,47 +15,48 @@ interface Patience {
   readonly signal: AbortSignal | undefined;
 }
 
-/** What is recalled: the delegation of a volume, or the right to change one directory of it without telling. */
+/** What is recalled: the delegation of a whole volume, or one subtree delegation in it. */
 export interface Recallable {
   readonly volume: VolumeNumber;
   readonly directory?: InodeNumber | undefined;
 }
 
 interface Waiter {
-  /** The sessions that are still in its way. */
+  /** The sessions that still block this waiter. */
   readonly holders: Set<SessionId>;
   readonly wake: () => void;
 }
 
 interface Recall {
   readonly what: Recallable;
-  /** Sessions that have not given their delegation back yet. */
+  /** The sessions that have not yet returned their delegation. */
   readonly holders: Set<SessionId>;
   readonly waiters: Set<Waiter>;
   timer: NodeJS.Timeout | undefined;
 }
 
 /**
- * Gets delegations back for sessions that change the volume. All that change the same one share
- * one recall. Each goes on when the holders in its own way have given theirs back, or one has ended. It must not
- * wait for all: it may be a holder itself, whose kernel cannot drop its cache before the change is over.
+ * Recalls delegations on behalf of waiting requests. Requests for the same delegation share one
+ * recall. Each proceeds once the holders that block it have returned theirs, or a session has
+ * ended. It must not wait for all holders: its own session may be one, and that kernel cannot drop
+ * its cache until the change is over.
  */
 export class DelegationRecalls {
   readonly #recall: (session: SessionId, what: Recallable) => void;
   readonly #recalls = new Map<string, Recall>();
   #releases = 0;
 
-  /** `recall` asks a session for something, and is called again while it has not come back. */
+  /** `recall` sends a recall to a session. It is repeated until the delegation is returned. */
   constructor(recall: (session: SessionId, what: Recallable) => void) {
     this.#recall = recall;
   }
 
-  /** How often all were told to look again. */
+  /** How often {@link release} has woken all waiters. */
   get releases(): number {
     return this.#releases;
   }
 
-  /** Resolves when it may be back from its holders, or after `waitMs`, or when the signal says so. */
+  /** Resolves when the holders may have returned it, after `waitMs`, or when the signal aborts. */
   async wait(what: Recallable, holders: readonly SessionId[], o: Patience): Promise<void> {
     const recall = this.#recalls.get(keyOf(what)) ?? this.#begin(what);
     for (const holder of holders) this.#ask(recall, holder);
@@ -70,8 +74,9 @@ export class DelegationRecalls {
   }
 
   /**
-   * As {@link wait}, for directories. Several hosts that lose theirs at once first drop their caches, while their programs
-   * still go on. Later each one's next change would wait for the other's cache, which a kernel cannot drop during a change.
+   * Like {@link wait}, for subtree delegations. If several hosts lose theirs at once, they first
+   * drop their caches while their programs can still run. Afterwards each host's next change would
+   * wait for the other's cache, which a kernel cannot drop during a change.
    */
   async waitForDirectories(
     volume: VolumeNumber,
@@ -89,12 +94,12 @@ export class DelegationRecalls {
     );
   }
 
-  /** Whether someone waits for anything of the volume: nobody should get more of it before. */
+  /** Whether a recall is in progress in the volume. Nothing new should be granted until it ends. */
   isWanted(volume: VolumeNumber): boolean {
     return this.#recalls.values().some(({ what }) => what.volume === volume);
   }
 
-  /** Repeats now what a session was asked for. A mount daemon that keeps dying may not live until that is due. */
+  /** Resends a session's pending recalls now. A crash-looping mount daemon may not see the next. */
   askAgain(session: SessionId): void {
     for (const { holders, what } of this.#recalls.values())
       if (holders.has(session)) this.#recall(session, what);
@@ -124,10 +129,10 @@ export class DelegationRecalls {
     if (this.#recalls.get(key) === recall) this.#recalls.delete(key);
   }
 
-  /** Keeps up with what was applied. */
+  /** Called for each applied command. */
   applied({ operation, volume, session }: Command): void {
     const { op } = operation;
-    // Also when nobody waits yet: a refusal that names this session may be on its way.
+    // Do this even if nobody waits yet: a refusal that names this session may be in flight.
     if (op === 'close-session' || op === 'expire-session' || op === 'replay-intents')
       this.release();
     if (this.#recalls.size === 0) return;
@@ -136,7 +141,7 @@ export class DelegationRecalls {
       for (const one of [directory, ...also])
         this.#returned(this.#recalls.get(keyOf({ volume, directory: one })), of);
     }
-    // Who only wants to look may go on when it is shared; others ask for it again.
+    // After a downgrade, readers can proceed. Writers will recall the delegation again.
     if (op === 'leave-volume' || (op === 'acquire-delegation' && operation.exclusive === false))
       this.#returned(this.#recalls.get(keyOf({ volume })), session);
     const isGone = op === 'destroy-volume' || op === 'trash-volume';
@@ -152,7 +157,7 @@ export class DelegationRecalls {
     if (recall.holders.size === 0) this.#end(recall);
   }
 
-  /** Lets all that wait look again: a session has ended, or leadership has. */
+  /** Wakes all waiters so that they retry. Called when a session or this peer's leadership ends. */
   release(): void {
     this.#releases += 1;
     for (const recall of this.#recalls.values()) this.#end(recall);

@@ -1,4 +1,4 @@
-/** Knows which hosts change a volume side by side just now. */
+/** Tracks which hosts are currently changing a volume at the same time. */
 import {
   type Command,
   INTERNAL_SESSION,
@@ -10,18 +10,22 @@ import {
   type VolumeNumber,
 } from '@holdfast/protocol';
 
-/** Milliseconds after a change for which its session counts as being at work in the volume. */
+/** Milliseconds after a change for which its session counts as active in the volume. */
 export const AT_WORK_MS = 1_000;
 /**
- * Milliseconds after a change in which the next one is expected. Shorter than the pause of a host whose delegation was
- * recalled: after a single change it gets the next one as soon as it asks.
+ * Milliseconds after a change within which the next one is expected. This is shorter than a host's
+ * backoff after a recall, so after a single change that host gets a new delegation as soon as it
+ * asks.
  */
 export const GOES_ON_MS = 400;
 
-/** Steps of a batch which show that its session is busy in what it holds. */
+/** The steps in a batch from which its session counts as busy under its write delegation. */
 export const BUSY_STEPS = 16;
 
-/** What programs do to files. Not batches: what a host holds by itself it changes without disturbing anybody. */
+/**
+ * Changes that programs make to files. Batches are left out, because changes under a write
+ * delegation disturb nobody.
+ */
 const CHANGES: ReadonlySet<OperationName> = new Set<OperationName>([
   'create',
   'link',
@@ -36,36 +40,40 @@ type Noted = Pick<Command, 'operation' | 'volume' | 'session'>;
 
 const NEVER = Number.NEGATIVE_INFINITY;
 
-/** When a session last did something to a volume. */
+/** A session's latest activity in a volume. */
 interface Work {
   changedAtMs: number;
-  /** How often changes were noted since it was last not at work. Each is noted twice. */
+  /** How often changes were noted since the session became active. Each change is noted twice. */
   notes: number;
-  /** Of the last change. */
+  /** The place of the last change. */
   place?: InodeNumber | undefined;
-  /** Since then it has got a directory to itself, or has been busy in one. So its next changes will disturb nobody. */
+  /**
+   * The session has since got a subtree delegation, or has been busy in one, so its next changes
+   * will disturb nobody.
+   */
   hasMovedOn?: boolean;
   batchAtMs: number;
-  /** It was changing the volume by itself, and had to let others look. */
+  /** When it had to downgrade a write delegation that it was still using. */
   interruptedAtMs: number;
 }
 
 /**
- * Hosts that change a volume side by side are given no delegations of it. These would be recalled at once, and that is slow:
- * a kernel cannot forget the names of a directory while a program changes it, so two such hosts wait for each other until
- * their caches have run out. Nor is a host that comes to a volume which another one is changing: it may be about to change it too.
+ * Hosts that change a volume at the same time get no read delegations for it. These would be
+ * recalled at once, which is slow: a kernel cannot forget the names in a directory while a program
+ * changes it, so two such hosts wait for each other until their caches expire. A host that arrives
+ * while another is changing the volume gets none either, because it may be about to write too.
  */
 export class RecentWriters {
   readonly #nowMs: () => number;
   readonly #volumes = new Map<VolumeNumber, Map<SessionId, Work>>();
   #prunedAtMs = 0;
 
-  /** `nowMs`: milliseconds of a clock that never goes back. */
+  /** `nowMs` returns milliseconds of a monotonic clock. */
   constructor(nowMs: () => number) {
     this.#nowMs = nowMs;
   }
 
-  /** To be told of each command of a session when it comes, and when it is over, which may be seconds later. */
+  /** Call for each command both when it arrives and when it ends, which may be seconds later. */
   note({ operation, volume, session }: Noted): void {
     const letsOthersLook = operation.op === 'acquire-delegation' && operation.exclusive === false;
     if (!CHANGES.has(operation.op) && operation.op !== 'batch' && !letsOthersLook) return;
@@ -95,13 +103,15 @@ export class RecentWriters {
     return (this.#volumes.get(volume)?.get(session)?.notes ?? 0) >= 2 * BUSY_STEPS;
   }
 
-  /** A session has got a directory to itself. */
+  /** Records that a session has got a subtree delegation. */
   movedOn({ volume, session }: Pick<Command, 'volume' | 'session'>): void {
     const work = this.#volumes.get(volume)?.get(session);
     if (work !== undefined) work.hasMovedOn = true;
   }
 
-  /** For a change of files: where other hosts are at work. LIMITS.heldDirectoriesMax places at most. */
+  /**
+   * For a change of files: where other hosts are active, at most LIMITS.heldDirectoriesMax places.
+   */
   othersAt({ operation, volume, session }: Noted): readonly InodeNumber[] {
     if (!CHANGES.has(operation.op)) return [];
     const sinceMs = this.#nowMs() - AT_WORK_MS;
@@ -111,7 +121,7 @@ export class RecentWriters {
     return places.slice(0, LIMITS.heldDirectoriesMax);
   }
 
-  /** Whether a session and another one are both at work in a volume, or the other is about to change it again. */
+  /** Whether this session and another are both active in a volume, or another is about to write. */
   isBesideAnother({ volume, session }: Pick<Command, 'volume' | 'session'>): boolean {
     const nowMs = this.#nowMs();
     const writers = this.#volumes.get(volume) ?? new Map<SessionId, Work>();

@@ -1,6 +1,6 @@
 import { HoldfastError, type Operation, type OperationName } from '@holdfast/protocol';
 
-/** Bytes of a command with mapped stores up to which it may use the reserve, and of all such commands together. */
+/** Bytes of mmap writes that may use the reserve: for one command, and for all together. */
 const STORE_BYTES_MAX = 64 * 1024;
 const STORES_BYTES_MAX = 1024 * 1024;
 
@@ -15,22 +15,24 @@ const TAKES_ROOM: ReadonlySet<OperationName> = new Set<OperationName>([
 ]);
 
 /**
- * Whether an operation fills disks. On a full one it is refused early, so that files can still be removed. Not so a batch:
- * programs were told that it is done, and removals would wait behind it. Mounts stop making batches long before a disk is full.
+ * Whether an operation uses disk space. On a full disk such operations are refused early, so that
+ * files can still be removed. Batches are exempt: programs have already seen them succeed, and
+ * removals would queue behind them. Mounts stop making batches long before a disk is full.
  */
 export function takesSpace(operation: Operation): boolean {
   return TAKES_ROOM.has(operation.op);
 }
 
 /**
- * Lets the last small stores through mappings use the reserve of a full disk. They may complete a write that was just taken:
- * SQLite syncs its log, then stores the commit to a mapped index, and would not hear that this was refused.
+ * Lets a few small mmap writes use the reserve of a full disk, because they may complete a write
+ * that was just accepted. SQLite syncs its log and then records the commit in a mapped index, where
+ * it would not notice a refusal.
  */
 export class StoreAllowance {
-  /** Since there last was room. */
+  /** Bytes of the reserve that were used since there last was free space. */
   #usedBytes = 0;
 
-  /** Proposes a command of so many bytes. `propose` is told whether a full disk is to refuse it. */
+  /** Proposes a command of `bytes` bytes. `propose` gets whether a full disk should refuse it. */
   async run<T>(
     operation: Operation,
     bytes: number,
@@ -51,7 +53,10 @@ export class StoreAllowance {
   }
 }
 
-/** A full peer says OVERLOADED while the shard is leaving it. After either code, the command is not in the log. */
+/**
+ * Whether the error may mean a full disk: a full peer replies OVERLOADED while the shard moves away
+ * from it. After either code, the command is not in the log.
+ */
 function mayBeForRoom(error: unknown): boolean {
   return error instanceof HoldfastError && (error.code === 'ENOSPC' || error.code === 'OVERLOADED');
 }

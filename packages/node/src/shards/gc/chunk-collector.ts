@@ -1,4 +1,4 @@
-/** Deletes freed chunks on the peers that may hold them, and brings them back. */
+/** Deletes freed chunks on the peers that may hold them, or undeletes them. */
 import {
   type ChunkId,
   type ClusterMap,
@@ -12,20 +12,20 @@ import { CircuitBreaker } from '../circuit-breaker.ts';
 /** Options of {@link ChunkCollector}. */
 export interface ChunkCollectorOptions {
   readonly clusterId: string;
-  /** Our certificate now. */
+  /** Returns this peer's current certificate. */
   readonly tls: () => TlsMaterial;
   readonly map: () => ClusterMap | undefined;
   /** host:port of a peer's framed protocol, as known now. */
   readonly addressOf: (peer: PeerNumber) => string | undefined;
-  /** Of this peer, which holds chunks too. */
+  /** The local socket of this peer, which holds chunks too. */
   readonly local?: LocalSocket | undefined;
 }
 
-/** Milliseconds for a connection, and for one call: files are deleted, nothing is moved. */
+/** Milliseconds to connect, and for one call. A call only deletes files, and transfers no data. */
 const CONNECT_MS = 2000;
 const CALL_MS = 10_000;
 
-/** Tells the peers that hold chunks what became of them. */
+/** Sends deletions and undeletions to the peers that hold chunks. */
 export class ChunkCollector {
   readonly #map: ChunkCollectorOptions['map'];
   readonly #connections: Connections;
@@ -36,12 +36,14 @@ export class ChunkCollector {
     this.#connections = new Connections({ ...options, connectTimeoutMs: CONNECT_MS });
   }
 
-  /** Answers the chunks that are gone from every peer of their partition; others stay for another time. */
+  /**
+   * Returns the chunks that are gone from every peer of their partition. Retry the others later.
+   */
   delete(chunks: readonly ChunkId[]): Promise<readonly ChunkId[]> {
     return this.#tellHolders('chunk.delete', chunks);
   }
 
-  /** Brings freed chunks back; answers those of which every peer of their partition was told. */
+  /** Undeletes chunks. Returns those for which every peer of their partition acknowledged it. */
   undelete(chunks: readonly ChunkId[]): Promise<readonly ChunkId[]> {
     return this.#tellHolders('chunk.undelete', chunks);
   }
@@ -70,7 +72,7 @@ export class ChunkCollector {
     const client = this.#connections.to(peer, 'bulk');
     if (client === undefined) return false;
     const send = (): Promise<unknown> => client.call(method, { chunks }, { deadlineMs: CALL_MS });
-    // A deletion is tried again later. What is to be brought back cannot wait.
+    // Only deletions use the circuit breaker: they are retried later, but undeletions cannot wait.
     return (method === 'chunk.delete' ? this.#breaker.call(peer, send) : send()).then(
       () => true,
       () => false,

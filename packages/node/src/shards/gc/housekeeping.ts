@@ -1,4 +1,4 @@
-/** Deletes what is left of removed files and volumes, while this peer leads the shard. */
+/** Garbage collection of removed files and volumes, while this peer leads the shard. */
 import {
   type FreedChunk,
   type FreedPlace,
@@ -15,38 +15,49 @@ import { refusalOf } from '../refusals.ts';
 /** Options of {@link Housekeeping}. */
 export interface HousekeepingOptions {
   readonly state: StateSource;
-  /** Proposes an operation of the shard's own; rejects when this peer does not lead any more. */
+  /** Proposes an internal operation. Rejects if this peer is no longer the leader. */
   readonly propose: (operation: Operation) => Promise<CommandResult>;
-  /** The shard has refused to delete its garbage, so space does not come back. Called once until it works again. */
+  /**
+   * The shard refused to delete garbage, so no space is freed. Called once until it works again.
+   */
   readonly onRefusal: (error: HoldfastError) => void;
-  /** Places of those freed chunks that other replicas have given up too. Rejects when too few answer. */
+  /** The places of those chunks that other replicas have freed too. Rejects if too few reply. */
   readonly confirm: (freed: readonly FreedPlace[]) => Promise<ReadonlySet<number>>;
-  /** Deletes chunks on all their replicas; answers those that are gone from every one. */
+  /** Deletes chunks on all their replicas, and returns those that are gone from every one. */
   readonly deleteChunks: (chunks: readonly ChunkId[]) => Promise<readonly ChunkId[]>;
   /** Nanoseconds since the epoch. */
   readonly nowNs: () => bigint;
-  /** Milliseconds that a chunk stays after it was given up: readers may still be at it. 60,000. */
+  /**
+   * Milliseconds for which a freed chunk is kept, because it may still be read. Default: 60,000.
+   */
   readonly graceMs?: number;
-  /** Milliseconds between rounds when there was work, and when there was none. 50 and 2000. */
+  /**
+   * Milliseconds between rounds when there was work, and when there was none. Default: 50, 2000.
+   */
   readonly busyMs?: number;
   readonly idleMs?: number;
 }
 
-/** Keys of one 'reclaim' and chunks of one collection: small, so that clients wait for neither. */
+/**
+ * Keys in one 'reclaim', and chunks in one collection. Both are small, so as not to delay clients.
+ */
 const KEYS_MAX = 64;
 const CHUNKS_MAX = 128;
 
 /** While more is left to reclaim, the pause is this many times as long as the round before it, and `busyMs` at most. */
 const PAUSE_FACTOR = 2;
 
-/** What the leader of a shard tidies up beside its clients. */
+/** Runs a shard's garbage collection on its leader, in the background. */
 export class Housekeeping {
   readonly #options: HousekeepingOptions;
   readonly #pauses: { readonly busyMs: number; readonly idleMs: number };
   readonly #graceNs: bigint;
   readonly #places = new ReclaimPlaces();
   readonly #reclaiming = new Rounds(() => this.#paced(this.#reclaim()));
-  /** Apart, because collecting waits for peers that do not answer, and programs may be waiting for what is reclaimed. */
+  /**
+   * Separate loops: deleting chunks waits for silent peers, and must not delay reclaiming, for
+   * which programs may be waiting.
+   */
   readonly #rounds = [
     this.#reclaiming,
     new Rounds(() => this.#paced(this.#collectNew())),
@@ -54,7 +65,7 @@ export class Housekeeping {
   ];
   /** Freed chunks after this place have not been tried yet. */
   #triedUpTo = 0;
-  /** How far those before it have been tried again. */
+  /** The place up to which the earlier chunks have been retried. */
   #retriedUpTo = 0;
   #wasRefused = false;
 
@@ -64,22 +75,22 @@ export class Housekeeping {
     this.#graceNs = BigInt(options.graceMs ?? 60_000) * 1_000_000n;
   }
 
-  /** Begins, or goes on, with leadership. */
+  /** Starts or resumes collecting. Called when this peer becomes the leader. */
   start(): void {
     for (const rounds of this.#rounds) rounds.start();
   }
 
-  /** A program may be waiting for room. */
+  /** Reclaims at once, because a program may be waiting for free space. */
   wake(): void {
     this.#reclaiming.wake();
   }
 
-  /** Ends after the round under way. */
+  /** Stops after the current round. */
   async stop(): Promise<void> {
     await Promise.all(this.#rounds.map((rounds) => rounds.stop()));
   }
 
-  /** A round answers the milliseconds until the next one. One that fails has done nothing that a later one cannot do again. */
+  /** A round returns the milliseconds until the next. A failed round is safe to repeat later. */
   #paced(round: Promise<number>): Promise<number> {
     return round.catch(() => this.#pauses.idleMs);
   }
@@ -98,10 +109,13 @@ export class Housekeeping {
     return Math.min(this.#pauses.busyMs, PAUSE_FACTOR * (performance.now() - startMs));
   }
 
-  /** Only goes forward: while a peer is away all its chunks stay on the list, and new ones must not wait behind them. */
+  /**
+   * Only moves forward. While a peer is away its chunks stay on the list, and new ones must not
+   * queue behind them.
+   */
   async #collectNew(): Promise<number> {
     const freed = await freedChunks(this.#options.state, this.#triedUpTo, CHUNKS_MAX);
-    // What a host with a wrong clock has freed is passed over.
+    // Skip chunks that were freed by a host whose clock is far ahead.
     const farAheadNs = this.#options.nowNs() + this.#graceNs;
     const last = freed.findLast((one) => this.#isDue(one) || one.timeNs > farAheadNs);
     if (last === undefined) return this.#pauses.idleMs;
@@ -110,7 +124,7 @@ export class Housekeeping {
     return this.#pauses.busyMs;
   }
 
-  /** Goes round through what was left, slowly as long as that is in vain. */
+  /** Cycles through the chunks that could not be deleted, slowly while there is no progress. */
   async #collectAgain(): Promise<number> {
     const triedUpTo = this.#triedUpTo;
     const freed = await freedChunks(this.#options.state, this.#retriedUpTo, CHUNKS_MAX);
@@ -123,7 +137,7 @@ export class Housekeeping {
     return timeNs <= this.#options.nowNs() - this.#graceNs;
   }
 
-  /** Deletes those whose grace is over. True when some are gone from all peers. */
+  /** Deletes the chunks whose grace period is over. True if any are now gone from all peers. */
   async #collect(freed: readonly FreedChunk[]): Promise<boolean> {
     const { confirm, deleteChunks, propose } = this.#options;
     const due = freed.filter((one) => this.#isDue(one));

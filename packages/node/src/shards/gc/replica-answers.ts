@@ -1,4 +1,4 @@
-/** Asks every replica of a shard about chunks, so that nothing is deleted on the word of one. */
+/** Asks every replica of a shard about chunks, so that no single replica can cause a deletion. */
 import type { FreedPlace } from '@holdfast/metadata';
 import {
   type ChunkId,
@@ -11,38 +11,38 @@ import {
 /** Asks one replica, which answers from its own state. */
 export interface ReplicaQuestion {
   readonly shard: ShardId;
-  /** Index of the log that the replica must have applied; 0: it must lead, and have applied all. */
+  /** The log index that the replica must have applied. 0: it must be the up-to-date leader. */
   readonly applied: number;
-  /** Chunks that it may know; at most LIMITS.knownChunksMax. */
+  /** Asks which of these chunks it knows; at most LIMITS.knownChunksMax. */
   readonly chunks: readonly ChunkId[];
-  /** Chunks that it may have given up. */
+  /** Asks which of these chunks it has freed. */
   readonly freed: readonly FreedPlace[];
 }
 
 /** The answer to a {@link ReplicaQuestion}. */
 export interface ReplicaWord {
-  /** Whose it is. */
+  /** The peer that replied. */
   readonly peer: PeerNumber;
-  /** What the replica had applied at least. */
+  /** The replica had applied the log at least up to this index. */
   readonly applied: number;
-  /** Of the shard, as the replica knows them. */
+  /** The shard's voters, as the replica knows them. */
   readonly voters: readonly PeerNumber[];
   readonly chunks: ViewAnswers['known-chunks'];
-  /** Places of the chunks that it has given up. */
+  /** The places of the chunks that it has freed. */
   readonly freed: readonly number[];
-  /** Seconds since the epoch by its peer's clock; older versions do not say. */
+  /** Unix seconds on the peer's clock. Older versions omit it. */
   readonly second?: number;
 }
 
-/** Asks a replica on a peer; 0: the one that leads. Throws an outage. */
+/** Asks the replica on a peer, or the leader if `peer` is 0. Throws an outage. */
 export type AskReplica = (peer: PeerNumber | 0, question: ReplicaQuestion) => Promise<ReplicaWord>;
 
 /** What is asked of all replicas of a shard. */
 export type AgreementQuestion = Omit<ReplicaQuestion, 'applied'>;
 
 /**
- * Asks the leader of a shard, then its other voters, which answer from the same or a later state. Throws
- * NO_QUORUM when fewer than `needed` answer; a majority has at least one replica that is sound, however
+ * Asks the leader of a shard, then its other voters, which reply from the same or a later state.
+ * Throws NO_QUORUM if fewer than `needed` reply. A majority includes a sound replica, however
  * damaged another one is.
  */
 export async function askReplicas(
@@ -50,11 +50,12 @@ export async function askReplicas(
   question: AgreementQuestion,
   needed: 'majority' | 'all',
 ): Promise<readonly ReplicaWord[]> {
-  // Who asks may know more of these chunks, which a peer's door would refuse.
+  // The caller's objects may have more fields, which a peer's input validation would refuse.
   const freed = question.freed.map(({ place, chunk }) => ({ place, chunk }));
   const first = await ask(0, { ...question, freed, applied: 0 });
   const { peer, voters } = first;
-  // A shard that never had a command is at 0, which would ask for the leader. Its log has the leader's first entry.
+  // A shard that never had a command is at 0, which would mean "the leader". Index 1 is safe,
+  // because the log always has the leader's first entry.
   const applied = Math.max(1, first.applied);
   const others = voters.filter((voter) => voter !== peer);
   const answers = await Promise.allSettled(
@@ -72,7 +73,9 @@ export async function askReplicas(
   );
 }
 
-/** What any replica knows counts as known, what any shows as in use; fenced is what all fence. */
+/**
+ * Merges replies: a chunk is known or in use if any replica says so. The lowest GC watermark wins.
+ */
 export function knownToAny(words: readonly ReplicaWord[]): ViewAnswers['known-chunks'] {
   return {
     known: [...new Set(words.flatMap(({ chunks }) => chunks.known))],
@@ -81,7 +84,7 @@ export function knownToAny(words: readonly ReplicaWord[]): ViewAnswers['known-ch
   };
 }
 
-/** Places of chunks that every replica which answered has given up. */
+/** The places of the chunks that every replica which replied has freed. */
 export function freedByAll(words: readonly ReplicaWord[]): ReadonlySet<number> {
   const [first, ...others] = words.map(({ freed }) => new Set(freed));
   return new Set([...(first ?? [])].filter((place) => others.every((other) => other.has(place))));

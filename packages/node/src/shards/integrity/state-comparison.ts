@@ -1,7 +1,8 @@
 /**
- * Replicas that applied the same entries have equal states. Each keeps the digests of some of its states, and
- * asks the others for theirs now and then: what a majority has is right, whoever has another is damaged. It
- * finds what no look at the own disk can, a state that was wrong before it was written.
+ * Replicas that applied the same entries have equal states. Each keeps the digests of some recent
+ * states, and periodically compares them with the others'. The majority is right, and a replica
+ * that differs is damaged. This finds what no check of the local disk can: a state that was already
+ * wrong when it was written.
  */
 
 import type { ShardHost } from '@holdfast/consensus';
@@ -10,7 +11,10 @@ import { type Peers, RPC } from '@holdfast/rpc';
 import { type DigestValue, sameDigest } from '@holdfast/state-store';
 import { pause } from '@holdfast/waiting';
 
-/** Entries from one kept digest to the next, and digests that are kept: replicas may be that far apart. */
+/**
+ * Log entries between kept digests, and how many are kept. Their product is how far replicas can be
+ * apart and still be compared.
+ */
 const MARK_ENTRIES = 1024;
 const MARKS_MAX = 16;
 /** Milliseconds from one comparison to the next, and for a peer to answer. */
@@ -24,7 +28,7 @@ export type DigestMark = readonly [index: number, digest: DigestValue];
 export class DigestMarks {
   #marks: DigestMark[] = [];
 
-  /** An entry was applied; `digest` is asked for when it is to be kept. */
+  /** Called for each applied entry. `digest` is evaluated only if it is to be kept. */
   applied(index: number, digest: () => DigestValue): void {
     if (index % MARK_ENTRIES !== 0) return;
     this.#marks.push([index, digest()]);
@@ -41,8 +45,8 @@ export class DigestMarks {
 }
 
 /**
- * Where this replica differs from what more than half of all `voters` have at the same index; undefined:
- * nowhere, or nobody can tell.
+ * The log index at which this replica differs from a majority of all `voters`. Undefined if there
+ * is none, or no majority can be found.
  */
 export function outvotedAt(
   mine: readonly DigestMark[],
@@ -68,12 +72,12 @@ export interface ComparisonOptions {
   readonly host: Pick<ShardHost, 'status'>;
   readonly peers: Peers;
   readonly digests: () => DigestsAnswer;
-  /** Most of the others have another state than this peer. */
+  /** Called when a majority of the voters has a different state than this peer. */
   readonly onOutvoted: (shard: ShardId, index: number) => void;
   readonly signal: AbortSignal;
 }
 
-/** Compares again and again, until the signal is aborted. */
+/** Compares periodically until the signal is aborted. */
 export async function compareStates(options: ComparisonOptions): Promise<void> {
   const { signal } = options;
   while (!signal.aborted) {

@@ -1,6 +1,6 @@
 /**
- * Watches over the metadata on this peer's disk: says when it is damaged, knows whether other peers have it
- * too, and looks through all of it again and again.
+ * Watches over the metadata on this peer's disk: reports damage, knows whether other peers have a
+ * copy, and scrubs all of it periodically.
  */
 import type { ShardHost } from '@holdfast/consensus';
 import {
@@ -14,15 +14,15 @@ import { pause } from '@holdfast/waiting';
 import { Counter, Gauge, type Registry } from 'prom-client';
 import type { Log } from '../../process/log.ts';
 
-/** How often and how fast metadata is looked through while nothing is wrong. */
+/** How often and how fast metadata is scrubbed while nothing is wrong. */
 const STATE_CHECK_LIMITS = {
-  /** Milliseconds from one look through all of it to the next. */
+  /** Milliseconds between two complete scrubs. */
   periodMs: 6 * 3_600_000,
   /** Bytes that are read in a second. */
   bytesPerSecond: 8 * 2 ** 20,
 } as const;
 
-/** What a peer says of its metadata. */
+/** The condition of a peer's metadata, as it reports it. */
 export interface MetadataCondition {
   /** Shards whose state is being fetched from other peers. */
   readonly fetching: readonly ShardId[];
@@ -37,7 +37,7 @@ export interface StateGuardOptions {
   readonly log: Log;
 }
 
-/** Reads all of a shard's state from the disk; `rest` is awaited now and then, with the bytes read since. */
+/** Reads a shard's whole state from disk. Awaits `rest` at intervals, with the bytes read since. */
 export type Inspection = (rest: (bytes: number) => Promise<void>) => Promise<unknown>;
 
 /** One for each peer. */
@@ -77,19 +77,19 @@ export class StateGuard {
     this.#options.log.error({ event: 'metadata.damaged', problem, next });
   }
 
-  /** Damage that is mended on the spot, or by the shard's other members. */
+  /** Reports damage that is repaired in place, or by the shard's other members. */
   mended(problem: string): void {
     this.#damages.inc();
     this.#options.log.error({ event: 'metadata.damaged', problem, next: 'replacing it' });
   }
 
-  /** Whether other peers have all that is here. */
+  /** Whether other peers have a replica of every shard that is here. */
   isElsewhere(): boolean {
     const { self, host, map } = this.#options;
     const here = (map()?.shards ?? []).filter(
       ({ shard, members }) => members.includes(self) || host.status(shard) !== undefined,
     );
-    // A group that is about to grow has its members in the map before they have the state.
+    // Prefer the actual voters: the map lists a group's new members before they have the state.
     return (
       here.length > 0 &&
       here.every(({ shard, members }) =>
@@ -104,7 +104,7 @@ export class StateGuard {
     return { fetching: host.stateless().filter((shard) => membersOf(map(), shard).includes(self)) };
   }
 
-  /** Looks through everything once a period, until closed. */
+  /** Scrubs everything once in each period, until closed. */
   start(inspections: () => Iterable<Inspection>): void {
     this.#checking = this.#checkAgainAndAgain(inspections);
   }

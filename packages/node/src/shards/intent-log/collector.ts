@@ -11,7 +11,7 @@ import {
 } from '@holdfast/protocol';
 import { interruptible, Rounds } from '@holdfast/waiting';
 
-/** Has a shard's leader answer the view 'ended-sessions'. Throws outages. */
+/** Sends the query 'ended-sessions' to a shard's leader. Throws outages. */
 export type AskEndedSessions = (
   shard: ShardId,
   volume: VolumeNumber,

@@ -1,4 +1,4 @@
-/** Asks peers for their intent logs. */
+/** Fetches intent logs from peers. */
 import {
   type ClusterMap,
   HoldfastError,
@@ -11,7 +11,7 @@ import type { TakenIntent } from './replay.ts';
 /** Milliseconds for one answer: a few megabytes from memory or disk. */
 const ANSWER_MS_MAX = 10_000;
 
-/** Calls a method of another peer. Throws what it answers, and outages. */
+/** Calls a method of another peer. Throws that peer's errors, and outages. */
 type CallPeer = <T>(
   peer: PeerNumber,
   method: string,
@@ -29,7 +29,7 @@ export async function takeIntents(
     from,
   }: { readonly peer: PeerNumber; readonly id: IntentLogId; readonly from: number },
 ): Promise<readonly TakenIntent[]> {
-  // It was removed for good, and its disk with it.
+  // The peer was removed for good, and its disk with it.
   if (map !== undefined && !map.peers.some(({ number }) => number === peer))
     throw new HoldfastError('NOT_FOUND', `peer ${peer} is no part of the cluster any more`);
   const how = { deadlineMs: ANSWER_MS_MAX };

@@ -1,4 +1,4 @@
-/** Brings into a shard what a session has synced and could not send any more. */
+/** Replays into a shard the changes that a session fsynced but could not write back. */
 import { hostOfSession, intentLogsOf, parseIntent, type StateReader } from '@holdfast/metadata';
 import {
   type BatchStep,
@@ -27,8 +27,9 @@ export interface TakenIntent {
 }
 
 /**
- * Some entries of the intent log that a peer has, from a position on; none: that is all. From then on the peer adds nothing to
- * the log. Throws NOT_FOUND when the peer does not have it, or is no part of the cluster any more; and outages.
+ * Fetches some entries of a peer's intent log from a position on; an empty result marks the end.
+ * This also seals the log against further appends. Throws NOT_FOUND if the peer lacks the log or
+ * has left the cluster, and outages.
  */
 export type TakeIntents = (
   peer: PeerNumber,
@@ -36,11 +37,11 @@ export type TakeIntents = (
   from: number,
 ) => Promise<readonly TakenIntent[]>;
 
-/** Changes that a host has synced, or may have, and that the shard will never get. */
+/** Changes that a host has fsynced, or may have, and that the shard will never get. */
 export interface SyncedLoss {
   readonly shard: ShardId;
   readonly syncedOn: string;
-  /** Absent: any volume of the shard that the host held. */
+  /** If absent, any volume of the shard in which the host had a write delegation. */
   readonly volume?: VolumeNumber | undefined;
   readonly reason: string;
 }
@@ -49,9 +50,9 @@ export interface SyncedLoss {
 export interface ReplayOptions {
   readonly shard: ShardId;
   readonly state: StateReader;
-  /** NO_QUORUM when absent. */
+  /** If absent, replays fail with NO_QUORUM. */
   readonly take: TakeIntents | undefined;
-  /** Proposes an operation of the shard's own. Throws outages. */
+  /** Proposes an internal operation. Throws outages. */
   readonly propose: (operation: Operation, volume: VolumeNumber) => Promise<CommandResult>;
   readonly onLost: ((loss: SyncedLoss) => void) | undefined;
   /** Changes whenever this peer begins or ceases to lead. */
@@ -59,9 +60,10 @@ export interface ReplayOptions {
 }
 
 /**
- * Has the shard do what a silent session had synced: in all volumes, or in a `wanted` one, which is taken back in the same step.
- * Answers the turn of its intent logs, 0 when there are none: then nothing was done. Throws outages: while none of the peers
- * can be asked, nobody knows what was synced.
+ * Replays what a silent session had fsynced, in all volumes or only in the `wanted` one, whose
+ * delegations are revoked in the same step. Returns the epoch of its intent logs, or 0 if it has
+ * none and nothing was done. Throws outages: while no peer with the log is reachable, nobody knows
+ * what was fsynced.
  */
 export async function replayIntents(
   session: SessionId,
@@ -72,14 +74,16 @@ export async function replayIntents(
   if (turn === 0) return 0;
   const entries = await taken(peers, { shard, session, turn }, take);
   if (entries === undefined) {
-    // Another leader may have replayed them and ended the session. This peer knows that only after a commit of its own.
+    // Another leader may have replayed the logs and ended the session. Commit an empty replay, so
+    // that this peer's state shows that before a loss is reported.
     const replay = { of: session, turn, batches: [], keepsHold: true };
     whyRefused(await propose({ op: 'replay-intents', ...replay }, ROOT_VOLUME));
   }
-  // Its next process has come meanwhile, and counts on what the session holds.
+  // The session's next process has arrived meanwhile, and relies on its delegations.
   if (wanted?.isVacant() === false) return turn;
   const lost = (reason: string, volume = wanted?.volume): void => {
-    // A session that has begun other logs meanwhile, or has closed, has sent all that these had.
+    // A session that has since started new logs, or has closed, has written back all that these
+    // had.
     if (intentLogsOf(state, session).turn === turn)
       onLost?.({ shard, syncedOn: hostOfSession(state, session), volume, reason });
   };
@@ -89,7 +93,8 @@ export async function replayIntents(
     lost(`its intent log cannot be read to the end: ${why}`),
   );
   const volumes = wanted === undefined ? synced.keys() : [wanted.volume];
-  // All volumes go with the session's end. Another leader may come before that, and let it live.
+  // A full replay keeps the delegations, which end with the session. A new leader may take over
+  // before then, and let the session live.
   const keepsHold = wanted === undefined;
   for (const volume of volumes) {
     const batches = [...(synced.get(volume)?.values() ?? [])];
@@ -98,7 +103,7 @@ export async function replayIntents(
     const refused = whyRefused(result);
     if (refused !== undefined && batches.length > 0)
       lost(`the shard refuses what it may have synced: ${refused}`, volume);
-    // That replay has stopped before it took the volume back, and so would every further one.
+    // The replay failed before it revoked the delegations, and so would every retry.
     const hasStopped = !result.ok && ['CORRUPT', 'BAD_REQUEST'].includes(result.code);
     if (hasStopped && wanted?.isVacant() === true)
       whyRefused(await propose({ ...replay, batches: [] }, volume));
@@ -106,29 +111,34 @@ export async function replayIntents(
   return turn;
 }
 
-/** A replay that is too large for the log is refused by a throw, and would be at every try. Rethrows all other errors. */
+/**
+ * Converts the BAD_REQUEST thrown for an oversized replay into a refusal, since no retry can
+ * succeed. Rethrows all other errors.
+ */
 function asRefusal(error: unknown): CommandResult {
   if (codeOf(error) !== 'BAD_REQUEST') throw error;
   return { ok: false, code: 'BAD_REQUEST', message: describeFailure(error) };
 }
 
-/** Of a replay; undefined: nothing was refused. Throws outages. */
+/** Why a replay was refused, or undefined if it was not. Throws outages. */
 function whyRefused(result: CommandResult): string | undefined {
   if (result.ok) return result.answer.refused;
-  // A record that cannot be decoded is a verdict too: every further try would get it.
+  // CORRUPT is final too: every retry would hit the same undecodable record.
   if (ERROR_TABLE[result.code as ErrorCode].kind !== 'refusal' && result.code !== 'CORRUPT')
     throw new HoldfastError(result.code as ErrorCode, result.message);
-  // Nobody misses anything of a volume that is gone.
+  // Nothing is lost if the volume itself is gone.
   return result.code === 'ENOENT' ? undefined : (result.message ?? result.code);
 }
 
 /**
- * Ends a silent session when the shard has all that it has synced. Throws outages, and CONFLICT when it speaks again.
- * With `isOutcomeUnknown` in the detail, the end is in the log and may yet be committed.
+ * Replays what a silent session had fsynced, then expires it. Throws outages, and CONFLICT if the
+ * session has started new logs meanwhile. If the error's detail has `isOutcomeUnknown`, the expiry
+ * is in the log and may yet be committed.
  */
 export async function expireSilent(session: SessionId, options: ReplayOptions): Promise<void> {
   const leadership = options.leadership();
-  // Reading the logs may outlast a term. In the next one the session has a new lease, and trusts it.
+  // Reading the logs may outlast a term. In the next term the session has a new lease, which it
+  // relies on.
   const propose: ReplayOptions['propose'] = async (operation, volume) => {
     if (options.leadership() !== leadership) throw new HoldfastError('NOT_LEADER');
     return options.propose(operation, volume);
@@ -146,12 +156,13 @@ const nobody: TakeIntents = async () => {
   throw new HoldfastError('NO_QUORUM', 'this peer reaches no intent logs');
 };
 
-/** Milliseconds for which the other peers are waited for when one has answered. */
+/** Milliseconds to wait for the other peers once one has replied. */
 const OTHERS_MS = 500;
 
 /**
- * Each of the peers was given all that was synced, so one answer will do. But a peer may take damage at the end of its write-ahead
- * log for a write that was cut off: the answer that reaches furthest counts. Undefined: none of them has the log.
+ * Each peer received everything that was fsynced, so one reply is enough. But a peer may mistake
+ * damage at the end of its write-ahead log for a torn write, so the longest log wins. Returns
+ * undefined if no peer has the log.
  */
 async function taken(
   peers: readonly PeerNumber[],
@@ -200,7 +211,7 @@ function isNotFound(error: unknown): boolean {
 
 type GrowingBatch = IntendedBatch & { readonly steps: BatchStep[] };
 
-/** The batches of each volume by their sequence, in the order in which the session began them. */
+/** Each volume's batches by sequence number, in the order in which the session began them. */
 function batchesIn(
   entries: readonly TakenIntent[],
   onUnreadable: (why: string) => void,

@@ -30,7 +30,7 @@ const APPEND = shapeOf(
 const SETTLE = shapeOf(z.strictObject({ ...LOG, settled: POSITION }));
 const TAKE = shapeOf(z.strictObject({ ...LOG, from: POSITION }));
 
-/** Names a caller as the owner of sessions and intent logs. The name stays the same when its certificate is renewed. */
+/** A caller's name as the owner of sessions and intent logs. It survives certificate renewal. */
 export function ownerName({ role, name, serial }: PeerIdentity): string {
   return `${role}/${role === 'node' ? name : serial}`;
 }
@@ -41,8 +41,8 @@ function checkOwner(owner: string | undefined, caller: PeerIdentity): void {
 }
 
 /**
- * Registers the calls `intents.*`. `sessionOwner` answers who opened the session of a log, by this peer's replica of the
- * shard; undefined when the session is not open there.
+ * Registers the calls `intents.*`. `sessionOwner` returns who opened a log's session according to
+ * this peer's replica of the shard, or undefined if the session is not open there.
  */
 export function serveIntents(
   server: WireServer,
@@ -51,7 +51,8 @@ export function serveIntents(
 ): void {
   server.handle('intents.begin', ['client', 'node'], BEGIN, async ({ header, peer }) => {
     const owner = sessionOwner(header);
-    // A replica that lags behind the opening refuses too. That is safe: until a mount has logs, the shard commits each fsync.
+    // A replica that has not yet applied the opening refuses too. That is safe: until a mount has
+    // logs, the shard commits each fsync.
     if (owner === undefined)
       throw new HoldfastError('SESSION_EXPIRED', 'this peer knows of no such open session');
     checkOwner(owner, peer);

@@ -1,60 +1,71 @@
-/** Finds the parts of a volume that hosts keep taking from each other, and that are better not cached at all. */
+/** Finds the parts of a volume that hosts contend for, and that are better not cached at all. */
 import type { Position } from '@holdfast/metadata';
 import type { InodeNumber, NoCacheSubtree, SessionId } from '@holdfast/protocol';
 import { LRUCache } from 'lru-cache';
 import { GOES_ON_MS } from '../delegations/recent-writers.ts';
 
 /**
- * A turn is a change in a place that another session has used since the last turn. At most one is counted in so many
- * milliseconds: tasks that start together collide often for a second, and then each has its own directory.
+ * A conflict is a change in a place that another session has used since the last conflict. At most
+ * one is counted in this many milliseconds, because tasks that start together often collide for a
+ * second, until each has its own directory.
  */
 export const TURN_MS = 200;
-/** Milliseconds for which turns count. */
+/** Milliseconds for which a conflict counts. */
 export const WINDOW_MS = 8_000;
-/** Turns after which a place is not cached any more. With fewer than one a second, caches are still worth their recalls. */
+/**
+ * Conflicts after which a place is no longer cached. Below one a second, caching is still worth its
+ * recalls.
+ */
 export const TURNS_TO_STOP = 8;
 /** The same for a whole tree. */
 const TREE_TURNS_TO_STOP = 16;
-/** A tree's changes must lie below so many of the directories in its top. */
+/** A tree qualifies only if its changes are spread over this many of its subdirectories. */
 export const TREE_BRANCHES_MIN = 8;
-/** With fewer turns than this, a part is cached again. */
+/** With fewer conflicts than this, a no-cache subtree is cached again. */
 const TURNS_TO_KEEP = 5;
 /**
- * Above a busy hold, so many turns count as one: each path through an uncached directory costs a question to the leader. That
- * pays when changes come within GOES_ON_MS of each other, since the holder then gets no delegation at all.
+ * Above a busy subtree delegation, this many conflicts count as one, because each path through a
+ * no-cache directory costs a query to the leader. That pays off only when changes come within
+ * GOES_ON_MS of each other, since the holder then gets no read delegation at all.
  */
 const ABOVE_HOLD_FACTOR = WINDOW_MS / GOES_ON_MS / TURNS_TO_STOP;
-/** Changes of one session in a row that show it to be alone in a place: it should hold it. */
+/**
+ * After this many consecutive changes, a session counts as alone in a place and should get a write
+ * delegation.
+ */
 export const IN_A_ROW_MAX = 128;
-/** A hold that ends within so many milliseconds leaves other hosts no time to cache anything. */
+/** A write delegation that ends within this many milliseconds leaves others no time to cache. */
 const SHORT_HOLD_MS = 500;
-/** Looks during such a hold which show that other hosts miss their caches. */
+/** This many queries during such a delegation show that other hosts lack their caches. */
 const MISSED_LOOKS = 8;
-/** How many more looks than changes are remembered, or the other way round. */
+/** The cap on the surplus of queries over changes, in either direction. */
 const SURPLUS_MAX = 256;
-/** Places that are watched; the longest unused is dropped first. */
+/** The most places that are tracked; the least recently used is evicted. */
 const PLACES_MAX = 1_024;
 
 interface Change {
   readonly session: SessionId;
-  /** It lies in a steady place (delegations/hot-set.ts). That is no turn: a hold will serve it better. */
+  /**
+   * The change is in the hot set (delegations/hot-set.ts). It does not count as a conflict, because
+   * a write delegation serves it better.
+   */
   readonly isSteady: boolean;
 }
 
-/** What has lately happened in one place. */
+/** The recent conflicts in one place. */
 class Turns {
   #atMs: number[] = [];
   #user: SessionId | undefined;
   #isShared = false;
   #inARow = 0;
-  /** When a session last made many changes in a hold below it. */
+  /** When a session was last busy in a subtree delegation below this place. */
   busyBelowAtMs = Number.NEGATIVE_INFINITY;
-  /** When it was last changed outside of a hold, and how many looks the volume had got by then. */
+  /** The time of its last change outside a write delegation, and the volume's query count then. */
   last = { atMs: Number.NEGATIVE_INFINITY, looks: 0 };
-  /** Of an uncached file: the directory in which it lies. */
+  /** For a no-cache file: its directory. */
   directory: InodeNumber | undefined;
   #beside = { sinceMs: Number.NEGATIVE_INFINITY, changes: 0 };
-  /** Of a tree: when there was last a change below each directory in its top. */
+  /** For a tree: the time of the last change below each of its subdirectories. */
   readonly branches = new Map<InodeNumber, number>();
 
   used(session: SessionId): void {
@@ -73,7 +84,10 @@ class Turns {
     this.#atMs.push(nowMs);
   }
 
-  /** Something else in the directory of this uncached file was changed. Nobody can hold that directory until the part ends. */
+  /**
+   * Records another change in the directory of this no-cache file. That directory cannot be
+   * delegated until the file is cached again.
+   */
   changedBeside(nowMs: number): void {
     if (nowMs - this.#beside.sinceMs > WINDOW_MS) this.#beside = { sinceMs: nowMs, changes: 0 };
     if (++this.#beside.changes >= IN_A_ROW_MAX) this.reset();
@@ -84,7 +98,7 @@ class Turns {
     return this.#atMs.length / (nowMs - this.busyBelowAtMs < WINDOW_MS ? ABOVE_HOLD_FACTOR : 1);
   }
 
-  /** Counts as contended for a whole window, also above a busy hold. */
+  /** Marks the place as contended for a whole window, even above a busy subtree delegation. */
   fill(nowMs: number): this {
     this.#atMs = Array.from({ length: Math.ceil(TURNS_TO_KEEP * ABOVE_HOLD_FACTOR) }, () => nowMs);
     return this;
@@ -95,18 +109,21 @@ class Turns {
   }
 }
 
-/** What the leader has seen of one volume. Nothing that is promised rests on it. All times are of a clock that never goes back. */
+/**
+ * The leader's contention statistics for one volume. No guarantee depends on them. All times come
+ * from a monotonic clock.
+ */
 export class Contention {
   readonly #places = new LRUCache<string, Turns>({ maxSize: PLACES_MAX, sizeCalculation: () => 1 });
   readonly #parts = new Map<InodeNumber, Turns>();
   /**
-   * Looks minus changes, of late. An uncached part saves looks elsewhere, but each change in it costs several. So it is
-   * not worth it while hosts mostly change.
+   * Recent queries minus changes. A no-cache subtree saves queries elsewhere, but each change in it
+   * costs several, so it does not pay off while hosts mostly write.
    */
   #surplus = 0;
   #looks = 0;
 
-  /** A session has asked the leader about an inode, or for a name in it. */
+  /** Records a session's query about an inode, or about a name in it. */
   looked(session: SessionId, position: Position): void {
     this.#looks += 1;
     this.#surplus = Math.min(SURPLUS_MAX, this.#surplus + 1);
@@ -114,7 +131,10 @@ export class Contention {
     else for (const ino of placesOf(position)) this.#places.peek(String(ino))?.used(session);
   }
 
-  /** A session has the leader change an inode, or a name in it. Returns what should not be cached any more. */
+  /**
+   * Records a session's change of an inode, or of a name in it. Returns the subtree that should no
+   * longer be cached, if any.
+   */
   changed(
     session: SessionId,
     position: Position,
@@ -138,7 +158,7 @@ export class Contention {
     const tree = this.#changedBelow(change, position, nowMs);
     if (tree !== undefined) return tree;
     if (this.#surplus < 0 || Math.max(own, ofParent) < TURNS_TO_STOP) return undefined;
-    // The directory starts anew too: these turns may all have been of one busy file.
+    // Reset the directory's count too: all its conflicts may have come from one busy file.
     for (const ino of placesOf(position)) this.#places.delete(String(ino));
     const [parent = position.ino] = position.above;
     return { ino: own >= TURNS_TO_STOP / 2 ? position.ino : parent };
@@ -151,7 +171,10 @@ export class Contention {
     if (part === position.ino && !position.isDirectory) [turns.directory] = position.above;
   }
 
-  /** The lowest directory below which hosts change many others, as in a cache. Never the root: that would leave nothing. */
+  /**
+   * The lowest directory with contended changes in many subdirectories, as a cache has. It is never
+   * the root, which would leave nothing to cache.
+   */
   #changedBelow(change: Change, position: Position, nowMs: number): NoCacheSubtree | undefined {
     const way = position.isDirectory ? [position.ino, ...position.above] : position.above;
     let branch = way[0] as InodeNumber;
@@ -174,8 +197,9 @@ export class Contention {
   }
 
   /**
-   * A session has made many changes in places that it holds. That serves it better, also when others look in now and then. But
-   * short holds do not count while they keep other hosts from caching what they read.
+   * Records many changes under a write delegation, and resets the conflicts of those places: the
+   * delegation serves them better, even if others read occasionally. Short delegations are ignored
+   * if they keep other hosts from caching what they read.
    */
   held(places: Iterable<InodeNumber>, nowMs: number): void {
     for (const ino of places) {
@@ -186,7 +210,9 @@ export class Contention {
     }
   }
 
-  /** A session has made many changes in a place that it holds. Its paths lead through the directories above. */
+  /**
+   * Records many changes in a subtree delegation. Their paths lead through the directories above.
+   */
   busyAt({ above }: Position, nowMs: number): void {
     for (const ino of above) {
       for (const turns of [this.#places.peek(String(ino)), this.#parts.get(ino)])
@@ -194,7 +220,7 @@ export class Contention {
     }
   }
 
-  /** Of all parts that are uncached now, those that should be cached again. One that is new gets a whole window. */
+  /** The no-cache subtrees that should be cached again. A new one gets a whole window first. */
   calmAmong(parts: readonly NoCacheSubtree[], nowMs: number): readonly NoCacheSubtree[] {
     for (const known of this.#parts.keys())
       if (!parts.some(({ ino }) => ino === known)) this.#parts.delete(known);
@@ -215,7 +241,7 @@ export class Contention {
   }
 }
 
-/** What is done to a file counts for its directory too. */
+/** Activity on a file also counts for its directory. */
 function placesOf({ ino, isDirectory, above }: Position): readonly InodeNumber[] {
   return isDirectory ? [ino] : [ino, ...above.slice(0, 1)];
 }

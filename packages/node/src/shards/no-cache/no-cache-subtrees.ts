@@ -1,4 +1,4 @@
-/** Has hosts stop caching what they keep taking from each other, and cache it again when that is over. */
+/** Makes hosts stop caching the subtrees that they contend for, and resume when contention ends. */
 import { inodeNamed, positionOf, type StateReader, uncachedPartsOf } from '@holdfast/metadata';
 import {
   type BatchStep,
@@ -19,15 +19,15 @@ import { HotSet } from '../delegations/hot-set.ts';
 import { BUSY_STEPS } from '../delegations/recent-writers.ts';
 import { Contention, IN_A_ROW_MAX, WINDOW_MS } from './contention.ts';
 
-/** Volumes that are watched; the longest unused is dropped first. */
+/** The most volumes that are tracked; the least recently used is evicted. */
 const VOLUMES_MAX = 256;
 
 /** What {@link NoCacheSubtrees} works with. */
 export interface NoCacheSubtreesOptions {
   readonly state: StateReader;
-  /** Applies an operation of the leader's own, after the recalls that it needs. */
+  /** Applies an internal operation, after the recalls that it needs. */
   readonly run: (volume: VolumeNumber, operation: Operation) => Promise<unknown>;
-  /** Milliseconds of a clock that never goes back. */
+  /** Milliseconds of a monotonic clock. */
   readonly nowMs: () => number;
 }
 
@@ -35,11 +35,13 @@ interface Watched {
   readonly contention: Contention;
   readonly steady: HotSet;
   changedAtMs: number;
-  /** An operation is under way: one at a time is enough, and each stop costs all hosts their caches. */
+  /**
+   * An operation is in progress. One at a time is enough: each stop costs all hosts their caches.
+   */
   isBusy: boolean;
 }
 
-/** Acts only when a session uses the volume. What an idle volume leaves uncached costs nothing. */
+/** Acts only when a session uses the volume. No-cache subtrees in an idle volume cost nothing. */
 export class NoCacheSubtrees {
   readonly #options: NoCacheSubtreesOptions;
   readonly #volumes = new LRUCache<VolumeNumber, Watched>({ max: VOLUMES_MAX });
@@ -48,7 +50,7 @@ export class NoCacheSubtrees {
     this.#options = options;
   }
 
-  /** To be told of each look of a session. */
+  /** Call for each query of a session. */
   looked(volume: VolumeNumber, session: SessionId, view: View): void {
     const ino = placeOf(view);
     if (ino === undefined || view.at !== undefined) return;
@@ -63,13 +65,13 @@ export class NoCacheSubtrees {
     watched.steady.looked(session, [found ?? ino, ino, ...position.above]);
   }
 
-  /** To be told of each command when it comes. Returns its steady places, which should be held instead. */
+  /** Call when a command arrives. Returns its places in the hot set, which should be delegated. */
   changed(command: Command): readonly InodeNumber[] {
     const { volume, session, operation } = command;
     if (operation.op === 'batch' && operation.steps.length >= BUSY_STEPS)
       this.#held(volume, operation.steps);
     const { state, nowMs } = this.#options;
-    // When hosts hold or cache what they work on, batches and locks are all that the leader gets.
+    // When hosts have delegations for what they use, the leader sees only batches and locks.
     const isUse = operation.op === 'batch' || operation.op === 'set-lock';
     if (isUse && uncachedPartsOf(state, volume).length > 0) this.#reviewed(volume);
     if (!mayBeSentLater(operation) || BESIDE_DELEGATION.has(operation.op)) return [];
@@ -87,26 +89,27 @@ export class NoCacheSubtrees {
     });
   }
 
-  /** A session has made many changes in what it holds. */
+  /** Records many changes that a session made under a write delegation. */
   #held(volume: VolumeNumber, steps: readonly BatchStep[]): void {
     const { state, nowMs } = this.#options;
     const contention = this.#volumes.peek(volume)?.contention;
     if (contention === undefined) return;
     const places = steps.values().flatMap(({ operation }) => placesOf(operation));
     if (steps.length >= IN_A_ROW_MAX / 2) contention.held(places, nowMs());
-    // Only names tell of paths: a log that stays open gains nothing from a cached directory.
+    // Only operations on names imply path lookups. An open log file gains nothing from a cached
+    // directory.
     const named = steps.find(({ operation }) => 'parent' in operation);
     const directory = named && placeOf(named.operation);
     const position = directory && positionOf(state, volume, directory);
     if (position) contention.busyAt(position, nowMs());
   }
 
-  /** Leadership has ended. */
+  /** Drops all statistics. Called when leadership ends. */
   forget(): void {
     this.#volumes.clear();
   }
 
-  /** What is known of a volume, after a look whether something of it should be cached again. */
+  /** Returns a volume's statistics, after resuming caching in a subtree that has calmed down. */
   #reviewed(volume: VolumeNumber): Watched {
     const { state, nowMs } = this.#options;
     let watched = this.#volumes.get(volume);
@@ -124,7 +127,7 @@ export class NoCacheSubtrees {
     return watched;
   }
 
-  /** A refusal or an outage is left to the next time that it is due. */
+  /** Refusals and outages are ignored: the operation is tried again when it is next due. */
   #run(volume: VolumeNumber, watched: Watched, operation: Operation): void {
     if (watched.isBusy) return;
     watched.isBusy = true;

@@ -19,13 +19,16 @@ import type { SessionLeases } from './leases.ts';
 /** A volume that other hosts cannot use, or cannot change, because of one session. */
 export interface BlockedVolume {
   readonly shard: ShardId;
-  /** Its name. Absent: whatever the session holds in the shard; nobody has asked for any of it yet. */
+  /**
+   * The volume's name. If absent, the entry covers all the session's delegations in the shard, none
+   * of which anybody has asked for yet.
+   */
   readonly volume?: string;
   /** The session's host, as the session has named it. */
   readonly host: string;
   /** The certificate that opened the session: `node/NUMBER`, `client/SERIAL` or `admin/SERIAL`. */
   readonly owner: string;
-  /** For how long it has been so. */
+  /** How long it has been blocked. */
   readonly seconds: number;
   /** Why the session cannot be ended although it is silent. Absent: it sends heartbeats, but does not answer a recall. */
   readonly failure?: string;
@@ -36,11 +39,11 @@ export interface BlockedVolumesOptions {
   readonly shard: ShardId;
   readonly state: StateReader;
   readonly leases: Pick<SessionLeases, 'notify' | 'isVacant'>;
-  /** Milliseconds on a clock that never goes back. */
+  /** Milliseconds of a monotonic clock. */
   readonly now: () => number;
   /** Milliseconds after which a volume counts as blocked. */
   readonly afterMs: number;
-  /** Told once of each volume that becomes blocked. */
+  /** Called once for each volume that becomes blocked. */
   readonly onBlocked: ((blocked: BlockedVolume) => void) | undefined;
 }
 
@@ -73,7 +76,7 @@ export class BlockedVolumes {
     this.#options = options;
   }
 
-  /** A session is being asked for what it holds. */
+  /** Records that a recall was sent to a session. */
   recalled(session: SessionId, what: Recallable): void {
     const nowMs = this.#options.now();
     const key = keyOf(session, what);
@@ -81,7 +84,7 @@ export class BlockedVolumes {
     this.#recalls.set(key, { session, what, sinceMs, askedMs: nowMs });
   }
 
-  /** A try to end a silent session has failed. */
+  /** Records a failed attempt to expire a silent session. */
   expiryFailed(session: SessionId, error: unknown): void {
     const sinceMs = this.#expiries.get(session)?.sinceMs ?? this.#options.now();
     this.#expiries.set(session, { sinceMs, failure: describeFailure(error) });
@@ -92,7 +95,10 @@ export class BlockedVolumes {
     this.#expiries.delete(session);
   }
 
-  /** Keeps up with what was applied. The state alone would not show an answer when the session has acquired the same again. */
+  /**
+   * Called for each applied command. The state alone would not show that a delegation was returned
+   * if the session has acquired it again.
+   */
   applied({ operation, volume, session }: Command): void {
     if (this.#recalls.size === 0) return;
     const { op } = operation;
@@ -110,7 +116,7 @@ export class BlockedVolumes {
     return this.#recalls.values().some((one) => one.what.volume === volume && this.#isOverdue(one));
   }
 
-  /** What the last sweep has found: one entry for each blocked volume and session in its way. */
+  /** The result of the last sweep: one entry for each blocked volume and blocking session. */
   list(): readonly BlockedVolume[] {
     return [...this.#found.values()];
   }
@@ -142,7 +148,7 @@ export class BlockedVolumes {
     this.#found = blocked;
   }
 
-  /** Leadership is over: the next leader counts anew. */
+  /** Called when leadership ends. The next leader starts counting from zero. */
   forget(): void {
     this.#recalls.clear();
     this.#expiries.clear();
@@ -169,7 +175,8 @@ export class BlockedVolumes {
 
   #isOverdue({ session, sinceMs }: UnansweredRecall): boolean {
     const { leases, now, afterMs } = this.#options;
-    // While a mount daemon restarts, whoever waits for its volume gets it without an answer.
+    // While a mount daemon restarts, its delegations are revoked without a reply, so nothing
+    // blocks.
     const isRestarting = leases.isVacant(session, 0) && !this.#expiries.has(session);
     return now() - sinceMs >= afterMs && !isRestarting;
   }

@@ -16,15 +16,15 @@ interface Question {
   readonly reject: (error: HoldfastError) => void;
 }
 
-/** What a session is told, but for the question's number. */
+/** A notice without its question id. */
 type Unnumbered<Notice> = Notice extends { readonly question: string }
   ? Omit<Notice, 'question'>
   : never;
 
 /**
- * Asks sessions whether they still need what they have: the locks on a file, or a volume that one host at a time
- * may use. The kernel lets close(2) return before a mount daemon hears of it, so something may be free to its old
- * holder, and to everybody who was told so, while the shard still has it.
+ * Asks sessions whether they still need the locks on a file, or a volume with access 'single'. The
+ * kernel lets close(2) return before it notifies the mount daemon. So the old holder, and anyone it
+ * has told, may consider a lock or volume free while the shard still records it as taken.
  */
 export class SessionCallbacks {
   readonly #notify: (session: SessionId, notice: SessionNotice) => void;
@@ -35,9 +35,9 @@ export class SessionCallbacks {
   }
 
   /**
-   * Resolves when the session has answered, and so has given up what ended before this call, or when it has itself
-   * ended: with whether it goes on using what was asked for. Throws NOT_LEADER when leadership ends first, EINTR by
-   * the signal.
+   * Resolves when the session has replied, and so has released whatever was closed before this
+   * call, or when the session has ended. The result is whether it still uses what was asked for.
+   * Throws NOT_LEADER if leadership ends first, and EINTR if the signal aborts.
    */
   async ask(
     session: SessionId,
@@ -45,7 +45,7 @@ export class SessionCallbacks {
     signal: AbortSignal | undefined,
   ): Promise<boolean> {
     if (signal?.aborted === true) throw new HoldfastError('EINTR');
-    // Other leaders may have asked as well, and an answer to them may come here.
+    // The id is random because replies to the questions of other leaders may arrive here.
     const question = randomUUID();
     const { promise, resolve, reject } = Promise.withResolvers<boolean>();
     this.#open.set(question, { session, resolve, reject });
@@ -63,13 +63,13 @@ export class SessionCallbacks {
     }
   }
 
-  /** A session's answer; one that nobody waits for any more is passed over. */
+  /** Delivers a session's reply. It is ignored if nobody waits for it any more. */
   answered(session: SessionId, question: string, isUsed = false): void {
     const open = this.#open.get(question);
     if (open?.session === session) open.resolve(isUsed);
   }
 
-  /** Keeps up with what was applied: a session that has ended holds nothing. */
+  /** Called for each applied command. A session that has ended holds nothing. */
   applied({ operation, session }: Command): void {
     if (operation.op === 'close-session') this.#ended(session);
     if (operation.op === 'expire-session') this.#ended(operation.expired);
@@ -79,7 +79,7 @@ export class SessionCallbacks {
     for (const open of this.#open.values()) if (open.session === session) open.resolve(false);
   }
 
-  /** Leadership is over: the next leader is to be asked. */
+  /** Called when leadership ends. Waiting callers must ask the next leader. */
   release(): void {
     for (const open of this.#open.values()) open.reject(new HoldfastError('NOT_LEADER'));
   }

@@ -12,7 +12,7 @@ import {
   type VolumeNumber,
 } from '@holdfast/protocol';
 
-/** The connection on which a session was heard last. */
+/** The connection on which a session's last heartbeat arrived. */
 export interface SessionChannel {
   notify(method: string, header: unknown): void;
 }
@@ -30,19 +30,19 @@ export interface SessionNoticeHeader {
 interface Lease {
   /** The name of the session's host. */
   readonly host: string;
-  /** On the leader's clock, milliseconds. */
+  /** The time of the last heartbeat, in milliseconds on the leader's clock. */
   heardAt: number;
-  /** When it was last told of all its orphans, on the same clock. */
+  /** When the session was last notified of all its orphans, on the same clock. */
   announcedAt: number;
   channel: SessionChannel | undefined;
   isExpiring: boolean;
-  /** Its end is in the log, and may be committed at any time. */
+  /** Its expiry is in the log, and may be committed at any time. */
   isDoomed: boolean;
-  /** Another process goes on with the session when its own has ended. */
+  /** If the session's process ends, another one will resume the session. */
   hasSuccessor: boolean;
-  /** Its process has ended; the successor was not heard yet. */
+  /** Its process has ended, and the successor has not yet sent a heartbeat. */
   isAway: boolean;
-  /** The same, as the shard was told for the next leader. */
+  /** The value of `isAway` that was recorded in the shard for the next leader. */
   isNotedAway: boolean;
 }
 
@@ -50,13 +50,13 @@ interface Lease {
 export interface SessionLeasesOptions {
   readonly shard: ShardId;
   readonly state: StateSource;
-  /** Milliseconds on a clock that never goes back. */
+  /** Milliseconds of a monotonic clock. */
   readonly now: () => number;
   /** Proposes expire-session for a session that was silent too long. An error with `isOutcomeUnknown` says that it may yet be committed. */
   readonly expire: (session: SessionId) => Promise<unknown>;
   /** Proposes note-absence. */
   readonly note: (session: SessionId, isAway: boolean) => Promise<unknown>;
-  /** Notices reach a session again; those of the time before are lost. */
+  /** Called when notices can reach a session again. Earlier ones were lost. */
   readonly onConnected?: (session: SessionId) => void;
   /** Whether a host has a peer, and the cluster has judged that peer down. Default: never. */
   readonly isPeerDown?: ((host: string) => boolean) | undefined;
@@ -65,9 +65,9 @@ export interface SessionLeasesOptions {
   readonly returnMs?: number;
 }
 
-/** Milliseconds between two looks at the leases; a longer gap means that this process stood still. */
+/** Milliseconds between sweeps of the leases. A longer gap means that this process stalled. */
 export const SWEEP_MS = 500;
-/** Milliseconds after which a session is told again of the orphans that it has not released. */
+/** Milliseconds after which a session is reminded of the orphans that it has not released. */
 export const ANNOUNCE_MS = 30_000;
 
 interface Orphan {
@@ -82,8 +82,9 @@ function orphansNotice(volume: VolumeNumber, orphans: readonly Orphan[]): Sessio
 }
 
 /**
- * The leader's view of who is alive, in memory: a new leader grants every open session a full lease from its first day.
- * It only knows from the shard's state whose process had ended, since that lease is a longer one.
+ * The leader's in-memory record of which sessions are alive. A new leader grants every open session
+ * a full lease. From the shard's state it only needs to know whose process had ended, because those
+ * leases are longer.
  */
 export class SessionLeases {
   readonly #options: SessionLeasesOptions;
@@ -93,7 +94,7 @@ export class SessionLeases {
   readonly #returnMs: number;
   #leases = new Map<SessionId, Lease>();
   #loading: Promise<void> | undefined;
-  /** Ended while the open ones were being looked up. */
+  /** Sessions that ended while the open ones were being loaded. */
   readonly #endedMeanwhile = new Set<SessionId>();
   #sweptAt = 0;
 
@@ -108,7 +109,7 @@ export class SessionLeases {
     return this.#leases.size;
   }
 
-  /** Leadership begins; the state shows all that was acknowledged before. */
+  /** Called when leadership begins, once the state includes everything acknowledged before. */
   lead(): void {
     this.resign();
     this.#sweptAt = this.#options.now();
@@ -133,7 +134,7 @@ export class SessionLeases {
     return { host, heardAt, announcedAt: heardAt, channel: undefined, isDoomed: false, ...now };
   }
 
-  /** Leadership is over: nobody is judged here any more. */
+  /** Called when leadership ends. This peer no longer expires any session. */
   resign(): void {
     this.#leases = new Map();
     this.#endedMeanwhile.clear();
@@ -141,9 +142,10 @@ export class SessionLeases {
   }
 
   /**
-   * A sign of life, to be answered only by a leader that has just been confirmed. Notices go to this
-   * channel from now on. `hasSuccessor`: when its process ends, another one goes on with the session.
-   * Throws SESSION_EXPIRED (`hasEnded` in its detail, unless it is unknown), NOT_LEADER; NO_QUORUM while the session's end is being decided.
+   * Records a heartbeat. Only a leader that has just been confirmed may call this. Notices go to
+   * `channel` from now on. `hasSuccessor` says that another process will resume the session if this
+   * one ends. Throws SESSION_EXPIRED (with `hasEnded` in its detail, which is false for an unknown
+   * session), NOT_LEADER, or NO_QUORUM while the session's expiry is being decided.
    */
   async heard(
     session: SessionId,
@@ -161,24 +163,25 @@ export class SessionLeases {
     lease.heardAt = this.#options.now();
     lease.hasSuccessor = hasSuccessor;
     lease.isAway = false;
-    // An answer would let it trust its caches beyond its end.
+    // An acknowledgement would let the session trust its caches beyond its expiry.
     if (lease.isExpiring || lease.isDoomed)
       throw new HoldfastError('NO_QUORUM', 'the session is being ended');
     const isNew = lease.channel !== channel;
-    // A release may have been refused, or given up in an outage: nothing else would bring on another.
+    // Orphans are announced again periodically. Their release may have been refused, or abandoned
+    // in an outage, and nothing else would trigger a retry.
     if (!isNew && lease.heardAt - lease.announcedAt < ANNOUNCE_MS) return;
     lease.channel = channel;
     if (isNew) this.#options.onConnected?.(session);
     lease.announcedAt = lease.heardAt;
     const announced = this.#announceOrphans(session);
     if (isNew) await announced;
-    // The lease does not wait for a mere repetition, and the next one makes up for one that fails.
+    // The heartbeat does not wait for a reminder. If one fails, the next makes up for it.
     else announced.catch(() => {});
   }
 
   /**
-   * The connection is gone; the lease runs on. `isHostAlive`: the other host said so. Then the silence that
-   * follows is that of a process, not of its host, and is borne for longer when it has a successor.
+   * Records a closed connection; the lease continues. `isHostAlive` says that the other host closed
+   * it. Then only the process is gone, and a session with a successor may stay silent for longer.
    */
   left(channel: SessionChannel, { isHostAlive }: { readonly isHostAlive: boolean }): void {
     for (const lease of this.#leases.values()) {
@@ -189,15 +192,15 @@ export class SessionLeases {
   }
 
   /**
-   * Whether a session only waits for its next process, and was silent for so many milliseconds: by default, for
-   * so long that none trusts its caches.
+   * Whether a session is waiting for its next process, and has been silent for `silentMs`. The
+   * default is long enough that no process still trusts its caches.
    */
   isVacant(session: SessionId, silentMs = this.#leaseMs): boolean {
     const lease = this.#leases.get(session);
     return lease?.isAway === true && this.#options.now() - lease.heardAt > silentMs;
   }
 
-  /** Whether a session is not connected, or late. Soon it is either heard again, or ended. */
+  /** Whether a session is disconnected or late. It will soon either send a heartbeat or expire. */
   isSilent(session: SessionId): boolean {
     const lease = this.#leases.get(session);
     return lease?.channel === undefined || this.#options.now() - lease.heardAt > this.#leaseMs / 2;
@@ -205,20 +208,20 @@ export class SessionLeases {
 
   async #announceOrphans(session: SessionId): Promise<void> {
     const orphans = await orphansToAnnounce(this.#options.state, session);
-    // The other end takes a message that is too long for damage, and ends the connection.
+    // Split the list: the receiver treats an oversized message as corrupt and disconnects.
     for (const [volume, all] of Map.groupBy(orphans, (orphan) => orphan.volume)) {
       for (let at = 0; at < all.length; at += LIMITS.batchStepsMax)
         this.notify(session, orphansNotice(volume, all.slice(at, at + LIMITS.batchStepsMax)));
     }
   }
 
-  /** Tells a session something; lost when it is not connected. */
+  /** Sends a notice to a session. The notice is lost if the session is not connected. */
   notify(session: SessionId, notice: SessionNotice): void {
     const header: SessionNoticeHeader = { shard: this.#options.shard, session, notice };
     this.#leases.get(session)?.channel?.notify(SESSION_NOTICE, header);
   }
 
-  /** Keeps up with what was applied. */
+  /** Called for each applied command. */
   applied(command: Command, { orphan: ino, attributes, replaced }: OperationAnswer): void {
     if (this.#loading === undefined) return;
     const { operation, session, volume } = command;
@@ -256,7 +259,10 @@ export class SessionLeases {
     this.#endedMeanwhile.add(session);
   }
 
-  /** A successor that is heard within SWEEP_MS costs no commit. */
+  /**
+   * Records a change of `isAway` in the shard. A successor that arrives before the next sweep costs
+   * no commit.
+   */
   #note(session: SessionId, lease: Lease): void {
     const { isAway } = lease;
     if (isAway === lease.isNotedAway) return;
@@ -269,13 +275,14 @@ export class SessionLeases {
   /** Ends the sessions that were silent too long. Called every SWEEP_MS. */
   sweep(): void {
     const now = this.#options.now();
-    // What was sent while this process stood still is not read yet: silence was not theirs.
+    // If this process stalled, heartbeats may be waiting unread. Do not count that time as silence.
     const stoodStillMs = Math.max(0, now - this.#sweptAt - 2 * SWEEP_MS);
     this.#sweptAt = now;
     for (const [session, lease] of this.#leases) {
       lease.heardAt += stoodStillMs;
       this.#note(session, lease);
-      // A host that dies may still close its connections. Its peer's silence tells that from a restart of the daemon.
+      // A dying host may still close its connections. Its peer being down distinguishes that from a
+      // restart of the daemon.
       const isRestarting = lease.isAway && this.#options.isPeerDown?.(lease.host) !== true;
       const silenceMs = isRestarting ? this.#returnMs : this.#leaseMs;
       const isDue = lease.isDoomed || now - lease.heardAt > silenceMs;

@@ -19,13 +19,16 @@ import {
   type VolumeNumber,
 } from '@holdfast/protocol';
 
-/** Milliseconds for the one whose turn it is to take the lock; then the next one may try as well. */
+/** Milliseconds that a woken waiter has to take the lock, before the next one may try as well. */
 const TURN_MS = 100;
 
-/** Awaited locks that a new holder is told of. Who waits for a further one may be passed over until it asks again. */
+/**
+ * The most awaited locks that are reported to a new delegation holder. Waiters for further locks
+ * may be passed over until they ask again.
+ */
 const AWAITED_MAX = 256;
 
-/** Operations by which locks of many files may end. */
+/** Operations that can release the locks of many files. */
 const ENDS_LOCKS: ReadonlySet<OperationName> = new Set<OperationName>([
   'close-session',
   'expire-session',
@@ -37,7 +40,10 @@ const ENDS_LOCKS: ReadonlySet<OperationName> = new Set<OperationName>([
 /** A wait as it comes over the wire. */
 export type LockWaitCall = ViewRequest<Extract<View, { view: 'wait-for-lock' }>>;
 
-/** Who is in the way of each wanted lock, during one look. Keeps the first two holders, and those who wait themselves. */
+/**
+ * Caches the conflicting holders of each wanted lock during one check. It keeps the first two
+ * holders, and those that are waiting themselves.
+ */
 type KnownHolders = Map<string, readonly LockHolder[]>;
 
 interface Wait {
@@ -49,35 +55,37 @@ interface Wait {
 }
 
 /**
- * Who waits for a lock, in the leader's memory only: who waits asks again every few seconds, and the next
- * leader, too. The one who has waited longest goes first, and takes the lock by a command of its own, so that the
- * state machine alone decides who has it.
+ * The queue of lock waiters. It exists only in the leader's memory: waiters ask again every few
+ * seconds, and so reach a new leader too. The longest waiter is woken first, and takes the lock
+ * with a command of its own, so that the state machine alone decides who has it.
  */
 export class LockWaits {
   readonly #state: StateSource;
   readonly #now: () => number;
-  /** Of each file, the longest wait first. */
+  /** The waiters of each file, the longest wait first. */
   readonly #files = new Map<string, Wait[]>();
-  /** Of each owner, by {@link nameOf}, what it waits for: several things when it has threads. */
+  /** What each owner waits for, keyed by {@link nameOf}. With threads, it can be several locks. */
   readonly #owners = new Map<string, Set<LockWaitCall>>();
-  /** Of each file, who was told that the lock is free and has not tried yet; each with the timer that ends the turn. */
+  /**
+   * For each file, the woken waiters that have not tried yet, and the timers that end their turns.
+   */
   readonly #turns = new Map<string, Map<LockWaitCall, NodeJS.Timeout>>();
-  /** Files that are about to be looked at, with the ranges that have changed; undefined: any. */
+  /** Files that are about to be checked, with the ranges that changed (undefined: any range). */
   readonly #due = new Map<string, LockRequest[] | undefined>();
 
-  /** `now`: milliseconds on a clock that never goes back. */
+  /** `now` returns milliseconds of a monotonic clock. */
   constructor(state: StateSource, now: () => number) {
     this.#state = state;
     this.#now = now;
   }
 
   /**
-   * Resolves when the lock may be free, or after lockWaitMs. Throws EDEADLK when that would never be,
-   * NOT_LEADER, EINTR by the signal.
+   * Resolves when the lock may be free, or after lockWaitMs. Throws EDEADLK on a deadlock,
+   * NOT_LEADER, and EINTR if the signal aborts.
    */
   async wait(call: LockWaitCall, signal: AbortSignal | undefined): Promise<{ isFree: boolean }> {
     const holders = lockHolders(this.#state, call);
-    // Who closes the circle is told, as in Linux, and not who waits already.
+    // As in Linux, the request that closes the cycle gets the error, not an earlier waiter.
     if (this.#isDeadlock(call, holders)) throw new HoldfastError('EDEADLK');
     const { promise, resolve, reject } = Promise.withResolvers<boolean>();
     const wait: Wait = { call, sinceMs: this.#now() - call.view.waitedMs, resolve, reject };
@@ -116,7 +124,7 @@ export class LockWaits {
     if (calls?.delete(wait.call) === true && calls.size === 0) this.#owners.delete(name);
   }
 
-  /** The locks that others wait for in what a session holds exclusively of a volume. */
+  /** The locks that others wait for within a session's write delegations in a volume. */
   awaitedOf({ session, volume }: Pick<Command, 'session' | 'volume'>): readonly AwaitedLock[] {
     const isHeld = (call: LockWaitCall): boolean =>
       writerToAsk(this.#state, call) === session ||
@@ -132,7 +140,7 @@ export class LockWaits {
     return [...locks.values()];
   }
 
-  /** Keeps up with what was applied, and with locks that were refused. */
+  /** Called for each applied command, and for refused locks. */
   applied({ operation, volume, session }: Command): void {
     if (this.#files.size === 0 && this.#turns.size === 0) return;
     if (operation.op === 'set-lock' || operation.op === 'release-locks') {
@@ -150,7 +158,7 @@ export class LockWaits {
     }
   }
 
-  /** One look for all steps of a batch. */
+  /** Schedules a check, coalescing all steps of a batch into one. */
   #lookSoon(key: string, changed: LockRequest[] | undefined): void {
     if (!this.#due.has(key)) {
       this.#due.set(key, []);
@@ -164,7 +172,9 @@ export class LockWaits {
     else this.#due.get(key)?.push(...changed);
   }
 
-  /** The {@link KnownHolders} in the way of a call that waits already. Equal calls of one session share one read. */
+  /**
+   * The {@link KnownHolders} that block a waiting call. Equal calls of one session share one read.
+   */
   #holders(call: LockWaitCall, known: KnownHolders): readonly LockHolder[] {
     const { session, volume, view } = call;
     const { family, type, start, end, owner } = view.lock;
@@ -181,7 +191,10 @@ export class LockWaits {
     return some.filter((holder) => holder.session !== session || holder.owner !== owner);
   }
 
-  /** Locks of a file have changed, in these ranges or anywhere: lets those go who may have theirs now, and finds who never will. */
+  /**
+   * Called when a file's locks have changed, in these ranges or anywhere. Wakes the waiters whose
+   * lock may be free, and rejects those in a deadlock.
+   */
   #look(key: string, changed?: readonly LockRequest[]): void {
     const known: KnownHolders = new Map();
     for (const wait of this.#files.get(key)?.slice() ?? []) {
@@ -197,7 +210,7 @@ export class LockWaits {
           wait.resolve(true);
         } else if (this.#isDeadlock(call, holders, known)) throw new HoldfastError('EDEADLK');
       } catch (error) {
-        // At once: else the next in the circle would be told as well.
+        // Remove it at once, or the next waiter in the cycle would be rejected as well.
         this.#remove(key, wait);
         wait.reject(error);
       }
@@ -205,7 +218,7 @@ export class LockWaits {
   }
 
   #beginTurn(key: string, call: LockWaitCall): void {
-    // Whose turn it is may have been killed in this moment: then nothing changes by which others would hear.
+    // The woken waiter may just have been killed. Then no lock change would wake the others.
     const timer = setTimeout(() => {
       this.#endTurn(key, call);
       this.#look(key, [call.view.lock]);
@@ -221,8 +234,8 @@ export class LockWaits {
   }
 
   /**
-   * Whether an owner would wait for itself: fcntl(2) tells of that for locks of processes. flock(2) never
-   * does. Locks of open files cannot be told from those of processes here.
+   * Whether an owner would wait for itself. fcntl(2) reports that for process-owned locks, and
+   * flock(2) never does. Open file description locks cannot be told from process-owned ones here.
    */
   #isDeadlock(call: LockWaitCall, holders: readonly LockHolder[], known?: KnownHolders): boolean {
     if (call.view.lock.family === 'flock') return false;
@@ -240,7 +253,7 @@ export class LockWaits {
     return false;
   }
 
-  /** Nobody when the wait is about to end with an error. */
+  /** Returns no holders if the wait is about to end with an error. */
   #holdersFor(call: LockWaitCall, known?: KnownHolders): readonly LockHolder[] {
     try {
       return known ? this.#holders(call, known) : lockHolders(this.#state, call);
@@ -250,7 +263,7 @@ export class LockWaits {
     }
   }
 
-  /** Leadership is over: the next leader is to be asked. */
+  /** Called when leadership ends. Waiters must ask the next leader. */
   release(): void {
     for (const wait of [...this.#files.values()].flat()) {
       wait.reject(new HoldfastError('NOT_LEADER'));
@@ -270,7 +283,7 @@ function ownerOf({ session, view }: LockWaitCall): string {
   return nameOf(view.lock.family, { session, owner: view.lock.owner });
 }
 
-/** Whether one could not have its lock once the other has. */
+/** Whether the two requests conflict. */
 function isInTheWay(a: LockWaitCall, b: LockWaitCall): boolean {
   const [one, two]: [LockRequest, LockRequest] = [a.view.lock, b.view.lock];
   if (a.session === b.session && one.owner === two.owner) return false;

@@ -18,9 +18,9 @@ export interface WantedVolume {
 }
 
 /**
- * Asks the host that uses a volume to leave it. Resolves when it has left, or its sessions have ended. Throws EBUSY
- * when it goes on using the volume, and, with `isSilent` in the detail, when it does not answer within `waitMs`; EINTR by
- * the signal, NOT_LEADER.
+ * Asks the host that uses a volume to leave it. Resolves when it has left, or its sessions have
+ * ended. Throws EBUSY if it keeps using the volume, or if it does not reply within `waitMs` (then
+ * `isSilent` is true in the detail). Also throws NOT_LEADER, and EINTR if the signal aborts.
  */
 export async function waitUntilLeft(
   questions: Pick<SessionCallbacks, 'ask'>,

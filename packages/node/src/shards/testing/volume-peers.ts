@@ -37,12 +37,12 @@ export interface VolumePeers {
   readonly clients: WireClient[];
   readonly shards: Map<PeerNumber, VolumeShards>;
   readonly intents: Map<PeerNumber, IntentLogs>;
-  /** What peers said of damage. */
+  /** The damage that peers have reported. */
   readonly damages: string[];
 }
 let world: VolumePeers | undefined;
 
-/** Peers with their volume shards, clients reach them over TLS. */
+/** Starts peers with their volume shards, which clients reach over TLS. */
 export async function start(
   peers: number,
   o: {
@@ -81,7 +81,7 @@ export async function start(
         },
         collectGraceMs: 0,
         onDamage: (problem) => damages.push(problem),
-        // Sessions of tests that are not about leases may be silent for as long as the machine is slow.
+        // Unless a test is about leases, its sessions must not expire on a slow machine.
         leaseMs: 600_000,
         ...o,
       });
@@ -109,7 +109,9 @@ export async function start(
   return world;
 }
 
-/** Small writes would go to chunks, if there were any: the mover then follows what is applied. */
+/**
+ * A destination whose chunk writes always fail. With it, the inline mover runs but moves nothing.
+ */
 export const NOWHERE: InlineDestination = {
   chunks: {
     write: () => Promise.reject(new HoldfastError('NO_REPLICA')),
@@ -226,7 +228,7 @@ export class VolumeSession {
     return this.call('meta.keepalive', { session: this.id, hasSuccessor });
   }
 
-  /** Its process ends; the next call is that of another one. */
+  /** Simulates the end of the mount's process. The next call comes from its successor. */
   async endProcess(): Promise<void> {
     await this.keepalive(true);
     await Promise.all([...this.#clients.values()].map((client) => client.close()));
