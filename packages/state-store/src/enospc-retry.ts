@@ -4,13 +4,17 @@ import { HoldfastError } from '@holdfast/protocol';
 import { pause } from '@holdfast/waiting';
 
 /**
- * Bytes free on the disk below which no state is written: LevelDB takes nothing more after a write
- * that had no room, and rewrites several tables at a time beside it. Proposals are refused before.
+ * The free bytes below which no state is written. LevelDB accepts no more writes after one has hit
+ * ENOSPC, and it also needs space to compact several tables at a time. Proposals are refused before
+ * this floor is reached.
  */
 const STATE_FLOOR_BYTES = 16 * 2 ** 20;
-/** Bytes free, beside the reserve, below which hosts send each change at once, so that a full disk refuses it before it is done. */
+/**
+ * The free bytes, beyond the reserve, below which hosts stop using write-back. They then send each
+ * change at once, so that a full disk refuses it before a program sees it succeed.
+ */
 export const BEHIND_ROOM_BYTES = 2 ** 30;
-/** Milliseconds between looks while there is no room. */
+/** Milliseconds between checks while the disk is full. */
 const RETRY_MS = 500;
 
 /** Keeps state from being written to a disk that is full; it waits in memory and in the Raft log. */
@@ -18,23 +22,23 @@ export class EnospcRetry {
   readonly #path: string;
   readonly #closed = new AbortController();
 
-  /** `path`: any place on the disk. */
+  /** `path` is any path on the disk. */
   constructor(path: string) {
     this.#path = path;
   }
 
-  /** `moreBytes`: what has to be free beside the floor. */
+  /** Whether the disk has `moreBytes` of free space above the floor. */
   async isThere(moreBytes = 0): Promise<boolean> {
     return (await diskReserve(this.#path)).freeBytes >= STATE_FLOOR_BYTES + moreBytes;
   }
 
-  /** Whether changes may be made before they are sent here; not of a disk that does not say. */
+  /** Whether there is enough free space for write-back. False if it cannot be determined. */
   async isAmple(): Promise<boolean> {
     const disk = await diskReserve(this.#path).catch(() => undefined);
     return disk !== undefined && disk.freeBytes - disk.forChunks >= BEHIND_ROOM_BYTES;
   }
 
-  /** Resolves when there is room. Throws ENOSPC when there is none and `close` was called. */
+  /** Resolves when there is free space. Throws ENOSPC if there is none and `close` was called. */
   async wait(moreBytes = 0): Promise<void> {
     const { signal } = this.#closed;
     while (!(await this.isThere(moreBytes))) {
@@ -44,13 +48,13 @@ export class EnospcRetry {
     }
   }
 
-  /** Nobody waits any longer. */
+  /** Ends all waiting, now and in future. */
   close(): void {
     this.#closed.abort();
   }
 }
 
-/** Whether a write was given up since there was no room for it. */
+/** Whether a write was abandoned because the disk was full. */
 export function hadNoRoom(error: unknown): error is HoldfastError {
   return error instanceof HoldfastError && error.code === 'ENOSPC';
 }

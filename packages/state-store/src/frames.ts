@@ -1,4 +1,4 @@
-/** Frames in a stream that may be cut anywhere on its way: a length (u32, little-endian), then the bytes. */
+/** A frame is a length (u32, little-endian) and the bytes. The stream may be split anywhere. */
 import { HoldfastError } from '@holdfast/protocol';
 
 const HEADER_BYTES = 4;
@@ -23,7 +23,7 @@ export async function* packFrames(frames: Iterable<Uint8Array>): AsyncGenerator<
   if (parts.length > 0) yield Buffer.concat(parts);
 }
 
-/** The frames of a stream; each is the caller's own. Throws CORRUPT when the stream ends within one. */
+/** Yields a stream's frames as copies. Throws CORRUPT if the stream ends within a frame. */
 export async function* unpackFrames(stream: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   let rest = Buffer.alloc(0);
   for await (const piece of stream) {

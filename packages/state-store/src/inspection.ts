@@ -1,4 +1,4 @@
-/** Looks through a shard's records as the disk has them. */
+/** Scrubs a shard's records on disk. */
 
 import { atOneMoment, failureText, isUndecided, sealOf, unseal } from '@holdfast/durable';
 import { keyFromText } from '@holdfast/metadata';
@@ -11,8 +11,9 @@ import { StateDigest, sameDigest } from './state-digest.ts';
 const PAGE_RECORDS = 512;
 
 /**
- * Reads every record of `shard` and compares all of them with the digest in its head. Answers what is
- * wrong, or undefined. `rest` is awaited after each page, with the bytes that were read. Throws what isUndecided accepts.
+ * Reads every record of `shard`, and compares their digest with the one in its head. Returns the
+ * problem, or undefined. Awaits `rest` after each page, with the bytes that were read. Errors for
+ * which isUndecided is true are rethrown.
  */
 export async function inspectShard(
   database: Level<Uint8Array, Uint8Array>,
@@ -47,7 +48,7 @@ export async function inspectShard(
   }
 }
 
-/** Head and records as of one moment, whatever is written later. */
+/** Reads the head and the records from one LevelDB snapshot, so later writes do not interfere. */
 function beginInspection(
   database: Level<Uint8Array, Uint8Array>,
   shard: ShardId,

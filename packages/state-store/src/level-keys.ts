@@ -1,4 +1,4 @@
-/** Keys of the store of volume shards; the layout is told in level-store.ts. */
+/** Keys of the store of volume shards. level-store.ts describes the layout. */
 import { keyText } from '@holdfast/metadata';
 import type { ShardId } from '@holdfast/protocol';
 import type { DigestValue } from './state-digest.ts';
@@ -14,22 +14,22 @@ export interface Head {
   readonly v: typeof HEAD_VERSION;
   readonly incarnation: number;
   readonly applied: number;
-  /** Of all records of the incarnation. */
+  /** The digest of all records of the incarnation. */
   readonly digest: DigestValue;
 }
 
 /** 2: records carry seals, the head a digest. */
 export const HEAD_VERSION = 2;
 
-/** Of a shard that was never here. */
+/** The head of a shard that was never stored here. */
 export const EMPTY_HEAD: Head = { v: HEAD_VERSION, incarnation: 1, applied: 0, digest: [0, 0, 0] };
 
-/** Where a shard's head record is. */
+/** The key of a shard's head record. */
 export function headKey(shard: ShardId): string {
   return String.fromCharCode(HEAD_KIND, shard >>> 8, shard & 0xff);
 }
 
-/** What the keys of one incarnation of a shard's state begin with. */
+/** The key prefix of one incarnation of a shard's state. */
 export function prefixOf(shard: ShardId, incarnation: number): string {
   const prefix = Buffer.alloc(PREFIX_BYTES);
   prefix[0] = STATE_KIND;

@@ -7,15 +7,17 @@ import type { LevelStore } from './level-store.ts';
 import { type DigestValue, StateDigest, sameDigest } from './state-digest.ts';
 import { type Pair, packPairs } from './state-stream.ts';
 
-/** Seals that are remembered between reads and changes. */
+/** The most seals that are cached between reading a record and changing it. */
 const SEALS_MAX = 8192;
-/** Bytes of commands whose changes are kept as values: their records may be views of them. */
+/**
+ * Bytes of commands whose changes may stay decoded. Their records can pin the commands' buffers.
+ */
 const DECODED_BYTES_MAX = 1024 * 1024;
 
 /**
- * One shard's part of the store: what `apply`, views and background planners of metadata work on. Every
- * record is checked when it is read. Reads throw CORRUPT for a damaged one, and NOT_LEADER when the whole
- * state is void since then.
+ * One shard's part of the store, which `apply`, queries and the background planners of metadata
+ * work on. Every record is checked when it is read. Reads throw CORRUPT for a damaged record, and
+ * NOT_LEADER once the whole state has been discarded.
  */
 export class LevelState implements StateWriter, StateScanner {
   readonly #store: LevelStore;
@@ -23,12 +25,12 @@ export class LevelState implements StateWriter, StateScanner {
   #head: Head;
   #prefix: string;
   #digest: StateDigest;
-  /** Seals of records as they are now, by key; undefined: there is no such record. */
+  /** The current seals of records, by key. Undefined means that the record does not exist. */
   readonly #seals = new Map<string, number | undefined>();
   #isVoid = false;
   readonly #decoded = new DecodedRecords();
   #decodedBytes = 0;
-  /** Index of the last entry of which all changes are here, as values or staged. */
+  /** The index of the last entry whose changes are all here, decoded or staged. */
   #applied: number;
   readonly #stage = () => this.#stageDecoded();
 
@@ -51,13 +53,13 @@ export class LevelState implements StateWriter, StateScanner {
     return this.#applied;
   }
 
-  /** See StateReader. Throws NOT_LEADER when the state is void. */
+  /** See StateReader. Throws NOT_LEADER if the state has been discarded. */
   get decoded(): DecodedRecords {
     if (this.#isVoid) throw voidState();
     return this.#decoded;
   }
 
-  /** Of all records, as they are now. */
+  /** The digest of all current records. */
   get digest(): DigestValue {
     this.#stageDecoded();
     return this.#digest.value;
@@ -132,7 +134,7 @@ export class LevelState implements StateWriter, StateScanner {
     return sealed === undefined ? undefined : sealOf(sealed);
   }
 
-  /** The changes since the last call belong to entries up to `index`, which have `bytes` together. */
+  /** Marks the changes since the last call as those of entries up to `index`, totalling `bytes`. */
   setApplied(index: number, bytes = 0): void {
     this.#applied = index;
     this.#decodedBytes += bytes;
@@ -140,7 +142,7 @@ export class LevelState implements StateWriter, StateScanner {
     if (this.#decodedBytes > DECODED_BYTES_MAX) this.#stageDecoded();
   }
 
-  /** Moves what is kept as values into the store's next batch, with the head that belongs to it. */
+  /** Stages the decoded changes for the store's next batch, together with the matching head. */
   #stageDecoded(): void {
     const isStaged = this.#decoded.changes === 0 && this.#head.applied === this.#applied;
     if (this.#isVoid || isStaged) return;
@@ -148,7 +150,7 @@ export class LevelState implements StateWriter, StateScanner {
     try {
       this.#decoded.moveInto(this);
     } catch (error) {
-      // What was there before was found to be damaged, and so all is void.
+      // An old record turned out to be damaged, and the whole state was discarded.
       if (this.#isVoid) return;
       throw error;
     }
@@ -167,7 +169,10 @@ export class LevelState implements StateWriter, StateScanner {
     return this.#records(this.#pairs(this.#prefix + keyText(from), to, limit));
   }
 
-  /** Undefined while the state is void. A scan that is never read stays open, and LevelDB keeps all that it could show. */
+  /**
+   * Undefined while the state is discarded. The result must be read: an unread scan stays open, and
+   * LevelDB keeps all the data that it could return.
+   */
   #pairs(from: string, to: string, limit: number): AsyncIterable<Pair> | undefined {
     return this.#isVoid ? undefined : this.#store.scan(from, to, limit);
   }
@@ -193,7 +198,7 @@ export class LevelState implements StateWriter, StateScanner {
     return this.#store.settled();
   }
 
-  /** Makes all up to the answer durable, so that the log is no longer needed for it. */
+  /** Makes the state durable, and returns the index up to which the log is no longer needed. */
   async flushed(): Promise<number> {
     const applied = this.#applied;
     await this.#store.flush();

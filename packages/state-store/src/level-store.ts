@@ -1,20 +1,21 @@
 /**
- * State of the volume shards of a process, in one LevelDB: one write and one flush serve all of them,
- * and hundreds of shards need no more files, threads and caches than one does.
+ * The state of all volume shards of a process, in one LevelDB. One write and one fsync serve all of
+ * them, and hundreds of shards need no more files, threads and caches than one does.
  *
  * Keys: `m`, shard (u16) → its head record; `s`, shard (u16), incarnation (u32), key → value.
- * Installing a state from the leader fills a new incarnation beside the present one and then changes the head: a
- * crash leaves the one or the other whole.
+ * Installing a state from the leader fills a new incarnation beside the current one and then
+ * switches the head, so a crash leaves one of the two complete.
  *
- * What entries change is staged in memory and written behind, the changes of many entries of all
- * shards with their applied indices in one batch with a flush. Only `clearBefore` writes without one:
- * LevelDB starts a new log file without flushing the old, so that after a power cut later batches may be
- * there and earlier ones not. After a crash the Raft log is applied again from the index found.
+ * Changes are staged in memory and written back later. One fsynced batch carries the changes of
+ * many entries of all shards, with their applied indices. Only `clearBefore` writes without fsync,
+ * which is otherwise unsafe: LevelDB starts a new log file without flushing the old one, so a power
+ * cut could keep later batches and lose earlier ones. After a crash, the Raft log is replayed from
+ * the stored index.
  *
- * Nothing that LevelDB answers is trusted: every record carries a seal (sealed-value.ts), and a shard's head
- * the digest of all its records. A store that is found damaged is set aside and begun anew, and its shards
- * get their state from other peers. When no other peer has it, there is a second copy on the disk, and the Raft
- * log leads from there to the present state.
+ * Nothing that LevelDB returns is trusted: every record carries a seal (sealed-value.ts), and a
+ * shard's head carries the digest of all its records. A damaged store is set aside and replaced
+ * with an empty one, and its shards fetch their state from other peers. If no other peer has the
+ * state, the disk keeps a second copy, which the Raft log brings up to date.
  */
 
 import {
@@ -48,19 +49,25 @@ import { type Pair, unpackPairs } from './state-stream.ts';
 
 /** Options of {@link LevelStore.open}. */
 export interface LevelStoreOptions {
-  /** Milliseconds that a change waits for others before it is written. 500. */
+  /** Milliseconds for which changes are gathered before they are written. Default: 500. */
   readonly writeBehindMs?: number;
-  /** Bytes of staged changes that are written at once. 4 MiB. */
+  /** Bytes of staged changes that trigger a write without waiting. Default: 4 MiB. */
   readonly batchBytes?: number;
-  /** Bytes of staged changes above which applying waits. 16 MiB. */
+  /** Bytes of staged changes above which applying waits. Default: 16 MiB. */
   readonly stagedBytesMax?: number;
-  /** The disk failed: what is staged cannot be written. Called once. */
+  /** Called once if the disk fails, so that staged changes cannot be written. */
   readonly onFatal?: (error: HoldfastError) => void;
-  /** The store is damaged: every state in it is void from now on, and `beginAnew` or `giveUp` will be called. */
+  /**
+   * Called when the store is damaged. The owner must discard every state in it, and then call
+   * `beginAnew` or `giveUp`.
+   */
   readonly onDamage?: (problem: string) => void;
-  /** Whether no other peer has the content: then there is a second copy. False. */
+  /** Whether no other peer has the content, so that a second copy is kept. Default: false. */
   readonly isOnlyCopy?: () => boolean;
-  /** Entries that the logs of shards no longer have: their states must be as late as these. None. */
+  /**
+   * For each shard, the last entry compacted out of its log, which its state must include. Default:
+   * none.
+   */
   readonly logBegins?: Iterable<readonly [ShardId, number]>;
 }
 
@@ -73,7 +80,7 @@ const DEFAULTS = {
   isOnlyCopy: () => false,
   logBegins: [],
 };
-/** LevelDB writes what it was given once more as tables, up to two write buffers later. */
+/** LevelDB writes its input a second time as tables, up to two write buffers later. */
 const BUFFERED_BYTES_MAX = 32 * 1024 * 1024;
 type BatchChange =
   | { readonly type: 'put'; readonly key: Uint8Array; readonly value: Uint8Array }
@@ -87,19 +94,19 @@ export class LevelStore {
   readonly #room: EnospcRetry;
   readonly #copy: SecondCopy;
   readonly #open = new Set<ShardId>();
-  /** Open shards of which the disk's records were not looked through yet. */
+  /** Open shards whose records on disk have not been checked yet. */
   readonly #unseen = new Set<ShardId>();
   #staged = new StagedChanges();
-  /** What is yet to be staged. */
+  /** Callbacks that stage further changes just before the next write. */
   readonly #later = new Set<() => void>();
-  /** Being written; older than `#staged`. */
+  /** The changes that are being written. They are older than `#staged`. */
   #writing: StagedChanges | undefined;
   #written: Promise<void> = Promise.resolve();
   #timer: NodeJS.Timeout | undefined;
   #isClosed = false;
-  /** Told, and not begun anew since. */
+  /** Damage was reported, and the database has not been replaced since. */
   #isDamaged = false;
-  /** Being begun anew. */
+  /** Resolves when a damaged database has been replaced. */
   #renewed: Promise<void> = Promise.resolve();
   #failure: HoldfastError | undefined;
 
@@ -133,7 +140,7 @@ export class LevelStore {
     return this.#isClosed;
   }
 
-  /** Something in the database is not as it was written. Told once. */
+  /** Reports that something in the database differs from what was written. Repeats are ignored. */
   damaged(problem: string): void {
     if (this.#isDamaged) return;
     this.#isDamaged = true;
@@ -141,8 +148,9 @@ export class LevelStore {
   }
 
   /**
-   * Reading a shard has failed. That counts as damage, unless the cause may pass (isUndecided). Then this throws
-   * DISK_FAILED, and nothing is written until the next start: an entry may be half applied.
+   * Reports a failed read of a shard. That counts as damage unless the cause may be transient
+   * (isUndecided). In that case this throws DISK_FAILED, and nothing is written until the next
+   * start, because an entry may be half applied.
    */
   unreadable(shard: ShardId, error: unknown): void {
     if (isUndecided(error)) {
@@ -152,7 +160,7 @@ export class LevelStore {
     this.damaged(`shard ${shard}: ${(error as Error).message}`);
   }
 
-  /** Sets a damaged database aside and begins an empty one. Every state in it must be void. */
+  /** Sets a damaged database aside and starts an empty one. Discard every state in it first. */
   beginAnew(): Promise<void> {
     this.#renewed = this.#replaceDatabase();
     this.#renewed.catch((cause: unknown) => this.#fail(cause));
@@ -179,8 +187,8 @@ export class LevelStore {
   }
 
   /**
-   * Sees to a second copy of all that is flushed, if there has to be one. False when it cannot be had yet: then
-   * the Raft log is needed from where the last one ends.
+   * Renews the second copy of all flushed data, if one is needed. Returns false if that is not
+   * possible yet. The Raft log must then be kept from where the last copy ends.
    */
   async secure(): Promise<boolean> {
     if (this.#options.isOnlyCopy() && this.#unseen.size > 0) return false;
@@ -198,7 +206,7 @@ export class LevelStore {
     return this.#room.isAmple();
   }
 
-  /** Looks through a shard's records on disk; see inspectShard. False when they are damaged, which was told. */
+  /** Scrubs a shard's records on disk: see inspectShard. Reports damage, and then returns false. */
   async inspect(shard: ShardId, rest: (bytes: number) => Promise<void>): Promise<boolean> {
     await this.#renewed;
     if (this.#isClosed) return true;
@@ -212,7 +220,7 @@ export class LevelStore {
     return false;
   }
 
-  /** Looks through the tables on disk, also at what no record is read from. Tells of damage. */
+  /** Scrubs the tables on disk, including parts that no record is read from. Reports damage. */
   async inspectTables(rest: (bytes: number) => Promise<void>): Promise<void> {
     await this.#renewed;
     if (this.#isClosed) return;
@@ -223,7 +231,7 @@ export class LevelStore {
     else await this.#copy.inspect(rest);
   }
 
-  /** What is here of a shard; the applied index of one that never was is 0. See LevelState.open. */
+  /** Returns a shard's head, whose applied index is 0 if the shard is new. See LevelState.open. */
   async openShard(shard: ShardId): Promise<Head> {
     if (this.#open.has(shard)) {
       throw new HoldfastError('INTERNAL', `the state of shard ${shard} is open already`);
@@ -234,7 +242,7 @@ export class LevelStore {
       throw new HoldfastError('NEWER_FORMAT', `another version wrote the state of shard ${shard}`);
     }
     const { incarnation } = head;
-    // A crash while a snapshot came in, or before what it replaced was gone.
+    // Clean up after a crash during a snapshot's installation, or before the old state was deleted.
     await this.clearBefore(shard, incarnation);
     await this.#clearFrom(shard, incarnation + 1);
     this.#open.add(shard);
@@ -258,20 +266,23 @@ export class LevelStore {
     return headIn(key, this.read(key));
   }
 
-  /** The shard may be opened again. What it staged is written; on a full disk it stays staged. */
+  /** Writes the staged changes, unless the disk is full. The shard can then be opened again. */
   async closeShard(shard: ShardId): Promise<void> {
     if (await this.#room.isThere()) await this.flush();
     this.#open.delete(shard);
     this.#unseen.delete(shard);
   }
 
-  /** Deletes what unfinished snapshots left. Durably: the next one is put under the same keys. */
+  /** Deletes what unfinished snapshots left. This must be durable: the next one reuses the keys. */
   async #clearFrom(shard: ShardId, incarnation: number): Promise<void> {
     const [from, to] = [prefixOf(shard, incarnation), prefixOf((shard + 1) as ShardId, 0)];
     await this.#orFail(clearDurably(this.#database, keyFromText(from), keyFromText(to)));
   }
 
-  /** LevelDB goes on writing behind half a record of its log, and drops all that at the next start. */
+  /**
+   * Fails the store on an I/O error. LevelDB would keep appending after the torn record in its log,
+   * and drop all of that at the next start.
+   */
   async #orFail(write: Promise<void>): Promise<void> {
     try {
       await write;
@@ -293,7 +304,7 @@ export class LevelStore {
     }
   }
 
-  /** Stages a change: a sealed value, in memory of its own; undefined deletes. */
+  /** Stages a sealed value, which must have its own buffer, or a deletion if it is undefined. */
   stage(key: string, value: Uint8Array | undefined): void {
     if (this.#failure) throw this.#failure;
     this.#staged.set(key, value);
@@ -305,7 +316,7 @@ export class LevelStore {
     this.stage(key, seal(keyFromText(key), encode(head)));
   }
 
-  /** There is more to be staged: `stage` is called when the next batch is made up, which this sees to. */
+  /** Schedules a write, and calls `stage` just before its batch is assembled. */
   stageLater(stage: () => void): void {
     this.#later.add(stage);
     if (this.#writing === undefined) this.#schedule();
@@ -318,8 +329,8 @@ export class LevelStore {
   }
 
   /**
-   * Writes all that is staged now as one batch, flushed, when the disk has room; changes staged
-   * meanwhile wait for the next.
+   * Writes all staged changes as one fsynced batch, once the disk has free space. Changes that are
+   * staged meanwhile go into the next batch.
    */
   #write(): void {
     clearTimeout(this.#timer);
@@ -380,7 +391,7 @@ export class LevelStore {
   /** Resolves when all that was staged before the call is durable; waits while the disk is full. */
   async flush(): Promise<void> {
     await this.#renewed;
-    // Once for what is being written, once for what is staged behind it.
+    // One round for the write in progress, and one for the changes staged after it.
     for (let round = 0; round < 2; round += 1) {
       await this.#written;
       this.#write();
@@ -389,10 +400,7 @@ export class LevelStore {
     }
   }
 
-  /**
-   * Entries of [from, to) as of this call, in order, at most `limit`: the written ones with the staged
-   * ones over them.
-   */
+  /** At most `limit` entries of [from, to) as of this call, in order, including staged changes. */
   scan(from: string, to: string, limit: number): AsyncGenerator<Pair> {
     const staged = new Map<string, Uint8Array | undefined>();
     let puts = 0;
@@ -411,7 +419,10 @@ export class LevelStore {
     return merge(sorted, new CheckedScan(this.#database, range, limit + deletions), limit);
   }
 
-  /** Fills a new incarnation from a snapshot's stream and makes it the present one; durable when it resolves. Waits for room. */
+  /**
+   * Fills a new incarnation from a snapshot's stream, and makes it the current one. The result is
+   * durable when this resolves. Waits for free space.
+   */
   async replace(
     shard: ShardId,
     present: Head,
@@ -450,13 +461,18 @@ export class LevelStore {
     return head;
   }
 
-  /** Deletes what a snapshot has replaced. Not flushed: nobody reads these keys, and each start deletes them again. */
+  /**
+   * Deletes what a snapshot has replaced. Needs no fsync: nobody reads these keys, and each start
+   * deletes them again.
+   */
   async clearBefore(shard: ShardId, incarnation: number): Promise<void> {
     const [from, to] = [prefixOf(shard, 0), prefixOf(shard, incarnation)];
     await this.#orFail(this.#database.clear({ gte: keyFromText(from), lt: keyFromText(to) }));
   }
 
-  /** Writes what is staged, unless the disk is full: then it comes again from the Raft log. Closes. */
+  /**
+   * Writes the staged changes and closes. On a full disk they are left to the Raft log's replay.
+   */
   async close(): Promise<void> {
     this.#room.close();
     try {

@@ -3,7 +3,7 @@ import type { CheckedScan } from '@holdfast/durable';
 import { keyFromText, keyText } from '@holdfast/metadata';
 import type { Pair } from './state-stream.ts';
 
-/** Two ordered sources as one; of the same key the staged change counts. */
+/** Merges two ordered sources. For equal keys, the staged change wins. */
 export async function* merge(
   staged: readonly (readonly [string, Uint8Array | undefined])[],
   scan: CheckedScan<Uint8Array>,

@@ -8,7 +8,7 @@ export interface SecondCopyOptions {
   readonly room: EnospcRetry;
   /** Whether no other peer has what is in the database. */
   readonly isOnlyCopy: () => boolean;
-  /** The database is damaged, or is being closed: it must not take the place of its copy. */
+  /** Whether the database is damaged or closing, and so must not overwrite its copy. */
   readonly isVoid: () => boolean;
 }
 
@@ -24,11 +24,12 @@ export class SecondCopy {
   }
 
   /**
-   * Resolves when the copy has all that was flushed before the call; also when none is needed, or the disk has
-   * too little room for one. Throws CORRUPT when the database is damaged.
+   * Resolves when the copy has everything that was flushed before the call. Also resolves if no
+   * copy is needed, or the disk lacks the free space for one. Throws CORRUPT if the database is
+   * damaged.
    */
   renew(): Promise<void> {
-    // One that runs may have begun too early; the next serves all who ask meanwhile.
+    // A copy in progress may have begun too early. All callers meanwhile share the next one.
     this.#next ??= this.ended().then(() => {
       this.#next = undefined;
       this.#running = this.#renew();
@@ -57,7 +58,7 @@ export class SecondCopy {
     }
   }
 
-  /** Reads the copy, and makes it anew when it is damaged. */
+  /** Scrubs the copy, and recreates it if it is damaged. */
   async inspect(rest: (bytes: number) => Promise<void>): Promise<void> {
     await this.ended();
     this.#isDamaged = !(await isSecondCopySound(this.#options.path, rest));

@@ -13,12 +13,12 @@ export type StagedChange = readonly [key: string, value: Uint8Array | undefined]
  */
 export class StagedChanges {
   readonly #changes = new Map<string, Uint8Array | undefined>();
-  /** Lacks what is in `#unsorted`. */
+  /** The sorted keys, without those in `#unsorted`. */
   readonly #keys = new SortedKeys(BLOCK_KEYS_MAX);
   #unsorted: string[] = [];
   #bytes = 0;
 
-  /** Bytes of keys and values, all changes together, also of those that were overwritten since. */
+  /** Bytes of the keys and values of all changes, including those that were overwritten since. */
   get bytes(): number {
     return this.#bytes;
   }
@@ -61,7 +61,7 @@ export class StagedChanges {
   #sort(): void {
     const fresh = this.#unsorted;
     this.#unsorted = [];
-    // Many at once are sorted together with the rest; a few find their places one by one.
+    // For many new keys, sort everything again. Insert a few one by one.
     if (fresh.length * 8 > this.#changes.size) {
       this.#keys.replace([...this.#changes.keys()].sort());
       return;

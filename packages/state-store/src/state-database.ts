@@ -8,10 +8,10 @@ import { EMPTY_HEAD, type Head, headKey } from './level-keys.ts';
 /** Its keys are described in level-store.ts. */
 export type StateDatabase = Level<Uint8Array, Uint8Array>;
 
-/** Keys that are deleted with one flush. */
+/** Keys that are deleted in one fsynced batch. */
 const CLEARED_KEYS = 4096;
 
-/** The head in what is stored under its key. Throws CORRUPT. */
+/** Decodes a stored head, or returns the empty one if there is none. Throws CORRUPT. */
 export function headIn(key: string, sealed: Uint8Array | undefined): Head {
   return sealed === undefined ? EMPTY_HEAD : decode<Head>(unseal(keyFromText(key), sealed));
 }
@@ -40,7 +40,10 @@ export async function clearDurably(
   }
 }
 
-/** Throws CORRUPT when LevelDB has lost what is in the second copy: it passes over damaged logs. */
+/**
+ * Opens the database. If there is a second copy, throws CORRUPT when a state ends before its Raft
+ * log begins. That can happen because LevelDB silently skips damaged parts of its own log.
+ */
 export async function openReaching(
   path: string,
   logBegins: Iterable<readonly [ShardId, number]>,

@@ -1,11 +1,12 @@
 /**
- * What a state holds, in few bytes: equal sets of records have equal digests, in whatever order they were
- * made. Replicas that applied the same entries can compare theirs, and a replica its own with its disk. It
- * sees what checksums cannot: records that are missing, or that came back.
+ * A digest of a state: equal sets of records have equal digests, in whatever order they were
+ * written. Replicas that applied the same entries can compare theirs, and a replica can check its
+ * disk against its own. It detects what checksums cannot: records that are missing, or have
+ * reappeared.
  */
 import { mixed } from '@holdfast/chunk-store';
 
-/** Records, and two halves of 64 bits over their seals. */
+/** The number of records, and the two halves of a 64-bit hash of their seals. */
 export type DigestValue = readonly [count: number, high: number, low: number];
 
 /** The digest of a state that changes. */
@@ -24,13 +25,13 @@ export class StateDigest {
     return [this.#count, this.#high >>> 0, this.#low >>> 0];
   }
 
-  /** A record with that seal (sealed-value.ts) is there now. */
+  /** Adds a record with this seal (sealed-value.ts). */
   added(seal: number): void {
     this.#count += 1;
     this.#toggle(seal);
   }
 
-  /** It is there no more. */
+  /** Removes a record with this seal. */
   removed(seal: number): void {
     this.#count -= 1;
     this.#toggle(seal);

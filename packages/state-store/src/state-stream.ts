@@ -13,13 +13,13 @@ import { HoldfastError } from '@holdfast/protocol';
 
 /** Bytes of a body after which a block ends. */
 const BLOCK_BYTES = 128 * 1024;
-/** A body holds one pair at least, and no pair is larger. */
+/** The largest allowed body. A body holds at least one pair, so no pair may be larger. */
 const BODY_BYTES_MAX = 16 * 1024 * 1024;
 
 /** A key and its value. */
 export type Pair = readonly [key: Uint8Array, value: Uint8Array];
 
-/** Pairs to stream. */
+/** Encodes pairs as a stream. */
 export async function* packPairs(pairs: AsyncIterable<Pair>): AsyncGenerator<Uint8Array> {
   let parts: Uint8Array[] = [];
   let bytes = 0;
@@ -49,7 +49,7 @@ function blockOf(parts: readonly Uint8Array[]): Uint8Array {
   return block;
 }
 
-/** Stream to pairs, block by block; throws CORRUPT unless the whole stream is as it was packed. */
+/** Decodes a stream into pairs, block by block. Throws CORRUPT if any part of it was altered. */
 export async function* unpackPairs(stream: AsyncIterable<Uint8Array>): AsyncGenerator<Pair[]> {
   const reader = new PieceReader(stream);
   let count = 0;
