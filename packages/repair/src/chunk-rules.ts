@@ -9,16 +9,16 @@ import {
 } from '@holdfast/protocol';
 
 /**
- * What the chunk service must refuse so that repair's comparisons can be trusted. A writer with an
- * older map than ours that still takes this peer for a replica is told so: what it wrote here, the
- * new replicas might never learn of.
+ * What the chunk service must refuse so that repair's comparisons can be trusted. A writer whose
+ * outdated map still lists this peer as a replica gets STALE_MAP. Otherwise the new replicas might
+ * never learn of what it wrote here.
  */
 export function chunkRules(self: PeerNumber, map: () => ClusterMap | undefined): ChunkRules {
   return {
     epoch: () => map()?.epoch ?? 0,
     admit: ({ chunk, epoch }) => {
       const present = map();
-      // A writer that knows a newer map knows better.
+      // Trust a writer whose map is newer than ours.
       if (present === undefined || !(epoch <= present.epoch) || !isChunkId(chunk)) return;
       const replicas = present.partitions[partitionOf(chunk)]?.replicas;
       if (replicas === undefined || replicas.includes(self)) return;

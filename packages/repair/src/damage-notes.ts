@@ -1,4 +1,4 @@
-/** Notes on the disk which chunks are damaged. Else a restart would hide them until the next scrub. */
+/** Records on disk which chunks are damaged, or a restart would hide them until the next scrub. */
 import { join } from 'node:path';
 import type { ChunkStore } from '@holdfast/chunk-store';
 import { parseSealedJson, readIfPresent, sealedJson, writeDurably } from '@holdfast/durable';
@@ -7,7 +7,7 @@ import { z } from 'zod';
 
 const CONTENT = z.object({ chunks: z.array(z.custom<ChunkId>(isChunkId)) });
 
-/** The notes only say what to read again. So nothing here throws: without them, the scrub finds the same. */
+/** The notes only say what to read again, and the scrub would find the same. So nothing throws. */
 export class DamageNotes {
   readonly #store: ChunkStore;
   readonly #path: string;

@@ -10,9 +10,9 @@ import type {
 /** A partition that this peer is to hold. */
 export interface Holding {
   readonly partition: PartitionId;
-  /** This peer's place among the replicas: chunks of as many copies or fewer are not for it. */
+  /** This peer's index among the replicas. It only keeps chunks with more copies than that. */
   readonly place: number;
-  /** Other peers that may hold chunks of it: its replicas, then those of the table before. */
+  /** Other peers that may hold its chunks: its current replicas, then the previous ones. */
   readonly others: readonly PeerNumber[];
   /** Present while it moves. */
   readonly move?: Move;
@@ -20,9 +20,9 @@ export interface Holding {
 
 /** A partition on its way to new replicas. */
 export interface Move {
-  /** The same as long as the partition does not move on. */
+  /** Identifies the move. It changes if the partition moves again. */
   readonly signature: string;
-  /** Peers that must be compared with before this one may say that it has everything. */
+  /** The peers that this one must compare with before it may report that it has everything. */
   readonly from: readonly PeerNumber[];
 }
 
@@ -34,7 +34,7 @@ export interface Holdings {
   readonly shared: ReadonlyMap<PeerNumber, readonly PartitionId[]>;
 }
 
-/** Reads a map with the eyes of one peer. */
+/** Derives one peer's holdings from a map. */
 export function holdingsOf(map: ClusterMap, self: PeerNumber): Holdings {
   const held = new Map<PartitionId, Holding>();
   const shared = new Map<PeerNumber, PartitionId[]>();
@@ -72,27 +72,28 @@ function holdingOf(
 }
 
 /**
- * A peer given up for good is not waited for; one that is merely down may have what nobody else has. So may one that
- * was stopped while it was drained: it is waited for until it is back, or removed.
+ * A peer that is out is not waited for, but one that is merely down is: it may have the only copy.
+ * So may a peer that was stopped while it was drained, which is waited for until it is back or
+ * removed.
  */
 function isAwaited(peer: PeerRecord | undefined): boolean {
   return peer?.state !== 'out' || peer.isDrained === true;
 }
 
-/** Whether a chunk of so many copies (0: one on every replica) is for the replica at a place. */
+/** Whether a chunk with this many copies (0: on every replica) belongs at this replica's place. */
 export function isFor(place: number, copies: number): boolean {
   return copies === 0 || place < copies;
 }
 
-/** Whether a map names a peer for a partition, as a replica or as one of the table before. */
+/** Whether a map lists a peer as a current or previous replica of a partition. */
 export function isNamed(map: ClusterMap, partition: PartitionId, peer: PeerNumber): boolean {
   const placement = map.partitions[partition];
-  // A map without the partition says nothing: then nothing may be given up.
+  // A map without the partition proves nothing, so nothing may be dropped.
   if (placement === undefined) return true;
   return placement.replicas.includes(peer) || placement.previous?.includes(peer) === true;
 }
 
-/** Whether a peer is to keep a chunk of so many copies, as a map says it. In doubt it is. */
+/** Whether the map requires a peer to keep a chunk with this many copies. True in doubt. */
 export function isKept(
   map: ClusterMap,
   partition: PartitionId,
@@ -107,8 +108,8 @@ export function isKept(
 }
 
 /**
- * Partitions in the order in which they should be made whole: those with the fewest peers to
- * fetch from first, since they are the nearest to being lost.
+ * Sorts partitions for repair. Those with the fewest peers to fetch from come first, since they are
+ * closest to being lost.
  */
 export function mostEndangeredFirst(
   holdings: Holdings,

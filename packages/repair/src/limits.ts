@@ -1,8 +1,8 @@
-/** How eager repair is; each can be set for a peer. */
+/** The pace of repair. Each limit can be set for a peer. */
 export interface RepairLimits {
   /** Milliseconds between comparisons of digests while nothing happens. */
   readonly intervalMs: number;
-  /** Milliseconds after which a difference is looked at again: writes under way differ for a moment. */
+  /** Milliseconds until a difference is checked again, since writes in flight differ briefly. */
   readonly confirmMs: number;
   /** Milliseconds that a round spends on each of damaged, missing and stray chunks, before digests are compared anew. */
   readonly sliceMs: number;
@@ -22,7 +22,7 @@ export const REPAIR_DEFAULTS: RepairLimits = {
   bytesPerSecond: 100 * 2 ** 20,
 };
 
-/** Limits that are not for choosing, with the reason of each. */
+/** Fixed limits, each with its reason. */
 export const REPAIR_LIMITS = {
   /** Partitions listed at a time: while one waits for a listing, others copy. */
   partitionsInFlight: 8,
@@ -37,27 +37,30 @@ export const REPAIR_LIMITS = {
   chunkMsMax: 30_000,
   /** Milliseconds for which a round waits for digests; later answers serve the next one. */
   askMsMax: 2_000,
-  /** Milliseconds until a peer that did not answer is asked again: doubled each time, within bounds. */
+  /** The backoff for a peer that did not reply, in milliseconds. It doubles within these bounds. */
   retryMsMin: 1_000,
   retryMsMax: 30_000,
   /** Milliseconds to the next round when a peer did not answer, or had an older map than ours. */
   soonMs: 1_000,
-  /** Milliseconds between two rounds at least, so that several new maps make one. */
+  /** The minimum milliseconds between rounds, so that several new maps coalesce into one round. */
   gapMs: 200,
-  /** Rounds between two tries to drop a spare copy that the replicas do not let go, at most: over an hour in an idle cluster. */
+  /**
+   * The longest backoff, in rounds, for dropping a spare copy that the replicas still want. That is
+   * over an hour in an idle cluster.
+   */
   spareRoundsMax: 512,
-  /** Milliseconds between two searches for chunks that nobody names: a quarter of their age, within bounds. */
+  /** Milliseconds between searches for orphan chunks: a quarter of their age, within bounds. */
   orphanIntervalMsMin: 1_000,
   orphanIntervalMsMax: 6 * 3_600_000,
-  /** Milliseconds until the first search, and the next one after one that failed, at most. */
+  /** The most milliseconds until the first search, and until the retry of a failed one. */
   orphanRetryMs: 60_000,
-  /** Freed chunks that are brought back by one call: their bytes are written anew. */
+  /** Chunks that one call undeletes. Their bytes are written again. */
   undeleteCount: 16,
-  /** Milliseconds between two questions of a search: shards have clients. */
+  /** Milliseconds between the queries of a search, to leave the shards time for their clients. */
   orphanBatchMs: 1_000,
   /**
-   * Milliseconds until the chunks of a volume are looked through again whose number of copies was changed, at least and at
-   * most: for chunks that an outage has held up, and for index files that were made anew.
+   * The least and most milliseconds between scans of a volume whose number of copies was changed.
+   * Repeated scans catch chunks that an outage delayed, and index files that were rebuilt.
    */
   copiesAgainMs: 60_000,
   copiesAgainMsMax: 6 * 3_600_000,

@@ -19,11 +19,11 @@ export type PeerCall = <T>(
 /** Options of {@link ChunkPeers}. */
 export interface ChunkPeersOptions {
   readonly clusterId: string;
-  /** Asked for each new connection. */
+  /** Called for each new connection. */
   readonly tls: () => TlsMaterial;
   /** host:port of a peer's framed protocol. */
   readonly addressOf: (peer: PeerNumber) => string | undefined;
-  /** Of this peer, which calls its own store like any other. Its address may not lead back here. */
+  /** The socket through which this peer calls its own store. Its address may not lead back here. */
   readonly local?: LocalSocket | undefined;
 }
 

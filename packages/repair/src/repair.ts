@@ -1,4 +1,4 @@
-/** Keeps this peer's chunks as the map wants them: whole, sound, and nothing that others hold now. */
+/** Keeps this peer's chunks as the map requires: complete, undamaged, and without stray copies. */
 
 import type { ChunkStore } from '@holdfast/chunk-store';
 import {
@@ -30,12 +30,12 @@ import { ChunkTransfer } from './transfer.ts';
 export interface RepairOptions {
   readonly self: PeerNumber;
   readonly store: ChunkStore;
-  /** Of the store. */
+  /** The store's directory. */
   readonly directory: string;
   /** The newest map; undefined before there is one. */
   readonly map: () => ClusterMap | undefined;
   readonly call: PeerCall;
-  /** Tells the registry that this peer holds all of these partitions ('partitions-synced'). */
+  /** Reports to the registry that this peer holds these partitions fully ('partitions-synced'). */
   readonly report: (settled: Settled) => Promise<unknown>;
   readonly review: Review;
   readonly registry: Registry;
@@ -57,7 +57,7 @@ export class Repair {
   readonly #replacing: SlicedWork<ChunkId>;
   readonly #copying: SlicedWork<PartitionId>;
   readonly #dropping: SlicedWork<PartitionId>;
-  /** Differences that outlived a second look: `partition/peer`. */
+  /** Differences that a second comparison confirmed, as `partition/peer`. */
   #confirmed = new Set<string>();
   #holdings: Holdings | undefined;
   #running: Promise<void> = Promise.resolve();
@@ -110,7 +110,7 @@ export class Repair {
     this.#running = this.#run();
   }
 
-  /** There is a newer map. */
+  /** Call when there is a newer map. */
   mapChanged(map: ClusterMap): void {
     const before = new Map(this.#holdings?.map.peers.map(({ number, state }) => [number, state]));
     for (const { number, state } of map.peers) {
@@ -119,18 +119,18 @@ export class Repair {
     this.wake();
   }
 
-  /** Copies chunks, within what repair may use. */
+  /** Copies chunks within repair's limits. */
   get transfer(): Pick<ChunkTransfer, 'fetch'> {
     return this.#transfer;
   }
 
-  /** Has copies given up that are too many here, once the others were read. */
+  /** Schedules the dropping of surplus local copies, once the remaining ones are verified. */
   handOver(partitions: Iterable<PartitionId>): void {
     this.#handOver.expect(partitions);
     this.wake();
   }
 
-  /** The next round begins soon: a chunk was found damaged, for instance. */
+  /** Starts the next round soon, for instance because a chunk was found damaged. */
   wake(): void {
     this.#wake.abort();
   }
@@ -147,7 +147,7 @@ export class Repair {
     };
   }
 
-  /** Ends after what is under way. */
+  /** Stops after the work in progress. */
   async close(): Promise<void> {
     this.#stop.abort();
     this.wake();
@@ -160,7 +160,7 @@ export class Repair {
     const notes = new DamageNotes(this.#options.store, this.#options.directory);
     await notes.check(signal);
     while (!signal.aborted) {
-      // A map that comes from here on is of the next round.
+      // A map that arrives from here on triggers the next round.
       this.#wake = new AbortController();
       const restMs = await this.#roundOrRest();
       await notes.update();
@@ -170,7 +170,7 @@ export class Repair {
     }
   }
 
-  /** Answers the milliseconds to rest. */
+  /** Runs a round, and returns the milliseconds until the next. */
   async #roundOrRest(): Promise<number> {
     const { log } = this.#options;
     try {
@@ -178,7 +178,7 @@ export class Repair {
     } catch (error) {
       if (this.#stop.signal.aborted) return 0;
       const code = codeOf(error);
-      // A full or broken disk needs its operator; repair goes on when there is room again.
+      // A full or broken disk needs an operator. Repair resumes when there is free space again.
       const isDisk = code === 'ENOSPC' || code === 'DISK_FAILED';
       log[isDisk ? 'warn' : 'error']({ event: 'repair.failed', error });
       return isDisk ? REPAIR_LIMITS.fullMs : this.#limits.intervalMs;
@@ -201,7 +201,7 @@ export class Repair {
     const hasMoreDamaged = await this.#replaceDamaged(holdings).catch(fail);
     const hasMoreMissing = await this.#copyMissing(holdings, differences).catch(fail);
     this.#reportSettled(holdings);
-    // A full store gets room from what others hold now.
+    // Run this even after a failure: dropping strays is how a full store gains free space.
     const hasMoreStrays = await this.#dropStrays(strays, map).catch(fail);
     if (failures.length > 0) throw failures[0];
     return hasMoreDamaged || hasMoreMissing || hasMoreStrays ? 0 : this.#restAfter(map, peers);
@@ -224,7 +224,9 @@ export class Repair {
     return this.#holdings;
   }
 
-  /** What differs, and still did after a moment if it is new: what is being written comes by itself. */
+  /**
+   * Finds differences. New ones are confirmed after a pause, since writes in flight resolve them.
+   */
   async #differences(
     holdings: Holdings,
     peers: ReadonlySet<PeerNumber>,
@@ -249,7 +251,7 @@ export class Repair {
     const partitions = mostEndangeredFirst(holdings, differences.keys());
     return this.#copying.run(partitions, async (partition, isOver) => {
       const present = this.#options.map();
-      // Moved away since: what is not to be here need not come.
+      // Skip a partition that has moved away since.
       if (present === undefined || !isNamed(present, partition, this.#options.self)) return;
       await this.#catchUp.run(differences.get(partition)!, holdings, isOver);
     });
@@ -261,7 +263,7 @@ export class Repair {
     );
   }
 
-  /** Writes damaged chunks anew from good copies. */
+  /** Rewrites damaged chunks from good copies. */
   #replaceDamaged({ held }: Holdings): Promise<boolean> {
     const { store, log } = this.#options;
     return this.#replacing.run([...store.damaged], async (chunk) => {
@@ -274,7 +276,7 @@ export class Repair {
     });
   }
 
-  /** In the background: while the registry has no leader, copying goes on. */
+  /** Reports in the background, so that copying continues while the registry has no leader. */
   #reportSettled(holdings: Holdings): void {
     this.#isReportWaiting = this.#reporting !== undefined;
     if (this.#isReportWaiting) return;

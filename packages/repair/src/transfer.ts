@@ -1,4 +1,4 @@
-/** Copies single chunks between peers, slowly enough to leave room for clients. */
+/** Copies single chunks between peers, throttled to leave bandwidth for clients. */
 import type { ChunkStore, ListedChunk, Verified } from '@holdfast/chunk-store';
 import { type ChunkId, codeOf, LIMITS, type PeerNumber } from '@holdfast/protocol';
 import { pause, RateLimiter, Semaphore } from '@holdfast/waiting';
@@ -33,7 +33,7 @@ export interface TransferParts {
   readonly signal: AbortSignal;
 }
 
-/** Copies chunks between this peer's store and others, within what repair may use. */
+/** Copies chunks between this peer's store and others, within repair's limits. */
 export class ChunkTransfer {
   readonly #parts: TransferParts;
   readonly #budget: Semaphore;
@@ -47,8 +47,8 @@ export class ChunkTransfer {
   }
 
   /**
-   * Copies a chunk from the first holder that gives good bytes, or from the good blocks of all. Throws ENOSPC and DISK_FAILED of the
-   * own store: then no other chunk would fare better.
+   * Copies a chunk from the first holder that returns good bytes, or from the good blocks of all.
+   * Throws the local store's ENOSPC and DISK_FAILED, since no other chunk would fare better.
    */
   fetch(
     { chunk, length }: Pick<ListedChunk, 'chunk' | 'length'>,
@@ -89,7 +89,10 @@ export class ChunkTransfer {
     return absent === holders.length && absent > 0 && reason === 'missing' ? 'gone' : 'failed';
   }
 
-  /** Copies rarely rot in the same block. The own one counts too: perhaps only the head of its record is bad. */
+  /**
+   * Assembles a chunk from good blocks, since copies rarely rot in the same one. The local copy
+   * counts too: perhaps only its record's header is bad.
+   */
   async #pieceTogether(whole: Range, holders: readonly PeerNumber[]): Promise<Copy | 'failed'> {
     const { chunk } = whole;
     const blocks: Copy[] = [];
@@ -109,7 +112,7 @@ export class ChunkTransfer {
     };
   }
 
-  /** Gives a chunk of this peer to another one. */
+  /** Sends a local chunk to another peer. */
   push(
     { chunk, length, copies }: ListedChunk,
     to: PeerNumber,
@@ -135,8 +138,8 @@ export class ChunkTransfer {
   }
 
   /**
-   * How many copies a chunk is to have, says a peer that has read its own to the end just now; undefined when it has
-   * none, or a bad one.
+   * Has a peer read and verify its copy of a chunk. Returns the number of copies that the peer
+   * wants for it, or undefined if its copy is missing or bad, or the call fails.
    */
   async verified(
     { chunk, length }: Pick<ListedChunk, 'chunk' | 'length'>,

@@ -32,7 +32,7 @@ export interface CatchUpParts {
 /** Fetches what other holders of a partition have and this peer lacks. */
 export class CatchUp {
   readonly #parts: CatchUpParts;
-  /** By partition: chunks that are missing, estimated until they are listed. */
+  /** The number of missing chunks in each partition, estimated until they are listed. */
   readonly #missing = new Map<PartitionId, number>();
 
   constructor(parts: CatchUpParts) {
@@ -50,7 +50,9 @@ export class CatchUp {
     return sum;
   }
 
-  /** Takes over what a comparison found; of what it could not compare, the last word stays. */
+  /**
+   * Records what a comparison found. Partitions that it could not compare keep their last count.
+   */
   expect(differences: ReadonlyMap<PartitionId, Difference>, holdings: Holdings): void {
     for (const partition of this.#missing.keys()) {
       const peers = holdings.held.get(partition)?.others ?? [];
@@ -60,7 +62,9 @@ export class CatchUp {
     for (const [partition, { estimate }] of differences) this.#note(partition, estimate);
   }
 
-  /** Makes one partition whole, as far as its holders can be reached. Throws what the own store says. */
+  /**
+   * Repairs one partition, as far as its holders are reachable. Throws the local store's errors.
+   */
   async run(
     { holding, peers }: Difference,
     holdings: Holdings,
@@ -129,8 +133,9 @@ export class CatchUp {
   }
 
   /**
-   * The peer was away when the cluster gave these chunks up; or this one was when they were brought back,
-   * so the shards are asked. False when they do not answer, or when some are to be fetched now.
+   * Notifies a peer of freed chunks that it still lists. Either it missed their deletion, or this
+   * peer missed their undeletion, so the shards are asked first. Returns false if they do not
+   * reply, or if some chunks are in use and must now be fetched.
    */
   async #tellFreed(peer: PeerNumber, all: readonly ChunkId[]): Promise<boolean> {
     const { call, log, signal, review } = this.#parts;
@@ -174,7 +179,7 @@ export class CatchUp {
   }
 }
 
-/** A listing that a peer did not give: not a failure of our own store. */
+/** A peer failed to send a listing, as opposed to a failure of the local store. */
 class PeerFailure extends HoldfastError {
   constructor(cause: unknown) {
     super('UNREACHABLE', 'the peer gave no listing', { cause });

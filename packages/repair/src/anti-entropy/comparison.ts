@@ -5,7 +5,7 @@ import { type Holding, type Holdings, isFor } from '../holdings.ts';
 import type { Settlement } from '../rebalance/settlement.ts';
 import type { ToldDigest } from './peer-digests.ts';
 
-/** What peers said of their partitions; see PeerDigests. */
+/** The digests that peers reported for their partitions: see PeerDigests. */
 export interface DigestSource {
   hasAnswered(peer: PeerNumber): boolean;
   epochOf(peer: PeerNumber): number;
@@ -18,14 +18,14 @@ type OwnDigests = Pick<ChunkStore['digests'], 'of' | 'byCopies'>;
 export interface Difference {
   readonly holding: Holding;
   readonly peers: readonly PeerNumber[];
-  /** Chunks that are missing here, by the counts alone. */
+  /** The number of chunks missing here, estimated from the counts alone. */
   readonly estimate: number;
 }
 
 /**
- * Compares digests. A difference that was listed and held nothing for this peer (the other one is
- * behind, or keeps what was given up) is remembered until either digest or this peer's place changes.
- * A peer that moves up must fetch chunks that it has passed over before.
+ * Compares digests. Sometimes a difference is listed and yields nothing to fetch, because the other
+ * peer lags or keeps freed chunks. That is remembered until either digest changes, or this peer's
+ * place does: a peer that moves up must fetch chunks that it skipped before.
  */
 export class ReplicaComparison {
   readonly #own: OwnDigests;
@@ -33,8 +33,8 @@ export class ReplicaComparison {
   /** By partition and peer: the place and the two digests of a listing that found nothing missing. */
   readonly #fruitless = new Map<PartitionId, Map<PeerNumber, string>>();
   /**
-   * By peer: partitions that have moved, and were not compared in full since. A peer that was out learns only from a listing
-   * what was freed, and the move does not wait for that.
+   * By peer: partitions that have moved, and were not compared in full since. A peer that was out
+   * only learns what was freed through a listing, and the move does not wait for that.
    */
   readonly #moved = new Map<PeerNumber, Set<PartitionId>>();
 
@@ -43,7 +43,7 @@ export class ReplicaComparison {
     this.#settlement = settlement;
   }
 
-  /** Compares all that is shared with peers that have answered; what agrees counts for settlement. */
+  /** Compares all partitions shared with peers that replied. Matches count towards settlement. */
   differences(holdings: Holdings, source: DigestSource): Map<PartitionId, Difference> {
     this.#prune(holdings);
     this.#noteMoves(holdings);
@@ -70,7 +70,7 @@ export class ReplicaComparison {
     return found;
   }
 
-  /** A listing, asked for after `theirs` was the digest, had nothing (more) that is missing here. */
+  /** Records that a listing, requested after the peer's digest, has nothing left to fetch. */
   exhausted(holding: Holding, peer: PeerNumber, holdings: Holdings, source: DigestSource): void {
     const { partition } = holding;
     const marks = this.#fruitless.get(partition) ?? new Map<PeerNumber, string>();
@@ -81,7 +81,7 @@ export class ReplicaComparison {
 
   #complete(holding: Holding, peer: PeerNumber, { map }: Holdings, source: DigestSource): void {
     this.#moved.get(peer)?.delete(holding.partition);
-    // A peer with an older map may still admit writes that belong to it no more.
+    // A peer with an older map may still accept writes that no longer belong to it.
     if (source.epochOf(peer) >= map.epoch) this.#settlement.complete(holding, peer, map.epoch);
   }
 
@@ -94,7 +94,10 @@ export class ReplicaComparison {
     return this.#fruitless.get(partition)?.get(peer) === mark(place, own, theirs);
   }
 
-  /** Whether the two differ only in chunks with too few copies for both. Else each such chunk would cost a listing. */
+  /**
+   * Whether the two peers differ only in chunks that have too few copies to be on both. Without
+   * this check, each such chunk would cost a listing.
+   */
   #hasItsShare({ partition, place }: Holding, peer: PeerNumber, { byCopies }: ToldDigest): boolean {
     if (this.#moved.get(peer)?.has(partition) === true || byCopies === undefined) return false;
     const own = this.#own.byCopies(partition);
@@ -126,8 +129,9 @@ interface Look {
 }
 
 /**
- * The differences of a second look, without those that arose since the first. Their chunks are mostly still on the way from
- * the writer; if not, the next round finds them. A partition that moves is never put off: the map waits for it.
+ * The differences of a second comparison, without those that arose since the first. Their chunks
+ * are usually still in flight from the writer; if not, the next round finds them. A moving
+ * partition is never deferred, because the map waits for it.
  */
 export function lasting(
   { found, answered }: Look,
@@ -140,7 +144,7 @@ export function lasting(
   return new Map([...second].filter(([, difference]) => !isPutOff(difference)));
 }
 
-/** Chunks of a digest that are for the replica at a place. */
+/** How many of a digest's chunks belong on the replica at a place. */
 function countFor(place: number, { count, byCopies = [] }: ToldDigest): number {
   return byCopies.reduce(
     (left, [copies, chunks]) => (isFor(place, copies) ? left : left - chunks),

@@ -1,4 +1,4 @@
-/** Listings of a partition, page by page, and what one of them has that another lacks. */
+/** Paged listings of a partition, and the difference between two of them. */
 
 import type { ListedChunk } from '@holdfast/chunk-store';
 import type { ChunkId } from '@holdfast/protocol';

@@ -5,9 +5,9 @@ import { pause } from '@holdfast/waiting';
 import { REPAIR_LIMITS } from '../limits.ts';
 import type { PeerCall } from '../peers.ts';
 
-/** A digest as a peer told it. */
+/** A digest as a peer reported it. */
 export interface ToldDigest extends Digest {
-  /** Absent from a peer that does not tell them apart. */
+  /** Absent if the peer does not break its digest down by number of copies. */
   readonly byCopies?: readonly CopiesDigest[] | undefined;
 }
 
@@ -25,7 +25,7 @@ interface Silence {
 const NOTHING: Digest = { count: 0, high: 0, low: 0 };
 const NEVER_ASKED: DigestRequest = { instance: '', version: 0 };
 
-/** What the other peers hold, as they said last; only what changed is asked for again. */
+/** The digests that other peers last reported. Only changes are fetched again. */
 export class PeerDigests {
   readonly #call: PeerCall;
   readonly #known = new Map<PeerNumber, Known>();
@@ -38,8 +38,8 @@ export class PeerDigests {
   }
 
   /**
-   * Asks peers, all at once, and waits for a while; those that failed of late are passed over. Then
-   * {@link hasAnswered} tells whose digests are of now.
+   * Asks peers in parallel, and waits for a limited time. Peers in backoff are skipped. Afterwards
+   * {@link hasAnswered} says whose digests are current.
    */
   async ask(peers: Iterable<PeerNumber>, signal: AbortSignal): Promise<void> {
     this.#answered = new Set();
@@ -97,20 +97,21 @@ export class PeerDigests {
     return this.#known.get(peer)?.epoch ?? 0;
   }
 
-  /** As of its last answer. */
+  /** A partition's digest in the peer's last reply. */
   of(peer: PeerNumber, partition: PartitionId): ToldDigest {
     return this.#known.get(peer)?.digests.get(partition) ?? NOTHING;
   }
 
-  /** Whether it is worth calling now. */
+  /** Whether the peer may be called now, because it is not in backoff. */
   isReachable(peer: PeerNumber): boolean {
     const silence = this.#silent.get(peer);
     return silence === undefined || performance.now() >= silence.until;
   }
 
   /**
-   * A call did not get through: the peer is left alone for a while. Calls that break off together count once, as one
-   * lost connection ends them all. Each one that ran into its deadline counts: trying such a peer again is expensive.
+   * Records a failed call, and backs off from the peer. Calls that fail together count once, since
+   * one lost connection ends them all. But each timeout counts, because retrying such a peer is
+   * expensive.
    */
   failed(peer: PeerNumber, error: unknown): void {
     if (!this.isReachable(peer) && codeOf(error) !== 'DEADLINE') return;
@@ -121,12 +122,12 @@ export class PeerDigests {
     this.#answered.delete(peer);
   }
 
-  /** The peer is said to be back. */
+  /** Ends the backoff, because the peer is reported to be up again. */
   retry(peer: PeerNumber): void {
     this.#silent.delete(peer);
   }
 
-  /** Forgets peers that are no more. */
+  /** Forgets all peers but these. */
   keep(peers: ReadonlySet<PeerNumber>): void {
     for (const peer of [...this.#known.keys(), ...this.#silent.keys()]) {
       if (peers.has(peer)) continue;

@@ -3,25 +3,27 @@ import { type ChunkId, HoldfastError, LIMITS, type ShardId } from '@holdfast/pro
 import { type Log, pause } from '@holdfast/waiting';
 import { REPAIR_LIMITS } from '../limits.ts';
 
-/** Brings those of some freed chunks back that are in use, and answers them: see {@link FreedChunkReview.review}. */
+/** Undeletes and returns the freed chunks that are in use: see {@link FreedChunkReview.review}. */
 export type Review = (chunks: readonly ChunkId[]) => Promise<ReadonlySet<ChunkId>>;
 
 /** What {@link FreedChunkReview} works with. */
 export interface FreedChunkReviewParts {
   /** All shards with volumes; none while they are not known. */
   readonly shards: () => readonly ShardId[];
-  /** Those chunks that a replica of a shard shows. Throws unless a majority of them answers. */
+  /** The chunks that any replica of a shard refers to. Throws unless a majority replies. */
   readonly inUse: (shard: ShardId, chunks: readonly ChunkId[]) => Promise<readonly ChunkId[]>;
-  /** Brings chunks back here and, as far as these can be reached, on all peers that may hold them. */
+  /** Undeletes chunks here, and on all reachable peers that may hold them. */
   readonly undelete: (chunks: readonly ChunkId[]) => Promise<unknown>;
   readonly log: Log;
 }
 
-/** Brings back chunks that were freed although a volume shows them: a damaged replica may have said so. */
+/**
+ * Undeletes chunks that were freed while a volume still uses them, as a damaged replica may cause.
+ */
 export class FreedChunkReview {
   readonly #parts: FreedChunkReviewParts;
   readonly #stop = new AbortController();
-  /** Freed chunks that were asked for. */
+  /** Freed chunks that somebody tried to read. */
   #read = new Set<ChunkId>();
   #running: Promise<void> | undefined;
 
@@ -30,8 +32,8 @@ export class FreedChunkReview {
   }
 
   /**
-   * Answers those of some freed chunks that are in use, and has brought them back on all peers that it
-   * reached. Throws when a shard cannot say.
+   * Returns those of the freed chunks that are in use, after undeleting them on all reachable
+   * peers. Throws if a shard cannot answer.
    */
   async review(chunks: readonly ChunkId[]): Promise<ReadonlySet<ChunkId>> {
     const { shards, inUse, undelete, log } = this.#parts;
@@ -51,7 +53,10 @@ export class FreedChunkReview {
     return needed;
   }
 
-  /** As {@link review}, of chunks whose bytes are about to go. A failure keeps their room taken, so it is logged. */
+  /**
+   * Runs {@link review} on chunks whose bytes are about to be erased. A failure keeps their space
+   * from being freed, so it is logged.
+   */
   async beforeLoss(chunks: readonly ChunkId[]): Promise<void> {
     try {
       await this.review(chunks);
@@ -61,7 +66,7 @@ export class FreedChunkReview {
     }
   }
 
-  /** Somebody read a freed chunk: it is looked at soon. */
+  /** Schedules a review of a freed chunk that somebody tried to read. */
   wasRead(chunk: ChunkId): void {
     if (this.#stop.signal.aborted || this.#read.size >= LIMITS.knownChunksMax) return;
     this.#read.add(chunk);
@@ -74,7 +79,7 @@ export class FreedChunkReview {
     while (this.#read.size > 0 && !this.#stop.signal.aborted) {
       const chunks = [...this.#read];
       this.#read = new Set();
-      // Whoever reads it again asks again; and before it goes for good it is looked at anyway.
+      // A failure is harmless: the next read asks again, and a review precedes erasure anyway.
       await this.review(chunks).catch((error: unknown) => {
         this.#parts.log.debug({ event: 'chunks.unreviewed', chunks: chunks.length, error });
       });
@@ -82,7 +87,7 @@ export class FreedChunkReview {
     }
   }
 
-  /** Ends after what is under way. */
+  /** Stops after the work in progress. */
   async close(): Promise<void> {
     this.#stop.abort();
     await this.#running;

@@ -29,35 +29,38 @@ export interface OrphanSearchParts {
   readonly store: Pick<ChunkStore, 'list' | 'delete'>;
   /** All shards with volumes; none while they are not known. */
   readonly shards: () => readonly ShardId[];
-  /** A linearizable look at a shard, by its leader: see 'known-chunks'. */
+  /** A linearizable query to a shard's leader: see 'known-chunks'. */
   readonly look: Look;
-  /** The same by each of its replicas for itself: what any of them knows is known. */
+  /** The same query to each replica. A chunk counts as known if any of them knows it. */
   readonly lookAtAll: Look;
-  /** Has a shard apply 'fence-chunks'. */
+  /** Raises a shard's GC watermark with 'fence-chunks'. */
   readonly fence: (shard: ShardId, before: number) => Promise<unknown>;
   /** Deletes chunks on all peers that may hold them, as far as these can be reached. */
   readonly deleteChunks: (chunks: readonly ChunkId[]) => Promise<unknown>;
-  /** Milliseconds since the epoch; decides only which chunks are worth a look. */
+  /** Milliseconds since the epoch. This only decides which chunks are worth checking. */
   readonly nowMs: () => number;
-  /** Milliseconds on a clock that never jumps. */
+  /** Milliseconds of a monotonic clock. */
   readonly steadyMs: () => number;
   /** The clocks of all voters of a shard. Throws an outage. */
   readonly clocksOf: (shard: ShardId) => Promise<readonly VoterClock[]>;
-  /** A voter's clock is behind this peer's by more than `ageMs`, so chunks stay over twice as long. Told once a search. */
+  /**
+   * Reports, once a search, a voter whose clock is more than `ageMs` behind this peer's. Orphans
+   * then stay more than twice as long.
+   */
   readonly onClockBehind: (behind: { voter: PeerNumber; behindSeconds: number }) => void;
-  /** Milliseconds after which a chunk is looked for. */
+  /** The age in milliseconds from which a chunk is checked. */
   readonly ageMs: number;
   readonly onFreed: (chunks: readonly ListedChunk[]) => void;
   readonly signal: AbortSignal;
 }
 
-/** One search after the other. See README.md for why what it deletes is needed by nobody. */
+/** Runs one search at a time. README.md explains why nobody needs what it deletes. */
 export class OrphanSearch {
   readonly #parts: OrphanSearchParts;
   readonly #clock: WaryClock;
   /** Voters whose clocks this search has reported. */
   readonly #reported = new Set<PeerNumber>();
-  /** How far a search came before it failed. The next goes on there: millions of chunks take hours. */
+  /** Where a failed search stopped. The next resumes there, since millions of chunks take hours. */
   #after: ChunkId | '' = '';
 
   constructor(parts: OrphanSearchParts) {
@@ -65,7 +68,9 @@ export class OrphanSearch {
     this.#clock = new WaryClock(parts, parts.ageMs);
   }
 
-  /** Goes once through all chunks here that are old enough. Rejects in an outage: nothing is freed in doubt. */
+  /**
+   * Checks each local chunk that is old enough. Rejects in an outage: nothing is freed in doubt.
+   */
   async run(): Promise<void> {
     const { store, ageMs, signal } = this.#parts;
     const before = Math.floor((this.#clock.nowMs() - ageMs) / 1000);
@@ -88,28 +93,31 @@ export class OrphanSearch {
   async #judge(chunks: readonly ListedChunk[], ownBefore: number): Promise<void> {
     const { shards, look, lookAtAll, fence, deleteChunks, store, onFreed } = this.#parts;
     const { unknown: unnamed } = await this.#lookFor(chunks, look);
-    // Where nothing is left over, nobody need be fenced.
+    // Without candidates, the GC watermark need not be raised.
     if (unnamed.length === 0) return;
     const before = Math.min(ownBefore, await this.#oldToAllBefore());
     const unknown = unnamed.filter(({ chunk }) => madeAtOf(chunk) < before);
     if (unknown.length === 0) return;
     await Promise.all(shards().map((shard) => fence(shard, before)));
-    // What a command has named meanwhile is known by now; from here on none can. A leader whose state is
-    // damaged knows too little: nothing is deleted on its word alone.
+    // A chunk that a command has named meanwhile is known by now, and the GC watermark rejects
+    // later commands. Ask all replicas: a leader with a damaged state may know too few chunks.
     const { unknown: left, fencedBefore } = await this.#lookFor(unknown, lookAtAll);
     const orphans = left.filter(({ chunk }) => madeAtOf(chunk) < fencedBefore);
     if (orphans.length === 0) return;
     const ids = orphans.map(({ chunk }) => chunk);
-    // Here too, when the map places them elsewhere.
+    // Delete them locally too, in case the map places them elsewhere.
     await store.delete(ids);
     onFreed(orphans);
     await deleteChunks(ids);
   }
 
-  /** The second before which chunks are old by the clock of every voter: a fence never comes down again. */
+  /**
+   * The second before which chunks are old by every voter's clock. All clocks count, because the GC
+   * watermark can never be lowered again.
+   */
   async #oldToAllBefore(): Promise<number> {
     const { shards, clocksOf, nowMs, ageMs, onClockBehind } = this.#parts;
-    // Before the question: a slow answer must not look like a clock that is behind.
+    // Read the clock before asking, so that a slow reply does not look like a lagging clock.
     const own = Math.floor(nowMs() / 1000);
     const clocks = (await Promise.all(shards().map((shard) => clocksOf(shard)))).flat();
     for (const { peer, second } of clocks) {
@@ -120,7 +128,7 @@ export class OrphanSearch {
     return Math.floor(Math.min(...clocks.map(({ second }) => second)) - ageMs / 1000);
   }
 
-  /** Those that no shard knows; of these, those made before `fencedBefore` none ever will. */
+  /** The chunks that no shard knows. Those made before `fencedBefore` will never become known. */
   async #lookFor(
     chunks: readonly ListedChunk[],
     look: Look,
@@ -147,7 +155,7 @@ export interface OrphansOptions
   readonly log: Log;
 }
 
-/** Searches, until closed. */
+/** Searches for orphan chunks periodically, until closed. */
 export class Orphans {
   readonly #options: OrphansOptions;
   readonly #stop = new AbortController();
@@ -166,12 +174,12 @@ export class Orphans {
     });
   }
 
-  /** Begins, a while from now. */
+  /** Starts the first search after a delay. */
   start(): void {
     this.#running = this.#run();
   }
 
-  /** Ends after what is under way. */
+  /** Stops after the work in progress. */
   async close(): Promise<void> {
     this.#stop.abort();
     await this.#running;

@@ -1,22 +1,22 @@
-/** Tells the time. A jump ahead counts only when it has lasted. */
+/** A wall clock that accepts a forward jump only once it has lasted. */
 
-/** Milliseconds since the epoch, and on a clock that never jumps. */
+/** Milliseconds since the epoch, and of a monotonic clock. */
 interface Clocks {
   readonly nowMs: () => number;
   readonly steadyMs: () => number;
 }
 
-/** Follows a clock back at once, and ahead only when the jump was seen `doubtMs` ago or earlier. */
+/** Follows a backward jump at once, but a forward jump only `doubtMs` after it was first seen. */
 export class WaryClock {
   readonly #clocks: Clocks;
   readonly #doubtMs: number;
-  /** How far apart the two clocks were: at each reading within `doubtMs`, and at the last one before. */
+  /** The offset between the clocks at each reading within `doubtMs`, and at the last one before. */
   #readings: readonly { readonly atMs: number; readonly aheadMs: number }[] = [];
 
   constructor(clocks: Clocks, doubtMs: number) {
     this.#clocks = clocks;
     this.#doubtMs = doubtMs;
-    // The first reading, for a jump that comes before anybody asks.
+    // Take a baseline, to detect a jump that happens before the first call.
     this.nowMs();
   }
 

@@ -1,4 +1,7 @@
-/** Finds data that volumes show, and that no running peer has. The map cannot tell: a replica may have missed writes. */
+/**
+ * Finds data that volumes refer to but no running peer has. The map cannot show this, because a
+ * replica may have missed writes.
+ */
 import {
   bytesText,
   type ChunkId,
@@ -32,7 +35,7 @@ export interface AbsentDataParts {
   readonly registry: {
     view(view: { view: 'volumes' | 'trash' }): Promise<{ volumes: readonly VolumeRecord[] }>;
   };
-  /** Reads from a volume, wherever its shard is led. */
+  /** Queries a volume at its shard's leader. */
   readonly lookInShard: <V extends View>(
     shard: ShardId,
     volume: VolumeNumber,
@@ -42,9 +45,10 @@ export interface AbsentDataParts {
 }
 
 /**
- * The volumes with data that no running peer has, most first. With `leaving`: what no other one has, unless that peer
- * says that it lacks it too. Goes through all chunk records, a page at a time, and reads no data. Throws an outage when a
- * shard, or a peer that it depends on, does not answer; and the signal's reason.
+ * Returns the volumes with data that no running peer has, most data first. With `leaving`, it
+ * counts the data that no other peer has, unless the leaving peer says that it lacks it too. It
+ * pages through all chunk records, and reads no data. Throws an outage if a shard or a needed peer
+ * does not reply, and the signal's reason.
  */
 export type FindAbsentData = (
   signal: AbortSignal,
@@ -54,7 +58,7 @@ export type FindAbsentData = (
 interface Search extends AbsentDataParts {
   readonly signal: AbortSignal;
   readonly leaving: PeerNumber | undefined;
-  /** Not asked again, or each page would wait for them. */
+  /** Peers that did not reply. They are not asked again, or each page would wait for them. */
   readonly silent: Set<PeerNumber>;
 }
 
@@ -78,7 +82,7 @@ export function absentDataFinder(parts: AbsentDataParts): FindAbsentData {
   return async (signal, leaving) => {
     const search: Search = { ...parts, signal, leaving, silent: new Set() };
     const volumes = new Map<number, VolumeRecord>();
-    // The third list has one that has left the trash between the first two.
+    // The third listing catches a volume that left the trash between the first two.
     for (const view of ['volumes', 'trash', 'volumes'] as const)
       for (const volume of (await parts.registry.view({ view })).volumes)
         volumes.set(volume.number, volume);
@@ -148,7 +152,7 @@ async function absentAmong(
   await askOthers(() => true);
   const chunks = (leaving && (await keptBy(search, leaving, [...left]))) ?? [...left];
   if (chunks.length === 0) return new Set();
-  // Asked last: a shard gives a chunk up before any peer deletes it.
+  // Ask the shard last: it frees a chunk before any peer deletes it.
   const { inUse } = await search.lookInShard(shard, ROOT_VOLUME, { view: 'known-chunks', chunks });
   const silent = others.find(({ number }) => search.silent.has(number));
   if (inUse.length > 0 && silent !== undefined)

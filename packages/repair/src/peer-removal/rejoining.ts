@@ -1,4 +1,7 @@
-/** A peer that joins under the name of another makes the cluster forget that one. This checks that no data goes with it. */
+/**
+ * A peer that joins under the name of another replaces it. These checks ensure that no data is lost
+ * with the old one.
+ */
 import { HoldfastError, type PeerRecord } from '@holdfast/protocol';
 import { whyNameIsTaken } from '@holdfast/registry';
 import { withDeadline } from '@holdfast/waiting';
@@ -7,7 +10,7 @@ import { absentText, type FindAbsentData } from './absent-data.ts';
 /** Milliseconds for the search. The host that joins waits 20 s for its answer. */
 const SEARCH_MS_MAX = 15_000;
 
-/** Throws CONFLICT unless the other peers say that they have all that `old` may have. */
+/** Throws CONFLICT unless the other peers confirm that they have all that `old` may have. */
 export async function refuseJoiningOver(
   old: Pick<PeerRecord, 'number' | 'name' | 'state'>,
   findAbsent: FindAbsentData,

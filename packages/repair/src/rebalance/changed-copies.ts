@@ -29,31 +29,34 @@ export interface ChangedCopiesParts {
   /** A page of a volume's chunks, as its shard knows them. */
   readonly chunks: (goal: CopyGoal, after: ChunkId | '') => Promise<ViewAnswers['chunks']>;
   readonly transfer: Pick<ChunkTransfer, 'fetch'>;
-  /** Removes chunks here that only others should have now; see HandOver. */
+  /** Drops the local copies that only other peers should now have: see HandOver. */
   readonly handOver: (partitions: ReadonlySet<PartitionId>) => void;
   readonly log: Log;
   readonly intervalMs: number;
-  /** Milliseconds of a clock that never jumps. */
+  /** Milliseconds of a monotonic clock. */
   readonly nowMs: () => number;
 }
 
 interface Look {
   readonly progress: CopyProgress;
-  /** Milliseconds, of a clock that never jumps. */
+  /** When the scan last recorded its progress, in milliseconds of a monotonic clock. */
   readonly atMs: number;
   readonly tookMs: number;
-  /** When the first look for this goal began: the number was changed before that. */
+  /** When the first scan for this goal began. The number was changed before that. */
   readonly firstMs: number;
-  /** The {@link layoutOf} the map when this look began. */
+  /** The {@link layoutOf} the map when this scan began. */
   readonly layout: string;
-  /** When the first look with this layout and goal began. */
+  /** When the first scan with this layout and goal began. */
   readonly layoutMs: number;
 }
 
-/** Looks through a volume never take more than this part of the time. */
+/** The largest fraction of the time that scans of one volume may take. */
 const SHARE_MAX = 1 / 5;
 
-/** Milliseconds after a change until writers know of it, and the shard knows of the chunks that they began before. */
+/**
+ * Milliseconds after a change until all writers use the new number, and the shard knows the chunks
+ * that they began before.
+ */
 const SETTLED_MS = LIMITS.policyKnownMs + 5_000;
 
 /** Changes when this peer may have other places, or another peer may be back with old numbers of copies. */
@@ -81,12 +84,12 @@ export class ChangedCopies {
     this.#running = this.#run();
   }
 
-  /** Of each volume that was looked through. */
+  /** The progress of each volume that has been scanned. */
   progress(): readonly CopyProgress[] {
     return [...this.#looks.values()].map(({ progress }) => progress);
   }
 
-  /** Ends after what is under way. */
+  /** Stops after the work in progress. */
   async close(): Promise<void> {
     this.#stop.abort();
     await this.#running;
@@ -103,7 +106,7 @@ export class ChangedCopies {
         for (const volume of this.#looks.keys())
           if (!volumes.has(volume)) this.#looks.delete(volume);
         const layout = layoutOf(this.#parts.map());
-        // A volume that fails must not stop the others: a full store gets room from those that are to have fewer copies.
+        // One volume's failure must not stop the others: those that drop copies free a full store.
         const failures: unknown[] = [];
         for (const goal of wanted) {
           if (signal.aborted || !this.#isDue(goal, layout)) continue;
@@ -112,7 +115,7 @@ export class ChangedCopies {
         if (failures.length > 0)
           throw failures.find((error) => codeOf(error) === 'ENOSPC') ?? failures[0];
       } catch (error) {
-        // In an outage, or with a full disk, it goes on later.
+        // After an outage, or with a full disk, a later round retries.
         if (!signal.aborted) log.debug({ event: 'copies.unchanged', error });
         if (codeOf(error) === 'ENOSPC') await pause(REPAIR_LIMITS.fullMs, signal);
       }
@@ -126,10 +129,10 @@ export class ChangedCopies {
     if (progress.copies !== copies || progress.turn !== turn) return true;
     const restMs = this.#parts.nowMs() - atMs;
     const isDone = progress.missingBytes + progress.surplusBytes === 0;
-    // The status warns until this next look, so it does not wait longer after a long one.
+    // The status warns until this next scan, so do not wait longer after a slow one.
     if (isDone && progress.isEarly) return atMs + restMs >= firstMs + SETTLED_MS;
     const { copiesAgainMs, copiesAgainMsMax } = REPAIR_LIMITS;
-    // An outage can hold up a chunk with the old number for any time: so looks go on, and the rests double.
+    // An outage can delay a chunk with the old number indefinitely, so keep scanning with backoff.
     const againMs = Math.min(Math.max(atMs - look.layoutMs, copiesAgainMs), copiesAgainMsMax);
     return restMs >= Math.max(tookMs / SHARE_MAX, isDone && look.layout === layout ? againMs : 0);
   }
@@ -208,7 +211,8 @@ export class ChangedCopies {
     const holders = [...new Set(named)].filter((peer) => peer !== self);
     const outcome = await transfer.fetch(listed, holders, 'missing');
     if (outcome === 'stored') await store.wantedCopies.set([listed.chunk], copies);
-    // One that no holder has is still missing: a peer that is out may have it. If it was deleted, the next look shows that.
+    // A chunk that no holder has still counts as missing, since a peer that is out may have it. If
+    // it was deleted, the next scan shows that.
     return outcome === 'stored';
   }
 

@@ -17,13 +17,13 @@ import type { RepairMetrics } from '../metrics.ts';
 import type { PeerCall } from '../peers.ts';
 import type { ChunkTransfer } from '../transfer.ts';
 
-/** Chunks of one page of our listing, which began after an id. */
+/** One page of the local listing, and the id after which it began. */
 interface Own {
   readonly after: ChunkId | '';
   readonly chunks: readonly ListedChunk[];
 }
 
-/** Rounds from the last look through a partition to the next one, and the round of that. */
+/** A partition's backoff in rounds, and the round in which it is next checked. */
 interface Turn {
   readonly rest: number;
   readonly round: number;
@@ -46,17 +46,19 @@ export interface HandOverParts {
 }
 
 /**
- * Drops what others are to hold: all of a partition that the map does not name this peer for any more,
- * and after a move chunks of few copies for which its place is too far back now. A chunk goes only
- * when every replica that it is for lists it; one that lacks it (written by a client with an old map,
- * or while this peer was away) is given it first.
+ * Drops the chunks that belong on other peers: whole partitions for which the map no longer lists
+ * this peer, and, after a move, chunks with too few copies to reach this peer's new place. A chunk
+ * is dropped only when every replica that should have it lists it. A replica that lacks it (because
+ * a client wrote it with an old map, or while this peer was away) is sent it first.
  */
 export class HandOver {
   readonly #parts: HandOverParts;
   /** Partitions of ours that have moved, or have too many copies here, and may still have spare copies. */
   readonly #moved = new Map<PartitionId, Turn>();
   #round = 0;
-  /** Partitions that are kept because they may return, with their {@link #stamp} when the replicas had all of them. */
+  /**
+   * Partitions kept because they may return, with their {@link #stamp} when the hand-over ended.
+   */
   readonly #handed = new Map<PartitionId, string>();
 
   constructor(parts: HandOverParts) {
@@ -78,12 +80,15 @@ export class HandOver {
     );
   }
 
-  /** Chunks of these partitions have copies here that are too many. */
+  /** Marks partitions as having surplus copies here. */
   expect(partitions: Iterable<PartitionId>): void {
     for (const partition of partitions) this.#moved.set(partition, AT_ONCE);
   }
 
-  /** Drops them from one partition, as far as its replicas can be reached. Throws what the own store says. */
+  /**
+   * Drops one partition's stray chunks, as far as its replicas are reachable. Throws the local
+   * store's errors.
+   */
   async run(partition: PartitionId, map: ClusterMap, isOver: () => boolean): Promise<void> {
     const { store, peers, log, self } = this.#parts;
     const replicas = map.partitions[partition]?.replicas ?? [];
@@ -117,7 +122,7 @@ export class HandOver {
       after = page.chunks.at(-1)?.chunk ?? '';
       end = page.end || after === '';
     }
-    // While a spare copy is left, it is looked through again: nothing else would bring that on.
+    // Check again later while a spare copy is left, since nothing else would trigger that.
     if (!isOver() && isHanded) {
       if (isForReturn || dropped === found) this.#moved.delete(partition);
       else this.#putOff(partition);
@@ -126,7 +131,10 @@ export class HandOver {
     if (dropped > 0) log.debug({ event: 'repair.dropped', partition, chunks: dropped });
   }
 
-  /** Each try has the replicas read whole chunks. And they may disagree for a day: nobody tells an orphan a new number. */
+  /**
+   * Backs off, because each attempt makes the replicas read whole chunks. They may also disagree
+   * for a day, since an orphan chunk never gets the new number of copies.
+   */
   #putOff(partition: PartitionId): void {
     const last = this.#moved.get(partition)?.rest;
     if (last === undefined) return;
@@ -139,7 +147,7 @@ export class HandOver {
     return JSON.stringify([epoch, this.#parts.store.digests.of(partition)]);
   }
 
-  /** Sends the replicas what they lack. Answers the chunks that all of them have now. */
+  /** Sends the replicas what they lack. Returns the chunks that all of them now have. */
   async #give(
     partition: PartitionId,
     map: ClusterMap,
@@ -179,7 +187,7 @@ export class HandOver {
     const drop = staysHere
       ? await this.#verified(strays, present, isOver)
       : await this.#spare(strays, present, isOver);
-    // Reading took its time: the partition may be ours again.
+    // Verifying took time, and the partition may be ours again.
     if (placementText(this.#parts.map() ?? map, partition) !== placementText(present, partition))
       return 0;
     await store.release(drop);
@@ -187,7 +195,10 @@ export class HandOver {
     return drop.length;
   }
 
-  /** Of chunks whose partition leaves: those that may go. A copy that will be the only one is read first, and replaced if it is bad. */
+  /**
+   * For a partition that leaves: the chunks that may be dropped. If only one copy will remain, it
+   * is verified first, and replaced if it is bad.
+   */
   async #spare(
     chunks: readonly ListedChunk[],
     map: ClusterMap,
@@ -212,7 +223,10 @@ export class HandOver {
     return spare;
   }
 
-  /** Of chunks whose partition stays here: those of which every copy that is to stay was read, and nobody wants ours. */
+  /**
+   * For a partition that stays: the chunks that may be dropped, because every remaining copy was
+   * verified and no replica still wants ours.
+   */
   async #verified(
     chunks: readonly ListedChunk[],
     map: ClusterMap,
@@ -228,7 +242,7 @@ export class HandOver {
         const place = replicas.indexOf(self);
         for (const peer of replicas.slice(0, listed.copies)) {
           const copies = await transfer.verified(listed, peer);
-          // One that has not heard of the new number would have it copied here again.
+          // A peer that has not learned the new number would cause it to be copied here again.
           if (copies === undefined || isFor(place, copies)) return;
         }
         verified.push(listed.chunk);
@@ -238,7 +252,7 @@ export class HandOver {
     return verified;
   }
 
-  /** Chunks of a page of ours that a replica does not list; undefined when it cannot be asked. */
+  /** The chunks of a local page that a replica does not list; undefined if it cannot be asked. */
   async #lackedBy(
     replica: PeerNumber,
     partition: PartitionId,

@@ -1,8 +1,10 @@
-/** When a moved partition is complete here, so that the table before can be forgotten. */
+/**
+ * Decides when a moved partition is complete here, so that its previous replicas can be dropped.
+ */
 import type { PartitionId, PeerNumber } from '@holdfast/protocol';
 import type { Holding, Holdings } from '../holdings.ts';
 
-/** Partitions that this peer holds wholly as they stood in the map of an epoch. */
+/** Partitions that this peer holds completely, as of the map of an epoch. */
 export interface Settled {
   readonly epoch: number;
   readonly partitions: readonly PartitionId[];
@@ -12,7 +14,7 @@ interface Proofs {
   readonly signature: string;
   /** The epoch of the first map that showed this move here. */
   readonly sinceEpoch: number;
-  /** By peer: the newest epoch of which nothing of it is missing here. */
+  /** By peer: the newest epoch at which none of its chunks was missing here. */
   readonly by: Map<PeerNumber, number>;
   reportedAt: number;
 }
@@ -21,8 +23,9 @@ interface Proofs {
 const REPORT_AGAIN_MS = 30_000;
 
 /**
- * Gathers comparisons that found nothing missing. One counts for the epoch of both maps at the time:
- * from then on the other peer admits no write under an older one, so that nothing can come after.
+ * Collects comparisons that found nothing missing. Each counts for the epoch that both maps had
+ * reached. From then on the other peer accepts no write under an older epoch, so no chunk can
+ * arrive there later.
  */
 export class Settlement {
   readonly #proofs = new Map<PartitionId, Proofs>();
@@ -44,7 +47,7 @@ export class Settlement {
     return move.from.some((peer) => !proofs.by.has(peer));
   }
 
-  /** What is to be reported now (milliseconds), by epoch; forgets what moves no more. */
+  /** The reports due at `nowMs`, grouped by epoch. Forgets partitions that no longer move. */
   due(holdings: Holdings, nowMs: number): Settled[] {
     for (const partition of this.#proofs.keys()) {
       if (holdings.held.get(partition)?.move === undefined) this.#proofs.delete(partition);
@@ -64,7 +67,7 @@ export class Settlement {
     return [...byEpoch].map(([epoch, partitions]) => ({ epoch, partitions }));
   }
 
-  /** The cluster was told. That says nothing of a partition that has moved on in the meantime. */
+  /** Records a successful report. It does not count for a partition that has moved again since. */
   reported({ epoch, partitions }: Settled, nowMs: number): void {
     for (const partition of partitions) {
       const proofs = this.#proofs.get(partition);

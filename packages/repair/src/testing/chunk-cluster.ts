@@ -36,14 +36,14 @@ export interface ChunkPeer {
   readonly address: string;
   /** The newest map it has seen. */
   map: ClusterMap | undefined;
-  /** While false, it hears of no map. */
+  /** While false, the peer receives no new maps. */
   isListening: boolean;
   /** It answers nobody any more, though its port takes connections. */
   cut(): Promise<void>;
   close(): Promise<void>;
 }
 
-/** The room of a peer's store. */
+/** The capacity and space reservation limits of a peer's store. */
 interface StoreRoom {
   readonly capacityBytes?: number;
   readonly promises?: Partial<PromiseLimits>;
@@ -89,7 +89,7 @@ export class TestChunkPeers {
     peer.repair.mapChanged(map);
   }
 
-  /** A peer hears maps again. */
+  /** Makes a peer receive maps again. */
   listen(peer: ChunkPeer): void {
     peer.isListening = true;
     this.#tell(peer);
