@@ -12,7 +12,7 @@ describe('ids of chunks', () => {
     expect(madeAtOf(last)).toBe(CHUNK_NUMBERS_MAX);
   });
 
-  it('are not made of numbers that they have no room for', () => {
+  it('are not made of numbers that do not fit', () => {
     for (const number of [-1, 0.5, CHUNK_NUMBERS_MAX + 1, Number.NaN]) {
       expect(() => makeChunkId(0 as PartitionId, WRITER, number)).toThrow(RangeError);
       expect(() => makeChunkId(0 as PartitionId, WRITER, 0, number)).toThrow(RangeError);

@@ -10,7 +10,9 @@ import type {
 /** A partition that this peer is to hold. */
 export interface Holding {
   readonly partition: PartitionId;
-  /** This peer's index among the replicas. It only keeps chunks with more copies than that. */
+  /**
+   * This peer's index among the replicas. Chunks with that many copies or fewer belong elsewhere.
+   */
   readonly place: number;
   /** Other peers that may hold its chunks: its current replicas, then the previous ones. */
   readonly others: readonly PeerNumber[];

@@ -156,7 +156,7 @@ describe('repair', () => {
     await until(() => expect([...again.store.damaged]).toEqual([chunk]));
   });
 
-  it('goes on with the others while a peer cannot be reached, and waits with its word', async () => {
+  it('goes on with the others while a peer cannot be reached, and delays its report', async () => {
     const [one, two, three] = [await cluster.add(), await cluster.add(), await cluster.add()];
     await allSettled();
     await three.cut();

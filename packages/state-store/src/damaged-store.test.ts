@@ -164,7 +164,7 @@ async function hideRecords(directory: string): Promise<void> {
   }
 }
 
-test('records that damage hides from a look by name are known to be damaged', async () => {
+test('records that damage hides from a lookup by key are known to be damaged', async () => {
   const parent = await mkdtemp(join(tmpdir(), 'holdfast-damage-'));
   const directory = join(parent, 'volumes');
   const [shard] = SHARDS as [ShardId, ShardId];
@@ -241,7 +241,7 @@ test('a short scan does not pass over a table that cannot be read', async () => 
   expect(onDamage).toHaveBeenCalledOnce();
 });
 
-test('nothing is written behind a deletion that failed, where LevelDB would not find it again', async () => {
+test('nothing is written after a deletion that failed, where LevelDB would not find it again', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'damaged-store-'));
   onTestFinished(() => rm(directory, { recursive: true }));
   const onFatal = vi.fn<() => void>();

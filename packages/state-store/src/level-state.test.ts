@@ -221,7 +221,7 @@ describe('level state', () => {
   });
 });
 
-it('opens no iterator for a void state: nobody would close it', async () => {
+it('opens no iterator for a discarded state: nobody would close it', async () => {
   const store = await openStore();
   const state = await LevelState.open(store, ONE);
   state.forget();

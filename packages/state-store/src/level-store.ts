@@ -91,7 +91,7 @@ export class LevelStore {
   readonly #path: string;
   #database: StateDatabase;
   readonly #options: Required<LevelStoreOptions>;
-  readonly #room: EnospcRetry;
+  readonly #freeSpace: EnospcRetry;
   readonly #copy: SecondCopy;
   readonly #open = new Set<ShardId>();
   /** Open shards whose records on disk have not been checked yet. */
@@ -112,12 +112,12 @@ export class LevelStore {
 
   private constructor(path: string, database: StateDatabase, options: LevelStoreOptions) {
     this.#path = path;
-    this.#room = new EnospcRetry(path);
+    this.#freeSpace = new EnospcRetry(path);
     this.#database = database;
     this.#options = { ...DEFAULTS, ...options };
     this.#copy = new SecondCopy({
       path,
-      room: this.#room,
+      room: this.#freeSpace,
       isOnlyCopy: this.#options.isOnlyCopy,
       isVoid: () => this.#isDamaged || this.#isClosed,
     });
@@ -203,7 +203,7 @@ export class LevelStore {
 
   /** See EnospcRetry. */
   hasAmpleRoom(): Promise<boolean> {
-    return this.#room.isAmple();
+    return this.#freeSpace.isAmple();
   }
 
   /** Scrubs a shard's records on disk: see inspectShard. Reports damage, and then returns false. */
@@ -268,7 +268,7 @@ export class LevelStore {
 
   /** Writes the staged changes, unless the disk is full. The shard can then be opened again. */
   async closeShard(shard: ShardId): Promise<void> {
-    if (await this.#room.isThere()) await this.flush();
+    if (await this.#freeSpace.isThere()) await this.flush();
     this.#open.delete(shard);
     this.#unseen.delete(shard);
   }
@@ -350,7 +350,7 @@ export class LevelStore {
           : { type: 'put', key: keyFromText(key), value },
       );
     }
-    const written = this.#room.wait().then(() => this.#database.batch(batch, { sync: true }));
+    const written = this.#freeSpace.wait().then(() => this.#database.batch(batch, { sync: true }));
     this.#written = written.then(
       () => {
         this.#writing = undefined;
@@ -362,7 +362,7 @@ export class LevelStore {
 
   #fail(cause: unknown): void {
     if (hadNoRoom(cause)) {
-      this.#failure = cause; // closing: it comes again from the Raft log
+      this.#failure = cause; // the store is closing; the Raft log will be replayed
       return;
     }
     if (isLevelDamage(cause) && !isUndecided(cause)) {
@@ -378,7 +378,7 @@ export class LevelStore {
 
   /** Resolves when more may be staged. Throws SHUTTING_DOWN when nothing is written any more. */
   async settled(): Promise<void> {
-    if (this.#isDamaged) return; // void: it takes nothing more
+    if (this.#isDamaged) return; // a damaged store takes no more changes
     if (this.#failure) throw this.#failure;
     while (this.#staged.bytes > this.#options.stagedBytesMax) {
       if (this.#isClosed) throw new HoldfastError('SHUTTING_DOWN');
@@ -439,7 +439,7 @@ export class LevelStore {
     let allBytes = 0;
     const write = async (): Promise<void> => {
       allBytes += bytes;
-      await this.#room.wait(Math.min(allBytes, BUFFERED_BYTES_MAX));
+      await this.#freeSpace.wait(Math.min(allBytes, BUFFERED_BYTES_MAX));
       await this.#orFail(this.#database.batch(batch, { sync: true }));
       batch = [];
       bytes = 0;
@@ -474,7 +474,7 @@ export class LevelStore {
    * Writes the staged changes and closes. On a full disk they are left to the Raft log's replay.
    */
   async close(): Promise<void> {
-    this.#room.close();
+    this.#freeSpace.close();
     try {
       if (!this.#failure) await this.flush();
     } catch (error) {
@@ -486,7 +486,7 @@ export class LevelStore {
   /** Closes as a killed process would: what is staged is lost, and comes again from the Raft log. */
   async abandon(): Promise<void> {
     this.#isClosed = true;
-    this.#room.close();
+    this.#freeSpace.close();
     clearTimeout(this.#timer);
     await this.#written;
     await this.#copy.ended();

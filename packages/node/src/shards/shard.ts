@@ -82,13 +82,13 @@ export class VolumeShard implements StateMachine {
     const { result, isRepeated, steps } = this.#outcomeOf(command);
     if (!result.ok || isRepeated) return result;
     for (const { timeNs, operation, answer } of steps ?? [])
-      this.#tell({ ...command, timeNs, operation }, answer);
+      this.#notify({ ...command, timeNs, operation }, answer);
     const isOnlySteps = command.operation.op === 'batch' && steps !== undefined;
-    if (!isOnlySteps) this.#tell(command, result.answer);
+    if (!isOnlySteps) this.#notify(command, result.answer);
     return result;
   }
 
-  #tell(command: Command, answer: OperationAnswer): void {
+  #notify(command: Command, answer: OperationAnswer): void {
     for (const listener of this.#listeners) listener(command, answer);
   }
 

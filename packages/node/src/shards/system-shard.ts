@@ -33,7 +33,7 @@ import type { Level } from 'level';
 const HEAD_KEY = 'head';
 const RECORD_PREFIX = 'r/';
 /** Milliseconds for which changes are gathered before they are written. */
-const WRITE_BEHIND_MS = 200;
+const WRITE_BACK_MS = 200;
 /** Records that may wait to be written; the whole state of a large cluster is a few times that. */
 const STAGED_RECORDS_MAX = 10_000;
 
@@ -107,7 +107,7 @@ export type StateListener = (state: RegistryState) => void;
  */
 export class SystemShard {
   readonly #store: Store;
-  readonly #room: EnospcRetry;
+  readonly #freeSpace: EnospcRetry;
   #state: RegistryState;
   #applied: number;
   /** Includes the staged records. */
@@ -131,7 +131,7 @@ export class SystemShard {
     { onDamage, isOnlyCopy }: Required<SystemShardOptions>,
   ) {
     const room = new EnospcRetry(path);
-    this.#room = room;
+    this.#freeSpace = room;
     this.#copy = new SecondCopy({ path, room, isOnlyCopy, isVoid: () => this.#isClosed });
     this.#store = store;
     this.#state = state;
@@ -150,7 +150,7 @@ export class SystemShard {
         onDamage: (problem) => all.onDamage(`the system shard: ${problem}`),
       });
       const shard = new SystemShard(path, opened, all);
-      void shard.#secure();
+      void shard.#renewSecondCopy();
       return shard;
     } catch (cause) {
       const message = `the state of the system shard in ${path} cannot be opened: ${failureText(cause)}`;
@@ -166,7 +166,7 @@ export class SystemShard {
     } catch (error) {
       if (isUndecided(error)) throw error;
       this.#onDamage(`the system shard: ${failureText(error)}`);
-      await this.#inTurn(() => this.#writeAgain());
+      await this.#enqueue(() => this.#writeAgain());
     }
   }
 
@@ -221,14 +221,14 @@ export class SystemShard {
       this.#staged.set(key, sealed);
       this.#seals.set(key, sealed && sealOf(sealed));
     }
-    this.#timer ??= setTimeout(() => void this.#write(), WRITE_BEHIND_MS);
+    this.#timer ??= setTimeout(() => void this.#write(), WRITE_BACK_MS);
   }
 
   /** Writes all staged records once the disk has free space. Calls during a write coalesce. */
   #write(): Promise<void> {
     clearTimeout(this.#timer);
     this.#timer = undefined;
-    this.#nextWrite ??= this.#inTurn(() => {
+    this.#nextWrite ??= this.#enqueue(() => {
       this.#nextWrite = undefined;
       return this.#writeStaged();
     });
@@ -236,7 +236,7 @@ export class SystemShard {
   }
 
   /** One write at a time: the head of a batch counts the records of all batches before it. */
-  #inTurn(write: () => Promise<void>): Promise<void> {
+  #enqueue(write: () => Promise<void>): Promise<void> {
     const written = this.#writing.then(write);
     this.#writing = written.catch(() => {});
     return written;
@@ -249,11 +249,11 @@ export class SystemShard {
       value === undefined ? { type: 'del', key } : { type: 'put', key, value },
     );
     batch.push(headOf(this.#applied, this.#seals));
-    const written = this.#room.wait().then(() => this.#store.batch(batch, { sync: true }));
+    const written = this.#freeSpace.wait().then(() => this.#store.batch(batch, { sync: true }));
     await written.catch((cause: unknown) => {
       const message = 'the state of the system shard cannot be written';
       this.#failure = hadNoRoom(cause)
-        ? cause // closing: it comes again from the log
+        ? cause // the shard is closing; the log will be replayed
         : new HoldfastError('DISK_FAILED', message, { cause });
     });
   }
@@ -268,7 +268,7 @@ export class SystemShard {
   async flushed(): Promise<number> {
     const applied = this.#applied;
     await this.#flush();
-    return (await this.#secure()) ? applied : 0;
+    return (await this.#renewSecondCopy()) ? applied : 0;
   }
 
   async #flush(): Promise<void> {
@@ -279,7 +279,7 @@ export class SystemShard {
   /**
    * Renews the second copy, if one is needed. Returns false if that fails; the old copy then stays.
    */
-  async #secure(): Promise<boolean> {
+  async #renewSecondCopy(): Promise<boolean> {
     try {
       await this.#copy.renew();
       return true;
@@ -316,7 +316,7 @@ export class SystemShard {
       );
     }
     await this.#flush();
-    await this.#inTurn(async () => {
+    await this.#enqueue(async () => {
       const { batch, seals } = replacementOf(await this.#store.keys().all(), state, meta.index);
       await this.#store.batch(batch, { sync: true });
       this.#seals = seals;
@@ -327,7 +327,7 @@ export class SystemShard {
   }
 
   async close(): Promise<void> {
-    this.#room.close();
+    this.#freeSpace.close();
     try {
       await this.#flush();
     } catch (error) {

@@ -61,10 +61,10 @@ export class VolumeService {
   readonly #recalls: DelegationRecalls;
   readonly #writers = new RecentWriters(() => this.#now());
   readonly #stores = new StoreAllowance();
-  readonly #uncached: NoCacheSubtrees;
+  readonly #noCache: NoCacheSubtrees;
   readonly #idle: IdleRecalls;
-  readonly #questions: SessionCallbacks;
-  readonly #takeBacks: Revocations;
+  readonly #callbacks: SessionCallbacks;
+  readonly #revocations: Revocations;
   readonly #lockWaits: LockWaits;
   readonly #housekeeping: Housekeeping;
   readonly #inlineMover: InlineMover | undefined;
@@ -103,11 +103,11 @@ export class VolumeService {
       ...(leaseMs !== undefined && { leaseMs }),
     });
     this.blocked = this.#watchForBlocked();
-    this.#takeBacks = new Revocations(replay, this.leases);
+    this.#revocations = new Revocations(replay, this.leases);
     this.#recalls = new DelegationRecalls((session, what) => this.#recall(session, what));
-    this.#uncached = new NoCacheSubtrees({ state, run: this.run.bind(this), nowMs: this.#now });
+    this.#noCache = new NoCacheSubtrees({ state, run: this.run.bind(this), nowMs: this.#now });
     this.#idle = new IdleRecalls(state, this.leases, this.#writers);
-    this.#questions = new SessionCallbacks(this.leases.notify.bind(this.leases));
+    this.#callbacks = new SessionCallbacks(this.leases.notify.bind(this.leases));
     this.#lockWaits = new LockWaits(state, this.#now);
     this.#housekeeping = new Housekeeping({
       state,
@@ -129,7 +129,7 @@ export class VolumeService {
       this.#copier.applied(command);
       this.#recalls.applied(command);
       this.blocked.applied(command);
-      this.#questions.applied(command);
+      this.#callbacks.applied(command);
       this.#lockWaits.applied(command);
     });
   }
@@ -209,8 +209,8 @@ export class VolumeService {
     this.leases.resign();
     this.#recalls.release();
     this.blocked.forget();
-    this.#uncached.forget();
-    this.#questions.release();
+    this.#noCache.forget();
+    this.#callbacks.release();
     this.#lockWaits.release();
     void this.#housekeeping.stop();
     void this.#inlineMover?.stop();
@@ -219,7 +219,7 @@ export class VolumeService {
 
   /** Proposes an internal operation. */
   async #propose(operation: Operation, volume: VolumeNumber = ROOT_VOLUME): Promise<CommandResult> {
-    const command = this.#own(operation, volume);
+    const command = this.#internalCommand(operation, volume);
     return this.#retryAfterFetch(
       command,
       async () => (await this.#options.host.propose(this.#id, encode(command))) as CommandResult,
@@ -246,7 +246,7 @@ export class VolumeService {
   }
 
   /** Builds an internal command, which belongs to no client's session. */
-  #own(operation: Operation, volume: VolumeNumber): Command {
+  #internalCommand(operation: Operation, volume: VolumeNumber): Command {
     return {
       v: 1,
       session: INTERNAL_SESSION,
@@ -280,14 +280,14 @@ export class VolumeService {
       leases: this.leases,
     };
     if (operation.op === 'acquire-delegation' && operation.exclusive === true) {
-      const acquired = await this.#acquireAlone(command, { isWanted, signal });
+      const acquired = await this.#acquireWriteDelegation(command, { isWanted, signal });
       this.#idle.answered(command, acquired);
       return withHints(sources, command, acquired);
     }
     const isToCache = operation.op === 'acquire-delegation' && operation.exclusive !== false;
     if (isToCache && (isWanted || this.#writers.isBesideAnother(command))) return NOT_GRANTED;
     const waitMs = operation.op === 'attach-volume' ? ATTACH_WAIT_MS : undefined;
-    const steady = isLeader ? this.#uncached.changed(command) : [];
+    const steady = isLeader ? this.#noCache.changed(command) : [];
     if (isLeader) this.#idle.note(command, this.#now());
     const result = () => this.#execute(command, data, { signal, waitMs }).then(withSteady(steady));
     // A change in a no-cache subtree disturbs nobody, so its session does not count as a writer.
@@ -301,7 +301,7 @@ export class VolumeService {
    * takes long. Even the refusal goes through the log, because this may be a retry of a request
    * that was granted but whose reply was lost.
    */
-  async #acquireAlone(
+  async #acquireWriteDelegation(
     command: Command,
     { isWanted, signal }: { readonly isWanted: boolean; readonly signal: AbortSignal | undefined },
   ): Promise<CommandResult> {
@@ -362,7 +362,7 @@ export class VolumeService {
     operation: Operation,
     o: { readonly timeNs?: bigint | undefined; readonly signal?: AbortSignal | undefined } = {},
   ): Promise<OperationAnswer> {
-    const own = this.#own(operation, volume);
+    const own = this.#internalCommand(operation, volume);
     const command = { ...own, timeNs: o.timeNs ?? own.timeNs };
     const result = await this.execute(command, o.signal);
     if (result.ok) return result.answer;
@@ -395,7 +395,7 @@ export class VolumeService {
     const answer = await this.#retryAfterRecall({ volume, signal, waitMs }, async () => {
       if (!this.#isNewEnoughFor(view))
         await this.#options.host.readBarrier(this.#id, signal === undefined ? {} : { signal });
-      this.#uncached.looked(volume, session, view);
+      this.#noCache.looked(volume, session, view);
       const writer = writerToAsk(this.#shard.state, call);
       const holds = holdsInTheWay(this.#shard.state, call);
       writers = writer === undefined ? holds.map((hold) => hold.session) : [writer];
@@ -423,7 +423,7 @@ export class VolumeService {
       return isSilent ? { ...answer, isSilent } : answer;
     }
     const about = { notice: 'confirm-locks', volume, ino: view.ino } as const;
-    await Promise.all([...holders].map((holder) => this.#questions.ask(holder, about, signal)));
+    await Promise.all([...holders].map((holder) => this.#callbacks.ask(holder, about, signal)));
     return viewWithBase(this.#base, call);
   }
 
@@ -464,12 +464,12 @@ export class VolumeService {
       this.leases.notify(session, { notice: 'recall', ...what });
       return;
     }
-    this.#takeBacks.take(session, what).catch(() => {});
+    this.#revocations.take(session, what).catch(() => {});
   }
 
   /** A session's answer to a notice that has a question. */
   answered(session: SessionId, question: string, isUsed?: boolean): void {
-    this.#questions.answered(session, question, isUsed);
+    this.#callbacks.answered(session, question, isUsed);
   }
 
   /**
@@ -514,7 +514,7 @@ export class VolumeService {
         const { sessions = [], usedBy, holds = [] } = error.detail as Partial<Refusal>;
         const how = { waitMs: leftMs, signal };
         if (usedBy !== undefined)
-          await waitUntilLeft(this.#questions, { volume, refusal: error, ...how });
+          await waitUntilLeft(this.#callbacks, { volume, refusal: error, ...how });
         else if (sessions.length > 0) await this.#recalls.wait({ volume }, sessions, how);
         if (releases !== this.#recalls.releases) continue;
         await this.#recalls.waitForDirectories(volume, holds, how);

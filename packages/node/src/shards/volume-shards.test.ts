@@ -146,7 +146,7 @@ describe('volume shards', () => {
     expect(await session.create('after')).toMatchObject({ ok: true });
   });
 
-  it('numbers sessions rightly after a look at volume 0, whose keys are those of the shard', async () => {
+  it('numbers sessions rightly after a query of volume 0, whose keys are those of the shard', async () => {
     const on = await start(1);
     const first = await new VolumeSession(on, 'a').open();
     // The listing has all records written, and so decoded anew.
@@ -213,7 +213,7 @@ describe('volume shards', () => {
     expect(await mount.create('later')).toMatchObject({ ok: true });
   });
 
-  it('knows that a process has ended also when its last sign of life was still being heard', async () => {
+  it('knows that a process has ended also when its last heartbeat was still being handled', async () => {
     const on = await start(3, { leaseMs: 1_000 });
     const mount = await new VolumeSession(on, 'a').open();
     const { number: peer } = await on.cluster.leader(SHARD);
@@ -330,7 +330,7 @@ describe('volume shards', () => {
     expect(await holder.execute(batch, VOLUME, 10)).toMatchObject({ ok: false });
   });
 
-  it('lets others look as soon as the volume is shared, and asks again when they change it', async () => {
+  it('lets others read right after a downgrade, and recalls again when they change it', async () => {
     const on = await start(3);
     const [holder, other] = [
       await new VolumeSession(on, 'a').open(),

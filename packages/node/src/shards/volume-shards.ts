@@ -78,7 +78,7 @@ const ANSWER = shapeOf(
 const EVERYONE = ['client', 'node', 'admin'] as const;
 
 /** Internal operations, which the cluster issues by another path. No session may send them. */
-const OF_CLUSTER: ReadonlySet<OperationName> = new Set<OperationName>([
+const INTERNAL_OPERATIONS: ReadonlySet<OperationName> = new Set<OperationName>([
   'init-volume',
   'clone-volume',
   'clone-remote',
@@ -104,7 +104,7 @@ const OF_CLUSTER: ReadonlySet<OperationName> = new Set<OperationName>([
 ]);
 
 /** Milliseconds between checks of whether a replica has caught up. */
-const CATCH_UP_LOOK_MS = 20;
+const CATCH_UP_POLL_MS = 20;
 
 interface OpenShard {
   readonly machine: VolumeShard;
@@ -253,7 +253,7 @@ export class VolumeShards {
     while ((this.#options.host.status(shard)?.applied ?? 0) < applied) {
       if (signal.aborted)
         throw new HoldfastError('OVERLOADED', `the replica of shard ${shard} here is behind`);
-      await pause(CATCH_UP_LOOK_MS, signal);
+      await pause(CATCH_UP_POLL_MS, signal);
     }
   }
 
@@ -345,7 +345,7 @@ export class VolumeShards {
   }: WireRequest<ReturnType<typeof EXECUTE>>): Promise<{ header: CommandResult }> {
     checkCommand(command);
     const { session, volume, operation } = command;
-    if (session === INTERNAL_SESSION || OF_CLUSTER.has(operation.op)) {
+    if (session === INTERNAL_SESSION || INTERNAL_OPERATIONS.has(operation.op)) {
       throw new HoldfastError('FORBIDDEN', 'this is done by the cluster itself only');
     }
     // Higher numbers identify trees, which only the leader may address.

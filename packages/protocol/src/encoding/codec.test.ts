@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { decode, decodeRequest, encode, encodeBriefly } from './codec.ts';
 
-/** Each is more than the encoder has room for after the one before. */
+/** Each exceeds the buffer space that the previous one leaves in the encoder. */
 const SIZES = [0, 4096, 100_000, 3_000_000];
 
 function sample(bytes: number): unknown {

@@ -302,8 +302,9 @@ export type Operation =
     }
   /**
    * Writes back the changes made under a write delegation, in order, all or none. The session has
-   * already validated each step, so any refusal other than CONFLICT means that its state has
-   * diverged from the shard's.
+   * already validated each step, so a refusal means that its state has diverged from the shard's.
+   * Besides the steps' own errors, CONFLICT says that it lacks the delegation or numbers inodes
+   * differently.
    */
   | {
       readonly op: 'batch';

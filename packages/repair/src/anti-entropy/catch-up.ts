@@ -128,8 +128,8 @@ export class CatchUp {
       if (isOver()) return { failed, isWhole: false };
     }
     await fetchBatch();
-    const isTold = freed.length === 0 || (await this.#tellFreed(peer, freed));
-    return { failed, isWhole: isTold && !isOver() };
+    const isNotified = freed.length === 0 || (await this.#notifyFreed(peer, freed));
+    return { failed, isWhole: isNotified && !isOver() };
   }
 
   /**
@@ -137,7 +137,7 @@ export class CatchUp {
    * peer missed their undeletion, so the shards are asked first. Returns false if they do not
    * reply, or if some chunks are in use and must now be fetched.
    */
-  async #tellFreed(peer: PeerNumber, all: readonly ChunkId[]): Promise<boolean> {
+  async #notifyFreed(peer: PeerNumber, all: readonly ChunkId[]): Promise<boolean> {
     const { call, log, signal, review } = this.#parts;
     const inUse = await review(all).catch((error: unknown) => {
       log.debug({ event: 'chunks.unreviewed', chunks: all.length, error });

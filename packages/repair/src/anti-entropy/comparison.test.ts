@@ -86,7 +86,7 @@ describe('a comparison of digests', () => {
   });
 });
 
-describe('a second look', () => {
+describe('a second comparison', () => {
   const differing = (held: Holding): Map<PartitionId, Difference> =>
     new Map([[partition, { holding: held, peers: [two], estimate: 1 }]]);
   const settled = differing({ partition, place: 0, others: [two] });

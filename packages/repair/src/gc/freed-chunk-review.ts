@@ -1,4 +1,4 @@
-/** Looks whether deleted chunks are still in use, and undeletes those that are. */
+/** Checks whether deleted chunks are still in use, and undeletes those that are. */
 import { type ChunkId, HoldfastError, LIMITS, type ShardId } from '@holdfast/protocol';
 import { type Log, pause } from '@holdfast/waiting';
 import { REPAIR_LIMITS } from '../limits.ts';

@@ -158,7 +158,7 @@ describe('a search for chunks that nobody names', () => {
     expect([...store.digests.nonEmpty()]).toEqual([]);
   });
 
-  it('frees nothing when a shard does not answer, is not fenced, or none is known', async () => {
+  it('frees nothing when a shard does not answer, keeps its GC watermark, or none is known', async () => {
     const old = await put(1);
     const outage = (): Promise<never> => Promise.reject(new HoldfastError('NO_QUORUM'));
     await expect(search({ look: outage })).rejects.toMatchObject({ code: 'NO_QUORUM' });

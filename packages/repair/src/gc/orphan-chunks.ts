@@ -92,7 +92,7 @@ export class OrphanSearch {
 
   async #judge(chunks: readonly ListedChunk[], ownBefore: number): Promise<void> {
     const { shards, look, lookAtAll, fence, deleteChunks, store, onFreed } = this.#parts;
-    const { unknown: unnamed } = await this.#lookFor(chunks, look);
+    const { unknown: unnamed } = await this.#findUnknown(chunks, look);
     // Without candidates, the GC watermark need not be raised.
     if (unnamed.length === 0) return;
     const before = Math.min(ownBefore, await this.#oldToAllBefore());
@@ -101,7 +101,7 @@ export class OrphanSearch {
     await Promise.all(shards().map((shard) => fence(shard, before)));
     // A chunk that a command has named meanwhile is known by now, and the GC watermark rejects
     // later commands. Ask all replicas: a leader with a damaged state may know too few chunks.
-    const { unknown: left, fencedBefore } = await this.#lookFor(unknown, lookAtAll);
+    const { unknown: left, fencedBefore } = await this.#findUnknown(unknown, lookAtAll);
     const orphans = left.filter(({ chunk }) => madeAtOf(chunk) < fencedBefore);
     if (orphans.length === 0) return;
     const ids = orphans.map(({ chunk }) => chunk);
@@ -129,7 +129,7 @@ export class OrphanSearch {
   }
 
   /** The chunks that no shard knows. Those made before `fencedBefore` will never become known. */
-  async #lookFor(
+  async #findUnknown(
     chunks: readonly ListedChunk[],
     look: Look,
   ): Promise<{ unknown: readonly ListedChunk[]; fencedBefore: number }> {

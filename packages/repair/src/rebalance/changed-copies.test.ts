@@ -180,7 +180,7 @@ describe('a volume that is to have another number of copies', { tags: 'long' }, 
   });
 });
 
-it('gives up the spare copies of one volume while there is no room for the new ones of another', async () => {
+it('gives up the spare copies of one volume while there is no free space for the new ones of another', async () => {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
   const [missing, spare] = ['1', '2'].map((number) => number.padStart(32, '0'));
@@ -212,7 +212,7 @@ it('gives up the spare copies of one volume while there is no room for the new o
   expect(handOver).toHaveBeenCalledWith(new Set([0]));
 });
 
-it('rests when there is no room for the copies of one volume, also if another has failed first', async () => {
+it('rests when there is no free space for the copies of one volume, also if another has failed first', async () => {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
   const chunks = vi.fn<ChangedCopiesParts['chunks']>(async ({ volume }) => {

@@ -37,7 +37,7 @@ export interface ChangedCopiesParts {
   readonly nowMs: () => number;
 }
 
-interface Look {
+interface Scan {
   readonly progress: CopyProgress;
   /** When the scan last recorded its progress, in milliseconds of a monotonic clock. */
   readonly atMs: number;
@@ -73,7 +73,7 @@ function layoutOf(map: ClusterMap | undefined): string {
 export class ChangedCopies {
   readonly #parts: ChangedCopiesParts;
   readonly #stop = new AbortController();
-  readonly #looks = new Map<VolumeNumber, Look>();
+  readonly #scans = new Map<VolumeNumber, Scan>();
   #running: Promise<void> = Promise.resolve();
 
   constructor(parts: ChangedCopiesParts) {
@@ -86,7 +86,7 @@ export class ChangedCopies {
 
   /** The progress of each volume that has been scanned. */
   progress(): readonly CopyProgress[] {
-    return [...this.#looks.values()].map(({ progress }) => progress);
+    return [...this.#scans.values()].map(({ progress }) => progress);
   }
 
   /** Stops after the work in progress. */
@@ -103,8 +103,8 @@ export class ChangedCopies {
       try {
         const wanted = signal.aborted ? [] : await goals();
         const volumes = new Set(wanted.map(({ volume }) => volume));
-        for (const volume of this.#looks.keys())
-          if (!volumes.has(volume)) this.#looks.delete(volume);
+        for (const volume of this.#scans.keys())
+          if (!volumes.has(volume)) this.#scans.delete(volume);
         const layout = layoutOf(this.#parts.map());
         // One volume's failure must not stop the others: those that drop copies free a full store.
         const failures: unknown[] = [];
@@ -123,9 +123,9 @@ export class ChangedCopies {
   }
 
   #isDue({ volume, copies, turn }: CopyGoal, layout: string): boolean {
-    const look = this.#looks.get(volume);
-    if (look === undefined) return true;
-    const { progress, atMs, tookMs, firstMs } = look;
+    const scan = this.#scans.get(volume);
+    if (scan === undefined) return true;
+    const { progress, atMs, tookMs, firstMs } = scan;
     if (progress.copies !== copies || progress.turn !== turn) return true;
     const restMs = this.#parts.nowMs() - atMs;
     const isDone = progress.missingBytes + progress.surplusBytes === 0;
@@ -133,14 +133,14 @@ export class ChangedCopies {
     if (isDone && progress.isEarly) return atMs + restMs >= firstMs + SETTLED_MS;
     const { copiesAgainMs, copiesAgainMsMax } = REPAIR_LIMITS;
     // An outage can delay a chunk with the old number indefinitely, so keep scanning with backoff.
-    const againMs = Math.min(Math.max(atMs - look.layoutMs, copiesAgainMs), copiesAgainMsMax);
-    return restMs >= Math.max(tookMs / SHARE_MAX, isDone && look.layout === layout ? againMs : 0);
+    const againMs = Math.min(Math.max(atMs - scan.layoutMs, copiesAgainMs), copiesAgainMsMax);
+    return restMs >= Math.max(tookMs / SHARE_MAX, isDone && scan.layout === layout ? againMs : 0);
   }
 
   async #follow(goal: CopyGoal, layout: string): Promise<void> {
     const { volume, copies, turn } = goal;
     const beganMs = this.#parts.nowMs();
-    const before = this.#looks.get(volume);
+    const before = this.#scans.get(volume);
     const isSame = before?.progress.turn === turn && before.progress.copies === copies;
     const firstMs = isSame ? before.firstMs : beganMs;
     const layoutMs = isSame && before.layout === layout ? before.layoutMs : beganMs;
@@ -150,7 +150,7 @@ export class ChangedCopies {
     const note = (): void => {
       const atMs = this.#parts.nowMs();
       const progress = { volume, copies, turn, missingBytes, surplusBytes, isEarly };
-      this.#looks.set(volume, {
+      this.#scans.set(volume, {
         progress,
         atMs,
         tookMs: atMs - beganMs,

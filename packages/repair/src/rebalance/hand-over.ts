@@ -125,7 +125,7 @@ export class HandOver {
     // Check again later while a spare copy is left, since nothing else would trigger that.
     if (!isOver() && isHanded) {
       if (isForReturn || dropped === found) this.#moved.delete(partition);
-      else this.#putOff(partition);
+      else this.#backOff(partition);
     }
     if (!isOver() && isHanded && isForReturn) this.#handed.set(partition, stamp);
     if (dropped > 0) log.debug({ event: 'repair.dropped', partition, chunks: dropped });
@@ -135,7 +135,7 @@ export class HandOver {
    * Backs off, because each attempt makes the replicas read whole chunks. They may also disagree
    * for a day, since an orphan chunk never gets the new number of copies.
    */
-  #putOff(partition: PartitionId): void {
+  #backOff(partition: PartitionId): void {
     const last = this.#moved.get(partition)?.rest;
     if (last === undefined) return;
     const rest = Math.min(Math.max(1, 2 * last), REPAIR_LIMITS.spareRoundsMax);

@@ -18,7 +18,7 @@ const IDLE_MS = 5_000;
 /**
  * Backoff for a remote base that failed, in pages of the others. An attempt can take many seconds.
  */
-const PASSED_OVER_PAGES = 500;
+const BACKOFF_PAGES = 500;
 
 /**
  * While this peer leads, copies the remote snapshots that this shard's clones are based on. It
@@ -67,7 +67,7 @@ export class BaseCopier {
       if (page !== undefined) await propose(page);
     } catch {
       // The other shard is unreachable, or the clone is being removed. A later round retries.
-      this.#failed.set(remoteBase, turn + PASSED_OVER_PAGES);
+      this.#failed.set(remoteBase, turn + BACKOFF_PAGES);
     }
     return BUSY_MS;
   }

@@ -17,7 +17,7 @@ const snapshot: Act = async (other) =>
   expect(await other.execute({ op: 'create-snapshot', name: 's' })).toMatchObject({ ok: true });
 const list: Act = (other) => other.names();
 
-/** Acts beside hosts that hold a directory each and have cached the volume; what each was asked for, in order. */
+/** Acts beside hosts that each have a subtree and a read delegation. Returns their recalls in order. */
 async function recalledBy(act: Act, names: readonly string[], { givesCacheBack = true } = {}) {
   const on = await start(1);
   onTestFinished(stop);
@@ -44,7 +44,7 @@ async function recalledBy(act: Act, names: readonly string[], { givesCacheBack =
   return hosts.map(({ asked }) => [...asked]);
 }
 
-describe('hosts that hold directories of a volume', () => {
+describe('hosts with subtree delegations in a volume', () => {
   const both = ['cache', 'directory'];
 
   it('drop their caches first when a snapshot takes the directories from several', async () => {

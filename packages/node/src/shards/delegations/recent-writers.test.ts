@@ -41,7 +41,7 @@ it('counts hosts that change one volume, until one of them has paused', () => {
   expect(besideAnother()).toEqual([]);
 });
 
-it('does not count a host that works in what it holds, or only closes files', () => {
+it('does not count a host that works under its write delegation, or only closes files', () => {
   writers.note({ volume: ONE, session: A, operation: UNLINK });
   writers.note({ volume: ONE, session: B, operation: BATCH });
   writers.note({ volume: ONE, session: C, operation: { op: 'release-orphans', inos: [] } });
@@ -50,7 +50,7 @@ it('does not count a host that works in what it holds, or only closes files', ()
   expect(besideAnother()).toEqual([]);
 });
 
-it('expects no more changes of a host that is busy again in what it holds', () => {
+it('expects no more changes of a host that is busy again under its write delegation', () => {
   const steps = Array.from({ length: BUSY_STEPS }, () => ({ timeNs: 0n, operation: UNLINK }));
   for (const operation of [UNLINK, BATCH]) writers.note({ volume: ONE, session: A, operation });
   expect(besideAnother()).toEqual([B, C]);
@@ -68,7 +68,7 @@ it('expects another change of a host for a moment, but not of the cluster itself
   expect(besideAnother()).toEqual([]);
 });
 
-it('expects one of a host that lets others look just after a batch, and not of one that lay idle', () => {
+it('expects one of a host that downgrades just after a batch, and not of one that lay idle', () => {
   writers.note({ volume: TWO, session: A, operation: BATCH });
   nowMs = AT_WORK_MS / 2;
   writers.note({ volume: ONE, session: A, operation: BATCH });

@@ -75,8 +75,8 @@ export class RecentWriters {
 
   /** Call for each command both when it arrives and when it ends, which may be seconds later. */
   note({ operation, volume, session }: Noted): void {
-    const letsOthersLook = operation.op === 'acquire-delegation' && operation.exclusive === false;
-    if (!CHANGES.has(operation.op) && operation.op !== 'batch' && !letsOthersLook) return;
+    const isDowngrade = operation.op === 'acquire-delegation' && operation.exclusive === false;
+    if (!CHANGES.has(operation.op) && operation.op !== 'batch' && !isDowngrade) return;
     const nowMs = this.#nowMs();
     if (nowMs - this.#prunedAtMs > AT_WORK_MS) this.#prune(nowMs);
     const writers = this.#volumes.get(volume) ?? new Map<SessionId, Work>();
@@ -90,7 +90,7 @@ export class RecentWriters {
     if (operation.op === 'batch') {
       work.batchAtMs = nowMs;
       if (operation.steps.length >= BUSY_STEPS) work.hasMovedOn = true;
-    } else if (!letsOthersLook) {
+    } else if (!isDowngrade) {
       work.notes = nowMs - work.changedAtMs < AT_WORK_MS ? work.notes + 1 : 1;
       work.changedAtMs = nowMs;
       work.place = placeOf(operation);

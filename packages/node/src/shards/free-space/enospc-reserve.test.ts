@@ -8,7 +8,7 @@ it('keeps the reserve for removals, and for writes that programs were already to
   expect((operations as Operation[]).map(takesSpace)).toEqual([true, false, false]);
 });
 
-it('lets a MiB of small mapped stores pass a full disk, and more only after it had room', async () => {
+it('lets a MiB of small mapped stores pass a full disk, and more only after it had free space', async () => {
   const allowance = new StoreAllowance();
   const write = { op: 'write-extents' } as Operation;
   const store = { ...write, keepSize: true };
@@ -25,7 +25,7 @@ it('lets a MiB of small mapped stores pass a full disk, and more only after it h
   expect(await passes(store, 1)).toBe(true);
 });
 
-it('counts no stores while there is room', async () => {
+it('counts no stores while there is free space', async () => {
   const allowance = new StoreAllowance();
   const store = { op: 'write-extents', keepSize: true } as Operation;
   for (let count = 0; count < 16; count++) await allowance.run(store, 65_536, async () => {});

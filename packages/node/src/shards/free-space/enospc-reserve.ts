@@ -4,7 +4,7 @@ import { HoldfastError, type Operation, type OperationName } from '@holdfast/pro
 const STORE_BYTES_MAX = 64 * 1024;
 const STORES_BYTES_MAX = 1024 * 1024;
 
-const TAKES_ROOM: ReadonlySet<OperationName> = new Set<OperationName>([
+const TAKES_SPACE: ReadonlySet<OperationName> = new Set<OperationName>([
   'init-volume',
   'clone-volume',
   'create',
@@ -20,7 +20,7 @@ const TAKES_ROOM: ReadonlySet<OperationName> = new Set<OperationName>([
  * removals would queue behind them. Mounts stop making batches long before a disk is full.
  */
 export function takesSpace(operation: Operation): boolean {
-  return TAKES_ROOM.has(operation.op);
+  return TAKES_SPACE.has(operation.op);
 }
 
 /**
@@ -46,7 +46,7 @@ export class StoreAllowance {
     } catch (error) {
       const isStore = operation.op === 'write-extents' && operation.keepSize === true;
       const fits = bytes <= Math.min(STORE_BYTES_MAX, STORES_BYTES_MAX - this.#usedBytes);
-      if (!isStore || !fits || !mayBeForRoom(error)) throw error;
+      if (!isStore || !fits || !mayBeFullDisk(error)) throw error;
       this.#usedBytes += bytes;
       return propose(false);
     }
@@ -57,6 +57,6 @@ export class StoreAllowance {
  * Whether the error may mean a full disk: a full peer replies OVERLOADED while the shard moves away
  * from it. After either code, the command is not in the log.
  */
-function mayBeForRoom(error: unknown): boolean {
+function mayBeFullDisk(error: unknown): boolean {
   return error instanceof HoldfastError && (error.code === 'ENOSPC' || error.code === 'OVERLOADED');
 }

@@ -43,7 +43,7 @@ async function isPending(promise: Promise<unknown>): Promise<boolean> {
 }
 
 describe('state on a disk that others fill', () => {
-  it('of volume shards waits for room', async () => {
+  it('of volume shards waits for free space', async () => {
     const store = await openStore();
     const head = await store.openShard(SHARD);
     const giveBack = fill();
@@ -62,7 +62,7 @@ describe('state on a disk that others fill', () => {
     expect(failures).toEqual([]);
   });
 
-  it('that comes from a leader waits for room', async () => {
+  it('that comes from a leader waits for free space', async () => {
     async function* pairs(): AsyncGenerator<Pair> {
       for (let key = 0; key < 10; key++) yield [Uint8Array.of(key), new Uint8Array(2 ** 20)];
     }
@@ -82,7 +82,7 @@ describe('state on a disk that others fill', () => {
     }
   });
 
-  it('of volume shards closes without room, as it was', async () => {
+  it('of volume shards closes without free space, as it was', async () => {
     const store = await openStore();
     const head = await store.openShard(SHARD);
     const giveBack = fill();
@@ -95,7 +95,7 @@ describe('state on a disk that others fill', () => {
     expect(failures).toEqual([]);
   });
 
-  it('of the system shard waits for room, and closes without', async () => {
+  it('of the system shard waits for free space, and closes without', async () => {
     const path = join(directory, 'system');
     const entry = (index: number) => ({ index, data: encode(null) });
     let shard = await SystemShard.open(path);

@@ -40,15 +40,15 @@ export class ChunkCollector {
    * Returns the chunks that are gone from every peer of their partition. Retry the others later.
    */
   delete(chunks: readonly ChunkId[]): Promise<readonly ChunkId[]> {
-    return this.#tellHolders('chunk.delete', chunks);
+    return this.#notifyHolders('chunk.delete', chunks);
   }
 
   /** Undeletes chunks. Returns those for which every peer of their partition acknowledged it. */
   undelete(chunks: readonly ChunkId[]): Promise<readonly ChunkId[]> {
-    return this.#tellHolders('chunk.undelete', chunks);
+    return this.#notifyHolders('chunk.undelete', chunks);
   }
 
-  async #tellHolders(method: string, chunks: readonly ChunkId[]): Promise<readonly ChunkId[]> {
+  async #notifyHolders(method: string, chunks: readonly ChunkId[]): Promise<readonly ChunkId[]> {
     const map = this.#map();
     if (map === undefined) return [];
     const byPeer = new Map<PeerNumber, ChunkId[]>();
@@ -62,13 +62,13 @@ export class ChunkCollector {
     }
     const left = new Set<ChunkId>();
     const calls = Array.from(byPeer, async ([peer, list]) => {
-      if (!(await this.#tell(peer, method, list))) for (const chunk of list) left.add(chunk);
+      if (!(await this.#notify(peer, method, list))) for (const chunk of list) left.add(chunk);
     });
     await Promise.all(calls);
     return chunks.filter((chunk) => !left.has(chunk));
   }
 
-  async #tell(peer: PeerNumber, method: string, chunks: readonly ChunkId[]): Promise<boolean> {
+  async #notify(peer: PeerNumber, method: string, chunks: readonly ChunkId[]): Promise<boolean> {
     const client = this.#connections.to(peer, 'bulk');
     if (client === undefined) return false;
     const send = (): Promise<unknown> => client.call(method, { chunks }, { deadlineMs: CALL_MS });

@@ -61,14 +61,14 @@ export async function askReplicas(
   const answers = await Promise.allSettled(
     others.map(async (voter) => ask(voter, { ...question, freed, applied })),
   );
-  const words = [first];
-  for (const answer of answers) if (answer.status === 'fulfilled') words.push(answer.value);
+  const replies = [first];
+  for (const answer of answers) if (answer.status === 'fulfilled') replies.push(answer.value);
   const count = needed === 'all' ? voters.length : Math.floor(voters.length / 2) + 1;
-  if (words.length >= count) return words;
+  if (replies.length >= count) return replies;
   const { shard } = question;
   throw new HoldfastError(
     'NO_QUORUM',
-    `${words.length} of ${voters.length} replicas of shard ${shard} answer, and ${count} have to agree`,
+    `${replies.length} of ${voters.length} replicas of shard ${shard} answer, and ${count} have to agree`,
     { detail: { shard } },
   );
 }
@@ -76,16 +76,16 @@ export async function askReplicas(
 /**
  * Merges replies: a chunk is known or in use if any replica says so. The lowest GC watermark wins.
  */
-export function knownToAny(words: readonly ReplicaWord[]): ViewAnswers['known-chunks'] {
+export function knownToAny(replies: readonly ReplicaWord[]): ViewAnswers['known-chunks'] {
   return {
-    known: [...new Set(words.flatMap(({ chunks }) => chunks.known))],
-    inUse: [...new Set(words.flatMap(({ chunks }) => chunks.inUse))],
-    fencedBefore: Math.min(...words.map(({ chunks }) => chunks.fencedBefore)),
+    known: [...new Set(replies.flatMap(({ chunks }) => chunks.known))],
+    inUse: [...new Set(replies.flatMap(({ chunks }) => chunks.inUse))],
+    fencedBefore: Math.min(...replies.map(({ chunks }) => chunks.fencedBefore)),
   };
 }
 
 /** The places of the chunks that every replica which replied has freed. */
-export function freedByAll(words: readonly ReplicaWord[]): ReadonlySet<number> {
-  const [first, ...others] = words.map(({ freed }) => new Set(freed));
+export function freedByAll(replies: readonly ReplicaWord[]): ReadonlySet<number> {
+  const [first, ...others] = replies.map(({ freed }) => new Set(freed));
   return new Set([...(first ?? [])].filter((place) => others.every((other) => other.has(place))));
 }

@@ -28,12 +28,12 @@ const ROUND_MS = 30_000;
  */
 export class IntentLogCollector {
   readonly #logs: Pick<IntentLogs, 'sessions' | 'ended'>;
-  readonly #look: AskEndedSessions;
+  readonly #query: AskEndedSessions;
   readonly #rounds = new Rounds((signal) => this.collect(signal).then(() => ROUND_MS));
 
   constructor(logs: Pick<IntentLogs, 'sessions' | 'ended'>, look: AskEndedSessions) {
     this.#logs = logs;
-    this.#look = look;
+    this.#query = look;
   }
 
   start(): void {
@@ -54,7 +54,7 @@ export class IntentLogCollector {
   async #collectOf(shard: ShardId, all: readonly SessionId[], signal?: AbortSignal): Promise<void> {
     for (let first = 0; first < all.length; first += LIMITS.sessionsMax) {
       const sessions = all.slice(first, first + LIMITS.sessionsMax);
-      const answer = this.#look(shard, ROOT_VOLUME, { view: 'ended-sessions', sessions });
+      const answer = this.#query(shard, ROOT_VOLUME, { view: 'ended-sessions', sessions });
       const { ended } = await interruptible(answer, signal);
       for (const session of ended) this.#logs.ended(shard, session);
     }

@@ -89,7 +89,7 @@ it.each([
   await dead.execute({ op: 'acquire-delegation', exclusive: true });
   const peer = 1 as PeerNumber;
   const logs = on.intents.get(peer)!;
-  // A log of another turn is of no use, but shows when the session has ended.
+  // A log of another epoch is of no use, but shows when the session has ended.
   const id = { shard: SHARD, session: dead.id, turn: intent === undefined ? 2 : 1 };
   await logs.begin(id, 'node/1');
   await dead.execute({ op: 'keep-intents', peers: [peer], turn: 1 }, ROOT_VOLUME);
@@ -200,7 +200,7 @@ it('takes a volume back from an ended process whose synced changes need such a r
     clock.nowMs += SWEEP_MS;
     service.leases.sweep();
   }
-  // A second report means that the first try has left the hold as it was.
+  // A second report means that the first try has left the delegation as it was.
   const look = new AbortController();
   onSyncedLost.mockImplementationOnce(() => {}).mockImplementation(() => look.abort());
   const view = { view: 'attributes', ino: ROOT_INODE } as const;

@@ -32,7 +32,7 @@ function nested(depth: number): Uint8Array {
   return Buffer.concat([bytes.subarray(0, at), lists, bytes.subarray(at + mark.length)]);
 }
 
-/** One peer, and a session that holds the volume and has an empty intent log. */
+/** One peer, and a session that has the write delegation and an empty intent log. */
 async function holding() {
   const clock = { nowMs: 0 };
   const onSyncedLost = vi.fn<(loss: unknown) => void>();

@@ -28,7 +28,7 @@ beforeEach(() => {
   nowMs = 0;
 });
 
-/** Two sessions look at something and change it in turn, until something is to be uncached. */
+/** Two sessions take turns to read and change something, until caching should stop. */
 function inTurn(
   count: number,
   where: (index: number) => Position,
@@ -44,13 +44,13 @@ function inTurn(
   return undefined;
 }
 
-describe('what is to be uncached', () => {
+describe('what becomes a no-cache subtree', () => {
   it('is a directory that two hosts keep changing', () => {
     expect(inTurn(TURNS_TO_STOP, () => DIRECTORY)).toBeUndefined();
     expect(inTurn(1, () => DIRECTORY)).toEqual(PART);
   });
 
-  it('is a directory above a busy hold only when it is changed very often', () => {
+  it('is a directory above a busy delegation only when it is changed very often', () => {
     const aboveHold = (): Position => {
       contention.busyAt(at(true, 9, VAR), nowMs);
       return DIRECTORY;
@@ -59,7 +59,7 @@ describe('what is to be uncached', () => {
     expect(inTurn(100, aboveHold, 350)).toEqual(PART);
   });
 
-  it('stays uncached for a whole window, also above a busy hold', () => {
+  it('stays uncached for a whole window, also above a busy delegation', () => {
     contention.calmAmong([PART], nowMs);
     contention.busyAt(at(true, 9, VAR), nowMs);
     expect(contention.calmAmong([PART], nowMs + 1_000)).toEqual([]);
@@ -108,12 +108,12 @@ describe('what is to be uncached', () => {
       contention.held([VAR], nowMs);
     };
     expect([watched(besideReader(100)), watched(besideReader(600))]).toEqual([PART, undefined]);
-    // More changes than looks.
+    // More changes than queries.
     expect(watched(() => contention.changed(A, DIRECTORY, nowMs))).toBeUndefined();
   });
 });
 
-describe('what is uncached', () => {
+describe('a no-cache subtree', () => {
   const inside = { ...file(9), part: PART };
   const isCalm = (): boolean => contention.calmAmong([PART], nowMs).length > 0;
 

@@ -37,7 +37,7 @@ export const IN_A_ROW_MAX = 128;
 /** A write delegation that ends within this many milliseconds leaves others no time to cache. */
 const SHORT_HOLD_MS = 500;
 /** This many queries during such a delegation show that other hosts lack their caches. */
-const MISSED_LOOKS = 8;
+const MISSED_QUERIES = 8;
 /** The cap on the surplus of queries over changes, in either direction. */
 const SURPLUS_MAX = 256;
 /** The most places that are tracked; the least recently used is evicted. */
@@ -121,11 +121,11 @@ export class Contention {
    * costs several, so it does not pay off while hosts mostly write.
    */
   #surplus = 0;
-  #looks = 0;
+  #queries = 0;
 
   /** Records a session's query about an inode, or about a name in it. */
   looked(session: SessionId, position: Position): void {
-    this.#looks += 1;
+    this.#queries += 1;
     this.#surplus = Math.min(SURPLUS_MAX, this.#surplus + 1);
     if (position.part !== undefined) this.#parts.get(position.part.ino)?.used(session);
     else for (const ino of placesOf(position)) this.#places.peek(String(ino))?.used(session);
@@ -152,7 +152,7 @@ export class Contention {
     const [own = 0, ofParent = 0] = placesOf(position).map((ino) => {
       const turns = this.#of(String(ino));
       turns.changed(change, nowMs);
-      turns.last = { atMs: nowMs, looks: this.#looks };
+      turns.last = { atMs: nowMs, looks: this.#queries };
       return turns.count(nowMs);
     });
     const tree = this.#changedBelow(change, position, nowMs);
@@ -206,7 +206,7 @@ export class Contention {
       const turns = this.#places.peek(String(ino));
       if (turns === undefined) continue;
       const { atMs, looks } = turns.last;
-      if (nowMs - atMs > SHORT_HOLD_MS || this.#looks - looks < MISSED_LOOKS) turns.reset();
+      if (nowMs - atMs > SHORT_HOLD_MS || this.#queries - looks < MISSED_QUERIES) turns.reset();
     }
   }
 

@@ -8,7 +8,7 @@ afterEach(stop);
 const PEER = 1 as PeerNumber;
 const LOOKUP = { view: 'attributes', ino: ROOT_INODE, volumeName: 'v' } as const;
 
-/** A session holds the volume; the leader's clock moves only by `pass`. */
+/** A session has a delegation of the volume; the leader's clock moves only by `pass`. */
 async function held(leaseMs = 600_000) {
   let nowMs = 0;
   const onBlocked = vi.fn<(one: unknown) => void>();

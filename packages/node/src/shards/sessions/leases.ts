@@ -276,10 +276,10 @@ export class SessionLeases {
   sweep(): void {
     const now = this.#options.now();
     // If this process stalled, heartbeats may be waiting unread. Do not count that time as silence.
-    const stoodStillMs = Math.max(0, now - this.#sweptAt - 2 * SWEEP_MS);
+    const stalledMs = Math.max(0, now - this.#sweptAt - 2 * SWEEP_MS);
     this.#sweptAt = now;
     for (const [session, lease] of this.#leases) {
-      lease.heardAt += stoodStillMs;
+      lease.heardAt += stalledMs;
       this.#note(session, lease);
       // A dying host may still close its connections. Its peer being down distinguishes that from a
       // restart of the daemon.

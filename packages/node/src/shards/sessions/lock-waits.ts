@@ -94,7 +94,7 @@ export class LockWaits {
     signal?.addEventListener('abort', giveUp, { once: true });
     const key = keyOf(call.volume, call.view.ino);
     this.#add(key, wait);
-    if (holders.length === 0) this.#lookSoon(key, [call.view.lock]);
+    if (holders.length === 0) this.#checkSoon(key, [call.view.lock]);
     try {
       return { isFree: await promise };
     } finally {
@@ -152,20 +152,20 @@ export class LockWaits {
         this.#endTurn(key, call);
         changed?.push(call.view.lock);
       }
-      this.#lookSoon(key, changed);
+      this.#checkSoon(key, changed);
     } else if (ENDS_LOCKS.has(operation.op)) {
-      for (const key of this.#files.keys()) this.#look(key);
+      for (const key of this.#files.keys()) this.#check(key);
     }
   }
 
   /** Schedules a check, coalescing all steps of a batch into one. */
-  #lookSoon(key: string, changed: LockRequest[] | undefined): void {
+  #checkSoon(key: string, changed: LockRequest[] | undefined): void {
     if (!this.#due.has(key)) {
       this.#due.set(key, []);
       queueMicrotask(() => {
         const all = this.#due.get(key);
         this.#due.delete(key);
-        this.#look(key, all);
+        this.#check(key, all);
       });
     }
     if (changed === undefined) this.#due.set(key, undefined);
@@ -195,7 +195,7 @@ export class LockWaits {
    * Called when a file's locks have changed, in these ranges or anywhere. Wakes the waiters whose
    * lock may be free, and rejects those in a deadlock.
    */
-  #look(key: string, changed?: readonly LockRequest[]): void {
+  #check(key: string, changed?: readonly LockRequest[]): void {
     const known: KnownHolders = new Map();
     for (const wait of this.#files.get(key)?.slice() ?? []) {
       const { call } = wait;
@@ -221,7 +221,7 @@ export class LockWaits {
     // The woken waiter may just have been killed. Then no lock change would wake the others.
     const timer = setTimeout(() => {
       this.#endTurn(key, call);
-      this.#look(key, [call.view.lock]);
+      this.#check(key, [call.view.lock]);
     }, TURN_MS).unref();
     const turns = this.#turns.get(key) ?? new Map<LockWaitCall, NodeJS.Timeout>();
     this.#turns.set(key, turns.set(call, timer));
