@@ -1,4 +1,4 @@
-/** Collects when files were read, and tells the cluster now and then. */
+/** Collects access times, and reports them to the cluster in batches. */
 import {
   type Attributes,
   type FileAccess,
@@ -10,23 +10,23 @@ import {
   type VolumeNumber,
 } from '@holdfast/protocol';
 
-/** Milliseconds after which the cluster is told what was read: each time interrupts the caches of other hosts. */
+/** Milliseconds until access times are reported. Each report invalidates other hosts' caches. */
 export const ACCESSES_KEPT_MS = 300_000;
 
-/** Files read after which it is told at once. */
+/** Files read in one volume after which access times are reported at once. */
 const ACCESSES_KEPT = 4096;
 
 /** What {@link AccessTimes} works with. */
 export interface AccessTimesOptions {
-  /** Tells the cluster. A HoldfastError is passed over: these access times stay as they were. */
+  /** Reports to the cluster. A HoldfastError is ignored, and these access times are dropped. */
   readonly tell: (volume: VolumeNumber, accesses: readonly FileAccess[]) => Promise<unknown>;
   /** Nanoseconds since the epoch. */
   readonly nowNs: () => bigint;
 }
 
 /**
- * When files were read on this host. The host itself sees it at once; the cluster is told of many files at
- * a time, so that reading stays reading.
+ * Access times of files that were read on this host. This host sees them at once. The cluster gets
+ * them in batches, so that a read does not become a write.
  */
 export class AccessTimes {
   readonly #options: AccessTimesOptions;
@@ -50,19 +50,19 @@ export class AccessTimes {
     if (files.size >= ACCESSES_KEPT) void this.flush();
   }
 
-  /** Attributes as this host has to see them. */
+  /** The attributes with this host's unreported access time applied. */
   shown(volume: VolumeNumber, attributes: Attributes): Attributes {
     const readNs = this.#volumes.get(volume)?.get(attributes.ino);
     if (readNs === undefined || !movesAccessTime(attributes, readNs)) return attributes;
     return { ...attributes, atimeNs: readNs };
   }
 
-  /** Forgets a volume: it was rolled back. */
+  /** Forgets a volume's access times, as after a rollback. */
   forget(volume: VolumeNumber): void {
     this.#volumes.delete(volume);
   }
 
-  /** Resolves when the cluster knows, or cannot be told. */
+  /** Resolves when the cluster has the access times, or the report has failed. */
   flush(): Promise<void> {
     this.#flushing ??= this.#tellAll().finally(() => {
       this.#flushing = undefined;
@@ -85,7 +85,7 @@ export class AccessTimes {
     } catch (error) {
       if (!(error instanceof HoldfastError)) throw error;
     }
-    // Shown until here; what was read again meanwhile is told the next time.
+    // They stayed visible during the report. A file that was read again is reported next time.
     for (const { ino, readNs } of accesses) if (files.get(ino) === readNs) files.delete(ino);
     if (files.size === 0 && this.#volumes.get(volume) === files) this.#volumes.delete(volume);
   }

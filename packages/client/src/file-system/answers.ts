@@ -7,7 +7,7 @@ export function attributesOf(answer: OperationAnswer): Attributes {
   return answer.attributes;
 }
 
-/** What open(2) is to fail with when an inode is gone: ESTALE, at which the kernel looks for its name again. */
+/** Turns ENOENT into ESTALE for open(2), which makes the kernel look up the name again. */
 export function staleWhenGone(error: unknown): unknown {
   if (!(error instanceof HoldfastError) || error.code !== 'ENOENT') return error;
   return new HoldfastError('ESTALE', error.message, { cause: error });

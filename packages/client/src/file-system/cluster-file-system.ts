@@ -54,9 +54,9 @@ export interface ClusterFileSystemOptions {
 }
 
 /**
- * The namespace over a cluster. What has returned on one host is seen by the next operation on any other (P3):
- * calls are answered by the shard that leads the volume, or here, while this session holds the volume's
- * delegation, or all of the volume.
+ * The namespace of a cluster. Once a call has returned on one host, the next operation on any other
+ * sees it (P3). Calls are answered by the volume's shard, or locally while this session has a read
+ * or write delegation.
  */
 export class ClusterFileSystem implements FileSystem {
   readonly #session: WriteBack;
@@ -66,7 +66,7 @@ export class ClusterFileSystem implements FileSystem {
   readonly #options: ClusterFileSystemOptions;
   readonly #inUse: FilesInUse;
   readonly #locks: Locks;
-  /** For when another host wants to use a volume alone. */
+  /** Leaves a volume when another host wants to use it alone. */
   readonly leaving: VolumeLeaving;
   readonly #invalidations: Invalidations;
   readonly #lockListeners: ((node: NodeReference) => Promise<void>)[] = [];
@@ -422,7 +422,7 @@ export class ClusterFileSystem implements FileSystem {
     return this.#session.holdOf(node, mustLast);
   }
 
-  /** What may be cached, for who works beside the file system or watches it. */
+  /** The state of the cache, for code that works beside the file system or monitors it. */
   get caching(): Pick<VolumeMetadata, CachingMember> {
     return this.#metadata;
   }
@@ -435,7 +435,7 @@ export class ClusterFileSystem implements FileSystem {
     this.#lockListeners.push(listener);
   }
 
-  /** Resolves when the locks of all files that were closed before have been given up. */
+  /** Resolves when the locks of all files that were closed earlier have been released. */
   async lockWanted(node: NodeReference): Promise<void> {
     await Promise.all(this.#lockListeners.map((listener) => listener(node)));
   }
@@ -453,7 +453,7 @@ export class ClusterFileSystem implements FileSystem {
     this.#metadata.accessed(node);
   }
 
-  /** Resolves when the cluster has heard of files read here, which it is told later otherwise. */
+  /** Reports the pending access times now, and resolves when the cluster has them. */
   async tellAccesses(): Promise<void> {
     await this.#metadata.tellAccesses();
   }
@@ -469,7 +469,7 @@ export class ClusterFileSystem implements FileSystem {
       this.#inUse.orphaned(volume, [orphan], { isOwn: true, allocatedBytes });
   }
 
-  /** The shard announces again what it was not told in time, so a failure here only delays. */
+  /** The shard announces unreleased orphans again, so a failure here only delays their release. */
   async #releaseOrphans(volume: VolumeNumber, inos: readonly InodeNumber[]): Promise<void> {
     try {
       const node = { volume, ino: ROOT_INODE };
@@ -483,7 +483,7 @@ export class ClusterFileSystem implements FileSystem {
     node: NodeReference,
     operation: Operation,
     context: RequestContext,
-    // It may be about a file that becomes void while this is under way.
+    // The file may become stale while the change is in flight.
     moment: number = this.#session.moment,
   ): Promise<OperationAnswer> {
     if (isRoot(node)) throw new HoldfastError('EPERM', 'the list of volumes holds only volumes');
@@ -498,20 +498,20 @@ export class ClusterFileSystem implements FileSystem {
     return this.#data.changing({ volume: node.volume, ino }, act);
   }
 
-  /** Another session wants a volume of which we hold a delegation, or a directory of it that we hold exclusively. */
+  /** Another session wants a volume or a subtree that is delegated to this one. */
   recalled(volume: VolumeNumber, directory?: InodeNumber, { ifIdle = false } = {}): void {
     this.#metadata.recalled(volume, directory, { ifIdle });
   }
 
-  /** What is open in a volume is void, and nothing learned of it holds: see {@link WhyVoid}. */
+  /** Makes a volume's open files stale, and drops all that is cached of it. See {@link WhyVoid}. */
   async voided(volume: VolumeNumber, why: WhyVoid): Promise<void> {
     if (why !== 'taken') this.#inUse.forgetOrphans(volume);
-    // At once: from now on no handle of before is good for anything.
+    // Do this before any wait: from now on no earlier handle may be used.
     void this.#invalidations.tell({ what: 'handles', volume, why });
     await this.#metadata.voided(volume);
   }
 
-  /** The shard of these volumes has ended its session: all are {@link voided}. */
+  /** The shard of these volumes has ended the session. Calls {@link voided} for each. */
   async sessionEnded(volumes: readonly VolumeNumber[]): Promise<void> {
     await Promise.all(volumes.map((volume) => this.voided(volume, 'session-ended')));
   }

@@ -4,7 +4,10 @@ import { type ChunkId, type Extent, HoldfastError } from '@holdfast/protocol';
 
 /** Reads verified bytes of a chunk, from memory or from whichever replica has them. */
 export interface ChunkSource {
-  /** The bytes in pieces, one behind the other; they may be shared: do not change them. `done`: see RequestContext.doneReading. */
+  /**
+   * Returns the bytes in consecutive pieces, which may be shared and must not be changed. For
+   * `done`, see RequestContext.doneReading.
+   */
   read(
     chunk: ChunkId,
     chunkLength: number,
@@ -12,14 +15,14 @@ export interface ChunkSource {
     length: number,
     done?: Promise<void>,
   ): Promise<readonly Uint8Array[]>;
-  /** Has bytes brought into memory that will probably be read soon; never fails. */
+  /** Prefetches bytes that will probably be read soon. Never fails. */
   ahead(chunk: ChunkId, chunkLength: number, offset: number, length: number): void;
 }
 
-/** Zeros, as a hole shows them. Shared: not to be changed. */
+/** The bytes of a hole. They are shared and must not be changed. */
 const ZEROS = new Uint8Array(1024 * 1024);
 
-/** Bytes [from, to) of a file, in pieces, of the extents that cover them. Throws CORRUPT when they do not. */
+/** Reads bytes [from, to) of a file, in pieces. Throws CORRUPT if the extents do not cover them. */
 export async function bytesBetween(
   source: ChunkSource,
   extents: readonly Extent[],
@@ -43,7 +46,7 @@ export async function bytesBetween(
   return pieces;
 }
 
-/** Has what is in chunks of [from, to) of a file brought into memory. */
+/** Prefetches the chunks that contain bytes [from, to) of a file. */
 export function bringAhead(
   source: ChunkSource,
   extents: readonly Extent[],

@@ -25,37 +25,44 @@ import { leaveRefusal } from '../write-back/outcomes.ts';
 import { bringAhead, bytesBetween, type ChunkSource } from './extent-bytes.ts';
 import { hasOtherChunks, MovedBytes } from './moved-bytes.ts';
 
-/** Stores bytes as one chunk: durable on enough replicas before a shard hears of it. */
+/** Stores bytes as one chunk, which is durable on enough replicas before a shard refers to it. */
 export interface ChunkSink {
-  /** The buffer may be reused as soon as there is a promise. */
+  /** The caller may reuse the buffer as soon as the call has returned its promise. */
   write(
     bytes: Uint8Array,
     volume: VolumeRecord,
     signal?: AbortSignal,
   ): Promise<{ chunk: ChunkId; chunkLength: number }>;
-  /** A chunk was refused: those made before a second (0: of no matter) are not to be named any more. */
+  /**
+   * The shard refused a chunk. `before` is the GC watermark in seconds, or 0 if that was not the
+   * reason. Chunks created before it must no longer be referred to.
+   */
   fenced(before: number): void;
 }
 
-/** Times that bytes are written anew whose chunks were given up, and are not merely fenced. */
+/** Limit on rewrites of bytes whose chunks were freed for a reason other than the GC watermark. */
 const ANEW_MAX = 16;
 
 /**
- * Bytes of a write up to which it shares a chunk with the writes that are sent with it. A chunk costs each replica as
- * much as several hundred KiB of its bytes do, and most programs write 64 or 128 KiB at a time.
+ * Writes of up to this many bytes share a chunk with the others in their batch. A chunk's overhead
+ * on each replica equals that of several hundred KiB of data, and most programs write 64 or 128 KiB
+ * at a time.
  */
 const GATHERED_BYTES_MAX = 256 * 1024;
 
 /**
- * Bytes of read-ahead from which the extents of a whole window are fetched. A database often reads a few neighbouring
- * pages. Its windows have hundreds of extents, and its next write drops them.
+ * A prefetch of at least this many bytes fetches the extents of a whole window. Smaller ones do
+ * not, because a database often reads a few neighbouring pages, its windows have hundreds of
+ * extents, and its next write drops them.
  */
 const WORTH_A_WINDOW_BYTES = HEADER_BYTES;
 
-/** Files that may be on their way because a reader will probably want them. */
+/** Limit on files that are being prefetched at once. */
 const FILES_AHEAD_MAX = 64;
 
-/** The options of FileSystem.write. `keepSize`: what lies behind the end of the file is left out. */
+/**
+ * The options of FileSystem.write. With `keepSize`, bytes beyond the end of the file are dropped.
+ */
 export interface WriteOptions {
   readonly append: boolean;
   readonly killPrivileges: boolean;
@@ -65,7 +72,7 @@ export interface WriteOptions {
   readonly hold?: number | undefined;
 }
 
-/** How the shard hears of a write. */
+/** How a write is committed to the shard. */
 interface Committing {
   readonly commit: (operation: Operation, context: RequestContext) => Promise<OperationAnswer>;
   /** An earlier process may have made this write already, so a refused empty write must not stop it. */
@@ -79,21 +86,23 @@ export interface FileDataOptions {
   readonly source: ChunkSource;
   /** Bytes that `source` keeps in memory. */
   readonly cacheBytes?: number | undefined;
-  /** Whether what was learned of a file may be cached now without asking. */
+  /** Whether a file's metadata may be cached now. */
   readonly isCached: (node: NodeReference) => boolean;
-  /** A file's attributes, when they are cached. Without it, no files are read ahead. */
+  /**
+   * A file's attributes, if they are cached. Without this option, no other files are prefetched.
+   */
   readonly cachedAttributes?: (node: NodeReference) => Attributes | undefined;
-  /** Whether `session` answers questions about a file by itself, without the shard. */
+  /** Whether `session` answers queries about a file locally, under a write delegation. */
   readonly isHeld?: (node: NodeReference) => boolean;
-  /** Whether what is written to a file now is sent later, and the peers have room for it. */
+  /** Whether a write to the file would use write-back now, and the peers have free space for it. */
   readonly isWrittenBehind?: (volume: VolumeRecord, node: NodeReference) => boolean;
-  /** Where the bytes of a volume are has to be asked of the shard, whoever keeps it elsewhere. */
+  /** Drops a volume's extents from other caches, so that the next query goes to the shard. */
   readonly refresh?: (volume: VolumeNumber) => Promise<void>;
 }
 
 /**
- * Contents of files. When a write resolves, `commit` has told the shard where its bytes belong, or will when they
- * are durable.
+ * Contents of files. When a write resolves, `commit` has sent its extents to the shard, or will
+ * send them once the bytes are durable.
  */
 export class FileData {
   readonly #session: Pick<Session, 'view'>;
@@ -128,7 +137,7 @@ export class FileData {
     return this.#extents.changing(node, change);
   }
 
-  /** Forgets where the bytes of a volume's files are. */
+  /** Drops the cached extents of a volume's files. */
   forget(volume: VolumeNumber): void {
     this.#extents.forget(volume);
   }
@@ -143,7 +152,7 @@ export class FileData {
   ): Promise<readonly Uint8Array[]> {
     if (!this.#isCached(node)) {
       const pieces = await this.#readOnce(volume, node, offset, length, context);
-      // Reading ahead costs the shard another question. So it is left out at the start of a file and at its end.
+      // A prefetch costs the shard another query, so skip it at the start and the end of a file.
       if (offset > 0 && lengthOf(pieces) === length) this.#readAhead(volume, node, offset, length);
       return pieces;
     }
@@ -185,12 +194,15 @@ export class FileData {
     const ahead = this.#readers.read(node, offset, length);
     if (ahead === undefined) return;
     void this.#bringAhead(volume, node, ahead);
-    // A holder gets its extents many at a time, and its writes drop the windows.
+    // Under a write delegation, extents arrive in bulk anyway, and writes drop the windows.
     if (ahead.to - ahead.from >= WINDOW_BYTES && this.#isCached(node) && !this.#isHeld?.(node))
       this.#fetchWindowsAhead(volume, node, ahead, this.#extents.get(node, offset)?.size ?? 0);
   }
 
-  /** Fetches the windows of a stretch and of the next one together, so that chunks do not wait for a round trip to the shard. */
+  /**
+   * Fetches the windows of this range and the next together, so that chunk reads do not wait for a
+   * round trip to the shard.
+   */
   #fetchWindowsAhead(
     volume: VolumeRecord,
     node: NodeReference,
@@ -204,9 +216,13 @@ export class FileData {
     }
   }
 
-  /** Questions that are sent together cost much less than one after the other: they share a message, and the leader's call to its quorum. */
+  /**
+   * Prefetches the files that will probably be read next. Concurrent queries cost much less than
+   * consecutive ones, because they share a message and the leader's quorum check.
+   */
   #readNextFiles(volume: VolumeRecord, node: NodeReference): void {
-    // A holder has the extents, but not the chunks. Its databases read their headers again and again.
+    // A write delegation has the extents, but not the chunks. Skip repeated reads under one,
+    // because databases keep rereading their headers.
     if (!this.#nextFiles.read(node) && this.#isHeld?.(node) === true) return;
     if (this.#extents.has(node)) return;
     const to = this.#readers.wantOnlyHeaders ? HEADER_BYTES : SMALL_FILE_BYTES_MAX;
@@ -221,7 +237,7 @@ export class FileData {
     }
   }
 
-  /** Asks the shard where the bytes are, every time. */
+  /** Reads with extents that are queried each time and not cached. */
   async #readOnce(
     volume: VolumeRecord,
     node: NodeReference,
@@ -234,7 +250,7 @@ export class FileData {
     return this.#bytesOf(volume, node, found, wanted, context);
   }
 
-  /** Reads within one window, whose extents are kept. */
+  /** Reads within one window, whose extents are cached. */
   async #readWindow(
     volume: VolumeRecord,
     node: NodeReference,
@@ -250,7 +266,7 @@ export class FileData {
     return this.#bytesOf(volume, node, found, { from: offset, to: offset + length }, context);
   }
 
-  /** Reads from where the bytes were found, or else from where the shard has them now. */
+  /** Reads from the extents that were found. If the bytes have moved, queries the shard again. */
   #bytesOf(
     volume: VolumeRecord,
     node: NodeReference,
@@ -270,7 +286,7 @@ export class FileData {
       await this.#refresh?.(node.volume);
       this.#extents.outdate(node);
       const now = await this.#ask(volume, node, wanted, context.signal);
-      // Files are repacked many at a time, and each would have to find that out by itself.
+      // Files are repacked many at a time, so the volume's other cached extents may be old too.
       if (hasOtherChunks(now.extents, found.extents)) this.#extents.forget(node.volume);
       return read(now);
     });
@@ -300,8 +316,8 @@ export class FileData {
   }
 
   /**
-   * Has bytes brought into memory. Whoever reads them later is told of a failure; nobody waits now. Chunks never change, so
-   * they may be cached even while the file's extents may not.
+   * Prefetches a range. Failures are ignored, because a later read reports them. Chunks never
+   * change, so they may be cached even while the file's extents may not.
    */
   async #bringAhead(
     volume: VolumeRecord,
@@ -326,8 +342,8 @@ export class FileData {
   }
 
   /**
-   * Writes all pieces at their offsets, or (`append`) at those from the end of file on, and has `commit`
-   * tell the shard; small ones ride in the log. Resolves with the shard's answer.
+   * Writes the pieces at their offsets, which with `append` count from the end of the file, and
+   * commits them. Small pieces go inline through the shard's log. Resolves with the shard's reply.
    */
   async write(
     volume: VolumeRecord,
@@ -340,7 +356,7 @@ export class FileData {
       throw new HoldfastError('EFBIG');
     const { commit, append, killPrivileges, keepSize = false, mayKeep = false } = options;
     const plain = { op: 'write-extents', ino: node.ino, append, killPrivileges } as const;
-    // A copy that the library makes must take no more room than its original.
+    // A copy that the library makes must take no more space than its original.
     const claimsBlocks = !append && !keepSize && context.requestId !== 0 && isBlockClaim(pieces);
     for (let anew = 0; ; anew++) {
       let extents = this.#withoutChunks(volume, node, pieces, mayKeep);
@@ -369,7 +385,7 @@ export class FileData {
         if (!(error instanceof HoldfastError)) throw error;
         this.#refused.note(node.volume, error.code, { isMapped: keepSize });
         if (error.code !== 'CHUNK_FREED') throw error;
-        // It took long until now: peers may have deleted them, and nothing of this command was done.
+        // The commit came so late that peers may have deleted the chunks. It had no effect.
         const before = fenceOf(error.detail);
         if (before === 0 && anew >= ANEW_MAX) throw error;
         this.#sink.fenced(before);
@@ -377,7 +393,7 @@ export class FileData {
     }
   }
 
-  /** The extents of one piece that gets no chunk of its own. */
+  /** Inline extents for a single piece that is too small for a chunk of its own; else undefined. */
   #withoutChunks(
     volume: VolumeRecord,
     node: NodeReference,
@@ -428,9 +444,9 @@ export class FileData {
   }
 }
 
-/** Extents that have their bytes in them. */
+/** Extents that contain their bytes. */
 function inlineExtents({ offset, bytes }: PlacedBytes, mayKeep = false): ExtentWrite[] {
-  // A copy: it may be sent when the caller has its buffer back.
+  // Copy the bytes, because they may be sent after the caller has reused its buffer.
   const own = mayKeep ? bytes : Buffer.from(bytes);
   const extents: ExtentWrite[] = [];
   let at = 0;
@@ -443,7 +459,7 @@ function inlineExtents({ offset, bytes }: PlacedBytes, mayKeep = false): ExtentW
   return extents;
 }
 
-/** Where the window of a file ends that holds an offset. */
+/** The end of the window that contains a file offset. */
 function windowEnd(offset: number): number {
   return (Math.floor(offset / WINDOW_BYTES) + 1) * WINDOW_BYTES;
 }

@@ -1,4 +1,4 @@
-/** Tells the shards which files and directories are open here, so that deleted ones live on until they are closed. */
+/** Tracks the files and directories in use on this host, so that deleted ones live until closed. */
 import {
   type InodeNumber,
   type KernelInodes,
@@ -13,13 +13,13 @@ import { interruptible } from '@holdfast/waiting';
 import { GatheredOrphans } from './gathered-orphans.ts';
 
 /**
- * Milliseconds for which an inode that was found by its name may still be opened; twice that at most.
- * Long enough for a caller who found it and then had to wait for a processor.
+ * Milliseconds for which an inode may still be opened after its lookup; at most twice as long. This
+ * covers a caller that has to wait for a processor between the two.
  */
 export const FOUND_MS = 5_000;
 /**
- * Releases of one {@link Lane} that are under way at a time; further orphans gather for the next one. A batch of
- * another host announces a thousand at once, and a session has numbers for 128 requests.
+ * Limit on concurrent releases in one {@link Lane}. Further orphans wait for the next release.
+ * Another host's batch may announce a thousand at once, and a session has numbers for 128 requests.
  */
 export const RELEASES_MAX = 4;
 
@@ -34,7 +34,7 @@ const REMOVALS: ReadonlySet<Operation['op']> = new Set(['unlink', 'rmdir', 'rele
 
 /** What {@link FilesInUse} works with. */
 export interface FilesInUseOptions {
-  /** Tells the shard that these inodes, which have no name any more, are not needed here. */
+  /** Notifies the shard that this host no longer needs these orphans. */
   readonly release: (volume: VolumeNumber, inos: readonly InodeNumber[]) => Promise<void>;
   /** Asks the kernel to forget orphans that are kept only because it has looked them up. It may ignore that. */
   readonly prune?: (nodes: readonly NodeReference[]) => void;
@@ -44,11 +44,13 @@ export interface FilesInUseOptions {
 
 /** An inode that lost its last name while it was in use here. */
 interface Orphan extends NodeReference {
-  /** Names that were being looked up when this was heard: one of them may still lead to the inode. */
+  /**
+   * The number of the last lookup begun before the removal. Lookups up to it may find the inode.
+   */
   readonly lookup: number;
   /** This host removed the name. */
   readonly isOwn: boolean;
-  /** It stays while the kernel has the inode. */
+  /** The orphan is kept for as long as the kernel has the inode. */
   readonly followsKernel: boolean;
 }
 
@@ -63,8 +65,8 @@ interface Removal {
 }
 
 /**
- * Orphans of one volume that may be released together. Those of this host do not queue behind the others: a program may be
- * waiting for their room.
+ * Orphans of one volume that may be released together. Those that this host removed have a lane of
+ * their own, because a program may be waiting for their space.
  */
 interface Lane {
   readonly volume: VolumeNumber;
@@ -73,28 +75,29 @@ interface Lane {
 }
 
 /**
- * Which inodes are in use here, so that they stay when their last name is removed: those that are open,
- * those that the kernel refers to without an open, as for a bind mount, and those that were found by name a moment ago. Linux opens a file in two steps, LOOKUP and OPEN;
- * whoever is between the two must find the file, even if another one took its name meanwhile.
+ * Tracks which inodes are in use here, so that they survive the removal of their last name. An
+ * inode is in use while it is open, while the kernel refers to it without an open (as for a bind
+ * mount), and shortly after a lookup. Linux opens a file in two steps, LOOKUP and OPEN, and a
+ * caller between the two must find the file even if another one has taken its name.
  */
 export class FilesInUse {
   readonly #options: FilesInUseOptions;
   readonly #open = new Map<string, number>();
-  /** Those of them that are not directories. */
+  /** The open inodes that are not directories. */
   readonly #files = new Map<VolumeNumber, Set<InodeNumber>>();
-  /** How often inodes were found and not yet forgotten: since the last turn, and in the time before. */
+  /** Lookups of each inode that are not yet forgotten, in the current period and the one before. */
   #found = new Map<string, number>();
   #foundBefore = new Map<string, number>();
   #turnedAtMs: number;
   readonly #orphans = new Map<string, Orphan>();
-  /** Orphans to which a lookup under way may lead. */
+  /** Orphans that a lookup in flight may still find. */
   readonly #undecided = new Set<string>();
   /** Orphans that have been kept only because the kernel had the inode. */
   readonly #referenced = new Set<string>();
   #kernel: KernelInodes | undefined;
   readonly #lanes = new Map<string, Lane>();
   readonly #gathered = new GatheredOrphans((keys) => this.#releaseUnused(keys));
-  /** Numbers of the lookups under way, the oldest first. */
+  /** Numbers of the lookups in flight, oldest first. */
   readonly #lookups = new Set<number>();
   #lastLookup = 0;
   #timer: NodeJS.Timeout | undefined;
@@ -117,12 +120,15 @@ export class FilesInUse {
     this.#open.set(key, (this.#open.get(key) ?? 0) + 1);
   }
 
-  /** Files of a volume that programs have open; not directories, which keep nobody from leaving it. */
+  /** The open files of a volume. Open directories do not prevent leaving it, and are left out. */
   openIn(volume: VolumeNumber): ReadonlySet<InodeNumber> {
     return this.#files.get(volume) ?? new Set();
   }
 
-  /** Counts one open less; resolves when the shard knows of an orphan that is not in use any more, unless it has to wait its turn. */
+  /**
+   * Counts one close. If that leaves an orphan unused, resolves when the shard has released it, or
+   * at once if the release has to queue.
+   */
   async closed(node: NodeReference): Promise<void> {
     const key = nodeKey(node);
     const count = (this.#open.get(key) ?? 0) - 1;
@@ -136,8 +142,8 @@ export class FilesInUse {
   }
 
   /**
-   * Runs a question whose answer is a node that the caller may open next. Programs that use the library,
-   * whose requests have no number, never tell that they have forgotten it: for them nothing is kept.
+   * Runs a lookup whose result the caller may open next. Nothing is kept for library callers, whose
+   * requests have no number, because they never send a FORGET.
    */
   async finding<T extends { readonly node: NodeReference }>(
     { requestId }: Pick<RequestContext, 'requestId'>,
@@ -161,12 +167,12 @@ export class FilesInUse {
     }
   }
 
-  /** Whether a node was found by its name so lately that the shard still keeps it for this host. */
+  /** Whether a node was looked up so recently that the shard still keeps it for this host. */
   isFound(node: NodeReference): boolean {
     return this.#timesFound(nodeKey(node)) > 0;
   }
 
-  /** Whoever was told of a node has forgotten that many of the answers. */
+  /** The kernel has forgotten `times` lookups of a node. */
   forgotten(node: NodeReference, times: number): void {
     const key = nodeKey(node);
     const left = this.#timesFound(key) - times;
@@ -179,12 +185,15 @@ export class FilesInUse {
     else void this.#releaseUnused([key]);
   }
 
-  /** To be called before a change. Only removals let orphans gather: another change may need their room. */
+  /**
+   * Call before a change. Unless it is a removal, it releases the gathered orphans, because the
+   * change may need their space.
+   */
   changing(volume: VolumeNumber, op: Operation['op']): void {
     if (!REMOVALS.has(op)) void this.#gathered.release(volume);
   }
 
-  /** Resolves when the orphans that have gathered are released, as {@link closed} does. EINTR by the signal. */
+  /** Releases the gathered orphans, and resolves as {@link closed} does. EINTR if aborted. */
   async releaseGathered(
     volume: VolumeNumber,
     caller: Pick<RequestContext, 'signal'>,
@@ -202,7 +211,7 @@ export class FilesInUse {
     const areDirectories = new Set(directories);
     const canPrune = this.#kernel?.prune !== undefined;
     const nodes = inos.map((ino) => {
-      // The shard announces an orphan again and again, and knows less about it.
+      // The shard announces an orphan repeatedly, and knows less about it than this host.
       const known = this.#orphans.get(nodeKey({ volume, ino }));
       // Cached names pin a directory that another host has removed, and pruning does not drop them.
       const mayFollow = canPrune
@@ -221,14 +230,14 @@ export class FilesInUse {
     this.#remove(nodeKey(node));
   }
 
-  /** The volume was rolled back: its orphans of before are gone. */
+  /** Forgets a volume's orphans, as after a rollback. */
   forgetOrphans(volume: VolumeNumber): void {
     for (const [key, orphan] of this.#orphans) {
       if (orphan.volume === volume) this.#remove(key);
     }
   }
 
-  /** Stops looking after orphans: the session ends, or its successor will hear of them. */
+  /** Stops tracking orphans. The session ends, or the shard announces them to the next process. */
   close(): void {
     clearTimeout(this.#timer);
     this.#gathered.close();
@@ -254,12 +263,14 @@ export class FilesInUse {
       lanes.set(name, lane);
     }
     this.#prune(keys.filter((key) => !this.#undecided.has(key)));
-    // The kernel nearly always forgets by itself what this host removes, so those wait for the next turn.
+    // The kernel nearly always forgets what this host removes, so prune those a period later.
     this.#pruneReferenced(keys, { isOwn: false });
     await Promise.all([...lanes].map(([name, lane]) => this.#releaseNext(name, lane)));
   }
 
-  /** The kernel forgets by itself what this host removes. */
+  /**
+   * Prunes looked-up orphans of other hosts. The kernel forgets by itself what this host removes.
+   */
   #prune(keys: readonly string[]): void {
     const nodes = keys.flatMap((key) => {
       const orphan = this.#orphans.get(key);
@@ -269,7 +280,7 @@ export class FilesInUse {
     if (nodes.length > 0) this.#options.prune?.(nodes);
   }
 
-  /** Has the kernel forget those of the orphans that it merely caches. */
+  /** Asks the kernel to forget those orphans that it merely caches. */
   #pruneReferenced(keys: Iterable<string>, { isOwn }: Pick<Orphan, 'isOwn'>): void {
     if (this.#referenced.size === 0) return;
     const nodes = [...keys].flatMap((key) => {
@@ -292,7 +303,7 @@ export class FilesInUse {
     return true;
   }
 
-  /** The orphan, when nobody here can use it any more. Else it is looked at again when that may have changed. */
+  /** Returns the orphan if nobody here can use it any more. Otherwise it is checked again later. */
   #unused(key: string): Orphan | undefined {
     const [oldestLookup = Number.POSITIVE_INFINITY] = this.#lookups;
     this.#undecided.delete(key);
@@ -310,7 +321,7 @@ export class FilesInUse {
     for (const key of lane.waiting) {
       if (inos.length === LIMITS.batchStepsMax) break;
       lane.waiting.delete(key);
-      // Once more: after a rollback in between, the number is that of another file.
+      // Check again: after a rollback in between, the number belongs to another file.
       const orphan = this.#unused(key);
       if (orphan === undefined) continue;
       this.#remove(key);
@@ -347,7 +358,7 @@ export class FilesInUse {
     if (passedMs < FOUND_MS) return;
     this.#foundBefore = passedMs < 2 * FOUND_MS ? this.#found : new Map();
     this.#found = new Map();
-    // A late turn must not put off the next one.
+    // A late rotation must not delay the next one.
     this.#turnedAtMs = nowMs - (passedMs % FOUND_MS);
   }
 }

@@ -4,10 +4,10 @@ import type { VolumeNumber } from '@holdfast/protocol';
 /** Milliseconds for which orphans gather. `rm -rf` removes some dozen in that time. */
 export const GATHER_MS = 10;
 
-/** Releases orphans, by their keys. */
+/** Releases the orphans with these keys. */
 type Release = (keys: readonly string[]) => Promise<void>;
 
-/** The first orphan after a pause is released at once, and those behind it every {@link GATHER_MS}. */
+/** Releases the first orphan after a pause at once, and later ones every {@link GATHER_MS}. */
 export class GatheredOrphans {
   readonly #release: Release;
   /** Only volumes that are gathering. */
@@ -31,7 +31,7 @@ export class GatheredOrphans {
     void this.#release([key]);
   }
 
-  /** Releases now what has gathered. Undefined: nothing has. */
+  /** Releases the gathered orphans now. Returns undefined if there are none. */
   release(volume: VolumeNumber): Promise<void> | undefined {
     const keys = this.#volumes.get(volume)?.keys;
     return keys === undefined || keys.length === 0 ? undefined : this.#release(keys.splice(0));

@@ -1,4 +1,4 @@
-/** File locks, as fcntl(2) and flock(2) have them. */
+/** File locks with the semantics of fcntl(2) and flock(2). */
 import { EventEmitter, once } from 'node:events';
 import { setImmediate } from 'node:timers/promises';
 import {
@@ -23,54 +23,62 @@ import type { Session } from '../session/session.ts';
 import { isOutage } from '../write-back/outcomes.ts';
 import { addressOf } from './file-data.ts';
 
-/** Milliseconds for a living holder of a lock to say that it has it. */
+/** Milliseconds that a live lock holder gets to confirm its lock. */
 const CONFIRM_MS_MAX = 15_000;
 
-/** Milliseconds that a lock is waited for on this host alone. Then the shard hears of it, and looks for a deadlock. */
+/**
+ * Milliseconds of waiting for a lock locally before the shard is asked, which detects deadlocks.
+ */
 const WAIT_HERE_MS = 50;
-/** Waiters that may all look again whenever a file's locks change. */
+/** Up to this many waiters may all retest their locks whenever a file's locks change. */
 const CROWD = 32;
-/** Files of which a refused lock is remembered. */
+/** Limit on files for which a refused lock is remembered. */
 const REFUSALS_MAX = 256;
 /** Milliseconds of nothing but refusals after which a program counts as a standby. */
 const STANDBY_MS = 5_000;
 /** Milliseconds in which the refusals of one shared memory file are reported once. */
 const REPORT_EVERY_MS = 60_000;
-/** Unlocks in the shard after which the volume's delegation is asked for. Seldom, since hosts that write have to recall it. */
+/**
+ * The volume's read delegation is requested once in this many unlocks in the shard. That is rare,
+ * because hosts that write have to recall it.
+ */
 const BUSY_UNLOCKS = 128;
-/** Volumes for which these are counted. */
+/** Limit on volumes whose unlocks are counted. */
 const VOLUMES_MAX = 256;
 
 /** What {@link Locks} works with. */
 export interface LocksOptions {
   readonly session: Pick<Session, 'internalContext' | 'moment' | 'view'>;
-  /** Whether this host keeps the locks of a volume by itself just now. */
+  /** Whether this host manages a volume's locks locally now, under a write delegation. */
   readonly isHeld: (volume: VolumeNumber) => boolean;
-  /** Resolves when the locks of all that was closed here before are given up. */
+  /** Resolves when the locks of all files that were closed here earlier are released. */
   readonly confirm: (node: NodeReference) => Promise<void>;
   /** The volume of a node. Throws ESTALE when it is gone. */
   readonly volumeOf: (node: NodeReference, context: RequestContext) => Promise<VolumeRecord>;
-  /** Asks for the delegation of a node's volume. Without one, a program that only locks would never get a hold. */
+  /**
+   * Requests the read delegation of a node's volume. Without it, a program that only locks would
+   * never get a write delegation.
+   */
   readonly use?: (node: NodeReference, context: RequestContext) => Promise<unknown>;
-  /** Has the shard apply an operation, unless what was begun at `moment` is void by now. */
+  /** Applies an operation, unless the files of generation `moment` have become stale. */
   readonly change: (
     node: NodeReference,
     operation: Operation,
     context: RequestContext,
     moment?: number,
   ) => Promise<OperationAnswer>;
-  /** Told that a program was refused a shared memory file, at most once a minute for each file. */
+  /** Called when a program is refused a shared memory file, at most once a minute for each file. */
   readonly onRefused?: ((volume: string, use: SharedMemoryUse) => void) | undefined;
 }
 
-/** Locks of files. The shards keep them; a host that holds a volume answers its own programs by itself. */
+/** File locks. The shards keep them, but a host with a write delegation grants them locally. */
 export class Locks {
   readonly #options: LocksOptions;
   /** Emits `volume/inode` when a program of this host has changed its locks of a file. */
   readonly #changes = new EventEmitter().setMaxListeners(0);
-  /** For each lock that is waited for: resolves when all who wait for it now have had their turn. */
+  /** For each awaited lock, a promise that resolves when all its current waiters have had a try. */
   readonly #lines = new Map<string, Promise<unknown>>();
-  /** Since when the locks of a file have been refused because of a lock for writing. */
+  /** For each file, the time since which a write lock has caused refusals. */
   readonly #refused = new LRUCache<string, number>({ max: REFUSALS_MAX });
   readonly #unlocks = new LRUCache<VolumeNumber, number>({ max: VOLUMES_MAX });
   /** Shared memory files whose refusal has been reported lately. */
@@ -80,7 +88,7 @@ export class Locks {
     this.#options = options;
   }
 
-  /** The first lock in the way of one, if any. */
+  /** The first lock that conflicts with `lock`, if any. */
   async test(
     node: NodeReference,
     lock: LockRequest,
@@ -121,8 +129,8 @@ export class Locks {
   }
 
   /**
-   * Takes, changes or gives up a lock. Throws EAGAIN; when it may wait for the lock EINTR, EDEADLK, and EAGAIN only for a
-   * shared memory file that another host uses.
+   * Takes, changes or releases a lock. Throws EAGAIN on a conflict. With `wait` it throws EINTR or
+   * EDEADLK, and EAGAIN only for a shared memory file that another host uses.
    */
   async set(
     node: NodeReference,
@@ -138,8 +146,9 @@ export class Locks {
       return {};
     }
     const { moment } = session;
-    // Each try is a request of its own, as the answer to the first is kept; and none of the caller's, whose
-    // number would keep the answers to all later requests while this one waits.
+    // Each try is a new request, because the shard would repeat its reply to the first. None uses
+    // the caller's number, or the shard would keep the replies to all later requests during the
+    // wait.
     const tryLock = (): Promise<LockAnswer> =>
       this.#change(node, operation, session.internalContext(), moment);
     if (!wait) return this.#takeNow(node, tryLock, () => this.test(node, lock, context));
@@ -161,7 +170,7 @@ export class Locks {
       const isFree = isHeld(node.volume)
         ? await this.#waitHere(node, lock, { askShard, conflictNow }, context)
         : await askShard(context.signal);
-      // The file may have become void meanwhile, which only another try tells.
+      // The file may have become stale meanwhile, which only another try reveals.
       return { isFree: isFree || session.moment !== moment };
     };
     return waitForLock(tryConfirmed, look, context);
@@ -177,9 +186,10 @@ export class Locks {
   }
 
   /**
-   * Takes a lock, or throws EAGAIN. A standby tests the lock first, because each try would end the working host's hold.
-   * Other callers try at once: with a test first, a busy lock would have to be free twice in a row.
-   * When only readers are in the way, a standby tries too, because a refused flock must give up the caller's own lock.
+   * Takes a lock, or throws EAGAIN. A standby tests the lock first, because each try would recall
+   * the active host's write delegation. Other callers try at once: with a test first, a busy lock
+   * would have to be free twice in a row. When only readers conflict, a standby tries too, because
+   * a refused flock must release the caller's own lock.
    */
   async #takeNow(
     node: NodeReference,
@@ -202,7 +212,7 @@ export class Locks {
     return answer;
   }
 
-  /** Gives up all locks that an owner has of a file. */
+  /** Releases all of an owner's locks on a file. */
   async release(node: NodeReference, family: LockRequest['family'], owner: string): Promise<void> {
     const operation = { op: 'release-locks', ino: node.ino, family, owner } as const;
     const { session } = this.#options;
@@ -211,7 +221,8 @@ export class Locks {
       await this.#change(node, operation, session.internalContext());
     } catch (error) {
       if (session.moment === moment || isOutage(error)) throw error;
-      // It has waited behind changes that are lost. The locks may outlive that, and nobody else would give them up.
+      // The release was queued after changes that are lost. The locks may have survived that, and
+      // nobody else would release them.
       await this.#change(node, operation, session.internalContext());
     }
   }
@@ -222,7 +233,10 @@ export class Locks {
     return answer;
   }
 
-  /** Whether a lock is worth another try: as soon as a program of this host has freed it, or as the shard says. */
+  /**
+   * Resolves with whether a lock is worth another try, as soon as a local program has released it
+   * or the shard replies.
+   */
   async #waitHere(
     node: NodeReference,
     lock: LockRequest,
@@ -243,8 +257,9 @@ export class Locks {
         const changed = once(this.#changes, nodeKey(node), { signal }).catch(() => {});
         const conflict = await conflictNow(signal);
         if (conflict === undefined) return true;
-        // Not behind readers: this may be one of them, and the first in line may be waiting for it.
-        // A crowd lines up all the same. An upgrade then takes WAIT_HERE_MS, until the shard is asked.
+        // Do not queue when readers conflict: this caller may be one, and the first in line may be
+        // waiting for it. A crowd queues anyway. An upgrade then takes WAIT_HERE_MS, until the
+        // shard is asked.
         const isCrowd = this.#changes.listenerCount(nodeKey(node)) > CROWD;
         if (lock.type === 'write' && (conflict.type === 'write' || isCrowd) && !signal.aborted)
           turn ??= this.#turn(node, lock, over.signal);
@@ -265,7 +280,10 @@ export class Locks {
     }
   }
 
-  /** Of many who want the same lock for writing, only the first looks whether it is free: else each unlock would wake them all. */
+  /**
+   * Queues the waiters for one write lock. Only the first tests it, so that an unlock does not wake
+   * them all.
+   */
   async #turn(
     node: NodeReference,
     { family, start, end }: LockRequest,
@@ -273,7 +291,7 @@ export class Locks {
   ): Promise<void> {
     const key = `${nodeKey(node)} ${family} ${start} ${end}`;
     const before = this.#lines.get(key);
-    // The next one looks when this one has had the time to take it.
+    // The next waiter tests the lock once this one has had time to take it.
     const done = Promise.all([before, once(over, 'abort').then(() => setImmediate())]).then(() => {
       if (this.#lines.get(key) === done) this.#lines.delete(key);
     });
@@ -283,9 +301,10 @@ export class Locks {
 }
 
 /**
- * The lock in the way, once its holder has confirmed it: the shard may still have a lock whose file has been
- * closed. Of a holder who lives and does not answer in time, what the shard has is trusted. One who may be dead is waited
- * for until its session ends: programs such as LMDB skip their recovery when they find a lock.
+ * Returns the conflicting lock once its holder has confirmed it, since the shard may still have the
+ * lock of a closed file. If a live holder does not reply in time, the shard's state is trusted. A
+ * holder that may be dead is waited for until its session ends, because programs such as LMDB skip
+ * their recovery when they find a lock.
  */
 export async function confirmedConflict(
   look: (confirmed: boolean, signal: AbortSignal | undefined) => Promise<ViewAnswers['test-lock']>,
@@ -305,8 +324,8 @@ export async function confirmedConflict(
 }
 
 /**
- * Takes a lock, or throws EAGAIN when someone holds one in its way. `isHeld` asks the holder, and when it
- * has none any more there is another try.
+ * Takes a lock, or throws EAGAIN on a conflict. `isHeld` checks with the holder, and if the
+ * conflicting lock is gone there is one more try.
  */
 export async function takeLock<Answer>(
   tryLock: () => Promise<Answer>,
@@ -325,10 +344,10 @@ function isOnOtherHost(refusal: unknown): boolean {
 }
 
 /**
- * Waits for a lock. The shard grants or refuses at once, and tells when another try is worth it, so that a
- * waiter who is gone leaves no trace there. `look` is given the milliseconds that have been waited, and
- * answers when the lock is free or after a while. Throws EINTR by the signal, EDEADLK.
- * Throws EAGAIN for a shared memory file that another host uses: LMDB would not rebuild it after the wait.
+ * Waits for a lock. The shard grants or refuses at once, and only says when to try again, so a
+ * waiter that dies leaves no state there. `look` gets the milliseconds waited so far, and resolves
+ * when the lock is free or after a while. Throws EINTR if aborted, and EDEADLK. Throws EAGAIN for a
+ * shared memory file that another host uses, because LMDB would not rebuild it after the wait.
  */
 export async function waitForLock<Answer>(
   tryLock: () => Promise<Answer>,
@@ -347,7 +366,10 @@ export async function waitForLock<Answer>(
   }
 }
 
-/** False when it takes long: a very busy mount reads no requests for a while, and so does not hear of files that were closed. */
+/**
+ * False if confirming takes too long. A very busy mount reads no requests for a while, and so does
+ * not learn of closed files.
+ */
 async function isConfirmedSoon(confirm: () => Promise<void>): Promise<boolean> {
   try {
     await withDeadline('confirming locks', WAIT_HERE_MS, confirm);

@@ -1,20 +1,26 @@
 /**
- * Gives a read a second try when its bytes may have moved. A shard's leader rewrites files that are in many pieces, and tells
- * nobody. So the chunk that this host knows of may be gone.
+ * Retries a read whose bytes may have moved. A shard's leader defragments files without notifying
+ * clients, so the chunk that this host knows may be gone.
  */
 import { type Extent, HoldfastError } from '@holdfast/protocol';
 import { Deadlines } from '@holdfast/waiting';
 
-/** Milliseconds after which a read is tried again though it has not failed: it may wait for a chunk's last replica, which is down. */
+/**
+ * Milliseconds after which a pending read is retried. It may be waiting for a chunk's last replica,
+ * which is down.
+ */
 const SLOW_MS = 2_000;
 
-/** Watches the reads under way. */
+/** Watches the reads in flight. */
 export class MovedBytes {
   readonly #secondTries = new Map<number, () => void>();
   readonly #deadlines = new Deadlines((id) => this.#end(id)?.());
   #nextId = 0;
 
-  /** What `first` reads. When that finds no bytes or is slow, `again` is called once, and counts unless `first` is quicker. */
+  /**
+   * Resolves with `first`. If that finds no bytes or is slow, calls `again` once, and the faster of
+   * the two wins.
+   */
   read<T>(first: Promise<T>, again: () => Promise<T>): Promise<T> {
     const { promise, resolve, reject } = Promise.withResolvers<T>();
     const id = this.#nextId++;
@@ -34,7 +40,7 @@ export class MovedBytes {
     return promise;
   }
 
-  /** Stops watching a read. Gives its second try, unless that has begun. */
+  /** Stops watching a read. Returns its retry, unless that has begun. */
   #end(id: number): (() => void) | undefined {
     const tryAgain = this.#secondTries.get(id);
     this.#secondTries.delete(id);
@@ -43,7 +49,7 @@ export class MovedBytes {
   }
 }
 
-/** Whether bytes are not to be had where they were looked for. */
+/** Whether an error means that the bytes are not available in their chunk. */
 function isUnreadable(error: unknown): boolean {
   if (!(error instanceof HoldfastError)) return false;
   return error.kind === 'damage' || error.code === 'NO_REPLICA';

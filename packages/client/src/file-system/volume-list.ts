@@ -18,7 +18,7 @@ import {
 } from '@holdfast/protocol';
 import type { Volumes } from '../admin/volumes.ts';
 
-/** Looks at a volume's root directory. Throws ENOENT or ESTALE when the volume is gone, or has another name. */
+/** Reads the attributes of a volume's root. Throws ENOENT or ESTALE if it is gone or renamed. */
 export type LookAtRoot = (volume: VolumeRecord, context: RequestContext) => Promise<NodeAnswer>;
 
 /** Who may enter the list of volumes, by mode and group; its owner is root. */
@@ -76,7 +76,7 @@ export class VolumeList {
       return await this.#lookAtRoot(volume, context);
     } catch (error) {
       if (!isGoneError(error)) throw error;
-      // Remembered, but removed or renamed meanwhile; perhaps another one has the name.
+      // The cached volume was removed or renamed. Another one may have the name now.
       this.#volumes.forget(volume);
       return this.#lookAtRoot(
         await this.#volumes.byName(fileNameToText(name), context.signal),
@@ -93,7 +93,8 @@ export class VolumeList {
   ): Promise<{ entries: ListedEntry[]; end: boolean }> {
     const all = [...(await this.#volumes.list(context.signal))].sort((a, b) => a.number - b.number);
     const rest = all.filter((volume) => volume.number > cookie);
-    // A look at a volume's root waits for the host that holds the volume, and one such host must not stop the listing.
+    // Reading a volume's root waits for the host with its write delegation, and one such host must
+    // not stall the listing.
     if (context.leavesHolds === true)
       return {
         entries: rest.slice(0, count).map((one) => this.#name(one)),
@@ -104,7 +105,7 @@ export class VolumeList {
         rest.splice(0, count).map((volume) => this.#entry(volume, context)),
       );
       const entries = answers.filter((entry) => entry !== undefined);
-      // No entry at all would be taken for the end.
+      // The caller would take an empty page for the end.
       if (answers.length === 0 || entries.length > 0) return { entries, end: rest.length === 0 };
     }
   }
@@ -122,7 +123,7 @@ export class VolumeList {
     return this.#lookAtRoot(volume, context);
   }
 
-  /** rmdir: removes an empty volume that no engine has attached. `around` runs that. */
+  /** rmdir: removes an empty volume that no engine has attached. `around` wraps the removal. */
   async remove(
     name: string,
     context: RequestContext,
@@ -166,13 +167,13 @@ export class VolumeList {
   }
 }
 
-/** A name as the kernel gave it (latin1, one character a byte) as text; ENAMETOOLONG. */
+/** Decodes a name from the kernel (latin1, one character for each byte). Throws ENAMETOOLONG. */
 function fileNameToText(name: string): string {
   if (name.length > LIMITS.volumeNameBytesMax) throw new HoldfastError('ENAMETOOLONG');
   return nameText(name);
 }
 
-/** Nothing is moved or linked from one volume to another. Throws EXDEV. */
+/** Throws EXDEV for a rename or link from one volume to another. */
 export function refuseAcross(a: VolumeNumber, b: VolumeNumber): void {
   if (a !== b) throw new HoldfastError('EXDEV');
 }

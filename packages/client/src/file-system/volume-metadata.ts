@@ -1,4 +1,4 @@
-/** Answers questions about names and attributes from the cache, or asks the shard. */
+/** Answers queries about names and attributes from the cache or from the shard. */
 import {
   type Attributes,
   aclBitOf,
@@ -38,13 +38,16 @@ import { AccessTimes } from './access-times.ts';
 import { addressOf } from './file-data.ts';
 import { isRoot } from './volume-list.ts';
 
-/** Milliseconds that the kernel is given, after what it caches has ended by itself. */
+/** Extra milliseconds to wait for the kernel after its cached entries have expired. */
 const KERNEL_MS = 1_000;
 
 /** What ClusterFileSystem.caching offers. */
 export type CachingMember = 'hasDelegation' | 'known' | 'stop' | 'uncachedAnswers';
 
-/** Names and attributes of all volumes: from memory while a volume's delegation is held, else from its shard each time. */
+/**
+ * Names and attributes of all volumes. They come from memory under a read delegation, and otherwise
+ * from the shard each time.
+ */
 export class VolumeMetadata {
   readonly #session: WriteBack;
   readonly #volumes: Volumes;
@@ -56,10 +59,10 @@ export class VolumeMetadata {
   readonly #accessTimes: AccessTimes;
   readonly #removing = new Set<VolumeNumber>();
   readonly #reopened: ReopenedVolumes;
-  /** The name that the shard last confirmed, and the ticket of the question. */
+  /** The name that the shard last confirmed, and the cache epoch of that query. */
   readonly #confirmed = new Map<VolumeNumber, { name: string; ticket: number }>();
   readonly alone: VolumesAlone;
-  /** How many answers were about something that no host caches. */
+  /** Counts the replies about inodes in no-cache subtrees. */
   uncachedAnswers = 0;
 
   constructor(session: WriteBack, volumes: Volumes, invalidations: Invalidations) {
@@ -100,7 +103,7 @@ export class VolumeMetadata {
     });
   }
 
-  /** A file of the volume is open since an earlier process. */
+  /** A file of the volume is still open from an earlier process. */
   reopened(volume: VolumeNumber, { isAlone }: { readonly isAlone: boolean }): void {
     if (isAlone) this.alone.reopened(volume);
     this.#reopened.add(volume);
@@ -111,12 +114,12 @@ export class VolumeMetadata {
     this.#accessTimes.accessed(node);
   }
 
-  /** Resolves when the cluster has heard of files read here, which it is told later otherwise. */
+  /** Reports the pending access times now, and resolves when the cluster has them. */
   async tellAccesses(): Promise<void> {
     await this.#accessTimes.flush();
   }
 
-  /** The volume of a node that is being used; asks for its delegation. Throws ESTALE when it is gone. */
+  /** The volume of a node in use. Requests its read delegation. Throws ESTALE if it is gone. */
   volume(node: NodeReference, context: RequestContext): Promise<VolumeRecord> {
     const session = this.#session;
     if (session.hasRepeats) return this.volumeBeside(node, context);
@@ -126,12 +129,12 @@ export class VolumeMetadata {
   }
 
   /**
-   * {@link volume} for requests of which nothing is kept: they are no reason for a delegation, which
-   * others who change the volume would have to wait for.
+   * Like {@link volume}, for requests whose results are not cached. It requests no delegation,
+   * which writers on other hosts would have to recall.
    */
   volumeBeside({ volume }: NodeReference, context: RequestContext): Promise<VolumeRecord> {
     const known = this.#volumes.knownByNumber(volume);
-    // A signal is made when it is first asked for, and that is dear.
+    // `context.signal` is allocated on first use, so avoid it on the fast path.
     return known ? Promise.resolve(known) : this.#volumes.byNumber(volume, context.signal);
   }
 
@@ -142,7 +145,7 @@ export class VolumeMetadata {
     return BESIDE_DELEGATION.has(op) ? this.volumeBeside(node, by) : this.volume(node, by);
   }
 
-  /** What a name stands for. ENOENT as FileSystem.lookup says. */
+  /** Looks up a name. Throws ENOENT as described at FileSystem.lookup. */
   async lookUp(volume: VolumeRecord, name: Name, context: RequestContext): Promise<NodeAnswer> {
     const { number } = volume;
     let cached = this.#held(number)?.inodeAt(name);
@@ -194,8 +197,9 @@ export class VolumeMetadata {
   }
 
   /**
-   * The root of a volume that was found by its name. ENOENT when its name has changed. A volume can only get a new name
-   * by going through the trash, which ends all delegations. So one question to the shard is enough for each delegation.
+   * The root of a volume that was found by its name. ENOENT when its name has changed. A volume can
+   * only get a new name by going through the trash, which ends all delegations. So one query to the
+   * shard is enough for each delegation.
    */
   async lookAtRoot(volume: VolumeRecord, context: RequestContext): Promise<NodeAnswer> {
     const { number, name } = volume;
@@ -212,15 +216,19 @@ export class VolumeMetadata {
     return this.answer(number, attributes, ticket);
   }
 
-  /** Resolves when all that was done to an inode, here or elsewhere, outlives the host where it was done. The root stands for all. */
+  /**
+   * fsync: resolves when every change to an inode, from any host, would survive the loss of that
+   * host. The root stands for all volumes.
+   */
   async sync(node: NodeReference, { signal }: RequestContext): Promise<void> {
     await interruptible(isRoot(node) ? this.#session.syncAll() : this.#secure(node), signal);
-    // It may have been closed, and opened again, since its changes were lost. A caller that is being killed must not take this news.
+    // The file may have been closed and reopened since its changes were lost. Report the loss only
+    // after the wait, so that a caller that is being killed does not consume the error.
     this.#session.tellLoss(node);
   }
 
   async #secure({ volume, ino }: NodeReference): Promise<void> {
-    // Of what is cached here nobody else has anything to send.
+    // If the inode is cached here, no other host has unsent changes to it.
     const isCached = this.known(volume, ino) !== undefined;
     await this.#session.secure(volume);
     if (!isCached)
@@ -233,8 +241,9 @@ export class VolumeMetadata {
   }
 
   /**
-   * Whether it is known that an inode has no extended attribute of a name, or none at all. Programs such as `ls`, and
-   * the kernel before it judges or writes, ask for some of each file.
+   * Whether an inode is known to lack the named extended attribute, or to have none at all.
+   * Programs such as `ls` ask this of each file, as does the kernel before a permission check or a
+   * write.
    */
   lacksXattr(volume: VolumeNumber, ino: InodeNumber, name = ''): boolean {
     const known = this.known(volume, ino);
@@ -278,7 +287,7 @@ export class VolumeMetadata {
     return { volume: number, cache: () => this.#held(number), ask };
   }
 
-  /** Something of an inode that its attributes do not tell. Throws the view's refusals. */
+  /** Queries what an inode's attributes do not contain. Throws the query's refusals. */
   detail<V extends DetailView>(
     volume: VolumeRecord,
     view: V,
@@ -289,7 +298,7 @@ export class VolumeMetadata {
     );
   }
 
-  /** Has the shard apply an operation; what it may touch is not trusted from before until after. */
+  /** Applies an operation. Cached entries that it may touch are not trusted while it runs. */
   execute(
     volume: VolumeRecord,
     operation: Operation,
@@ -308,7 +317,7 @@ export class VolumeMetadata {
       );
   }
 
-  /** Runs a change, and once more when it needs the room of files that were just removed. */
+  /** Runs a change, and retries it if it needs the space of files that were just removed. */
   withRoom<T>(
     volume: VolumeRecord,
     context: RequestContext,
@@ -318,17 +327,19 @@ export class VolumeMetadata {
     return withFreedSpace(attempt, use, this.#session.hasRepeats, context);
   }
 
-  /** To be taken before a question is sent; see {@link ReadDelegations}. */
+  /** The cache epoch. Take it before sending a query; see {@link ReadDelegations}. */
   ticket(volume: VolumeNumber): number {
     return this.#delegations.ticket(volume);
   }
 
-  /** The same for answers that do not say themselves whether an inode is uncached. */
+  /** The cache epoch for replies that do not say whether the inode is in a no-cache subtree. */
   #ticketIn(volume: VolumeNumber, ino: InodeNumber): number {
     return this.isCached({ volume, ino }) ? this.ticket(volume) : 0;
   }
 
-  /** An answer that may be cached for as long as the volume is held, unless it says otherwise. */
+  /**
+   * A reply that may be cached while the read delegation lasts, unless its attributes forbid it.
+   */
   answer(volume: VolumeNumber, attributes: Attributes, ticket: number): NodeAnswer {
     return this.#answerFor(volume, attributes, this.#delegations.validMs(volume, ticket));
   }
@@ -349,36 +360,44 @@ export class VolumeMetadata {
     return this.alone.has(await this.volumeBeside(node, context));
   }
 
-  /** Whether the delegation of a volume is held, and may be counted on now. */
+  /** Whether this session has the volume's read delegation and may rely on it now. */
   hasDelegation(volume: VolumeNumber): boolean {
     return this.#delegations.validMs(volume) > 0;
   }
 
-  /** Whether what is learned of an inode may be cached now. Beside uncached parts, only its attributes can tell. */
+  /**
+   * Whether an inode's metadata may be cached now. In a volume with no-cache subtrees, only its
+   * attributes show that.
+   */
   isCached({ volume, ino }: NodeReference): boolean {
     if (!this.#delegations.hasUncached(volume)) return this.hasDelegation(volume);
     return this.known(volume, ino) !== undefined;
   }
 
-  /** Whether an inode was last found to be uncached, under a delegation that still counts. */
+  /**
+   * Whether an inode was last seen in a no-cache subtree, under a delegation that is still valid.
+   */
   wasUncached({ volume, ino }: NodeReference): boolean {
     return this.#held(volume)?.wasUncached(ino) === true;
   }
 
-  /** Whether a read at an offset of a file is known to bring nothing. Most programs read until they get that. */
+  /**
+   * Whether an offset is known to be at or past the end of a file. Most programs read until then.
+   */
   async isBehindEnd(
     volume: VolumeRecord,
     { ino, offset }: { readonly ino: InodeNumber; readonly offset: number },
     context: RequestContext,
   ): Promise<boolean> {
     const cache = this.#held(volume.number);
-    // The kernel does not ask for the attributes of an open file, so it would never be found to be cached.
+    // The kernel does not query an open file's attributes, so we would never learn that it may be
+    // cached.
     if (this.#delegations.hasUncached(volume.number) && cache?.wasUncached(ino) === false)
       await this.lookAt(volume, ino, context);
     return offset >= (this.known(volume.number, ino)?.size ?? Infinity);
   }
 
-  /** Another session wants a volume of which we hold a delegation, or a directory of it that we hold exclusively. */
+  /** Another session wants a volume or a subtree that is delegated to this one. */
   recalled(volume: VolumeNumber, directory?: InodeNumber, { ifIdle = false } = {}): void {
     if (ifIdle && !this.#delegations.findIdle(volume)) return;
     if (directory !== undefined) void this.#giveBack(volume, directory);
@@ -397,8 +416,9 @@ export class VolumeMetadata {
   }
 
   /**
-   * Removes a volume for a program on this host. Its delegation is recalled meanwhile, and the kernel, which waits for
-   * the removal, cannot be told before: it forgets all names by itself when the volume is gone.
+   * Removes a volume for a program on this host. That recalls its delegation, but the kernel is
+   * waiting for the removal and cannot be notified first. It drops all names by itself when the
+   * volume is gone.
    */
   async removing(volume: VolumeNumber, remove: () => Promise<void>): Promise<void> {
     this.#removing.add(volume);
@@ -409,7 +429,7 @@ export class VolumeMetadata {
     }
   }
 
-  /** Nothing that was learned of the volume holds, and its delegation is gone. */
+  /** The volume's delegations are revoked. Drops all that is cached of it. */
   async voided(volume: VolumeNumber): Promise<void> {
     this.#session.lost(volume);
     this.alone.lost(volume);
@@ -422,12 +442,12 @@ export class VolumeMetadata {
     return this.hasDelegation(volume) ? this.#metadataCache.of(volume) : undefined;
   }
 
-  /** To be taken before a question: whether its answer, once it is here, may be cached. */
+  /** Call before a query. The returned function says whether the reply may be cached. */
   #mayKeep(volume: VolumeNumber, ticket = this.ticket(volume)): () => boolean {
     return () => this.#delegations.validMs(volume, ticket) > 0;
   }
 
-  /** Leaves out, as far as that is known, what moves no access time. */
+  /** Sends access times, except those that are known to change nothing. */
   async #noteAccesses(volume: VolumeNumber, accesses: readonly FileAccess[]): Promise<void> {
     const moving = accesses.filter(({ ino, readNs }) => {
       const known = this.known(volume, ino);
@@ -440,10 +460,10 @@ export class VolumeMetadata {
     await this.execute(record, operation, session.internalContext(), { moment: session.moment });
   }
 
-  /** An outage is left to the next time that others ask. */
+  /** Returns a subtree delegation. An outage is ignored, because the recall will be repeated. */
   async #giveBack(volume: VolumeNumber, directory: InodeNumber): Promise<void> {
     try {
-      // An earlier process may hold it, and nobody have used the volume since.
+      // The delegation may stem from an earlier process, and the volume may not be known here yet.
       const record = await this.#volumes.byNumber(volume);
       await this.#session.giveBack(addressOf(record), directory);
     } catch (error) {
@@ -465,7 +485,7 @@ export class VolumeMetadata {
   async #forget(volume: VolumeNumber, validMs: number): Promise<'overdue' | 'done'> {
     this.#metadataCache.forget(volume);
     this.#confirmed.delete(volume);
-    // The kernel may have to finish a call that waits for us first; what it has cached ends by itself.
+    // The kernel may first have to finish a call that waits for us. Its cache expires anyway.
     const ended = Promise.withResolvers<'overdue' | 'done'>();
     // Not 'done': the removal may be refused, and mapped pages are still to be written back.
     if (this.#removing.has(volume)) ended.resolve('overdue');

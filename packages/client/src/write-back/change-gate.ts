@@ -1,11 +1,11 @@
-/** Lets changes and looks run side by side, and now and then something while none of them does. */
+/** A lock that lets changes and queries run concurrently, and some work exclusively. */
 
-/** Where something is carried out. What the shard does may have to wait for other hosts, which may wait for this one. */
+/** Where work runs. Work in the shard may wait for other hosts, which may wait for this one. */
 type Where = 'here' | 'in-shard';
 
-/** The gate through which all goes that is done to a volume. */
+/** The gate that every operation on a volume passes. */
 export class ChangeGate {
-  /** Nothing new begins before it resolves. */
+  /** Set while the gate is closed. No new work begins until it resolves. */
   #closed: PromiseWithResolvers<void> | undefined;
   readonly #running: Record<Where, number> = { here: 0, 'in-shard': 0 };
   #whenLess: (() => void) | undefined;
@@ -14,12 +14,15 @@ export class ChangeGate {
     return this.#closed !== undefined;
   }
 
-  /** While it is closed: resolves when it opens, unless somebody else was faster. So: look again. Rejects at {@link turnAway}. */
+  /**
+   * Resolves when the gate opens. Another caller may close it again first, so check again. Rejects
+   * on {@link turnAway}.
+   */
   opened(): Promise<void> {
     return this.#closed?.promise ?? Promise.resolve();
   }
 
-  /** Tells those who wait for {@link opened} why it stays closed. */
+  /** Rejects the current waiters of {@link opened}. The gate stays closed. */
   turnAway(reason: Error): void {
     if (this.#closed === undefined) return;
     this.#closed.promise.catch(() => {}); // nobody may be waiting
@@ -37,7 +40,7 @@ export class ChangeGate {
     }
   }
 
-  /** Runs something while nothing else is carried out here. */
+  /** Runs `act` while no other local work runs. */
   alone<T>(act: () => Promise<T>): Promise<T> {
     return this.#whileClosed(async () => {
       while (this.#running.here > 0) await this.#less();
@@ -45,7 +48,7 @@ export class ChangeGate {
     });
   }
 
-  /** Runs something while nothing is carried out anywhere; not at all when that takes longer than `waitMs`. */
+  /** Runs `act` while no work runs, locally or in the shard. Skips it after `waitMs` of waiting. */
   inQuiet(act: () => Promise<void>, waitMs: number): Promise<void> {
     return this.#whileClosed(async () => {
       let isLate = false;
@@ -70,7 +73,7 @@ export class ChangeGate {
       try {
         await this.opened();
       } catch {
-        // A recall is not turned away: it has to be answered in the end.
+        // Keep waiting, because a recall has to be answered eventually.
       }
     }
     this.#closed = Promise.withResolvers();

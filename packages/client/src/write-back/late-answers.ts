@@ -1,14 +1,15 @@
-/** Frees the numbers of requests that the shard has executed, and whose answers are slow to leave for the kernel. */
+/** Frees the numbers of executed requests whose replies are slow to reach the kernel. */
 import type { OperationAnswer } from '@holdfast/protocol';
 import type { Session } from '../session/session.ts';
 import type { ChangeLog } from './journal/change-log.ts';
 
-/** Milliseconds between two looks for such requests. */
+/** Milliseconds between two checks for such requests. */
 const LOOK_MS = 100;
 
 /**
- * A shard takes only LIMITS.sessionRequestsMax commands after the oldest one that still has its number. But a `write` may wait
- * for the write-back of more pages than that. So its answer moves to the change log, where the next daemon finds it just as well.
+ * A shard accepts only LIMITS.sessionRequestsMax commands after the oldest one that still has its
+ * number, but a `write` may wait for the write-back of more pages than that. So its reply moves to
+ * the change log, where the next daemon finds it just as well.
  */
 export class LateAnswers {
   readonly #session: Pick<Session, 'answered'>;
@@ -28,7 +29,7 @@ export class LateAnswers {
     setTimeout(() => this.#move(), LOOK_MS).unref();
   }
 
-  /** The answer has left. */
+  /** The reply has gone to the kernel. */
   answered(request: number): void {
     this.#answers.delete(request);
   }

@@ -13,13 +13,13 @@ import type { LoggedStep } from './journal/log-records.ts';
 type NewName = Extract<Operation, { op: 'rename' | 'link' }>;
 type LookUp = (view: Extract<View, { view: 'lookup' }>) => Promise<ViewAnswers['lookup']>;
 
-/** Remembers them until somebody was told. */
+/** Remembers each such file until a program has got the error. */
 export class LostFiles {
   readonly #inos = new Set<InodeNumber>();
-  /** Those whose contents are incomplete, for each kind of call: programs try a rename when a link has failed. */
+  /** Files with incomplete contents, for each kind of call: programs rename when a link fails. */
   readonly #incomplete = { link: new Set<InodeNumber>(), rename: new Set<InodeNumber>() };
 
-  /** A change is lost. */
+  /** Records a lost change. */
   add({ operation, answer }: LoggedStep): void {
     const ino = 'ino' in operation ? operation.ino : answer.attributes?.ino;
     if (ino !== undefined) this.#inos.add(ino);
@@ -29,7 +29,7 @@ export class LostFiles {
     if ('newParent' in operation) this.#inos.add(operation.newParent);
   }
 
-  /** Throws SESSION_EXPIRED, once, when something that was done to a file is lost. */
+  /** Throws SESSION_EXPIRED, once, if a change to the file is lost. */
   tell(ino: InodeNumber): void {
     if (!this.#inos.delete(ino)) return;
     for (const inos of Object.values(this.#incomplete)) inos.delete(ino);
@@ -43,8 +43,8 @@ export class LostFiles {
   }
 
   /**
-   * Throws SESSION_EXPIRED, once, for a file that has lost bytes. A program that closed it before the loss takes it for
-   * complete, and would put it in the place of a good one.
+   * Throws SESSION_EXPIRED, once, for a file that has lost bytes. A program that closed it before
+   * the loss believes it complete, and would replace a good file with it.
    */
   async refuseNewName(operation: NewName, lookUp: LookUp): Promise<void> {
     const inos = await sourcesOf(operation, lookUp);
@@ -62,7 +62,7 @@ async function sourcesOf(operation: NewName, lookUp: LookUp): Promise<InodeNumbe
     const found = await Promise.all(names.map((one) => lookUp({ view: 'lookup', ...one })));
     return found.map(({ attributes }) => attributes.ino);
   } catch (error) {
-    // The rename says so itself, unless it is a repeat of one that was done.
+    // The rename reports ENOENT itself, unless it repeats one that has succeeded.
     if (codeOf(error) === 'ENOENT') return [];
     throw error;
   }

@@ -1,4 +1,4 @@
-/** Bounds the memory that all held volumes together take for their records, and for the written bytes among these. */
+/** Bounds the total memory of records under write delegations, and of the written bytes in them. */
 import type { Operation, VolumeNumber } from '@holdfast/protocol';
 import { cachedBytesDropped } from '@holdfast/wire';
 import { LRUCache } from 'lru-cache';
@@ -7,12 +7,14 @@ import { bytesOf } from './steps.ts';
 
 /** Bytes of the records of all volumes. */
 const RECORDS_BYTES_MAX = 128 * 2 ** 20;
-/** Written bytes that volumes may keep beside the one that is being written, which has a bound of its own. */
+/** Limit on written bytes in all volumes but the one being written, which has its own limit. */
 const OTHERS_BYTES_MAX = 32 * 2 ** 20;
-/** Bytes that are written between two looks at all volumes. */
+/** Bytes written between two checks of all volumes. */
 const LOOK_BYTES = 2 ** 20;
 
-/** Has volumes forget their records: the longest unused ones, and those to which the most was written without a chunk. */
+/**
+ * Evicts the records of the least recently used volumes, and of those with the most inline bytes.
+ */
 export class MemoryBudget {
   readonly #forget: (volume: VolumeNumber) => Promise<void>;
   readonly #written = new Map<VolumeNumber, number>();
@@ -30,12 +32,12 @@ export class MemoryBudget {
     this.#forget = forget;
   }
 
-  /** To be told whenever a volume is used, with the bytes of its records. */
+  /** Call whenever a volume is used, with the size of its records. */
   used(volume: VolumeNumber, knownBytes: number): void {
     if (this.#known.get(volume) !== knownBytes) this.#known.set(volume, knownBytes);
   }
 
-  /** To be told of each change of a held volume. */
+  /** Call for each change under a write delegation. */
   count(volume: VolumeNumber, operation: Operation): void {
     const bytes = writtenBy(operation);
     if (bytes === 0) return;

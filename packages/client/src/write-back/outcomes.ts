@@ -8,32 +8,38 @@ import {
   type OperationAnswer,
 } from '@holdfast/protocol';
 
-/** The answer of a change under a hold. Throws its refusal, with `isKept: false`: the request's id is still unused. */
+/**
+ * The reply to a change under a write delegation. Throws its refusal with `isKept: false`, since
+ * the request's id is still unused.
+ */
 export function answerOf(result: CommandResult): OperationAnswer {
   if (result.ok) return result.answer;
   const { code, message = code, detail } = result;
   throw fromWireError({ code, message, detail: { ...detail, isKept: false } });
 }
 
-/** Whether something may be tried again later: a full disk is emptied, and peers come back. */
+/** Whether a later retry may succeed: space may be freed, and peers may come back. */
 export function isOutage(error: unknown): boolean {
   if (!(error instanceof HoldfastError)) return false;
   return error.code === 'ENOSPC' || ERROR_TABLE[error.code as ErrorCode].kind === 'outage';
 }
 
-/** Whether a command has no verdict yet: besides outages, a garbled message or a leader's failing disk say nothing about it. */
+/**
+ * Whether an error leaves a command's outcome open. Outages do, and so do a garbled message and a
+ * failing disk on the leader.
+ */
 export function hasNoVerdict(error: unknown): boolean {
   if (isOutage(error)) return true;
   if (!(error instanceof HoldfastError) || error.kind === 'refusal') return false;
   return error.code !== 'UNKNOWN_OUTCOME' && error.detail['isVerdict'] !== true;
 }
 
-/** Whether the shard refused something because it has another state than we thought. */
+/** Whether the shard refused because its state differs from what this host assumed. */
 export function isConflict(error: unknown): boolean {
   return error instanceof HoldfastError && error.code === 'CONFLICT';
 }
 
-/** For what nobody waits for: refusals and outages are left to the next time, other errors are thrown on. */
+/** For background work: ignores refusals and outages, and rethrows any other error. */
 export function leaveRefusal(error: unknown): void {
   if (!(error instanceof HoldfastError)) throw error;
 }

@@ -1,4 +1,4 @@
-/** Which operations may be carried out here first and sent later. */
+/** Which operations may use write-back, and helpers for their steps. */
 import {
   type BatchStep,
   type ChunkId,
@@ -11,17 +11,20 @@ import {
 } from '@holdfast/protocol';
 import type { AnsweredStep } from './journal/log-records.ts';
 
-/** Bytes above which an operation is not sent with others: with its answer it must fit into a batch. */
+/** Limit on the bytes of a step, which must fit into a batch together with its reply. */
 const STEP_BYTES_MAX = 260 * 1024;
-/** Bytes of an extent beside what it holds, about. */
+/** Approximate bytes of an extent without its data. */
 export const EXTENT_BYTES = 100;
-/** Bytes of a small file. Emptying a large one takes a number, as a new inode does, and the shard must come to the same numbers. */
+/**
+ * Limit on the bytes of a small file. Emptying a large one uses up an inode number, and the shard
+ * must arrive at the same numbers as this host.
+ */
 export const SMALL_FILE_BYTES_MAX = 1024 * 1024;
 
 /** The operation of `write`. */
 export type WriteExtents = Extract<Operation, { op: 'write-extents' }>;
 
-/** Whether an operation may be done here and sent later, with others. */
+/** Whether an operation may be applied locally and sent later in a batch. */
 export function isStep(operation: Operation): boolean {
   if (!mayBeSentLater(operation)) return false;
   if (operation.op === 'release-orphans') return operation.inos.length <= LIMITS.batchStepsMax;
@@ -32,18 +35,21 @@ export function isStep(operation: Operation): boolean {
   return bytes <= STEP_BYTES_MAX;
 }
 
-/** A change of contents that ends a hold must not wait for `beforeOthersLook`: the write-back of mapped pages may be waiting for it. */
+/**
+ * A content change that ends a write delegation must not wait for `beforeOthersLook`, because the
+ * write-back of mapped pages may be waiting for that change.
+ */
 export function endingFor({ op }: Operation): { readonly mayWait: boolean } {
   return { mayWait: op !== 'write-extents' && op !== 'fallocate' && op !== 'set-attributes' };
 }
 
-/** They change nothing but locks. */
+/** The operations that change nothing but locks. */
 export const OF_LOCKS: ReadonlySet<OperationName> = new Set<OperationName>([
   'set-lock',
   'release-locks',
 ]);
 
-/** The inodes that a step changes, without the directories of its names. */
+/** The inodes that a step changes, not counting parent directories. */
 export function filesOfStep({
   operation,
   answer,
@@ -59,7 +65,7 @@ export function bytesOf(extents: readonly ExtentWrite[]): number {
   return extents.reduce((sum, { length }) => sum + length, 0);
 }
 
-/** The bytes of each chunk that steps name. Of a chunk that grew, only the last step knows all. */
+/** The length of each chunk in the steps. If a chunk grew, the last step has its full length. */
 export function chunkLengths(steps: readonly BatchStep[]): ReadonlyMap<ChunkId, number> {
   const lengths = new Map<ChunkId, number>();
   for (const { operation } of steps) {

@@ -25,7 +25,7 @@ export interface VolumeChangesOptions {
     | 'sequenceOf'
   >;
   readonly log: ChangeLog;
-  /** Makes small changes outlive this host before the shard has them. */
+  /** Makes small changes durable beyond this host before the shard has them. */
   readonly intents?: IntentLog | undefined;
   readonly contents: Pick<
     DirtyChunks,
@@ -34,15 +34,17 @@ export interface VolumeChangesOptions {
   readonly mayPack?: NextBatchOptions['mayPack'];
   /** See SequentialWritesOptions. */
   readonly runBytesMin?: number | undefined;
-  /** Whether this session has a delegation of the volume, so that it is told when others want it. */
+  /** Whether this session has the volume's read delegation, and so gets its recalls. */
   readonly isCached: () => boolean;
-  /** What programs were told of is lost: all that is open in the volume becomes void. */
+  /** Called when acknowledged changes are lost. All open files of the volume become stale. */
   readonly onLost: (reason: unknown) => void;
-  /** Called before a hold ends, while changes are still taken. Never rejects. */
+  /** Called before a write delegation ends, while changes are still accepted. Never rejects. */
   readonly beforeOthersLook?: (() => Promise<void>) | undefined;
   /** See WriteBack.hasRepeats. */
   readonly hasRepeats?: () => boolean;
-  /** A batch that meets an outage is lost, and not tried again: its work is thrown away then. */
+  /**
+   * If true, a batch that meets an outage is lost instead of retried, and its work is discarded.
+   */
   readonly isForBulkOnly?: boolean | undefined;
   /** Nanoseconds since the epoch. */
   readonly nowNs: () => bigint;

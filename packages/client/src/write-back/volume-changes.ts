@@ -1,4 +1,4 @@
-/** Changes of one volume: made here and sent later while it is held exclusively, else sent at once. */
+/** The changes of one volume: write-back under a write delegation, and write-through otherwise. */
 
 import { type DelegatedVolume, isLookHere } from '@holdfast/metadata';
 import {
@@ -34,8 +34,8 @@ import type { VolumeChangesOptions } from './volume-changes-options.ts';
 const WAITING = { mayWait: true };
 
 /**
- * How changes of one volume reach its shard: each at once, or, while the volume is held exclusively, later and
- * many together. Whoever asks sees no difference: looks are answered as if all had been sent.
+ * Sends the changes of one volume to its shard: each at once, or later and in batches under a write
+ * delegation. Callers see no difference, because queries are answered as if all had been sent.
  */
 export class VolumeChanges {
   readonly #options: VolumeChangesOptions;
@@ -47,9 +47,9 @@ export class VolumeChanges {
   readonly #lockWaits: AwaitedLock[] = [];
   readonly #lastChanges = new LastChanges();
   readonly #returns: DirectoryReturns;
-  /** Others want to look: the right to write behind is being given back. */
+  /** Set while the write delegation is being downgraded for readers on other hosts. */
   #sharing: Promise<boolean> | undefined;
-  /** Calls that are about to end the hold, or a part of it. */
+  /** Counts the calls that are about to end the write delegation or a part of it. */
   #endings = 0;
 
   constructor(options: VolumeChangesOptions) {
@@ -67,7 +67,7 @@ export class VolumeChanges {
       beforeBatch: () => this.#writes.beforeBatch(),
       onLost: (reason) => this.refused(reason),
     });
-    // Of an earlier process: before anything else.
+    // Send an earlier process's changes before anything else.
     if (this.#sender.hasUnsent) void this.#gate.alone(() => this.#sendAll());
   }
 
@@ -75,22 +75,25 @@ export class VolumeChanges {
     return this.#options.address;
   }
 
-  /** Whether the volume, or a part of it, is held exclusively now. */
+  /** Whether this session has a write delegation of the volume or of a subtree. */
   get isHeld(): boolean {
     return this.#hold.known !== undefined;
   }
 
-  /** Whether all of the volume is held exclusively now, or was until a moment ago. */
+  /** Whether the write delegation covers the whole volume, or is just being downgraded. */
   get isWhole(): boolean {
     return this.#hold.isWhole || this.#sharing !== undefined;
   }
 
-  /** Whether a change that comes now will most likely be sent later. */
+  /** Whether a change made now will most likely use write-back. */
   get isBehind(): boolean {
     return this.#hold.known !== undefined && this.#isTrusted;
   }
 
-  /** Whether `beforeOthersLook` will be called before a held inode leaves the hold, unless it gets or loses a name first. */
+  /**
+   * Whether `beforeOthersLook` will be called before an inode leaves the write delegation, unless
+   * it gains or loses a name first.
+   */
   announcesEndOf(ino: InodeNumber): boolean {
     return (
       this.#endings === 0 && (this.#hold.isWhole || this.#hold.known?.hasOneName(ino) === true)
@@ -102,7 +105,9 @@ export class VolumeChanges {
     return this.#lockWaits.length > 0;
   }
 
-  /** See DelegatedVolume.bytes and WriteDelegation.directoryCount; both 0 when nothing is held. */
+  /**
+   * See DelegatedVolume.bytes and WriteDelegation.directoryCount. Both are 0 without a delegation.
+   */
   get holdSize(): { readonly knownBytes: number; readonly directories: number } {
     return { knownBytes: this.#hold.known?.bytes ?? 0, directories: this.#hold.directoryCount };
   }
@@ -112,12 +117,12 @@ export class VolumeChanges {
     return this.#hold.turn;
   }
 
-  /** Whether an inode is known to lie in what is held. */
+  /** Whether an inode is known to be under the write delegation. */
   holds(ino: InodeNumber): boolean {
     return this.#hold.isWhole || this.#hold.known?.isInDirectories(ino) === true;
   }
 
-  /** The volume, while all of it is held and looks may be answered here. */
+  /** The volume's local state, if all of it is delegated and queries may be answered locally. */
   get whole(): DelegatedVolume | undefined {
     return this.#hold.isWhole && this.#isTrusted ? this.#hold.known : undefined;
   }
@@ -145,7 +150,9 @@ export class VolumeChanges {
     return result === undefined ? this.#elsewhere(operation, context, options) : answerOf(result);
   }
 
-  /** Waits before a change is made. When that fails, or its caller is being killed, it is never made. */
+  /**
+   * Waits for `work` before a change. If that fails or the caller is killed, the change is dropped.
+   */
   async #before(
     operation: Operation,
     { signal }: RequestContext,
@@ -159,7 +166,10 @@ export class VolumeChanges {
     }
   }
 
-  /** Undefined: the shard has to judge it. 'outside': it is about nothing that is held. */
+  /**
+   * Applies a change locally. Returns undefined if the shard has to decide, and 'outside' if the
+   * change touches nothing that is delegated.
+   */
   async #here(
     operation: Operation,
     { requestId }: RequestContext,
@@ -194,7 +204,7 @@ export class VolumeChanges {
       if (!isSafe) await this.sync();
       return result;
     } catch (error) {
-      // The next session asked for more of what only this one held.
+      // A new session tried to fetch more records under the old session's delegation.
       if (held === this.#hold.known || !isConflict(error)) throw error;
       throw new HoldfastError('SESSION_EXPIRED', undefined, { cause: error });
     } finally {
@@ -202,7 +212,7 @@ export class VolumeChanges {
     }
   }
 
-  /** Has the shard do it. */
+  /** Sends a change to the shard, and waits for its reply. */
   async #elsewhere(
     operation: Operation,
     context: RequestContext,
@@ -212,7 +222,7 @@ export class VolumeChanges {
     while (this.#gate.isClosed) await this.#before(operation, context, this.#gate.opened());
     if (this.#hold.known === undefined) return this.#inShard(operation, context, options);
     if (!this.#hold.isWhole) {
-      // Other hosts may hold some of what it is about, and wait for what is held here.
+      // Other hosts may have delegations that the change needs, and be waiting for ours.
       await this.#before(operation, context, this.sync());
       await this.#before(operation, context, this.#makeWayFor(operation));
       if (this.isHeld) return this.execute(operation, context, options);
@@ -224,7 +234,7 @@ export class VolumeChanges {
     });
   }
 
-  /** Has the shard do what is about nothing that is held: after all that was done before. */
+  /** Sends a change outside the delegated subtrees to the shard, after all earlier changes. */
   async #outside(
     operation: Operation,
     context: RequestContext,
@@ -233,7 +243,7 @@ export class VolumeChanges {
     const { turn } = this.#hold;
     await this.#before(operation, context, this.sync());
     while (this.#gate.isClosed) await this.#before(operation, context, this.#gate.opened());
-    // It may be about what has come to be held meanwhile.
+    // A delegation acquired meanwhile may cover it.
     if (turn !== this.#hold.turn) return this.execute(operation, context, options);
     return this.#inShard(operation, context, options);
   }
@@ -248,7 +258,7 @@ export class VolumeChanges {
     return answer;
   }
 
-  /** Has the shard do it when all bytes that it names are durable. */
+  /** Commits an operation in the shard once all bytes that it refers to are durable. */
   async #tell(
     operation: Operation,
     context: RequestContext,
@@ -259,7 +269,7 @@ export class VolumeChanges {
       const told = await contents.durable(operation);
       const answer = await session.execute(address, told, context, options);
       const isCachedAgain = answer.uncached && this.#hold.known?.hasEndedPart(answer.uncached);
-      // What is known here has the bytes in other chunks, or keeps the kernel from caching.
+      // The local records refer to other chunks than were sent, or still forbid caching.
       if (told !== operation || isCachedAgain) this.refresh().catch(leaveRefusal);
       return answer;
     } finally {
@@ -271,7 +281,7 @@ export class VolumeChanges {
   async view<V extends View>(view: V, signal?: AbortSignal): Promise<ViewAnswers[V['view']]> {
     if (view.view !== 'wait-for-lock') return this.#view(view, signal);
     const awaited = { ...view.lock, ino: view.ino };
-    // The shard tells when the lock is free: from now on it has to hear of that at once.
+    // The shard reports when the lock is free, so from now on unlocks must reach it at once.
     this.#lockWaits.push(awaited);
     try {
       return await this.#view(view, signal);
@@ -299,7 +309,7 @@ export class VolumeChanges {
           if (answer === undefined) await interruptible(this.refresh(), signal);
           else if (answer !== 'across') return answer;
         } catch (error) {
-          // It was given back while the shard was being asked for more of it.
+          // The delegation was returned while more of its records were being fetched.
           if (turn === this.#hold.turn || !isConflict(error)) throw error;
         }
       }
@@ -309,8 +319,8 @@ export class VolumeChanges {
   }
 
   /**
-   * Resolves when all that was done before outlives this host: it has taken effect in the shard, or will when the host
-   * is lost. Throws as {@link sync}.
+   * fsync: resolves when all earlier changes would survive the loss of this host. The shard has
+   * applied them, or will apply them from the intent logs. Throws as {@link sync} does.
    */
   secure(): Promise<void> {
     this.#writes.end();
@@ -322,14 +332,17 @@ export class VolumeChanges {
     return this.#sender.sync();
   }
 
-  /** Resolves when what others did to an inode before has taken effect too: who holds it exclusively is asked. */
+  /**
+   * Resolves when other hosts' earlier changes to an inode are applied too. The query makes the
+   * host with its write delegation flush.
+   */
   async syncOthers(ino: InodeNumber): Promise<void> {
     if (!this.#hold.isWhole) await this.#view({ view: 'attributes', ino });
   }
 
   /**
-   * Others want the volume, or nobody uses it any more: resolves when the shard knows all, and is asked for all. Directories
-   * that are held by themselves are asked for by themselves.
+   * Flushes and ends the write delegation of the whole volume, because others want it or it is
+   * idle. From then on everything goes to the shard. Subtree delegations are recalled separately.
    */
   async end({ mayWait } = WAITING): Promise<void> {
     if (!this.#hold.isWhole && !this.#gate.isClosed) return;
@@ -340,13 +353,13 @@ export class VolumeChanges {
     });
   }
 
-  /** The delegation of the volume is recalled: as {@link end}. */
+  /** Handles a recall of the volume's delegation. Resolves as {@link end} does. */
   async recalled(): Promise<void> {
     this.#hold.wanted(ROOT_INODE);
     await this.end();
   }
 
-  /** Others want a directory that is held by itself; without one: all of these. Throws outages. */
+  /** Returns one subtree delegation, or all of them without `directory`. Throws outages. */
   async giveBack(directory?: InodeNumber, { mayWait } = WAITING): Promise<void> {
     if (directory === undefined) return this.#afterSending(mayWait, () => this.#hold.giveBack());
     this.#hold.wanted(directory);
@@ -371,7 +384,9 @@ export class VolumeChanges {
     return this.#afterSending(true, () => this.#hold.makeWayFor(operation));
   }
 
-  /** Runs what may end the hold, after the last changes that were put off because of it. */
+  /**
+   * Runs `end`, which may end the write delegation, after the changes that were deferred under it.
+   */
   async #ending(mayWait: boolean, end: () => Promise<void>): Promise<void> {
     this.#endings += 1;
     try {
@@ -383,7 +398,10 @@ export class VolumeChanges {
     }
   }
 
-  /** Others want to look at the volume: they may when this resolves, and what is cached here stays valid. See WriteDelegation.share. */
+  /**
+   * Downgrades the write delegation. Once this resolves, other hosts may read, and the local cache
+   * stays valid. See WriteDelegation.share.
+   */
   share(): Promise<boolean> {
     this.#hold.lookedAt();
     this.#sharing ??= this.end()
@@ -394,7 +412,9 @@ export class VolumeChanges {
     return this.#sharing;
   }
 
-  /** What is known of the volume may be old: the shard moves bytes without telling. */
+  /**
+   * Flushes and drops the local records, which may be old: the shard moves bytes without notice.
+   */
   async refresh(): Promise<void> {
     if (this.#hold.known === undefined) return;
     await this.#gate.alone(async () => {
@@ -403,7 +423,7 @@ export class VolumeChanges {
     });
   }
 
-  /** The shard does not take what is unsent, and the session goes on. */
+  /** The shard refuses the unsent changes, but the session goes on. */
   refused(reason: unknown): void {
     const steps = this.#options.log.stepsOf(this.address.volume);
     this.#options.session.changesLost(this.address.volume);
@@ -412,7 +432,7 @@ export class VolumeChanges {
     if (this.#options.isForBulkOnly !== true) tellAfterRefusal(steps, this.#gate, this.#options);
   }
 
-  /** The session has ended, or the volume was rolled back: what was not sent is void. */
+  /** Discards the unsent changes, because the session has ended or the volume was rolled back. */
   lost(): void {
     this.#hold.lose();
     this.#writes.end();
@@ -424,7 +444,7 @@ export class VolumeChanges {
     this.#sender.lostFiles.tell(ino);
   }
 
-  /** Stops without sending: the log goes on with whoever opens it next. */
+  /** Stops without sending. The next process to open the log sends the rest. */
   abandon(): void {
     this.#sender.abandon();
     this.#hold.lose();
@@ -437,8 +457,9 @@ export class VolumeChanges {
   }
 
   /**
-   * Before a change: waits while too much was not sent or for too long. Ends a hold that is doubtful, whose shard's disk is
-   * nearly full, or that would keep a lock from another host.
+   * Throttles a change while too much is unsent, or has been for too long. Ends the write
+   * delegation if it may have been revoked, if the shard's disk is nearly full, or if it would keep
+   * a lock from another host.
    */
   async #room(operation: Operation, context: RequestContext): Promise<void> {
     const { session, log, address } = this.#options;
@@ -457,14 +478,14 @@ export class VolumeChanges {
     else if (known?.isCostly === true) await wait(this.sync().then(() => known.caughtUp()));
     else if (log.isFull(address.volume) || this.#sender.isStuck) await wait(this.sync());
     else this.#sender.sendWhenMuch();
-    // Not until all is sent: the shard would lie idle while the next changes are made.
+    // Do not wait until all is sent, or the shard would be idle while the next changes are made.
     while (this.isHeld && this.#sender.isLate) await wait(this.#sender.sendOne());
   }
 
-  /** The volume is being changed: holding it exclusively would be worth it, or that part of it. */
+  /** Records a change that went to the shard, and requests a write delegation if one is due. */
   #wish(operation: Operation, answer: OperationAnswer): void {
     const place = placeOf(operation);
-    // Beside a hold, each lock in the shard costs a batch too.
+    // While other subtrees are delegated, each lock in the shard costs a batch too.
     const withLocks = this.isHeld && place !== undefined && !this.#hold.wasShared(place);
     this.#lastChanges.add(operation, answer, { withLocks });
     this.#hold.othersAt(answer.othersAt ?? []);
@@ -474,7 +495,7 @@ export class VolumeChanges {
   #askIfDue(): void {
     const { session, address, hasRepeats } = this.#options;
     if (this.#gate.isClosed || !this.#hold.isDue || hasRepeats?.() === true) return;
-    // The word that others may look could arrive later, and end what was granted.
+    // A downgrade in flight could reach the leader after a new request, and cancel the new grant.
     if (this.#sharing !== undefined || !session.hasAmpleRoom(address.shard)) return;
     const surplus = this.#hold.surplus(this.#lastChanges);
     const acquire = () => this.sync().then(() => this.#hold.acquireFor(this.#lastChanges));

@@ -1,6 +1,6 @@
 /**
- * Write-behind for all volumes of a mount: knows which are held exclusively, and sends what is left before another
- * host gets one.
+ * Write-back for all volumes of a mount. It tracks their write delegations, and flushes a volume
+ * before another host gets it.
  */
 import {
   HoldfastError,
@@ -29,58 +29,66 @@ import { isOutage, leaveRefusal } from './outcomes.ts';
 import { VolumeChanges } from './volume-changes.ts';
 import type { VolumeChangesOptions } from './volume-changes-options.ts';
 
-/** Unsent bytes of all volumes up to which writes are gathered: more than one volume may have. */
+/**
+ * Writes are gathered while all volumes have fewer unsent bytes. This exceeds one volume's limit.
+ */
 const GATHERED_BYTES_MAX = 20 * 2 ** 20;
 
 /** What {@link WriteBack} works with. */
 export interface WriteBackOptions {
   readonly session: Session;
-  /** Where changes are noted before programs are told; without one, each is sent at once. */
+  /** Records changes before they are acknowledged. Without it, each change is sent at once. */
   readonly log?: ChangeLog | undefined;
-  /** The log ends with this process: so each change is waited for, except {@link WriteBack.inBulk}. */
+  /**
+   * The log does not outlive this process, so each change is awaited, except in
+   * {@link WriteBack.inBulk}.
+   */
   readonly isForBulkOnly?: boolean;
-  /** How peers are reached that keep intent logs, and which vote in a shard; without it there are no intent logs. */
+  /** How to call the peers that keep intent logs, and a shard's voters. Omit for no intent logs. */
   readonly intents?: Pick<IntentLogOptions, 'call'> & {
     readonly votersOf: (shard: ShardId) => readonly PeerNumber[];
   };
-  /** What files contain that were written; with `log`. */
+  /** The written contents of files. Required with `log`. */
   readonly contents?: Pick<DirtyChunks, 'dirtyBytes' | 'damage'> & VolumeChangesOptions['contents'];
   /** See NextBatchOptions. */
   readonly mayPack?: (volume: VolumeNumber) => boolean;
   /** See SequentialWritesOptions. */
   readonly runBytesMin?: number | undefined;
-  /** Whether a delegation of the volume is held. */
+  /** Whether this session has the volume's read delegation. */
   readonly isCached: (volume: VolumeNumber) => boolean;
-  /** What programs were told of a volume is lost. Called while {@link WriteBack.hasUnsent} still shows it. */
+  /**
+   * Called when acknowledged changes are lost, while {@link WriteBack.hasUnsent} still shows them.
+   */
   readonly onLost: (volume: VolumeNumber, reason: unknown) => void;
-  /** What an earlier process has noted is damaged in this place: see {@link recoverChanges}. */
+  /** Reports where an earlier process's journal is damaged. See {@link recoverChanges}. */
   readonly onDamage?: ((where: string) => void) | undefined;
   /** Nanoseconds since the epoch. */
   readonly nowNs: () => bigint;
 }
 
-/** What only this host has or may change, for who watches it. */
+/** This host's write delegations and unsent changes, for monitoring. */
 export interface WriteBehindStatus {
-  /** Volumes that are held exclusively, wholly or in part. */
+  /** Volumes with a write delegation of the whole or of a subtree. */
   readonly heldVolumes: number;
-  /** The parts: directories and files. */
+  /** Subtree delegations, of directories and of files. */
   readonly heldDirectories: number;
-  /** Changes that programs were told of, and the shards were not yet. */
+  /** Changes that were acknowledged to programs but not yet sent to the shards. */
   readonly unsentChanges: number;
-  /** Bytes of these, and of contents that are not stored yet. */
+  /** Bytes of those changes, and of contents that are not stored yet. */
   readonly dirtyBytes: number;
 }
 
 interface Bulk {
-  /** When the work began; see Session.moment. */
+  /** The generation in which the work began; see Session.moment. */
   readonly moment: number;
-  /** Why something of it is lost. */
+  /** The reason why a part of the work is lost. */
   loss?: unknown;
 }
 
 /**
- * The way to all volumes: a {@link Session}, but that changes of a volume which nobody else uses are answered
- * here and sent later, as a local file system writes later. {@link sync} waits for them.
+ * Access to all volumes. It works like a {@link Session}, except that changes to a volume that
+ * nobody else uses are acknowledged locally and sent later, as in a local file system. {@link sync}
+ * waits for them.
  */
 export class WriteBack {
   readonly #options: WriteBackOptions;
@@ -104,7 +112,8 @@ export class WriteBack {
     if (log !== undefined && options.isForBulkOnly !== true)
       this.#late = new LateAnswers(session, log);
     session.onExecuted = (request, answer) => this.#late?.executed(request, answer);
-    // Unlike a rollback or a session's end, this leaves the locks in the shard, also those whose release is unsent.
+    // Unlike a rollback or the end of a session, a takeover leaves the locks in the shard,
+    // including those whose release is unsent.
     session.beforeTaken = (volume) => {
       if (!this.hasUnsent(volume)) return;
       const reason = new HoldfastError('ROLLED_BACK', 'the volume was given to another host');
@@ -112,7 +121,7 @@ export class WriteBack {
     };
     const damage = log && recoverChanges(session, log, options.contents);
     if (damage !== undefined) options.onDamage?.(damage);
-    // What an earlier process did not send goes first.
+    // Send an earlier process's unsent changes first.
     for (const address of log?.volumes ?? []) this.#of(address);
   }
 
@@ -168,20 +177,21 @@ export class WriteBack {
     return log;
   }
 
-  /** A shard says on which peers it would look for this session's intent logs. */
+  /** A shard reports on which peers it would look for this session's intent logs. */
   intentsAreOn(shard: ShardId, peers: readonly PeerNumber[]): void {
     this.#intentsOf(shard)?.followVoters(peers);
   }
 
   /**
-   * Whether the kernel may still repeat requests that an earlier process has carried out. Nothing is held or cached before they
-   * are answered: under a hold one would be done a second time, and a cache would take its old answer for the present.
+   * Whether the kernel may still repeat requests that an earlier process has executed. No
+   * delegation is requested until they are answered: a write delegation would execute one twice,
+   * and a cache would take its old reply for the current state.
    */
   get hasRepeats(): boolean {
     return this.#repeats.size > 0;
   }
 
-  /** As they are now. */
+  /** The current delegations and unsent changes. */
   get holdings(): WriteBehindStatus {
     const { log, contents } = this.#options;
     let heldVolumes = 0;
@@ -229,7 +239,7 @@ export class WriteBack {
     if (to === undefined)
       return this.#options.session.execute(address, operation, context, options);
     const bulk = this.#bulks.get(address.volume);
-    // The numbers of its inodes may be those of others now.
+    // Its inode numbers may belong to other files now.
     if (bulk?.loss !== undefined) return Promise.reject(new HoldfastError('SESSION_EXPIRED'));
     const how = bulk && { ...options, moment: Math.min(bulk.moment, options.moment ?? Infinity) };
     if (to.isHeld) this.#heldBytes.count(address.volume, operation);
@@ -264,14 +274,15 @@ export class WriteBack {
       bulk.loss ??= isOutage(reason) ? reason : new HoldfastError('SESSION_EXPIRED');
   }
 
-  /** Whether a change of the volume that comes now will most likely be sent later. */
+  /** Whether a change made to the volume now will most likely use write-back. */
   isBehind(volume: VolumeNumber): boolean {
     return this.#volumes.get(volume)?.isBehind === true;
   }
 
   /**
-   * Whether bytes that could have a chunk of their own may wait for a batch: the file is held, and the log has room. And a
-   * majority of the shard's voters is as many peers as `fsync` promises, since it may leave the bytes with these alone.
+   * Whether bytes that could have a chunk of their own may wait for a batch instead. The file must
+   * be under a write delegation, and the log must have space. A majority of the shard's voters must
+   * also be at least `minReplicas`, because `fsync` may leave the bytes on those peers alone.
    */
   mayGather({ volume, ino }: NodeReference, minReplicas: number): boolean {
     const { log, intents } = this.#options;
@@ -282,7 +293,7 @@ export class WriteBack {
     return minReplicas <= majority && (log?.unsentBytes ?? 0) < GATHERED_BYTES_MAX;
   }
 
-  /** Whether an inode is known to lie in what is held exclusively. */
+  /** Whether an inode is known to be under a write delegation. */
   holds({ volume, ino }: NodeReference): boolean {
     return this.#volumes.get(volume)?.holds(ino) === true;
   }
@@ -294,12 +305,12 @@ export class WriteBack {
     return changes.isBehind && changes.holds(ino) ? changes.turn : undefined;
   }
 
-  /** Whether all of a volume is held exclusively. */
+  /** Whether a write delegation covers the whole volume. */
   isWhole(volume: VolumeNumber): boolean {
     return this.#volumes.get(volume)?.isWhole === true;
   }
 
-  /** Takes or gives back the delegation of a volume. */
+  /** Acquires or returns the read delegation of a volume. */
   delegation(address: VolumeAddress, operation: Operation): Promise<OperationAnswer> {
     const { session } = this.#options;
     return session.execute(address, operation, session.internalContext());
@@ -314,7 +325,8 @@ export class WriteBack {
     const to = this.#of(address);
     if (to === undefined) return this.#options.session.view(address, view, signal);
     if (view.view !== 'wait-for-lock') return to.view(view, signal);
-    // The shard looks for deadlocks across all its volumes. It would find a false one if it had not heard of an unlock.
+    // The shard detects deadlocks across all its volumes, and an unsent unlock would cause a false
+    // one.
     const sent = [...this.#volumes.values()]
       .filter(
         (other) => other !== to && other.address.shard === address.shard && other.hasLockWaits,
@@ -323,7 +335,9 @@ export class WriteBack {
     return interruptible(Promise.all(sent), signal).then(() => to.view(view, signal));
   }
 
-  /** What a volume uses and may use, with all that was done to it here; without what the peers have no room for. */
+  /**
+   * A volume's usage and limits. Includes local changes, unless the peers have no space for them.
+   */
   space(address: VolumeAddress, signal?: AbortSignal): Promise<VolumeSpace> {
     const space = this.#spaces.get(address.volume) ?? new DelegatedSpace(() => performance.now());
     this.#spaces.set(address.volume, space);
@@ -337,8 +351,8 @@ export class WriteBack {
   }
 
   /**
-   * Resolves when all that was done to a volume before has taken effect in its shard, also what others did to an inode.
-   * Throws outages, and SESSION_EXPIRED when it is lost.
+   * Resolves when the shard has applied this host's earlier changes to a volume, and other hosts'
+   * changes to `ino`. Throws outages, and SESSION_EXPIRED if changes are lost.
    */
   async sync(volume: VolumeNumber, ino?: InodeNumber): Promise<void> {
     const changes = this.#volumes.get(volume);
@@ -346,35 +360,40 @@ export class WriteBack {
     if (ino !== undefined) await changes?.syncOthers(ino);
   }
 
-  /** As {@link sync}, but what this host did may be in intent logs instead: there it outlives the host. */
+  /** Like {@link sync}, but it is enough that this host's changes are durable in intent logs. */
   async secure(volume: VolumeNumber): Promise<void> {
     await this.#volumes.get(volume)?.secure();
   }
 
   /**
-   * Resolves when what others did to an inode has taken effect. It asks also of a volume that this process has not used yet: so
-   * it finds out when the session of an earlier process has ended, with changes unsent.
+   * Resolves when other hosts' changes to an inode are applied. It queries even a volume that this
+   * process has not used, and so detects that an earlier process's session ended with unsent
+   * changes.
    */
   async syncOthers(address: VolumeAddress, ino: InodeNumber): Promise<void> {
     await this.#of(address)?.syncOthers(ino);
   }
 
-  /** {@link sync} of all volumes. When one fails, it still waits for the others: sync(2) tells of no error. */
+  /**
+   * Runs {@link sync} on all volumes. It waits for all even if one fails, because sync(2) reports
+   * no errors.
+   */
   async syncAll(): Promise<void> {
     const syncs = [...this.#volumes.values()].map((changes) => changes.sync());
     await Promise.allSettled(syncs);
     await Promise.all(syncs);
   }
 
-  /** Sends all, and asks the shard for everything from then on: others want the volume. */
+  /** Handles a recall: flushes the volume, and sends everything to the shard from then on. */
   async end(volume: VolumeNumber): Promise<void> {
     await this.#volumes.get(volume)?.recalled();
   }
 
   /**
-   * Others want the volume. True when it was held exclusively: what they want may be only to look, which they can
-   * now, and the delegation stays. An outage is left to the next time that they ask. `again` is called when a
-   * recall came after the shard was told: that one is for more than a look.
+   * Downgrades a write delegation of the whole volume, and returns false if there is none. Other
+   * hosts may only want to read, so the read delegation stays. An outage is ignored, because the
+   * recall will be repeated. `again` is called if another recall came after the downgrade was sent,
+   * which means that reading is not enough.
    */
   share(volume: VolumeNumber, again: () => void): boolean {
     const changes = this.#volumes.get(volume);
@@ -390,7 +409,7 @@ export class WriteBack {
     return true;
   }
 
-  /** Others want a directory that may be held by itself. Throws outages. */
+  /** Returns the subtree delegation of a directory, if there is one. Throws outages. */
   async giveBack(address: VolumeAddress, directory: InodeNumber): Promise<void> {
     await this.#of(address)?.giveBack(directory);
   }
@@ -400,23 +419,25 @@ export class WriteBack {
     this.#of(address)?.giveBackIfIdle(directory).catch(leaveRefusal);
   }
 
-  /** Where bytes are is asked of the shard anew. */
+  /** Drops a volume's local records, so that its extents are fetched from the shard again. */
   async refresh(volume: VolumeNumber): Promise<void> {
     await this.#volumes.get(volume)?.refresh();
   }
 
-  /** Whether programs were told of changes of a volume that its shard may not have. */
+  /** Whether a volume has acknowledged changes that its shard may lack. */
   hasUnsent(volume: VolumeNumber): boolean {
     return (this.#options.log?.unsent(volume).count ?? 0) > 0;
   }
 
-  /** What was not sent of a volume is void. */
+  /** Discards the unsent changes of a volume. */
   lost(volume: VolumeNumber): void {
     if (this.#options.log?.unsent(volume).count !== 0) this.#loseBulk(volume);
     this.#volumes.get(volume)?.lost();
   }
 
-  /** To be called when a file is closed or synced. Throws SESSION_EXPIRED, once, when something that was done to it is lost. */
+  /**
+   * Call when a file is closed or synced. Throws SESSION_EXPIRED, once, if a change to it is lost.
+   */
   tellLoss({ volume, ino }: NodeReference): void {
     this.#volumes.get(volume)?.tellLoss(ino);
   }
@@ -438,8 +459,8 @@ export class WriteBack {
   }
 
   /**
-   * Sends what is left, as far as the shards can be reached. False: they do not have all. Then the session must not be
-   * closed, or they would not look for what was synced.
+   * Sends what is left, as far as the shards can be reached. Returns false if something stays
+   * unsent. The session must then not be closed, or the shards would not replay the intent logs.
    */
   async close(): Promise<boolean> {
     const sent = await Promise.allSettled(
@@ -450,8 +471,8 @@ export class WriteBack {
   }
 
   /**
-   * Sends all, and holds no volume any more: the host may be about to stop, and others are not to wait for it.
-   * Volumes that are not `isOpen` are left for good.
+   * Flushes and returns all write delegations, so that other hosts need not wait if this one stops.
+   * Also leaves those of the volumes that are not `isOpen`.
    */
   async release(isOpen: (volume: VolumeNumber) => boolean): Promise<void> {
     const { session } = this.#options;
@@ -467,7 +488,7 @@ export class WriteBack {
     );
   }
 
-  /** Stops without sending: the log goes on with whoever opens it next. */
+  /** Stops without sending. The next process to open the log sends the rest. */
   abandon(): void {
     for (const changes of this.#volumes.values()) changes.abandon();
     this.#options.log?.close();

@@ -1,4 +1,4 @@
-/** What the shard has to hear when it has refused a batch, and the session goes on. */
+/** Cleans up in the shard after it has refused a batch while the session goes on. */
 import { codeOf, type Operation } from '@holdfast/protocol';
 import { forEachOf } from '@holdfast/waiting';
 import type { ChangeGate } from '../change-gate.ts';
@@ -8,16 +8,19 @@ import { isOutage, leaveRefusal } from '../outcomes.ts';
 import type { VolumeChangesOptions } from '../volume-changes-options.ts';
 import { sendAll } from './send-all.ts';
 
-/** Releases that are under way at a time. */
+/** Limit on concurrent releases. */
 const RELEASING_MAX = 16;
 
-/** Programs may still know the inode numbers of lost changes, as their working directory: nothing else must get them. */
+/**
+ * Programs may still use the inode numbers of lost changes, for example as their working directory,
+ * so the numbers must not be reused.
+ */
 const GIVE_UP_NUMBERS = { op: 'return-delegation', isLost: true } as const;
 
 /**
- * Tells the shard in the background, also after an outage; later changes wait at the gate. `steps` are those that were lost.
- * It gives up locks whose release was among them: nobody would do so a second time. All open files of the volume are void by
- * now, so no owner counts on a lock any more.
+ * Notifies the shard in the background, and retries after an outage. Later changes wait at the
+ * gate. Releases the locks that the lost `steps` were about, since nobody would repeat a lost
+ * unlock. All open files of the volume are stale by now, so no owner relies on a lock any more.
  */
 export function tellAfterRefusal(
   steps: readonly LoggedStep[],
@@ -34,7 +37,7 @@ export function tellAfterRefusal(
     }
     untold.delete(operation);
   };
-  // At once: a recall may be about to hand the volume on.
+  // Send this at once, because a recall may be about to hand the volume to another host.
   let firstTry: Promise<void> | undefined = tell(GIVE_UP_NUMBERS);
   firstTry.catch(() => {}); // it is waited for below
   const send = async (): Promise<void> => {
@@ -43,7 +46,8 @@ export function tellAfterRefusal(
     await begun;
     await forEachOf([...untold], RELEASING_MAX, tell, () => false);
   };
-  // Alone, or it could end a lock that the same owner takes anew, or the next hold.
+  // Run exclusively, or it could end a lock that the owner takes anew, or the next write
+  // delegation.
   void gate.alone(() =>
     sendAll({ isLeft: () => untold.size > 0, send, onLongOutage: (error) => gate.turnAway(error) }),
   );

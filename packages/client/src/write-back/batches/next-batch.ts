@@ -1,4 +1,4 @@
-/** The batch that a volume's shard is to get next. */
+/** Prepares the next batch for a volume's shard. */
 import {
   type BatchStep,
   type ChunkId,
@@ -12,7 +12,7 @@ import type { DirtyChunks } from '../data/dirty-chunks.ts';
 import { BatchSize, fitsUnpacked, packed } from '../data/small-writes.ts';
 import type { Batch, ChangeLog } from '../journal/change-log.ts';
 
-/** Milliseconds for which a chunk is good that no shard knows yet: peers free those that are a day old. */
+/** Milliseconds for which an uncommitted chunk stays usable. Peers free such chunks after a day. */
 const PACKED_MS_MAX = 3_600_000;
 
 /** What {@link NextBatch} works with. */
@@ -20,11 +20,13 @@ export interface NextBatchOptions {
   readonly address: VolumeAddress;
   readonly log: Pick<ChangeLog, 'next'>;
   readonly contents: Pick<DirtyChunks, 'store' | 'isShort' | 'fenced'>;
-  /** False: small writes had better go through the shard's log, since chunks need more peers than that does. */
+  /**
+   * If false, small writes should go through the shard's log, which needs fewer peers than chunks.
+   */
   readonly mayPack?: ((volume: VolumeNumber) => boolean) | undefined;
 }
 
-/** Takes batches from the log, and packs each once: it may be sent again. */
+/** Takes batches from the log, and packs each only once, even if it is resent. */
 export class NextBatch {
   readonly #options: NextBatchOptions;
   #packed:
@@ -35,17 +37,20 @@ export class NextBatch {
     this.#options = options;
   }
 
-  /** The one on its way, or the next one; undefined: all is sent. */
+  /** The batch in flight, or else the next one. Undefined if everything is sent. */
   take(): Batch | undefined {
     const { log, contents, address } = this.#options;
-    // When its chunks may be refused, it is so small that the shard's log can take their bytes.
+    // If its chunks may be refused, keep the batch small enough to go inline in the shard's log.
     const size = new BatchSize(
       contents.isShort || !this.#mayPack ? Number.POSITIVE_INFINITY : undefined,
     );
     return log.next(address.volume, (step) => size.add(step));
   }
 
-  /** Has `tell` send what was taken; resolves with it as the shard got it. Throws what `tell` does, outages, and ENOSPC. */
+  /**
+   * Sends a batch with `tell`, and resolves with the operation that the shard got. Throws the
+   * errors of `tell`, outages, and ENOSPC.
+   */
   async send(batch: Batch, tell: (operation: Operation) => Promise<unknown>): Promise<Operation> {
     for (let fence = 0; ; ) {
       const operation = await this.#operation(batch);
@@ -53,7 +58,7 @@ export class NextBatch {
         await tell(operation);
         return operation;
       } catch (error) {
-        // Its chunks seem too old, as when this host's clock is behind: they are written once more.
+        // Its chunks are below the GC watermark, as when this host's clock is slow. Rewrite them.
         if (!(error instanceof HoldfastError) || fenceOf(error.detail) <= fence) throw error;
         fence = fenceOf(error.detail);
         this.#options.contents.fenced(fence);
@@ -62,7 +67,7 @@ export class NextBatch {
     }
   }
 
-  /** The last batch will not be sent again. Lets go of its bytes: the volume may stay idle for good. */
+  /** Frees the last batch, which will not be resent. The volume may stay idle for ever. */
   forget(): void {
     this.#packed = undefined;
   }

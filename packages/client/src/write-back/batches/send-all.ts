@@ -1,15 +1,17 @@
-/** Sends a volume's changes however long that takes: programs were told that they are done. */
+/** Sends a volume's changes however long that takes, because they were already acknowledged. */
 import { HoldfastError, LIMITS } from '@holdfast/protocol';
 
-/** Milliseconds after an outage until the next try, when nobody waits. */
+/** Milliseconds of backoff after an outage, for sends in the background. */
 export const RETRY_MS = 1_000;
 
 /** What {@link sendAll} works with. */
 export interface Unsent {
   readonly isLeft: () => boolean;
-  /** Throws outages, and what has made the changes void. */
+  /** Throws outages, and any error that has lost the changes. */
   readonly send: () => Promise<void>;
-  /** Told at each failed try, once it has gone on for longer than a lease: programs are not to wait without a bound. */
+  /**
+   * Called at each failed try once the outage is longer than a lease, so programs can stop waiting.
+   */
   readonly onLongOutage: (error: HoldfastError) => void;
 }
 

@@ -1,10 +1,15 @@
-/** When the changes of a held volume are sent, and how long they are waited for. */
+/** Thresholds and delays of write-back. */
 
-/** Milliseconds after which a change is sent that nobody waits for. */
+/** Milliseconds after which a change is sent if nobody waits for it. */
 export const BEHIND_MS = 300;
-/** Unsent bytes that are sent without delay. */
+/** This many unsent bytes are sent without delay. */
 export const SEND_BYTES_MIN = 2 * 2 ** 20;
-/** The same when some are in intent logs, where a batch may not become too large. */
+/**
+ * The same threshold when some of the bytes are in intent logs, which limit the size of a batch.
+ */
 export const SYNCED_BYTES_MIN = 704 * 1024;
-/** Milliseconds to wait for running changes before asking for a hold. If they take longer, it is asked for later. */
+/**
+ * Milliseconds to wait for running changes before requesting a write delegation. If they take
+ * longer, the request is put off.
+ */
 export const QUIET_MS_MAX = 300;

@@ -13,7 +13,7 @@ import { BEHIND_MS, SEND_BYTES_MIN, SYNCED_BYTES_MIN } from './sending-limits.ts
 
 /** What {@link VolumeSender} works with. `onLost` has to call {@link VolumeSender.lost}. */
 export interface VolumeSenderOptions extends VolumeChangesOptions {
-  /** Has the shard apply a batch. */
+  /** Sends a batch to the shard. */
   readonly tell: (
     batch: Operation,
     context: RequestContext,
@@ -23,7 +23,7 @@ export interface VolumeSenderOptions extends VolumeChangesOptions {
   readonly beforeBatch: () => void;
 }
 
-/** Counts what was done and what was sent, and lets programs wait for the difference. */
+/** Counts the steps that were applied and sent, and lets programs wait for the unsent ones. */
 export class VolumeSender {
   readonly #options: VolumeSenderOptions;
   readonly #next: NextBatch;
@@ -32,7 +32,7 @@ export class VolumeSender {
   readonly lostFiles = new LostFiles();
   #sending: Promise<void> | undefined;
   #timer: NodeJS.Timeout | undefined;
-  /** Steps that were done, and sent, since the process began; those that an earlier process left count too. */
+  /** Steps applied, and steps sent, since the process began, including an earlier one's unsent. */
   #done: number;
   #sent = 0;
   #isStuck = false;
@@ -56,12 +56,18 @@ export class VolumeSender {
     return this.#sent < this.#done;
   }
 
-  /** What became of the last batch is not known: programs are to wait for the next one, and hear of it. */
+  /**
+   * Whether the outcome of the last batch is unknown. Programs must then wait for the retry, so
+   * that they see its error.
+   */
   get isStuck(): boolean {
     return this.#isStuck;
   }
 
-  /** Whether programs are to wait for a batch: a change has been unsent for a second, or sending all would take as long. */
+  /**
+   * Whether programs must wait for a batch: a change has been unsent for a second, or sending
+   * everything would take as long.
+   */
   get isLate(): boolean {
     const { log, address, nowNs } = this.#options;
     const isTooMuch = log.unsent(address.volume).bytes >= this.#window.bytes;
@@ -78,14 +84,17 @@ export class VolumeSender {
     return isSafe;
   }
 
-  /** As {@link sync}, but it is enough when the changes are in intent logs. */
+  /** Like {@link sync}, but resolves as soon as the changes are durable in intent logs. */
   async secure(): Promise<void> {
     const losses = this.#losses;
     if (this.#isStuck || !(await this.#intents.add(this.#done))) return this.sync();
     if (losses !== this.#losses) throw new HoldfastError('SESSION_EXPIRED');
   }
 
-  /** Resolves when all that was done before has taken effect in the shard. Throws outages; SESSION_EXPIRED when it is lost. */
+  /**
+   * Resolves when the shard has applied all earlier changes. Throws outages, and SESSION_EXPIRED if
+   * they are lost.
+   */
   async sync(): Promise<void> {
     const losses = this.#losses;
     const until = this.#done;
@@ -95,7 +104,7 @@ export class VolumeSender {
     }
   }
 
-  /** The batch on its way, or the next one. */
+  /** Joins the batch in flight, or sends the next one. */
   sendOne(): Promise<void> {
     this.#sending ??= this.#send().finally(() => {
       this.#sending = undefined;
@@ -111,7 +120,7 @@ export class VolumeSender {
     });
   }
 
-  /** The same, if enough has gathered for a batch and none is on its way. */
+  /** Starts sending in the background if enough has gathered and no batch is in flight. */
   sendWhenMuch(): void {
     const { log, address } = this.#options;
     const isSynced = log.intendedRequest(address.volume) !== undefined;
@@ -120,7 +129,7 @@ export class VolumeSender {
       this.sendUnasked();
   }
 
-  /** What was not sent is void. */
+  /** Discards the unsent changes. */
   lost(): void {
     const { log, address, contents, session } = this.#options;
     this.#stopTimer();
@@ -133,11 +142,11 @@ export class VolumeSender {
       contents.forget(step.operation);
       this.lostFiles.add(step);
     }
-    // After the log has noted the loss: or the next process would send these batches under new numbers.
+    // The log must record the loss first, or the next process would resend under new numbers.
     for (const request of requests) session.answered(request);
   }
 
-  /** Nothing is sent by itself any more, whatever becomes of the batch on its way. */
+  /** Stops sending in the background, whatever becomes of the batch in flight. */
   abandon(): void {
     this.#isAbandoned = true;
     this.#stopTimer();
@@ -156,7 +165,7 @@ export class VolumeSender {
     }, delayMs).unref();
   }
 
-  /** One batch. */
+  /** Sends one batch. */
   async #send(): Promise<void> {
     const { session, address, log, contents, isForBulkOnly, beforeBatch, tell } = this.#options;
     this.#stopTimer();
@@ -172,7 +181,7 @@ export class VolumeSender {
       const bytes = steps.reduce((sum, step) => sum + step.bytes, 0);
       contents.forget(await this.#window.count(bytes, sending));
     } catch (error) {
-      // It goes on with the same number; what became of it is not known before.
+      // The outcome is unknown, so the batch is retried under the same number.
       if (hasNoVerdict(error) && isForBulkOnly !== true && losses === this.#losses) {
         this.#isStuck = true;
         this.#sendAfter(RETRY_MS);
@@ -180,7 +189,7 @@ export class VolumeSender {
       }
       this.#next.forget();
       if (losses === this.#losses) this.#options.onLost(error);
-      // After the log has noted the loss, as below.
+      // The log must record the loss first, for the same reason as below.
       session.answered(request);
       // CONFLICT would reach programs as EBUSY, as if another try could help.
       throw isConflict(error)
@@ -194,7 +203,7 @@ export class VolumeSender {
     this.#isStuck = false;
     this.#next.forget();
     this.#intents.settled(request);
-    // After the log has noted it: or the next process would send it again, under another number.
+    // The log must record it first, or the next process would resend it under another number.
     session.answered(request);
     this.#sendAfter(BEHIND_MS);
   }

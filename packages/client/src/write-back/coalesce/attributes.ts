@@ -5,7 +5,9 @@ import { filesOfStep } from '../steps.ts';
 
 type SetAttributes = Extract<Operation, { op: 'set-attributes' }>;
 
-/** Changes of a file's attributes between which nothing else was done to it become one, at the place and time of the last. */
+/**
+ * Merges consecutive attribute changes of a file into one, with the position and time of the last.
+ */
 export function coalesceAttributes(steps: readonly AnsweredStep[]): readonly AnsweredStep[] {
   const net: (AnsweredStep | undefined)[] = [...steps];
   const open = new Map<InodeNumber | undefined, { operation: SetAttributes; at: number }>();
@@ -25,12 +27,18 @@ export function coalesceAttributes(steps: readonly AnsweredStep[]): readonly Ans
   return net.filter((step) => step !== undefined);
 }
 
-/** What is made in a directory depends on its mode and group at that moment. Set-id bits depend on the order of the calls. */
+/**
+ * Only files are merged, because new entries depend on their directory's mode and group at the
+ * time. Set-id bits depend on the order of the calls.
+ */
 function mayJoin(after: Attributes | undefined): after is Attributes {
   return after?.kind === 'file' && (after.mode & SET_ID) === 0;
 }
 
-/** Keeps only the conditions of the first, such as `asOwner`: those of the second were about a state that is gone. */
+/**
+ * Keeps only the first step's conditions, such as `asOwner`. The second's applied to an
+ * intermediate state.
+ */
 function joined(first: SetAttributes, second: SetAttributes, after: Attributes): SetAttributes {
   const sets = (field: 'mode' | 'uid' | 'gid' | 'atime' | 'mtime'): boolean =>
     (first[field] ?? second[field]) !== undefined;

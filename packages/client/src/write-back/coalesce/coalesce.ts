@@ -1,6 +1,6 @@
 /**
- * Makes the steps of a batch fewer. A batch takes effect as a whole, so nobody sees what was there between two of its
- * steps, and each step that is left out is one that no replica has to apply.
+ * Coalesces the steps of a batch. A batch is atomic, so nobody sees the state between two steps,
+ * and each dropped step saves work on every replica.
  */
 import {
   type ExtentWrite,
@@ -21,7 +21,10 @@ export function coalesce(steps: readonly AnsweredStep[]): readonly AnsweredStep[
   return coalesceAttributes(coalesceRewrites(joined));
 }
 
-/** Nobody can read a file any more that was made, removed and closed: such as the journal of each commit of SQLite. */
+/**
+ * Drops writes to files that were created, removed and closed within the batch, such as the journal
+ * of each SQLite commit.
+ */
 function withoutWritesToTemporaries(steps: readonly AnsweredStep[]): readonly AnsweredStep[] {
   const created = new Set<InodeNumber | undefined>();
   const removed = new Set<InodeNumber | undefined>();
@@ -44,7 +47,7 @@ function withoutWritesToTemporaries(steps: readonly AnsweredStep[]): readonly An
     ({ operation }) =>
       operation.op !== 'write-extents' ||
       !gone.has(operation.ino) ||
-      // The shard has to hear of a chunk to free it.
+      // The shard can only free a chunk that it knows.
       namesChunk(operation),
   );
 }
@@ -66,7 +69,7 @@ function mayEmpty(operation: Operation): boolean {
   return operation.op === 'fallocate';
 }
 
-/** Writes to one file between which nothing else was done to it. */
+/** Consecutive writes to one file, with no other step on that file in between. */
 interface Run {
   /** The last of them, and its place among the steps. */
   last: WriteExtents;
@@ -96,7 +99,7 @@ function withWritesJoined(steps: readonly AnsweredStep[]): readonly AnsweredStep
     run.last = operation;
     run.at = at;
     run.bytes += bytesOf(operation.extents);
-    // What is appended lies where the answer said.
+    // The reply gives the offset at which an append landed.
     const base = answer.offset ?? 0;
     for (const { offset, length, source } of operation.extents)
       run.extents.push({ offset: base + offset, length, source });
@@ -108,7 +111,7 @@ function withWritesJoined(steps: readonly AnsweredStep[]): readonly AnsweredStep
   return joined.filter((step) => step !== undefined);
 }
 
-/** Mapped pages behind the end of the file are not written, so their time must not become the file's. */
+/** Mapped pages beyond the end of the file are not written, so they must not set its times. */
 function mayJoin(write: WriteExtents, { attributes }: OperationAnswer): boolean {
   if (!isAllData(write)) return false;
   if (write.keepSize !== true) return true;
@@ -130,7 +133,9 @@ function fits({ last, bytes, extents }: Run, write: WriteExtents): boolean {
   );
 }
 
-/** Without small writes to a place that is written again. Chunks stay: the shard has to hear of one to free it. */
+/**
+ * Drops inline extents that are overwritten. Chunks stay, since the shard frees only known ones.
+ */
 function withoutOverwritten(extents: readonly ExtentWrite[]): readonly ExtentWrite[] {
   const lengthsAt = new Map<number, number>();
   const kept = extents.toReversed().filter(({ offset, length, source }) => {

@@ -1,15 +1,18 @@
-/** The net effect of a batch on locks: those that were given up again need not reach the shard. */
+/** Coalesces the locks of a batch. Locks that were released again need not reach the shard. */
 import type { Operation } from '@holdfast/protocol';
 import type { AnsweredStep } from '../journal/log-records.ts';
 
 type Release = Extract<Operation, { op: 'release-locks' }>;
 
-/** Steps that leave the same locks as `steps`. None of them meets another owner's lock, if none of `steps` does. */
+/** Steps that leave the same locks as `steps`. If `steps` cause no conflict, neither do these. */
 export function coalesceLocks(steps: readonly AnsweredStep[]): readonly AnsweredStep[] {
   return withoutUnlockedRanges(withoutReleasedLocks(steps));
 }
 
-/** When an owner gives up all its locks of a file, its earlier locks and unlocks there do not matter. Only that release is sent. */
+/**
+ * When an owner releases all its locks on a file, its earlier locks and unlocks there do not
+ * matter. Only that release is sent.
+ */
 function withoutReleasedLocks(steps: readonly AnsweredStep[]): readonly AnsweredStep[] {
   const releasedAt = new Map<string, number>();
   for (const [at, { operation }] of steps.entries())
@@ -22,14 +25,16 @@ function withoutReleasedLocks(steps: readonly AnsweredStep[]): readonly Answered
     if (operation === undefined || at > (releasedAt.get(key) ?? -1)) return [step];
     if (released.has(key)) return [];
     released.add(key);
-    // In place of the first: other owners may take, in between, what this one had before the batch.
+    // It replaces the first step, because other owners may next take locks that this owner had
+    // before the batch.
     return [{ ...step, operation }];
   });
 }
 
 /**
- * The same for a range that is unlocked again. SQLite locks and unlocks a byte or two for each query in WAL mode, and never
- * gives up all its locks. Such a lock becomes an unlock, which is in nobody's way. Unlocks that repeat one are left out.
+ * Does the same for a range that is unlocked again. SQLite in WAL mode locks and unlocks a byte or
+ * two for each query, and never releases all its locks. Such a lock becomes an unlock, which
+ * conflicts with nothing. Repeated unlocks are dropped.
  */
 function withoutUnlockedRanges(steps: readonly AnsweredStep[]): readonly AnsweredStep[] {
   const unlockedAt = new Map<string, number>();
@@ -54,7 +59,7 @@ function withoutUnlockedRanges(steps: readonly AnsweredStep[]): readonly Answere
   });
 }
 
-/** What gives up all locks of each file and owner that the steps are about. */
+/** One release of all locks for each pair of file and owner in the steps. */
 export function releasesFor(steps: readonly AnsweredStep[]): readonly Release[] {
   const releases = steps.flatMap(({ operation }) => releaseFor(operation) ?? []);
   return [...new Map(releases.map((release) => [keyOf(release), release])).values()];
@@ -66,7 +71,9 @@ function releasesAll(operation: Operation): boolean {
   return type === 'unlock' && start === 0 && end === Number.MAX_SAFE_INTEGER;
 }
 
-/** What gives up all locks of the file and the owner that a step is about; undefined: it is not about locks. */
+/**
+ * The release of all locks of a step's file and owner. Undefined if the step is not about locks.
+ */
 function releaseFor(operation: Operation): Release | undefined {
   if (operation.op !== 'set-lock') return operation.op === 'release-locks' ? operation : undefined;
   const { family, owner } = operation.lock;

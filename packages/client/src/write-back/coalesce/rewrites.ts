@@ -1,10 +1,13 @@
-/** Of a small file that is emptied and written again and again, as by `echo > status`, only the last version has to be sent. */
+/** Sends only the last version of a small file that is rewritten often, as by `echo > status`. */
 import { isDeepStrictEqual } from 'node:util';
 import type { InodeNumber, Operation } from '@holdfast/protocol';
 import type { AnsweredStep } from '../journal/log-records.ts';
 import { filesOfStep, SMALL_FILE_BYTES_MAX, type WriteExtents } from '../steps.ts';
 
-/** Makes "empty, write" of "empty, write, empty, write", when nothing else is done to the file in between. Expects writes to be joined. */
+/**
+ * Reduces "truncate, write, truncate, write" to "truncate, write" if nothing else touches the file
+ * in between. Writes must already be joined.
+ */
 export function coalesceRewrites(steps: readonly AnsweredStep[]): readonly AnsweredStep[] {
   const sinceEmptied = new Map<InodeNumber | undefined, AnsweredStep[]>();
   const needless = new Set<AnsweredStep>();
@@ -33,14 +36,16 @@ function isRewrite(steps: readonly AnsweredStep[]): boolean {
   );
 }
 
-/** The next write sets all times anew but that of the last access. */
+/** A truncation that sets the access time does not count: the next write resets only the others. */
 function isEmptying(
   operation: Operation | undefined,
 ): operation is Extract<Operation, { op: 'set-attributes' }> {
   return operation?.op === 'set-attributes' && operation.size === 0 && operation.atime !== 'now';
 }
 
-/** One that names a chunk has to stay: the shard has to hear of a chunk to free it. */
+/**
+ * A write that refers to a chunk must stay, because the shard can only free a chunk that it knows.
+ */
 function isSmallWrite(operation: Operation | undefined): operation is WriteExtents {
   if (operation?.op !== 'write-extents' || operation.keepSize === true) return false;
   const { extents } = operation;
