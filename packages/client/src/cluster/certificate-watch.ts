@@ -1,26 +1,29 @@
-/** Keeps the certificate of a process that runs for years in date. */
+/** Keeps the certificate of a long-running process valid. */
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { HoldfastError, LIMITS } from '@holdfast/protocol';
 import type { TlsMaterial } from '@holdfast/wire';
 
-/** Milliseconds between two looks; the last third of a certificate's life has thousands of them. */
+/** Milliseconds between checks. The last third of a certificate's life has thousands of them. */
 const LOOK_MS = 3_600_000;
-/** The same in its last day and after it, on a peer's host: the peer extends it at its start, just after this process has read it. */
+/**
+ * The interval on a peer's host from the certificate's last day on. The peer renews it at startup,
+ * just after this process has read it.
+ */
 const ENDING_LOOK_MS = 2_000;
-/** Share of its life after which a certificate is renewed, and the most that chance adds to it. */
+/** Fraction of its life after which a certificate is renewed, and the most that jitter adds. */
 const DUE_SHARE = 2 / 3;
 const JITTER_SHARE = 1 / 20;
 const DAY_MS = 86_400_000;
 
 /** What {@link CertificateWatch} works with. */
 export interface CertificateWatchOptions {
-  /** In use now. */
+  /** The certificate in use now. */
   readonly tls: TlsMaterial;
-  /** What stands on disk; another process of this host may have renewed it. */
+  /** Reads the certificate on disk, which another process of this host may have renewed. */
   readonly read: () => Promise<TlsMaterial>;
-  /** Puts one in use for connections to come. */
+  /** Uses a certificate for future connections. */
   readonly use: (tls: TlsMaterial) => void;
-  /** Gets a new one for the same key onto the disk; absent where another process does that. */
+  /** Writes a new certificate for the same key to disk. Absent if another process does that. */
   readonly renew?: () => Promise<void>;
   /** Milliseconds since the epoch. */
   readonly now: () => number;
@@ -33,7 +36,7 @@ export interface CertificateWatchOptions {
 export function certificateLife(pem: string): {
   readonly fromMs: number;
   readonly untilMs: number;
-  /** From its making to its end. It is valid earlier: since the cluster began. */
+  /** The time from issue to expiry. Validity starts earlier, when the cluster was created. */
   readonly lifeMs: number;
 } {
   try {
@@ -45,7 +48,7 @@ export function certificateLife(pem: string): {
   }
 }
 
-/** Takes up what others have renewed, and has it renewed in time. */
+/** Picks up certificates that other processes have renewed, and renews them in time. */
 export class CertificateWatch {
   readonly #options: CertificateWatchOptions;
   readonly #dueShare: number;
@@ -59,7 +62,7 @@ export class CertificateWatch {
     this.#dueShare = DUE_SHARE + options.random() * JITTER_SHARE;
   }
 
-  /** Looks at least every hour from now on; keeps no process alive. */
+  /** Checks at least every hour from now on. Does not keep the process alive. */
   start(): void {
     if (this.#isClosed) return;
     const isEnding = this.#options.renew === undefined && this.#daysLeft() < 1;
@@ -68,13 +71,13 @@ export class CertificateWatch {
     this.#timer.unref();
   }
 
-  /** Looks no more. */
+  /** Stops checking. */
   close(): void {
     this.#isClosed = true;
     clearTimeout(this.#timer);
   }
 
-  /** One look; never throws. What failed is reported, the old certificate stays, the next look tries again. */
+  /** Checks once, and never throws. A failure is reported, and the old certificate stays in use. */
   async look(): Promise<void> {
     const { renew, report } = this.#options;
     try {

@@ -17,7 +17,9 @@ import { OutageWait } from './outage-wait.ts';
 
 /** Milliseconds for one try, so that a silent peer costs a fraction of the bounded wait. */
 const TRY_MS_MAX = 8_000;
-/** Milliseconds of it to wait for a connection before another peer is tried; it goes on being made. */
+/**
+ * Milliseconds of a try to wait for a connection. It keeps connecting while the next peer is tried.
+ */
 const CONNECT_MS_MAX = 2_000;
 /** Milliseconds after which the next peer is asked for the map too. */
 const NEXT_MS = 1_000;
@@ -28,14 +30,14 @@ export interface ClusterOptions {
   /** Milliseconds that an operation waits for a quorum; 0: for ever. Default 30,000 (P4). */
   readonly operationWaitMs?: number;
   readonly onNotice?: (method: string, header: unknown) => void;
-  /** Gets each newer map, and is waited for by `close` only. Must not reject. */
+  /** Gets each newer map. Only `close` waits for it. Must not reject. */
   readonly saveMap?: (map: ClusterMap) => Promise<void>;
 }
 
-/** How one call to a shard went before it was answered. */
+/** The reply to a call to a shard, and whether it was retried. */
 export interface CallOutcome<T> {
   readonly header: T;
-  /** Some earlier try may have reached the shard: its effect is unknown but for exactly-once. */
+  /** An earlier try may have reached the shard. Only exactly-once numbering makes that safe. */
   readonly retried: boolean;
 }
 
@@ -47,7 +49,7 @@ export class Cluster {
   #outage: OutageWait | undefined;
   #map: ClusterMap | undefined;
   #refreshing: Promise<void> | undefined;
-  /** Why the peers that were asked last refused us, when it was our version. */
+  /** The refusal from the last refresh, if it was about our version. */
   #versionRefusal: HoldfastError | undefined;
   readonly #leaders: KnownLeaders;
   readonly #silent = new SilentPeers();
@@ -80,7 +82,10 @@ export class Cluster {
     return this.#outage?.leftOf(this.#waitMs) ?? this.#waitMs;
   }
 
-  /** From now on the bounded wait counts from the start of an outage, not of each call. For a command that ends when a call fails. */
+  /**
+   * Makes the bounded wait count from the start of an outage instead of each call. This suits a
+   * command that exits when a call fails.
+   */
   shareWaits(): void {
     this.#outage ??= new OutageWait();
   }
@@ -96,7 +101,7 @@ export class Cluster {
     return new HoldfastError('UNREACHABLE', `no peer of the cluster answers (tried: ${tried})`);
   }
 
-  /** Uses this certificate for connections to come; those that are open stay. */
+  /** Uses this certificate for future connections. Open ones stay. */
   useCertificate(tls: TlsMaterial): void {
     this.#tls = tls;
   }
@@ -124,7 +129,7 @@ export class Cluster {
     return this.#refreshing;
   }
 
-  /** Whom to ask for the map, the best first. */
+  /** The connections on which to ask for the map, best first. */
   *#sourcesOfMap(): Generator<WireClient | undefined> {
     const { connections, identity } = this;
     const known = this.#map?.peers.filter((peer) => peer.state === 'up') ?? [];
@@ -133,7 +138,7 @@ export class Cluster {
       ...peers.map((peer) => connections.to(peer, 'meta')),
       ...identity.addresses.map((address) => connections.at(address, 'meta')),
     ];
-    // All may have moved. This lane reaches the host's own peer whatever its address is.
+    // All peers may have moved. This lane reaches the host's own peer at any address.
     const [own, address] = [identity.local?.peer.number, identity.addresses[0]];
     if (own !== undefined && address !== undefined)
       yield connections.to(own, 'intents') ?? connections.at(address, 'intents', own);
@@ -145,7 +150,7 @@ export class Cluster {
       if (client === undefined) continue;
       const answer = this.#refreshFrom(client);
       asked.push(answer);
-      // Who is slow may be as fast as any of them is now: it is not given up for the next.
+      // Keep waiting for a slow peer while asking the next, which may be no faster.
       if (await isSoon(Promise.any(asked), answer)) return;
     }
     await Promise.any(asked).catch(({ errors }: AggregateError) => {
@@ -153,7 +158,7 @@ export class Cluster {
     });
   }
 
-  /** Resolves when the peer has told the map, or that there is no newer one. */
+  /** Resolves when the peer has sent its map, or replied that it has no newer one. */
   async #refreshFrom(client: WireClient): Promise<true> {
     const { header } = await client.call<{ map?: ClusterMap }>(
       'registry.map',
@@ -178,10 +183,11 @@ export class Cluster {
 
   /**
    * Calls a method of the shard's leader, following hints and waiting out elections within the
-   * bounded wait. Refusals are thrown at once; outages when the wait is over. Safe for reads and
-   * for commands, which are exactly-once by (session, sequence). After {@link close}, also when it is
-   * called meanwhile: UNREACHABLE or SHUTTING_DOWN. A `header` that is a function makes that of each try.
-   * `isLongPoll`: the leader takes seconds on purpose, which a short bounded wait must not count as an outage.
+   * bounded wait. Throws refusals at once, and outages when the wait is over. It is safe for reads
+   * and for commands, which are exactly-once by (session, sequence). Throws UNREACHABLE or
+   * SHUTTING_DOWN if {@link close} is called before or during the call. If `header` is a function,
+   * it builds the header of each try. With `isLongPoll` the leader takes seconds on purpose, which
+   * a short bounded wait must not count as an outage.
    */
   async callLeader<T>(
     shard: ShardId,
@@ -205,7 +211,7 @@ export class Cluster {
       wait,
       isPassing: ({ kind }) => kind === 'outage',
       onFailure: async (failure, { asked, isRoundOver }) => {
-        // Ours are closed: no other peer and no later time would do better.
+        // Our connections are closed, so no retry can succeed.
         if (this.connections.isClosed) throw failure;
         this.#leaders.failed(shard, asked);
         this.#outage?.failed(shard);
@@ -233,7 +239,7 @@ export class Cluster {
       } catch (error) {
         this.#silent.failed(peer, error);
         if (isRefusal(error)) this.#outage?.answered(shard);
-        // The caller's time may be shorter than one try: its next call must get past a leader that is gone.
+        // The caller's timeout may be shorter than one try. Its next call must skip a dead leader.
         if (hasTimedOut(signal)) {
           this.#leaders.failed(shard, peer);
           this.#outage?.failed(shard);
@@ -249,7 +255,10 @@ export class Cluster {
   }
 }
 
-/** The map has the members that are wanted. While all of those are dead, the shard may still be with the earlier ones. */
+/**
+ * The peers to try. The map lists a shard's desired members. If all of those are dead, the shard
+ * may still be with earlier ones.
+ */
 function whoMayLead(
   map: ClusterMap | undefined,
   shard: ShardId,
@@ -261,7 +270,7 @@ function whoMayLead(
   return [...(living ?? []), ...members];
 }
 
-/** Whether any has answered before the last one failed, or within NEXT_MS. */
+/** Whether any peer replies within NEXT_MS and before the last one asked fails. */
 async function isSoon(any: Promise<true>, last: Promise<true>): Promise<boolean> {
   let timer: NodeJS.Timeout | undefined;
   const later = new Promise<false>((resolve) => {
@@ -292,7 +301,7 @@ function isUndone({ code, detail }: HoldfastError): boolean {
 
 function noQuorum(shard: ShardId, cause: HoldfastError): HoldfastError {
   if (cause.code === 'NO_QUORUM' || cause.code === 'OVERLOADED') return cause;
-  // A leader that waits for a recall says nothing for longer than a try lasts.
+  // A leader that waits for a recall stays silent for longer than a try lasts.
   const mayWait = cause.code === 'DEADLINE' || cause.code === 'DELEGATED';
   const or = mayWait ? ', or waits for another host to give a volume back' : '';
   const why = `has no leader that can be reached${or}`;

@@ -25,7 +25,7 @@ export interface ClientIdentity {
   /** Where that peer listens without TLS. */
   readonly local?: LocalSocket | undefined;
   readonly tls: TlsMaterial;
-  /** host:port of the framed protocol, of peers that were members when last heard of. */
+  /** The host:port wire addresses of the last known members. */
   readonly addresses: readonly string[];
 }
 
@@ -69,14 +69,17 @@ export async function loadIdentity(dataDirectory: string): Promise<ClientIdentit
   };
 }
 
-/** Of all peers, those that are up first: a silent one costs a second. */
+/** The addresses of all peers. Those that are up come first, since a silent one costs a second. */
 export function addressesIn(map: ClusterMap | undefined): string[] {
   return (map?.peers ?? [])
     .toSorted((a, b) => Number(a.state !== 'up') - Number(b.state !== 'up'))
     .map(({ wireAddress }) => wireAddress);
 }
 
-/** Only who the host is, which costs far less than {@link loadIdentity}. Throws NOT_FOUND, CORRUPT, EACCES. */
+/**
+ * Reads only who the host is, which is far cheaper than {@link loadIdentity}. Throws NOT_FOUND,
+ * CORRUPT, EACCES.
+ */
 export async function loadMember(
   dataDirectory: string,
 ): Promise<Pick<ClientIdentity, 'clusterId' | 'name' | 'number'>> {
@@ -84,7 +87,7 @@ export async function loadMember(
   return parseIdentity(await readText(path), path);
 }
 
-/** Undefined when there is none, or a damaged one: any peer has a newer one. */
+/** Returns undefined if the map is missing or damaged. Any peer can supply a newer one. */
 async function lastKnownMap(dataDirectory: string): Promise<ClusterMap | undefined> {
   try {
     return parseSealedJson(await readFile(join(dataDirectory, 'map.json'), 'utf8')) as ClusterMap;

@@ -1,4 +1,4 @@
-/** Knows who leads each shard, from answers and from the notice `shard.leader`. */
+/** Tracks the leader of each shard, from replies and from the notice `shard.leader`. */
 import { HoldfastError, type PeerNumber, type ShardId } from '@holdfast/protocol';
 import type { Connections } from '@holdfast/wire';
 
@@ -25,7 +25,7 @@ export class KnownLeaders {
     this.#connections = connections;
   }
 
-  /** 0: nobody is known. */
+  /** The shard's leader, or 0 if it is not known. */
   of(shard: ShardId): PeerNumber | 0 {
     return this.#leaders.get(shard) ?? 0;
   }
@@ -38,7 +38,7 @@ export class KnownLeaders {
     if (this.#leaders.get(shard) === peer) this.#leaders.delete(shard);
   }
 
-  /** Calls that are tagged with the shard and still wait for another peer get the refusal that it would give. */
+  /** Records a new leader. Calls for this shard that still wait for another peer get NOT_LEADER. */
   noticed({ shard, leader, term }: LeaderNotice): void {
     if (term <= (this.#terms.get(shard) ?? 0)) return;
     this.#terms.set(shard, term);

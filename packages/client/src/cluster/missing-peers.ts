@@ -1,14 +1,18 @@
-/** Finds out why the cluster cannot decide anything: which hosts do not answer. */
+/** Finds the unreachable hosts that leave the cluster without a quorum. */
 import { type ClusterMap, type PeerNumber, SYSTEM_SHARD } from '@holdfast/protocol';
 import { knock } from '@holdfast/wire';
 
-/** A peer that runs answers within so many ticks. They are counted, since this process itself may stand still. */
+/**
+ * A running peer replies within this many ticks. We count ticks, since this process may stall too.
+ */
 const ANSWER_TICKS = 12;
 const TICK_MS = 100;
-/** Ticks after which the hosts of silent peers are asked whether they are there; and ticks that the peers then get in all. */
+/**
+ * Ticks until silent peers get a TCP probe, and the total ticks they get if their hosts accept it.
+ */
 const KNOCK_TICKS = 7;
 const BUSY_TICKS = 40;
-/** Milliseconds after which a call is given up. */
+/** Milliseconds until a call times out. */
 const CALL_MS = 5_000;
 
 /** What {@link missingPeers} works with. */
@@ -27,9 +31,10 @@ export interface Askable {
 }
 
 /**
- * Asks the peers that keep the list of volumes. Undefined when enough of them answer for decisions; otherwise, for
- * people, which do not, and what to do. They need no leader for that. Takes 1.2 s at most; 4 s when it `isPatient` and
- * enough of them seem to be only busy. Throws UNREACHABLE before a map is known.
+ * Calls the members of the system shard, which needs no leader. Returns undefined if a quorum
+ * replies, and otherwise a message for people that names the missing hosts and what to do. Takes at
+ * most 1.2 s, or 4 s with `isPatient` if enough of them seem merely busy. Throws UNREACHABLE before
+ * a map is known.
  */
 export async function missingPeers(
   { map, connections }: Askable,

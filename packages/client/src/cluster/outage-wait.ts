@@ -1,12 +1,15 @@
-/** Lets calls that follow each other share one bounded wait, so that tidying up after a failure does not wait it out again. */
+/**
+ * Lets consecutive calls share one bounded wait, so that cleanup after a failure does not wait
+ * again.
+ */
 import type { ShardId } from '@holdfast/protocol';
 
-/** Milliseconds that a call gets however long the outage has lasted: it may just have ended. */
+/** Milliseconds that every call gets, because even a long outage may just have ended. */
 const CHANCE_MS = 2_000;
-/** Milliseconds without a failed try after which a shard's outage counts as over. More than one try takes. */
+/** Milliseconds without a failed try after which a shard's outage is over. Longer than one try. */
 const FORGOTTEN_MS = 10_000;
 
-/** Knows since when no leader at all has answered, and since when that of each shard has not. */
+/** Tracks when the outage of the whole cluster began, and that of each shard. */
 export class OutageWait {
   #sinceMs: number | undefined;
   readonly #shards = new Map<ShardId, { readonly sinceMs: number; readonly lastMs: number }>();
@@ -24,7 +27,10 @@ export class OutageWait {
     this.#shards.delete(shard);
   }
 
-  /** What is left of a wait of `limitMs` that began with the outage of all, or of `shard`. 0, which means for ever, stays 0. */
+  /**
+   * The rest of a wait of `limitMs` that began with the outage of the cluster or of `shard`. A
+   * limit of 0, which means for ever, stays 0.
+   */
   leftOf(limitMs: number, shard?: ShardId): number {
     const nowMs = performance.now();
     const ownMs = shard === undefined ? undefined : this.#sinceMsOf(shard);

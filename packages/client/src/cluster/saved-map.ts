@@ -6,7 +6,7 @@ import { sealedJson } from '@holdfast/durable/sealed-json';
 import type { ClusterMap } from '@holdfast/protocol';
 import { addressesIn, type ClientIdentity, loadMember } from './identity.ts';
 
-/** Several processes may do so at a time: the map of any of them is good enough to begin with. */
+/** Saves the map. Several processes may do so at once, since any of their maps is a good start. */
 export class SavedMap {
   readonly #dataDirectory: string;
   readonly #clusterId: string;
@@ -19,7 +19,10 @@ export class SavedMap {
     this.#addresses = addresses;
   }
 
-  /** Saves the map if other peers are to be tried first now. After a failure, the next map is tried. Never rejects. */
+  /**
+   * Saves the map if its addresses or their order have changed. Never rejects: after a failure, the
+   * next map is tried.
+   */
   offer(map: ClusterMap): Promise<void> {
     this.#saving = this.#saving.then(() => this.#save(map)).catch(() => {});
     return this.#saving;

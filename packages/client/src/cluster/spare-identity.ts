@@ -5,7 +5,7 @@ import { parseSealedJson, sealedJson } from '@holdfast/durable/sealed-json';
 import { codeOf, HoldfastError } from '@holdfast/protocol';
 import { type ClientIdentity, loadIdentity } from './identity.ts';
 
-/** Where the copy lies. The keeper (keeper.sh) removes it under this name. */
+/** The path of the copy. The keeper (keeper.sh) removes it under this name. */
 export function spareIdentityPath(journalDirectory: string): string {
   return join(journalDirectory, 'identity.json');
 }
@@ -30,12 +30,15 @@ export async function loadIdentityKeepingSpare(
     await writeFile(`${path}.new`, sealedJson(identity), { mode: 0o600 });
     await rename(`${path}.new`, path);
   } catch {
-    // Full memory must not keep a daemon from starting. The copy of the one before stays.
+    // A full tmpfs must not keep a daemon from starting. The previous daemon's copy stays.
   }
   return identity;
 }
 
-/** The same, but answers with that copy when the data directory is unreadable, damaged, gone or of another cluster. */
+/**
+ * Like {@link loadIdentityKeepingSpare}, but returns the copy if the data directory is unreadable,
+ * damaged, gone or of another cluster.
+ */
 export async function loadIdentityOrSpare(
   dataDirectory: string,
   journalDirectory: string | undefined,

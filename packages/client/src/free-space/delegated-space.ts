@@ -1,11 +1,11 @@
-/** How much a held volume uses, without sending its changes for each statfs(2). */
+/** The usage of a volume under a write delegation, without a flush for each statfs(2). */
 import type { DelegatedVolume, OwnUse } from '@holdfast/metadata';
 import type { VolumeSpace } from '@holdfast/protocol';
 
 /** Milliseconds until the shard is asked again: it frees the space of large files in the background. */
 const TOLD_MS = 1_000;
 
-/** What the shard said last, and what this host had counted when it asked. */
+/** The shard's last reply, and this host's own count at the time of the query. */
 interface Told {
   readonly space: VolumeSpace;
   readonly own: OwnUse;
@@ -13,8 +13,8 @@ interface Told {
 }
 
 /**
- * The shard's last answer, and what this host has added or freed since. Changes that were made while the shard was being
- * asked may count twice until the next answer.
+ * The shard's last reply plus what this host has added or freed since. Changes made during the
+ * query may count twice until the next one.
  */
 export class DelegatedSpace {
   readonly #nowMs: () => number;
@@ -25,7 +25,7 @@ export class DelegatedSpace {
     this.#nowMs = nowMs;
   }
 
-  /** `held`: the volume, when all of it is held. `ask` sends all changes, and asks the shard. */
+  /** `held` is the volume, if all of it is delegated. `ask` flushes and queries the shard. */
   async of(
     held: Pick<DelegatedVolume, 'use'> | undefined,
     ask: () => Promise<VolumeSpace>,

@@ -1,24 +1,30 @@
 /**
- * Lets a change use room that was freed a moment ago. Removed files count until every host has said that it has not opened them,
- * and large parts that were cut off a file until the shard has deleted them.
+ * Lets a change use space that is just being freed. Removed files count as used until every host
+ * has released them, and large truncated ranges until the shard has deleted them.
  */
 import { HoldfastError, LIMITS, type RequestContext, type VolumeSpace } from '@holdfast/protocol';
 import { interruptible } from '@holdfast/waiting';
 
-/** Milliseconds between looks at the volume's use: 2.5 s in all. After that, somebody has the files open. */
+/**
+ * Backoff in milliseconds between usage queries: 2.5 s in all. After that, the files must be open.
+ */
 const PAUSES_MS = [0, 10, 20, 40, 80, 160, 320, 640, 1_280];
 const FIELDS = ['usedBytes', 'usedInodes'] as const;
-/** Looks at a volume that shrinks, at most, and milliseconds between them. The shard frees about 1 GiB a second. */
+/**
+ * Limit on queries of a shrinking volume, and milliseconds between them. The shard frees about 1
+ * GiB a second.
+ */
 const SHRINK_LOOKS = 200;
 const SHRINK_PAUSE_MS = 50;
 
 type Use = () => Promise<Omit<VolumeSpace, 'quotaInodes'>>;
 
 /**
- * Tries a change, and once more if it was refused by a quota (EDQUOT) for room that is then freed. `attempt` gets the number
- * of the try as ExecuteOptions.index, since the shard keeps the refusal. Throws what it and `use` do.
- * `mayBeRepeated`: an earlier process may have made the second try, and taken the room with it. Only that try's answer tells.
- * Throws EINTR when the caller gives up during the wait.
+ * Tries a change, and retries once if a quota refused it (EDQUOT) and space is then freed.
+ * `attempt` gets the number of the try as ExecuteOptions.index, since the shard remembers the
+ * refusal. With `mayBeRepeated`, an earlier process may have made the second try and used up the
+ * space, which only that try's reply shows. Throws the errors of `attempt` and `use`, and EINTR if
+ * the caller aborts the wait.
  */
 export async function withFreedSpace<T>(
   attempt: (index: number) => Promise<T>,
@@ -33,7 +39,7 @@ export async function withFreedSpace<T>(
     const fitsUpTo = error.detail?.['fitsUpTo'];
     const field = FIELDS.find((name) => error.detail?.[name] !== undefined);
     if (field === undefined) throw error;
-    // Not sooner: a request of the kernel makes its signal only when asked for it.
+    // The signal of a kernel request is allocated on first use, so avoid it on the fast path.
     const { signal } = caller;
     const isFree =
       typeof fitsUpTo === 'number' &&
@@ -47,7 +53,7 @@ export async function withFreedSpace<T>(
   }
 }
 
-/** Bytes in use when nothing more is being freed, or any one change fits. */
+/** Waits until nothing more is being freed or any one change fits, and returns the bytes in use. */
 async function usedAfterCuts(use: Use, signal?: AbortSignal): Promise<number> {
   for (let look = 1; ; look++) {
     const { usedBytes, quotaBytes, isShrinking } = await use();
@@ -57,7 +63,7 @@ async function usedAfterCuts(use: Use, signal?: AbortSignal): Promise<number> {
   }
 }
 
-/** Asks until something fits, for as long as it takes to free removed files. EINTR by the signal. */
+/** Polls `fits` for as long as it takes to free removed files. EINTR if aborted. */
 export async function fitsSoon(
   fits: () => Promise<boolean>,
   signal?: AbortSignal,

@@ -1,4 +1,7 @@
-/** The ways in which programs reserve room: fallocate(2), in steps that a shard can do at once, and a zero at the end of a block. */
+/**
+ * How programs reserve space: with fallocate(2), which is split into steps that a shard can apply
+ * at once, or with a zero at the end of a block.
+ */
 import {
   HoldfastError,
   LIMITS,
@@ -13,31 +16,34 @@ export type Allocation = Omit<Extract<Operation, { op: 'fallocate' }>, 'op' | 'i
 
 /** What {@link allocateInSteps} works with. */
 export interface AllocationSteps {
-  /** Bytes that the volume has room for beyond those that the file has now. Asked for before the first step: it grows while removed files are freed. */
+  /**
+   * The volume's free bytes plus those that the file already has. It is polled before the first
+   * step, because it grows while removed files are freed.
+   */
   readonly room: () => Promise<number>;
-  /** Has one part done: at most LIMITS.allocateBytesMax bytes. */
+  /** Applies one part, of at most LIMITS.allocateBytesMax bytes. */
   readonly step: (part: Allocation) => Promise<unknown>;
 }
 
 /**
- * Whether a write means to reserve a block: it is only a zero in the block's last byte. SQLite does so before it maps the index of its
- * log (unixShmMap in os_unix.c). A quota counts bytes, so it could refuse the stores later, when nobody can be told.
+ * Whether a write reserves a block by putting a single zero in its last byte. SQLite does that
+ * before it maps its WAL index (unixShmMap in os_unix.c). A quota counts bytes, so it could
+ * otherwise refuse the later stores to the mapping, which cannot return an error.
  */
 export function isBlockClaim([piece]: readonly PlacedBytes[]): boolean {
   if (piece?.bytes.length !== 1 || piece.bytes[0] !== 0) return false;
   return (piece.offset + 1) % LIMITS.claimedBlockBytes === 0;
 }
 
-/** Whether one command can do it: a hole is made at once, whatever its length. */
+/** Whether one command is enough. A hole of any length is punched at once. */
 export function isOneStep({ mode, length }: Allocation): boolean {
   return mode === 'punch' || length <= LIMITS.allocateBytesMax;
 }
 
 /**
- * Reserves or zeroes a long range. Only the last step grows the file, so that nobody sees a size whose
- * space is not there yet. What was begun and not ended may be done again from the start: that changes
- * nothing. Throws EDQUOT before the first step when the volume is too small; EINTR between two steps,
- * what was reserved stays.
+ * Reserves or zeroes a long range. Only the last step grows the file, so nobody sees a size whose
+ * space is not reserved yet. An unfinished call can safely be repeated. Throws EDQUOT before the
+ * first step if the volume is too small, and EINTR between steps, which keeps what was reserved.
  */
 export async function allocateInSteps(
   whole: Allocation,

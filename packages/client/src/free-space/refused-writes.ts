@@ -1,4 +1,4 @@
-/** Keeps a program that tries a refused write again and again from filling the disks: each try could leave chunks for a day. */
+/** Keeps retries of a refused write from filling the disks. Each could leave chunks for a day. */
 import {
   type ErrorCode,
   HoldfastError,
@@ -12,7 +12,7 @@ import type { Session, VolumeAddress } from '../session/session.ts';
 /** Milliseconds for which a quota that has refused mapped pages is expected to do so again. */
 const AT_QUOTA_MS = 600_000;
 
-/** Refusals that an empty write would not get, so asking with one first is of no use. */
+/** Refusals that an empty write would not get, so probing with one is useless. */
 const OF_ONE_WRITE: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'CHUNK_FREED',
   'EAGAIN',
@@ -29,7 +29,7 @@ export class RefusedWrites {
     this.#session = session;
   }
 
-  /** A write was refused. */
+  /** Records a refused write. */
   note(volume: VolumeNumber, code: ErrorCode, { isMapped }: { readonly isMapped: boolean }): void {
     if (!OF_ONE_WRITE.has(code)) this.#refusing.add(volume);
     if (isMapped && code === 'EDQUOT')
@@ -47,14 +47,15 @@ export class RefusedWrites {
     this.#refusing.delete(volume);
   }
 
-  /** Whether mapped pages need {@link checkRoom} under a hold. */
+  /** Whether mapped pages need {@link checkRoom} under a write delegation. */
   isAtQuota(volume: VolumeNumber): boolean {
     return performance.now() < (this.#atQuotaUntilMs.get(volume) ?? 0);
   }
 
   /**
-   * EAGAIN when pages fill more holes than the quota has room for. If a hold refused them after they were stored, the shard
-   * would never hear of their chunks. Pages that fit must pass: without a hold each changed place is written by itself.
+   * Throws EAGAIN if the pages fill more holes than the quota allows. If they were refused locally
+   * after being stored, the shard would never learn of their chunks. Pages that fit must pass,
+   * because without a write delegation each changed range is written separately.
    */
   async checkRoom(
     address: VolumeAddress,

@@ -1,7 +1,7 @@
-/** What statfs(2) tells. */
+/** Computes the results of statfs(2). */
 import type { SpaceAnswer, VolumeSpace } from '@holdfast/protocol';
 
-/** Inodes that a volume without an inode quota is said to have room for. */
+/** The number of inodes that is reported for a volume without an inode quota. */
 const INODES_UNLIMITED = 2 ** 32;
 
 /** Bytes of the cluster that a volume without quota may count on, after replication. */
@@ -10,12 +10,15 @@ export interface ClusterSpace {
   readonly freeBytes: number;
 }
 
-/** From what the peers have that answered, of `up` peers: in three copies, or as many as there are peers. */
+/**
+ * Usable space of the `known` peers, those of the `up` ones that replied. It assumes three copies,
+ * or one for each peer if there are fewer.
+ */
 export function spaceOfPeers(known: readonly ClusterSpace[], up: number): ClusterSpace {
   const copies = Math.max(1, Math.min(3, up));
   const total = known.reduce((sum, { totalBytes }) => sum + totalBytes, 0);
   const free = known.reduce((sum, { freeBytes }) => sum + freeBytes, 0);
-  // A write needs a second copy: the emptiest peer's room is of use only while others have some.
+  // A write needs a second copy, so the emptiest peer's space counts only while others have some.
   const most =
     known.length < Math.max(2, up) ? 0 : Math.max(...known.map(({ freeBytes }) => freeBytes));
   return {
@@ -24,12 +27,12 @@ export function spaceOfPeers(known: readonly ClusterSpace[], up: number): Cluste
   };
 }
 
-/** Of the list of volumes. */
+/** The statfs result for the list of volumes. */
 export function spaceOfCluster({ totalBytes, freeBytes }: ClusterSpace): SpaceAnswer {
   return { totalBytes, freeBytes, totalInodes: INODES_UNLIMITED, freeInodes: INODES_UNLIMITED };
 }
 
-/** Of a volume: its quota is its size, and no more is free than the cluster has. */
+/** The statfs result for a volume. Its quota is its size, and the cluster limits its free space. */
 export function spaceOfVolume(used: VolumeSpace, { freeBytes }: ClusterSpace): SpaceAnswer {
   const totalBytes = used.quotaBytes === 0 ? used.usedBytes + freeBytes : used.quotaBytes;
   const totalInodes = used.quotaInodes === 0 ? INODES_UNLIMITED : used.quotaInodes;

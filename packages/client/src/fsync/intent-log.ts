@@ -1,6 +1,6 @@
 /**
- * Where small changes go that a program syncs: into the intent logs of a majority of the shard's voters, one write and one
- * flush for each. The shard gets them later, many together.
+ * Makes small changes durable for `fsync` in intent logs on a majority of the shard's voters, with
+ * one write and one flush on each. The shard gets the changes later, in batches.
  */
 import {
   encode,
@@ -15,7 +15,7 @@ import {
 import type { Session } from '../session/session.ts';
 import { SlowVoters } from './slow-voters.ts';
 
-/** Calls a peer. Throws what it answers, and outages. */
+/** Calls a peer. Throws the peer's errors, and outages. */
 export type IntentCall = (peer: PeerNumber, method: string, header: object) => Promise<unknown>;
 
 /** What {@link IntentLog} works with. */
@@ -23,19 +23,22 @@ export interface IntentLogOptions {
   readonly shard: ShardId;
   readonly session: Pick<Session, 'execute' | 'idWith' | 'internalContext' | 'requests'>;
   readonly call: IntentCall;
-  /** The peers that vote in the shard, the best first; none when it is not known. */
+  /** The shard's voters, best first. Empty if they are not known. */
   readonly voters: () => readonly PeerNumber[];
-  /** Resolves when the shard has all that this session did to its volumes. Throws outages. */
+  /** Resolves when the shard has all of this session's changes. Throws outages. */
   readonly settle: () => Promise<void>;
-  /** A number that none of the session's logs had before. */
+  /** Returns an epoch that none of the session's logs has had. */
   readonly newTurn: () => number;
 }
 
-/** Milliseconds after a failure until the next try. */
+/** Milliseconds of backoff after a failure. */
 const RETRY_MS = 1_000;
-/** What the logs may have and the shard may not: above, it is asked at once. Peers take somewhat more. */
+/**
+ * Limit on bytes that only the logs have. Above it, `fsync` goes to the shard. Peers accept
+ * somewhat more.
+ */
 const UNSETTLED_BYTES_MAX = 2 * 2 ** 20;
-/** Volumes with such changes: each takes one of the numbers that the session has for its requests. */
+/** Limit on volumes with such changes. Each takes one of the session's request numbers. */
 const UNSETTLED_BATCHES_MAX = 32;
 
 /** An entry that the shard may not have. */
@@ -50,25 +53,26 @@ interface OpenLog {
   /** Position of the next entry. */
   next: number;
   readonly unsettled: Map<number, Unsettled>;
-  /** The volumes that have such entries. */
+  /** The volumes that have unsettled entries. */
   readonly volumes: Set<VolumeNumber>;
   bytes: number;
 }
 
 /**
- * The session's intent logs for one shard. While they cannot be written, whoever wants to sync has the shard do it; they
- * are begun anew in the background.
+ * The session's intent logs for one shard. While they cannot be written, `fsync` goes to the shard,
+ * and new logs are opened in the background.
  */
 export class IntentLog {
   readonly #options: IntentLogOptions;
   #open: OpenLog | undefined;
   #opening: Promise<void> | undefined;
   #retryAtMs = 0;
-  /** Of a log that was not begun everywhere, or that the shard may know. */
+  /** The epoch of an unfinished attempt to open logs, and its peers if the shard may know them. */
   #begun: { readonly turn: number; readonly toldPeers?: readonly PeerNumber[] } | undefined;
   /**
-   * Requests that were under way when telling the shard failed. While one of them is, the shard would still take that
-   * command if it arrived late. It would then forget newer logs, and what is synced in them.
+   * Requests that were in flight when registering the logs failed. While any of them still is, the
+   * shard would accept a late copy of that command, and forget newer logs with their synced
+   * changes.
    */
   #beforeFailure: ReadonlySet<number> = new Set();
   readonly #slow = new SlowVoters(() => performance.now());
@@ -77,7 +81,7 @@ export class IntentLog {
     this.#options = options;
   }
 
-  /** Whether an entry can be added now; if not, this has it prepared. */
+  /** Whether an entry can be added now. If no valid log is open, this starts to open one. */
   get isReady(): boolean {
     if (this.#open !== undefined) {
       if (this.#isValid(this.#open)) return this.#hasRoom(this.#open);
@@ -88,8 +92,9 @@ export class IntentLog {
   }
 
   /**
-   * Begins other logs when those that the shard knows, on `peers`, are no longer on a majority of its voters. Else it might
-   * not reach any of them when this host dies, and could give its volumes to nobody.
+   * Opens new logs if the registered ones, on `peers`, are no longer on a majority of the voters.
+   * Otherwise the shard might reach none of them when this host dies, and could not hand its
+   * volumes to another host.
    */
   followVoters(peers: readonly PeerNumber[]): void {
     if (this.#isMajority(this.#open?.peers ?? peers)) return;
@@ -109,7 +114,7 @@ export class IntentLog {
     return this.#isMajority(peers) && id.session === session.idWith(shard);
   }
 
-  /** Whether all of the peers still vote, and are a majority of those who do. */
+  /** Whether all of the peers are still voters, and are a majority of the voters. */
   #isMajority(peers: readonly PeerNumber[]): boolean {
     const voters = this.#options.voters();
     return peers.length > voters.length / 2 && peers.every((peer) => voters.includes(peer));
@@ -126,7 +131,7 @@ export class IntentLog {
     const peers = this.#slow.choose(voters());
     if (peers.length === 0) return;
     try {
-      // What was synced by way of earlier logs: nobody looks into these any more.
+      // Flush what the earlier logs contain, because the shard will no longer replay them.
       await settle();
       const turn = this.#turnFor(peers);
       const id = { shard, session: session.idWith(shard), turn };
@@ -149,8 +154,9 @@ export class IntentLog {
   }
 
   /**
-   * Tries share a number, so that peers do not gather empty logs. But for the shard a number stands for one set of peers: a leader
-   * that has read the log on one of them counts on nothing more being acknowledged under that number.
+   * Retries share an epoch, so that peers do not collect empty logs. But for the shard an epoch
+   * stands for one set of peers: a leader that has read the log on one of them relies on nothing
+   * more being acknowledged in that epoch.
    */
   #turnFor(peers: readonly PeerNumber[]): number {
     if (this.#begun === undefined || !areSame(this.#begun.toldPeers ?? peers, peers))
@@ -177,14 +183,14 @@ export class IntentLog {
     throw error;
   }
 
-  /** The next `fsync` begins the other logs. */
+  /** Closes the logs if faster peers are available. The next `fsync` opens new ones. */
   #leaveSlowPeers({ peers }: OpenLog): void {
     if (!areSame(peers, this.#slow.choose(this.#options.voters(), peers))) this.#open = undefined;
   }
 
   /**
-   * True: the entry outlives this host. False: the shard has to be told, or the change is not safe. Entries must be added in
-   * the order of their changes.
+   * Returns true if the entry is durable. Otherwise the change is only safe once the shard has it.
+   * Entries must be appended in the order of their changes.
    */
   async append(intent: Intent): Promise<boolean> {
     const log = this.#open;
@@ -209,13 +215,13 @@ export class IntentLog {
     }
   }
 
-  /** The logs are not used any more: one could not be written, or what they have is void. */
+  /** Stops using the logs, because one could not be written or their changes are discarded. */
   end(): void {
     this.#open = undefined;
     this.#retryAtMs = performance.now() + RETRY_MS;
   }
 
-  /** The shard has a batch: it need not be kept. */
+  /** The shard has applied a batch, so the logs need not keep it. */
   settled({ volume, sequence }: Pick<Intent, 'volume' | 'sequence'>): void {
     const log = this.#open;
     if (log === undefined || log.unsettled.size === 0) return;
@@ -229,7 +235,7 @@ export class IntentLog {
       }
     }
     if (log.unsettled.size > 0) return;
-    // Else they would keep it until the next entry comes, if one does.
+    // Otherwise the peers would keep it until the next entry, which may never come.
     const header = { ...log.id, settled: log.next };
     for (const peer of log.peers)
       this.#options.call(peer, 'intents.settle', header).catch(() => {});

@@ -1,22 +1,27 @@
 /** Chooses the peers for intent logs. Each `fsync` waits for all of them, so one that is slow or has failed is avoided. */
 import type { PeerNumber } from '@holdfast/protocol';
 
-/** Milliseconds that programs have waited for one peer, over so many entries at least, before peers are compared. */
+/**
+ * Peers are compared once one has taken this many milliseconds, over at least this many entries.
+ */
 const ROUND_MS = 1_000;
 const ROUND_ENTRIES = 4;
-/** A peer is slow that takes so many times as long as the quickest, and so many milliseconds more: a local network adds less. */
+/**
+ * A peer is slow if it takes this many times as long as the fastest, plus this many milliseconds. A
+ * local network adds less.
+ */
 const SLOW_TIMES = 3;
 const SLOW_EXTRA_MS = 2;
 /** Milliseconds after which a peer gets another chance. */
 const AVOID_MS = 30_000;
 
 interface Avoided {
-  /** Milliseconds for an entry; far more for a peer that has failed. */
+  /** Milliseconds for each entry. It is far higher for a peer that has failed. */
   readonly cost: number;
   readonly untilMs: number;
 }
 
-/** For one shard. */
+/** Tracks the slow and failed voters of one shard. */
 export class SlowVoters {
   readonly #nowMs: () => number;
   readonly #round = new Map<PeerNumber, { ms: number; entries: number }>();
@@ -26,7 +31,10 @@ export class SlowVoters {
     this.#nowMs = nowMs;
   }
 
-  /** The quickest majority; among equals, the first ones. One of those `inUse` gives way to a slow one only if that is twice as quick. */
+  /**
+   * The fastest majority, in the given order among equals. A slow peer replaces one of `inUse` only
+   * if it is twice as fast.
+   */
   choose(voters: readonly PeerNumber[], inUse: readonly PeerNumber[] = []): PeerNumber[] {
     const cost = (peer: PeerNumber): number => {
       const slow = this.#slow.get(peer);
@@ -36,7 +44,7 @@ export class SlowVoters {
     return voters.toSorted((a, b) => cost(a) - cost(b)).slice(0, Math.floor(voters.length / 2) + 1);
   }
 
-  /** A peer has written an entry. True: a round is over, and {@link choose} may give other peers now. */
+  /** Records an entry's latency. True if that ends a round, which may change {@link choose}. */
   took(peer: PeerNumber, ms: number): boolean {
     const sum = this.#round.get(peer) ?? { ms: 0, entries: 0 };
     sum.ms += ms;
@@ -47,7 +55,7 @@ export class SlowVoters {
     return true;
   }
 
-  /** It comes after all that answer, and after those that failed before it. */
+  /** Ranks a failed peer after all that reply, and after those that failed earlier. */
   failed(peer: PeerNumber): void {
     const untilMs = this.#nowMs() + AVOID_MS;
     this.#round.clear();

@@ -1,4 +1,4 @@
-/** What was done to one volume and is in intent logs: safe, though the shard does not have it yet. */
+/** Tracks a volume's changes that are durable in intent logs but not yet in the shard. */
 import { type BatchStep, HoldfastError, type Intent } from '@holdfast/protocol';
 import type { Session, VolumeAddress } from '../session/session.ts';
 import type { ChangeLog } from '../write-back/journal/change-log.ts';
@@ -12,15 +12,15 @@ export interface VolumeIntentsOptions {
     ChangeLog,
     'intend' | 'intended' | 'intendedRequest' | 'nextRequest' | 'sending' | 'sendingRequest'
   >;
-  /** Undefined: there are none. */
+  /** Undefined if there are no intent logs. */
   readonly intents: Pick<IntentLog, 'isReady' | 'append' | 'settled' | 'end'> | undefined;
-  /** Steps that the shard has, since the process began. */
+  /** Counts the steps that have reached the shard since the process began. */
   readonly sent: () => number;
-  /** Resolves when the batch on its way has arrived. Throws what became of it, as {@link HoldfastError}. */
+  /** Resolves when the batch in flight is applied, or rejects with its {@link HoldfastError}. */
   readonly arrival: () => Promise<void> | undefined;
 }
 
-/** Counts, as their volume does, the steps since the process began that outlive the host. */
+/** Counts the durable steps of a volume since the process began. */
 export class VolumeIntents {
   readonly #options: VolumeIntentsOptions;
   #safe = 0;
@@ -30,15 +30,18 @@ export class VolumeIntents {
     this.#options = options;
   }
 
-  /** True: the first `until` steps are safe. False: the shard has to get them for that. Throws outages of a batch on its way. */
+  /**
+   * Makes the first `until` steps durable. Returns false if they must go to the shard for that.
+   * Throws the outages of a batch in flight.
+   */
   async add(until: number): Promise<boolean> {
     const { sent, intents, arrival, log, address } = this.#options;
     while (Math.max(this.#safe, sent()) < until) {
       if (intents?.isReady !== true) return false;
-      // What is on its way may have begun before anybody wanted it to be safe.
+      // The batch in flight may have been sent before any `fsync`, and be in no intent log.
       if (Math.max(this.#safe, sent()) < sent() + log.sending(address.volume)) {
         const arriving = arrival();
-        // It has met an outage, and nobody has sent it again yet.
+        // It met an outage, and has not been resent yet.
         if (arriving === undefined) return false;
         await arriving;
       } else {
@@ -57,7 +60,8 @@ export class VolumeIntents {
     const request = log.nextRequest(volume);
     const sequence = this.#sequenceOf(request);
     const batch = sequence === undefined ? undefined : log.intend(volume, isSmall);
-    // A number that is set aside and never used makes the shard keep all later answers, until it refuses the session.
+    // An unused reserved number makes the shard keep all later replies, until it refuses the
+    // session.
     if (log.intendedRequest(volume) === undefined) session.answered(request);
     const last = batch?.steps.at(-1);
     if (sequence === undefined || batch === undefined || last === undefined) return false;
@@ -69,7 +73,7 @@ export class VolumeIntents {
     return true;
   }
 
-  /** Undefined: the session has too many requests under way. */
+  /** Returns undefined if the session has too many requests in flight. */
   #sequenceOf(request: number): number | undefined {
     try {
       return this.#options.session.sequenceOf(request, this.#options.address.shard);
@@ -79,16 +83,19 @@ export class VolumeIntents {
     }
   }
 
-  /** All that the shard does not have is void: to be called before the log forgets it. Answers the requests that nobody will send. */
+  /**
+   * Call when the unsent changes are lost, before the change log drops them. Returns the requests
+   * that will never be sent.
+   */
   lost(): readonly number[] {
     const { address, log, intents, arrival } = this.#options;
-    // What is done from now on must not lie behind it in the same logs.
+    // Later changes must not follow the lost ones in the same logs.
     intents?.end();
     const stuck = arrival() === undefined ? log.sendingRequest(address.volume) : undefined;
     return [log.intendedRequest(address.volume), stuck].filter((one) => one !== undefined);
   }
 
-  /** A batch has reached the shard, or is void. */
+  /** A batch has reached the shard, or was discarded. */
   settled(request: number): void {
     const { address, session, intents } = this.#options;
     const sequence = session.sequenceOf(request, address.shard);
@@ -96,7 +103,10 @@ export class VolumeIntents {
   }
 }
 
-/** Whether all of a step lies in the step itself: what is in a chunk has been written at length, and so can the rest. */
+/**
+ * Whether a step contains all of its data. A step with a chunk has already taken the slow path, so
+ * the rest can take it too.
+ */
 function isSmall({ operation }: BatchStep): boolean {
   if (operation.op !== 'write-extents') return true;
   return operation.extents.every(({ source }) => source.kind !== 'chunk');

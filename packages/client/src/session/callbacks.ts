@@ -1,4 +1,4 @@
-/** Does what a shard's leader asks of this session, and tells it the outcome. */
+/** Handles a leader's callbacks to this session, and replies with the outcome. */
 import {
   HoldfastError,
   type SessionId,
@@ -15,7 +15,7 @@ interface ClientParts {
   readonly writeBack: WriteBack | undefined;
 }
 
-/** Ignores a notice that is no question. An outage on the way is left to the next question: the shard asks again. */
+/** Replies to a notice that has a question. Outages are ignored, because the shard asks again. */
 export async function answerLeader(
   told: { readonly shard: ShardId; readonly session: SessionId; readonly notice: SessionNotice },
   parts: ClientParts,

@@ -1,13 +1,16 @@
-/** Tells shards that this process goes on with the session of an earlier one. */
+/** Notifies shards that this process continues the session of an earlier one. */
 import { HoldfastError, type VolumeNumber } from '@holdfast/protocol';
 import type { Volumes } from '../admin/volumes.ts';
 import { addressOf } from '../file-system/file-data.ts';
 import type { WriteBack } from '../write-back/write-back.ts';
 
-/** Milliseconds after an outage until the shard is told again. */
+/** Milliseconds of backoff after an outage. */
 const RESUME_AGAIN_MS = 1_000;
 
-/** A shard has to hear from this process, however long programs lie idle. Else it ends the session, with their locks and open files. */
+/**
+ * Starts heartbeats for reopened files even if their programs are idle. Otherwise the shard would
+ * end the session, with its locks and open files.
+ */
 export class ReopenedVolumes {
   readonly #session: WriteBack;
   readonly #volumes: Volumes;
@@ -24,7 +27,7 @@ export class ReopenedVolumes {
     void this.#resume(volume);
   }
 
-  /** Any look starts the session's signs of life; this one recalls nothing. */
+  /** Any query starts the session's heartbeats, and this one causes no recall. */
   async #resume(volume: VolumeNumber): Promise<void> {
     try {
       await this.#session.view(addressOf(await this.#volumes.byNumber(volume)), { view: 'space' });

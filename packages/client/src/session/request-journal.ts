@@ -17,10 +17,10 @@ import {
   type ShardId,
 } from '@holdfast/protocol';
 
-/** The session with one shard that followed on one which the shard had ended. */
+/** The session that replaces one that a shard has ended. */
 export interface Successor {
   readonly session: SessionId;
-  /** Lower sequence numbers were given out before it began: what carries them is void. */
+  /** Lower sequence numbers were assigned before it began, and commands with them are stale. */
   readonly from: number;
 }
 
@@ -29,34 +29,37 @@ export interface Successor {
  * restart of the mount daemon must use its old numbers, so that its effect is exactly-once.
  */
 export interface RequestJournal {
-  /** Whether another process goes on with the session when this one has ended. */
+  /** Whether another process continues the session after this one has ended. */
   readonly hasSuccessor: boolean;
   /** See Command.process; 0 for the first. It is above all numbers that earlier processes gave to requests. */
   readonly process: number;
-  /** The session that was begun first, with every shard; undefined when this is the first use. */
+  /** The first session, which all shards share. Undefined on the journal's first use. */
   readonly session: SessionId | undefined;
-  /** That one, and the last one that has followed on it with each shard. */
+  /** The first session, and its latest successor with each shard. */
   readonly sessions: readonly SessionId[];
   /** The first number of each request that has one. */
   readonly outstanding: ReadonlyMap<number, number>;
   /** Remembers the first session. */
   begin(session: SessionId): void;
-  /** What followed on the first session with a shard; undefined while that goes on. */
+  /** The latest successor with a shard. Undefined while the first session goes on. */
   successor(shard: ShardId): Successor | undefined;
   /**
-   * Remembers that another session follows with a shard, for requests that are yet to get their numbers.
-   * Throws ENOSPC, and may then be called again.
+   * Records a new session with a shard, for requests that have no numbers yet. Throws ENOSPC, and
+   * may then be called again.
    */
   succeed(shard: ShardId, session: SessionId): void;
-  /** First of the SEQUENCES_PER_REQUEST numbers of a request; the same again until {@link done}. OVERLOADED beyond REQUESTS_MAX. */
+  /**
+   * Returns the first of a request's SEQUENCES_PER_REQUEST numbers, the same each time until
+   * {@link done}. Throws OVERLOADED beyond REQUESTS_MAX.
+   */
   reserve(requestId: number): number;
-  /** Whether an earlier process began this request, so that its effect is unknown but for its numbers. */
+  /** Whether an earlier process began this request, so that it may already have taken effect. */
   isInherited(requestId: number): boolean;
   /** The request was answered. */
   done(requestId: number): void;
-  /** Of the inherited requests only these will be asked for again; the others were answered. */
+  /** Drops the inherited requests that will not be repeated, because they were answered. */
   resumed(isUnderWay: (requestId: number) => boolean): void;
-  /** Every number below has been answered, of the requests that count. */
+  /** The sequence number below which all requests that `counts` selects have been answered. */
   answeredBelow(counts: (requestId: number) => boolean): number;
   close(): void;
 }
@@ -119,7 +122,7 @@ export class MemoryJournal implements RequestJournal {
     this.#inherited.delete(requestId);
   }
 
-  /** The inherited requests that nobody asks for again. */
+  /** The inherited requests that will not be repeated. */
   settled(isUnderWay: (requestId: number) => boolean): readonly number[] {
     return [...this.#inherited].filter((requestId) => !isUnderWay(requestId));
   }
@@ -133,14 +136,14 @@ export class MemoryJournal implements RequestJournal {
     return this.#next;
   }
 
-  /** Takes over what a file journal found. */
+  /** Restores the state that a file journal has read. */
   restore(
     session: SessionId,
     next: number,
     outstanding: readonly (readonly [number, number])[],
   ): void {
     this.session = session;
-    // A process that was killed before its first request has set no numbers aside; 0 is none.
+    // A process killed before its first request has reserved no numbers, and 0 is not a valid one.
     this.#next = Math.max(next, SEQUENCES_PER_REQUEST);
     for (const [id, base] of [...outstanding].sort((a, b) => a[1] - b[1])) {
       this.#outstanding.set(id, base);
@@ -167,7 +170,7 @@ const HEADER_BYTES = 32;
 const SLOTS = REQUESTS_MAX;
 const SLOTS_OFFSET = 64;
 const SLOT_BYTES = 16;
-/** Sequence numbers set aside at once, so that the header is seldom written. */
+/** Sequence numbers reserved at once, so that the header is seldom written. */
 const RESERVE = 1024 * SEQUENCES_PER_REQUEST;
 
 /** A journal in a file (best on tmpfs), for the mount daemon. */
@@ -179,11 +182,11 @@ export class FileJournal implements RequestJournal {
   readonly #slots = new Map<number, number>();
   readonly #free: number[] = [];
   readonly #scratch = Buffer.alloc(SLOT_BYTES);
-  /** Of the sessions that followed on the first, by shard: JSON, replaced as a whole. */
+  /** The file with each shard's successor session. It is JSON, and replaced as a whole. */
   readonly #successorsPath: string;
   #reservedUpTo = 0;
 
-  /** Opens or makes `<directory>/requests`; throws HoldfastError CORRUPT when it is something else. */
+  /** Opens or creates `<directory>/requests`. Throws CORRUPT if that is not a journal. */
   constructor(directory: string) {
     const path = join(directory, 'requests');
     this.#successorsPath = join(directory, 'successors');

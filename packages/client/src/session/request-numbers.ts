@@ -1,4 +1,7 @@
-/** Lets commands wait for their numbers while a session has as many under way as the shards keep answers for. */
+/**
+ * Queues commands for sequence numbers while the session has as many in flight as shards keep
+ * replies for.
+ */
 import {
   HoldfastError,
   type Operation,
@@ -19,7 +22,7 @@ const WAITED_FOR: ReadonlySet<OperationName> = new Set<OperationName>([
   'leave-volume',
 ]);
 
-/** Whether commands that have their numbers may be waiting for this one, here or on another host. */
+/** Whether numbered commands, here or on another host, may be waiting for this one. */
 function isWaitedFor(operation: Operation): boolean {
   if (operation.op === 'acquire-delegation') return operation.exclusive === false;
   return WAITED_FOR.has(operation.op);
@@ -28,29 +31,29 @@ function isWaitedFor(operation: Operation): boolean {
 interface Waiter {
   readonly request: number;
   readonly mayTakeSpare: boolean;
-  /** Without an error, the request has its number. */
+  /** Ends the wait. Without an error, the request has its numbers. */
   readonly end: (error?: unknown) => void;
 }
 
-/** The numbers of a journal, given out in the order of asking. */
+/** Assigns a journal's numbers in the order in which they are requested. */
 export class RequestNumbers {
   readonly #journal: RequestJournal;
   readonly #waitMs: number;
   readonly #waiters = new Set<Waiter>();
-  /** Requests with a number that might have taken a spare one. */
+  /** Numbered requests that were allowed to take a spare number. */
   readonly #waitedFor = new Set<number>();
-  /** Where requests go; each goes to one shard. Not known of an earlier process's, until they are repeated. */
+  /** The shard of each request. It is unknown for an inherited request until that is repeated. */
   readonly #shards = new Map<number, ShardId>();
 
-  /** `waitMs`: how long a number is waited for; 0: for ever. */
+  /** `waitMs` limits the wait for a number. 0 means for ever. */
   constructor(journal: RequestJournal, waitMs: number) {
     this.#journal = journal;
     this.#waitMs = waitMs;
   }
 
   /**
-   * Has the journal reserve the numbers of a request. Undefined: it has done so. Else it has when the promise resolves, which
-   * rejects with OVERLOADED after the wait, EINTR by the signal, SHUTTING_DOWN.
+   * Reserves the numbers of a request. Returns undefined if that worked at once, and otherwise a
+   * promise. That rejects with OVERLOADED on timeout, EINTR if aborted, or SHUTTING_DOWN.
    */
   take(request: number, operation: Operation, signal?: AbortSignal): Promise<void> | undefined {
     const mayTakeSpare = isWaitedFor(operation);
@@ -74,7 +77,10 @@ export class RequestNumbers {
     });
   }
 
-  /** The first number of a request that has taken its numbers. From now on only this shard keeps answers for its sake. */
+  /**
+   * The first number of a request after {@link take}. From now on only `shard` keeps replies for
+   * it.
+   */
   firstOf(request: number, shard: ShardId): number {
     const sequence = this.#journal.reserve(request);
     this.#shards.set(request, shard);
@@ -91,7 +97,7 @@ export class RequestNumbers {
     return this.#journal.process;
   }
 
-  /** Those that have numbers. With a shard: only those that hold its {@link answeredBelow} back. */
+  /** The numbered requests. With `shard`, only those that limit its {@link answeredBelow}. */
   requests(shard?: ShardId): readonly number[] {
     const all = [...this.#journal.outstanding.keys()];
     return shard === undefined ? all : all.filter((request) => this.#mayGoTo(shard, request));
@@ -122,7 +128,7 @@ export class RequestNumbers {
     this.#letIn();
   }
 
-  /** Turns away all that wait, and closes the journal. */
+  /** Rejects all waiters, and closes the journal. */
   close(): void {
     for (const { end } of this.#waiters) end(new HoldfastError('SHUTTING_DOWN'));
     this.#journal.close();

@@ -1,9 +1,11 @@
-/** Finds out whether a mount daemon that starts anew has a session to resume. */
+/** Finds out whether a restarted mount daemon has a session to resume. */
 import { HoldfastError } from '@holdfast/protocol';
 import type { ShardLeaders } from './send-command.ts';
 import type { ShardSession } from './shard-session.ts';
 
-/** Whether a shard has this session, or has ended it or one before it. Begins none. Throws outages. */
+/**
+ * Whether a shard has this session, or has ended it or an earlier one. Opens none. Throws outages.
+ */
 export async function wasBegun(
   cluster: ShardLeaders,
   { shard, id, from }: ShardSession,

@@ -1,4 +1,4 @@
-/** Voids open files after their volume was rolled back. */
+/** Makes open files stale after their volume was rolled back. */
 import type { VolumeNumber } from '@holdfast/protocol';
 
 /** What is known of one volume. */
@@ -10,16 +10,16 @@ interface Known {
 
 /** What {@link Rollbacks} works with. */
 export interface RollbacksOptions {
-  /** Makes void what was opened before, and drops what is cached of the volume. */
+  /** Makes the volume's open files stale, and drops what is cached of it. */
   readonly forget: (volume: VolumeNumber, isTaken: boolean) => Promise<void>;
-  /** Tells the shard. */
+  /** Acknowledges the rollback to the shard. */
   readonly acknowledge: (volume: VolumeNumber) => Promise<unknown>;
 }
 
 /**
- * Rollbacks of volumes, as this client learns of them: by a refusal. Then what it has open there is made
- * void first and the rollback acknowledged after, so that nothing that was begun before changes what the
- * volume shows now.
+ * Handles rollbacks, which this client learns of from a refusal. It makes the volume's open files
+ * stale before it acknowledges the rollback, so that no earlier work can change the restored
+ * volume.
  */
 export class Rollbacks {
   readonly #options: RollbacksOptions;
@@ -29,19 +29,19 @@ export class Rollbacks {
     this.#options = options;
   }
 
-  /** To be taken before something is sent, for {@link refused}. */
+  /** Counts the acknowledged rollbacks. Read it before sending, for {@link refused}. */
   acknowledged(volume: VolumeNumber): number {
     return this.#of(volume).acknowledged;
   }
 
   /**
-   * What was sent after `acknowledged` was refused with ROLLED_BACK. Resolves when the rollback is
-   * acknowledged: what is sent from then on is heard. An outage on the way is thrown. `isTaken`: it was no rollback,
-   * but another host has had the volume to itself.
+   * Handles a ROLLED_BACK refusal of a request that was sent at count `acknowledged`. Resolves when
+   * the rollback is acknowledged, so that the shard accepts requests again. Throws outages.
+   * `isTaken` means that there was no rollback, but another host has had the volume to itself.
    */
   async refused(volume: VolumeNumber, acknowledged: number, isTaken: boolean): Promise<void> {
     const known = this.#of(volume);
-    // It was sent before the acknowledgement, which has told everything there is to tell.
+    // The request predates an acknowledgement, so its rollback is already handled.
     if (known.acknowledged > acknowledged) return;
     known.pending ??= this.#pass(volume, known, isTaken).finally(() => {
       known.pending = undefined;

@@ -1,4 +1,4 @@
-/** Sends a command to its shard, and again while that has no room for it. */
+/** Sends a command to its shard, and retries while the shard is overloaded. */
 import { type Command, type CommandResult, HoldfastError, type ShardId } from '@holdfast/protocol';
 import { BoundedWait } from '@holdfast/waiting';
 import type { CallOutcome, Cluster } from '../cluster/cluster.ts';
@@ -8,9 +8,10 @@ import type { RequestNumbers } from './request-numbers.ts';
 export type ShardLeaders = Pick<Cluster, 'callLeader'> & Partial<Pick<Cluster, 'operationWaitMs'>>;
 
 /**
- * What came of a command. OVERLOADED is no answer: the shard has done and kept nothing, and takes the same number again. It
- * says so while one slow request makes it keep the answers of all later ones. Throws that after the bounded wait, and outages.
- * The shard answers CORRUPT when it cannot decode a record. That answer gets `isVerdict`, which tells it from a garbled message.
+ * Returns the result of a command. OVERLOADED is retried, because the shard has applied nothing and
+ * accepts the same number again. It replies so while one slow request makes it keep the replies to
+ * all later ones. Throws OVERLOADED after the bounded wait, and outages. A CORRUPT reply, for a
+ * record that the shard cannot decode, gets `isVerdict` to set it apart from a garbled message.
  */
 export async function sendCommand(
   cluster: ShardLeaders,

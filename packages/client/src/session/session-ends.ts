@@ -1,7 +1,7 @@
-/** Tells work in a volume that the session in which it began has ended. */
+/** Aborts work in a volume when the session in which it began has ended. */
 import { HoldfastError, type VolumeNumber } from '@holdfast/protocol';
 
-/** One signal for each volume that was asked for. */
+/** Keeps one abort signal for each volume, created on demand. */
 export class SessionEnds {
   readonly #ends = new Map<VolumeNumber, AbortController>();
 

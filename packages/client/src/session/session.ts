@@ -1,4 +1,7 @@
-/** A session with one shard: numbers and sends commands, keeps its lease, and begins anew when the shard has ended it. */
+/**
+ * The client's sessions with the shards: numbers and sends commands, renews the leases, and opens a
+ * new session when a shard has ended one.
+ */
 import {
   type Command,
   type CommandResult,
@@ -32,7 +35,7 @@ export interface VolumeAddress {
   readonly volume: VolumeNumber;
 }
 
-/** Listener for what shards tell the session. */
+/** Listener for the notices that shards send to the session. */
 export type NoticeListener = (shard: ShardId, notice: SessionNotice) => void;
 
 /** Options of {@link Session}. */
@@ -40,46 +43,51 @@ export interface SessionOptions {
   readonly cluster: ShardLeaders;
   readonly journal: RequestJournal;
   readonly host: string;
-  /** Says when the host's kernel is another one than before. */
+  /** Identifies the host's current boot, so that shards can detect a reboot. */
   readonly boot?: string;
   readonly onNotice: NoticeListener;
-  /** Told with each sign of life on which peers a shard would look for intent logs, if on any. */
+  /** Called after each heartbeat with the peers on which the shard expects intent logs, if any. */
   readonly onIntentPeers?: (shard: ShardId, peers: readonly PeerNumber[]) => void;
   /** The volumes of a shard. Throws an outage. */
   readonly volumesOf: (shard: ShardId) => Promise<readonly VolumeNumber[]>;
   /**
-   * A shard has ended its session: makes void, at once, what is open in its volumes, and drops what is
-   * cached of them. The next session with the shard begins when this resolves.
+   * A shard has ended its session. This must make the open files of its volumes stale at once, and
+   * drop what is cached of them. The next session with the shard begins when it resolves.
    */
   readonly onEnded: (volumes: readonly VolumeNumber[]) => Promise<void>;
-  /** A volume was rolled back: makes void what is open there, drops what is cached of it. */
+  /**
+   * A volume was rolled back. This must make its open files stale, and drop what is cached of it.
+   */
   readonly onRolledBack: (volume: VolumeNumber) => Promise<void>;
-  /** Another host has had a volume to itself since it was set to access 'single': makes void, at once, the files open there. */
+  /**
+   * Another host has had a volume with access 'single' to itself. This must make its open files
+   * stale at once.
+   */
   readonly onTaken?: (volume: VolumeNumber) => void;
   /** Nanoseconds since the epoch. */
   readonly nowNs: () => bigint;
 }
 
-/** How {@link Session.execute} does it. */
+/** Options of {@link Session.execute}. */
 export interface ExecuteOptions {
   /** Numbers the operations of one request (0 … 7); the same when the request is repeated. */
   readonly index?: number;
-  /** Of when what it is for was begun: not sent if that is void by now, see {@link Session.moment}. */
+  /** The generation in which the work began. Stale work is not sent; see {@link Session.moment}. */
   readonly moment?: number;
-  /** It may only be done on this host, under this exclusive hold: a session refuses to send it (EAGAIN). */
+  /** The epoch of the write delegation that it must run under. A session refuses it with EAGAIN. */
   readonly hold?: number | undefined;
 }
 
 /**
- * The client's lease with the shards it uses. Commands are numbered, retried until answered and
- * exactly-once; views are linearizable. A shard ends the session of a client that was silent too long:
- * then what was begun with it is void, and commands whose effect is unknown fail with UNKNOWN_OUTCOME.
- * Another session with that shard follows; those with other shards go on.
+ * The client's leases with the shards it uses. Commands are numbered, retried until answered, and
+ * exactly-once. Queries are linearizable. A shard ends the session of a client that was silent too
+ * long. Work begun in it is then stale, and commands whose effect is unknown fail with
+ * UNKNOWN_OUTCOME. A new session with that shard follows, and those with other shards go on.
  */
 export class Session {
-  /** Told when a request of the kernel has succeeded. It keeps its number until {@link answered}. */
+  /** Called when a kernel request has succeeded. It keeps its number until {@link answered}. */
   onExecuted: (request: number, answer: OperationAnswer) => void = () => {};
-  /** Told just before {@link SessionOptions.onTaken}. */
+  /** Called just before {@link SessionOptions.onTaken}. */
   beforeTaken: (volume: VolumeNumber) => void = () => {};
   readonly #options: SessionOptions;
   readonly #sessions = new Map<ShardId, ShardSession>();
@@ -87,9 +95,9 @@ export class Session {
   readonly #voids = new StaleFiles();
   readonly #rollbacks: Rollbacks;
   readonly #numbers: RequestNumbers;
-  /** Of each volume that was rolled back, its shard. */
+  /** The shard of each volume that was rolled back. */
   readonly #shards = new Map<VolumeNumber, ShardId>();
-  /** The session that was begun first with every shard. */
+  /** The first session, which all shards share. */
   readonly #first: SessionId;
   #isGivenUp: Parameters<Session['giveUp']>[0] = () => false;
   #internalRequest = -1;
@@ -115,38 +123,42 @@ export class Session {
     });
   }
 
-  /** The session with a shard: it is another one after a shard has ended it. */
+  /** The id of the current session with a shard. It changes when the shard ends the session. */
   idWith(shard: ShardId): SessionId {
     return this.#with(shard).id;
   }
 
-  /** Those that may be in use, with any shard. */
+  /** The ids of all sessions that may be in use, with any shard. */
   get ids(): readonly SessionId[] {
     return this.#options.journal.sessions;
   }
 
-  /** These are not used any more, as if their shards had ended them: what was open is void, and others follow. */
+  /**
+   * Treats the selected sessions as ended: their open files become stale, and new sessions follow.
+   */
   giveUp(which: (shard: ShardId, id: SessionId) => boolean): void {
     this.#isGivenUp = which;
     for (const one of this.#sessions.values()) one.hasEnded ||= which(one.shard, one.id);
   }
 
-  /** The shard has refused unsent changes of a volume. Those that wait behind them must not be made either (P2). */
+  /**
+   * The shard has refused a volume's unsent changes. Changes queued after them must fail too (P2).
+   */
   changesLost(volume: VolumeNumber): void {
     this.#voids.voidVolume(volume, 'SESSION_EXPIRED');
   }
 
-  /** A context for the client's own requests, which no kernel request stands behind. */
+  /** A context for the client's own requests, which do not come from the kernel. */
   internalContext(): RequestContext {
     return { uid: 0, gid: 0, pid: 0, requestId: this.#internalRequest-- };
   }
 
-  /** To be taken when something is begun, for {@link ExecuteOptions}. */
+  /** The current generation. Read it when work begins, for {@link ExecuteOptions}. */
   get moment(): number {
     return this.#voids.moment;
   }
 
-  /** Throws ROLLED_BACK or SESSION_EXPIRED when what was begun at a moment is void by now. */
+  /** Throws ROLLED_BACK or SESSION_EXPIRED if work begun in generation `moment` is stale. */
   refuseVoid(moment: number, address: VolumeAddress): void {
     const reason = this.#voids.since(moment, address);
     if (reason !== undefined) throw new HoldfastError(reason);
@@ -166,7 +178,7 @@ export class Session {
     if (index >= SEQUENCES_PER_REQUEST)
       throw new HoldfastError('INTERNAL', 'too many operations in one request');
     const request = context.requestId === 0 ? this.internalContext().requestId : context.requestId;
-    // An earlier process may have had it executed, which only the session of then can tell.
+    // An earlier process may have had it executed, which only the session of that time can show.
     let isUnknown = this.#options.journal.isInherited(request);
     if (isUnknown) this.#numbers.firstOf(request, address.shard); // opening the session may take long
     try {
@@ -195,27 +207,33 @@ export class Session {
     }
   }
 
-  /** The answer of a request has left; see {@link FileSystem.answered}. */
+  /** The reply to a request has gone to the kernel; see {@link FileSystem.answered}. */
   answered(requestId: number): void {
     if (!this.#closed) this.#numbers.done(requestId);
   }
 
-  /** Of the requests of an earlier process only these will be repeated; see {@link FileSystem.resumed}. */
+  /**
+   * Drops an earlier process's requests that will not be repeated; see {@link FileSystem.resumed}.
+   */
   resumed(isUnderWay: (requestId: number) => boolean): void {
     if (!this.#closed) this.#numbers.resumed(isUnderWay);
   }
 
-  /** Those that have numbers, also from an earlier process. With a shard: only those that may go to it. */
+  /**
+   * The numbered requests, including inherited ones. With `shard`, only those that may go to it.
+   */
   requests(shard?: ShardId): readonly number[] {
     return this.#numbers.requests(shard);
   }
 
-  /** The number under which the batch of a request reaches a shard; it is set aside now. Throws OVERLOADED. */
+  /** Reserves and returns the sequence number of a batch. Throws OVERLOADED. */
   sequenceOf(request: number, shard: ShardId): number {
     return this.#numbers.takeForBatch(request, shard);
   }
 
-  /** Sends one command; without an answer it was not executed or, when `isUnknown`, perhaps it was. */
+  /**
+   * Sends one command. Without an answer it was not executed, unless `isUnknown` leaves that open.
+   */
   async #executeOnce(
     address: VolumeAddress,
     operation: Operation,
@@ -238,7 +256,7 @@ export class Session {
     if (turn !== undefined) await turn;
     if (turn !== undefined && session.hasEnded) return { isUnknown: false };
     const sequence = this.#numbers.firstOf(request, address.shard) + index;
-    // Begun with a session that has ended since, perhaps by an earlier process.
+    // It was numbered in a session that has since ended, perhaps by an earlier process.
     if (sequence < session.from) return { isUnknown: false };
     const command: Omit<Command, 'answeredBelow'> = {
       v: 1,
@@ -249,10 +267,10 @@ export class Session {
       operation,
     };
     if (signal?.aborted === true) throw new HoldfastError('EINTR');
-    // From here on it has its number: after an acknowledgement that is yet to come it is refused.
+    // The command has its number now, so the shard refuses it after any later acknowledgement.
     if (moment !== undefined) this.refuseVoid(moment, address);
     const acknowledged = this.#rollbacks.acknowledged(address.volume);
-    // Once sent, a command is followed to its end: an interrupt could not take it back.
+    // Once sent, a command is followed to its end, because an interrupt could not undo it.
     const { header, retried } = await sendCommand(cluster, this.#numbers, address.shard, command);
     if (header.ok) return { answer: header.answer };
     const { code, message = code, detail } = header;
@@ -263,7 +281,7 @@ export class Session {
     return { isUnknown: retried };
   }
 
-  /** A linearizable look at a volume. Throws the view's refusals; outages after the bounded wait. */
+  /** A linearizable query of a volume. Throws its refusals, and outages after the bounded wait. */
   async view<V extends View>(
     address: VolumeAddress,
     view: V,
@@ -285,7 +303,7 @@ export class Session {
         return header;
       } catch (error) {
         if (!(error instanceof HoldfastError)) throw error;
-        // A look changes nothing: it may be had again, and shows what is there now.
+        // A query changes nothing, so it can be retried against the current state.
         if (error.code === 'ROLLED_BACK') await this.#rolledBack(address, acknowledged, error);
         else if (error.code === 'SESSION_EXPIRED') await this.#ended(session);
         else throw error;
@@ -312,7 +330,7 @@ export class Session {
     return session;
   }
 
-  /** The session with a shard, known to it; undefined: it was found to have ended, and another one follows. */
+  /** Opens the session with a shard if needed. Undefined if it has ended and a new one follows. */
   async #opened(shard: ShardId): Promise<ShardSession | undefined> {
     if (this.#closed) throw new HoldfastError('SHUTTING_DOWN');
     const session = this.#with(shard);
@@ -332,13 +350,16 @@ export class Session {
     return undefined;
   }
 
-  /** Goes on with the session of an earlier process, or deals with its end. Begins none with an unused shard. Waits out outages. */
+  /**
+   * Resumes an earlier process's session, or handles its end. Opens none with an unused shard.
+   * Waits out outages.
+   */
   resume(shard: ShardId): Promise<void> {
     const attempt = async (): Promise<void> => {
       const session = this.#with(shard);
       const isUsed = (): boolean => session.opened !== undefined || session.hasEnded;
       if (isUsed() || (await wasBegun(this.#options.cluster, session))) await this.#opened(shard);
-      // Or `close` would begin it, only to end it.
+      // Otherwise `close` would open the session only to end it.
       else if (!isUsed()) this.#sessions.delete(shard);
     };
     return keepTrying(attempt, () => this.#closed);
@@ -378,7 +399,10 @@ export class Session {
     this.#schedule(session);
   }
 
-  /** No pause follows a slow sign of life: the lease may be nearly over, as after this process stood still. */
+  /**
+   * Schedules the next heartbeat. No pause follows a slow one, because the lease may be nearly
+   * over, as after a stall of this process.
+   */
   #schedule(session: ShardSession, tookMs = 0): void {
     if (this.#closed || this.#sessions.get(session.shard) !== session) return;
     const pauseMs = Math.max(0, LIMITS.sessionKeepaliveMs - Math.floor(tookMs));
@@ -389,7 +413,7 @@ export class Session {
     session.timer.unref();
   }
 
-  /** One sign of life; outages are left to the next one, a verdict is obeyed. */
+  /** Sends one heartbeat. Ignores outages, and ends the session if the shard has expired it. */
   async #keepalive(session: ShardSession): Promise<void> {
     const { shard, id } = session;
     const signal = AbortSignal.timeout(LIMITS.sessionTrustMs / 2);
@@ -403,7 +427,7 @@ export class Session {
       session.hasAmpleRoom = answer.header.hasAmpleRoom === true;
       const silentMs = performance.now() - Math.max(session.confirmedAtMs, session.begunAtMs);
       if (silentMs > LIMITS.sessionLeaseMs) this.#silences.set(shard, this.silences(shard) + 1);
-      // Counted from before the first try: the shard heard us then or later.
+      // Count from before the first try, since the shard got the heartbeat then or later.
       if (!session.hasEnded) session.confirmedAtMs = sentAtMs;
       const { intentPeers = [] } = answer.header;
       if (intentPeers.length > 0 && !this.#closed)
@@ -420,12 +444,15 @@ export class Session {
     return confirmedAtMs + LIMITS.sessionTrustMs;
   }
 
-  /** Grows when a shard is heard again after so long that it may have taken this process for ended, and its volumes back. Never falls. */
+  /**
+   * Counts lease lapses: gaps between heartbeats so long that the shard may have revoked this
+   * process's delegations. Never decreases.
+   */
   silences(shard: ShardId): number {
     return this.#silences.get(shard) ?? 0;
   }
 
-  /** Whether changes may be made before the shard is told: it said lately that it has room for them. */
+  /** Whether the last heartbeat reported enough free space in the shard for write-back. */
   hasAmpleRoom(shard: ShardId): boolean {
     return this.#sessions.get(shard)?.hasAmpleRoom === true;
   }
@@ -446,19 +473,20 @@ export class Session {
   async #replace(session: ShardSession): Promise<void> {
     const { shard } = session;
     const volumes = await this.#options.volumesOf(shard);
-    // In one step: what is asked of an open file before it is void must not be sent after.
+    // No wait between these two, or a request on a file that is about to be stale could be sent.
     this.#voids.sessionEnded(shard);
     await this.#options.onEnded(volumes);
     if (this.#closed) return;
-    // Last: a process that is killed before it finds the end of the same session again.
+    // Do this last, so that if this process is killed earlier, the next finds the same ended
+    // session.
     this.#options.journal.succeed(shard, newSessionId());
     clearTimeout(session.timer);
     this.#sessions.delete(shard);
-    // By it the shard knows that this host lives, whose containers may be idle.
+    // The new session shows the shard that this host is alive, even if its containers are idle.
     if (this.#options.journal.hasSuccessor) this.resume(shard).catch(() => {});
   }
 
-  /** {@link #ended} when nobody waits for it: an outage is left to the next sign of life, or use. */
+  /** Runs {@link #ended} in the background. After an outage, the next heartbeat or use retries. */
   async #endedUnasked(session: ShardSession): Promise<void> {
     try {
       await this.#ended(session);
@@ -490,7 +518,7 @@ export class Session {
     this.abandon();
   }
 
-  /** Stops without a word to the shards: the session lives on for whoever continues the journal. */
+  /** Stops without notifying the shards. The session lives on for the journal's next process. */
   abandon(): void {
     this.#closed = true;
     for (const session of this.#sessions.values()) clearTimeout(session.timer);

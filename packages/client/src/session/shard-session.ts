@@ -10,17 +10,17 @@ export interface ShardSession {
   readonly from: number;
   opened: Promise<void> | undefined;
   timer: NodeJS.Timeout | undefined;
-  /** When the last sign of life that was answered had been sent (performance.now). */
+  /** When the last answered heartbeat was sent (performance.now). */
   confirmedAtMs: number;
   readonly begunAtMs: number;
   /** The shard's disk is far from full. */
   hasAmpleRoom: boolean;
-  /** The shard has ended it; what it had open may not be void yet. */
+  /** The shard has ended it. Its open files may not be stale yet. */
   hasEnded: boolean;
   ending: Promise<void> | undefined;
 }
 
-/** One that this process has not opened yet. */
+/** The state of a session that this process has not opened yet. */
 export function newShardSession(shard: ShardId, id: SessionId, from: number): ShardSession {
   return {
     shard,
@@ -36,7 +36,7 @@ export function newShardSession(shard: ShardId, id: SessionId, from: number): Sh
   };
 }
 
-/** A random one. */
+/** A random session id. */
 export function newSessionId(): SessionId {
   return randomBytes(8).toString('hex') as SessionId;
 }

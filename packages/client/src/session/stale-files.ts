@@ -1,34 +1,38 @@
-/** Remembers which open files are void, after a rollback, a loss of changes or the end of a session. */
+/**
+ * Tracks which open files are stale after a rollback, a loss of changes or the end of a session.
+ */
 import type { ShardId, VolumeNumber } from '@holdfast/protocol';
 
-/** Why something is void: its volume was rolled back, or its shard ended the session or refused its changes. */
+/**
+ * Why work is stale: its volume was rolled back, or its shard ended the session or refused changes.
+ */
 export type VoidReason = 'ROLLED_BACK' | 'SESSION_EXPIRED';
 
 /**
- * When what had been begun became void, in the order in which this client learned of it. Who begins
- * something takes the {@link moment}; what it sends later is refused here if it became void in between.
+ * Numbers the events that make work stale, in the order in which this client learns of them. Work
+ * takes the {@link moment} when it begins, and its commands are refused if such an event follows.
  */
 export class StaleFiles {
   #moment = 0;
   readonly #volumes = new Map<VolumeNumber, { moment: number; reason: VoidReason }>();
   readonly #shards = new Map<ShardId, number>();
 
-  /** Grows with each event that makes something void. */
+  /** The generation, which grows with each event that makes work stale. */
   get moment(): number {
     return this.#moment;
   }
 
-  /** All that was begun in a volume is void. */
+  /** Makes all earlier work in a volume stale. */
   voidVolume(volume: VolumeNumber, reason: VoidReason): void {
     this.#volumes.set(volume, { moment: ++this.#moment, reason });
   }
 
-  /** All that was begun in the volumes of a shard is void. */
+  /** Makes all earlier work in the volumes of a shard stale. */
   sessionEnded(shard: ShardId): void {
     this.#shards.set(shard, ++this.#moment);
   }
 
-  /** Why what was begun at a moment is void by now; undefined when it is not. */
+  /** Why work begun in generation `moment` is stale. Undefined if it is not. */
   since(
     moment: number,
     { shard, volume }: { readonly shard: ShardId; readonly volume: VolumeNumber },

@@ -22,9 +22,9 @@ export const ADDRESS = { shard: SHARD, volume: 1 as VolumeNumber };
 /** Applies what it is sent. */
 export class SessionShard {
   readonly state = new MemoryState();
-  /** Commands other than those that open sessions, as they came. */
+  /** The received commands in order, except those that open sessions. */
   readonly commands: Command[] = [];
-  /** All that were opened. */
+  /** All sessions that were opened. */
   readonly sessions = new Set<SessionId>();
   /** Called before a command is applied. */
   before: (command: Command) => Promise<void> = async () => {};
@@ -70,7 +70,7 @@ export class SessionShard {
   };
 }
 
-/** A file in the root. */
+/** An operation that creates a file in the root. */
 export function create(name: string): Operation {
   const none = { rdev: 0, target: '', uid: 0, gid: 0 };
   return {

@@ -1,11 +1,13 @@
-/** Checksums of a chunk that waits on this host. The same ones serve the change log and the peers, so its bytes are read once. */
+/**
+ * Checksums of a dirty chunk. The change log and the peers share them, so the bytes are read once.
+ */
 import { crc32 } from 'node:zlib';
 import { blockChecksums } from '@holdfast/durable/checksummed-blocks';
 import { type ChunkId, LIMITS } from '@holdfast/protocol';
 
 const BLOCK_BYTES = LIMITS.checksumBlockBytes;
 
-/** What the change log says of a waiting chunk, so that the next mount daemon can check its file. */
+/** The change log's record of a dirty chunk, with which the next mount daemon checks its file. */
 export interface ChunkNote {
   readonly chunk: ChunkId;
   /** Bytes from its start that `checksum` covers. */
@@ -14,12 +16,12 @@ export interface ChunkNote {
   readonly checksum: number;
 }
 
-/** One number for the checksums of all blocks. */
+/** Combines the checksums of all blocks into one. */
 export function checksumOf(blocks: readonly number[]): number {
   return crc32(Uint32Array.from(blocks));
 }
 
-/** Whether bytes begin with those that were noted. */
+/** Whether `bytes` begin with the bytes that the note describes. */
 export function isAsNoted(bytes: Uint8Array, { length, checksum }: ChunkNote): boolean {
   return (
     bytes.length >= length && checksumOf(blockChecksums(bytes.subarray(0, length))) === checksum
@@ -31,7 +33,10 @@ export class GrowingChecksums {
   #blocks: number[] = [];
   #length = 0;
 
-  /** Of these bytes, until the next call. They begin with those of the last call, or are fewer. */
+  /**
+   * The checksums of `bytes`, valid until the next call. The bytes must extend those of the last
+   * call, or be fewer.
+   */
   of(bytes: Uint8Array): readonly number[] {
     if (bytes.length < this.#length) [this.#blocks, this.#length] = [[], 0];
     while (this.#length < bytes.length) {

@@ -1,4 +1,4 @@
-/** Stores chunks in the background, after their bytes were noted on this host. */
+/** Stores chunks in the background, once their bytes are journaled on this host. */
 
 import type { ChunkWriter, CopyPolicy } from '@holdfast/chunks';
 import { blockChecksums } from '@holdfast/durable/checksummed-blocks';
@@ -19,49 +19,51 @@ import { ChunkFiles } from '../journal/chunk-files.ts';
 import { type ChunkNote, checksumOf, GrowingChecksums } from './chunk-checksums.ts';
 import { WriteThrottle } from './throttle.ts';
 
-/** Chunks that are being stored at a time: a peer receives the next ones while it flushes several together. */
+/** Limit on chunks being stored at once. A peer receives more while it flushes several together. */
 const STORING_MAX = 16;
 
-/** Bytes of a chunk that is filled by several writes. Larger ones cost the peers no less for each byte. */
+/** Size of a chunk that several writes fill. Larger ones cost the peers no less for each byte. */
 export const GROWN_BYTES_MAX = 2 ** 20;
 
-/** A chunk that gets its bytes by and by. It can be read at once, and is stored when it is closed. */
+/** A chunk that is filled gradually. It is readable at once, and stored when it is closed. */
 export interface GrowingChunk {
   readonly chunk: ChunkId;
-  /** Notes parts one behind the other, from an offset on. False: programs may not be told that they are written. */
+  /** Journals consecutive parts at an offset. If false, the write must not be acknowledged. */
   put(offset: number, parts: readonly Uint8Array[]): boolean;
-  /** To be called once. It keeps its first `length` bytes; with 0 there is no such chunk. */
+  /** Call once. The chunk keeps its first `length` bytes, and is discarded if that is 0. */
   close(length: number): void;
 }
 
-/** A chunk that programs were told is written. */
+/** A chunk whose bytes this host keeps until they are stored. */
 interface DirtyChunk {
   readonly bytes: Uint8Array;
   /** See blockChecksums. */
   readonly checksums: readonly number[];
   readonly policy: CopyPolicy;
-  /** False: its program waits until it is stored after all. */
+  /** Whether the write was acknowledged. If not, its program waits until the chunk is stored. */
   readonly isPromised: boolean;
   /** Resolves with the id under which it is stored. */
   stored: Promise<ChunkId>;
   hasFailed: boolean;
-  /** Who may still read `bytes`: this map, and connections on which they are sent. Zero: nobody. */
+  /**
+   * Counts the users of `bytes`: the map of dirty chunks, and connections that are sending them.
+   */
   readers: number;
 }
 
 /** What {@link DirtyChunks} works with. */
 export interface DirtyChunksOptions {
-  /** Where bytes are noted before programs are told, best on tmpfs; without it all are stored first. */
+  /** Where bytes are journaled, best on tmpfs. Without it, each write waits until it is stored. */
   readonly directory: string | undefined;
   readonly writer: Pick<
     ChunkWriter,
     'write' | 'store' | 'newChunk' | 'hasAmpleRoom' | 'isShort' | 'fenced'
   >;
-  /** For chunks that are stored. */
+  /** Reads chunks that are already stored. */
   readonly source: ChunkSource;
-  /** Whether changes of a volume are sent later: else the bytes might as well be stored at once. */
+  /** Whether a volume uses write-back. If not, its bytes are stored at once. */
   readonly isBehind: (volume: VolumeRecord) => boolean;
-  /** As Volumes.policyOf; a promise only when it has to be asked for. */
+  /** As Volumes.policyOf. Returns a promise only if the policy has to be fetched. */
   readonly policyOf: (volume: VolumeNumber) => CopyPolicy | Promise<CopyPolicy>;
   /** ChangeLog.chunkNotes of an earlier process. */
   readonly notes: ReadonlyMap<ChunkId, ChunkNote>;
@@ -70,11 +72,12 @@ export interface DirtyChunksOptions {
 }
 
 /**
- * Contents that are written behind: a program goes on when its bytes are noted on this host, and they travel to
- * the replicas several chunks at a time. No shard hears of a chunk before it is durable: {@link durable}.
+ * Write-back of file contents. A write returns once its bytes are journaled on this host, and they
+ * go to the replicas several chunks at a time. No shard learns of a chunk before it is durable; see
+ * {@link durable}.
  */
 export class DirtyChunks implements ChunkSink, ChunkSource {
-  /** The path of a chunk that an earlier process has left, and that is not what programs wrote. No step may be sent then. */
+  /** The path of a corrupt chunk that an earlier process has left. If set, no step may be sent. */
   readonly damage: string | undefined;
   readonly #options: DirtyChunksOptions;
   readonly #dirty = new Map<ChunkId, DirtyChunk>();
@@ -82,13 +85,16 @@ export class DirtyChunks implements ChunkSink, ChunkSource {
   readonly #files: ChunkFiles | undefined;
   readonly #buffers = new BodyBuffers();
   readonly #storing = new Semaphore(STORING_MAX, LIMITS.dirtyBytesMax);
-  /** By `minReplicas`: chunks that lack peers must not stop those that need fewer. */
+  /**
+   * One throttle for each `minReplicas`, so chunks that lack peers do not block those needing
+   * fewer.
+   */
   readonly #windows = new Map<number, WriteThrottle>();
   #dirtyBytes = 0;
-  /** Programs that wait for room, with the `minReplicas` of what they write. */
+  /** Throttled writers, each with the `minReplicas` of its chunk. */
   readonly #waiting = new Map<PromiseWithResolvers<void>, number>();
 
-  /** Goes on with what an earlier process has noted and not stored. */
+  /** Resumes storing the chunks that an earlier process has journaled. */
   constructor(options: DirtyChunksOptions) {
     this.#options = options;
     const { directory } = options;
@@ -101,7 +107,7 @@ export class DirtyChunks implements ChunkSink, ChunkSource {
       const { chunk, bytes, policy } = found;
       this.#dirtyBytes += bytes.length;
       const { stored } = this.#add(chunk, bytes, policy, true);
-      // No step names it, so nobody will say that it can be forgotten.
+      // No step refers to this chunk, so nothing else would drop it.
       const drop = (): void => this.#drop(chunk);
       if (!options.notes.has(chunk)) stored.then(drop, drop);
     }
@@ -112,22 +118,24 @@ export class DirtyChunks implements ChunkSink, ChunkSource {
     return this.#dirtyBytes;
   }
 
-  /** Whether a program may be told now that bytes are written which no peer has yet. */
+  /** Whether a write may be acknowledged now, before any peer has its bytes. */
   isWrittenBehind(volume: VolumeRecord, policy: CopyPolicy = volume.policy): boolean {
     const { writer, isBehind } = this.#options;
     return this.#files !== undefined && isBehind(volume) && writer.hasAmpleRoom(policy);
   }
 
-  /** As {@link ChunkSink.write}: but the bytes need only be noted here, while the volume's changes are sent later. */
+  /**
+   * Like {@link ChunkSink.write}, but under write-back it resolves once the bytes are journaled.
+   */
   async write(
     bytes: Uint8Array,
     volume: VolumeRecord,
     signal?: AbortSignal,
   ): Promise<{ chunk: ChunkId; chunkLength: number }> {
-    // Not that of the record, which may be of any age.
+    // The policy in the record may be out of date.
     const policy = this.#options.policyOf(volume.number);
     if (!(policy instanceof Promise)) return this.#write(bytes, volume, policy, signal);
-    // The caller may use its buffer again meanwhile. That a volume is gone is for its shard to say.
+    // Copy, since the caller may reuse its buffer. If the volume is gone, its shard will say so.
     const own = Uint8Array.prototype.slice.call(bytes);
     return this.#write(own, volume, await policy.catch(() => volume.policy), signal);
   }
@@ -141,11 +149,12 @@ export class DirtyChunks implements ChunkSink, ChunkSource {
     const { writer } = this.#options;
     if (this.#files === undefined || !this.isWrittenBehind(volume, policy))
       return writer.write(bytes, policy, signal);
-    // Before anything is waited for: the caller may use its buffer again as soon as it has the promise.
+    // Copy before any wait, because the caller may reuse its buffer once it has the promise.
     const own = this.#buffers.copyOf(bytes);
     const chunk = writer.newChunk(policy);
     await this.#room(own.length, policy, signal);
-    // Asked again: what peers have set aside is for the dirty chunks, and not for all who waited behind them.
+    // Check again: the space reservation covers the dirty chunks, not all writers queued after
+    // them.
     const isNoted = writer.hasAmpleRoom(policy) && this.#files.add({ chunk, bytes: own, policy });
     const { stored } = this.#add(chunk, own, policy, isNoted);
     if (isNoted) return { chunk, chunkLength: own.length };
@@ -157,8 +166,9 @@ export class DirtyChunks implements ChunkSink, ChunkSource {
   }
 
   /**
-   * Begins a chunk, when {@link GROWN_BYTES_MAX} more bytes may be dirty. Undefined: nothing can be promised now. Throws what
-   * keeps other chunks from being stored, and EINTR.
+   * Begins a chunk once {@link GROWN_BYTES_MAX} more bytes may be dirty. Returns undefined if no
+   * write can be acknowledged early now. Throws the error that keeps other chunks from being
+   * stored, and EINTR.
    */
   async grow(volume: VolumeNumber, signal?: AbortSignal): Promise<GrowingChunk | undefined> {
     const { writer, policyOf } = this.#options;
@@ -206,7 +216,7 @@ export class DirtyChunks implements ChunkSink, ChunkSource {
     done?: Promise<void>,
   ): Promise<readonly Uint8Array[]> {
     const bytes = this.#bytesOf(chunk);
-    // A copy: the memory may serve another chunk before the reader is done.
+    // Copy, because the memory may be reused for another chunk before the reader is done.
     if (bytes !== undefined)
       return [Uint8Array.prototype.slice.call(bytes, offset, offset + length)];
     return this.#options.source.read(chunk, chunkLength, offset, length, done);
@@ -222,7 +232,7 @@ export class DirtyChunks implements ChunkSink, ChunkSource {
     return this.#dirty.get(chunk)?.bytes ?? this.#growing.get(chunk)?.memory;
   }
 
-  /** For the change log: of the chunks that a step names, those that wait here. */
+  /** The change log's notes for the dirty chunks that a step refers to. */
   notesOf(operation: Operation): readonly ChunkNote[] {
     if (operation.op !== 'write-extents') return [];
     return operation.extents.flatMap(({ source }) => {
@@ -237,9 +247,9 @@ export class DirtyChunks implements ChunkSink, ChunkSource {
   }
 
   /**
-   * Resolves when all chunks that an operation names are durable, with the operation as the shard is to hear it:
-   * peers may have been down or full, so that a chunk went elsewhere under another id. Throws outages, after which
-   * it can be tried again, and ENOSPC.
+   * Waits until all chunks of an operation are durable, and returns the operation to send. A chunk
+   * has another id in it if peers were down or full and it went elsewhere. Throws ENOSPC, and
+   * outages, after which the call can be retried.
    */
   async durable(operation: Operation): Promise<Operation> {
     const ids = new Map<ChunkId, ChunkId>();
@@ -254,18 +264,18 @@ export class DirtyChunks implements ChunkSink, ChunkSource {
     return ids.size === 0 ? operation : renamed(operation, ids);
   }
 
-  /** Whether the disks of peers may be nearly full: what a program was told of had better need no chunk. */
+  /** Whether peers' disks may be nearly full, so that acknowledged writes should avoid chunks. */
   get isShort(): boolean {
     return this.#options.writer.isShort;
   }
 
-  /** Makes bytes durable that programs were told of. */
+  /** Makes acknowledged bytes durable as one chunk. */
   async store(bytes: Uint8Array, volume: VolumeNumber): Promise<ChunkId> {
     const { writer, policyOf } = this.#options;
     return writer.store(bytes, await policyOf(volume), { isPromised: true });
   }
 
-  /** The shard knows of an operation, or never will: nothing is kept for it. */
+  /** Drops the chunks of an operation that the shard has applied, or never will. */
   forget(operation: Operation): void {
     for (const chunk of chunksIn(operation)) this.#drop(chunk);
   }
@@ -297,7 +307,7 @@ export class DirtyChunks implements ChunkSink, ChunkSource {
     const { writer } = this.#options;
     dirty.hasFailed = false;
     dirty.readers += 1;
-    // After a failure this is never called: a connection may hold on to the bytes.
+    // This is never called after a failure, because a connection may still be using the bytes.
     const onTaken = (): void => this.#unread(dirty);
     const storing = this.#storing.run(
       () => writer.store(bytes, policy, { chunk, checksums, isPromised, onTaken }),
@@ -306,7 +316,7 @@ export class DirtyChunks implements ChunkSink, ChunkSource {
     dirty.stored = this.#windowOf(policy).count(bytes.length, storing);
     dirty.stored.then(
       (id) => {
-        // Under another id it is still asked for by the first one, until the shard knows better.
+        // A chunk stored under another id is still read by its first one, until it is committed.
         if (id === chunk) this.#drop(chunk);
         this.#wake();
       },
@@ -317,7 +327,10 @@ export class DirtyChunks implements ChunkSink, ChunkSource {
     );
   }
 
-  /** Fails the writers that wait for room. One that needs fewer copies waits on while chunks of its kind are being stored. */
+  /**
+   * Fails the throttled writers. One that needs fewer copies keeps waiting while chunks with its
+   * policy are being stored.
+   */
   #fail({ minReplicas }: CopyPolicy, error: unknown): void {
     for (const [{ reject }, needed] of this.#waiting)
       if (needed >= minReplicas || this.#windows.get(needed)?.isEmpty !== false) reject(error);
@@ -352,7 +365,10 @@ export class DirtyChunks implements ChunkSink, ChunkSource {
     if (dirty.readers === 0) this.#buffers.release(dirty.bytes);
   }
 
-  /** Resolves when so many more bytes may be dirty, and counts them. Throws what keeps the others from being stored, and EINTR. */
+  /**
+   * Waits until `bytes` more may be dirty, and counts them. Throws the error that keeps other
+   * chunks from being stored, and EINTR.
+   */
   async #room(bytes: number, policy: CopyPolicy, signal: AbortSignal | undefined): Promise<void> {
     while (this.#windowOf(policy).isFull || this.#dirtyBytes + bytes > LIMITS.dirtyBytesMax) {
       for (const [chunk, dirty] of this.#dirty) if (dirty.hasFailed) this.#begin(chunk, dirty);

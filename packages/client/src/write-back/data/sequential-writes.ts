@@ -1,29 +1,34 @@
 /**
- * Lets a program that writes a file from front to back fill chunks directly, in writes of 4 to 256 KiB. Their bytes then
- * pass neither the change log nor the held records, and each chunk leaves as soon as it is full.
+ * Lets sequential writes of 4 to 256 KiB fill chunks directly. Their bytes bypass the change log
+ * and the local records, and each chunk is sent as soon as it is full.
  *
- * The steps that name one chunk follow each other in the log, and travel in one batch. So the shard hears of the chunk
- * once, with its final length, and nothing can free it between two of them.
+ * The steps that refer to one chunk are consecutive in the log, and go in one batch. So the shard
+ * learns of the chunk once, with its final length, and nothing can free it between two of them.
  */
 import type { ExtentWrite, InodeNumber, Operation, OperationAnswer } from '@holdfast/protocol';
 import type { VolumeAddress } from '../../session/session.ts';
 import { bytesOf, type WriteExtents } from '../steps.ts';
 import { type DirtyChunks, GROWN_BYTES_MAX, type GrowingChunk } from './dirty-chunks.ts';
 
-/** Bytes that are written in a row before a chunk is begun. Less may still go to an intent log, or share a chunk with other files. */
+/**
+ * Bytes of sequential writes before a chunk is begun. Fewer may still go to an intent log, or share
+ * a chunk with other files.
+ */
 const RUN_BYTES_MIN = 512 * 1024;
 /** Bytes of the smallest write that counts. */
 const WRITE_BYTES_MIN = 4096;
-/** Steps that name one chunk, at most. */
+/** Limit on the steps that refer to one chunk. */
 export const STEPS_OF_CHUNK_MAX = GROWN_BYTES_MAX / WRITE_BYTES_MIN;
-/** Milliseconds after which a chunk is closed in any case: it takes room that other volumes may wait for. */
+/**
+ * Milliseconds after which a chunk is closed anyway, since other volumes may wait for its memory.
+ */
 const OPEN_MS_MAX = 1_000;
 
 /** What {@link SequentialWrites} works with. */
 export interface SequentialWritesOptions {
   readonly address: VolumeAddress;
   readonly contents: Pick<DirtyChunks, 'grow'>;
-  /** In place of RUN_BYTES_MIN, for tests with small files. */
+  /** Overrides RUN_BYTES_MIN, for tests with small files. */
   readonly runBytesMin?: number | undefined;
 }
 
@@ -32,11 +37,11 @@ interface OpenChunk {
   readonly ino: InodeNumber;
   readonly growing: GrowingChunk;
   readonly timer: NodeJS.Timeout;
-  /** Bytes that steps in the log name. */
+  /** Bytes that logged steps refer to. */
   length: number;
 }
 
-/** Follows the steps of one volume. */
+/** Detects sequential writes among the steps of one volume. */
 export class SequentialWrites {
   readonly #options: SequentialWritesOptions;
   readonly #runBytesMin: number;
@@ -50,7 +55,7 @@ export class SequentialWrites {
     this.#runBytesMin = options.runBytesMin ?? RUN_BYTES_MIN;
   }
 
-  /** Whether it is a write for which a chunk is to be begun. */
+  /** Whether the operation is a write that needs a new chunk. */
   needsChunk(operation: Operation): operation is WriteExtents {
     return this.#isLong(operation) && this.#openFor(operation) === undefined;
   }
@@ -67,8 +72,8 @@ export class SequentialWrites {
   }
 
   /**
-   * The operation with its bytes in the open chunk, or as it is. That has no effect until {@link done}, which must follow
-   * in the same turn if at all.
+   * Returns the operation with its bytes moved to the open chunk, or unchanged. This has no effect
+   * until {@link done}, which must follow synchronously if at all.
    */
   inChunk(operation: Operation): Operation {
     if (!this.#isLong(operation)) return operation;
@@ -82,8 +87,8 @@ export class SequentialWrites {
   }
 
   /**
-   * To be told of each step right after it is added to the log, in the same turn: a chunk must not be closed with bytes that
-   * the log lacks. `logged` is what {@link inChunk} made of `wanted`.
+   * Call synchronously after each step is logged, because a chunk must not be closed with bytes
+   * that the log lacks. `logged` is the result of {@link inChunk} for `wanted`.
    */
   done(wanted: Operation, logged: Operation, answer: OperationAnswer): void {
     if (logged === wanted) this.#close();
@@ -101,14 +106,17 @@ export class SequentialWrites {
     if (end % GROWN_BYTES_MAX === 0) this.#close();
   }
 
-  /** To be called before a batch is taken from the log. It ends the run of a slow writer, which would get a tiny chunk with each batch. */
+  /**
+   * Call before a batch is taken from the log. It ends the run of a slow writer, which would
+   * otherwise get a tiny chunk with each batch.
+   */
   beforeBatch(): void {
     this.#close();
     if (this.#bytesSinceBatch < this.#runBytesMin) this.#run = undefined;
     this.#bytesSinceBatch = 0;
   }
 
-  /** At `fsync`, and when changes no longer go to the log: the next write begins a new run. */
+  /** Ends the run. Called at `fsync`, and when changes no longer go to the log. */
   end(): void {
     this.#close();
     this.#run = undefined;
@@ -118,7 +126,7 @@ export class SequentialWrites {
     return isCandidate(operation) && this.#bytesBefore(operation) >= this.#runBytesMin;
   }
 
-  /** Bytes of the run that a write goes on with. */
+  /** Bytes of the run that a write continues. */
   #bytesBefore({ ino, append, extents }: WriteExtents): number {
     const run = this.#run;
     return run?.ino === ino && (append || extents[0]?.offset === run.end) ? run.bytes : 0;
@@ -138,7 +146,10 @@ export class SequentialWrites {
   }
 }
 
-/** Whether it is a `write` that has its bytes in it, one behind the other. Pages of a mapping may be cut short, and do not count. */
+/**
+ * Whether it is a `write` of contiguous inline bytes. Mapped pages may be cut short, and do not
+ * count.
+ */
 function isCandidate(operation: Operation): operation is WriteExtents {
   if (operation.op !== 'write-extents' || operation.keepSize === true) return false;
   const start = operation.extents[0]?.offset ?? 0;

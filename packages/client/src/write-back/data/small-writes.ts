@@ -1,7 +1,8 @@
 /**
- * Packs the bytes of many small writes into chunks before they are sent. So they do not go through the shard's log, from
- * where they would move to chunks later. That is done for files that are written at length in small pieces, as databases
- * do, for many new files, and for many files that each get a few pages.
+ * Packs the bytes of many small writes into chunks before they are sent. They then bypass the
+ * shard's log, from which they would later move to chunks anyway. This applies to files that get
+ * many small writes, as databases do, to many new files, and to many files that get a few pages
+ * each.
  */
 import {
   type BatchStep,
@@ -17,19 +18,21 @@ import type { AnsweredStep, LoggedStep } from '../journal/log-records.ts';
 import { allocatedBy, bytesOf, chunkLengths, EXTENT_BYTES } from '../steps.ts';
 import { STEPS_OF_CHUNK_MAX } from './sequential-writes.ts';
 
-/** Bytes of small writes to one file, or to all new files, from which on they travel in chunks. */
+/** Small writes to one file, or to all new files, are packed once they have this many bytes. */
 const PACKED_BYTES_MIN = 64 * 1024;
 /**
- * The same for all other files together that get at least a page, or were emptied. Slower writes are better off in the
- * log: there they gather to longer pieces, or are overwritten, before they move.
+ * The same threshold for all other files together that get at least a page, or were emptied. Slower
+ * writes are better off in the log, where they merge or are overwritten before they move.
  */
 const SPREAD_BYTES_MIN = 256 * 1024;
 const PAGE_BYTES = 4096;
-/** Files that share a chunk: it stays until the last of them is gone. */
+/** Limit on files that share a chunk, which stays until the last of them is gone. */
 const FILES_MAX = 16;
-/** Bytes of a file from which on it shares no chunk: a small file that stays would keep them. */
+/** A file with this many bytes shares no chunk, or a long-lived small file would pin them. */
 const ALONE_BYTES_MIN = 256 * 1024;
-/** Bytes of a batch beside its chunks, and beyond its last step: within LIMITS.entryBytesMax. */
+/**
+ * Limit on a batch's bytes, without its chunks and last step. Keeps it within LIMITS.entryBytesMax.
+ */
 const LOG_BYTES_MAX = 512 * 1024;
 
 type SmallWrite = ExtentWrite & { readonly source: { readonly kind: 'inline' } };
@@ -39,7 +42,7 @@ type Pack = readonly SmallWrite[];
 
 /** Says how many steps fit into a batch, once it is {@link packed}. */
 export class BatchSize {
-  /** Bytes of small writes from which on they travel in chunks. */
+  /** Small writes are packed once they have this many bytes. */
   readonly #bytesMin: number;
   readonly #files = new Map<InodeNumber, number>();
   #count = 0;
@@ -55,12 +58,12 @@ export class BatchSize {
     this.#bytesMin = bytesMin;
   }
 
-  /** Counts the next step of a batch; false: it has to go with the next batch. */
+  /** Counts the next step of a batch. Returns false if it has to go in the next batch. */
   add(step: LoggedStep): boolean {
     const { operation } = step;
     const first = operation.op === 'write-extents' ? operation.extents[0]?.source : undefined;
     const isFull = this.#logBytes > LOG_BYTES_MAX || this.#smallBytes > LIMITS.chunkBytesMax / 2;
-    // All steps that fill one chunk stay together, so the first one needs room for the others.
+    // All steps that fill one chunk stay together, so the first one needs space for the others.
     const isSameChunk = first?.kind === 'chunk' && first.chunkOffset > 0;
     const steps = first?.kind === 'chunk' ? STEPS_OF_CHUNK_MAX : 1;
     if (!isSameChunk && (isFull || this.#count + steps > LIMITS.batchStepsMax)) return false;
@@ -82,14 +85,17 @@ export class BatchSize {
     return true;
   }
 
-  /** At most so many bytes are left for the log, whatever is overwritten. Both bounds follow from {@link packsOf}. */
+  /**
+   * An upper bound on the bytes left for the log, whatever is overwritten. Both terms follow from
+   * {@link packsOf}.
+   */
   get #logBytes(): number {
     const packedPages = Math.max(0, this.#pageBytes - this.#bytesMin - SPREAD_BYTES_MIN);
     return this.#stepBytes + Math.min(this.#firstBytes, this.#smallBytes - packedPages);
   }
 }
 
-/** The net effect of a batch's steps, with the bytes of many small writes in chunks, which `store` makes durable. */
+/** Coalesces a batch's steps, and packs small writes into chunks, which `store` makes durable. */
 export async function packed(
   logged: readonly LoggedStep[],
   store: (bytes: Uint8Array) => Promise<ChunkId>,
@@ -121,7 +127,10 @@ export async function packed(
   });
 }
 
-/** It takes more bytes to name a tiny write's place in a chunk than the write has. A batch that is in intent logs cannot be cut for that. */
+/**
+ * Whether packing would make the batch too large: a reference into a chunk takes more bytes than a
+ * tiny write, and a batch that is in intent logs cannot be split.
+ */
 function growsTooMuch(logged: readonly LoggedStep[], packs: readonly Pack[]): boolean {
   let bytes = logged.reduce((sum, step) => sum + step.bytes, 0);
   if (bytes > INTENDED_BYTES_MAX) return false; // BatchSize has left room
@@ -129,21 +138,24 @@ function growsTooMuch(logged: readonly LoggedStep[], packs: readonly Pack[]): bo
   return bytes > INTENDED_BYTES_MAX;
 }
 
-/** With the length that its chunk has in the end. */
+/** The extent with the final length of its chunk. */
 function withLength(extent: ExtentWrite, lengths: ReadonlyMap<ChunkId, number>): ExtentWrite {
   const { source } = extent;
   if (source.kind !== 'chunk') return extent;
   return { ...extent, source: { ...source, chunkLength: lengths.get(source.chunk) as number } };
 }
 
-/** Whether the shard's log can take a batch of which nothing is in chunks. */
+/** Whether a batch fits into the shard's log without packing. */
 export function fitsUnpacked(logged: readonly LoggedStep[]): boolean {
   if (logged.reduce((sum, { bytes }) => sum + bytes, 0) <= INTENDED_BYTES_MAX) return true;
   const size = new BatchSize(Number.POSITIVE_INFINITY);
   return logged.every((step) => size.add(step));
 }
 
-/** Small new files have chunks of their own: one that stays would keep pages that a database overwrites soon. */
+/**
+ * Groups the writes into packs. Small new files get separate ones, or a long-lived file would pin
+ * pages that a database overwrites soon.
+ */
 function packsOf(steps: readonly AnsweredStep[], bytesMin: number): Pack[] {
   if (bytesMin === Number.POSITIVE_INFINITY) return [];
   const created = new Set<InodeNumber | undefined>();
@@ -163,7 +175,7 @@ function packsOf(steps: readonly AnsweredStep[], bytesMin: number): Pack[] {
   const small: SmallWrite[][] = [];
   const spread: SmallWrite[][] = [];
   for (const [ino, writes] of files) {
-    // Whoever reads the file from front to back then finds neighbours in one block of the chunk.
+    // A sequential reader then finds neighbouring bytes in one block of the chunk.
     writes.sort((a, b) => a.offset - b.offset);
     const bytes = bytesOf(writes);
     if (bytes >= Math.max(bytesMin, ALONE_BYTES_MIN)) alone.push(writes);
@@ -184,7 +196,7 @@ function* inPacks(files: readonly SmallWrite[][]): Generator<Pack> {
   for (let at = 0; at < files.length; at += FILES_MAX) yield files.slice(at, at + FILES_MAX).flat();
 }
 
-/** Extents that follow one another, in the file and in their chunk, become one. */
+/** Merges extents that are adjacent both in the file and in their chunk. */
 function adjoined(extents: readonly ExtentWrite[]): ExtentWrite[] {
   const fewer: ExtentWrite[] = [];
   for (const extent of extents) {

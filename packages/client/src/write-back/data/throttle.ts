@@ -1,12 +1,12 @@
-/** Limits the bytes that wait to be stored to what the peers take in a second. */
+/** Limits the bytes that wait to be stored to what the peers can store in a second. */
 import { LIMITS } from '@holdfast/protocol';
 
 /** Milliseconds that it should take to store a full window. A recall or an `fsync` waits that long. */
 const DRAIN_MS = 1_000;
-/** The smallest window, and the first one: a chunk is sent while the one before is flushed. */
+/** The initial and smallest window. It lets one chunk be sent while the one before is flushed. */
 const BYTES_MIN = 2 * 2 ** 20;
 
-/** Measures how many bytes are stored while each chunk, or each batch, is on its way. */
+/** Measures how many bytes are stored while each chunk or batch is in flight. */
 export class WriteThrottle {
   readonly #nowMs: () => number;
   #windowBytes = BYTES_MIN;
@@ -18,7 +18,7 @@ export class WriteThrottle {
     this.#nowMs = nowMs;
   }
 
-  /** What the peers take in a second: 2 MiB to LIMITS.dirtyBytesMax. */
+  /** The window: the bytes that the peers store in a second, from 2 MiB to LIMITS.dirtyBytesMax. */
   get bytes(): number {
     return this.#windowBytes;
   }
@@ -28,12 +28,12 @@ export class WriteThrottle {
     return this.#waitingBytes >= this.#windowBytes;
   }
 
-  /** Whether nothing is on its way. */
+  /** Whether nothing is in flight. */
   get isEmpty(): boolean {
     return this.#waitingBytes === 0;
   }
 
-  /** Counts bytes until `storing` ends, and ends as that does. */
+  /** Counts `bytes` as in flight until `storing` settles, and passes on its outcome. */
   async count<T>(bytes: number, storing: Promise<T>): Promise<T> {
     const [startMs, storedBefore] = [this.#nowMs(), this.#storedBytes];
     this.#waitingBytes += bytes;
@@ -49,7 +49,7 @@ export class WriteThrottle {
 
   #measured(bytes: number, tookMs: number): void {
     const fitting = Math.min(LIMITS.dirtyBytesMax, (bytes * DRAIN_MS) / Math.max(1, tookMs));
-    // When a chunk was in time, few bytes only mean that programs wrote little.
+    // If a chunk was stored in time, a low rate only means that programs wrote little.
     this.#windowBytes = Math.max(fitting, tookMs > DRAIN_MS ? BYTES_MIN : this.#windowBytes);
   }
 }

@@ -1,19 +1,19 @@
-/** Tells the next mount daemon which sessions have changes that the change log lacks. */
+/** Marks the sessions whose changes the change log lacks, for the next mount daemon. */
 import { readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { SessionId, ShardId } from '@holdfast/protocol';
 
-/** In a name, in place of a shard's number. */
+/** Replaces the shard's number in a file name that applies to all shards. */
 const ALL_SHARDS = 'all';
 
-/** An empty file for each session: a full tmpfs still takes these. */
+/** Each mark is an empty file, which even a full tmpfs accepts. */
 export class AbandonedSessions {
   readonly #directory: string | undefined;
-  /** Names of those that hold for good. Their files stay, since this process may be killed too. */
+  /** Names of the permanent marks. Their files stay, since this process may be killed too. */
   readonly #final: Set<string>;
   readonly #own = new Set<string>();
 
-  /** Without a directory nothing is noted. */
+  /** Without a directory, nothing is written. */
   constructor(directory: string | undefined) {
     this.#directory = directory;
     this.#final = new Set(directory === undefined ? [] : readdirSync(directory));
@@ -24,7 +24,7 @@ export class AbandonedSessions {
     return this.#final.has(nameOf(shard, session)) || this.#final.has(nameOf(ALL_SHARDS, session));
   }
 
-  /** Nobody must continue the session, with any shard. Never throws. */
+  /** Permanently marks a session as abandoned, with all shards. Never throws. */
   addForGood(session: SessionId): void {
     const name = nameOf(ALL_SHARDS, session);
     this.#final.add(name);
@@ -38,20 +38,20 @@ export class AbandonedSessions {
     if (!this.#own.has(name) && this.#make(name)) this.#own.add(name);
   }
 
-  /** The shards have all changes. */
+  /** Removes the marks of {@link add}, once no change is missing any more. */
   clear(): void {
     for (const name of this.#own) rmSync(join(this.#directory as string, name), { force: true });
     this.#own.clear();
   }
 
-  /** False: this call has made no file. */
+  /** Returns whether this call has created the file. */
   #make(name: string): boolean {
     if (this.#directory === undefined) return false;
     try {
       writeFileSync(join(this.#directory, name), '', { flag: 'wx', mode: 0o600 });
       return true;
     } catch {
-      // An earlier process has noted it, or not even a name has room. The changes are sent all the same.
+      // An earlier process made the mark, or not even a name fits. The changes are sent anyway.
       return false;
     }
   }

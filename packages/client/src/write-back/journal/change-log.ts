@@ -1,6 +1,6 @@
 /**
- * The log, on tmpfs, of changes that were answered here and are not sent yet. The next mount daemon sends them when
- * this one is killed.
+ * The log, on tmpfs, of acknowledged changes that are not sent yet. If this mount daemon is killed,
+ * the next one sends them.
  */
 
 import {
@@ -28,9 +28,9 @@ import { allocatedBy } from '../steps.ts';
 import { AbandonedSessions } from './abandoned-sessions.ts';
 import { framed, type LoggedStep, type LogRecord, recordAt } from './log-records.ts';
 
-/** Steps that are sent together. They stay together whoever sends them again: the shard knows them by one number. */
+/** Steps that are sent together. Any resend keeps them together, since they share one number. */
 export interface Batch {
-  /** Different for each batch of a mount; its request, as the journal of requests knows it. */
+  /** The batch's id in the request journal, unique within a mount. */
   readonly request: number;
   readonly steps: readonly LoggedStep[];
 }
@@ -42,11 +42,11 @@ interface VolumeLog {
   unsentBytes: number;
   /** Bytes of files that they allocate. */
   allocatedBytes: number;
-  /** How many of them, from the first on, are on their way; 0: none. */
+  /** How many of the first steps are in flight. */
   sending: number;
   sendingBytes: number;
   request: number;
-  /** How many behind these may be in intent logs already, as part of the next batch; 0: none, it has no number yet. */
+  /** How many steps after those may be in intent logs. If 0, the next batch has no number yet. */
   intended: number;
   nextRequest: number;
 }
@@ -54,14 +54,19 @@ interface VolumeLog {
 /** writeSync(2) as far as it is used. */
 type WriteTo = (descriptor: number, bytes: Uint8Array) => number;
 
-/** Volumes that may have all that is allowed unsent at a time. More of them share it: they share the memory and the peers too. */
+/**
+ * This many volumes may each reach the unsent limits. More volumes share that total, as they share
+ * the memory and the peers.
+ */
 const FULL_VOLUMES_MAX = 2;
-/** What a volume may have unsent beside LIMITS.unsentStepsMax: bytes of steps, and bytes of files that they allocate. */
+/**
+ * A volume's limits beside LIMITS.unsentStepsMax: bytes of unsent steps, and bytes they allocate.
+ */
 const UNSENT_BYTES_MAX = LIMITS.unsentBytesMax / FULL_VOLUMES_MAX;
 const UNSENT_ALLOCATED_MAX = 4 * LIMITS.allocateBytesMax;
 /**
- * While the other volumes have so many bytes unsent, a volume may have only an equal share of that. All bytes take the
- * same way to the peers, so a recall of one volume waits behind those of all.
+ * While the other volumes have this many bytes unsent, a volume may have only an equal part of this
+ * amount. All bytes take the same path to the peers, so a recall of one volume waits for all.
  */
 const CROWDED_BYTES = 8 * 2 ** 20;
 /**
@@ -69,52 +74,57 @@ const CROWDED_BYTES = 8 * 2 ** 20;
  * slow the cluster is.
  */
 const UNSENT_NS_MAX = 1_000_000_000n;
-/** Ids of batches as requests: far above those of the kernel. */
+/** Request ids of batches start far above those of the kernel. */
 const FIRST_BATCH = 2 ** 52;
 const BATCHES_PER_SECOND = 2 ** 16;
 /**
- * Bytes in the log up to which the steps of a batch can be in intent logs. Such a batch cannot be cut any more, and has to fit
- * within LIMITS.entryBytesMax even when nothing of it goes into a chunk.
+ * Limit on the logged bytes of a batch in intent logs. Such a batch can no longer be split, and
+ * must fit within LIMITS.entryBytesMax even if none of it goes into a chunk.
  */
 export const INTENDED_BYTES_MAX = 896 * 1024;
-/** Milliseconds between two tries to write all unsent steps to a file that had no room. */
+/** Milliseconds between tries to rewrite the file after it ran out of space. */
 const MEND_PAUSE_MS = 1_000;
-/** Bytes from which on the file is written anew when most of it is of no use any more. */
+/** Above this many bytes, the file is compacted once most of it is obsolete. */
 const REWRITE_BYTES_MIN = 4 * 2 ** 20;
 
 /**
- * What this host did to volumes that it holds exclusively, in a file (best on tmpfs): when the mount daemon is
- * killed its successor sends what was not sent, and gives the same answers to requests that come again.
+ * This host's changes under write delegations, in a file (best on tmpfs). If the mount daemon is
+ * killed, its successor sends the unsent ones, and gives the same replies to repeated requests.
  */
 export class ChangeLog {
-  /** Where the file of an earlier process is damaged. Only what comes before is known, and {@link abandonAll} has to be called at once. */
+  /**
+   * Where an earlier process's file is damaged. Only the part before that is loaded, and
+   * {@link abandonAll} must be called at once.
+   */
   readonly damage: string | undefined;
   readonly #path: string;
   #descriptor: number;
   #fileBytes = 0;
-  /** Above those of earlier processes, whose numbers the journal of requests may still have. */
+  /** Starts above the ids of earlier processes, which the request journal may still have. */
   #nextBatch = FIRST_BATCH + Math.floor(Date.now() / 1000) * BATCHES_PER_SECOND;
-  /** There was no room for a record: the file has no steps, and none is written until there is room for all. */
+  /** A record did not fit. The file has no steps, and gets none until there is space for all. */
   #isBroken = false;
   #mendAtMs = 0;
   readonly #abandoned: AbandonedSessions;
-  /** The present session with a shard. */
+  /** The current session with a shard. */
   sessionOf: (shard: ShardId) => SessionId | undefined = () => undefined;
-  /** An answer may come later than that: whoever opens the log next finds out again. */
+  /** A reply may arrive after closing. It is not recorded, and the next process asks again. */
   #isClosed = false;
   readonly #writeTo: WriteTo;
   readonly #volumes = new Map<VolumeNumber, VolumeLog>();
-  /** Of requests whose answers may not have reached the kernel. */
+  /** Replies that may not have reached the kernel, by request. */
   readonly #answers = new Map<number, OperationAnswer>();
 
-  /** Opens or makes `<directory>/changes`. Without a directory nothing is kept for a successor. */
+  /**
+   * Opens or creates `<directory>/changes`. Without a directory nothing is kept for a successor.
+   */
   constructor(directory: string | undefined, writeTo: WriteTo = writeSync) {
     this.#writeTo = writeTo;
     this.#abandoned = new AbandonedSessions(directory);
     this.#path = directory === undefined ? devNull : join(directory, 'changes');
     this.#descriptor = openSync(this.#path, 'a+', 0o600);
     this.damage = this.#load(readFileSync(this.#path));
-    // It stays damaged until the sessions are marked: this process may be killed before that.
+    // Leave the damage until the sessions are marked, since this process may be killed first.
     if (this.damage !== undefined) return;
     if (this.#path !== devNull) ftruncateSync(this.#descriptor, this.#fileBytes);
     this.#rewrite();
@@ -126,25 +136,28 @@ export class ChangeLog {
   }
 
   /**
-   * Whether a session must not be continued, because an earlier process had changes that this log lacks. What was synced of
-   * these is in intent logs, and the shard looks there when the session falls silent.
+   * Whether a session must not be continued, because an earlier process had changes that this log
+   * lacks. The synced ones are in intent logs, which the shard replays when heartbeats stop.
    */
   isAbandoned(shard: ShardId, session: SessionId): boolean {
     return this.#abandoned.has(shard, session);
   }
 
-  /** Nobody continues these sessions, so no step is sent: they are {@link lost} with them. The file is whole again, if there is room. */
+  /**
+   * Abandons these sessions, so their steps are {@link lost} instead of sent. Repairs the file if
+   * there is space.
+   */
   abandonAll(sessions: readonly SessionId[]): void {
     for (const session of sessions) this.#abandoned.addForGood(session);
     this.#rewrite();
   }
 
-  /** The answer that a request was, or was about to be, given. */
+  /** The reply that a request got, or was about to get. */
   answerOf(request: number): OperationAnswer | undefined {
     return this.#answers.get(request);
   }
 
-  /** Those that have an answer here. */
+  /** The requests whose replies are kept here. */
   get requests(): Iterable<number> {
     return this.#answers.keys();
   }
@@ -154,7 +167,7 @@ export class ChangeLog {
     return this.#volumes.values().reduce((sum, { unsentBytes }) => sum + unsentBytes, 0);
   }
 
-  /** The last note of each chunk that unsent steps name, and that waited on this host. */
+  /** The latest note of each dirty chunk that unsent steps refer to. */
   get chunkNotes(): ReadonlyMap<ChunkId, ChunkNote> {
     const steps = [...this.#volumes.values()].flatMap((log) => log.steps);
     return new Map(steps.flatMap(({ chunks = [] }) => chunks).map((note) => [note.chunk, note]));
@@ -166,7 +179,7 @@ export class ChangeLog {
     return { count: log?.steps.length ?? 0, bytes: log?.unsentBytes ?? 0 };
   }
 
-  /** Whether a volume has so much unsent that its programs are to wait. */
+  /** Whether a volume has so much unsent that its programs must wait. */
   isFull(volume: VolumeNumber): boolean {
     const log = this.#volumes.get(volume);
     if (log === undefined) return false;
@@ -180,15 +193,15 @@ export class ChangeLog {
     );
   }
 
-  /** Whether a change of the volume has been unsent for so long that no more are to be taken. */
+  /** Whether a change of the volume has been unsent for so long that new ones must wait. */
   isLate(volume: VolumeNumber, nowNs: bigint): boolean {
     const oldest = this.#volumes.get(volume)?.steps[0];
     return oldest !== undefined && nowNs - oldest.timeNs > UNSENT_NS_MAX;
   }
 
   /**
-   * True: on return a killed daemon's successor will know the change. False: there was no room to write it down,
-   * so that it has to be sent before anybody is told.
+   * Logs a step. Returns true if a killed daemon's successor would find it. If there was no space,
+   * returns false, and the change must be sent before it is acknowledged.
    */
   append({ shard, volume }: VolumeAddress, step: Omit<LoggedStep, 'bytes'>): boolean {
     this.#note(['step', shard, volume, step]);
@@ -196,13 +209,14 @@ export class ChangeLog {
   }
 
   /**
-   * The steps that are neither on their way nor in intent logs, to be added to these as part of a batch, whose request this
-   * is. From now on the batch has that number, whoever sends it, and at least these steps. Undefined: there are none, they
-   * are too many for that, or one of them does not fit.
+   * Takes the steps that are neither in flight nor in intent logs, so that they can be appended
+   * there as part of the next batch. From now on that batch has the returned request id and at
+   * least these steps, whoever sends it. Returns undefined if there are no such steps, too many, or
+   * one that `fits` rejects.
    */
   intend(volume: VolumeNumber, fits: (step: LoggedStep) => boolean): Batch | undefined {
     const log = this.#volumes.get(volume);
-    // When this process is killed, its successor would not know of it.
+    // With a broken file, a successor of this process would not know of the batch.
     if (log === undefined || this.#isBroken) return undefined;
     const steps = log.steps.slice(log.sending + log.intended);
     const count = log.steps.length - log.sending;
@@ -218,41 +232,43 @@ export class ChangeLog {
     return { request, steps };
   }
 
-  /** How many steps of a volume are on their way. */
+  /** How many steps of a volume are in flight. */
   sending(volume: VolumeNumber): number {
     return this.#volumes.get(volume)?.sending ?? 0;
   }
 
-  /** The request of the batch on its way. */
+  /** The request of the batch in flight. */
   sendingRequest(volume: VolumeNumber): number | undefined {
     return this.sending(volume) > 0 ? this.#volumes.get(volume)?.request : undefined;
   }
 
-  /** The request of the batch that is sent after the one on its way. */
+  /** The request of the batch after the one in flight. */
   nextRequest(volume: VolumeNumber): number {
     return this.intendedRequest(volume) ?? this.#nextBatch;
   }
 
-  /** The request of the batch that is in intent logs, and not on its way yet. */
+  /** The request of the batch that is in intent logs and not yet in flight. */
   intendedRequest(volume: VolumeNumber): number | undefined {
     const log = this.#volumes.get(volume);
     return log === undefined || log.intended === 0 ? undefined : log.nextRequest;
   }
 
-  /** How many steps of a volume are on their way, or in intent logs. */
+  /** How many steps of a volume are in flight or in intent logs. */
   intended(volume: VolumeNumber): number {
     const log = this.#volumes.get(volume);
     return log === undefined ? 0 : log.sending + log.intended;
   }
 
-  /** The batch that is on its way, or the next one, as long as `takes` says so; undefined: all is sent. */
+  /**
+   * The batch in flight, or a new one of the steps that `takes` accepts. Undefined if all is sent.
+   */
   next(volume: VolumeNumber, takes: (step: LoggedStep) => boolean): Batch | undefined {
     const log = this.#volumes.get(volume);
     if (log === undefined) return undefined;
     if (log.sending === 0) {
       let taken = 0;
       for (const step of log.steps) {
-        // What is behind those in intent logs may be synced in a moment: nobody is to wait for the whole batch then.
+        // Later steps may be synced soon, and that `fsync` should not wait for the whole batch.
         if ((log.intended > 0 && taken === log.intended) || !takes(step)) break;
         taken++;
       }
@@ -262,7 +278,7 @@ export class ChangeLog {
     return { request: log.request, steps: log.steps.slice(0, log.sending) };
   }
 
-  /** The batch on its way has taken effect. */
+  /** The shard has applied the batch in flight. */
   sent(volume: VolumeNumber): void {
     if (this.#isClosed || !this.#volumes.has(volume)) return;
     this.#note(['sent', volume]);
@@ -270,7 +286,10 @@ export class ChangeLog {
     else this.#rewriteWhenLarge();
   }
 
-  /** Tries whether there is room again. A busy host always has something unsent, so this does not wait until all is sent. */
+  /**
+   * Tries to repair a broken file. It does not wait until all is sent, which a busy host never
+   * reaches.
+   */
   #mend(): void {
     if (this.#volumes.size > 0 && performance.now() < this.#mendAtMs) return;
     this.#mendAtMs = performance.now() + MEND_PAUSE_MS;
@@ -288,14 +307,14 @@ export class ChangeLog {
     return this.#volumes.get(volume)?.steps ?? [];
   }
 
-  /** The changes that were not sent are void: these. */
+  /** Discards the unsent steps of a volume, and returns them. */
   lost(volume: VolumeNumber): readonly LoggedStep[] {
     const steps = this.stepsOf(volume);
     if (steps.length > 0) this.#note(['lost', volume]);
     return steps;
   }
 
-  /** Notes the answer to a request that the shard has executed. False: a successor would not find it. */
+  /** Records the reply to an executed request. Returns false if a successor would not find it. */
   keepAnswer(request: number, answer: OperationAnswer): boolean {
     if (this.#isClosed || this.#isBroken) return false;
     this.#rewriteWhenLarge();
@@ -303,15 +322,15 @@ export class ChangeLog {
     return !this.#isBroken;
   }
 
-  /** The answer of a request has left. */
+  /** The reply to a request has gone to the kernel. */
   answered(request: number): void {
     this.#answers.delete(request);
-    // Only now is there nothing that a successor would miss: a repeated request must not be carried out twice.
+    // Only now would a successor miss nothing. A repeated request must not be executed twice.
     if (this.#isBroken && !this.#isClosed && this.#answers.size + this.#volumes.size === 0)
       this.#mend();
   }
 
-  /** Whether a request is that of a batch on its way. */
+  /** Whether a request belongs to a batch that is in flight or in intent logs. */
   isSending(request: number): boolean {
     return this.#volumes
       .values()
@@ -322,7 +341,7 @@ export class ChangeLog {
       );
   }
 
-  /** Of the requests of an earlier process only these will be repeated. */
+  /** Drops the replies to an earlier process's requests that will not be repeated. */
   resumed(isUnderWay: (request: number) => boolean): void {
     for (const request of this.#answers.keys()) {
       if (!isUnderWay(request)) this.#answers.delete(request);
@@ -343,10 +362,10 @@ export class ChangeLog {
     const bytes = framed(record);
     if (!this.#isClosed && !this.#isBroken && !this.#isWritten(bytes)) {
       this.#isBroken = true;
-      // Before their steps are gone from the file.
+      // Mark the sessions before their steps are removed from the file.
       for (const { shard } of this.#volumes.values()) this.#abandon(shard);
       ftruncateSync(this.#descriptor);
-      // Into the room that this has freed: some are of sessions that go on.
+      // Write the replies into the freed space, because some belong to sessions that go on.
       for (const [request, answer] of this.#answers)
         if (!this.#isWritten(framed(['answer', request, answer]))) break;
     }
@@ -412,7 +431,10 @@ export class ChangeLog {
     if (record[0] === 'lost' || log.steps.length === 0) this.#volumes.delete(record[1]);
   }
 
-  /** Answers where the file is damaged. A record that the end of the process has cut short was never answered. */
+  /**
+   * Loads the file, and returns where it is damaged, if anywhere. A record that was cut short by
+   * the end of the process was never acknowledged.
+   */
   #load(file: Buffer): string | undefined {
     for (;;) {
       const found = recordAt(file, this.#fileBytes);
@@ -423,7 +445,7 @@ export class ChangeLog {
     }
   }
 
-  /** Writes down what is of use only, in place of all. False: there is no room for that, and the file stays as it is. */
+  /** Compacts the file. Returns false, and leaves it as it is, if there is no space for that. */
   #rewrite(): boolean {
     if (this.#path === devNull) return true;
     const next = `${this.#path}.new`;

@@ -1,4 +1,6 @@
-/** The files, on tmpfs, in which chunks wait until they are stored. The next mount daemon finds them when this one is killed. */
+/**
+ * The files, on tmpfs, of dirty chunks. If this mount daemon is killed, the next one finds them.
+ */
 import {
   closeSync,
   constants,
@@ -17,32 +19,32 @@ import type { CopyPolicy } from '@holdfast/chunks';
 import { type ChunkId, isChunkId } from '@holdfast/protocol';
 import { type ChunkNote, isAsNoted } from '../data/chunk-checksums.ts';
 
-/** Bytes of chunks whose files are used again: new pages cost the kernel more than filling them does. */
+/** Files of chunks in this size range are reused. Allocating pages costs more than filling them. */
 const REUSED_BYTES_MIN = 2 ** 19;
 const REUSED_BYTES_MAX = 2 ** 20;
 /** Files that are kept for the next chunks, and milliseconds after the last chunk until they are removed. */
 const SPARES_MAX = 16;
 const SPARE_MS = 2_000;
 
-/** A chunk as its file has it. */
+/** A chunk as it is kept in its file. */
 export interface WaitingChunk {
   readonly chunk: ChunkId;
   readonly bytes: Uint8Array;
   readonly policy: CopyPolicy;
 }
 
-/** In a name, in place of a length. */
+/** Replaces the length in the file name of a growing chunk. */
 const GROWING = 'growing';
 
 /** The file of a chunk whose length is not known yet. */
 export interface GrowingFile {
-  /** False: there is no room. */
+  /** Returns false if there is no space. */
   write(bytes: Uint8Array, position: number): boolean;
-  /** The chunk has these bytes, and its file is like any other from now on. Without bytes it is removed. */
+  /** Fixes the chunk's contents, and makes its file an ordinary one. An empty chunk is removed. */
   close(bytes: Uint8Array): void;
 }
 
-/** A file for each chunk. Its name and the change log have all else that a successor needs. */
+/** One file for each chunk. Its name and the change log have everything else a successor needs. */
 export class ChunkFiles {
   readonly #directory: string;
   readonly #spares: string[] = [];
@@ -54,8 +56,9 @@ export class ChunkFiles {
   }
 
   /**
-   * What an earlier process has left. `notes`: from its change log. A damaged file stays, since this process may be killed
-   * too. All other files are removed.
+   * Yields the chunks that an earlier process has left, checked against the `notes` of its change
+   * log. A damaged file stays, since this process may be killed too. Spare and incomplete files are
+   * removed.
    */
   *found(
     notes: ReadonlyMap<ChunkId, ChunkNote>,
@@ -65,13 +68,13 @@ export class ChunkFiles {
       const [chunk, replicas, minReplicas, last] = name.split('.');
       const note = notes.get(chunk as ChunkId);
       const length = last === GROWING ? note?.length : Number(last);
-      // A file that was used before may be longer.
+      // A reused file may be longer.
       const bytes = bytesAt(path)?.subarray(0, length);
       const policy = { replicas: Number(replicas), minReplicas: Number(minReplicas) };
       const isWhole = bytes !== undefined && bytes.length === length;
       if (note !== undefined && bytes !== undefined && !(isWhole && isAsNoted(bytes, note)))
         yield { damaged: path };
-      // What the end of the process has cut short no program was told of.
+      // A file that was cut short by the end of the process was never acknowledged.
       else if (isChunkId(chunk) && isWhole) {
         if (last === GROWING) renameSync(path, this.#pathOf({ chunk, bytes, policy }));
         yield { chunk, bytes, policy };
@@ -79,7 +82,7 @@ export class ChunkFiles {
     }
   }
 
-  /** A file for a chunk that gets its bytes by and by. Undefined: there is no room. */
+  /** Creates the file of a growing chunk. Returns undefined if there is no space. */
   grow(chunk: ChunkId, policy: CopyPolicy): GrowingFile | undefined {
     const path = this.#pathWith(chunk, policy, GROWING);
     const spare = this.#spares.pop();
@@ -103,12 +106,14 @@ export class ChunkFiles {
     };
   }
 
-  /** True: on return a killed daemon's successor will find the chunk. False: there is no room. */
+  /**
+   * Returns true if a killed daemon's successor would find the chunk, false if there is no space.
+   */
   add(noted: WaitingChunk): boolean {
     const path = this.#pathOf(noted);
     const spare = isReused(noted) ? this.#spares.pop() : undefined;
     try {
-      // A spare gets its name last: until then it has bytes of another chunk.
+      // Rename a spare last, because until then it has bytes of another chunk.
       writeFileSync(spare ?? path, noted.bytes, {
         mode: 0o600,
         flag: spare === undefined ? 'w' : 'r+',
@@ -148,7 +153,7 @@ export class ChunkFiles {
   }
 }
 
-/** False: the file has kept its name, or is gone. */
+/** Returns false if the file has kept its name, or is gone. */
 function renameQuietly(from: string, to: string): boolean {
   try {
     renameSync(from, to);
@@ -170,12 +175,12 @@ function isReused({ bytes: { length } }: WaitingChunk): boolean {
   return length >= REUSED_BYTES_MIN && length <= REUSED_BYTES_MAX;
 }
 
-/** Undefined: it was stored and removed a moment ago. */
+/** Returns undefined if the chunk has just been stored and its file removed. */
 function bytesAt(path: string): Uint8Array | undefined {
   try {
     return readFileSync(path);
   } catch (error) {
-    // It may be the only copy: the next process tries again.
+    // It may be the only copy, so fail and let the next process try again.
     if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
     return undefined;
   }

@@ -1,4 +1,4 @@
-/** The records of the change log, and how they lie in its file. */
+/** The records of the change log, and their format on disk. */
 import { crc32 } from 'node:zlib';
 import {
   type BatchStep,
@@ -13,20 +13,20 @@ import type { ChunkNote } from '../data/chunk-checksums.ts';
 /** Bytes in front of each record. */
 const HEAD_BYTES = 12;
 
-/** A change that programs were told of, and the shard may not have been. */
+/** A change that was acknowledged to a program, and that the shard may not have. */
 export interface LoggedStep extends BatchStep {
-  /** The kernel's request that it answered; 0: none, nobody asks for it again. */
+  /** The kernel's request that it answered, or 0 if there is none that could be repeated. */
   readonly request: number;
   readonly answer: OperationAnswer;
-  /** The volume's next number for an inode after it. */
+  /** The volume's next inode number after this step. */
   readonly nextInode: number;
-  /** Of the chunks that it names and that wait on this host. */
+  /** Notes of the dirty chunks that it refers to. */
   readonly chunks?: readonly ChunkNote[];
-  /** In the log. */
+  /** Its size in the log. */
   readonly bytes: number;
 }
 
-/** A step, and what came of it. */
+/** A step with its reply. */
 export type AnsweredStep = Pick<LoggedStep, 'timeNs' | 'operation' | 'answer'>;
 
 /**
@@ -43,7 +43,10 @@ export type LogRecord =
 
 type StepRecord = readonly ['step', ShardId, VolumeNumber, Omit<LoggedStep, 'bytes'>];
 
-/** Without the attributes that only fill caches: they were most of what is written, and a successor asks anew. */
+/**
+ * Drops attributes that only fill caches. They would be most of the log, and a successor refetches
+ * them.
+ */
 function withShortAnswer([kind, shard, volume, step]: StepRecord): StepRecord {
   const { directories, attributes, ...rest } = step.answer;
   const isWrite = step.operation.op === 'write-extents';
@@ -52,7 +55,7 @@ function withShortAnswer([kind, shard, volume, step]: StepRecord): StepRecord {
   return [kind, shard, volume, { ...step, answer }];
 }
 
-/** A record as it lies in the file; until anything else is encoded. */
+/** Encodes a record for the file. The bytes are only valid until anything else is encoded. */
 export function framed(record: LogRecord): Uint8Array {
   const bytes = encodeBriefly(record[0] === 'step' ? withShortAnswer(record) : record, HEAD_BYTES);
   const body = bytes.subarray(HEAD_BYTES);
@@ -62,14 +65,16 @@ export function framed(record: LogRecord): Uint8Array {
   return bytes;
 }
 
-/** The record at an offset of the file, and its bytes. 'end': there is none, or the end of the process has cut it short. */
+/**
+ * The record at an offset, and its size. 'end' if there is none, or the process died writing it.
+ */
 export function recordAt(
   file: Buffer,
   at: number,
 ): { readonly record: LogRecord; readonly bytes: number } | 'end' | 'damaged' {
   if (at + HEAD_BYTES > file.length) return 'end';
   const length = file.readInt32LE(at);
-  // Or a damaged length would look like the end, and hide all that follows.
+  // Without this check, a damaged length would look like the end and hide all that follows.
   if (length <= 0 || ~length !== file.readInt32LE(at + 4)) return 'damaged';
   const bytes = HEAD_BYTES + length;
   if (at + bytes > file.length) return 'end';

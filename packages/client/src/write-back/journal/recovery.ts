@@ -1,11 +1,14 @@
-/** Goes on with what an earlier mount daemon has noted, or gives its sessions up when that is incomplete or damaged. */
+/**
+ * Resumes an earlier mount daemon's journal, or abandons its sessions if that is incomplete or
+ * damaged.
+ */
 import type { Session } from '../../session/session.ts';
 import type { DirtyChunks } from '../data/dirty-chunks.ts';
 import type { ChangeLog } from './change-log.ts';
 
 /**
- * Answers what was found damaged, if anything. Then all unsent changes are lost, as when the host is cut off: open files
- * become void, and the shards take what was synced from the intent logs.
+ * Returns the place of the damage, if any. All unsent changes are then lost, as when the host is
+ * cut off: open files become stale, and the shards replay the synced changes from the intent logs.
  */
 export function recoverChanges(
   session: Pick<Session, 'ids' | 'giveUp' | 'requests' | 'sequenceOf'>,
@@ -19,7 +22,10 @@ export function recoverChanges(
   return damage;
 }
 
-/** Tells the session which shard each is for. Its journal does not say, and a batch waits for as long as its shard is away. */
+/**
+ * Gives the session the shard of each inherited batch. The request journal lacks it, and a batch
+ * stays in flight for as long as its shard is down.
+ */
 function inheritBatches(session: Pick<Session, 'requests' | 'sequenceOf'>, log: ChangeLog): void {
   const numbered = new Set(session.requests());
   for (const { shard, volume } of log.volumes) {
