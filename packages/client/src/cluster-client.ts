@@ -56,24 +56,31 @@ export interface ClusterClientOptions {
   /** Milliseconds that an operation waits for a quorum; 0: for ever. Default 30,000. */
   readonly operationWaitMs?: number;
   /**
-   * Directory for what a successor needs that goes on with the same nodes: the journal of requests
-   * in flight, the numbers of snapshots and a copy of the identity (best on tmpfs); in memory when absent.
+   * Directory (best on tmpfs) for what a successor process needs to serve the same nodes: the
+   * journal of requests in flight, the numbers of snapshots and a copy of the identity. Without it,
+   * this state is kept in memory.
    */
   readonly journalDirectory?: string;
   /**
-   * Bytes of chunks kept in memory, beside what is read ahead: a part of the host's memory by default;
-   * little for who reads everything once.
+   * Bytes of the chunk cache, not counting prefetched ones. The default is a part of the host's
+   * memory. A program that reads everything once needs little.
    */
   readonly cacheBytes?: number;
   /** Name under which the session is known; the name that the cluster has for this host by default. */
   readonly host?: string;
   /** Who may enter the list of volumes where the kernel checks it. Default: everybody. */
   readonly listAccess?: ListAccess;
-  /** Told why a shard has refused changes that programs were told of. */
+  /** Called with the reason when a shard has refused acknowledged changes. */
   readonly onChangesLost?: (volume: VolumeNumber, reason: unknown) => void;
-  /** Told where the unsent changes of an earlier process are damaged. They are lost, and open files are void. */
+  /**
+   * Called with the place where an earlier process's unsent changes are damaged. They are lost, and
+   * open files become stale.
+   */
   readonly onChangesDamaged?: (where: string) => void;
-  /** Told that a program was refused a shared memory file which another host uses; at most once a minute for each file. */
+  /**
+   * Called when a program is refused a shared memory file that another host uses, at most once a
+   * minute for each file.
+   */
   readonly onSharedMemoryRefused?: (volume: string, use: SharedMemoryUse) => void;
 }
 
@@ -92,7 +99,7 @@ const CACHE_BYTES_MIN = 128 * 2 ** 20;
 const CACHE_BYTES_MAX = 512 * 2 ** 20;
 const CACHE_MEMORY_PART = 1 / 16;
 
-/** Milliseconds that a peer may take to write an entry of an intent log; then the shard is asked to do it. */
+/** Milliseconds that a peer may take to append to an intent log. Then `fsync` goes to the shard. */
 const INTENT_MS_MAX = 1_000;
 
 function callPeer(
@@ -105,12 +112,12 @@ function callPeer(
   return client.call(method, header, { deadlineMs: INTENT_MS_MAX });
 }
 
-/** For whom peers set room aside: the next process with this journal has the same promises to keep. */
+/** The owner of the space reservations. The next process with this journal inherits them. */
 function holderOf(host: string, journalDirectory: string): string {
   return createHash('sha256').update(`${host}\0${journalDirectory}`).digest('hex').slice(0, 16);
 }
 
-/** A program's door to a cluster. */
+/** A program's connection to a cluster. */
 export class ClusterClient {
   readonly cluster: Cluster;
   readonly volumes: Volumes;
@@ -173,7 +180,9 @@ export class ClusterClient {
     return client;
   }
 
-  /** For processes that run for long: keeps the certificate in date until {@link close} or {@link abandon}. */
+  /**
+   * For long-running processes: keeps the certificate valid until {@link close} or {@link abandon}.
+   */
   watchCertificate({ renew, report }: CertificateOptions): void {
     const { tls, role } = this.cluster.identity;
     const dataDirectory = requireDirectory(this.#options);
@@ -203,10 +212,11 @@ export class ClusterClient {
   }
 
   /**
-   * Does work whose changes of a volume return before they are committed, and are sent many together, as those of a mount are.
-   * Resolves when all are committed. After a failure they are missing from one point on (P2), provided that the work
-   * has no call under way when it ends. It never goes on after a rollback, or in another session, which would not have its locks.
-   * One at a time for each volume. Throws what the work throws, outages, ROLLED_BACK and SESSION_EXPIRED.
+   * Runs `work` with write-back for a volume, as a mount has it, and resolves when all its changes
+   * are committed. After a failure they are missing from one point on (P2), provided that the work
+   * has no call in flight when it ends. The work never continues after a rollback, or in another
+   * session, which would not have its locks. Run one at a time for each volume. Throws the work's
+   * errors, outages, ROLLED_BACK and SESSION_EXPIRED.
    */
   inBulk<T>(volume: VolumeNumber, work: () => Promise<T>): Promise<T> {
     this.fileSystem();
@@ -214,8 +224,9 @@ export class ClusterClient {
   }
 
   /**
-   * Aborts with `signal`, and with SESSION_EXPIRED when this client's locks in a volume have ended with its session.
-   * For work under a lock, which would else go on in the next session while somebody else has the lock.
+   * Returns a signal that aborts with `signal`, or with SESSION_EXPIRED when this client's session
+   * for the volume ends. Work under a lock needs it, or it would continue in the next session while
+   * somebody else has the lock.
    */
   untilSessionEnds(volume: VolumeNumber, signal?: AbortSignal): AbortSignal {
     const end = this.#sessionEnds.signalOf(volume);
@@ -223,8 +234,9 @@ export class ClusterClient {
   }
 
   /**
-   * Has the shards hear from this process, so that they can recall what an earlier one held. Else other hosts would wait for
-   * that while this one is idle. To be called when its open files are known again. Waits out outages.
+   * Resumes an earlier process's sessions, so that the shards can recall its delegations. Otherwise
+   * other hosts would wait for those while this process is idle. Call it once the open files are
+   * known again. Waits out outages.
    */
   async resumeSessions(): Promise<void> {
     const isClosed = (): boolean => this.cluster.connections.isClosed;
@@ -252,7 +264,8 @@ export class ClusterClient {
       onRolledBack: async (volume) => this.#fileSystem?.voided(volume, 'rollback'),
       onTaken: (volume) => {
         if (this.#fileSystem?.leaving.isOpen(volume) !== true) return;
-        // They are void at once. The refusal does not wait for the kernel, which may be waiting for the refusal.
+        // The files are stale at once. Do not wait for the kernel, which may be waiting for this
+        // refusal.
         this.#fileSystem.voided(volume, 'taken').catch(() => {});
       },
       nowNs: wallClockNs,
@@ -264,7 +277,7 @@ export class ClusterClient {
     const { cacheBytes = cacheBytesMax(), journalDirectory } = this.#options;
     const log = new ChangeLog(journalDirectory);
     const owedBytes = (): number => contents.dirtyBytes + log.unsentBytes;
-    // Without a journal nothing is promised, so nothing is set aside for clients that come and go.
+    // Without a journal no write is acknowledged early, so short-lived clients reserve no space.
     const holder = journalDirectory && holderOf(this.cluster.identity.name, journalDirectory);
     const promiser = holder ? { holder, owedBytes } : undefined;
     const writer = new ChunkWriter(this.cluster, () => Date.now(), promiser);
@@ -331,7 +344,7 @@ export class ClusterClient {
     });
   }
 
-  /** This host's peer first, then those that are up. */
+  /** The voters of a shard: this host's peer first, then those that are up. */
   #votersOf(shard: ShardId): readonly PeerNumber[] {
     const { map, identity } = this.cluster;
     const known = this.#voters.get(shard);
@@ -390,7 +403,7 @@ export class ClusterClient {
     if (notice.notice === 'orphans') this.#fileSystem?.orphansAnnounced(notice);
   }
 
-  /** What only this host has now, how often the cluster asked for something of it, and how many answers nobody may cache. */
+  /** The write-back status, with counts of recalls and of replies about no-cache subtrees. */
   get holdings(): WriteBehindStatus & {
     readonly recalls: number;
     readonly uncachedAnswers: number;
@@ -400,12 +413,18 @@ export class ClusterClient {
     return { ...(this.#writeBack?.holdings ?? none), recalls: this.#recalls, uncachedAnswers };
   }
 
-  /** Whether only this host has some changes of a volume. To a listener for void handles: whether these are being lost. */
+  /**
+   * Whether a volume has changes that only this host has. Inside a listener for stale handles, it
+   * says whether such changes are being lost.
+   */
   hasUnsent(volume: VolumeNumber): boolean {
     return this.#writeBack?.hasUnsent(volume) === true;
   }
 
-  /** Resolves when all that was done to files has taken effect in the cluster. Throws outages, and SESSION_EXPIRED when it is lost. */
+  /**
+   * Resolves when the cluster has applied all earlier changes to files. Throws outages, and
+   * SESSION_EXPIRED if they are lost.
+   */
   async sync(): Promise<void> {
     await this.#writeBack?.syncAll();
   }
@@ -415,12 +434,15 @@ export class ClusterClient {
     await this.#fileSystem?.caching.stop();
   }
 
-  /** {@link sync}, and lets other hosts have what this one held for itself. A mount has to {@link stopCaching} first. */
+  /** Flushes, and returns this host's write delegations. A mount must {@link stopCaching} first. */
   async release(): Promise<void> {
     await this.#writeBack?.release((volume) => this.#fileSystem?.leaving.isOpen(volume) === true);
   }
 
-  /** Resolves when the cluster has heard which files were read here, or cannot be told. It waits for hosts that cache them. */
+  /**
+   * Reports the pending access times, and resolves when that has succeeded or failed. It waits for
+   * hosts that cache those files.
+   */
   async tellAccesses(): Promise<void> {
     await this.#fileSystem?.tellAccesses();
   }
@@ -434,7 +456,7 @@ export class ClusterClient {
     await this.cluster.close();
   }
 
-  /** Ends the connections but leaves the session to whoever continues its journal. */
+  /** Closes the connections, but leaves the session to the journal's next process. */
   async abandon(): Promise<void> {
     this.#certificate?.close();
     this.#writeBack?.abandon();
@@ -449,7 +471,7 @@ interface Space {
   readonly freeBytes: number;
 }
 
-/** Bytes of chunks that a client keeps in memory unless it is told otherwise. */
+/** The default size of a client's chunk cache, in bytes. */
 export function cacheBytesMax(): number {
   // The limit of a container or a service, which the host's memory does not show; 0 when it is not known.
   const memory = Math.min(totalmem(), process.constrainedMemory() || Infinity);

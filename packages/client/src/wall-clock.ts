@@ -1,10 +1,10 @@
-/** Tells the time in nanoseconds. */
+/** The wall clock in nanoseconds. */
 
 /** Milliseconds by which the fine clock may differ from the wall clock before it is set again. */
 const CLOCK_SLACK_MS = 2;
 let clockOriginMs = performance.timeOrigin;
 
-/** The wall clock in nanoseconds, with the microseconds that Node can tell; follows steps of the wall clock. */
+/** The time in nanoseconds, with microsecond resolution. It follows steps of the wall clock. */
 export function wallClockNs(): bigint {
   const fineMs = clockOriginMs + performance.now();
   const wallMs = Date.now();

@@ -1,8 +1,8 @@
-/** Asks the cluster for scheduled backup runs, and reports how they go. */
+/** Takes scheduled backup runs from the cluster, and reports their progress. */
 import { type JobOrder, type RunEnd, type RunReport, SYSTEM_SHARD } from '@holdfast/protocol';
 import type { Cluster } from '../cluster/cluster.ts';
 
-/** The runs of schedules that workers do: for peers and administrators. FORBIDDEN for others. */
+/** The workers' calls for scheduled runs. FORBIDDEN except for peers and administrators. */
 export class BackupRuns {
   readonly #cluster: Pick<Cluster, 'callLeader'>;
 
@@ -10,7 +10,7 @@ export class BackupRuns {
     this.#cluster = cluster;
   }
 
-  /** A run that is due and is this worker's from now on; undefined when there is none for its host. */
+  /** Assigns a due run to this worker. Returns undefined if there is none for its host. */
   async take(
     { worker, host }: { readonly worker: string; readonly host: string },
     running: readonly string[],
@@ -20,7 +20,7 @@ export class BackupRuns {
     return (await this.#call<{ order?: JobOrder }>('take', header, signal)).order;
   }
 
-  /** A sign of life. Answers the keys of jobs that are the worker's no more. */
+  /** The worker's heartbeat. Returns the keys of jobs that are no longer assigned to it. */
   async renew(
     worker: string,
     reports: readonly RunReport[],
@@ -30,8 +30,8 @@ export class BackupRuns {
   }
 
   /**
-   * Says that a run is done or, with a reason, that it is not; or that its time has not come, for the volume
-   * is incomplete. CONFLICT when it is the worker's no more.
+   * Ends a run. `why` says if it has failed, or was too early because the volume is incomplete.
+   * CONFLICT if the run is no longer assigned to the worker.
    */
   async end(
     worker: string,

@@ -15,7 +15,7 @@ export class Repositories {
     this.#cluster = cluster;
   }
 
-  /** All of them, by name, without what opens them. */
+  /** All repositories, by name, without their credentials. */
   async list(signal?: AbortSignal): Promise<readonly RepositoryRecord[]> {
     const { repositories } = await this.#call<{ repositories: RepositoryRecord[] }>(
       'registry.repositories',
@@ -26,8 +26,8 @@ export class Repositories {
   }
 
   /**
-   * A repository with what opens it; undefined when the cluster knows none of that name. FORBIDDEN
-   * unless this host is a peer or an administrator's.
+   * A repository with its credentials, or undefined if the name is unknown. FORBIDDEN unless this
+   * host is a peer or an administrator's.
    */
   async access(name: string, signal?: AbortSignal): Promise<RepositoryAccess | undefined> {
     if (this.#cluster.identity.role === 'client')

@@ -19,7 +19,7 @@ import {
 import type { Cluster } from '../cluster/cluster.ts';
 import type { Volumes } from './volumes.ts';
 
-/** A linearizable look at a volume with the client's session. */
+/** A linearizable query of a volume in the client's session. */
 export type ViewVolume = <V extends View>(
   volume: VolumeRecord,
   view: V,
@@ -33,7 +33,10 @@ export interface SnapshotsOptions {
   readonly view: ViewVolume;
 }
 
-/** How one inode differs, and what it was and is called: bytes as latin1, '' for the root; absent where it is not. */
+/**
+ * How one inode differs, with its paths before and after. Paths are bytes as latin1, '' for the
+ * root, and absent where the inode does not exist.
+ */
 export type NamedDifference = InodeDifference & {
   readonly pathBefore?: string;
   readonly pathAfter?: string;
@@ -48,10 +51,10 @@ export class Snapshots {
   }
 
   /**
-   * Snapshots a volume: all that was acknowledged on any host before the call is in it. `name`: its
-   * time in UTC by default; `origin`: of one that was received; `byFiller`: who asks is filling the volume.
-   * NOT_FOUND, EEXIST, EINVAL, ENAMETOOLONG, CONFLICT while it is incomplete, ENOSPC above
-   * LIMITS.snapshotsMax.
+   * Takes a snapshot that contains everything acknowledged on any host before the call. `name`
+   * defaults to the time in UTC. `origin` is set for a received snapshot, and `byFiller` if the
+   * caller is filling the volume. Throws NOT_FOUND, EEXIST, EINVAL, ENAMETOOLONG, CONFLICT while
+   * the volume is incomplete, and ENOSPC above LIMITS.snapshotsMax.
    */
   async create(
     volume: MeantVolume,
@@ -66,7 +69,7 @@ export class Snapshots {
       readonly signal?: AbortSignal;
     } = {},
   ): Promise<Snapshot> {
-    // Tells this request, however often it is sent, from others for the same name.
+    // This identifies the request across retries, among others for the same name.
     const timeNs = BigInt(Date.now()) * 1_000_000n + BigInt(randomInt(1_000_000));
     const header = {
       timeNs,
@@ -83,7 +86,9 @@ export class Snapshots {
     });
   }
 
-  /** Sent with all tries of a change, so that one which is held up undoes nothing that was done since. */
+  /**
+   * The revision that all tries of a change carry, so that a delayed one undoes no later change.
+   */
   async #since(
     meant: MeantVolume,
     signal: AbortSignal | undefined,
@@ -105,7 +110,7 @@ export class Snapshots {
     return header.snapshots;
   }
 
-  /** One snapshot, with the bytes that only it shows: what removing it would give back. NOT_FOUND. */
+  /** One snapshot, with the bytes that removing it would free. NOT_FOUND. */
   async measure(
     volume: string,
     name: string,
@@ -117,7 +122,7 @@ export class Snapshots {
 
   /** Removes the snapshot that has the name now; while it has clones, its space stays with them. NOT_FOUND. */
   async remove(meant: MeantVolume, name: string, signal?: AbortSignal): Promise<void> {
-    // All tries name the same numbers: a later one must not remove what has these names by then.
+    // All tries carry the same numbers, so a late one cannot remove a new owner of these names.
     const given = nameAndNumber(meant);
     const volume = given.number === undefined ? await this.#record(given.name, signal) : given;
     const { generation } = named(await this.list(volume, signal), volume.name, name);
@@ -131,9 +136,10 @@ export class Snapshots {
   }
 
   /**
-   * Shows a volume as a snapshot of it again; answers the snapshot that keeps what it was until now.
-   * Files that are open in it are void then, on every host. NOT_FOUND; CONFLICT while hosts have it
-   * attached and it is not forced, or somebody fills it who is not asking (`byFiller`), and when another rollback comes first; ENOSPC, EINVAL.
+   * Rolls a volume back to a snapshot, and returns a new snapshot of its state before that. Its
+   * open files become stale on every host. Throws NOT_FOUND, ENOSPC and EINVAL. Throws CONFLICT if
+   * hosts have it attached (unless `force`), if it is being filled (unless `byFiller`), or if
+   * another rollback comes first.
    */
   async rollBack(
     volume: MeantVolume,
@@ -153,10 +159,10 @@ export class Snapshots {
   }
 
   /**
-   * What changed between two snapshots, or since one of them (`to` absent), with names. The inodes
-   * come at the cost of the change; their names are looked for in the whole tree, until all are found.
-   * Of several names of an inode one is told. Up to now, what changes meanwhile may be missed.
-   * NOT_FOUND; EINVAL when `to` is not the newer one.
+   * What changed between two snapshots, or since `from` if `to` is absent, with paths. Finding the
+   * inodes costs in proportion to the change, but their paths are searched in the whole tree until
+   * all are found. An inode with several names gets one of them. Without `to`, concurrent changes
+   * may be missed. Throws NOT_FOUND, and EINVAL if `to` is not the newer one.
    */
   async differences(
     volume: string,
@@ -203,8 +209,9 @@ export class Snapshots {
   }
 
   /**
-   * What changed between the snapshots of two generations, without names, a page at a time: at the cost
-   * of the change, unless the volume was rolled back in between. ESTALE when one of them is gone.
+   * What changed between the snapshots of two generations, in pages and without paths. The cost is
+   * in proportion to the change, unless the volume was rolled back in between. ESTALE if one of the
+   * snapshots is gone.
    */
   async *changes(
     volume: VolumeRecord,
@@ -238,7 +245,7 @@ export class Snapshots {
     return ranges;
   }
 
-  /** The directory that held a directory at the snapshot of a generation. ESTALE, ENOTDIR. */
+  /** The parent of a directory in the snapshot of a generation. ESTALE, ENOTDIR. */
   async parentAt(
     volume: VolumeRecord,
     ino: InodeNumber,

@@ -22,9 +22,11 @@ import {
 import { interruptible } from '@holdfast/waiting';
 import type { Cluster } from '../cluster/cluster.ts';
 
-/** Milliseconds after which a policy in use is asked for again: early enough that a busy writer never waits for it. */
+/**
+ * Milliseconds after which a policy in use is refreshed, early enough that a writer never waits.
+ */
 const POLICY_RENEW_MS = LIMITS.policyKnownMs / 2;
-/** Milliseconds that the answer is waited for. */
+/** Milliseconds to wait for that refresh. */
 const POLICY_WAIT_MS = 2_000;
 
 /** The cluster's volumes: list, create, remove, and who has them attached. */
@@ -32,13 +34,13 @@ export class Volumes {
   readonly #cluster: Pick<Cluster, 'callLeader'>;
   readonly #byName = new Map<string, VolumeRecord>();
   readonly #byNumber = new Map<VolumeNumber, VolumeRecord>();
-  /** When the last question for a policy began that has ended; and the questions under way. */
+  /** When each volume's last finished policy query began, and the queries in flight. */
   readonly #policyAskedMs = new Map<VolumeNumber, number>();
   readonly #policyAsking = new Map<VolumeNumber, Promise<VolumePolicy>>();
-  /** Names this process in its tries to attach, which it counts. */
+  /** Identifies this process in its numbered attempts to attach. */
   readonly #by = randomUUID();
   #attempts = 0;
-  /** Shared by all who miss a number: after a restart, each volume with an open file is missed at once. */
+  /** The listing that all misses share. After a restart, every volume with an open file misses. */
   #listing: Promise<unknown> | undefined;
 
   constructor(cluster: Pick<Cluster, 'callLeader'>) {
@@ -56,16 +58,16 @@ export class Volumes {
     return [...new Map(ready.map((volume) => [volume.name, volume])).values()];
   }
 
-  /** All volumes of a shard, also those in the trash: they may come back to programs that still have files open. */
+  /** All volumes of a shard, including trashed ones, which may come back while files are open. */
   async numbersIn(shard: VolumeRecord['shard']): Promise<VolumeNumber[]> {
-    // Before and after, for one that goes in or comes out meanwhile.
+    // Read the trash before and after, in case a volume goes in or comes out meanwhile.
     const before = await this.trash();
     await this.list();
     const all = [...before, ...this.#byNumber.values(), ...(await this.trash())];
     return [...new Set(all.filter((one) => one.shard === shard).map(({ number }) => number))];
   }
 
-  /** The volumes last heard of, without asking: for answers that must not wait. */
+  /** The cached volumes, for callers that must not wait. */
   known(): readonly VolumeRecord[] {
     return [...this.#byName.values()].filter((volume) => volume.state === 'ready');
   }
@@ -85,7 +87,9 @@ export class Volumes {
     return volume;
   }
 
-  /** Makes a volume; success when it exists with the same policy, CONFLICT when with another one. */
+  /**
+   * Creates a volume. Succeeds if it exists with the same policy; CONFLICT if the policy differs.
+   */
   async create(
     name: string,
     policy: Partial<VolumePolicy> = {},
@@ -95,9 +99,10 @@ export class Volumes {
   }
 
   /**
-   * Makes a volume as a clone of a snapshot, VOLUME@SNAPSHOT: at once, sharing what neither changes,
-   * with the policy of VOLUME but for what is given. Success when it exists as such. NOT_FOUND,
-   * CONFLICT, ENOSPC above LIMITS.clonesMax, BAD_REQUEST for owner and mode, which it has already.
+   * Creates a volume at once as a copy-on-write clone of `from`, which is VOLUME@SNAPSHOT. It gets
+   * VOLUME's policy, overridden by `policy`. Succeeds if that clone exists already. Throws
+   * NOT_FOUND, CONFLICT, ENOSPC above LIMITS.clonesMax, and BAD_REQUEST for an owner or mode, which
+   * the clone inherits.
    */
   async clone(
     name: string,
@@ -109,9 +114,9 @@ export class Volumes {
   }
 
   /**
-   * Makes a volume that is to be filled from a backup; until that is done nobody can attach it.
-   * `withPolicy`: it gets the policy of then but for what is given. Success when it exists as such; one
-   * whose restore had failed is to be filled again. NOT_FOUND, CONFLICT.
+   * Creates a volume to be filled from a backup. Nobody can attach it until that is done. With
+   * `withPolicy` it gets the backup's policy, overridden by `policy`. Succeeds if that volume
+   * exists already, and restarts a failed restore. Throws NOT_FOUND and CONFLICT.
    */
   async createRestored(
     name: string,
@@ -123,8 +128,9 @@ export class Volumes {
   }
 
   /**
-   * Takes a volume's restore for this process (`by`, random) of a host. The claim ends by itself 15 s
-   * after the last {@link noteRestore}. CONFLICT while another has it, or there is none to do.
+   * Claims a volume's restore for this process, whose random id is `by`. The claim expires 15 s
+   * after the last {@link noteRestore}. CONFLICT if another process has it, or there is nothing to
+   * restore.
    */
   async claimRestore(
     volume: VolumeNumber,
@@ -136,7 +142,7 @@ export class Volumes {
       .volume;
   }
 
-  /** Keeps the claim, and tells how far the restore is. CONFLICT when it is another's, NOT_FOUND. */
+  /** Renews the claim, and reports progress. Throws NOT_FOUND, and CONFLICT if it is another's. */
   async noteRestore(
     volume: VolumeNumber,
     note: {
@@ -152,7 +158,10 @@ export class Volumes {
     await this.#call('registry.restore-note', { volume, ...note }, signal);
   }
 
-  /** Gives the claim back: the volume is open (done), will never be (failed), or is another's to fill (left). */
+  /**
+   * Ends the claim. The volume is then usable (done), never will be (failed), or is left to another
+   * process (left).
+   */
   async endRestore(
     volume: VolumeNumber,
     end: {
@@ -183,15 +192,17 @@ export class Volumes {
     return volume;
   }
 
-  /** Sent with all tries of a change, so that one which is held up undoes nothing that was done since. */
+  /**
+   * The revision that all tries of a change carry, so that a delayed one undoes no later change.
+   */
   async #turn(signal: AbortSignal | undefined): Promise<number> {
     return (await this.#call<{ turn: number }>('registry.turn', {}, signal)).turn;
   }
 
   /**
-   * Removes a volume and, with `force`, what is in it. ENOTEMPTY without force; CONFLICT while any
-   * host has it attached; removing an unknown volume is NOT_FOUND. Answers until when it can be brought back; `forGood`:
-   * not at all, as is right for what was only just made.
+   * Removes a volume, which must be empty without `force`. Returns until when it can be brought
+   * back. `forGood` skips the trash, which suits a volume that was only just created. Throws
+   * NOT_FOUND, ENOTEMPTY, and CONFLICT while any host has it attached.
    */
   async remove(
     volume: MeantVolume,
@@ -199,22 +210,23 @@ export class Volumes {
     signal?: AbortSignal,
   ): Promise<RemovedVolume> {
     const since = await this.#turn(signal);
-    // The same in all tries: a later one must not remove what has the name by then.
+    // All tries carry the same header, so a late one cannot remove a new volume of that name.
     const header = { ...nameAndNumber(volume), force, forGood, request: randomUUID(), since };
     const removed = await this.#call<RemovedVolume>('registry.volume-remove', header, signal);
     this.#forget(header.name);
     return removed;
   }
 
-  /** Removed volumes that can be brought back, those removed last first. */
+  /** Removed volumes that can be brought back, most recently removed first. */
   async trash(signal?: AbortSignal): Promise<readonly VolumeRecord[]> {
     const volumes = await this.#allPages('registry.trash', signal);
     return volumes.sort(lastRemovedFirst);
   }
 
   /**
-   * Notes that a host's container engine uses the volume, so that no other host removes it. Answers a number for
-   * {@link detach}. Once it is answered, earlier tries of this process for that volume have no effect any more.
+   * Records that a host's container engine uses the volume, so that no other host removes it.
+   * Returns a number for {@link detach}. From then on, this process's earlier tries for that volume
+   * have no effect.
    */
   async attach(name: string, host: string, signal?: AbortSignal): Promise<number> {
     const answer = await this.#call<{ use: number }>(
@@ -226,8 +238,8 @@ export class Volumes {
   }
 
   /**
-   * Ends the use that `attach` answered; without effect when that host has attached the volume again since.
-   * Answers the volume as it is then.
+   * Ends the use that `attach` returned, unless that host has attached the volume again since.
+   * Returns the volume's current record.
    */
   async detach(
     name: string,
@@ -244,9 +256,10 @@ export class Volumes {
   }
 
   /**
-   * Notes that the files of a database were recognized in the volume, and answers the volume as it is then. Unless somebody has
-   * chosen its access, it gets access 'single'. `runsOn`: the host on which the server runs, which keeps the volume. Without that,
-   * a volume that several hosts have attached keeps its access. NOT_FOUND.
+   * Records that a database's files were recognized in the volume, and returns its current record.
+   * The volume gets access 'single' unless somebody has chosen its access. `runsOn` is the host of
+   * the database server, which keeps the volume. Without it, a volume that several hosts have
+   * attached keeps its access. NOT_FOUND.
    */
   async noteDatabase(
     name: string,
@@ -282,7 +295,7 @@ export class Volumes {
     await this.#call('registry.backup-note', { volume, backup }, signal);
   }
 
-  /** Notes that a repository was verified, at all volumes whose last backup it has. */
+  /** Records a repository's verification on all volumes whose last backup is in it. */
   async noteVerification(
     repository: string,
     verification: LastVerification,
@@ -291,7 +304,10 @@ export class Volumes {
     await this.#call('registry.verification-note', { repository, verification }, signal);
   }
 
-  /** The record by name, from memory when known. A removed volume shows by its shard's refusal: then {@link forget}. */
+  /**
+   * The record by name, from memory if known. If its shard says that it is gone, call
+   * {@link forget}.
+   */
   async byName(name: string, signal?: AbortSignal): Promise<VolumeRecord> {
     const volume = this.#byName.get(name) ?? (await this.get(name, signal));
     if (volume === undefined) throw new HoldfastError('ENOENT', `no volume '${name}'`);
@@ -307,7 +323,7 @@ export class Volumes {
   async byNumber(number: VolumeNumber, signal?: AbortSignal): Promise<VolumeRecord> {
     const known = this.#byNumber.get(number);
     if (known !== undefined) return known;
-    // One that is under way may be older than the volume.
+    // A listing in flight may have begun before the volume was created.
     if (this.#listing !== undefined) await interruptible(this.#listing, signal);
     if (!this.#byNumber.has(number)) {
       this.#listing ??= this.list().finally(() => {
@@ -321,21 +337,21 @@ export class Volumes {
     return volume;
   }
 
-  /** As {@link byNumber}, but also finds a volume in the trash. That keeps its locks, so their end has to reach it. */
+  /** Like {@link byNumber}, but also finds a trashed volume, whose locks must still be released. */
   async evenInTrash(number: VolumeNumber): Promise<VolumeRecord> {
     try {
       return await this.byNumber(number);
     } catch (error) {
       if (!(error instanceof HoldfastError) || error.code !== 'ESTALE') throw error;
       const removed = (await this.trash()).find((volume) => volume.number === number);
-      // It may have come back between the two questions.
+      // It may have come back between the two queries.
       return removed ?? this.byNumber(number);
     }
   }
 
   /**
-   * How a volume is kept, as of LIMITS.policyKnownMs ago or later. In an outage of the system shard, as last known: writes
-   * do not need that shard otherwise. Throws ESTALE when there is none.
+   * A volume's policy, at most LIMITS.policyKnownMs old. In an outage of the system shard it is the
+   * last known one, since writes do not otherwise need that shard. ESTALE if the volume is gone.
    */
   async policyOf(number: VolumeNumber): Promise<VolumePolicy> {
     return this.recentPolicy(number) ?? this.#renewPolicy(await this.byNumber(number));
@@ -346,7 +362,7 @@ export class Volumes {
     const known = this.#byNumber.get(number);
     if (known === undefined) return undefined;
     const ageMs = performance.now() - (this.#policyAskedMs.get(number) ?? Number.NEGATIVE_INFINITY);
-    // For later writes. It never rejects.
+    // Refresh in the background for later writes. This never rejects.
     if (ageMs >= POLICY_RENEW_MS) void this.#renewPolicy(known);
     return ageMs < LIMITS.policyKnownMs ? known.policy : undefined;
   }
@@ -358,7 +374,7 @@ export class Volumes {
       const signal = AbortSignal.timeout(POLICY_WAIT_MS);
       const present = await this.getAgain(known, signal).catch(() => undefined);
       this.#policyAsking.delete(number);
-      // Also without an answer: else each write would wait during an outage.
+      // Do this even without a reply, or each write would wait during an outage.
       if (this.#byNumber.has(number)) this.#policyAskedMs.set(number, askedMs);
       return (present ?? known).policy;
     };

@@ -1,4 +1,4 @@
-/** Caches what attributes do not tell of an inode: extended attributes, holes, a link's target, a directory's parent. */
+/** Caches what an inode's attributes lack: extended attributes, holes, link target, and parent. */
 import {
   type Attributes,
   type DirectoryEntry,
@@ -13,14 +13,14 @@ import {
 import { LRUCache } from 'lru-cache';
 import { NextFiles } from '../prefetch/next-files.ts';
 
-/** Bytes of extended attributes, links' targets and the like that a mount keeps; the longest unused is dropped first. */
+/** Limit on the bytes that a mount caches here. The least recently used entry is evicted first. */
 const BYTES_MAX = 16 * 2 ** 20;
-/** What an answer costs beside its own bytes, about. */
+/** Approximate overhead of an entry, in bytes. */
 const OVERHEAD_BYTES = 400;
-/** Different questions of which it is remembered which inodes they were about. */
+/** Limit on distinct queries whose recent inodes are tracked for prefetching. */
 const QUESTIONS_MAX = 16;
 
-/** A look whose answer only changes with a change of its inode. */
+/** A query whose result changes only when its inode does. */
 export type DetailView = Extract<
   View,
   { view: 'read-link' | 'xattr' | 'xattr-names' | 'seek' | 'data-ranges' | 'parent' }
@@ -30,7 +30,10 @@ type Detail = ViewAnswers[DetailView['view']];
 /** 'ENODATA': no such extended attribute. 'ENXIO': no more data. */
 type Outcome = Detail | 'ENODATA' | 'ENXIO';
 
-/** Nothing has to be dropped here: an answer counts only while the cached attributes are the same object (see MetadataCache.attributes). */
+/**
+ * Needs no invalidation: an entry is valid only while the inode's cached attributes are the same
+ * object (see MetadataCache.attributes).
+ */
 export class DetailCache {
   readonly #outcomes = new LRUCache<string, { of: Attributes; outcome: Outcome }>({
     maxSize: BYTES_MAX,
@@ -40,20 +43,23 @@ export class DetailCache {
   readonly #parents = new WeakMap<Attributes, InodeNumber>();
   readonly #cached: (node: NodeReference) => Attributes | undefined;
 
-  /** `cached` tells what is cached now of an inode. */
+  /** `cached` returns an inode's currently cached attributes. */
   constructor(cached: (node: NodeReference) => Attributes | undefined) {
     this.#cached = cached;
   }
 
-  /** These were found in a directory. Each listing needs `..`, which then need not be asked for. */
+  /**
+   * Records the parent of listed subdirectories, which saves a query for `..` in their listings.
+   */
   foundIn(parent: InodeNumber, entries: readonly DirectoryEntry[]): void {
     for (const { attributes } of entries)
       if (attributes.kind === 'directory') this.#parents.set(attributes, parent);
   }
 
   /**
-   * Answers from memory, or with `ask`. Throws what `ask` does, or did. The answer may be shared: do not change it.
-   * When a program asks the same of inode after inode, the next ones are asked for along with it.
+   * Answers from memory, or with `ask`. Throws the errors of `ask`, including cached ones. The
+   * result may be shared and must not be changed. If a program makes the same query of inode after
+   * inode, the next ones are prefetched.
    */
   async look<V extends DetailView>(
     volume: VolumeNumber,
@@ -96,7 +102,7 @@ function isAskedAhead({ view }: DetailView, { kind, hasXattrs }: Attributes): bo
   return (view === 'xattr' || view === 'xattr-names') && hasXattrs === true;
 }
 
-/** A value is a part of the message that it came with, and would keep all of that in memory. */
+/** Copies a value, which would otherwise keep its whole message in memory. */
 function withOwnBytes(detail: Detail): Detail {
   return 'value' in detail ? { value: ownBytes(detail.value) } : detail;
 }

@@ -3,15 +3,18 @@ import { type Extent, type NodeReference, ownBytes, type VolumeNumber } from '@h
 import { unlessAborted } from '@holdfast/waiting';
 import { LRUCache } from 'lru-cache';
 
-/** Bytes of a file whose extents are fetched and kept together; with inline bytes they fit one answer. */
+/**
+ * Bytes of a file whose extents are fetched and cached together. They fit into one reply, even
+ * inline.
+ */
 export const WINDOW_BYTES = 2 * 2 ** 20;
-/** Files of which extents are kept; the longest unused is dropped first. */
+/** Limit on files with cached extents. The least recently used is evicted first. */
 const FILES_MAX = 32_768;
 /** Bytes of memory for extents, with their inline bytes. */
 const BYTES_MAX = 64 * 2 ** 20;
-/** What an extent or a window costs beside inline bytes, about. */
+/** Approximate overhead of an extent or a window, without inline bytes. */
 const OVERHEAD_BYTES = 250;
-/** So many extents cost the shard about as much as one more question. */
+/** This many extents cost the shard about as much as one more query. */
 const EXTENTS_PER_QUESTION = 8;
 
 /** The extents of one window of a file, and how long the file is. */
@@ -27,17 +30,19 @@ interface CachedFile {
   skips?: number;
 }
 
-/** A window that is being fetched; it is not kept when the file changes meanwhile. */
+/** A window that is being fetched. It is not cached if the file changes meanwhile. */
 interface Fetch {
   isStale: boolean;
   readonly index: number;
-  /** Other readers may wait for this. Undefined when the fetch can be interrupted: they would get that error too. */
+  /**
+   * Lets other readers share the fetch. Undefined if it is interruptible, or they could get EINTR.
+   */
   readonly arrival: Promise<ExtentWindow> | undefined;
 }
 
 /**
- * Where the bytes of files are, as far as known: only to be used for volumes whose delegation is
- * held, and dropped for a file with each change of it, from before the change until after.
+ * Caches the extents of files. Use it only under the volume's read delegation. Nothing of a file is
+ * cached from the start of a change until its end.
  */
 export class ExtentCache {
   readonly #files = new LRUCache<string, CachedFile>({
@@ -56,9 +61,10 @@ export class ExtentCache {
   }
 
   /**
-   * Notes that a read has missed its window. True: it should ask only for its own bytes. In a full cache a window may never be
-   * used again, and one of a database has hundreds of extents. So the larger the last one was, the more misses go by before
-   * the next is fetched. Windows that are read often still get their turn soon.
+   * Records a cache miss. Returns true if the read should query only its own bytes. In a full cache
+   * a window may never be used again, and a database's window has hundreds of extents. So the
+   * larger the last one was, the more misses pass before the next is fetched. Windows that are read
+   * often still get cached soon.
    */
   skipsWindow(node: NodeReference): boolean {
     const file = this.#files.peek(keyOf(node));
@@ -67,15 +73,15 @@ export class ExtentCache {
     return true;
   }
 
-  /** Whether anything of a file is kept, or on its way. */
+  /** Whether any window of a file is cached or being fetched. */
   has(node: NodeReference): boolean {
     const key = keyOf(node);
     return (this.#files.peek(key)?.windows.size ?? 0) > 0 || this.#fetching.has(key);
   }
 
   /**
-   * Fetches a window and keeps it, unless the file was changed meanwhile. `signal` is the one at which `ask` gives up. When
-   * the window is being read ahead, this waits for that instead.
+   * Fetches a window and caches it, unless the file changed meanwhile. `signal` is the one that
+   * aborts `ask`. If the window is being prefetched, this waits for that instead.
    */
   async fetch(
     node: NodeReference,
@@ -104,7 +110,7 @@ export class ExtentCache {
     }
   }
 
-  /** Runs a change of a file's contents; nothing from before or during it is kept. */
+  /** Runs a change of a file's contents, and drops all that was fetched before or during it. */
   async changing<T>(node: NodeReference, change: () => Promise<T>): Promise<T> {
     const key = keyOf(node);
     this.#changing.set(key, (this.#changing.get(key) ?? 0) + 1);
@@ -119,7 +125,7 @@ export class ExtentCache {
     }
   }
 
-  /** Forgets a file; what is being fetched of it is not kept. */
+  /** Drops a file's windows, including those being fetched. */
   outdate(node: NodeReference): void {
     this.#outdate(keyOf(node));
   }
@@ -149,7 +155,7 @@ export class ExtentCache {
     this.#makeRoom();
   }
 
-  /** Window by window: a file that is a little too large would otherwise lose all of them, again and again. */
+  /** Evicts single windows, or a file that is slightly too large would keep losing all of them. */
   #makeRoom(): void {
     while (this.#bytes > BYTES_MAX) {
       const oldest = this.#files.rvalues().next().value as CachedFile;
@@ -166,7 +172,7 @@ export class ExtentCache {
 
   #outdate(key: string): void {
     for (const fetch of this.#fetching.get(key) ?? []) fetch.isStale = true;
-    // When its last entry is deleted, lru-cache wipes arrays of FILES_MAX places. So that entry stays, empty.
+    // Deleting lru-cache's last entry wipes arrays of FILES_MAX slots, so empty that entry instead.
     if (this.#files.size > 1) this.#files.delete(key);
     else if (this.#files.peek(key)?.bytes) this.#files.set(key, { windows: new Map(), bytes: 0 });
   }
@@ -180,7 +186,7 @@ function bytesOf({ extents }: ExtentWindow): number {
   );
 }
 
-/** Inline bytes are a part of the answer that they came with. */
+/** Copies inline bytes, which would otherwise keep their whole reply in memory. */
 function ownExtent(extent: Extent): Extent {
   const { source } = extent;
   if (source.kind !== 'inline') return extent;

@@ -1,4 +1,4 @@
-/** Has the kernel, and whoever else listens, drop what they keep of a volume. */
+/** Notifies the kernel and other listeners to drop what they cache of a volume. */
 import type { FreezeBytes, Invalidation, NodeReference, VolumeNumber } from '@holdfast/protocol';
 import type { Volumes } from '../admin/volumes.ts';
 import type { FileData } from '../file-system/file-data.ts';
@@ -23,13 +23,15 @@ export class Invalidations {
     await Promise.all(this.#listeners.map((listener) => listener(what)));
   }
 
-  /** Drops what the kernel and the contents' cache hold of a volume. */
+  /** Drops a volume from the kernel's cache and from the extent cache. */
   forget(volume: VolumeNumber): Promise<void> {
     this.#data.forget(volume);
     return this.tell({ what: 'volume', volume });
   }
 
-  /** Asks the kernel to forget orphans. Only under a quota does anybody wait for their room. */
+  /**
+   * Asks the kernel to forget orphans, but only under a quota, where programs may need their space.
+   */
   prune(orphans: readonly NodeReference[]): void {
     const nodes = orphans.filter(({ volume }) => {
       const { quotaBytes = 0, quotaInodes = 0 } = this.#volumes.knownByNumber(volume)?.policy ?? {};
@@ -38,7 +40,9 @@ export class Invalidations {
     if (nodes.length > 0) void this.tell({ what: 'orphans', nodes });
   }
 
-  /** {@link forget} is not waited for any longer: other hosts may change the volume when this resolves. */
+  /**
+   * Call after giving up on {@link forget}. Other hosts may change the volume once this resolves.
+   */
   overdue(volume: VolumeNumber): Promise<void> {
     const freeze: FreezeBytes = async (node, offset, length) =>
       this.#data.freeze(await this.#volumes.byNumber(volume), node, offset, length);

@@ -8,28 +8,31 @@ import type {
 } from '@holdfast/protocol';
 import { LRUCache } from 'lru-cache';
 
-/** Entries of listings that a mount keeps; those of the longest unused directory are dropped first. */
+/** Limit on cached entries in a mount. The least recently used directory is evicted first. */
 const ENTRIES_MAX = 131_072;
-/** A directory takes about as much memory as so many of its entries. */
+/** A directory takes about as much memory as this many entries. */
 const DIRECTORY_ENTRIES = 4;
 
 /** Some entries of a directory, and whether they are its last. */
 export type Page = ViewAnswers['read-directory'];
 
-/** A directory, with the very object that is cached as its attributes (see MetadataCache.attributes). */
+/**
+ * A directory, with the identical object that is cached as its attributes (see
+ * MetadataCache.attributes).
+ */
 export interface CachedDirectory {
   readonly volume: VolumeNumber;
   readonly attributes: Attributes;
-  /** MetadataCache.era, of a directory that may change. */
+  /** MetadataCache.era, for a directory that may change. */
   readonly era?: number;
 }
 
-/** Without attributes: those change while the directory stays the same. */
+/** An entry without its attributes, which may change while the directory stays the same. */
 interface Entry {
   readonly name: string;
   readonly cookie: number;
   readonly ino: InodeNumber;
-  /** The entry as the shard told it, if it was held: its attributes are not cached then. */
+  /** The shard's entry, if it was under a write delegation. Its attributes are then not cached. */
   readonly held?: DirectoryEntry | undefined;
 }
 
@@ -79,9 +82,9 @@ export class ListingCache {
     return { entries, end: false, nextCookie: run.nextCookie };
   }
 
-  /** Keeps the page after a cookie. `directory` is what was cached before it was asked for. */
+  /** Caches the page after a cookie. `directory` is what was cached before the query. */
   add(directory: CachedDirectory, after: number, page: Page): void {
-    // A page that was asked for ahead may be turned down like this. It does not tell where the listing ends.
+    // The shard may decline a prefetch with an empty page. That does not mark the end.
     if (page.entries.length === 0 && !page.end) return;
     const empty: Run = { of: directory, after, entries: [], end: false, nextCookie: 0 };
     const run = this.#runWith(directory, after) ?? empty;
@@ -92,7 +95,7 @@ export class ListingCache {
         run.entries.push({ name, cookie, ino: attributes.ino, held: isHeld && entry });
     }
     const nextCookie = page.nextCookie ?? lastCookie(run) + 1;
-    // A new object, or its size would not be counted again.
+    // Store a new object, or lru-cache would not recompute its size.
     this.#runs.set(keyOf(directory), { ...run, nextCookie, end: run.end || page.end });
   }
 
@@ -102,7 +105,7 @@ export class ListingCache {
     return run?.end === true ? run.entries.map(({ name }) => name) : undefined;
   }
 
-  /** The whole listing that a directory had earlier in the same era, if it has changed since. */
+  /** A directory's earlier complete listing from the same era, if it has changed since. */
   outdated(directory: CachedDirectory): readonly Entry[] | undefined {
     const run = this.#runs.get(keyOf(directory));
     if (run === undefined || run.after !== 0 || !run.end) return undefined;
@@ -128,7 +131,7 @@ function lastCookie({ entries, after }: Run): number {
   return entries.at(-1)?.cookie ?? after;
 }
 
-/** Cookies grow along a listing. */
+/** The index of the first entry after a cookie. Cookies grow along a listing. */
 function indexAfter(entries: readonly Entry[], cookie: number): number {
   let [low, high] = [0, entries.length];
   while (low < high) {

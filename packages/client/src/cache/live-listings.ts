@@ -14,13 +14,16 @@ interface PageWanted extends EntriesWanted {
 /** Where the pages of one volume come from. */
 export interface ListingSource {
   readonly volume: VolumeNumber;
-  /** Undefined while it may not be counted on. */
+  /** Returns undefined while the cache may not be relied on. */
   readonly cache: () => MetadataCache | undefined;
   /** Asks the shard, through {@link MetadataCache.list}. */
   readonly ask: (wanted: PageWanted) => Promise<Page>;
 }
 
-/** Entries up to which a listing is mended. Going through more would cost more than asking for the first page, which may be all that is wanted. */
+/**
+ * Limit on the entries of a listing that is updated in place. Going through more would cost more
+ * than fetching the first page, which may be all that is wanted.
+ */
 const MENDED_ENTRIES_MAX = 8_192;
 
 /** The listings of all volumes of a mount. */
@@ -36,7 +39,7 @@ export class LiveListings {
     return this.known(source, wanted) ?? this.#fetch(source, wanted);
   }
 
-  /** A name is about to be looked up in the shard. Lists its directory first, when that will save further lookups. */
+  /** Call before looking up a name in the shard. Prefetches its directory if that saves lookups. */
   async missed(source: ListingSource, name: Name): Promise<void> {
     const ino = name.parent;
     const directory = source.cache()?.attributes(ino);
@@ -70,8 +73,9 @@ export class LiveListings {
   }
 
   /**
-   * Brings a whole listing up to date after this host's own changes. A name keeps its place until it is removed, and new ones come
-   * last. So the cached names tell what is left, and only the end has to be asked for.
+   * Updates a complete listing after this host's own changes. A name keeps its position until it is
+   * removed, and new ones come last. So the cached names show what is left, and only the tail has
+   * to be fetched.
    */
   async #mend(source: ListingSource, wanted: PageWanted): Promise<void> {
     const parent = wanted.ino;

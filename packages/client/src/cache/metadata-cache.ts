@@ -1,4 +1,4 @@
-/** Caches names and attributes of one volume while its delegation is held. */
+/** Caches the names and attributes of one volume under its read delegation. */
 
 import {
   type Attributes,
@@ -13,67 +13,69 @@ import { OF_LOCKS } from '../write-back/steps.ts';
 import type { Page } from './listing-cache.ts';
 import { type Name, type WriteSet, writeSetOf } from './write-set.ts';
 
-/** Attributes, and names, that are kept of one volume; the longest unused is dropped first. */
+/** Limit on a volume's cached attributes, and on its names. The least recently used goes first. */
 const KEPT_MAX = 131_072;
 
-/** By size and not by count, for which all memory would be taken at once. */
+/** Limits by size, because with a limit on the count lru-cache allocates all its memory at once. */
 const BOUND = { maxSize: KEPT_MAX, sizeCalculation: () => 1 };
 
-/** Inodes of which it is remembered that they are uncached. */
+/** Limit on the inodes that are remembered as lying in no-cache subtrees. */
 const UNCACHED_MAX = 4_096;
 
-/** In place of attributes that have changed. */
+/** Replaces attributes that have changed. */
 const UNKNOWN = 'unknown';
 
-/** A question under way; its answer is not kept when what it asks about is changed meanwhile. */
+/** A query in flight. Its reply is not cached if its subject changes meanwhile. */
 interface Look {
   isStale: boolean;
 }
 
-/** Changes of one thing that are under way. */
+/** The changes in flight for one name or inode. */
 interface Busy {
   count: number;
-  /** No two were under way at once, so the answer of the one is the newest state. */
+  /** No two changes overlapped, so the reply shows the newest state. */
   isAlone: boolean;
-  /** Two changes of one name were: which inodes it stood for in between is not known. */
+  /** Two changes of one name overlapped, so the inodes that it had in between are unknown. */
   isContended: boolean;
 }
 
-/** The inode under a name; 0: there is no such name; undefined: it has changed. */
+/** The inode under a name. `ino` is 0 if the name is absent, and undefined if it has changed. */
 interface Entry {
   readonly parent: InodeNumber;
   ino: InodeNumber | 0 | undefined;
 }
 
 /**
- * What is cached of one volume's names and attributes. Only to be asked, and told, while the
- * volume's delegation is held; then all changes but this client's own are kept out, and those are
- * announced here: from before a change until after it nothing is cached of what it touches.
+ * The cached names and attributes of one volume. Use it only under the volume's read delegation,
+ * which keeps out the changes of all other clients. This client's own changes pass through here,
+ * and nothing that one touches is cached while it runs.
  */
 export class MetadataCache {
   #attributes = this.#noAttributes();
   #names = this.#noNames();
-  /** Directories of which every name is known: made here or listed, and followed since. */
+  /** Directories of which every name is known, because they were created or fully listed here. */
   readonly #whole = new Set<InodeNumber>();
-  /** Inodes of which the last answer said `isUncached`. They may have become cached since. */
+  /** Inodes whose last reply had `isUncached`. They may have become cacheable since. */
   readonly #uncached = new LRUCache<InodeNumber, true>({ ...BOUND, maxSize: UNCACHED_MAX });
-  /** For each listing under way: the inodes that were changed meanwhile. */
+  /** For each listing in flight, the inodes that changed meanwhile. */
   readonly #listings = new Set<Set<InodeNumber>>();
   readonly #busy = new Map<string, Busy>();
   readonly #looks = new Map<string, Set<Look>>();
-  /** Changes under way that may touch anything. */
+  /** Counts the changes in flight that may touch anything. */
   #sweeping = 0;
   /** Counts changes as they begin. */
   #changes = 0;
   #era = 0;
-  /** Creations under way, and what was touched since the first of them began. */
+  /**
+   * Counts the creations in flight. The set has the inodes touched since the first of them began.
+   */
   #creating = 0;
   readonly #changedMeanwhile = new Set<InodeNumber>();
 
   #noAttributes(): LRUCache<InodeNumber, Attributes | typeof UNKNOWN> {
     return new LRUCache<InodeNumber, Attributes | typeof UNKNOWN>({
       ...BOUND,
-      // Else there would be no bound on empty directories.
+      // Otherwise `#whole` would have no limit on empty directories.
       dispose: (_attributes, ino, why) => {
         if (why === 'evict') this.#whole.delete(ino);
       },
@@ -89,12 +91,12 @@ export class MetadataCache {
     });
   }
 
-  /** Names, and attributes, that are kept: the larger of the two counts. */
+  /** The number of cached names or of cached attributes, whichever is larger. */
   get size(): number {
     return Math.max(this.#names.size, this.#attributes.size);
   }
 
-  /** Grows with each {@link forget}. Within one era the volume has not gone back, as by a rollback. */
+  /** Grows with each {@link forget}. The volume is never rolled back within one era. */
   get era(): number {
     return this.#era;
   }
@@ -113,19 +115,19 @@ export class MetadataCache {
     return this.#uncached.size > 0 && this.#uncached.get(ino) === true;
   }
 
-  /** To be told of the attributes in each answer, whether they are kept or not. */
+  /** Call with the attributes of each reply, whether or not they are cached. */
   told({ ino, isUncached }: Attributes): void {
     if (isUncached === true) this.#uncached.set(ino, true);
     else if (this.#uncached.size > 0) this.#uncached.delete(ino);
   }
 
-  /** The inode under a name; 0: it is known that there is none. */
+  /** The inode under a name: 0 if it is known to be absent, undefined if it is not cached. */
   inodeAt(name: Name): InodeNumber | 0 | undefined {
     const key = nameKey(name);
     if (this.#isBusy(key)) return undefined;
     const entry = this.#names.get(key);
     if (entry === undefined) {
-      // Longer names are refused, which is not for us to say.
+      // A name that is too long gets an error from the shard, not ENOENT from here.
       const isWhole = this.#whole.has(name.parent) && name.name.length <= LIMITS.nameBytesMax;
       return isWhole ? 0 : undefined;
     }
@@ -140,7 +142,9 @@ export class MetadataCache {
     return this.#sweeping > 0 || this.#busy.has(key);
   }
 
-  /** Asks for what is under a name; undefined: nothing is. `mayKeep` says whether to keep it. */
+  /**
+   * Looks up a name with `ask`, which returns undefined if it is absent. Caches it if `mayKeep`.
+   */
   async lookUp(
     name: Name,
     ask: () => Promise<Attributes | undefined>,
@@ -150,7 +154,7 @@ export class MetadataCache {
     return this.#look(nameKey(name), ask, (found) => {
       if (!mayKeep(found) || found?.isUncached === true) return;
       this.#keepName(name, found?.ino ?? 0);
-      // Which inode it would be was not known, so that no change of it could be told apart.
+      // The inode was unknown during the query, so any change may have been to it.
       if (found !== undefined && isQuiet()) this.#keepInode(found);
     });
   }
@@ -166,7 +170,10 @@ export class MetadataCache {
     });
   }
 
-  /** Asks for a page of a directory that is cached. Its names and attributes are kept, unless it or they were changed meanwhile. */
+  /**
+   * Fetches a page of a cached directory. Caches its names and attributes, unless they or the
+   * directory changed meanwhile.
+   */
   async list(parent: InodeNumber, ask: () => Promise<Page>, mayKeep: () => boolean): Promise<Page> {
     const era = this.#era;
     const changed = new Set<InodeNumber>();
@@ -189,14 +196,14 @@ export class MetadataCache {
     }
   }
 
-  /** A directory had just these names while {@link attributes} answered `directory`: all others are absent. */
+  /** Records that a directory had exactly these names while its attributes were `directory`. */
   listedWhole(directory: Attributes, names: readonly string[]): void {
     const parent = directory.ino;
     if (this.attributes(parent) !== directory || directory.nlink === 0) return;
     if (names.every((name) => this.#knows({ parent, name }))) this.#whole.add(parent);
   }
 
-  /** Tells, when asked later, whether nothing at all was being changed from now until then. */
+  /** Returns a function that says whether no change at all has run between now and its call. */
   #quiet(): () => boolean {
     const changes = this.#changes;
     const wasQuiet = this.#busy.size === 0 && this.#sweeping === 0;
@@ -217,7 +224,7 @@ export class MetadataCache {
     }
   }
 
-  /** Does a change. `mayKeep` says, once it is done, whether its answer may be cached. */
+  /** Runs a change. Afterwards `mayKeep` says whether its reply may be cached. */
   async change(
     operation: Operation,
     act: () => Promise<OperationAnswer>,
@@ -265,8 +272,9 @@ export class MetadataCache {
   }
 
   /**
-   * Else a host that keeps changing an uncached directory would cache nothing: no name there is known, so each removal could
-   * touch anything. The answer tells whether it was as expected.
+   * Runs a change in a no-cache subtree without dropping the cache, unless the reply shows that it
+   * touched more. No name there is known, so each removal could otherwise touch anything, and a
+   * host that keeps changing such a directory would cache nothing.
    */
   async #changeUncached(
     operation: Operation,
@@ -294,8 +302,9 @@ export class MetadataCache {
   }
 
   /**
-   * Whether nothing of a change's write set is kept. Questions under way will keep none of it either. What this host holds may
-   * still say `isUncached` after the shard has stopped saying so.
+   * Whether nothing in a write set is cached. Also keeps queries in flight from caching any of it.
+   * A reply under this host's write delegation may still have `isUncached` after the shard has
+   * dropped it.
    */
   #keepsNoneOf({ inos, names }: WriteSet): boolean {
     for (const changed of this.#listings) for (const ino of inos) changed.add(ino);
@@ -307,7 +316,7 @@ export class MetadataCache {
     );
   }
 
-  /** A change of which it is not known what it touches: nothing is cached from before until after. */
+  /** Runs a change with an unknown write set. Nothing is cached while it runs. */
   async #sweep(act: () => Promise<OperationAnswer>): Promise<OperationAnswer> {
     this.#sweeping += 1;
     this.forget();
@@ -340,7 +349,7 @@ export class MetadataCache {
     this.forget();
   }
 
-  /** Whether the change that ends was the only one of late. */
+  /** Ends a change, and returns whether no other one overlapped it. */
   #end(key: string): boolean {
     const busy = this.#busy.get(key);
     if (busy === undefined) return false;
@@ -373,7 +382,7 @@ export class MetadataCache {
     }
   }
 
-  /** A directory with a name of which it is not known whether it is there is not whole any more. */
+  /** A directory with a name of unknown state is no longer completely known. */
   #dropUnknown({ names }: WriteSet): void {
     for (const name of names) {
       if (!this.#knows(name)) this.#whole.delete(name.parent);
@@ -391,9 +400,9 @@ export class MetadataCache {
     this.#names.set(nameKey(name), { parent: name.parent, ino });
   }
 
-  /** Forgets everything, and what is being asked will not be kept either. */
+  /** Drops everything, including the replies to queries in flight. */
   forget(): void {
-    // New ones: `clear` keeps the memory of the largest size that they ever had, and goes through all of it.
+    // Use new caches, because `clear` keeps the memory of their largest size and walks all of it.
     if (this.#attributes.size > 0) this.#attributes = this.#noAttributes();
     if (this.#names.size > 0) this.#names = this.#noNames();
     this.#whole.clear();
@@ -405,7 +414,7 @@ export class MetadataCache {
   }
 }
 
-/** What the names of an operation that succeeded stand for now; undefined: for nothing. */
+/** The inodes under the names of an operation after it succeeded. Undefined means absent. */
 function namesAfter(
   operation: Operation,
   { attributes, replaced, whiteout }: OperationAnswer,
@@ -421,7 +430,7 @@ function namesAfter(
       return [[operation, undefined]];
     case 'rename': {
       const to = { parent: operation.newParent, name: operation.newName };
-      // Two names of one inode both stay.
+      // A rename between two names of one inode leaves both.
       const isSame = replaced?.ino === attributes.ino;
       const left = isSame || operation.flag === 'exchange' ? replaced : whiteout;
       return [

@@ -2,18 +2,20 @@
 import type { VolumeNumber } from '@holdfast/protocol';
 import { MetadataCache } from './metadata-cache.ts';
 
-/** Names, and attributes, that are kept of all volumes. Beyond that, the longest unused volume is forgotten. */
+/** Limit on the total size of all caches. Above it, the least recently used volume is evicted. */
 const KEPT_MAX = 262_144;
 
 /** The metadata cache of each volume. */
 export class MetadataCaches {
   readonly #volumes = new Map<VolumeNumber, MetadataCache>();
-  /** The size of each at its last use; the longest unused first. */
+  /** Each cache's size at its last use, least recently used first. */
   readonly #sizes = new Map<VolumeNumber, number>();
   #size = 0;
   #last: VolumeNumber | undefined;
 
-  /** The one object that stands for a volume as long as the process lives: changes are counted there. */
+  /**
+   * A volume's cache. It is the same object for the life of the process, because it tracks changes.
+   */
   of(volume: VolumeNumber): MetadataCache {
     let metadataCache = this.#volumes.get(volume);
     if (metadataCache === undefined) {

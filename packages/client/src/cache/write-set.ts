@@ -7,7 +7,7 @@ export interface Name {
   readonly name: string;
 }
 
-/** What an operation may change, as far as can be told before it is done. */
+/** What an operation may change, as far as that is known beforehand. */
 export interface WriteSet {
   readonly inos: readonly InodeNumber[];
   readonly names: readonly Name[];
@@ -24,8 +24,8 @@ export function contentsChangedBy(operation: Operation): InodeNumber | undefined
 }
 
 /**
- * What an operation may change. `inodeAt` tells the inode under a name, 0 where there is none, or
- * undefined when that is not known: then undefined is the answer too, for anything may change.
+ * What an operation may change. `inodeAt` returns the inode under a name, 0 if there is none, or
+ * undefined if that is unknown. In that case anything may change, and the result is undefined.
  */
 export function writeSetOf(
   operation: Operation,

@@ -1,4 +1,7 @@
-/** Gives held directories back together when they are wanted at about the same time, as for a snapshot. */
+/**
+ * Returns subtree delegations together if they are recalled at about the same time, as for a
+ * snapshot.
+ */
 import { type InodeNumber, LIMITS } from '@holdfast/protocol';
 import type { LastChanges } from './last-changes.ts';
 import type { WriteDelegation } from './write-delegation.ts';
@@ -6,7 +9,7 @@ import type { WriteDelegation } from './write-delegation.ts';
 interface DirectoryReturnsOptions {
   readonly hold: Pick<WriteDelegation, 'isInUse' | 'giveBack'>;
   readonly lastChanges: Pick<LastChanges, 'addSteady'>;
-  /** Runs something when all changes have been sent, and lets no new ones begin meanwhile. */
+  /** Runs `act` once all changes are sent, and blocks new changes meanwhile. */
   readonly afterSending: (act: () => Promise<void>) => Promise<void>;
 }
 
@@ -15,7 +18,7 @@ interface Group {
   done?: Promise<void>;
 }
 
-/** One by one, each would stop all programs of the volume for a batch and a commit. */
+/** Groups returns. One by one, each would stall the volume's programs for a batch and a commit. */
 export class DirectoryReturns {
   readonly #options: DirectoryReturnsOptions;
   /** The group that more directories may still join. */
@@ -25,9 +28,9 @@ export class DirectoryReturns {
     this.#options = options;
   }
 
-  /** Resolves when the directories have been given back. Throws outages. */
+  /** Resolves when the delegations have been returned. Throws outages. */
   add(...directories: readonly InodeNumber[]): Promise<void> {
-    // Late recalls name directories that are not held any more, so a group could outgrow one command.
+    // Late recalls name directories that were already returned, so a group could outgrow a command.
     if (
       this.#open === undefined ||
       this.#open.directories.size + directories.length > LIMITS.heldDirectoriesMax
@@ -47,7 +50,8 @@ export class DirectoryReturns {
     const directories = [...group.directories];
     const inUse = directories.filter((directory) => hold.isInUse(directory));
     await hold.giveBack(directories);
-    // Their tasks go on, so all are asked for again at once. Not a single one: another host may have taken over its work.
+    // Their tasks go on, so request them all again at once. Skip a single one, because another host
+    // may have taken over its work.
     if (inUse.length > 1) lastChanges.addSteady(inUse);
   }
 

@@ -1,4 +1,4 @@
-/** Tells from the changes that the shard had to do itself what would be worth holding. */
+/** Infers from the changes that went to the shard which write delegations are worth requesting. */
 import {
   type InodeNumber,
   LIMITS,
@@ -12,30 +12,33 @@ import { OF_LOCKS } from '../write-back/steps.ts';
 
 /** Changes that are remembered. */
 const CHANGES_KEPT = 32;
-/** A place is busy when so many of them were in it. Making a small file takes fewer. */
+/** A place is busy if this many of those changes were in it. Creating a small file takes fewer. */
 const BUSY_CHANGES = 8;
-/** After so many closes of locked files with nothing in between, many more are expected. */
+/** After this many consecutive closes of locked files, many more are expected. */
 const RELEASES_IN_A_ROW = 128;
 /** Milliseconds after which a steady place is forgotten, unless it is named again. */
 const STEADY_KEPT_MS = 2_000;
 
-/** What to ask for. */
+/** A request for subtree delegations. */
 export interface Wish {
   /** See 'acquire-delegation'. */
   readonly around: InodeNumber;
-  /** Many more changes are expected there: it is worth holding even as a single file, or in place of an idle hold. */
+  /**
+   * Many more changes are expected there, so it is worth a delegation even as a single file, or in
+   * place of an idle one.
+   */
   readonly isBusy?: boolean;
   /** See 'acquire-delegation'. */
   readonly steady?: readonly InodeNumber[];
 }
 
-/** The fields of 'acquire-delegation' that say what to hold. */
+/** The fields of 'acquire-delegation' that say what to delegate. */
 export type WishedPlaces = Omit<
   Extract<Operation, { op: 'acquire-delegation' }>,
   'op' | 'exclusive'
 >;
 
-/** A wish as the shard takes it. A busy place counts as steady, so it is not only held on trial. */
+/** A request as the shard takes it. A busy place counts as steady, so its grant is not on trial. */
 export function placesIn({ around, isBusy, steady = [] }: Wish): WishedPlaces {
   if (isBusy !== true) return { around, ...(steady.length > 0 && { steady }) };
   return { around, orFile: true, steady: [around, ...steady].slice(0, LIMITS.heldDirectoriesMax) };
@@ -44,7 +47,7 @@ export function placesIn({ around, isBusy, steady = [] }: Wish): WishedPlaces {
 /** Knows the place of the last change, and whether this host keeps coming back to it. */
 export class LastChanges {
   readonly #places: InodeNumber[] = [];
-  /** When each was last named. */
+  /** When each steady place was last named. */
   readonly #steady = new LRUCache<InodeNumber, number>({ max: LIMITS.heldDirectoriesMax });
   #wish: Wish | undefined;
   #releases = 0;
@@ -53,7 +56,7 @@ export class LastChanges {
   /** The last link. With an unlink of the same file after it, it is a move. */
   #link: Extract<Operation, { op: 'link' }> | undefined;
 
-  /** The shard has done it. `withLocks`: a write lock counts as a change too. */
+  /** Records a change that the shard has applied. With `withLocks`, a write lock counts as one. */
   add(
     operation: Operation,
     { attributes, directories = [], steady = [] }: OperationAnswer = {},
@@ -62,14 +65,16 @@ export class LastChanges {
     // A program that makes a directory mostly works in it next.
     const isMkdir = operation.op === 'create' && operation.kind === 'directory';
     const around = isMkdir ? attributes?.ino : placeOf(operation);
-    // Who only reads takes locks too: a hold for that would cost all other readers their caches.
+    // Readers take locks too, and a write delegation for those would cost all other readers their
+    // caches.
     const isLock = OF_LOCKS.has(operation.op);
     this.#releases = operation.op === 'release-locks' ? this.#releases + 1 : 0;
     // A program with many locked files is ending, and the kernel closes them one by one.
     if (around !== undefined && this.#releases > RELEASES_IN_A_ROW) this.#wish = { around };
     if (around === undefined || (isLock && !(withLocks && isWriteLock(operation)))) return;
     if (this.#places.push(around) > CHANGES_KEPT) this.#places.shift();
-    // Others keep changing an uncached part too, so most holds there would be recalled unused.
+    // Others keep changing a no-cache subtree too, so most delegations there would be recalled
+    // unused.
     const isUncached = (directories[0] ?? attributes)?.isUncached === true;
     if (this.#isBusy(around)) this.#wish = { around, isBusy: true };
     else if (!isLock) this.#wish = isUncached ? undefined : { around };
@@ -90,7 +95,7 @@ export class LastChanges {
     return this.#places.filter((other) => other === place).length >= BUSY_CHANGES;
   }
 
-  /** Tasks on this host keep changing these places. They are asked for with the next wish. */
+  /** Tasks on this host keep changing these places. They are added to the next request. */
   addSteady(places: readonly InodeNumber[]): void {
     const now = performance.now();
     for (const place of places) this.#steady.set(place, now);
@@ -101,7 +106,7 @@ export class LastChanges {
     return this.#wish?.isBusy === true;
   }
 
-  /** What is worth asking for, if anything; once for each change. */
+  /** The request that is worth making, if any. It is returned once for each change. */
   takeWish(): Wish | undefined {
     const wish = this.#wish;
     this.#wish = undefined;
@@ -109,16 +114,19 @@ export class LastChanges {
     const steady = [...this.#steady]
       .reverse()
       .flatMap(([place, atMs]) => (atMs > sinceMs ? place : []));
-    // Around the root there is nothing to hold.
+    // The root as the target requests nothing beside the steady places.
     return steady.length === 0 ? wish : { around: ROOT_INODE, ...wish, steady };
   }
 
-  /** The wish was granted, as far as it could be. After a refusal its steady places are asked for again. */
+  /** Call when a request was granted, even in part. After a refusal, its steady places stay. */
   granted(): void {
     this.#steady.clear();
   }
 
-  /** Both directories of a recent move, once. If only one of them were held, the next such move would end all holds. */
+  /**
+   * Both directories of a recent move, once. If only one were delegated, the next such move would
+   * end all subtree delegations.
+   */
   takeMove(): readonly InodeNumber[] {
     const ends = this.#move?.ends ?? [];
     this.#move = undefined;

@@ -1,41 +1,47 @@
-/** Delegations: permissions to cache a volume, until another host wants to change it. */
+/** Read delegations: permissions to cache a volume until another host wants to change it. */
 import { HoldfastError, LIMITS, type OperationAnswer, type VolumeNumber } from '@holdfast/protocol';
 
 /**
- * Milliseconds for which the kernel may cache what it was told about a held volume: at first, and when it has been
- * held for long. A recall may have to wait for as long (see VolumeMetadata), which is to be rare.
+ * Milliseconds for which the kernel may cache a reply: under a new delegation, and under a
+ * long-lived one. A recall may have to wait that long (see VolumeMetadata), which should be rare.
  */
 const VALID_MS_MIN = 1_000;
 export const VALID_MS_MAX = LIMITS.sessionTrustMs;
 /**
- * The same for a host that came to a volume which another one had cached: at first, and at most. When both change it at the same
- * moment, they wait until the names of one have run out. That is likeliest just after they have started.
+ * The initial and largest such time if another host had the volume cached first. When both change
+ * it at once, they wait until one's cached names expire. That is likeliest just after they start.
  */
 const SHARED_VALID_MS_MIN = 200;
 const SHARED_VALID_MS_MAX = 1_000;
-/** It grows by 1 ms for each so many that the delegation has lasted. */
+/** That time grows by 1 ms for every this many milliseconds that the delegation has lasted. */
 const SHARED_GROWTH = 10;
-/** Milliseconds after a recall before the volume is asked for again: at first, and at most. */
+/** The initial and largest backoff after a recall, in milliseconds. */
 const COOL_MS_MIN = 500;
 const COOL_MS_MAX = 16_000;
-/** The same for a host that changes a directory of its own. It disturbs nobody, and needs the names above it cached. */
+/**
+ * The backoff for a host with a write delegation. It disturbs nobody, and needs the names above its
+ * subtree cached.
+ */
 const OWN_DIRECTORY_COOL_MS = 100;
-/** Milliseconds that a delegation must have been held for the next pause to be short again. */
+/** Milliseconds that a delegation must have lasted for the backoff to be reset. */
 const WORTH_IT_MS = 1_000;
-/** Milliseconds after which it has been held for long. */
+/** Milliseconds after which a delegation counts as long-lived. */
 const CALM_MS = 30_000;
 /** Milliseconds without a request after which a volume is idle. Until then the kernel may have answered by itself. */
 const IDLE_MS_MIN = VALID_MS_MAX + 2_000;
-/** Readers of mapped pages send no requests. So that time grows by this factor when an idle cache is missed, up to a limit. */
+/**
+ * Readers of mapped pages send no requests. So the idle time grows by this factor, up to a limit,
+ * whenever a cache that was dropped as idle is missed.
+ */
 const IDLE_GROWTH = 8;
 const IDLE_MS_MAX = 512_000;
-/** A cache was missed when the volume is used within so many milliseconds after it was dropped. */
+/** A cache was missed if the volume is used within this many milliseconds after it was dropped. */
 const MISSED_MS = 60_000;
 
-/** What one volume's delegation is to this client. */
+/** The state of one volume's read delegation. */
 interface Hold {
   state: 'none' | 'acquiring' | 'held' | 'returning';
-  /** Not to be asked for before. */
+  /** The earliest time for the next request. */
   askAtMs: number;
   coolMs: number;
   heldAtMs: number;
@@ -43,21 +49,25 @@ interface Hold {
   idleMs: number;
   /** When it was found idle, unless it has been used since. */
   idleAtMs: number | undefined;
-  /** Different for each time that it was asked for. */
+  /** The cache epoch, which differs for each request. */
   number: number;
-  /** Of the session, when it was asked for. */
+  /** The session's count of lease lapses at the time of the request. */
   silences: number;
-  /** A change of this session has got no verdict since then: see {@link ReadDelegations.watch}. */
+  /** A change since the request has an unknown outcome; see {@link ReadDelegations.watch}. */
   isUnsure: boolean;
   /** The shard is being asked whether it takes commands again. */
   isProbing: boolean;
   /** Another session had one first, and may still have it. */
   isShared: boolean;
-  /** The volume has uncached parts, so some answers may not be cached under it. */
+  /** The volume has no-cache subtrees, so some replies may not be cached. */
   hasUncached: boolean;
-  /** A recall has come since it was last given back. The shard may be waiting anew, so it is given back once more. */
+  /**
+   * A recall came after the last return. The shard may be waiting again, so it is returned again.
+   */
   isWanted: boolean;
-  /** Calls under way that give it back. It is not asked for before all are done: one of them could end the new one. */
+  /**
+   * Returns in flight. No request is made until all are done, since one could end the new grant.
+   */
   returns: number;
 }
 
@@ -65,13 +75,19 @@ interface Hold {
 export interface ReadDelegationsOptions {
   readonly acquire: (volume: VolumeNumber) => Promise<OperationAnswer>;
   readonly giveBack: (volume: VolumeNumber) => Promise<unknown>;
-  /** Resolves when the shard has all that was done to the volume here. Throws outages and ENOSPC. */
+  /**
+   * Resolves when the shard has all of this host's changes to the volume. Throws outages and
+   * ENOSPC.
+   */
   readonly sync: (volume: VolumeNumber) => Promise<void>;
-  /** Tells the shard that the volume is not used here any more; resolves to whether it is all the same. */
+  /**
+   * Notifies the shard that this host has left the volume. Resolves with whether it is still in
+   * use.
+   */
   readonly leave: (volume: VolumeNumber) => Promise<boolean>;
   /**
-   * Drops everything that is cached about a volume, in this process and in the kernel, which was told nothing that is
-   * valid for longer than `validMs`.
+   * Drops all that this process and the kernel cache of a volume. The kernel has got no reply that
+   * is valid for longer than `validMs`.
    */
   readonly forget: (volume: VolumeNumber, validMs: number) => Promise<void>;
   /** Until when the session's lease may be trusted, on the clock of `nowMs`. */
@@ -83,18 +99,17 @@ export interface ReadDelegationsOptions {
 }
 
 /**
- * Delegations of whole volumes: while one is held no other session can change the volume, so what was
- * learned of it may be cached without asking. Any number of hosts that only look may hold one each.
- * Another session's change has it recalled; then the cache is dropped first and the delegation given
- * back after. The cache ends by itself, well before the lease does, when this process or its network
- * stands still.
+ * Read delegations of whole volumes. While this session has one, no other can change the volume, so
+ * its metadata may be cached. Any number of readers may have one each. Another session's change
+ * recalls it, and the cache is dropped before the delegation is returned. If this process or its
+ * network stalls, the cache expires well before the lease does.
  */
 export class ReadDelegations {
   readonly #options: ReadDelegationsOptions;
   readonly #holds = new Map<VolumeNumber, Hold>();
   #asks = 0;
   #isStopped = false;
-  /** Until then the kernel may have what an earlier process told it. */
+  /** Until then the kernel may still cache an earlier process's replies. */
   readonly #inheritedUntilMs: number;
 
   constructor(options: ReadDelegationsOptions) {
@@ -102,7 +117,10 @@ export class ReadDelegations {
     this.#inheritedUntilMs = options.nowMs() + VALID_MS_MAX;
   }
 
-  /** Tells that the volume is in use, and what of it is held exclusively; asks for its delegation when that is worth a try. */
+  /**
+   * Records a use of the volume, and requests its read delegation if that is worth a try. `own` is
+   * the scope of this host's write delegation.
+   */
   used(volume: VolumeNumber, own: 'nothing' | 'directory' | 'all' = 'nothing'): void {
     const hold = this.#of(volume);
     hold.usedAtMs = this.#options.nowMs();
@@ -128,16 +146,15 @@ export class ReadDelegations {
     return true;
   }
 
-  /** To be taken before a question is sent: which hold, if any, its answer may be cached under. */
+  /** The cache epoch, or 0 without a delegation. Take it before sending a query. */
   ticket(volume: VolumeNumber): number {
     const hold = this.#holds.get(volume);
     return hold?.state === 'held' ? hold.number : 0;
   }
 
   /**
-   * Milliseconds for which an answer about the volume may be cached; 0: not at all. With a ticket
-   * only when the delegation has been held all the time since: an answer that was given before the
-   * delegation was may be of the past already.
+   * Milliseconds for which a reply about the volume may be cached, or 0. With `ticket`, the
+   * delegation must have lasted since that was taken, because an earlier reply may be out of date.
    */
   validMs(volume: VolumeNumber, ticket?: number): number {
     const hold = this.#holds.get(volume);
@@ -152,7 +169,7 @@ export class ReadDelegations {
     return this.#holds.get(volume)?.hasUncached === true;
   }
 
-  /** An answer has said `isUncached`. If that is news, the recalls that made the pause long are over. */
+  /** A reply had `isUncached`. If that is new, the recalls that grew the backoff are over. */
   foundUncached(volume: VolumeNumber): void {
     const hold = this.#of(volume);
     if (hold.hasUncached || hold.state !== 'none') return;
@@ -162,8 +179,9 @@ export class ReadDelegations {
   }
 
   /**
-   * Returns a change of this session. One that fails without a verdict may still take effect, and recalls nothing here. So
-   * nothing is cached until the next delegation, which comes after it in the log.
+   * Watches a change of this session, and returns it. One that fails with an unknown outcome may
+   * still take effect, without a recall here. So nothing is cached until the next delegation, which
+   * follows it in the log.
    */
   watch<T>(volume: VolumeNumber, change: Promise<T>): Promise<T> {
     change.catch((error: unknown) => {
@@ -175,8 +193,8 @@ export class ReadDelegations {
   }
 
   /**
-   * Gives the delegation back when the outage is over. Not sooner: dropping the kernel's pages has them written back, and
-   * all looks would wait until the unsent changes have left.
+   * Returns the delegation once the outage is over. Earlier, dropping the kernel's pages would
+   * write them back, and all queries would wait until the unsent changes are sent.
    */
   async #probe(volume: VolumeNumber, hold: Hold): Promise<void> {
     hold.isProbing = true;
@@ -192,7 +210,7 @@ export class ReadDelegations {
     if (hold.state === 'held' && hold.isUnsure) this.recalled(volume, { hasServed: true });
   }
 
-  /** Whether the shard may have taken it back, without a word. */
+  /** Whether the shard may have revoked the delegation during a lease lapse. */
   #isDoubtful(volume: VolumeNumber, { silences }: Hold): boolean {
     return silences !== this.#options.silences(volume);
   }
@@ -206,11 +224,11 @@ export class ReadDelegations {
 
   #forget(volume: VolumeNumber, hold: Hold): Promise<void> {
     const inheritedMs = this.#inheritedUntilMs - this.#options.nowMs();
-    // Shorter names do not shorten this: ACLs and pages have to be dropped in that time too.
+    // A shorter validity of names does not shorten this, since ACLs and pages must be dropped too.
     return this.#options.forget(volume, Math.max(VALID_MS_MIN, this.#longestMs(hold), inheritedMs));
   }
 
-  /** Another session is about to change the volume. `hasServed`: the delegation was worth having, however short. */
+  /** Handles a recall. `hasServed` means that the delegation was worth having, however short. */
   recalled(volume: VolumeNumber, { hasServed = false } = {}): void {
     const hold = this.#of(volume);
     hold.isWanted = true;
@@ -236,13 +254,16 @@ export class ReadDelegations {
     }
   }
 
-  /** Nothing may be cached from now on. Returns the volumes of which something may have been. */
+  /** Stops all caching. Returns the volumes of which something may be cached. */
   stop(): VolumeNumber[] {
     this.#isStopped = true;
     return [...this.#holds].flatMap(([volume, { state }]) => (state === 'none' ? [] : [volume]));
   }
 
-  /** The volume's delegations have ended. A return under way must finish first: it could end the next delegation. */
+  /**
+   * The volume's delegations are revoked. A return in flight must finish first, or it could end the
+   * next delegation.
+   */
   lost(volume: VolumeNumber): void {
     if (this.#holds.get(volume)?.state !== 'returning') this.#holds.delete(volume);
   }
@@ -253,7 +274,7 @@ export class ReadDelegations {
     hold.isUnsure = false;
     const number = ++this.#asks;
     hold.number = number;
-    // It may be recalled before the answer comes, and even be asked for anew.
+    // It may be recalled before the reply comes, and even be requested again.
     const isAwaited = (): boolean => hold.state === 'acquiring' && hold.number === number;
     try {
       const { delegation } = await this.#options.acquire(volume);
@@ -271,7 +292,7 @@ export class ReadDelegations {
     }
   }
 
-  /** An outage on the way is left to the next recall, which the shard repeats. */
+  /** Returns the delegation. An outage is ignored, because the shard repeats the recall. */
   async #giveBack(volume: VolumeNumber, hold: Hold): Promise<void> {
     hold.returns += 1;
     try {

@@ -1,17 +1,20 @@
-/** Finds out in which directories of a volume other hosts work too, so that one below them is asked for. */
+/** Finds the directories in which other hosts work too, so that a deeper subtree is requested. */
 import { type InodeNumber, LIMITS } from '@holdfast/protocol';
 import { LRUCache } from 'lru-cache';
 
-/** Milliseconds: who wants a directory so soon after it was granted may be at work there. */
+/** A recall within this many milliseconds of the grant suggests that another host works there. */
 const AT_WORK_MS = 2_000;
-/** Milliseconds for which it is then avoided. They are few, because the other host may just have looked in once. */
+/**
+ * Milliseconds for which the directory is then avoided. The other host may have read it only once.
+ */
 const AVOIDED_MS = 10_000;
 /** Milliseconds for which it is remembered that a directory was found to be shared. */
 const REMEMBERED_MS = 120_000;
 
 /**
- * The leader tells where others make changes, but not where they read. That is found out by trying: a task in
- * `/jobs/1` first loses the volume to a reader, then `/jobs`, and then asks for its own directory.
+ * The leader reports where other hosts make changes, but not where they read. That is found by
+ * trial: a task in `/jobs/1` first loses the volume to a reader, then `/jobs`, and then requests
+ * its own directory.
  */
 export class SharedDirectories {
   readonly #nowMs: () => number;
@@ -28,7 +31,7 @@ export class SharedDirectories {
     this.#nowMs = nowMs;
   }
 
-  /** LIMITS.heldDirectoriesMax at most. */
+  /** The directories to avoid, at most LIMITS.heldDirectoriesMax. */
   get all(): readonly InodeNumber[] {
     const sinceMs = this.#nowMs() - AVOIDED_MS;
     const oldestFirst = [...this.#wantedAtMs].reverse();
@@ -37,12 +40,12 @@ export class SharedDirectories {
     return [...new Set([...wanted, ...others])].slice(-LIMITS.heldDirectoriesMax);
   }
 
-  /** Whether the leader has just told of changes by other hosts. */
+  /** Whether the leader has just reported changes by other hosts. */
   get areOthersAtWork(): boolean {
     return this.#nowMs() - this.#othersAtMs < AT_WORK_MS;
   }
 
-  /** The leader says where other hosts make changes. True: before this, it had told of none for some seconds. */
+  /** Records where other hosts make changes. True if none had been reported for some seconds. */
   othersAt(places: readonly InodeNumber[]): boolean {
     if (places.length === 0) return false;
     const isNew = this.#nowMs() - this.#othersAtMs > AVOIDED_MS;
@@ -51,7 +54,7 @@ export class SharedDirectories {
     return isNew;
   }
 
-  /** These are all that the session holds now; the root stands for the whole volume. */
+  /** Records all current write delegations. The root stands for the whole volume. */
   held(directories: Iterable<InodeNumber>): void {
     const before = this.#grantedAtMs;
     const nowMs = this.#nowMs();
@@ -64,7 +67,7 @@ export class SharedDirectories {
     return this.#nowMs() - wantedAtMs <= REMEMBERED_MS;
   }
 
-  /** Another host wants a directory. True: it counts as shared, and had not been found so before. */
+  /** Records a recall. Returns true if that shows the directory to be shared for the first time. */
   recalled(directory: InodeNumber): boolean {
     const grantedAtMs = this.#grantedAtMs.get(directory);
     this.#grantedAtMs.delete(directory);

@@ -9,10 +9,10 @@ export class VolumeLeaving {
   readonly #metadata: Pick<VolumeMetadata, 'leave'>;
   readonly #settled: (node: NodeReference) => Promise<void>;
   readonly #underWay = new Map<VolumeNumber, Promise<boolean>>();
-  /** The last step of those, which opening a file waits for. */
+  /** The last step of each leave in flight. Opening a file waits for it. */
   readonly #lastSteps = new Map<VolumeNumber, Promise<boolean>>();
 
-  /** `settled` resolves when a file counts as closed whose close(2) has returned. */
+  /** `settled` resolves when every close(2) of a file that has returned is also counted here. */
   constructor(
     inUse: Pick<FilesInUse, 'openIn'>,
     metadata: Pick<VolumeMetadata, 'leave'>,
@@ -38,7 +38,9 @@ export class VolumeLeaving {
     return leaving;
   }
 
-  /** To be awaited after a file was counted as open, and before it is: the volume may just be left. */
+  /**
+   * Waits for a leave in its last step. Call after counting a file as open, and before opening it.
+   */
   async over(volume: VolumeNumber): Promise<void> {
     await this.#lastSteps.get(volume)?.catch(() => {});
   }
@@ -46,7 +48,7 @@ export class VolumeLeaving {
   async #leave(volume: VolumeNumber): Promise<boolean> {
     const openAtFirst = [...this.#inUse.openIn(volume)];
     for (const ino of openAtFirst) {
-      // Files may be opened meanwhile: a close may have to wait until they are.
+      // Opens are not blocked yet, because a close may have to wait for one.
       await this.#settled({ volume, ino });
       if (this.#inUse.openIn(volume).has(ino)) return true;
     }

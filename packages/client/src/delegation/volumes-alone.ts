@@ -1,7 +1,7 @@
 /** Asks to be the only session that changes a volume: then the kernel may read its files from its own pages. */
 import { HoldfastError, type VolumeNumber, type VolumeRecord } from '@holdfast/protocol';
 
-/** Milliseconds after a refusal before it is asked again, and after which the policy of a volume is read anew. */
+/** Milliseconds of backoff after a refusal, and between refreshes of a volume's policy. */
 const ASK_AGAIN_MS = 10_000;
 
 /** What {@link VolumesAlone} works with. */
@@ -20,8 +20,9 @@ interface Asked {
 }
 
 /**
- * The volumes with access 'single' that only this session may change. That lasts until the session leaves the volume or
- * ends. It does not leave while files are open there, and its end makes open files void.
+ * The volumes with access 'single' that only this session may change. That lasts until the session
+ * leaves the volume or ends. It does not leave while files are open there, and its end makes open
+ * files stale.
  */
 export class VolumesAlone {
   readonly #options: VolumesAloneOptions;
@@ -53,12 +54,15 @@ export class VolumesAlone {
     this.#asked.set(volume, { atMs: 0, isAlone: Promise.resolve(true) });
   }
 
-  /** The session has left the volume, or files that are open there are void. */
+  /** The session has left the volume, or its open files are stale. */
   lost(volume: VolumeNumber): void {
     this.#asked.delete(volume);
   }
 
-  /** Looks whether the policy has changed, since nobody tells the mount. In an outage, the next call tries again. */
+  /**
+   * Refreshes the policy, since the mount is not notified of changes. A later call retries an
+   * outage.
+   */
   #refresh(volume: VolumeRecord): void {
     const now = this.#options.nowMs();
     const refreshedAtMs = this.#refreshedAtMs.get(volume.number) ?? Number.NEGATIVE_INFINITY;
@@ -79,7 +83,7 @@ export class VolumesAlone {
     try {
       return await this.#options.ask(volume);
     } catch (error) {
-      // An outage or a refusal. The kernel then asks for each read.
+      // After an outage or a refusal, the kernel sends each read to the mount.
       if (!(error instanceof HoldfastError)) throw error;
       return false;
     }

@@ -1,4 +1,6 @@
-/** What this session holds exclusively of one volume: all of it, or some directories while others use the rest. */
+/**
+ * This session's write delegation of one volume: all of it, or subtrees while others use the rest.
+ */
 import { DelegatedVolume } from '@holdfast/metadata';
 import {
   HoldfastError,
@@ -18,97 +20,106 @@ import { AwaitedLocks } from './awaited-locks.ts';
 import { type LastChanges, placesIn, type Wish, type WishedPlaces } from './last-changes.ts';
 import { SharedDirectories } from './shared-directories.ts';
 
-/** Milliseconds until it is asked again. */
+/** Milliseconds between requests. */
 const ASK_AGAIN_MS = 2_000;
-/** The same after a first refusal, which is mostly for a recall that is about to end. It doubles with each further one. */
+/**
+ * The backoff after a first refusal, which is mostly due to a recall that is about to end. It
+ * doubles with each further refusal.
+ */
 const ASK_AGAIN_MS_FIRST = 150;
 /**
- * Milliseconds until it is asked again after a hold has ended. A host that looks in now and then costs a short pause each
- * time. Beside one that is at work there, pauses grow to the longest.
+ * The smallest and largest backoff after a delegation has ended, in milliseconds. An occasional
+ * reader on another host costs a short pause each time. A host that works there makes it grow.
  */
 const PAUSE_MS_MIN = 250;
 const PAUSE_MS_MAX = 8_000;
 /**
- * The steps in between. None is a whole number of seconds: beside a host that looks once a second, as `tail -f` does, each
- * hold would then begin just before the next look, and never be worth it.
+ * The steps of that backoff. None is a whole number of seconds: beside a host that reads once a
+ * second, as `tail -f` does, each delegation would begin just before the next read and never pay.
  */
 const PAUSES_MS = [600, 1_300, 2_300, 4_300, 7_300];
-/** After another host has looked, the pause is at least this many times as long as the shard took to answer. */
+/** After a downgrade, the backoff is at least this many times the shard's response time. */
 const PAUSE_ANSWERS = 8;
 /**
- * After a busy hold that another host has interrupted, the pause is shorter still: so many times as long as the grant took, and
- * at least so many milliseconds. So a hold fits between the looks of a host that polls.
+ * After a busy delegation is recalled, the backoff is shorter still: this many times the grant's
+ * duration, and at least this many milliseconds. So a delegation fits between another host's polls.
  */
 const QUICK_GRANTS = 4;
 const QUICK_MS_MIN = 20;
-/** Milliseconds that a hold must have lasted for the pauses not to grow. */
+/** Milliseconds that a delegation must have lasted for the backoff not to grow. */
 const WORTH_IT_MS = 500;
-/** Changes that it must have served otherwise. Each saves a commit, and a hold costs three. */
+/** Or the changes that it must have served. Each saves a commit, and a delegation costs three. */
 const WORTH_IT_CHANGES = 16;
 
-/** Milliseconds without a change after which a held directory may have to make room for another. */
+/** Milliseconds without a change after which a subtree delegation may be displaced by another. */
 const IDLE_MS = 2_000;
 /** The same in favour of a place that is not busy. Slow tasks must not displace each other in turn. */
 const LONG_IDLE_MS = 10_000;
 
-/** Milliseconds without a delegation after which others seem to use the volume too: who is alone has one sooner. */
+/**
+ * After this many milliseconds without a read delegation, others seem to use the volume too. A host
+ * that is alone gets one sooner.
+ */
 const BESIDE_OTHERS_MS = 1_000;
 
 /** What {@link WriteDelegation} works with. */
 export interface WriteDelegationOptions {
   readonly address: VolumeAddress;
   readonly session: Pick<Session, 'execute' | 'view' | 'idWith' | 'internalContext' | 'silences'>;
-  /** Whether this session has a delegation of the volume, so that it is told when others want it. */
+  /** Whether this session has the volume's read delegation, and so gets its recalls. */
   readonly isCached: () => boolean;
 }
 
-/** A look at an inode. */
+/** A query of an inode's attributes. */
 export type AttributesView = Extract<View, { view: 'attributes' }>;
 
 type Granted = NonNullable<OperationAnswer['delegation']>;
 
-/** How a held directory has been used. */
+/** How a delegated directory has been used. */
 interface DirectoryUse {
   readonly grantedAtMs: number;
   /** When it was granted or last changed. */
   atMs: number;
-  /** When a look at it was last answered here. */
+  /** When a query of it was last answered locally. */
   seenAtMs?: number;
   changes: number;
 }
 
-/** Asks for it, and gives it back. Who calls has sent all that was done, and does nothing meanwhile. */
+/**
+ * Acquires and returns the write delegation. The caller must flush first, and block new writes
+ * until the call ends.
+ */
 export class WriteDelegation {
   readonly #options: WriteDelegationOptions;
   #known: DelegatedVolume | undefined;
-  /** None while the whole volume is held. */
+  /** The delegated subtrees. Empty while the whole volume is delegated. */
   readonly #directories = new Map<InodeNumber, DirectoryUse>();
   readonly #shared = new SharedDirectories(() => performance.now());
   readonly awaitedLocks = new AwaitedLocks();
   #askAtMs = 0;
   #pauseMs = PAUSE_MS_MIN;
-  /** Of the last grant. */
+  /** The time of the last grant. */
   #grantedAtMs = 0;
-  /** Since when something has been held without a break. */
+  /** Since when something has been delegated without a break. */
   #heldAtMs = 0;
-  /** Since then. */
+  /** Changes served since `#heldAtMs`. */
   #changes = 0;
   #wasWanted = false;
-  /** Whether the hold had saved more than it cost when another host wanted it. */
+  /** Whether the delegation had saved more than it cost when it was recalled. */
   #hasPaid = false;
-  /** Whether the last hold ended early, paid or not. */
+  /** Whether the last delegation ended early, whether or not it had paid. */
   #wasCutShort = false;
   /** Milliseconds that the shard took for the last grant. */
   #grantMs = 0;
   /** How often other hosts have wanted the volume. */
   #looks = 0;
-  /** Wishes that were refused in a row. */
+  /** Requests that were refused in a row. */
   #refusals = 0;
-  /** Since when it is being changed without a delegation of the volume. */
+  /** Since when this host has been changing the volume without a read delegation. */
   #besideOthersSinceMs: number | undefined;
-  /** Grows whenever something else is held than before. */
+  /** The epoch, which grows whenever the delegation's scope changes. */
   #turn = 0;
-  /** Of the session, when it asked for what is held. */
+  /** The session's count of lease lapses at the time of the request. */
   #silences = 0;
   #madeWayFor: Operation | undefined;
 
@@ -116,27 +127,27 @@ export class WriteDelegation {
     this.#options = options;
   }
 
-  /** The volume, as far as it is known and held; undefined: nothing of it is held. */
+  /** The local state of the delegated volume. Undefined without a write delegation. */
   get known(): DelegatedVolume | undefined {
     return this.#known;
   }
 
-  /** Different whenever what is held has changed: what was being looked at then may belong to others by now. */
+  /** The epoch. Once it has changed, what a query was reading may belong to other hosts. */
   get turn(): number {
     return this.#turn;
   }
 
-  /** 0 while the whole volume is held. */
+  /** The number of subtree delegations. 0 while the whole volume is delegated. */
   get directoryCount(): number {
     return this.#directories.size;
   }
 
-  /** Whether all of the volume is held. */
+  /** Whether the whole volume is delegated. */
   get isWhole(): boolean {
     return this.#known !== undefined && this.#directories.size === 0;
   }
 
-  /** Whether the shard may have taken back what is held, without a word. */
+  /** Whether the shard may have revoked the delegation during a lease lapse. */
   get isDoubtful(): boolean {
     const { session, address } = this.#options;
     return this.#known !== undefined && session.silences(address.shard) !== this.#silences;
@@ -153,8 +164,8 @@ export class WriteDelegation {
   }
 
   /**
-   * Asks for the whole volume, or else for a part of it, if one is wished for. True: it was granted. Throws outages:
-   * then nobody can say what is held, and nothing is counted on.
+   * Requests the whole volume, or the subtrees of `wish`. Returns whether anything was granted.
+   * Throws outages, after which the state is unknown and no delegation is relied on.
    */
   async acquire(wish: Wish | undefined): Promise<boolean> {
     this.#askAtMs = performance.now() + ASK_AGAIN_MS;
@@ -171,14 +182,14 @@ export class WriteDelegation {
     return turn !== this.#turn;
   }
 
-  /** Asks for all that the last changes make worth holding. Throws as {@link acquire}. */
+  /** Requests all that the last changes make worthwhile. Throws as {@link acquire} does. */
   async acquireFor(changes: LastChanges): Promise<void> {
     if (!(await this.acquire(changes.takeWish()))) return;
     changes.granted();
     await this.#acquireToo(changes.takeMove());
   }
 
-  /** Asks for more directories beside those that are held, until one is shared or refused. */
+  /** Requests further subtrees, until one is shared or refused. */
   async #acquireToo(directories: readonly InodeNumber[]): Promise<void> {
     for (const around of directories) {
       if (this.#directories.size === 0 || this.#shared.all.includes(around)) return;
@@ -190,7 +201,8 @@ export class WriteDelegation {
   }
 
   /**
-   * The directories to give back so that others have room. Never one that is in use: each new hold costs the other hosts their caches.
+   * The subtrees to return so that others can be requested. Never one that is in use, because each
+   * new delegation costs the other hosts their caches.
    */
   surplus({ isBusy }: Pick<Wish, 'isBusy'>): readonly InodeNumber[] {
     const count = this.#directories.size + 1 - LIMITS.heldOnTrialMax;
@@ -228,21 +240,22 @@ export class WriteDelegation {
       this.end();
       throw error;
     }
-    // Lost meanwhile: it may have been granted to a session that has ended. If not, the shard recalls it.
+    // It was revoked meanwhile, and the grant may be for an ended session. If not, the shard
+    // recalls it.
     if (granted === undefined || turn !== this.#turn) return;
     const now = performance.now();
     const before = new Map(this.#directories);
     this.lose();
-    // An earlier process of the same session may have held some.
+    // The grant may include subtrees that an earlier process of this session acquired.
     for (const directory of granted.directories ?? [])
       this.#directories.set(
         directory,
         before.get(directory) ?? { grantedAtMs: now, atMs: now, changes: 0 },
       );
-    // A hold of the whole volume is always new: the time of the last grant must not count for it.
+    // A delegation of the whole volume is always new, so reset the time of its last grant.
     if (granted.directories === undefined) this.#shared.held([]);
     this.#shared.held(granted.directories ?? [ROOT_INODE]);
-    // Recalled meanwhile: it is about to be given back.
+    // It was recalled meanwhile, and is about to be returned.
     if (granted.directories === undefined && !isCached()) return;
     this.#grantedAtMs = now;
     if (before.size === 0 || granted.directories === undefined) {
@@ -269,8 +282,9 @@ export class WriteDelegation {
   }
 
   /**
-   * Asks for more numbers for new inodes, and another share of the quota; without them nothing is held any more. Never for
-   * more of the volume: changes elsewhere may be on their way to the shard, and would be missing in what is known here.
+   * Requests more inode numbers and another reservation of the quota, and returns the delegations
+   * if that fails. It never asks for more of the volume, because changes elsewhere may be in flight
+   * and would be missing from the local state.
    */
   async renew(): Promise<void> {
     const [directory] = this.#directories.keys();
@@ -280,7 +294,7 @@ export class WriteDelegation {
     if (this.#known === spent) await this.giveBack();
   }
 
-  /** See OperationAnswer.othersAt. When that is news, a part of the volume is asked for at once, whatever was refused before. */
+  /** See OperationAnswer.othersAt. If that is new, the backoff is reset for a subtree request. */
   othersAt(places: readonly InodeNumber[]): void {
     if (!this.#shared.othersAt(places)) return;
     this.#pauseMs = PAUSE_MS_MIN;
@@ -292,7 +306,7 @@ export class WriteDelegation {
     return this.#shared.wasShared(place);
   }
 
-  /** A change was done here, to be sent later. */
+  /** Records a change that was applied locally. */
   served(operation: Operation): void {
     this.#changes += 1;
     // It may be for a file that another host has removed elsewhere.
@@ -303,26 +317,26 @@ export class WriteDelegation {
     use.changes += 1;
   }
 
-  /** A look was answered here. */
+  /** Records a query that was answered locally. */
   seen(view: View): void {
     const use = this.#useAt(placeOf(view));
     if (use !== undefined) use.seenAtMs = performance.now();
   }
 
-  /** Whether programs have just changed a held directory, or looked into it. */
+  /** Whether programs have just changed or queried a delegated directory. */
   isInUse(directory: InodeNumber): boolean {
     const use = this.#directories.get(directory);
     return use !== undefined && performance.now() - Math.max(use.atMs, use.seenAtMs ?? 0) < IDLE_MS;
   }
 
   #useAt(place: InodeNumber | undefined): DirectoryUse | undefined {
-    // Finding its directory takes time.
+    // Finding the directory takes time, so skip that if there is only one.
     if (this.#directories.size <= 1) return this.#directories.values().next().value;
     const directory = place && this.#known?.directoryWith(place);
     return directory && this.#directories.get(directory);
   }
 
-  /** Another host wants something that has served so many changes since it was granted. */
+  /** Records a recall of a delegation that has served `changes` changes since its grant. */
   #wantedAfter(changes: number, grantedAtMs: number): void {
     this.#wasWanted = true;
     // The recall for a host that was already waiting takes about as long as a grant.
@@ -331,39 +345,46 @@ export class WriteDelegation {
     this.#hasPaid = wasLeftAlone && changes >= WORTH_IT_CHANGES;
   }
 
-  /** The pause after a hold that has paid. The other host gets time for a few calls. */
+  /** The backoff after a delegation that has paid. The other host gets time for a few calls. */
   get #quickPauseMs(): number {
     return Math.min(PAUSE_MS_MIN, Math.max(QUICK_MS_MIN, QUICK_GRANTS * this.#grantMs));
   }
 
-  /** Another host wants the volume, perhaps only to look at it. */
+  /** Another host wants the volume, perhaps only to read it. */
   lookedAt(): void {
     this.#looks += 1;
     this.#wantedAfter(this.#changes, this.#heldAtMs);
-    // After two short holds in a row, that host keeps reading. It can cache nothing until the changes here lie in a held part.
+    // After two short delegations in a row, that host evidently keeps reading. It can cache nothing
+    // until this host's changes lie in a subtree delegation.
     const isShort = this.isWhole && performance.now() - this.#heldAtMs <= WORTH_IT_MS;
     if (isShort && this.#wasCutShort) this.wanted(ROOT_INODE);
   }
 
-  /** Tells the shard that others may look, after the hold has ended. True: it was wanted again meanwhile. Throws outages. */
+  /**
+   * Sends the downgrade, after the write delegation has ended locally. Returns true if another
+   * recall came meanwhile. Throws outages.
+   */
   async share(): Promise<boolean> {
     const looks = this.#looks;
     const { session, address } = this.#options;
     const operation = { op: 'acquire-delegation', exclusive: false } as const;
     const askedAtMs = performance.now();
     await session.execute(address, operation, session.internalContext());
-    // Each change begins with some looks. A slow shard would have to recall the volume again between them.
+    // Each change begins with some queries. A slow shard would have to recall again between them.
     const now = performance.now();
     const pauseMs = Math.min(PAUSE_MS_MAX, PAUSE_ANSWERS * (now - askedAtMs));
     this.#askAtMs = Math.max(this.#askAtMs, now + pauseMs);
     return looks !== this.#looks;
   }
 
-  /** Another host wants a directory; the root stands for the volume. If it works there too, a lower one is asked for soon. */
+  /**
+   * Records a recall of a directory, where the root stands for the volume. If the other host works
+   * there too, a deeper one is requested soon.
+   */
   wanted(directory: InodeNumber): void {
     const use = this.#directories.get(directory);
     this.#wantedAfter(use?.changes ?? this.#changes, use?.grantedAtMs ?? this.#heldAtMs);
-    // Other directories stay held, so `end` will set no pause.
+    // Other subtrees stay delegated, so `end` will set no backoff.
     if (this.#directories.size > 1 && use !== undefined) {
       const atMs = this.#hasPaid
         ? performance.now() + this.#quickPauseMs
@@ -376,8 +397,8 @@ export class WriteDelegation {
   }
 
   /**
-   * Gives some directories back, or all of them. Throws outages: then nothing is counted on any more, and whoever wants a
-   * directory asks again.
+   * Returns some subtree delegations, or all. Throws outages, after which no delegation is relied
+   * on, and the recalls are repeated.
    */
   async giveBack(
     directories: readonly InodeNumber[] = [...this.#directories.keys()],
@@ -400,13 +421,14 @@ export class WriteDelegation {
     this.#turn += 1;
     for (const directory of directories)
       if (this.#directories.delete(directory) && this.#directories.size === 0) this.end();
-    // Not before: the shard would have told that they are still held.
+    // Only now: records fetched earlier would say that they are still delegated.
     this.forget();
   }
 
   /**
-   * Gives back the directories that an operation for the shard touches; all, when none can be named. Throws as {@link giveBack}.
-   * Those that were worth holding may be asked for again at once: the operation costs other hosts their caches anyway.
+   * Returns the subtrees that an operation for the shard touches, or all if none can be identified.
+   * Those that paid may be requested again at once, since the operation costs other hosts their
+   * caches anyway. Throws as {@link giveBack} does.
    */
   async makeWayFor(operation: Operation): Promise<void> {
     if (this.#directories.size === 0) return;
@@ -424,14 +446,17 @@ export class WriteDelegation {
     else if (this.#known !== undefined) this.#askAtMs = performance.now() + ASK_AGAIN_MS;
   }
 
-  /** Such an operation tells where work has ended. Only the next one tells what to ask for. */
+  /**
+   * Whether subtrees were returned for an operation. It shows where work has ended, and only the
+   * next one shows what to request.
+   */
   hasMadeWayFor(operation: Operation): boolean {
     return operation === this.#madeWayFor;
   }
 
   /**
-   * Has the shard answer a look elsewhere. A name there may lead to directories that are held, of which the shard may
-   * know less than `lookHere`.
+   * Sends a query outside the delegated subtrees to the shard. If it finds a delegated directory,
+   * the attributes come from `lookHere`, since the shard's may be older.
    */
   async lookOutside<V extends View>(
     view: V,
@@ -445,16 +470,18 @@ export class WriteDelegation {
     return { ...answer, ...(await lookHere({ view: 'attributes', ino })) };
   }
 
-  /** Forgets what is known of the volume. Only when all that was done has been sent. */
+  /** Drops the local records. Call only when all changes are sent. */
   forget(): void {
     cachedBytesDropped(this.#known?.bytes ?? 0);
     this.#known?.forget();
   }
 
   /**
-   * Waits for a change that the shard judges, and then forgets. It does so after a refusal too: that of a flock gives up the old
-   * lock. But a full quota changes nothing, and programs may run into it at each write. Without a verdict the hold ends: the
-   * change may take effect after records were asked for again. The next grant comes after it in the log.
+   * Waits for a change that the shard decides, and then drops the local records. It does so after a
+   * refusal too, because a refused flock releases the old lock. EDQUOT is exempt: it changes
+   * nothing, and programs may hit it at each write. An unknown outcome ends the delegation, because
+   * the change may take effect after records were fetched again. The next grant follows it in the
+   * log.
    */
   async forgetAfter(change: Promise<OperationAnswer>): Promise<OperationAnswer> {
     try {
@@ -468,7 +495,9 @@ export class WriteDelegation {
     }
   }
 
-  /** Nothing is held any more; the shard knows, or is about to be told. */
+  /**
+   * Ends the delegation locally, and sets the backoff. The shard knows, or is about to be notified.
+   */
   end(): void {
     if (this.#known === undefined) return;
     this.lose();
@@ -481,7 +510,7 @@ export class WriteDelegation {
     this.#askAtMs = now + (this.#hasPaid ? this.#quickPauseMs : this.#pauseMs);
   }
 
-  /** The session has ended. */
+  /** Drops the delegation without a backoff, as when the session has ended. */
   lose(): void {
     this.#turn += 1;
     this.#known = undefined;

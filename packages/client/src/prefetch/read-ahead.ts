@@ -1,54 +1,54 @@
-/** Notices programs that read a file from front to back, and reads ahead for them. */
+/** Detects sequential readers, and decides what to prefetch for them. */
 import { type NodeReference, nodeKey } from '@holdfast/protocol';
 import { LRUCache } from 'lru-cache';
 
-/** Bytes that are brought ahead of a reader who has just begun at the front, and of one who goes on and on. */
+/** Bytes prefetched for a reader that has just begun at the front, and for a long-running one. */
 const AHEAD_BYTES_MIN = 512 * 1024;
 const AHEAD_BYTES_MAX = 8 * 2 ** 20;
-/** The part of the chunk cache that all readers together may be ahead. What they have just read stays there as long again. */
+/** The part of the chunk cache for all prefetches together. Bytes just read stay as long again. */
 const CACHE_PART = 1 / 4;
-/** Bytes that a reader may be ahead however many others there are. */
+/** Bytes that may be prefetched for a reader however many others there are. */
 const SHARE_BYTES_MIN = 128 * 1024;
 /** A program that reads no further than this may only want a file's header. */
 export const HEADER_BYTES = 128 * 1024;
-/** After so many headers in a row, only the header of the next file is brought ahead. */
+/** After this many header-only reads in a row, only the next file's header is prefetched. */
 const HEADERS_MIN = 8;
-/** For a reader who goes on and on, what is brought ahead ends at a multiple of this. */
+/** A long-running reader's prefetch ends at a multiple of this. */
 const STEP_BYTES = 2 ** 20;
-/** A reader may leave out so many reads of what was brought ahead: a database skips the pages that it has. */
+/** A reader may skip this many reads of prefetched bytes, as a database skips its cached pages. */
 const SKIPPED_READS_MAX = 3;
-/** Files whose last reads are remembered; the longest unused is dropped first. */
+/** Limit on files whose last reads are remembered. The least recently used goes first. */
 const FILES_MAX = 1_024;
-/** Places of one file at which reading may go on: several threads each read a part, or several programs all of it. */
+/** Limit on readers of one file. Several threads may each read a part, or several programs all. */
 const READERS_MAX = 32;
 
 /** One place at which a file was read. */
 interface Reader {
   /** Where the last read ended. */
   end: number;
-  /** Up to here all has been asked for. */
+  /** The end of what has been prefetched. */
   ahead: number;
-  /** Bytes to keep ahead; doubled while the reader goes on. */
+  /** Bytes to prefetch beyond `end`. It doubles while the reader continues. */
   span: number;
-  /** When `span` was set: where this reader was, and how many bytes all had read. */
+  /** This reader's offset, and the total bytes of all readers, when `span` was set. */
   since: { readonly offset: number; readonly readBytes: number };
 }
 
-/** A stretch of a file, in bytes. */
+/** A range of a file, in bytes. */
 export interface Stretch {
   readonly from: number;
   readonly to: number;
 }
 
-/** Recognizes who reads files from front to back, and tells what to bring into memory before it is asked for. */
+/** Tracks the sequential readers of all files, and says what to prefetch. */
 export class Readers {
-  /** The readers of each file, the last one first. */
+  /** The readers of each file, most recent first. */
   readonly #files = new LRUCache<string, Reader[]>({ max: FILES_MAX });
   readonly #cacheBytes: number;
   #headersInARow = 0;
   #readBytes = 0;
 
-  /** `cacheBytes`: the size of the cache into which bytes are brought. */
+  /** `cacheBytes` is the size of the cache that prefetched bytes go to. */
   constructor(cacheBytes = Number.MAX_SAFE_INTEGER) {
     this.#cacheBytes = cacheBytes;
   }
@@ -68,7 +68,9 @@ export class Readers {
     if (from <= HEADER_BYTES && to > HEADER_BYTES) this.#headersInARow = 0;
   }
 
-  /** Notes a read; answers what is to be brought ahead now, if anything: it may reach behind the end of file. */
+  /**
+   * Records a read, and returns the range to prefetch, if any. It may reach past the end of file.
+   */
   read(node: NodeReference, offset: number, length: number): Stretch | undefined {
     const key = nodeKey(node);
     const end = offset + length;
@@ -80,12 +82,12 @@ export class Readers {
     const reader = known ?? { end, ahead: end, span: 0, since: now };
     this.#readBytes += length;
     if (readers.unshift(reader) > READERS_MAX) readers.pop();
-    // Who comes back to the front may only want a header, as databases do again and again.
+    // A program that returns to the front may only want the header, as databases often do.
     if (known === undefined && !(isFirst && offset === 0)) return undefined;
     if (offset === 0) this.#headersInARow += 1;
     reader.end = end;
     const from = Math.max(reader.ahead, end);
-    // In large steps, so that a reader of many small pieces is looked after once in a while only.
+    // Prefetch in large steps, so that many small reads cause only an occasional one.
     if (from - end > reader.span / 2) return undefined;
     const atFront = this.wantOnlyHeaders ? HEADER_BYTES : AHEAD_BYTES_MIN;
     // In the middle of a file, a few neighbouring pages may be all that a database wants.
@@ -97,14 +99,17 @@ export class Readers {
     return reader.ahead > from ? { from, to: reader.ahead } : undefined;
   }
 
-  /** Bytes that a reader may be ahead, by its part in all that was read lately. More would be dropped before it gets there. */
+  /** A reader's prefetch limit, in proportion to its recent reads. More would be evicted unread. */
   #shareOf({ end, since }: Reader): number {
     const part = (end - since.offset) / Math.max(1, this.#readBytes - since.readBytes);
     return Math.max(SHARE_BYTES_MIN, Math.floor(part * this.#cacheBytes * CACHE_PART));
   }
 }
 
-/** Up to where to bring bytes. Best a whole MiB, where most large chunks end: then the cache fetches each of them in one read. */
+/**
+ * Where a prefetch ends. A whole MiB is best, because most large chunks end there, and the cache
+ * then fetches each in one read.
+ */
 function aheadOf({ end, span }: Reader, share: number): number {
   const steps = (end + span) / STEP_BYTES;
   if (span > 2 * STEP_BYTES) return Math.floor(steps) * STEP_BYTES;

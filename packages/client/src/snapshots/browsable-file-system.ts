@@ -34,19 +34,19 @@ interface Place {
 }
 
 /**
- * The present of the volumes and, below `.snapshots` in the root of each, their snapshots, read-only.
+ * The live volumes, with their read-only snapshots below `.snapshots` in the root of each.
  *
- * The name is hidden from listings, lest whoever copies, counts or empties a volume goes through all
- * its snapshots, and lest a new volume does not look empty. It cannot be made; where a volume has a
- * `.snapshots` of its own, from before the name had a meaning, that one is shown like any other, and
- * can be renamed or removed: then the snapshots are there.
+ * The name is hidden from listings, so that copying, counting or emptying a volume does not go
+ * through all its snapshots, and so that a new volume looks empty. It cannot be created. If a
+ * volume already has a `.snapshots` of its own, that is shown like any other entry. Once it is
+ * renamed or removed, the snapshots appear.
  */
 export class BrowsableFileSystem implements FileSystem {
   readonly #live: FileSystem;
   readonly #list: ReadOnlyPlace;
   readonly #trees: ReadOnlyPlace;
 
-  /** Puts together the present, the directories of snapshots, and what is below them. */
+  /** Combines the live volumes, the `.snapshots` directories, and the trees below them. */
   constructor(options: {
     readonly live: FileSystem;
     readonly list: ReadOnlyPlace;
@@ -57,13 +57,13 @@ export class BrowsableFileSystem implements FileSystem {
     this.#trees = options.trees;
   }
 
-  /** Where a node is that cannot be changed; undefined: in the present. */
+  /** The read-only place that a node is in. Undefined for a node of a live volume. */
   #past(node: NodeReference): ReadOnlyPlace | undefined {
     if (SnapshotNumbers.isSnapshot(node.volume)) return this.#trees;
     return node.ino === SNAPSHOTS_INODE ? this.#list : undefined;
   }
 
-  /** The present, if that is where all nodes are. EROFS. */
+  /** Returns the live file system. Throws EROFS if any of the nodes is read-only. */
   #changeable(...nodes: readonly NodeReference[]): FileSystem {
     if (nodes.some((node) => this.#past(node) !== undefined)) throw readOnly();
     return this.#live;
@@ -80,7 +80,7 @@ export class BrowsableFileSystem implements FileSystem {
     throw new HoldfastError('EEXIST', `'${SNAPSHOTS_NAME}' is where a volume shows its snapshots`);
   }
 
-  /** An entry of a volume itself. */
+  /** Looks up an entry in the live volume itself. */
   async #own({ parent, name }: Place, context: RequestContext): Promise<NodeAnswer | undefined> {
     try {
       return await this.#live.lookup(parent, name, context);
@@ -309,12 +309,12 @@ export class BrowsableFileSystem implements FileSystem {
     lock: LockRequest,
     context: RequestContext,
   ): Promise<LockRequest | undefined> {
-    // Only locks for reading are granted there.
+    // Only read locks are granted in a snapshot.
     if (this.#past(node) !== undefined) return undefined;
     return this.#live.testLock(node, lock, context);
   }
 
-  /** In a snapshot a lock for reading is always granted, for nobody writes; one for writing is EROFS. */
+  /** In a snapshot a read lock is always granted, since nobody writes. A write lock gets EROFS. */
   async setLock(
     node: NodeReference,
     lock: LockRequest,

@@ -6,7 +6,7 @@ import {
   type RequestContext,
 } from '@holdfast/protocol';
 
-/** A part of the namespace that is only looked at. */
+/** A read-only part of the namespace. */
 export interface ReadOnlyPlace
   extends Pick<
     FileSystem,
@@ -26,7 +26,7 @@ export interface ReadOnlyPlace
   confirm(node: NodeReference, context: RequestContext): Promise<void>;
 }
 
-/** The answer to every change of a snapshot, and of the list of snapshots. */
+/** The error for every change of a snapshot, or of the list of snapshots. */
 export function readOnly(): HoldfastError {
   return new HoldfastError('EROFS', 'snapshots are read-only');
 }

@@ -22,10 +22,10 @@ import type { ReadOnlyPlace } from './read-only-place.ts';
 import type { SnapshotNumbers } from './snapshot-numbers.ts';
 import type { SnapshotViews } from './snapshot-views.ts';
 
-/** Snapshots asked for at once: each of those that are listed is looked at. */
+/** Snapshots in one page. A listing's page is smaller, since each entry costs another query. */
 const SEARCHED_AT_ONCE = 1_024;
 const LISTED_AT_ONCE = 64;
-/** Names of snapshots that are remembered; the longest unused is dropped first. */
+/** Limit on cached snapshot names. The least recently used is evicted first. */
 const NAMES_MAX = 4_096;
 
 /** What {@link SnapshotList} works with. */
@@ -34,17 +34,19 @@ export interface SnapshotListOptions {
   readonly volumes: Pick<Volumes, 'byNumber'>;
   readonly numbers: SnapshotNumbers;
   readonly views: SnapshotViews;
-  /** The present of the volumes. */
+  /** The live volumes. */
   readonly live: Pick<FileSystem, 'getAttributes' | 'getXattr' | 'listXattrs' | 'space'>;
 }
 
 /**
- * The directory `.snapshots` of each volume: one entry a snapshot, under its name. It is nowhere but
- * in the mount; who owns the volume's root and may search it, owns this and may search it.
+ * The directory `.snapshots` of each volume, with an entry for each snapshot. It exists only in the
+ * mount, and has the owner and the search permissions of the volume's root.
  */
 export class SnapshotList implements ReadOnlyPlace {
   readonly #options: SnapshotListOptions;
-  /** Generations that had a name when last heard of. A look at the generation tells whether it still has. */
+  /**
+   * The last known generation of each name. A query of that generation shows if it still exists.
+   */
   readonly #generations = new LRUCache<string, number>({ max: NAMES_MAX });
 
   constructor(options: SnapshotListOptions) {
@@ -98,7 +100,7 @@ export class SnapshotList implements ReadOnlyPlace {
       const entries = (
         await Promise.all(page.snapshots.map((snapshot) => this.#entry(volume, snapshot, context)))
       ).filter((entry) => entry !== undefined);
-      // No entry at all would be taken for the end.
+      // The caller would take an empty page for the end.
       if (entries.length > 0 || page.end) return { entries, end: page.end };
       after = page.snapshots.at(-1)?.generation ?? after;
     }

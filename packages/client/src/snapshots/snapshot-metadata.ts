@@ -1,4 +1,4 @@
-/** Answers questions about names and attributes in snapshots from memory, or asks the shard. */
+/** Answers queries about names and attributes in snapshots, from memory or from the shard. */
 import {
   type Attributes,
   HoldfastError,
@@ -15,9 +15,11 @@ import { ListingCache, type Page } from '../cache/listing-cache.ts';
 import { StatAhead } from '../prefetch/stat-ahead.ts';
 import type { SnapshotViews } from './snapshot-views.ts';
 
-/** Attributes, and names, that are kept of all snapshots; the longest unused is dropped first. */
+/**
+ * Limit on cached attributes, and on names, of all snapshots. The least recently used goes first.
+ */
 const KEPT_MAX = 65_536;
-/** By size and not by count, for which all memory would be taken at once. */
+/** Limits by size, because with a limit on the count lru-cache allocates all its memory at once. */
 const BOUND = { maxSize: KEPT_MAX, sizeCalculation: () => 1 };
 /** Milliseconds for which a name counts as absent. The shard says ENOENT of a volume in the trash too, which may come back. */
 const ABSENT_MS = LIMITS.sessionTrustMs;
@@ -45,7 +47,10 @@ export class SnapshotMetadata {
     return this.#views.isTrusted(node.volume) ? this.#attributes.get(nodeKey(node)) : undefined;
   }
 
-  /** An inode's attributes. Also a root's may be kept ones: SnapshotList asks the shard at each lookup of its name. */
+  /**
+   * An inode's attributes. Even a root's may be cached, because SnapshotList queries the shard at
+   * each lookup of the snapshot's name.
+   */
   async lookAt(node: NodeReference, signal?: AbortSignal): Promise<Attributes> {
     const known = this.known(node);
     if (known !== undefined) return known;
@@ -53,7 +58,7 @@ export class SnapshotMetadata {
     return this.#keep(node.volume, (await this.#views.look(node.volume, view, signal)).attributes);
   }
 
-  /** What a name stands for. ENOENT. */
+  /** Looks up a name. ENOENT. */
   async lookUp(parent: NodeReference, name: string, signal?: AbortSignal): Promise<Attributes> {
     const { volume } = parent;
     await this.#views.confirm(volume, signal);
@@ -99,7 +104,7 @@ export class SnapshotMetadata {
     return page;
   }
 
-  /** Something of an inode that its attributes do not tell. */
+  /** Queries what an inode's attributes do not contain. */
   detail<V extends DetailView>(
     volume: VolumeNumber,
     view: V,
@@ -108,7 +113,7 @@ export class SnapshotMetadata {
     return this.#details.look(volume, view, (one) => this.#views.look(volume, one, signal));
   }
 
-  /** The first object stays: the other caches would take a new one for a change. */
+  /** Keeps the first object, because the other caches would take a new one for a change. */
   #keep(volume: VolumeNumber, attributes: Attributes): Attributes {
     const key = nodeKey({ volume, ino: attributes.ino });
     if (this.#attributes.get(key) === undefined) this.#attributes.set(key, attributes);

@@ -7,7 +7,7 @@ import {
   type VolumeNumber,
 } from '@holdfast/protocol';
 
-/** A snapshot for ever: generations are never used again, unlike the names of snapshots. */
+/** Identifies a snapshot for ever. Unlike names, generations are never reused. */
 export interface SnapshotKey {
   readonly volume: VolumeNumber;
   readonly generation: number;
@@ -17,14 +17,14 @@ export interface SnapshotKey {
 const SNAPSHOTS_MAX = 2 ** 20;
 
 /**
- * The numbers under which a mount shows snapshots, in place of a volume's number: with them the
- * kernel's node ids, and st_ino, tell a file of a snapshot from the same inode now. A number is kept
- * for the life of the mount, that is longer than the snapshot's, for the kernel may still hold nodes
- * of it; it is never given to another snapshot.
+ * The numbers that a mount uses for snapshots in place of a volume number. They make the node ids
+ * and st_ino of a snapshot's files differ from those of the live inodes. A number outlives its
+ * snapshot for the life of the mount, because the kernel may still have nodes of it, and is never
+ * reused.
  *
- * Each is one line of a file, `number volume generation`, written before anyone learns the number,
- * so that it outlives a killed daemon (the file need not outlive the host). The number is a hash
- * of the snapshot, or the next one that is free: in another mount it is nearly always the same.
+ * Each is one line of a file, `number volume generation`. The line is written before the number is
+ * used, so that it survives a killed daemon (the file need not survive the host). The number is a
+ * hash of the snapshot, or the next free one, so it is nearly always the same in another mount.
  */
 export class SnapshotNumbers {
   readonly #keys = new Map<number, SnapshotKey>();
@@ -34,14 +34,14 @@ export class SnapshotNumbers {
   #isClosed = false;
 
   /**
-   * Takes over what an earlier process wrote at `path`; without a path the numbers end with this
-   * one. Throws CORRUPT for a file that is none of ours.
+   * Loads what an earlier process wrote at `path`. Without a path, the numbers end with this
+   * process. Throws CORRUPT for a file in another format.
    */
   constructor(path?: string) {
     if (path === undefined) return;
     closeSync(openSync(path, 'a', 0o600));
     const text = readFileSync(path, 'latin1');
-    // A line without its end was being written when the process was killed: nobody learned of it.
+    // An unfinished line was being written when the process was killed. Its number was never used.
     this.#end = text.lastIndexOf('\n') + 1;
     for (const line of text.slice(0, this.#end).split('\n').slice(0, -1)) this.#load(line, path);
     this.#descriptor = openSync(path, 'r+');
@@ -59,7 +59,7 @@ export class SnapshotNumbers {
     return key;
   }
 
-  /** The number of a snapshot; given now when it has none. ENOSPC when the mount has given too many. */
+  /** The number of a snapshot, assigned on first use. ENOSPC if the mount has assigned too many. */
   numberOf(key: SnapshotKey): VolumeNumber {
     const known = this.#numbers.get(textOf(key));
     if (known !== undefined) return known;
@@ -76,7 +76,7 @@ export class SnapshotNumbers {
     return number;
   }
 
-  /** Ends the process's part: no more numbers are given. */
+  /** Closes the file. No more numbers are assigned. */
   close(): void {
     this.#isClosed = true;
     if (this.#descriptor !== undefined) closeSync(this.#descriptor);

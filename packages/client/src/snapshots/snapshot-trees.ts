@@ -19,9 +19,9 @@ import type { SnapshotNumbers } from './snapshot-numbers.ts';
 import type { SnapshotViews } from './snapshot-views.ts';
 
 /**
- * Milliseconds for which the kernel may cache a directory or link of a snapshot. The mount's own cache adds the rest
- * of a minute. The kernel comes there through the snapshot's root, which it may not cache: so a name that stands
- * for another snapshot now never leads to the old one.
+ * Milliseconds for which the kernel may cache a directory or link of a snapshot. With the mount's
+ * own cache that makes a minute. The kernel reaches them through the snapshot's root, which it may
+ * not cache, so a reused snapshot name never leads to the old snapshot.
  */
 const VALID_MS = 60_000 - LIMITS.sessionTrustMs;
 
@@ -36,7 +36,9 @@ export class SnapshotTrees implements ReadOnlyPlace {
     readonly views: SnapshotViews;
     readonly numbers: SnapshotNumbers;
     readonly metadata: SnapshotMetadata;
-    /** Contents by the views of snapshots, cached while {@link SnapshotViews.isTrusted}. */
+    /**
+     * Reads contents through SnapshotViews, and caches them while {@link SnapshotViews.isTrusted}.
+     */
     readonly data: Pick<FileData, 'read'>;
   }) {
     this.#views = options.views;
@@ -139,13 +141,15 @@ export class SnapshotTrees implements ReadOnlyPlace {
     return (await this.#metadata.detail(node.volume, view, signal)).names;
   }
 
-  /** Whether it is known to have no extended attributes: the kernel asks for those of whatever it judges. */
+  /**
+   * Whether it is known to have no extended attributes. The kernel asks at each permission check.
+   */
   #isBare(node: NodeReference): boolean {
     const known = this.#metadata.known(node);
     return known !== undefined && known.hasXattrs !== true;
   }
 
-  /** What the volume used at the snapshot, all of it taken. */
+  /** The volume's usage at the snapshot, with no free space. */
   async space(node: NodeReference, { signal }: RequestContext): Promise<SpaceAnswer> {
     const used = await this.#views.look(node.volume, { view: 'space' }, signal);
     return {

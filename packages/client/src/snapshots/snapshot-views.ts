@@ -14,9 +14,9 @@ import type { Session, VolumeAddress } from '../session/session.ts';
 import type { SnapshotNumbers } from './snapshot-numbers.ts';
 
 /**
- * Milliseconds after its last sign of life for which a snapshot is taken to be there. What it shows
- * never changes, so that this only delays when a removed one comes out of sight of those who have a
- * directory or file of it open.
+ * Milliseconds after its last successful query for which a snapshot is assumed to exist. Its
+ * contents never change, so this only delays when programs with an open file or directory in it
+ * notice its removal.
  */
 const TRUST_MS = LIMITS.sessionTrustMs;
 
@@ -30,12 +30,14 @@ export interface SnapshotViewsOptions {
 }
 
 /**
- * Looks at snapshots as the session does at volumes, under the numbers that the mount gave them, so
- * that all that is keyed by volume and inode is keyed by snapshot too.
+ * Queries snapshots as the session queries volumes, under the numbers that the mount gave them. So
+ * everything that is keyed by volume and inode is keyed by snapshot too.
  */
 export class SnapshotViews implements Pick<Session, 'view'> {
   readonly #options: SnapshotViewsOptions;
-  /** When the last look that was answered had been sent; as many as there are numbers. */
+  /**
+   * When each snapshot's last successful query was sent. The count of snapshot numbers bounds it.
+   */
   readonly #seenAtMs = new Map<VolumeNumber, number>();
 
   constructor(options: SnapshotViewsOptions) {
@@ -48,7 +50,7 @@ export class SnapshotViews implements Pick<Session, 'view'> {
     return { ...(await this.#options.volumes.byNumber(volume, signal)), number };
   }
 
-  /** A look at a snapshot. ESTALE when it was removed; the view's refusals and outages. */
+  /** Queries a snapshot. Throws ESTALE if it was removed, the query's refusals, and outages. */
   async view<V extends View>(
     { shard, volume: number }: VolumeAddress,
     view: V,
@@ -78,7 +80,7 @@ export class SnapshotViews implements Pick<Session, 'view'> {
     return this.view(addressOf(await this.record(number, signal)), view, signal);
   }
 
-  /** Whether a snapshot was there a moment ago. */
+  /** Whether a snapshot was recently seen to exist. */
   isTrusted(number: VolumeNumber): boolean {
     return this.trustedMs(number) > 0;
   }

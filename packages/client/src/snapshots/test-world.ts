@@ -30,7 +30,7 @@ import { withSnapshots } from './with-snapshots.ts';
 export const VOLUME = 1 as VolumeNumber;
 /** Its root. */
 export const ROOT: NodeReference = { volume: VOLUME, ino: ROOT_INODE };
-/** Root asks. */
+/** The context of a request by root. */
 export const CONTEXT: RequestContext = { uid: 0, gid: 0, pid: 0, requestId: 0 };
 const RECORD = { number: VOLUME, name: 'v', shard: 1 as ShardId, state: 'ready', policy: {} };
 /** How files are made. */
@@ -40,13 +40,13 @@ export const FILE = { kind: 'file', mode: 0o644, rdev: 0, target: '', exclusive:
 export class SnapshotWorld {
   readonly state = new MemoryState();
   readonly chunks = new Map<ChunkId, Buffer>();
-  /** Looks that the shard answered. */
+  /** The queries that the shard has answered. */
   readonly views: View[] = [];
   readonly session: Session;
   readonly fileSystem: FileSystem;
   /** The same without snapshots. */
   readonly live: ClusterFileSystem;
-  /** Called when a look was answered, before its answer arrives. */
+  /** Called after the shard has answered a query, before the reply arrives. */
   afterView: (view: View) => unknown = () => {};
   nowMs = 0;
   #sequence = 0;
@@ -94,7 +94,7 @@ export class SnapshotWorld {
     this.fileSystem = withSnapshots({ ...chunks, live, session, volumes, numbers, nowMs });
   }
 
-  /** An operation of somebody else. */
+  /** Applies an operation as another session. */
   say(operation: Operation, volume = VOLUME): void {
     this.#sequence += 1;
     const numbers = { sequence: this.#sequence, answeredBelow: 0, timeNs: 1n };

@@ -13,7 +13,7 @@ import { SnapshotViews } from './snapshot-views.ts';
 /** What {@link withSnapshots} works with. */
 export interface WithSnapshotsOptions
   extends Pick<FileDataOptions, 'sink' | 'source' | 'cacheBytes'> {
-  /** The present of the volumes. */
+  /** The live volumes. */
   readonly live: FileSystem;
   readonly session: Pick<Session, 'view'>;
   readonly volumes: Pick<Volumes, 'byNumber'>;
