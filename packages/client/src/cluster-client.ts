@@ -277,7 +277,7 @@ export class ClusterClient {
     const { cacheBytes = cacheBytesMax(), journalDirectory } = this.#options;
     const log = new ChangeLog(journalDirectory);
     const owedBytes = (): number => contents.dirtyBytes + log.unsentBytes;
-    // Without a journal no write is acknowledged early, so short-lived clients reserve no space.
+    // Without a journal there are no dirty chunks, so short-lived clients reserve no space.
     const holder = journalDirectory && holderOf(this.cluster.identity.name, journalDirectory);
     const promiser = holder ? { holder, owedBytes } : undefined;
     const writer = new ChunkWriter(this.cluster, () => Date.now(), promiser);
@@ -361,7 +361,7 @@ export class ClusterClient {
   /** See {@link missingPeers}. */
   missingPeers(isPatient: boolean): Promise<string | undefined> {
     return missingPeers(this.cluster, isPatient).catch((error: unknown) => {
-      void this.cluster.refresh(); // so that the next look has a map
+      void this.cluster.refresh(); // so that the next call has a map
       throw error;
     });
   }

@@ -87,7 +87,7 @@ export class Snapshots {
   }
 
   /**
-   * The revision that all tries of a change carry, so that a delayed one undoes no later change.
+   * The generation that all tries of a change carry, so that a delayed one undoes no later change.
    */
   async #since(
     meant: MeantVolume,

@@ -78,7 +78,7 @@ describe('the policy for writing, after it was changed from one copy to three', 
     return { volumes, callLeader };
   }
 
-  it('is waited for by all writers when it is too old, with one question', async () => {
+  it('is waited for by all writers when it is too old, with one query', async () => {
     const { volumes, callLeader } = await changedAgo(LIMITS.policyKnownMs);
     const policies = await Promise.all([volumes.policyOf(FIRST), volumes.policyOf(FIRST)]);
     expect(policies).toEqual([{ replicas: 3 }, { replicas: 3 }]);

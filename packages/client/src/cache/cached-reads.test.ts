@@ -152,7 +152,7 @@ describe('names that are looked up one after the other', () => {
     expect(asked()).not.toContain('read-directory');
   });
 
-  it('do not shorten a listing when their page comes empty, as beside a hold of another host', async () => {
+  it('do not shorten a listing when their page comes empty, as beside a write delegation of another host', async () => {
     await files(9);
     const first = () => world.live.readDirectory(ROOT, 0, 2, CONTEXT);
     const { nextCookie } = await first();
@@ -185,7 +185,7 @@ it('shows a change that took effect after its caller was told of an outage', asy
   const execute = world.session.execute.bind(world.session);
   const commit = Promise.withResolvers<void>();
   let log: Promise<unknown> = commit.promise;
-  // The log stands still and keeps its order. Looks are answered.
+  // The log stands still and keeps its order. Queries are answered.
   const append: typeof execute = (...command) => {
     const applied = log.then(() => execute(...command));
     log = applied;
@@ -252,7 +252,7 @@ describe('small files', () => {
     expect(await waitsOf(nodes, 2 ** 20)).toBe(7);
   });
 
-  it('are not read ahead when nobody here has looked at them: another host may hold them', async () => {
+  it('are not prefetched when their attributes are not cached: they may be delegated to another host', async () => {
     for (const node of (await files(9)).slice(0, 3)) await world.read(node);
     expect(asked()).toHaveLength(3);
   });

@@ -150,7 +150,7 @@ const STEP = fc.oneof(
 );
 type Step = typeof STEP extends fc.Arbitrary<infer T> ? T : never;
 
-/** Runs steps, several calls at once, and looks after each whether what is cached is true. */
+/** Runs steps, several calls at once, and checks after each whether what is cached is true. */
 class Run {
   readonly shard = new Shard();
   readonly metadataCache = new MetadataCache();

@@ -39,12 +39,12 @@ beforeEach(() => {
   return () => void vi.useRealTimers();
 });
 
-it('gives back in one command what is wanted while changes are sent', async () => {
+it('returns in one command what is recalled while changes are sent', async () => {
   await Promise.all([returns.add(A), returns.add(B, A), returns.add(C)]);
   expect(returned).toEqual([[A, B, C]]);
 });
 
-it('gives back in the next command what is wanted while one is on its way', async () => {
+it('returns in the next command what is recalled while one is on its way', async () => {
   let late: Promise<void> | undefined;
   commit.mockImplementationOnce(async () => {
     late = returns.add(B);

@@ -8,7 +8,7 @@ function change(changes: LastChanges, times: number): void {
   for (let i = 0; i < times; i++) changes.add({ op: 'set-attributes', ino: FILE, mode: 0o600 });
 }
 
-it('wishes for a file only when it is changed again and again', () => {
+it('requests a file only when it is changed again and again', () => {
   const changes = new LastChanges();
   change(changes, 7);
   expect(changes.takeWish()).toEqual({ around: FILE });
@@ -20,7 +20,7 @@ it('wishes for a file only when it is changed again and again', () => {
   expect(changes.takeWish()).toEqual({ around: FILE });
 });
 
-it('wishes for a hold when very many locked files are closed in a row', () => {
+it('requests a write delegation when very many locked files are closed in a row', () => {
   const changes = new LastChanges();
   const release = { op: 'release-locks', ino: FILE, family: 'posix', owner: '1' } as const;
   for (let i = 0; i < 128; i++) changes.add(release);
@@ -29,7 +29,7 @@ it('wishes for a hold when very many locked files are closed in a row', () => {
   expect(changes.takeWish()).toEqual({ around: FILE });
 });
 
-it('wishes for a directory that was just made, and not for the one in which it lies', () => {
+it('requests a directory that was just made, and not for the one in which it lies', () => {
   const changes = new LastChanges();
   const made = 4 as InodeNumber;
   const mkdir = { op: 'create', kind: 'directory', parent: DIRECTORY } as Operation;
@@ -52,7 +52,7 @@ it('takes a link and an unlink of the same file for a move', () => {
   expect(changes.takeMove()).toEqual([DIRECTORY, target]);
 });
 
-it('wishes for a place in an uncached part only when it keeps to that place', () => {
+it('requests a place in a no-cache subtree only when it keeps to that place', () => {
   const changes = new LastChanges();
   const unlinkIn = (parent: number): unknown => {
     const directories = [{ isUncached: true } as Attributes];
@@ -64,7 +64,7 @@ it('wishes for a place in an uncached part only when it keeps to that place', ()
   expect(unlinkIn(2)).toEqual({ around: 2, isBusy: true });
 });
 
-it('wishes for steady places until they are granted or old, and for no more than a shard takes', () => {
+it('requests steady places until they are granted or old, and for no more than a shard takes', () => {
   vi.useFakeTimers({ toFake: ['performance'] });
   onTestFinished(() => void vi.useRealTimers());
   const changes = new LastChanges();

@@ -62,7 +62,7 @@ it('loses nothing that follows on a change which timed out and takes effect late
     if (method === 'meta.execute') late = header;
     throw new HoldfastError('NO_QUORUM');
   };
-  // Without a sign of life, the shard has to judge the next change.
+  // Without a heartbeat, the shard has to judge the next change.
   await vi.advanceTimersByTimeAsync(LIMITS.sessionTrustMs + 1);
   await expect(changes.execute(create('late'), request(4))).rejects.toMatchObject({
     code: 'NO_QUORUM',

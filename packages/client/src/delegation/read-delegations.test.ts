@@ -95,7 +95,7 @@ describe('delegations', () => {
     expect(delegations.validMs(VOLUME)).toBe(1_000);
   });
 
-  it('are not trusted after a change without a verdict, and given back when the outage is over', async () => {
+  it('are not trusted after a change without a verdict, and returned when the outage is over', async () => {
     const { delegations, world, events, settle } = bench();
     const failWith = async (error: HoldfastError): Promise<void> => {
       await Promise.allSettled([delegations.watch(VOLUME, Promise.reject(error))]);
@@ -136,7 +136,7 @@ describe('delegations', () => {
     },
   );
 
-  it('are given back again when they are recalled after that word was sent', async () => {
+  it('are returned again when they are recalled after the return was sent', async () => {
     const { delegations, world, events, settle, forgotten } = bench();
     const answer = Promise.withResolvers<void>();
     world.givenBack = answer.promise;
@@ -197,7 +197,7 @@ describe('delegations', () => {
     expect(world.forgotten).toBe(LIMITS.sessionTrustMs - 100);
   });
 
-  it('are given back only after everything was forgotten, and used no longer from the recall on', async () => {
+  it('are returned only after everything was forgotten, and used no longer from the recall on', async () => {
     const { delegations, events, settle, forgotten } = bench();
     delegations.used(VOLUME);
     await settle();
@@ -210,7 +210,7 @@ describe('delegations', () => {
     expect(events).toEqual(['acquire', 'forget', 'give back']);
   });
 
-  it('are given back even when this process does not know that it holds them', async () => {
+  it('are returned even when this process does not know that it holds them', async () => {
     const { delegations, events, forgotten } = bench();
     delegations.recalled(VOLUME);
     await forgotten();
@@ -240,7 +240,7 @@ describe('delegations', () => {
     expect(events).toEqual(['acquire']);
   });
 
-  it('are asked for at once when a part of the volume is first found uncached', async () => {
+  it('are asked for at once when a no-cache subtree is first found', async () => {
     const { delegations, world, events, settle } = bench();
     world.grant = false;
     for (const _ of ['refused', 'news', 'no news']) {
@@ -251,7 +251,7 @@ describe('delegations', () => {
     expect(events).toEqual(['acquire', 'acquire']);
   });
 
-  it('are not taken for granted by a late answer about one that was given back', async () => {
+  it('are not taken for granted by a late answer about one that was returned', async () => {
     const { delegations, world, settle, forgotten } = bench();
     const late = Promise.withResolvers<void>();
     world.answered = late.promise;
@@ -289,7 +289,7 @@ describe('delegations', () => {
   });
 });
 
-describe('a delegation that is being given back', () => {
+describe('a delegation that is being returned', () => {
   async function slowReturn() {
     const all = bench();
     const answer = Promise.withResolvers<void>();
@@ -328,7 +328,7 @@ describe('a delegation that is being given back', () => {
 });
 
 describe('tickets', () => {
-  it('let an answer be cached only when the delegation was held since before the question', async () => {
+  it('let an answer be cached only when the delegation was held since before the query', async () => {
     const { delegations, settle, forgotten, world } = bench();
     const early = delegations.ticket(VOLUME);
     delegations.used(VOLUME);

@@ -58,11 +58,11 @@ async function pauseAfter(heldMs: number, meanwhile = (): void => {}): Promise<n
   return performance.now() - endedAtMs;
 }
 
-it('asks again soon, however often another host looks in after a while', async () => {
+it('asks again soon, however often another host reads after a while', async () => {
   for (let look = 0; look < 5; look++) expect(await pauseAfter(1_000)).toBe(250);
 });
 
-it('asks again soon after a long hold, although one more directory was just granted', async () => {
+it('asks again soon after a long delegation, although one more directory was just granted', async () => {
   directories = [2 as InodeNumber];
   await hold.acquire({ around: 2 as InodeNumber });
   vi.advanceTimersByTime(1_000);
@@ -88,7 +88,7 @@ it.each([
   expect(performance.now() - wantedAtMs).toBe(row.pauseMs);
 });
 
-it('leaves another host that has looked more time when the shard is slow', async () => {
+it('leaves another host that has read more time when the shard is slow', async () => {
   const pauses = [];
   for (answerMs of [0, 100, 5_000]) {
     await hold.acquire(undefined);
@@ -156,7 +156,7 @@ it.each([
   expect(await pauseAfter(one.heldMs, changeAndLose)).toBe(one.pauseMs);
 });
 
-it('asks at once for a directory beside those of others when it first hears of them, and then with pauses', async () => {
+it('asks at once for a directory beside those of others when it first hears of them, and then with backoff', async () => {
   const [own, theirs] = [2, 3] as [InodeNumber, InodeNumber];
   await hold.acquire(undefined);
   hold.end();
@@ -192,14 +192,14 @@ it('asks for the directory of a second task at once, but not again and again for
   expect(pauses).toEqual([250, 2_000, 2_000]);
 });
 
-it('asks for a part beside a host that keeps reading, and for all beside one that looks in now and then', async () => {
+it('asks for a part beside a host that keeps reading, and for all beside one that reads now and then', async () => {
   for (const heldMs of [1_000, 10, 1_000, 10, 10]) await pauseAfter(heldMs, () => hold.lookedAt());
   expect(asked.filter((one) => 'around' in one)).toEqual([]);
   await pauseAfter(10);
   expect(asked.at(-1)).toMatchObject({ around: 2, shared: [ROOT_INODE] });
 });
 
-/** Holds the directories 2, 3 and so on, so many more than are granted on trial. */
+/** Acquires the directories 2, 3 and so on, so many more than are granted on trial. */
 async function holdBeyondTrial(more: number): Promise<void> {
   const length = LIMITS.heldOnTrialMax + more;
   directories = Array.from({ length }, (_, index) => (2 + index) as InodeNumber);
@@ -239,7 +239,7 @@ it('counts on no directory when giving some back fails', async () => {
   expect(hold.known).toBeUndefined();
 });
 
-it('keeps a directory while programs look into it', async () => {
+it('keeps a directory while programs read it', async () => {
   await holdBeyondTrial(1);
   vi.advanceTimersByTime(2_001);
   hold.seen({ view: 'attributes', ino: 2 as InodeNumber });

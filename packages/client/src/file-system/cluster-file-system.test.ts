@@ -35,7 +35,7 @@ const LOCK: LockRequest = {
   pid: 0,
 };
 
-/** A file system over a shard that notes what it is asked. With a `log` it may hold something exclusively. */
+/** A file system over a shard that notes what it is asked. With a `log` it may get write delegations. */
 function bench(known: { readonly acls?: number; readonly hasXattrs?: true } = {}, log?: ChangeLog) {
   const asked: string[] = [];
   const session = {
@@ -103,7 +103,7 @@ describe('extended attributes of an inode', () => {
     expect(asked).toEqual(['xattr', 'xattr']);
   });
 
-  it('that has none costs no question', async () => {
+  it('that has none costs no query', async () => {
     const { asked, fileSystem } = bench();
     await fileSystem.getAttributes(ROOT, CONTEXT);
     await fileSystem.getAttributes(ROOT, CONTEXT);
@@ -123,7 +123,7 @@ describe('extended attributes of an inode', () => {
 describe('a delegation', () => {
   afterEach(() => vi.useRealTimers());
 
-  it('of a volume that this host removes is given back before the kernel, which waits for that, forgets', async () => {
+  it('of a volume that this host removes is returned before the kernel, which waits for that, forgets', async () => {
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
     const { asked, fileSystem, volumes } = bench();
     const removed = Promise.withResolvers<void>();
@@ -143,7 +143,7 @@ describe('a delegation', () => {
     expect(asked.slice(-2)).toEqual(['overdue', 'return-delegation']);
   });
 
-  it('of a directory is given back by a mount daemon that has not used the volume yet', async () => {
+  it('of a directory is returned by a mount daemon that has not used the volume yet', async () => {
     const directory = mkdtempSync(join(tmpdir(), 'holdfast-recalled-'));
     const log = new ChangeLog(directory);
     const { asked, fileSystem, volumes } = bench({}, log);
@@ -154,7 +154,7 @@ describe('a delegation', () => {
     rmSync(directory, { recursive: true });
   });
 
-  it('is asked for by who looks at a volume', async () => {
+  it('is requested by a host that reads a volume', async () => {
     const { asked, fileSystem } = bench();
     await fileSystem.getAttributes(ROOT, CONTEXT);
     expect(asked).toContain('acquire-delegation');

@@ -22,7 +22,7 @@ const NEW = '1'.repeat(32) as ChunkId;
 const VOLUME = { shard: 1 as ShardId, number: 1 as VolumeNumber } as VolumeRecord;
 const CONTEXT = {} as RequestContext;
 
-/** A file of five bytes in a chunk, on a volume that is held. */
+/** A file of five bytes in a chunk, under a read delegation. */
 function fileIn(first: ChunkId, options: Partial<FileDataOptions> = {}) {
   const world = {
     chunk: first,
@@ -59,7 +59,7 @@ function fileIn(first: ChunkId, options: Partial<FileDataOptions> = {}) {
   return { world, read, data };
 }
 
-describe('small files that this host holds', () => {
+describe('small files under a write delegation', () => {
   it('have their chunks brought ahead, but not when the same ones are read again', async () => {
     const ahead = vi.fn<() => void>();
     const { read, data } = fileIn(OLD, {
@@ -76,7 +76,7 @@ describe('small files that this host holds', () => {
 });
 
 describe('a large file that is read from front to back', () => {
-  it('has its extents here before its chunks are due, with no more questions', async () => {
+  it('has its extents here before its chunks are due, with no more queries', async () => {
     const size = 16 * WINDOW_BYTES;
     const source = { kind: 'chunk', chunk: OLD, chunkOffset: 0, chunkLength: size } as const;
     const answer = { attributes: { size }, extents: [{ offset: 0, length: size, source }] };
@@ -232,7 +232,7 @@ describe('writing', () => {
 });
 
 describe('reading where the bytes were last time', () => {
-  it('looks again when they have moved and the old chunk is gone', async () => {
+  it('queries again when they have moved and the old chunk is gone', async () => {
     const { world, read } = fileIn(OLD);
     expect(await read()).toBe('bytes');
     expect(await read()).toBe('bytes');
@@ -277,7 +277,7 @@ describe('reading where the bytes were last time', () => {
     expect(refresh).toHaveBeenCalledTimes(1);
   });
 
-  it('tells that they are lost when the newest look says the same', async () => {
+  it('reports them lost when the newest query says the same', async () => {
     const { world, read } = fileIn(OLD);
     await read();
     world.chunks.clear();
@@ -340,7 +340,7 @@ it.each([900_000, 2_000_000])(
   },
 );
 
-it('reads ahead in the next large files, but not for a holder that goes through them again', async () => {
+it('prefetches the next large files, but not when they are reread under a write delegation', async () => {
   const attributes = { kind: 'file', size: WINDOW_BYTES };
   const windowsOf = new Set<number>();
   const view = async (_: unknown, { ino, length }: { ino: number; length: number }) => {
@@ -384,7 +384,7 @@ it.each([16, 32, 100])('fetches little twice of %i files that are read in turn',
   expect(fetched / (files * size)).toBeLessThan(1.05);
 });
 
-it('fetches no window for a few neighbouring pages of a held file, but one for a scan', async () => {
+it('fetches no window for a few neighbouring pages of a delegated file, but one for a scan', async () => {
   const source = { kind: 'zero', allocated: true } as const;
   let windows = 0;
   const view = async (_: unknown, { offset, length }: { offset: number; length: number }) => {

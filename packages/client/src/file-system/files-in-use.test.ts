@@ -281,7 +281,7 @@ describe('many files that lose their last names at once', () => {
     expect(releases.slice(RELEASES_MAX)).toEqual([[F.ino], [G.ino]]);
   });
 
-  it('are looked at again when their turn comes: after a rollback they are other files', async () => {
+  it('are checked again before their release: after a rollback they are other files', async () => {
     const { files, releases, answerAll } = flooded();
     const ino = inos.at(-1) as InodeNumber;
     files.forgetOrphans(V);

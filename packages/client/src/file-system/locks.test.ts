@@ -67,7 +67,7 @@ describe('a lock that is refused', () => {
   });
 });
 
-it('wakes those who wait for a lock in a held volume one at a time, in order', async () => {
+it('wakes those who wait for a lock under a write delegation one at a time, in order', async () => {
   const node = { volume: 1, ino: 2 } as NodeReference;
   let isTaken = false;
   let tries = 0;

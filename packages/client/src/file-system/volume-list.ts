@@ -161,7 +161,7 @@ export class VolumeList {
       const answer = await this.#lookAtRoot(volume, context);
       return { ...answer, name: nameBytes(volume.name), cookie: volume.number };
     } catch (error) {
-      if (isGoneError(error)) return undefined; // removed between the list and the look
+      if (isGoneError(error)) return undefined; // removed between the list and the query
       throw error;
     }
   }

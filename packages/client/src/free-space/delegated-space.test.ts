@@ -18,7 +18,7 @@ beforeEach(async () => {
   nowMs = 0;
   questions = 0;
   space = new DelegatedSpace(() => nowMs);
-  // The holder has not seen that 200 bytes were freed.
+  // This host has not seen that 200 bytes were freed.
   await look({ usedBytes: 300, usedInodes: 5 });
 });
 
@@ -38,7 +38,7 @@ it('asks again when the count here has begun anew', async () => {
   expect(found).toMatchObject({ usedBytes: 100 });
 });
 
-it('asks each time when the volume is not held', async () => {
+it('asks each time when the volume is not delegated', async () => {
   await look();
   await look();
   expect(questions).toBe(3);

@@ -9,7 +9,7 @@ afterEach(() => {
   vi.useRealTimers();
 });
 
-/** What becomes of a change that is refused at first, when each look finds the next use; the last one stays. */
+/** What becomes of a change that is refused at first, when each query finds the next use; the last one stays. */
 async function outcome(
   detail: Record<string, number>,
   uses: readonly number[],
@@ -41,7 +41,7 @@ it('gives up on removed files that stay open', async () => {
   expect(await outcome({ usedBytes: 9, fitsUpTo: 5 }, [9])).toBe('EDQUOT after 10 looks');
 });
 
-it('does not wait when removed files would not make room', async () => {
+it('does not wait when removed files would not free enough space', async () => {
   expect(await outcome({ usedBytes: 9 }, [9])).toBe('EDQUOT after 1 looks');
 });
 
@@ -50,7 +50,7 @@ it('waits for parts that were cut off, but not for ever', async () => {
   expect(await outcome({ usedBytes: 9 }, [9], 999)).toBe('EDQUOT after 200 looks');
 });
 
-it('asks for the second try of a repeated request, which may have taken the room itself', async () => {
+it('asks for the second try of a repeated request, which may have taken the space itself', async () => {
   const attempt = async (index: number): Promise<string> => {
     if (index === 1) return 'kept answer';
     throw new HoldfastError('EDQUOT', undefined, { detail: { usedBytes: 9, fitsUpTo: 5 } });

@@ -36,7 +36,7 @@ describe('a long range of a file', () => {
     ]);
   });
 
-  it('is refused as a whole when the volume has no room for it', async () => {
+  it('is refused as a whole when the volume has no space for it', async () => {
     vi.useFakeTimers();
     onTestFinished(() => void vi.useRealTimers());
     const outcome = steps(WHOLE, { room: 2 * STEP });
@@ -44,7 +44,7 @@ describe('a long range of a file', () => {
     expect(await outcome).toEqual({ done: [], refusal: 'EDQUOT' });
   });
 
-  it('waits for the room of a file that was just removed', async () => {
+  it('waits for the space of a file that was just removed', async () => {
     const rooms = [0, 0, WHOLE.length];
     const parts = { room: async () => rooms.shift() ?? 0, step: async () => {} };
     await expect(allocateInSteps(WHOLE, parts, {})).resolves.toBeUndefined();
@@ -62,7 +62,7 @@ describe('a long range of a file', () => {
   });
 });
 
-it('takes only a zero at the end of a block for a claim, so other bytes need no more room', () => {
+it('takes only a zero at the end of a block for a claim, so other bytes need no more space', () => {
   const claim = (byte: number) => isBlockClaim([{ offset: 8191, bytes: Uint8Array.of(byte) }]);
   expect(claim(0)).toBe(true);
   expect(claim(1)).toBe(false);

@@ -92,7 +92,7 @@ it('gives logs on other peers another number, when the shard may have heard of t
   expect(syncing.told.map(({ turn }) => turn)).toEqual([1, 1, 2]);
 });
 
-it('writes to no logs that the shard would forget when word of earlier ones arrives late', async () => {
+it('writes to no logs that the shard would forget when the registration of earlier ones arrives late', async () => {
   const shard = new SessionShard();
   const session = new Session({
     cluster: shard,

@@ -39,7 +39,7 @@ describe('what a program syncs in a volume that its host has to itself', () => {
   let written: Map<PeerNumber, Intent[]>;
   let isDown: (peer: PeerNumber) => boolean;
   let voters: readonly PeerNumber[];
-  /** Bytes of the longest record that the log of changes has room for. */
+  /** Bytes of the longest record that the log of changes has space for. */
   let room: number;
   let onLost: () => void;
   /** The chunk stores, and the second in which this host makes chunks. */
@@ -191,7 +191,7 @@ describe('what a program syncs in a volume that its host has to itself', () => {
     expect([1, 2, 3].map(namesAt)).toEqual([['f8'], ['f8'], ['f8']]);
   });
 
-  /** The mount daemon is killed while the shard is away, and the log of changes has room for so many bytes. */
+  /** The mount daemon is killed while the shard is away, and the log of changes has space for so many bytes. */
   async function killWithFullLog(bytes: number): Promise<void> {
     shard.before = () => new Promise(() => {});
     room = bytes;
@@ -221,7 +221,7 @@ describe('what a program syncs in a volume that its host has to itself', () => {
     expect(shard.sessions.size).toBe(2);
   });
 
-  it('keeps its session after a kill, and the last answer, when all was sent that the log had no room for', async () => {
+  it('keeps its session after a kill, and the last answer, when all was sent that the log had no space for', async () => {
     room = 0;
     shard.before = async () => {
       room = Number.POSITIVE_INFINITY;
@@ -234,7 +234,7 @@ describe('what a program syncs in a volume that its host has to itself', () => {
     expect(shard.sessions.size).toBe(1);
   });
 
-  it('is sent by the third mount daemon when the second one had no room', async () => {
+  it('is sent by the third mount daemon when the second one had no space', async () => {
     await change('synced', 6);
     await behind.secure(volume);
     behind.abandon();
@@ -253,7 +253,7 @@ describe('what a program syncs in a volume that its host has to itself', () => {
     expect(namesAt(1)).toEqual([]);
   });
 
-  it('goes to the shard when there is no room to note that it is in intent logs', async () => {
+  it('goes to the shard when there is no space to note that it is in intent logs', async () => {
     await change('synced', 6);
     room = 0;
     await behind.secure(volume);
@@ -410,7 +410,7 @@ describe('what a program syncs in a volume that its host has to itself', () => {
     expect(batches().map((batch) => batch.sequence)).toEqual([sequence]);
   });
 
-  it('leaves a recall to be heard again that comes after the word that others may look', async () => {
+  it('leaves a recall that comes after a downgrade to be repeated', async () => {
     const again = vi.fn<() => void>();
     const sent = Promise.withResolvers<void>();
     shard.before = async ({ operation }) => {
@@ -424,14 +424,14 @@ describe('what a program syncs in a volume that its host has to itself', () => {
     expect(again).toHaveBeenCalledOnce();
   });
 
-  it('reaches the shard when the word that others may look was long on its way', async () => {
+  it('reaches the shard when a downgrade was long in flight', async () => {
     const arrival = Promise.withResolvers<void>();
     shard.before = async ({ operation }) => {
       if (operation.op === 'acquire-delegation' && !operation.exclusive) await arrival.promise;
     };
     behind.share(volume, () => {});
     await vi.waitUntil(() => operations().includes('acquire-delegation'));
-    // It is time to ask for the volume again, and a sign of life is answered.
+    // It is time to ask for the volume again, and a heartbeat is answered.
     vi.spyOn(performance, 'now').mockReturnValue(performance.now() + 60_000);
     await vi.advanceTimersByTimeAsync(LIMITS.sessionKeepaliveMs);
     await change('meanwhile', 6);

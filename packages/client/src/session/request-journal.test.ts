@@ -13,7 +13,7 @@ const [FIRST, SECOND, THIRD] = ['1', '2', '3'].map((digit) => digit.repeat(16)) 
 ];
 const SHARD = 1 as ShardId;
 
-it('refuses to go on with another session while there is no room to note it', async () => {
+it('refuses to go on with another session while there is no space to note it', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'holdfast-requests-'));
   onTestFinished(() => rm(directory, { recursive: true }));
   const journal = new FileJournal(directory);

@@ -66,7 +66,7 @@ describe('a session with more commands than numbers', () => {
     expect(shard.commands).toHaveLength(301);
   });
 
-  it('has room for others beside batches whose numbers were set aside', async () => {
+  it('has numbers for others beside batches whose numbers are reserved', async () => {
     for (let id = 1; id <= 127; id++) session.sequenceOf(id, ADDRESS.shard);
     expect(await Promise.all(burst(3))).toHaveLength(3);
   });

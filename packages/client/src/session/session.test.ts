@@ -60,7 +60,7 @@ describe('Session', () => {
     return session;
   }
 
-  it('gives the next sign of life at once when the last one has taken seconds', async () => {
+  it('gives the next heartbeat at once when the last one has taken seconds', async () => {
     vi.useFakeTimers();
     onTestFinished(() => void vi.useRealTimers());
     await begin(new MemoryJournal()).execute(ADDRESS, create('a'), request(8));
@@ -92,7 +92,7 @@ describe('Session', () => {
     expect(second.trustedUntilMs(SHARD)).toBeGreaterThan(0);
   });
 
-  it('makes files void and begins anew when the one to be resumed has ended', async () => {
+  it('makes files stale and begins anew when the one to be resumed has ended', async () => {
     const first = killed(begin(new FileJournal(directory)));
     await first.execute(ADDRESS, create('f'), request(8));
     shard.expire(first.idWith(SHARD));
@@ -194,7 +194,7 @@ describe('Session', () => {
     await expect.poll(() => shard.sessions.size).toBe(2);
   });
 
-  it('looks again in the new session when the old one has ended', async () => {
+  it('queries again in the new session when the old one has ended', async () => {
     const session = begin(new MemoryJournal());
     const look = { view: 'lookup', parent: ROOT_INODE, name: 'f' } as const;
     await session.execute(ADDRESS, create('f'), request(2));
@@ -205,7 +205,7 @@ describe('Session', () => {
     expect(expired).toBe(1);
   });
 
-  it('has what was open made void before another one begins, and refuses what was begun before', async () => {
+  it('makes open files stale before another one begins, and refuses what was begun before', async () => {
     const session = begin(new FileJournal(directory));
     const { moment } = session;
     await session.execute(ADDRESS, create('f'), request(2), { moment });
@@ -277,7 +277,7 @@ describe('Session', () => {
       shard.internal({ op: 'create-snapshot', name: 's' }, ADDRESS.volume);
     });
 
-    it('has what was open made void before it acknowledges, once for all that were refused', async () => {
+    it('makes open files stale before it acknowledges, once for all that were refused', async () => {
       const session = begin(new MemoryJournal());
       await session.execute(ADDRESS, touch, request(8));
       shard.internal(back('k'), ADDRESS.volume);
@@ -289,7 +289,7 @@ describe('Session', () => {
       await session.execute(ADDRESS, touch, request(40));
     });
 
-    it('looks again by itself, for a look changes nothing', async () => {
+    it('retries a query by itself, since a query changes nothing', async () => {
       const session = begin(new MemoryJournal());
       const look = { view: 'attributes', ino: ROOT_INODE } as const;
       await session.view(ADDRESS, look);

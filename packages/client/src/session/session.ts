@@ -200,7 +200,7 @@ export class Session {
             'the session was fenced while the change was under way',
           );
         }
-        this.#numbers.done(request); // it was kept out: the next session wants a number of its own
+        this.#numbers.done(request); // not executed: the next session needs a new number
       }
     } finally {
       if (request < 0) this.#numbers.done(request);
@@ -459,7 +459,7 @@ export class Session {
 
   /** The shard has ended a session. Resolves when nothing that it had open can be used any more. */
   async #ended(session: ShardSession): Promise<void> {
-    if (this.#closed || this.#sessions.get(session.shard) !== session) return; // all is done
+    if (this.#closed || this.#sessions.get(session.shard) !== session) return; // already handled
     if (!session.hasEnded) {
       session.hasEnded = true;
       session.confirmedAtMs = Number.NEGATIVE_INFINITY;

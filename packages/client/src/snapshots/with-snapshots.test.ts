@@ -166,7 +166,7 @@ describe('.snapshots of a volume', () => {
     const young = await world.past('s', 'f');
     expect(young.volume).not.toBe(old.volume);
     expect(await world.read(young)).toBe('new');
-    // The way to a file is looked at anew each time; what is below may be cached.
+    // The way to a file is queried anew each time; what is below may be cached.
     expect((await fileSystem.lookup(LIST, 's', CONTEXT)).validMs).toBe(0);
     const root = await world.past('s');
     // The kernel reads files by itself for so long: no longer than a removed snapshot may be read.
@@ -225,7 +225,7 @@ describe('.snapshots of a volume', () => {
     expect(await names(ROOT)).toEqual(['f']);
   });
 
-  it('opens and closes files there without a word to the shard about them', async () => {
+  it('opens and closes files there without notifying the shard', async () => {
     await world.file('f', Buffer.from('bytes'));
     world.say({ op: 'create-snapshot', name: 's' });
     const f = await world.past('s', 'f');
@@ -287,7 +287,7 @@ describe('.snapshots of a volume', () => {
     expect(await names(ROOT)).toEqual(['kept', 'f']);
   });
 
-  it('goes on behind snapshots that are removed while it is listed', async () => {
+  it('continues past snapshots that are removed while it is listed', async () => {
     for (const name of ['a', 'b', 'c']) world.say({ op: 'create-snapshot', name });
     let gone = ['a', 'b'];
     world.afterView = ({ view: looked }) => {

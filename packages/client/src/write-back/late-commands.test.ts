@@ -24,7 +24,7 @@ const UNDER_WAY = 100;
 
 let directory: string;
 let shard: SessionShard;
-/** What peers were given, with the turn of its log. */
+/** What peers were given, with the epoch of its log. */
 let written: { readonly turn: number; readonly intent: Intent }[];
 let nowNs: bigint;
 let session: Session;
@@ -98,7 +98,7 @@ const ask = (operation: Operation) =>
 /** As when a peer of the logs has ceased to vote. */
 const beginLogs = (): void => behind.intentsAreOn(ADDRESS.shard, [4, 5] as PeerNumber[]);
 
-it('keeps what the next mount daemon syncs when word of older intent logs arrives late', async () => {
+it('keeps what the next mount daemon syncs when the registration of older intent logs arrives late', async () => {
   const late = await killWhile(beginLogs);
   expect(late.operation.op).toBe('keep-intents');
   beginLogs();

@@ -100,7 +100,7 @@ describe('changes of a volume', () => {
     return { session, log, changes, losses };
   }
 
-  /** One that holds the volume exclusively. */
+  /** A client with the volume's write delegation. */
   async function holding(writeTo?: WriteTo): Promise<Daemon> {
     const daemon = start(writeTo);
     await daemon.changes.execute(create('first'), request(2));
@@ -228,7 +228,7 @@ describe('changes of a volume', () => {
     expect(operations().slice(2)).toEqual(['batch']);
   });
 
-  it('that allocate much are sent a GiB at a time, and only a few stay behind', async () => {
+  it('that allocate much are sent a GiB at a time, and only a few stay unsent', async () => {
     const { changes, log } = await holding();
     const ino = (await changes.execute(create('large'), request(4))).attributes?.ino as InodeNumber;
     const how = { op: 'fallocate', ino, mode: 'allocate', keepSize: false } as const;
@@ -238,7 +238,7 @@ describe('changes of a volume', () => {
     expect(operations().slice(2)).toEqual(['batch', 'batch', 'batch', 'batch']);
   });
 
-  it('stay behind only up to their share, when many volumes have some', async () => {
+  it('stay unsent only up to their share, when many volumes have some', async () => {
     const { changes, log } = await holding();
     const step = { timeNs: 1n, operation: create('other'), answer: {}, request: 0, nextInode: 9 };
     for (let other = 1; other < 1_024; other++)
@@ -247,7 +247,7 @@ describe('changes of a volume', () => {
     expect(log.unsent(ADDRESS.volume).count).toBe(20 - 16);
   });
 
-  it('stay behind only up to a smaller share while the other volumes have 8 MiB unsent', () => {
+  it('stay unsent only up to a smaller share while the other volumes have 8 MiB unsent', () => {
     const { log } = start();
     const write = (volume: number, length: number): void => {
       const source = { kind: 'inline', bytes: new Uint8Array(length) } as const;
@@ -266,7 +266,7 @@ describe('changes of a volume', () => {
     expect(full()).toEqual([1, 2, 3]);
   });
 
-  it('stay behind for a second at most: then programs wait, however slow the shard is', async () => {
+  it('stay unsent for a second at most: then programs wait, however slow the shard is', async () => {
     const { changes, log } = await holding();
     await changes.execute(create('old'), request(4));
     const stored = Promise.withResolvers<void>();
@@ -333,7 +333,7 @@ describe('changes of a volume', () => {
     expect(operations().slice(2)).toEqual(['batch', 'create']);
   });
 
-  it('are sent before anybody is told while there is no room to write them down', async () => {
+  it('are sent before anybody is told while there is no space to write them down', async () => {
     const daemon = await holding((...[, bytes]) => {
       if (isFull) throw new RangeError('no room');
       return bytes.byteLength;
@@ -348,7 +348,7 @@ describe('changes of a volume', () => {
     expect(await names(daemon)).toEqual(['first', 'f', 'g']);
   });
 
-  it('are told to the shard before others look, and the delegation stays', async () => {
+  it('are sent to the shard before others read, and the delegation stays', async () => {
     const daemon = await holding();
     await daemon.changes.execute(create('f'), request(4));
     await Promise.all([daemon.changes.share(), daemon.changes.share()]);
@@ -357,7 +357,7 @@ describe('changes of a volume', () => {
     expect(daemon.changes.isHeld).toBe(false);
   });
 
-  it('are written through for longer when others looked at once, however many there were', async () => {
+  it('are written through for longer when others read at once, however many there were', async () => {
     const now = vi.spyOn(performance, 'now').mockReturnValue(performance.now());
     onTestFinished(() => now.mockRestore());
     const { changes } = await holding();
@@ -395,7 +395,7 @@ describe('changes of a volume', () => {
     await set(8, { owner: '2' });
   });
 
-  it('make all void that is open when the shard does not agree', async () => {
+  it('make all open files stale when the shard does not agree', async () => {
     const daemon = await holding();
     const { changes, session, losses } = daemon;
     await changes.execute(create('f'), request(4));

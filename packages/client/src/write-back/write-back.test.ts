@@ -87,13 +87,13 @@ async function makeThreeFiles(behind: WriteBack): Promise<void> {
   for (const id of [4, 6]) await behind.execute(ADDRESS, create(`f${id}`), request(id));
 }
 
-it('holds nothing for a process without a successor', async () => {
+it('takes no write delegation for a process without a successor', async () => {
   const behind = begin(true);
   await makeThreeFiles(behind);
   expect(behind.holdings).toMatchObject({ heldVolumes: 0, unsentChanges: 0 });
 });
 
-it('goes on behind a request whose answer is slow to leave, and does not execute that twice', async () => {
+it('continues past a request whose answer is slow to leave, and does not execute that twice', async () => {
   const shard = new SessionShard();
   const first = begin(false, undefined, shard);
   const answer = await first.execute(ADDRESS, create('slow'), request(2));
@@ -125,7 +125,7 @@ it('leaves no lock behind when another host has taken the volume before its rele
   await set(12, { owner: '2' });
 });
 
-it('takes no hold before it has answered what an earlier process sent', async () => {
+it('takes no write delegation before it has answered what an earlier process sent', async () => {
   const shard = new SessionShard();
   const first = begin(false, undefined, shard);
   const answer = await first.execute(ADDRESS, create('once'), request(20));
@@ -147,7 +147,7 @@ it('asks the shard at an fsync, even when that is the first use of the volume', 
   expect(calls.mock.calls.map(([, method]) => method)).toContain('meta.view');
 });
 
-it('lets no change of contents wait for the last changes of a hold that it ends', async () => {
+it('lets no change of contents wait for the last changes of a write delegation that it ends', async () => {
   const behind = begin(false);
   await makeThreeFiles(behind);
   behind.beforeOthersLook = () => new Promise(() => {});
@@ -157,7 +157,7 @@ it('lets no change of contents wait for the last changes of a hold that it ends'
   expect(behind.holdings.heldVolumes).toBe(0);
 });
 
-it('does a change that counts on a hold under that hold alone', async () => {
+it('applies a change that relies on a write delegation only in that epoch', async () => {
   const behind = begin(false);
   await makeThreeFiles(behind);
   const hold = behind.holdOf({ volume: ADDRESS.volume, ino: ROOT_INODE }) as number;
@@ -247,7 +247,7 @@ it.each(['NO_QUORUM', 'ENOSPC'] as const)(
   },
 );
 
-it('lets work in bulk be removed for which there was no room', async () => {
+it('lets work in bulk be removed for which there was no space', async () => {
   const behind = begin(true, new HoldfastError('ENOSPC'));
   const work = behind.inBulk(ADDRESS.volume, () => makeThreeFiles(behind));
   await expect(work).rejects.toMatchObject({ code: 'ENOSPC' });
@@ -260,7 +260,7 @@ it('lets work in bulk be removed for which there was no room', async () => {
   expect(await behind.view(ADDRESS, listing)).toMatchObject({ entries: [] });
 });
 
-it('tells the use of space while unsent changes have no room', async () => {
+it('tells the use of space while unsent changes have no space', async () => {
   const behind = begin(false, new HoldfastError('ENOSPC'));
   await makeThreeFiles(behind);
   expect(await behind.space(ADDRESS)).toMatchObject({ usedBytes: 0 });
@@ -300,7 +300,7 @@ it('syncs all other volumes before it tells that one has failed', async () => {
   expect(behind.holdings.unsentChanges).toBe(2);
 });
 
-/** Makes a volume with one file, and holds it. Gives a way to write so many MiB more of the file. */
+/** Makes a volume with one file, and gets its write delegation. Returns a way to write so many MiB more of the file. */
 async function heldFile(
   behind: WriteBack,
   shard: SessionShard,
@@ -406,7 +406,7 @@ it('gathers no more writes while many volumes together have much that is not sen
   expect(behind.mayGather(file, 1)).toBe(true);
 });
 
-it('gathers no writes to files beside the directories that it holds', async () => {
+it('gathers no writes to files beside its subtree delegations', async () => {
   const shard = new SessionShard();
   const behind = begin(false, undefined, shard);
   const make = async (operation: Operation): Promise<InodeNumber> => {

@@ -154,7 +154,7 @@ describe('dirty chunks', () => {
     expect(stored.get(chunk)).toBe('bytes');
   });
 
-  it('take no room for good when a killed process had not logged their write', async () => {
+  it('take no space for good when a killed process had not logged their write', async () => {
     const { chunk } = await open().write(Buffer.from('bytes'), VOLUME);
     const successor = open();
     storing.get(chunk)?.resolve(idOf(99));
@@ -257,7 +257,7 @@ describe('dirty chunks', () => {
     expect(Buffer.concat(seen).toString()).toBe('bbb');
   });
 
-  it('are not promised when room has become short while their program waited', async () => {
+  it('are not acknowledged early when space has become short while their program waited', async () => {
     const dirty = open();
     const { chunk } = await dirty.write(Buffer.alloc(32 * MiB), VOLUME);
     const waiting = dirty.write(Buffer.from('bytes'), VOLUME);
@@ -269,7 +269,7 @@ describe('dirty chunks', () => {
     await expect(waiting).rejects.toMatchObject({ code: 'ENOSPC' });
   });
 
-  it('do not exist where changes are not sent later, or room is short', async () => {
+  it('do not exist where changes are not sent later, or space is short', async () => {
     const dirty = open();
     isBehind = false;
     const { chunk } = await dirty.write(Buffer.from('bytes'), VOLUME);

@@ -110,7 +110,7 @@ function start(): Daemon {
   return { session, log, contents, changes, damage };
 }
 
-/** One that holds the volume, in which there is an empty file. */
+/** A client with the write delegation of the volume, in which there is an empty file. */
 async function holding(): Promise<Daemon> {
   const daemon = start();
   await change(daemon, create('file'));
@@ -258,7 +258,7 @@ describe('writes that follow each other', () => {
     await expectNoise(daemon, 608 * KIB);
   });
 
-  it('are not promised a chunk when the peers have little room', async () => {
+  it('get no chunk when the peers have little space', async () => {
     const daemon = await holding();
     await write(daemon, 0, 640 * KIB);
     hasAmpleRoom = false;
@@ -284,7 +284,7 @@ describe('writes that follow each other', () => {
     expect(daemon.contents.dirtyBytes).toBe(0);
   });
 
-  it('keep no room when the write that began a chunk is refused', async () => {
+  it('keep no space when the write that began a chunk is refused', async () => {
     const daemon = await holding();
     await write(daemon, 0, 512 * KIB);
     await daemon.changes.sync();

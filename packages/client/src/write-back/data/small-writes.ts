@@ -133,7 +133,7 @@ export async function packed(
  */
 function growsTooMuch(logged: readonly LoggedStep[], packs: readonly Pack[]): boolean {
   let bytes = logged.reduce((sum, step) => sum + step.bytes, 0);
-  if (bytes > INTENDED_BYTES_MAX) return false; // BatchSize has left room
+  if (bytes > INTENDED_BYTES_MAX) return false; // BatchSize has allowed for it
   for (const writes of packs) bytes += Math.max(0, writes.length * EXTENT_BYTES - bytesOf(writes));
   return bytes > INTENDED_BYTES_MAX;
 }

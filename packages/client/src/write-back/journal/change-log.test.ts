@@ -31,7 +31,7 @@ function begin() {
   return { log: open(), open, write, path: join(directory, 'changes') };
 }
 
-it('is of use to a successor as soon as there is room again, though never all is sent', () => {
+it('is of use to a successor as soon as there is space again, though never all is sent', () => {
   const { log, open, write } = begin();
   write.mockReturnValueOnce(0);
   expect(log.append(ADDRESS, STEP)).toBe(false);
@@ -43,7 +43,7 @@ it('is of use to a successor as soon as there is room again, though never all is
   expect(next.unsent(ADDRESS.volume).count).toBe(1);
 });
 
-it('keeps answers when it has no room for steps', () => {
+it('keeps answers when it has no space for steps', () => {
   const { log, open, write } = begin();
   log.keepAnswer(2, { offset: 5 });
   write.mockReturnValueOnce(0);
@@ -51,7 +51,7 @@ it('keeps answers when it has no room for steps', () => {
   expect(open().answerOf(2)).toEqual({ offset: 5 });
 });
 
-it('leaves no gap in intent logs when it had no room to note that a step is for them', () => {
+it('leaves no gap in intent logs when it had no space to note that a step is for them', () => {
   const { log, write } = begin();
   log.append(ADDRESS, STEP);
   log.next(ADDRESS.volume, () => true);
