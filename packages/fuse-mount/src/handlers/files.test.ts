@@ -3,9 +3,7 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { OpenHandles } from '../inodes/handles.ts';
 import { OwnerRights } from '../inodes/owner-rights.ts';
 import { OPEN_FLAG } from '../kernel/flags.ts';
-import { WriteLocks } from '../locks/write-locks.ts';
 import { MappedPages } from '../page-cache/mapped-pages.ts';
-import { UnlockedStores } from '../page-cache/unlocked-stores.ts';
 import { WriteOrder } from '../page-cache/write-order.ts';
 import { RingPollers } from '../quirks/async-callers.ts';
 import { PendingRequest } from '../server/pending-request.ts';
@@ -15,13 +13,14 @@ import type { MountState } from './handler.ts';
 const node = { volume: 1, ino: 5 } as NodeReference;
 
 it('leaves nothing open when an open fails because stored pages cannot be written back', async () => {
+  const handles = new OpenHandles();
   const mappedPages: MappedPages = new MappedPages({
+    inodes: handles.inodes,
     isCached: () => false,
     drop: async () => {
       await new Promise(setImmediate);
       mappedPages.outage(node, new HoldfastError('NO_QUORUM'));
     },
-    isWritten: () => true,
     readFrozen: async () => [],
     directory: undefined,
     onFailure: () => {},
@@ -31,25 +30,23 @@ it('leaves nothing open when an open fails because stored pages cannot be writte
   const release = vi.fn<() => Promise<void>>();
   const state = {
     fileSystem: { open: async () => ({ isAlone: false }), release },
-    handles: new OpenHandles(),
+    handles,
     mappedPages,
     ringPollers: new RingPollers(),
-    unlockedStores: new UnlockedStores({} as never),
-    writeLocks: new WriteLocks(),
   } as unknown as MountState;
   const request = new PendingRequest({ node, requestId: 2, pid: 0 } as never, 'open', 0);
   const body = { op: 'open', openFlags: 0, killPrivileges: false } as const;
   await expect(FILE_HANDLERS.open(body, request, state)).rejects.toMatchObject({
     code: 'NO_QUORUM',
   });
-  expect(state.handles.isOpen(node)).toBe(false);
+  expect(state.handles.inodes.get(node)).toBeUndefined();
   expect(release).toHaveBeenCalledOnce();
 });
 
 /** Begins an open during which the volume becomes void. */
 function openWhileVoided(op: 'open' | 'create', openFlags: number) {
   const handles = new OpenHandles();
-  const mappedPages = new MappedPages({ directory: undefined } as never);
+  const mappedPages = new MappedPages({ inodes: handles.inodes } as never);
   const openedForPages = vi.spyOn(mappedPages, 'openedForPages');
   const release = vi.fn<() => Promise<void>>();
   const open = async () => {
@@ -68,7 +65,6 @@ function openWhileVoided(op: 'open' | 'create', openFlags: number) {
     invalidator: { watchDrops: () => (answer: unknown) => answer, nameAnswered: () => {} },
     movedDirectories: { told: () => {} },
     ownerRights: new OwnerRights(),
-    writeLocks: new WriteLocks(),
   } as unknown as MountState;
   const request = new PendingRequest({ node, requestId: 2, pid: 0 } as never, op, 0);
   const body = { name: 'f', mode: 0o644, umask: 0, openFlags, killPrivileges: false };
@@ -81,7 +77,7 @@ it.each(['open', 'create'] as const)(
   async (op) => {
     const { reply, handles, release } = openWhileVoided(op, 0);
     await expect(reply).rejects.toMatchObject({ code: 'ESTALE' });
-    expect(handles.isOpen(node)).toBe(false);
+    expect(handles.inodes.get(node)).toBeUndefined();
     expect(release).toHaveBeenCalledOnce();
   },
 );

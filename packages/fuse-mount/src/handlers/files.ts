@@ -225,7 +225,8 @@ export const FILE_HANDLERS: HandlerTable<Files> = {
     if (offset > LIMITS.fileBytesMax) throw new HoldfastError('ENXIO');
     const { node } = request;
     // Else what was stored into a hole of a mapping would be skipped.
-    if (mappedPages.mayHave(node) && handles.isWritten(node)) await mappedPages.writeBack(node);
+    const inode = handles.inodes.get(node);
+    if (inode?.mayHavePages && inode.isWritten) await mappedPages.writeBack(node);
     const kind = whence === SEEK.data ? 'data' : 'hole';
     return encodeOffset(await fileSystem.seek(node, offset, kind, request));
   },
@@ -263,7 +264,7 @@ async function open(
   const { isAlone } = await act();
   if (!isAlone || options.write || (openFlags & PAST_PAGES) !== 0) return false;
   // With each change of the file the kernel drops all of its pages: reads would cost more requests, not fewer.
-  return state.hasDirectIo && !handles.isWritten(node);
+  return state.hasDirectIo && !handles.inodes.get(node)?.isWritten;
 }
 
 /** Counts a file as no longer open. */
@@ -271,18 +272,13 @@ async function close(handle: number, state: MountState): Promise<void> {
   const file = state.handles.get(handle);
   if (file === undefined) return;
   await state.fileSystem.release(file.node, { write: file.write });
-  forgetOpen(handle, file.node, state);
+  forgetOpen(handle, state);
 }
 
 /** Drops all that the mount keeps of a handle, and of its node if that was the last one. */
-export function forgetOpen(handle: number, node: NodeReference, state: MountState): void {
-  const { handles, mappedPages } = state;
-  handles.closed(handle);
-  state.writeLocks.closed(node, handle);
-  if (mappedPages.mayHave(node) && !handles.isOpen(node)) {
-    mappedPages.closed(node);
-    state.unlockedStores.closed(node);
-  }
+export function forgetOpen(handle: number, { handles, mappedPages }: MountState): void {
+  const dropped = handles.closed(handle);
+  if (dropped !== undefined) mappedPages.closed(dropped);
 }
 
 /** The file became void while it was being opened. At ESTALE the kernel looks the name up again, and opens what it finds. */

@@ -11,7 +11,6 @@ import { emptyReply, encodeAttributes, encodeEntry } from '../kernel/encode.ts';
 import type { BodyOf, RequestName } from '../kernel/requests.ts';
 import type { DeferredRelease } from '../locks/deferred-release.ts';
 import type { LockOwners } from '../locks/lock-owners.ts';
-import type { WriteLocks } from '../locks/write-locks.ts';
 import type { MappedPages } from '../page-cache/mapped-pages.ts';
 import type { SlowDrops } from '../page-cache/slow-drops.ts';
 import type { UnlockedStores } from '../page-cache/unlocked-stores.ts';
@@ -30,7 +29,6 @@ export interface MountState {
   readonly endedLocks: DeferredRelease;
   readonly mappedPages: MappedPages;
   readonly unlockedStores: UnlockedStores;
-  readonly writeLocks: WriteLocks;
   readonly slowDrops: SlowDrops;
   /** Dispatcher.released. */
   readonly released: (node: NodeReference, request: PendingRequest) => Promise<void>;
@@ -83,12 +81,14 @@ export function kept<Answer extends NodeAnswer>(
 ): Answer {
   ownerRights.told(answer);
   const { node } = answer;
-  const isBuffered = handles.isBuffered(node);
+  const inode = handles.inodes.get(node);
+  if (inode === undefined) return answer;
+  const { isBuffered } = inode;
   // The cached last page has zeros behind the old end. Until a direct write has dropped it, the kernel must not learn the new size.
-  if (isBuffered && handles.isUnbuffered(node) && writeOrder.isWriting(node))
+  if (isBuffered && inode.isUnbuffered && writeOrder.isWriting(node))
     invalidator.dropAttributes(node);
   const mayBeStale = isBuffered && mappedPages.isSuspect(node);
-  return mayBeStale || handles.hasVoidPages(node) ? { ...answer, validMs: 0 } : answer;
+  return mayBeStale || inode.hasStalePages ? { ...answer, validMs: 0 } : answer;
 }
 
 /** Replies with a name's node and lets the invalidator know. */

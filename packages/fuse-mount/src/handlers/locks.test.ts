@@ -1,8 +1,8 @@
 import type { LockAnswer, NodeReference } from '@holdfast/protocol';
 import { expect, it } from 'vitest';
+import { OpenHandles } from '../inodes/handles.ts';
 import { DeferredRelease } from '../locks/deferred-release.ts';
 import { LockOwners } from '../locks/lock-owners.ts';
-import { WriteLocks } from '../locks/write-locks.ts';
 import type { PendingRequest } from '../server/pending-request.ts';
 import type { MountState } from './handler.ts';
 import { LOCK_HANDLERS } from './locks.ts';
@@ -29,7 +29,7 @@ it.each(['before', 'after'])(
         holdOf: () => undefined,
         setLock,
       },
-      writeLocks: new WriteLocks(),
+      handles: new OpenHandles(),
       released: async () => {},
       endedLocks: new DeferredRelease({ releaseLocks: async () => {} }),
       mappedPages: { locked: async () => {} },

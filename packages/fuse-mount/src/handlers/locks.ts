@@ -21,13 +21,15 @@ async function setLock(
   request: PendingRequest,
   { state, wait }: { state: MountState; wait: boolean },
 ): Promise<Reply> {
+  const { inodes } = state.handles;
   const isLocking = lock.type !== 'unlock';
   await state.released(request.node, request);
   const isPosixLock = isLocking && lock.family === 'posix';
   const set = async (): Promise<void> => {
     if (isPosixLock) state.lockOwners.locking(request.node, lock.owner, handle);
     else if (isLocking) state.lockOwners.flocking(handle);
-    if (state.writeLocks.mayEnd(request.node, lock) && state.mappedPages.mayHave(request.node))
+    const inode = inodes.get(request.node);
+    if (inode?.mayHavePages && inode.writeLocks.mayEnd(lock))
       await state.unlockedStores.unlocking(request.node);
     const how = { wait: wait && isLocking };
     const { isSharedMemory } = await state.fileSystem.setLock(request.node, lock, how, request);
@@ -35,7 +37,7 @@ async function setLock(
     if (isSharedMemory === true) await keepUntilClosed(handle, request, state);
   };
   await (isPosixLock ? state.endedLocks.locking(request.node, lock.owner, set) : set());
-  state.writeLocks.changed(request.node, handle, lock);
+  inodes.ensure(request.node).writeLocks.changed(handle, lock);
   // Who has the lock sees what its last owner left, in a mapping too.
   if (isLocking)
     await state.mappedPages.locked(request.node, state.fileSystem.holdOf(request.node, true));

@@ -60,7 +60,8 @@ describe('OpenHandles', () => {
     second.opened(8, file(7));
     const states = [4, 6, 8].map((handle) => {
       second.closed(handle);
-      return `${second.isOpen(file(7).node)} ${second.isWritten(file(7).node)}`;
+      const inode = second.inodes.get(file(7).node);
+      return `${inode !== undefined} ${inode?.isWritten === true}`;
     });
     expect(states).toEqual(['true true', 'true false', 'false false']);
     second.close();
@@ -131,7 +132,7 @@ describe('OpenHandles', () => {
       first.opened(6, paged);
       first.opened(8, file(9));
       const seen = (handles: OpenHandles): boolean[] =>
-        [7, 9].map((ino) => handles.hasVoidPages(file(ino).node));
+        [7, 9].map((ino) => handles.inodes.get(file(ino).node)?.hasStalePages === true);
       expect(seen(first)).toEqual([false, false]);
       first.voidAll(volume, 'rollback');
       first.closed(4);

@@ -11,6 +11,7 @@ import {
   type WhyVoid,
 } from '@holdfast/protocol';
 import { LineJournal } from '../restart/line-journal.ts';
+import { type OpenInode, OpenInodes } from './open-inode.ts';
 
 /** What an open file is, beyond its position, which the kernel keeps. */
 export interface OpenFile {
@@ -32,19 +33,15 @@ export type OpenDirectory = Pick<OpenFile, 'node' | 'age'>;
  * or the session with its shard has ended.
  */
 export class OpenHandles {
+  /** The inodes of the open files. */
+  readonly inodes = new OpenInodes();
   readonly #files = new Map<number, OpenFile>();
-  /** How many of them each inode has, and how many of those may write; by volume and inode. */
-  readonly #counts = new Map<string, { opens: number; writers: number }>();
-  /** How many of them are buffered, for the inodes that have any. */
-  readonly #buffered = new Map<string, number>();
   readonly #directories = new Map<number, OpenDirectory>();
   readonly #journal: LineJournal | undefined;
   readonly #ages = new Map<VolumeNumber, number>();
   /** See {@link generation}; by volume and inode. */
   readonly #generations = new Map<string, number>();
   readonly #onVoid: () => void;
-  /** The handles of {@link hasVoidPages}, by volume and inode. */
-  readonly #voidPages = new Map<string, Set<number>>();
 
   /**
    * Reads the journal at `path`, if there is one, and goes on in it; without a path the table is
@@ -56,8 +53,8 @@ export class OpenHandles {
     if (path === undefined) return;
     this.#journal = new LineJournal(path, () => this.#lines());
     for (const line of this.#journal.load()) this.#apply(line);
-    for (const file of this.#files.values()) this.#count(file, 1);
-    this.#findVoidPages();
+    for (const file of this.#files.values()) this.inodes.ensure(file.node).opened(file);
+    this.#markStalePages();
     this.#journal.begin();
   }
 
@@ -73,37 +70,6 @@ export class OpenHandles {
   /** Handles and files, oldest first. */
   entries(): IterableIterator<[number, OpenFile]> {
     return this.#files.entries();
-  }
-
-  /** Whether an inode is open. */
-  isOpen(node: NodeReference): boolean {
-    return this.#counts.has(keyOf(node));
-  }
-
-  /** Whether a program may write to an inode. */
-  isWritten(node: NodeReference): boolean {
-    return (this.#counts.get(keyOf(node))?.writers ?? 0) > 0;
-  }
-
-  /** Whether an open file of an inode is buffered: see {@link OpenFile}. */
-  isBuffered(node: NodeReference): boolean {
-    return this.#buffered.size > 0 && this.#buffered.has(keyOf(node));
-  }
-
-  /** Whether an open file of an inode is not buffered. */
-  isUnbuffered(node: NodeReference): boolean {
-    const key = keyOf(node);
-    return (this.#counts.get(key)?.opens ?? 0) > (this.#buffered.get(key) ?? 0);
-  }
-
-  #count({ node, write, isBuffered }: OpenFile, by: 1 | -1): void {
-    const key = keyOf(node);
-    const buffered = (this.#buffered.get(key) ?? 0) + (isBuffered ? by : 0);
-    if (buffered === 0) this.#buffered.delete(key);
-    else this.#buffered.set(key, buffered);
-    const { opens = 0, writers = 0 } = this.#counts.get(key) ?? {};
-    if (opens + by === 0) this.#counts.delete(key);
-    else this.#counts.set(key, { opens: opens + by, writers: write ? writers + by : writers });
   }
 
   /** How often what was open in a volume has become void: to be taken before a file is opened. */
@@ -148,7 +114,7 @@ export class OpenHandles {
   /** Remembers an open; on return a killed daemon's successor will know it. */
   opened(handle: number, file: OpenFile): void {
     this.#files.set(handle, file);
-    this.#count(file, 1);
+    this.inodes.ensure(file.node).opened(file);
     this.#journal?.append(openLine(handle, file));
   }
 
@@ -169,7 +135,7 @@ export class OpenHandles {
     }
     this.#ages.set(volume, age + 1);
     this.#journal?.appendEvenIfClosed(`!${volume} ${age + 1}`);
-    this.#findVoidPages();
+    this.#markStalePages();
     if (open.length > 0) this.#onVoid();
   }
 
@@ -192,34 +158,24 @@ export class OpenHandles {
     return this.#generations.size === 0 ? 0 : (this.#generations.get(keyOf(node)) ?? 0);
   }
 
-  /** Forgets an open. */
-  closed(handle: number): void {
+  /** Forgets a handle. At the last close of a file this drops its inode, and returns it. */
+  closed(handle: number): OpenInode | undefined {
     if (this.#directories.delete(handle)) this.#journal?.retract(`-${handle}`);
     const file = this.#files.get(handle);
-    if (file === undefined) return;
+    if (file === undefined) return undefined;
     this.#files.delete(handle);
-    this.#count(file, -1);
+    const inode = this.inodes.ensure(file.node);
+    inode.closed(handle, file);
+    if (!inode.isOpen) this.inodes.drop(inode);
     this.#journal?.retract(`-${handle}`);
-    if (file.age === this.age(file.node.volume)) return;
-    const paged = this.#voidPages.get(keyOf(file.node));
-    if (paged?.delete(handle) === true && paged.size === 0)
-      this.#voidPages.delete(keyOf(file.node));
-    this.#onVoid();
+    if (file.age !== this.age(file.node.volume)) this.#onVoid();
+    return inode.isOpen ? undefined : inode;
   }
 
-  /**
-   * Whether a void file is open through the page cache: the kernel would read it by itself for as long as it may keep
-   * the attributes, and so must ask each time.
-   */
-  hasVoidPages(node: NodeReference): boolean {
-    return this.#voidPages.size > 0 && this.#voidPages.has(keyOf(node));
-  }
-
-  #findVoidPages(): void {
+  #markStalePages(): void {
     for (const [handle, { node, isPaged, isBuffered, age }] of this.#files) {
-      if (!(isPaged || isBuffered) || age === this.age(node.volume)) continue;
-      const handles = this.#voidPages.get(keyOf(node)) ?? new Set();
-      this.#voidPages.set(keyOf(node), handles.add(handle));
+      if ((isPaged || isBuffered) && age !== this.age(node.volume))
+        this.inodes.ensure(node).markStale(handle);
     }
   }
 

@@ -1,47 +1,39 @@
-/** Knows which lock requests may end a lock for writing. */
-import { type LockRequest, type NodeReference, nodeKey } from '@holdfast/protocol';
+/** Tracks which lock requests may end a write lock. */
+import type { LockRequest } from '@holdfast/protocol';
 
-/** Locks that are remembered for one open file. With more, it counts as locked all over until it is closed. */
+/** Locks that are remembered for one handle. With more, the whole file counts as locked until the handle is closed. */
 export const WRITE_LOCKS_MAX = 32;
 
-/** The locks for writing that this host's programs may have. In doubt they have one. */
+/** The write locks that this host's programs may hold on one inode. In doubt, a lock is assumed. */
 export class WriteLocks {
-  /** By file, and by the handle through which they were taken. */
-  readonly #files = new Map<string, Map<number, readonly LockRequest[] | 'any'>>();
+  /** By the handle through which they were taken. */
+  readonly #handles = new Map<number, readonly LockRequest[] | 'any'>();
 
-  /** A request has succeeded. */
-  changed(node: NodeReference, handle: number, lock: LockRequest): void {
-    const before = this.#files.get(nodeKey(node))?.get(handle) ?? [];
+  /** Records a lock request that has succeeded. */
+  changed(handle: number, lock: LockRequest): void {
+    const before = this.#handles.get(handle) ?? [];
     if (before === 'any') return;
     const locks = before.filter((old) => !(touches(lock, old) && covers(lock, old)));
     if (lock.type === 'write') locks.push(lock);
-    if (locks.length === 0) this.closed(node, handle);
-    else this.#set(node, handle, locks.length > WRITE_LOCKS_MAX ? 'any' : locks);
+    if (locks.length === 0) this.#handles.delete(handle);
+    else this.#handles.set(handle, locks.length > WRITE_LOCKS_MAX ? 'any' : locks);
   }
 
-  /** A file that is open since an earlier daemon. */
-  inherited(node: NodeReference, handle: number): void {
-    this.#set(node, handle, 'any');
+  /** Records a handle that was opened under an earlier daemon, and so may hold any lock. */
+  inherited(handle: number): void {
+    this.#handles.set(handle, 'any');
   }
 
-  /** Whether a request may give up a lock for writing, or turn it into one for reading. */
-  mayEnd(node: NodeReference, lock: LockRequest): boolean {
-    const handles = this.#files.get(nodeKey(node));
-    if (lock.type === 'write' || handles === undefined) return false;
-    return handles
+  /** Whether a request may release a write lock, or downgrade it to a read lock. */
+  mayEnd(lock: LockRequest): boolean {
+    if (lock.type === 'write') return false;
+    return this.#handles
       .values()
       .some((locks) => locks === 'any' || locks.some((old) => touches(lock, old)));
   }
 
-  closed(node: NodeReference, handle: number): void {
-    if (this.#files.size === 0) return;
-    const handles = this.#files.get(nodeKey(node));
-    if (handles?.delete(handle) === true && handles.size === 0) this.#files.delete(nodeKey(node));
-  }
-
-  #set(node: NodeReference, handle: number, locks: readonly LockRequest[] | 'any'): void {
-    const handles = this.#files.get(nodeKey(node)) ?? new Map<number, typeof locks>();
-    this.#files.set(nodeKey(node), handles.set(handle, locks));
+  closed(handle: number): void {
+    this.#handles.delete(handle);
   }
 }
 

@@ -1,140 +1,114 @@
-/** Knows what pages held that the kernel got under a delegation, without a copy of them. */
-import {
-  type FreezeBytes,
-  type FrozenBytes,
-  HoldfastError,
-  type NodeReference,
-  nodeKey,
-  type ReadFrozen,
-  type VolumeNumber,
-} from '@holdfast/protocol';
-import { forEachOf, Semaphore } from '@holdfast/waiting';
+/** Knows the original content of pages that the kernel got under a delegation, without keeping a copy. */
+import { type FrozenBytes, HoldfastError, type ReadFrozen } from '@holdfast/protocol';
+import { forEachOf } from '@holdfast/waiting';
 import type { PageRecord } from './page-journal.ts';
 
-/** Bytes of a file that are remembered, and frozen, as one. */
+/** Bytes of a file that are tracked, and frozen, as one part. */
 const PART_BYTES = 2 ** 20;
-/** Parts that are being frozen at a time, of all files together. Another host waits for all of them. */
+/** Parts that are frozen concurrently, over all files. Another host waits for all of them. */
 export const FREEZING_MAX = 32;
 
-/** Reads a file as it is now. */
+/** Reads the current content of a file. */
 export type ReadNow = (offset: number, length: number) => Promise<readonly Uint8Array[]>;
 
+type FreezePart = (offset: number, length: number) => Promise<FrozenBytes>;
 type FrozenParts = ReadonlyMap<number, FrozenBytes>;
 
 /**
- * While the delegation lasts, such a page held what the file has now. But a recall cannot always wait until all pages are written
- * back: two hosts may be waiting for each other's recall. Then the parts of the file that the kernel has are *frozen*:
- * it is noted where their bytes lie, so they can still be read when others have changed the file.
+ * The delegated pages of one file. While the delegation lasts, their original content is what the file has now. But a recall cannot
+ * always wait until all pages are written back: two hosts may be waiting for each other's recall. Then the parts of the file that the
+ * kernel has are *frozen*: their extents are recorded, so that they can still be read after other hosts have changed the file.
  */
 export class DelegatedPages {
-  readonly #files = new Map<
-    string,
-    { readonly node: NodeReference; readonly parts: Set<number> }
-  >();
-  readonly #frozen = new Map<string, Promise<FrozenParts>>();
-  /** Those of `#frozen` that have resolved. */
-  readonly #frozenParts = new Map<string, FrozenParts>();
-  readonly #freezing = new Semaphore(FREEZING_MAX);
-  readonly #readFrozen: ReadFrozen;
+  /** Numbers of the parts that the kernel may write back. Undefined while it has no delegated pages at all. */
+  #parts: Set<number> | undefined;
+  #frozen: Promise<FrozenParts> | undefined;
+  /** The value of `#frozen`, once it has resolved. */
+  #frozenParts: FrozenParts | undefined;
 
-  constructor(readFrozen: ReadFrozen) {
-    this.#readFrozen = readFrozen;
+  /** Whether the kernel may have delegated pages of the file. */
+  get mayExist(): boolean {
+    return this.#parts !== undefined;
   }
 
-  /** The kernel gets pages of a file, and may write these bytes of them back. Returns whether they lie in a new part. */
-  add(node: NodeReference, offset = 0, length = 0): boolean {
-    const file = this.#files.get(nodeKey(node)) ?? { node, parts: new Set() };
-    this.#files.set(nodeKey(node), file);
-    const before = file.parts.size;
-    for (const part of partsOf(offset, length)) file.parts.add(part);
-    return file.parts.size > before;
+  get isFrozen(): boolean {
+    return this.#frozen !== undefined;
   }
 
-  /** An earlier daemon has frozen a file. */
-  wasFrozen(node: NodeReference, parts: FrozenParts): void {
-    this.#frozen.set(nodeKey(node), Promise.resolve(parts));
-    this.#frozenParts.set(nodeKey(node), parts);
-  }
-
-  /** What is known of a file, for the journal. */
-  recordsOf(node: NodeReference): PageRecord[] {
-    const parts = this.#frozenParts.get(nodeKey(node));
-    if (parts !== undefined) return [{ what: 'frozen', parts }];
-    return [...(this.#files.get(nodeKey(node))?.parts ?? [])].map((part) => {
+  /** The current state, as records for the journal. */
+  get records(): PageRecord[] {
+    if (this.#frozenParts !== undefined) return [{ what: 'frozen', parts: this.#frozenParts }];
+    return [...(this.#parts ?? [])].map((part) => {
       return { what: 'delegated', offset: part * PART_BYTES, length: PART_BYTES };
     });
   }
 
-  /** The files of a volume of which the kernel may have such pages. */
-  filesOf(volume: VolumeNumber): NodeReference[] {
-    return [...this.#files.values()].flatMap(({ node }) => (node.volume === volume ? [node] : []));
+  /** Records that the kernel gets pages, and may write this range of them back. Returns whether the range touches a new part. */
+  add(offset = 0, length = 0): boolean {
+    this.#parts ??= new Set();
+    const before = this.#parts.size;
+    for (const part of partsOf(offset, length)) this.#parts.add(part);
+    return this.#parts.size > before;
   }
 
-  isFrozen(node: NodeReference): boolean {
-    return this.#frozen.has(nodeKey(node));
+  /** Restores the parts that an earlier daemon has frozen. */
+  wasFrozen(parts: FrozenParts): void {
+    this.#frozen = Promise.resolve(parts);
+    this.#frozenParts = parts;
   }
 
-  /** Freezes a file, unless it is frozen. Throws outages: then it is not frozen, and the delegation must be kept. */
-  async freeze(node: NodeReference, freeze: FreezeBytes): Promise<void> {
-    const key = nodeKey(node);
-    const frozen = this.#frozen.get(key) ?? this.#freezeParts(node, freeze);
-    this.#frozen.set(key, frozen);
+  /** Freezes the file, unless it is frozen already. Throws outages: then it is not frozen, and the delegation must be kept. */
+  async freeze(freezePart: FreezePart): Promise<void> {
+    const frozen = this.#frozen ?? this.#freezeParts(freezePart);
+    this.#frozen = frozen;
     try {
       const parts = await frozen;
-      if (this.#frozen.get(key) === frozen) this.#frozenParts.set(key, parts);
+      if (this.#frozen === frozen) this.#frozenParts = parts;
     } catch (error) {
-      if (this.#frozen.get(key) === frozen) this.#frozen.delete(key);
-      // A refusal means that the file is gone. But ENOSPC is about changes that had to be sent before the look.
+      if (this.#frozen === frozen) this.#frozen = undefined;
+      // A refusal means that the file is gone, except for ENOSPC, which is about changes that had to be flushed before the query.
       const isRefusal = error instanceof HoldfastError && error.kind === 'refusal';
       if (!isRefusal || error.code === 'ENOSPC') throw error;
     }
   }
 
-  async #freezeParts(node: NodeReference, freeze: FreezeBytes): Promise<Map<number, FrozenBytes>> {
+  async #freezeParts(freezePart: FreezePart): Promise<FrozenParts> {
     const frozen = new Map<number, FrozenBytes>();
-    const freezePart = async (part: number): Promise<void> => {
-      const ask = (): Promise<FrozenBytes> => freeze(node, part * PART_BYTES, PART_BYTES);
-      frozen.set(part, await this.#freezing.run(ask));
+    const freezeOne = async (part: number): Promise<void> => {
+      frozen.set(part, await freezePart(part * PART_BYTES, PART_BYTES));
     };
-    const parts = [...(this.#files.get(nodeKey(node))?.parts ?? [])];
-    await forEachOf(parts, FREEZING_MAX, freezePart, () => false);
+    await forEachOf([...(this.#parts ?? [])], FREEZING_MAX, freezeOne, () => false);
     return frozen;
   }
 
-  /** What pages held when the kernel got them; zeros behind the end of the file. */
+  /** What the pages held when the kernel got them, with zeros past the end of the file. */
   async originals(
-    node: NodeReference,
     offset: number,
     length: number,
     readNow: ReadNow,
+    readFrozen: ReadFrozen,
   ): Promise<Buffer> {
-    const frozen = await this.#frozen.get(nodeKey(node))?.catch(() => undefined);
+    const frozen = await this.#frozen?.catch(() => undefined);
     const bytes = Buffer.alloc(length);
     for (const part of partsOf(offset, length)) {
       const from = Math.max(offset, part * PART_BYTES);
       const to = Math.min(offset + length, (part + 1) * PART_BYTES);
       const then = frozen?.get(part);
-      const pieces = await (then
-        ? this.#readFrozen(then, from, to - from)
-        : readNow(from, to - from));
+      const pieces = await (then ? readFrozen(then, from, to - from) : readNow(from, to - from));
       bytes.set(Buffer.concat(pieces), from - offset);
     }
-    const mayBeNewer = frozen === undefined && this.isFrozen(node);
-    return mayBeNewer ? this.originals(node, offset, length, readNow) : bytes;
+    const mayBeNewer = frozen === undefined && this.isFrozen;
+    return mayBeNewer ? this.originals(offset, length, readNow, readFrozen) : bytes;
   }
 
-  /** Has all pages dropped. A file that was frozen before is not frozen after. */
-  async dropAll(node: NodeReference, drop: () => Promise<void>): Promise<void> {
-    const frozen = this.#frozen.get(nodeKey(node));
+  /** Runs `drop`, which drops all pages. If the file was frozen before the drop began, it is no longer frozen afterwards. */
+  async dropAll(drop: () => Promise<void>): Promise<void> {
+    const frozen = this.#frozen;
     await drop();
-    if (frozen !== undefined && frozen === this.#frozen.get(nodeKey(node))) this.forget(node);
-  }
-
-  /** The kernel has none of these pages any more. */
-  forget(node: NodeReference): void {
-    this.#files.delete(nodeKey(node));
-    this.#frozen.delete(nodeKey(node));
-    this.#frozenParts.delete(nodeKey(node));
+    if (frozen === undefined || frozen !== this.#frozen) return;
+    this.#parts = undefined;
+    this.#frozen = undefined;
+    this.#frozenParts = undefined;
   }
 }
 

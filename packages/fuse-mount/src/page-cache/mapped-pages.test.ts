@@ -1,5 +1,6 @@
 import type { FreezeBytes, FrozenBytes, NodeReference } from '@holdfast/protocol';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { OpenInodes } from '../inodes/open-inode.ts';
 import { FREEZING_MAX } from './delegated-pages.ts';
 import { MappedPages, ORIGINALS_BYTES_MAX, UNPROTECTED_MS_MAX } from './mapped-pages.ts';
 
@@ -7,21 +8,24 @@ const NODE = { volume: 1, ino: 2 } as NodeReference;
 const OTHER = { volume: 1, ino: 3 } as NodeReference;
 
 /** Pages of a volume that is cached or not, and a kernel that can be made to fail. */
-function bench() {
-  const world = { isCached: false, isBroken: false, isWritten: true };
+function bench(isWritten = true) {
+  const inodes = new OpenInodes();
+  for (let ino = 1; ino <= FREEZING_MAX; ino++)
+    inodes.ensure({ ...NODE, ino } as NodeReference).opened({ write: isWritten });
+  const world = { isCached: false, isBroken: false };
   const dropped: number[] = [];
   const failures: unknown[] = [];
   const pages = new MappedPages({
+    inodes,
     isCached: () => world.isCached,
     drop: async ({ ino }) => {
       if (world.isBroken) throw new Error('broken');
       dropped.push(ino);
     },
-    isWritten: () => world.isWritten,
     readFrozen: () => expect.unreachable(),
     onFailure: (_event, error) => failures.push(error),
   });
-  return { world, dropped, failures, pages };
+  return { world, dropped, failures, inodes, pages };
 }
 
 describe('pages of mapped files', () => {
@@ -120,7 +124,7 @@ describe('pages of mapped files', () => {
   });
 
   it('are dropped in part for who wrote there, of files that have any and are open', async () => {
-    const { pages, world, dropped } = bench();
+    const { inodes, pages, world, dropped } = bench();
     world.isCached = true;
     const range = { start: 0, end: 1 };
     await pages.drop(NODE, range);
@@ -128,7 +132,7 @@ describe('pages of mapped files', () => {
     await pages.pageIn(NODE, 0, async () => []);
     await pages.drop(NODE, range);
     expect(dropped).toEqual([NODE.ino]);
-    pages.closed(NODE);
+    inodes.drop(inodes.ensure(NODE));
     await pages.drop(NODE, range);
     expect(dropped).toEqual([NODE.ino]);
   });
@@ -139,8 +143,7 @@ describe('pages of mapped files', () => {
   ])(
     'go early when all copies take too much room; open for writing: %s',
     async (isWritten, early) => {
-      const { pages, world, dropped } = bench();
-      world.isWritten = isWritten;
+      const { pages, dropped } = bench(isWritten);
       const half = async () => [Buffer.alloc(ORIGINALS_BYTES_MAX / 2 + 1)];
       await pages.pageIn(NODE, 0, half);
       await pages.pageIn(OTHER, 0, half);

@@ -8,9 +8,10 @@ import {
   type ReadFrozen,
   type VolumeNumber,
 } from '@holdfast/protocol';
-import { forEachOf, pause } from '@holdfast/waiting';
+import { forEachOf, pause, Semaphore } from '@holdfast/waiting';
 import { LRUCache } from 'lru-cache';
-import { DelegatedPages, FREEZING_MAX, type ReadNow } from './delegated-pages.ts';
+import type { OpenInode, OpenInodes } from '../inodes/open-inode.ts';
+import { FREEZING_MAX, type ReadNow } from './delegated-pages.ts';
 import { FailedWrites } from './failed-writes.ts';
 import { PageJournal, type PageRecord } from './page-journal.ts';
 import { PageTwins } from './twins.ts';
@@ -32,12 +33,11 @@ const KEPT_MAX = 65_536;
 
 /** What {@link MappedPages} works with. */
 export interface MappedPagesOptions {
+  readonly inodes: OpenInodes;
   /** Whether what is read of a volume now stays right until its pages are dropped by an invalidation. */
   readonly isCached: (node: NodeReference) => boolean;
   /** Has the kernel write back and drop its pages of a part of a file; rejects when it cannot be told. */
   readonly drop: (node: NodeReference, range: ByteSpan) => Promise<void>;
-  /** Whether the file is open for writing. Pages from before need no originals: the kernel drops them at that open. */
-  readonly isWritten: (node: NodeReference) => boolean;
   readonly readFrozen: ReadFrozen;
   /** Of the {@link PageJournal}. */
   readonly directory?: string | undefined;
@@ -60,38 +60,34 @@ interface Unprotected {
  *
  * Of all pages it is known what they held, so that storing to one does not undo what another host
  * wrote beside it.
+ *
+ * The state of an open file is in its {@link OpenInode}. The maps here hold only what outlives the last close.
  */
 export class MappedPages {
   readonly #options: MappedPagesOptions;
-  /** Open files of which the kernel may have pages. */
-  readonly #cached = new Set<string>();
+  readonly #inodes: OpenInodes;
+  /** Files whose pages are scheduled to be dropped. */
   readonly #unprotected = new Map<string, Unprotected>();
-  /** Of unprotected pages. */
-  readonly #originals = new Map<string, PageTwins>();
-  readonly #delegated: DelegatedPages;
+  /** How many inodes have twins, and so share ORIGINALS_BYTES_MAX. */
+  #inodesWithTwins = 0;
+  readonly #freezing = new Semaphore(FREEZING_MAX);
   readonly #journal: PageJournal;
   readonly #failed = new FailedWrites((node, range) =>
     this.drop(node, range).catch(() => this.suspect(node)),
   );
-  /** The change time that the kernel's last check of an open file found, and until when that counts as new. */
-  readonly #checked = new Map<string, { readonly ctimeNs: bigint; readonly newUntilMs: number }>();
   /** Files whose pages are being dropped. */
   readonly #dropping = new Map<string, Promise<void>>();
   /** Who waits for a drop: the function that ends the wait with an error. */
   readonly #waiting = new Map<(error: Error) => void, VolumeNumber>();
-  /** Open files that nobody else changes, by volume and inode: what the kernel has of them is right. */
-  readonly #alone = new Map<string, VolumeNumber>();
   /** Files of which the kernel may keep pages from one open to the next, by volume and inode. */
   readonly #kept = new LRUCache<string, VolumeNumber>({
     maxSize: KEPT_MAX,
     sizeCalculation: () => 1,
   });
-  /** Of open files: the hold under which a lock last refreshed their pages. */
-  readonly #refreshedIn = new Map<string, number>();
 
   constructor(options: MappedPagesOptions) {
     this.#options = options;
-    this.#delegated = new DelegatedPages(options.readFrozen);
+    this.#inodes = options.inodes;
     this.#journal = new PageJournal({
       directory: options.directory,
       living: (node) => this.#recordsOf(node),
@@ -105,14 +101,14 @@ export class MappedPages {
     offset: number,
     read: () => Promise<readonly Uint8Array[]>,
   ): Promise<readonly Uint8Array[]> {
-    const key = nodeKey(node);
-    this.#cached.add(key);
-    if (this.#alone.has(key)) return read();
+    if (this.#withPages(node).isAlone) return read();
     const wasCached = this.#options.isCached(node);
     const data = await read();
     const isDelegated = wasCached && this.#isDelegated(node);
-    if (!this.#options.isWritten(node)) {
-      if (isDelegated) this.#delegated.add(node);
+    const inode = this.#inodes.ensure(node);
+    // These pages need no twins: the kernel drops them when the file is opened for writing.
+    if (!inode.isWritten) {
+      if (isDelegated) inode.delegated.add();
       else this.suspect(node);
     } else if (isDelegated) this.#note(node, { what: 'delegated', offset, length: lengthOf(data) });
     else {
@@ -128,15 +124,15 @@ export class MappedPages {
     written: PlacedBytes,
     write: () => Promise<T>,
   ): Promise<T> {
-    this.#cached.add(nodeKey(node));
+    this.#withPages(node);
     const wasCached = this.#options.isCached(node);
     const result = await write();
-    const originals = this.#originals.get(nodeKey(node));
-    if (originals === undefined && wasCached && this.#isDelegated(node)) {
+    const twins = this.#inodes.get(node)?.twins;
+    if (twins === undefined && wasCached && this.#isDelegated(node)) {
       this.#note(node, { what: 'delegated', offset: written.offset, length: written.bytes.length });
       return result;
     }
-    for (const page of (originals ?? new PageTwins()).after(written))
+    for (const page of (twins ?? new PageTwins()).after(written))
       this.#note(node, { what: 'copy', ...page });
     this.#keepWithinShare(node);
     return result;
@@ -152,13 +148,24 @@ export class MappedPages {
     await pause(FAILED_DROP_MS_MAX, dropped.signal);
   }
 
+  /** Records that the kernel may have pages of a file, and returns its inode. */
+  #withPages(node: NodeReference): OpenInode {
+    const inode = this.#inodes.ensure(node);
+    inode.mayHavePages = true;
+    return inode;
+  }
+
+  #isFrozen(node: NodeReference): boolean {
+    return this.#inodes.get(node)?.delegated.isFrozen === true;
+  }
+
   #isDelegated(node: NodeReference): boolean {
-    return this.#options.isCached(node) && !this.#delegated.isFrozen(node);
+    return this.#options.isCached(node) && !this.#isFrozen(node);
   }
 
   #keepWithinShare(node: NodeReference): void {
-    const share = Math.max(SHARE_BYTES_MIN, ORIGINALS_BYTES_MAX / this.#originals.size);
-    const bytes = this.#originals.get(nodeKey(node))?.bytes ?? 0;
+    const share = Math.max(SHARE_BYTES_MIN, ORIGINALS_BYTES_MAX / this.#inodesWithTwins);
+    const bytes = this.#inodes.get(node)?.twins?.bytes ?? 0;
     // One drop at a time: each holds a thread.
     if (bytes > share && !this.#dropping.has(nodeKey(node))) this.#refreshSoon(node);
   }
@@ -170,22 +177,24 @@ export class MappedPages {
 
   /** Returns whether it was news. */
   #apply(node: NodeReference, record: PageRecord): boolean {
-    const originals = this.#originals.get(nodeKey(node)) ?? new PageTwins();
+    const inode = this.#inodes.ensure(node);
+    const twins = inode.twins ?? new PageTwins();
     switch (record.what) {
       case 'copy':
-        originals.keep(record);
-        this.#originals.set(nodeKey(node), originals);
+        twins.keep(record);
+        if (inode.twins === undefined) this.#inodesWithTwins += 1;
+        inode.twins = twins;
         this.suspect(node);
         return true;
       case 'written-back':
-        originals.writtenBack(record);
-        return originals.covers(record) !== 'none';
+        twins.writtenBack(record);
+        return twins.covers(record) !== 'none';
       case 'delegated': {
-        const isNewPart = this.#delegated.add(node, record.offset, record.length);
-        return originals.forget(record.offset, record.length) || isNewPart;
+        const isNewPart = inode.delegated.add(record.offset, record.length);
+        return twins.forget(record.offset, record.length) || isNewPart;
       }
       case 'frozen':
-        this.#delegated.wasFrozen(node, record.parts);
+        inode.delegated.wasFrozen(record.parts);
         return true;
     }
   }
@@ -196,15 +205,17 @@ export class MappedPages {
   }
 
   #recordsOf(node: NodeReference): PageRecord[] {
-    const pages = this.#originals.get(nodeKey(node))?.pages ?? [];
+    const inode = this.#inodes.get(node);
+    if (inode === undefined) return [];
+    const pages = inode.twins?.pages ?? [];
     const copies = pages.map((page): PageRecord => ({ what: 'copy', ...page }));
-    return [...this.#delegated.recordsOf(node), ...copies];
+    return [...inode.delegated.records, ...copies];
   }
 
   /** Whether pages differ from the file only by what was stored to them. */
   areUpToDate(node: NodeReference, written: PlacedBytes): boolean {
-    const covered = this.#originals.get(nodeKey(node))?.covers(written) ?? 'none';
-    return covered === 'none' && !this.#delegated.isFrozen(node);
+    const covered = this.#inodes.get(node)?.twins?.covers(written) ?? 'none';
+    return covered === 'none' && !this.#isFrozen(node);
   }
 
   /** Of pages that the kernel writes back: what was stored through the mapping, as far as that can be told. */
@@ -213,16 +224,21 @@ export class MappedPages {
     written: PlacedBytes,
     readNow: ReadNow,
   ): Promise<readonly PlacedBytes[]> {
-    const originals = this.#originals.get(nodeKey(node)) ?? new PageTwins();
-    if (originals.covers(written) === 'all') return originals.stored(written);
+    const { twins = new PageTwins(), delegated } = this.#inodes.ensure(node);
+    if (twins.covers(written) === 'all') return twins.stored(written);
     const { offset, bytes } = written;
-    const others = await this.#delegated.originals(node, offset, bytes.length, readNow);
-    return originals.stored(written, others);
+    const others = await delegated.originals(
+      offset,
+      bytes.length,
+      readNow,
+      this.#options.readFrozen,
+    );
+    return twins.stored(written, others);
   }
 
   /** Pages were written back. The kernel may keep them, so they are the originals from now on. */
   writtenBack(node: NodeReference, { offset, bytes }: PlacedBytes): void {
-    const what = this.#delegated.isFrozen(node) ? 'copy' : 'written-back';
+    const what = this.#isFrozen(node) ? 'copy' : 'written-back';
     this.#note(node, { what, offset, bytes });
   }
 
@@ -230,12 +246,17 @@ export class MappedPages {
   async overdue({ volume, freeze }: Extract<Invalidation, { what: 'overdue' }>): Promise<void> {
     const freezeFile = async (node: NodeReference): Promise<void> => {
       this.suspect(node);
-      if (!this.#options.isWritten(node)) return;
-      await this.#delegated.freeze(node, freeze);
+      const { isWritten, delegated } = this.#inodes.ensure(node);
+      if (!isWritten) return;
+      await delegated.freeze((offset, length) =>
+        this.#freezing.run(() => freeze(node, offset, length)),
+      );
       // A daemon that hands over still gives delegations back.
       this.#journal.rewriteEvenIfClosed(node);
     };
-    await forEachOf(this.#delegated.filesOf(volume), FREEZING_MAX, freezeFile, () => false);
+    const inodes = this.#inodes.inVolume(volume).filter(({ delegated }) => delegated.mayExist);
+    const nodes = inodes.map(({ node }) => node);
+    await forEachOf(nodes, FREEZING_MAX, freezeFile, () => false);
   }
 
   /**
@@ -244,8 +265,7 @@ export class MappedPages {
    */
   openedForPages(node: NodeReference): boolean {
     const key = nodeKey(node);
-    this.#cached.add(key);
-    this.#alone.set(key, node.volume);
+    this.#withPages(node).isAlone = true;
     const isKept = this.#kept.has(key);
     this.#kept.set(key, node.volume);
     return isKept;
@@ -253,7 +273,7 @@ export class MappedPages {
 
   /** Others may change the files of a volume: what is open there is void. */
   shared(volume: VolumeNumber): void {
-    for (const [key, other] of this.#alone) if (other === volume) this.#alone.delete(key);
+    for (const inode of this.#inodes.inVolume(volume)) inode.isAlone = false;
   }
 
   /** To be called before the kernel is told to drop what it has of a volume: it is not told of files that are closed. */
@@ -265,7 +285,7 @@ export class MappedPages {
   /** The kernel may have pages of this file that nobody protects. */
   suspect(node: NodeReference): void {
     const key = nodeKey(node);
-    this.#cached.add(key);
+    this.#withPages(node);
     // Those that are still on their way when the time is over are waited for by the kernel.
     if (this.#unprotected.has(key)) return;
     const timer = setTimeout(() => this.#refreshSoon(node), UNPROTECTED_MS_MAX);
@@ -292,12 +312,13 @@ export class MappedPages {
   /** Whether the kernel may have pages from before this change time. True for a while, since it may ignore an answer. */
   mayBeOlder(node: NodeReference, ctimeNs: bigint): boolean {
     const nowMs = performance.now();
-    const last = this.#checked.get(nodeKey(node));
+    const inode = this.#inodes.ensure(node);
+    const last = inode.lastCheck;
     if (last?.ctimeNs === ctimeNs) return nowMs < last.newUntilMs;
-    const newUntilMs = this.mayHave(node) ? nowMs + UNPROTECTED_MS_MAX : 0;
-    this.#checked.set(nodeKey(node), { ctimeNs, newUntilMs });
-    // A read follows. Also, `closed` is called only for files in this set.
-    this.#cached.add(nodeKey(node));
+    const newUntilMs = inode.mayHavePages ? nowMs + UNPROTECTED_MS_MAX : 0;
+    inode.lastCheck = { ctimeNs, newUntilMs };
+    // The kernel checks only before a read, which fills its pages.
+    inode.mayHavePages = true;
     return newUntilMs > 0;
   }
 
@@ -322,11 +343,11 @@ export class MappedPages {
 
   /** {@link refresh} for a lock that was taken. Once is enough in each `hold` (FileSystem.holdOf): no other host writes meanwhile. */
   async locked(node: NodeReference, hold: number | undefined): Promise<void> {
-    const key = nodeKey(node);
-    if (hold !== undefined && this.#refreshedIn.get(key) === hold) return;
-    this.#refreshedIn.delete(key);
+    const inode = this.#inodes.ensure(node);
+    if (hold !== undefined && inode.refreshedInEpoch === hold) return;
+    inode.refreshedInEpoch = undefined;
     await this.refresh(node);
-    if (hold !== undefined && this.mayHave(node)) this.#refreshedIn.set(key, hold);
+    if (hold !== undefined && inode.mayHavePages) inode.refreshedInEpoch = hold;
   }
 
   /** Resolves when the kernel has written back all that was stored to this file. It can only be told to drop the pages too. */
@@ -340,19 +361,24 @@ export class MappedPages {
   }
 
   async #dropAll(node: NodeReference): Promise<void> {
-    const key = nodeKey(node);
-    const drop = (): Promise<void> =>
-      this.#delegated.dropAll(node, () => this.#drop(node, WHOLE_FILE));
-    const originals = this.#originals.get(key);
-    if (originals === undefined && !this.#delegated.isFrozen(node)) return drop();
-    await (originals?.dropAll(drop) ?? drop());
-    if (this.#originals.get(key)?.bytes === 0) this.#originals.delete(key);
+    const dropPages = (): Promise<void> => this.#drop(node, WHOLE_FILE);
+    const inode = this.#inodes.get(node);
+    if (inode === undefined) return dropPages();
+    const drop = (): Promise<void> => inode.delegated.dropAll(dropPages);
+    if (inode.twins === undefined && !inode.delegated.isFrozen) return drop();
+    await (inode.twins?.dropAll(drop) ?? drop());
+    // The file may have been closed, and even opened again, during the drop.
+    const current = this.#inodes.get(node);
+    if (current?.twins?.bytes === 0) {
+      current.twins = undefined;
+      this.#inodesWithTwins -= 1;
+    }
     this.#journal.rewrite(node);
   }
 
   /** Resolves when the kernel has written back and dropped its pages of a part of a file, if it has any. */
   async drop(node: NodeReference, range: ByteSpan): Promise<void> {
-    if (this.#cached.has(nodeKey(node))) await this.#drop(node, range);
+    if (this.mayHave(node)) await this.#drop(node, range);
   }
 
   async #drop(node: NodeReference, range: ByteSpan): Promise<void> {
@@ -372,18 +398,13 @@ export class MappedPages {
 
   /** Whether the kernel may have pages of the file. */
   mayHave(node: NodeReference): boolean {
-    return this.#cached.has(nodeKey(node));
+    return this.#inodes.get(node)?.mayHavePages === true;
   }
 
-  /** Nobody has the file open or mapped any more: the kernel drops its pages before the next open ends. */
-  closed(node: NodeReference): void {
-    this.#cached.delete(nodeKey(node));
-    this.#checked.delete(nodeKey(node));
-    this.#refreshedIn.delete(nodeKey(node));
-    this.#alone.delete(nodeKey(node));
-    this.#delegated.forget(node);
-    this.#originals.delete(nodeKey(node));
-    this.#journal.rewrite(node);
+  /** Removes the journal of an inode that was dropped at its last close. The kernel drops the pages before the next open ends. */
+  closed({ node, twins, mayHavePages }: OpenInode): void {
+    if (twins !== undefined) this.#inodesWithTwins -= 1;
+    if (mayHavePages) this.#journal.rewrite(node);
   }
 
   /** Takes over what earlier daemons knew of the files that are open for writing. `onUnknown` must keep a file's pages from being written back. */

@@ -1,5 +1,6 @@
 import { HoldfastError, type NodeReference } from '@holdfast/protocol';
 import { expect, it, vi } from 'vitest';
+import { OpenInodes } from '../inodes/open-inode.ts';
 import { UnlockedStores } from './unlocked-stores.ts';
 
 const FILE = { volume: 1, ino: 5 } as NodeReference;
@@ -7,8 +8,14 @@ const ELSEWHERE = { volume: 2, ino: 5 } as NodeReference;
 
 function begin(isHeld = true) {
   const writeBack = vi.fn<(node: NodeReference) => Promise<void>>(async () => {});
-  const stores = new UnlockedStores({ isHeld: () => isHeld, writeBack, inTime: (work) => work });
-  return { writeBack, stores };
+  const inodes = new OpenInodes();
+  const stores = new UnlockedStores({
+    inodes,
+    isHeld: () => isHeld,
+    writeBack,
+    inTime: (work) => work,
+  });
+  return { inodes, writeBack, stores };
 }
 
 it('writes back before the unlock where others can lock', async () => {
@@ -35,12 +42,12 @@ it('puts nothing off for a file while it is linked, and leaves the others alone'
 });
 
 it('tries again after an outage, unless the file was closed', async () => {
-  const { stores, writeBack } = begin();
+  const { inodes, stores, writeBack } = begin();
   await stores.unlocking(FILE);
   writeBack.mockRejectedValue(new HoldfastError('DEADLINE'));
   await expect(stores.writeBack()).rejects.toMatchObject({ code: 'DEADLINE' });
   await expect(stores.writeBack()).rejects.toMatchObject({ code: 'DEADLINE' });
-  stores.closed(FILE);
+  inodes.drop(inodes.ensure(FILE));
   await stores.writeBack();
 });
 

@@ -1,8 +1,10 @@
 /** Makes sure that whoever locks a file next, on any host, sees what was stored to its mappings before the unlock. */
 import { type NodeReference, nodeKey, type VolumeNumber } from '@holdfast/protocol';
+import type { OpenInodes } from '../inodes/open-inode.ts';
 
 /** What {@link UnlockedStores} works with. */
 export interface UnlockedStoresOptions {
+  readonly inodes: OpenInodes;
   /**
    * Whether the file is held exclusively and can leave the hold only when that ends, or by a link.
    * {@link UnlockedStores.writeBack} is called before a hold ends.
@@ -20,7 +22,6 @@ export interface UnlockedStoresOptions {
  */
 export class UnlockedStores {
   readonly #options: UnlockedStoresOptions;
-  readonly #putOff = new Map<string, { readonly node: NodeReference }>();
   /** Files that are getting another name. The kernel sends one link of a file at a time. */
   readonly #linking = new Set<string>();
   #isStopping = false;
@@ -54,13 +55,15 @@ export class UnlockedStores {
   async beforeNamesChange(volume: VolumeNumber): Promise<void> {
     const isDue = (node: NodeReference): boolean =>
       node.volume === volume && !this.#mayPutOff(node);
-    if (this.#putOff.values().some(({ node }) => isDue(node)))
+    if (this.#options.inodes.withUnlockedStores.values().some(({ node }) => isDue(node)))
       await this.#options.inTime(this.#writeBack(isDue));
   }
 
   /** The file may have stores from before an unlock. */
   putOff(node: NodeReference): void {
-    this.#putOff.set(nodeKey(node), { node });
+    const inode = this.#options.inodes.ensure(node);
+    inode.deferredUnlocks += 1;
+    this.#options.inodes.withUnlockedStores.add(inode);
   }
 
   /** Does what was put off in a volume, or in all. Throws outages; then it is still to be done. */
@@ -69,11 +72,14 @@ export class UnlockedStores {
   }
 
   async #writeBack(isDue: (node: NodeReference) => boolean): Promise<void> {
-    const due = [...this.#putOff].filter(([, { node }]) => isDue(node));
+    const { withUnlockedStores } = this.#options.inodes;
+    const due = [...withUnlockedStores]
+      .filter(({ node }) => isDue(node))
+      .map((inode) => ({ inode, unlocks: inode.deferredUnlocks }));
     await Promise.all(
-      due.map(async ([key, entry]) => {
-        await this.#options.writeBack(entry.node);
-        if (this.#putOff.get(key) === entry) this.#putOff.delete(key);
+      due.map(async ({ inode, unlocks }) => {
+        await this.#options.writeBack(inode.node);
+        if (inode.deferredUnlocks === unlocks) withUnlockedStores.delete(inode);
       }),
     );
   }
@@ -82,12 +88,7 @@ export class UnlockedStores {
   stop(): Promise<void> {
     this.#isStopping = true;
     const writingBack = this.writeBack();
-    this.#putOff.clear();
+    this.#options.inodes.withUnlockedStores.clear();
     return writingBack;
-  }
-
-  /** Nobody has the file open or mapped any more. */
-  closed(node: NodeReference): void {
-    this.#putOff.delete(nodeKey(node));
   }
 }

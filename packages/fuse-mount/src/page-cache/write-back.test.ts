@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type FreezeBytes, HoldfastError, type NodeReference } from '@holdfast/protocol';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { OpenHandles } from '../inodes/handles.ts';
 import { MappedPages } from './mapped-pages.ts';
 import { type WriteBackTarget, writePagesBack } from './write-back.ts';
 import type { ByteSpan } from './write-order.ts';
@@ -19,6 +20,7 @@ class Mapping {
   readonly file = this.#whole.subarray(OFFSET, OFFSET + MIB);
   readonly pages = Buffer.alloc(MIB);
   readonly directory = mkdtempSync(join(tmpdir(), 'pages-'));
+  #handles = new OpenHandles();
   mappedPages = this.#newDaemon();
   /** Of the changes. */
   readonly ids: number[] = [];
@@ -29,9 +31,11 @@ class Mapping {
   beforeWrite = (): unknown => undefined;
 
   #newDaemon(): MappedPages {
+    this.#handles = new OpenHandles();
+    this.open();
     return new MappedPages({
+      inodes: this.#handles.inodes,
       isCached: () => this.isCached,
-      isWritten: () => true,
       drop: () => this.dropped,
       readFrozen: async ({ extents }, offset, length) =>
         extents.flatMap(({ source }) =>
@@ -40,6 +44,14 @@ class Mapping {
       directory: this.directory,
       onFailure: () => {},
     });
+  }
+
+  open(): void {
+    this.#handles.opened(2, { node: NODE, write: true, isPaged: false, age: 0 });
+  }
+
+  close(): void {
+    this.mappedPages.closed(this.#handles.closed(2) ?? expect.unreachable());
   }
 
   killDaemon(): void {
@@ -107,7 +119,8 @@ describe.each([true, false])('a killed daemon; under a delegation: %s', (isCache
   };
   const steps = [() => mapping.writeElsewhere('B'), store('a'), store('.b')];
   beforeEach(() => {
-    mapping.mappedPages.closed(NODE);
+    mapping.close();
+    mapping.open();
     mapping.isCached = isCached;
     return mapping.pageIn();
   });
@@ -128,7 +141,7 @@ describe.each([true, false])('a killed daemon; under a delegation: %s', (isCache
   });
 
   it('leaves nothing of a file that was closed', () => {
-    mapping.mappedPages.closed(NODE);
+    mapping.close();
     expect(readdirSync(mapping.directory)).toEqual([]);
   });
 });
@@ -222,7 +235,7 @@ it('keeps a file frozen beyond a drop that began before, but not beyond its last
   mappedPages.suspect(NODE);
   await Promise.all([mappedPages.refresh(NODE), mapping.writeElsewhere('B')]);
   expect(areUpToDate()).toBe(false);
-  mappedPages.closed(NODE);
+  mapping.close();
   expect(areUpToDate()).toBe(true);
 });
 

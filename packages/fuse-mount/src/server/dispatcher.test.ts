@@ -192,7 +192,7 @@ describe.each([
       await expect.poll(() => kernel.receive().at(-1)?.errno).toBe(ERRNO['ESTALE']);
       expect(server.openFiles).toBe(0);
       const writeLocks = inherited.mock.contexts[0] as WriteLocks;
-      expect(writeLocks.mayEnd(node, { type: 'unlock' } as never)).toBe(false);
+      expect(writeLocks.mayEnd({ type: 'unlock' } as never)).toBe(false);
     },
   );
 

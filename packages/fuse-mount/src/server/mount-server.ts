@@ -40,7 +40,6 @@ import type { InitRequest, RequestHeader } from '../kernel/requests.ts';
 import { MOUNT_LIMITS } from '../limits.ts';
 import { DeferredRelease } from '../locks/deferred-release.ts';
 import { LockOwners } from '../locks/lock-owners.ts';
-import { WriteLocks } from '../locks/write-locks.ts';
 import { MappedPages, UNPROTECTED_MS_MAX } from '../page-cache/mapped-pages.ts';
 import { SlowDrops } from '../page-cache/slow-drops.ts';
 import { UnlockedStores } from '../page-cache/unlocked-stores.ts';
@@ -108,15 +107,8 @@ export class MountServer {
     flush: () => this.#flushPages(),
     nowMs: () => performance.now(),
   });
-  readonly #writeLocks = new WriteLocks();
   readonly #freshEntries = new FreshEntries();
-  readonly #unlockedStores = new UnlockedStores({
-    isHeld: (node) => this.#options.fileSystem.holdOf(node, true) !== undefined,
-    inTime: (writingBack) => this.#inTime(writingBack),
-    writeBack: async (node) => {
-      if (this.#handles.isWritten(node)) await this.#mappedPages.writeBack(node);
-    },
-  });
+  readonly #unlockedStores: UnlockedStores;
   #state: MountState | undefined;
   #dialect: Dialect | undefined;
   #isResuming = false;
@@ -148,13 +140,22 @@ export class MountServer {
       runnableTicksOf,
       nowMs: () => performance.now(),
     });
+    const { inodes } = this.#handles;
     this.#mappedPages = new MappedPages({
+      inodes,
       isCached: (node) => options.fileSystem.isCached(node),
       drop: (node, range) => this.#slowDrops.watch(this.#invalidator.dropPages(node, range)),
-      isWritten: (node) => this.#handles.isWritten(node),
       readFrozen: (...what) => options.fileSystem.readFrozen(...what),
       directory: directory && memoryDirectory(directory, 'pages'),
       onFailure: (event, error) => options.observer.onProblem?.(event, { error }),
+    });
+    this.#unlockedStores = new UnlockedStores({
+      inodes,
+      isHeld: (node) => options.fileSystem.holdOf(node, true) !== undefined,
+      inTime: (writingBack) => this.#inTime(writingBack),
+      writeBack: async (node) => {
+        if (inodes.get(node)?.isWritten) await this.#mappedPages.writeBack(node);
+      },
     });
     this.#writeOrder = new WriteOrder({
       dropPages: (node, range) => this.#mappedPages.drop(node, range),
@@ -300,7 +301,6 @@ export class MountServer {
       invalidator: this.#invalidator,
       mappedPages: this.#mappedPages,
       unlockedStores: this.#unlockedStores,
-      writeLocks: this.#writeLocks,
       slowDrops: this.#slowDrops,
       released: (node, request) => this.#dispatcher.released(node, request),
       onServerFile: (file) => this.#options.observer.onServerFile?.(file),
@@ -358,7 +358,7 @@ export class MountServer {
     for (const [handle, { node, write, isPaged }] of this.#handles.entries()) {
       const isAlone = isPaged && !this.#handles.isVoid(handle);
       fileSystem.reopen(node, { write, isAlone });
-      this.#writeLocks.inherited(node, handle);
+      this.#handles.inodes.ensure(node).writeLocks.inherited(handle);
       if (write) this.#unlockedStores.putOff(node);
       if (isAlone) this.#mappedPages.openedForPages(node);
       else this.#mappedPages.suspect(node); // of what its predecessor gave the kernel nothing is known
@@ -386,7 +386,7 @@ export class MountServer {
     const file = this.#handles.get(requestId);
     const open = file ?? this.#handles.directory(requestId);
     if (open === undefined) return;
-    forgetOpen(requestId, open.node, this.#requireState());
+    forgetOpen(requestId, this.#requireState());
     fileSystem.release(open.node, { write: file?.write === true }).catch((error: unknown) => {
       observer.onProblem?.('release.failed', { error });
     });
