@@ -1,4 +1,4 @@
-/** Notices a database server that starts on this host, with or without Docker, and has the cluster keep other hosts out. */
+/** Notices a database server that starts on this host, with or without Docker, and makes the cluster keep other hosts out. */
 import type { ClusterClient } from '@holdfast/client';
 import {
   DATABASE_DEPTH_MAX,
@@ -14,7 +14,7 @@ import {
 import { keepTrying } from '@holdfast/waiting';
 import { processNameOf } from '../device/caller.ts';
 
-/** The mount asks for itself, not for a program. */
+/** The context of requests that the mount makes for itself, not for a program. */
 const OWN_REQUEST = { uid: 0, gid: 0, pid: 0, requestId: 0 } as const;
 
 /** A file that database servers make or look up when they start, and the thread that is doing so. */
@@ -24,7 +24,7 @@ export interface ServerFile {
   readonly pid: number;
 }
 
-/** Tells the cluster of the database servers that run on this host. */
+/** Notifies the cluster of the database servers that run on this host. */
 export class DatabaseServers {
   readonly #client: ClusterClient;
   readonly #warn: (fields: Readonly<Record<string, unknown>>) => void;

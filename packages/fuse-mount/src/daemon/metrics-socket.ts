@@ -5,19 +5,19 @@ import { join } from 'node:path';
 import { STATE_FILE } from '../restart/restart.ts';
 import type { MountMetrics } from './metrics.ts';
 
-/** Milliseconds for an answer of a daemon that has much to do. */
+/** Milliseconds to wait for the response of a busy daemon. */
 const ANSWER_MS_MAX = 2_000;
 
-/** Serves them for root alone until the process ends; resolves when it listens. */
+/** Serves the metrics, to root only, until the process ends. Resolves when the socket is listening. */
 export async function serveMetrics(stateDirectory: string, metrics: MountMetrics): Promise<void> {
   const path = join(stateDirectory, STATE_FILE.metrics);
-  // That of an earlier daemon.
+  // Remove the socket of an earlier daemon.
   rmSync(path, { force: true });
   await throughDescriptor(stateDirectory, (short) => metrics.serve({ path: short }));
   chmodSync(path, 0o600);
 }
 
-/** What `/metrics` says, for {@link serveMetrics}; undefined while no daemon answers, as when one is being started. */
+/** Reads the metrics that {@link serveMetrics} serves. Undefined while no daemon responds, for example during a restart. */
 export async function readMetrics(stateDirectory: string): Promise<string | undefined> {
   try {
     return await throughDescriptor(stateDirectory, (socketPath) =>

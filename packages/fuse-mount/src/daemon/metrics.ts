@@ -9,7 +9,7 @@ const BUCKETS_SECONDS = [0.0001, 0.0005, 0.002, 0.01, 0.05, 0.2, 1, 5, 30];
 /** Requests that are entered into the histogram together. */
 const UNOBSERVED_MAX = 256;
 
-/** What is counted elsewhere, and asked for at each scrape. */
+/** Values that are counted elsewhere, and read at each scrape. */
 export interface MountFacts {
   readonly openFiles: number;
   readonly heldVolumes: number;
@@ -39,7 +39,7 @@ function longestWaits(facts: () => MountFacts): Gauge<'op'> {
 
 /** Metrics of one mount. */
 export class MountMetrics implements MountObserver {
-  /** Where they are registered. */
+  /** The registry of all metrics of the mount. */
   readonly registry = new Registry();
   readonly #requests: Histogram<'op'> = new Histogram({
     name: 'holdfast_mount_request_seconds',
@@ -49,7 +49,7 @@ export class MountMetrics implements MountObserver {
     registers: [this.registry],
     collect: () => this.#observe(),
   });
-  /** Requests that the histogram does not have yet: many in a row cost a fraction of what each costs by itself. */
+  /** Requests that are not in the histogram yet. Adding them in a batch costs a fraction of adding each by itself. */
   readonly #unobserved: { readonly op: string; readonly seconds: number }[] = [];
   readonly #failures = new Counter({
     name: 'holdfast_mount_request_failures_total',

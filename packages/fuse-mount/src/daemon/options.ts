@@ -8,14 +8,14 @@ import { type MountUsers, parseMountUsers } from './mount-users.ts';
 export interface DaemonOptions {
   readonly descriptor: number;
   readonly mountpoint: string;
-  /** Where containers get their volumes from; none: no container does. */
+  /** The path from which containers get their volumes. Absent if the mount serves no containers. */
   readonly volumesPath?: string;
   /** Who may enter the mountpoint; the volumes' own modes hold as well. */
   readonly listAccess: MountUsers;
   readonly stateDirectory: string;
   readonly dataDirectory: string;
   readonly addresses: readonly string[];
-  /** Program that renews the certificate; none: it is only taken up when others have. */
+  /** The program that renews the certificate. Without one, the mount only loads a certificate that another process has renewed. */
   readonly renewBy?: string;
   readonly operationWaitMs?: number;
   readonly metrics?: { readonly host: string; readonly port: number };

@@ -3,9 +3,9 @@ import type { ClusterClient } from '@holdfast/client';
 import { HoldfastError } from '@holdfast/protocol';
 import { pause } from '@holdfast/waiting';
 
-/** Milliseconds before each look at the peers. */
-const LOOK_MS = 500;
-/** Looks in a row that must find no quorum: the network may have stumbled. */
+/** Milliseconds before each check of the peers. */
+const CHECK_MS = 500;
+/** Consecutive checks that must find no quorum, because one miss may be a network glitch. */
 const MISSES = 2;
 
 type Peers = Pick<ClusterClient, 'missingPeers'>;
@@ -22,7 +22,7 @@ export async function whileQuorum(peers: Peers, work: Promise<void>): Promise<vo
 
 async function watch(peers: Peers, over: AbortSignal): Promise<void> {
   for (let misses = 0; ; ) {
-    await pause(LOOK_MS, over);
+    await pause(CHECK_MS, over);
     if (over.aborted) return;
     // It throws when no peer has ever answered.
     const missing = await peers.missingPeers(true).catch(String);
