@@ -1,8 +1,8 @@
-/** Which files the kernel has only just got from a listing, so that the next listing can leave out their attributes. */
+/** Tracks the files that the kernel has just got from a listing, so that the next listing can leave out their attributes. */
 import type { ListedEntry, NodeReference, VolumeNumber } from '@holdfast/protocol';
 import { VALID_MS_MAX } from '../kernel/encode.ts';
 
-/** Files that are remembered. At one more, all are forgotten. */
+/** Files that are remembered. When the limit is exceeded, all are forgotten. */
 export const FRESH_MAX = 65_536;
 
 interface Fresh {
@@ -20,7 +20,7 @@ export class FreshEntries {
   readonly #volumes = new Map<VolumeNumber, Map<number, Fresh>>();
   #count = 0;
 
-  /** The kernel gets an entry with its attributes. `nowMs` is of a clock that never goes back. */
+  /** Records that the kernel gets an entry with its attributes. `nowMs` comes from a monotonic clock. */
   told(parent: NodeReference, entry: ListedEntry, nowMs: number): void {
     const { node, name, attributes, validMs } = entry;
     // The kernel drops the attributes of a directory or a link whenever it is read.
@@ -35,7 +35,7 @@ export class FreshEntries {
     const files = this.#volumes.get(node.volume) ?? new Map<number, Fresh>();
     this.#volumes.set(node.volume, files);
     if (!files.has(node.ino)) this.#count += 1;
-    // The other half is for the program to get to the entry.
+    // Only half of the time counts, so that the program has the rest to reach the entry.
     const untilMs = nowMs + Math.min(validMs, VALID_MS_MAX) / 2;
     files.set(node.ino, { parent: parent.ino, name, untilMs });
   }
@@ -46,12 +46,12 @@ export class FreshEntries {
     return fresh?.name === name && fresh.parent === parent.ino && nowMs < fresh.untilMs;
   }
 
-  /** The kernel may have dropped a file's attributes. */
+  /** Forgets a file whose attributes the kernel may have dropped. */
   forget({ volume, ino }: NodeReference): void {
     if (this.#volumes.get(volume)?.delete(ino) === true) this.#count -= 1;
   }
 
-  /** The same for all files of a volume. */
+  /** Forgets all files of a volume. */
   forgetVolume(volume: VolumeNumber): void {
     this.#count -= this.#volumes.get(volume)?.size ?? 0;
     this.#volumes.delete(volume);

@@ -1,4 +1,4 @@
-/** Has the kernel drop names, attributes and pages that another host has changed. */
+/** Makes the kernel drop names, attributes and pages that another host has changed. */
 
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import {
@@ -17,10 +17,10 @@ import { encodeInvalidateEntry, encodeInvalidateInode, encodePrune } from '../ke
 import { type ByteSpan, WHOLE_FILE } from '../page-cache/write-order.ts';
 import { type CallerWatch, LastFound, takenIn } from '../quirks/woken-callers.ts';
 
-/** Offset of a notice that leaves the pages of a file alone. */
+/** Offset of a notification that leaves the pages of a file alone. */
 const NO_PAGES = -1;
 
-/** An inode of which the kernel may have attributes, and the mode that it was last told. */
+/** An inode of which the kernel may have attributes, and the mode that it last got. */
 interface AnsweredNode {
   readonly node: NodeReference;
   readonly mode: number;
@@ -32,7 +32,7 @@ interface AnsweredName {
   readonly name: string;
 }
 
-/** A request for a name: its directory, and the thread that waits for the answer. */
+/** A request for a name: its directory, and the thread that waits for the reply. */
 interface Asker {
   readonly node: NodeReference;
   readonly pid: number;
@@ -42,35 +42,38 @@ interface Asker {
 interface MetadataCache {
   readonly nodes: Map<number, AnsweredNode>;
   readonly names: Map<string, AnsweredName>;
-  /** When each thread (pid) was last answered a name. */
+  /** When each thread (pid) last got a name in a reply. */
   readonly callers: Map<number, number>;
   /** The longest time for which one of these names was valid, in milliseconds. */
   validMs: number;
 }
 
-/** The names of a volume that is being dropped. A rename may move a cached entry to another name before its notice arrives. */
+/**
+ * The names of a volume that is being invalidated. A rename may move a cached entry to another name before its notification
+ * arrives.
+ */
 interface Expiry {
-  /** Those for which a notice has yet to be sent. */
+  /** The names for which a notification has yet to be sent. */
   readonly names: Map<string, AnsweredName>;
-  /** Keys of those that may still have time left. Undefined before the first notices: any may. */
+  /** Keys of the names that may still be valid. Undefined before the first notifications, when any name may be. */
   valid?: Set<string>;
 }
 
-/** Inodes whose ACLs the kernel may have kept; the longest unused is dropped first, there too. */
+/** Inodes whose ACLs the kernel may cache. Beyond that, the least recently used is dropped, in the kernel too. */
 const ACLS_MAX = 65_536;
 
-/** Names of a volume beyond which the kernel is not let remember absent ones: each lengthens a recall. */
+/** Names of a volume beyond which the kernel may not cache negative entries, because each name lengthens a recall. */
 const NAMES_MAX = 16_384;
 
-/** Milliseconds that the kernel may keep a name longer than it was told: it counts in ticks of up to 10 ms, and a few may be late. */
+/** Milliseconds that the kernel may keep a name longer than the reply allowed: it counts in ticks of up to 10 ms, and a few may be late. */
 export const TICKS_MS = 100;
 
 type Generation = Map<VolumeNumber, MetadataCache>;
 
 /**
- * Drops what the kernel caches. It remembers which answers carried a time; since no answer is
- * valid for longer than VALID_MS_MAX, two generations of that length hold all that can still be
- * cached, and nothing has to be counted or forgotten. What is in snapshots never changes.
+ * Invalidates the kernel's caches. It remembers which replies were cacheable. No reply is valid for longer than VALID_MS_MAX,
+ * so two generations of that length hold everything that can still be cached, and no reference counts are needed. Snapshots
+ * never change, and are not tracked.
  */
 export class Invalidator {
   readonly #channel: Pick<Channel, 'notify' | 'notifyAll' | 'notifyNow'>;
@@ -78,18 +81,18 @@ export class Invalidator {
   readonly #nowMs: () => number;
   readonly #watch: CallerWatch;
   readonly #lastFound: LastFound;
-  /** Until then the kernel may cache answers of an earlier daemon. */
+  /** Until then the kernel may cache replies of an earlier daemon. */
   readonly #unknownUntilMs: number;
   #current: Generation = new Map();
   #previous: Generation = new Map();
   #rotatedAtMs: number;
-  /** Volumes that are being dropped: who comes second finds nothing left to drop, and has to wait all the same. */
+  /** Volumes that are being invalidated. A second caller finds nothing left to drop, but must still wait for the first. */
   readonly #dropping = new Map<VolumeNumber, Promise<unknown>>();
   /** How many drops of volumes have begun, and the number of each volume's last one. */
   #drops = 0;
   readonly #lastDrops = new Map<VolumeNumber, number>();
   readonly #expiries = new Map<Expiry, VolumeNumber>();
-  /** Inodes of which the kernel may keep ACLs: these have no time. By volume and inode. */
+  /** Inodes whose ACLs the kernel may cache, by volume and inode. Cached ACLs never expire. */
   readonly #acls = new LRUCache<string, NodeReference>({
     maxSize: ACLS_MAX,
     sizeCalculation: () => 1,
@@ -107,7 +110,7 @@ export class Invalidator {
       /** FileSystem.isCached. */
       readonly isCached: (node: NodeReference) => boolean;
       readonly isRestart: boolean;
-      /** Milliseconds for which there was no daemon before this one. Earlier answers are that much closer to their end. */
+      /** Milliseconds for which there was no daemon before this one. Earlier replies expire that much sooner. */
       readonly backoffMs: number;
     },
   ) {
@@ -124,8 +127,8 @@ export class Invalidator {
   }
 
   /**
-   * For answers that wait for something else before they leave. A drop of their volume that begins meanwhile cannot know of
-   * them. The returned function takes the time from an answer whose volume has had one since this call.
+   * For replies that wait for something else before they are sent: an invalidation that begins meanwhile cannot know of them.
+   * The returned function makes a reply uncacheable if its volume has been invalidated since this call.
    */
   watchDrops(): <Answer extends NodeAnswer>(answer: Answer) => Answer {
     const before = this.#drops;
@@ -133,7 +136,7 @@ export class Invalidator {
       (this.#lastDrops.get(answer.node.volume) ?? 0) > before ? { ...answer, validMs: 0 } : answer;
   }
 
-  /** Remembers attributes that are about to be answered. */
+  /** Records attributes that are about to be sent in a reply. */
   attributesAnswered(answer: NodeAnswer): void {
     if (!canChange(answer)) return;
     const { node, attributes } = answer;
@@ -141,9 +144,8 @@ export class Invalidator {
   }
 
   /**
-   * To be told before a change of a file's bytes is answered that may have taken its set-id bits away.
-   * The reply has no room for attributes, and the kernel would go by the old mode and run the new content
-   * as the owner. Nothing holds such a notice up.
+   * Must be called before the reply to a write that may have cleared the set-id bits. The reply carries no attributes, so the
+   * kernel would keep the old mode and run the new content as the owner. This notification never blocks.
    */
   privilegesDropped(node: NodeReference): void {
     const known = [this.#current, this.#previous].map((generation) =>
@@ -153,12 +155,12 @@ export class Invalidator {
     this.dropAttributes(node);
   }
 
-  /** Has the kernel forget a node's attributes at once. It also keeps none from answers that it is waiting for. */
+  /** Makes the kernel forget a node's attributes at once. It also caches none from replies that it is still waiting for. */
   dropAttributes(node: NodeReference): void {
     this.#channel.notifyNow(encodeInvalidateInode(node, NO_PAGES));
   }
 
-  /** Remembers a name that is about to be answered. */
+  /** Records a name that is about to be sent in a reply. */
   nameAnswered(asker: Asker, name: string, answer: NodeAnswer): void {
     this.#lastFound.answered(asker.pid, answer.node);
     if (!canChange(answer)) {
@@ -169,7 +171,7 @@ export class Invalidator {
     this.#keepName(this.#metadataCache(answer.node.volume), asker, name, answer.validMs);
   }
 
-  /** Remembers a name of which the kernel is about to hear that it is absent. False: it must not keep that. */
+  /** Records a negative entry that is about to be sent. Returns false if the kernel must not cache it. */
   absenceAnswered(asker: Asker, name: string, validMs: number): boolean {
     const metadataCache = this.#metadataCache(asker.node.volume);
     if (metadataCache.names.size >= NAMES_MAX) return false;
@@ -189,8 +191,8 @@ export class Invalidator {
   }
 
   /**
-   * Remembers the names of a rename that is about to be done. Within the kernel an entry moves, with the
-   * time for which it may be cached, without any answer naming its new place.
+   * Records the names of a rename before it runs. The kernel moves the cached entry, with its remaining validity, and no reply
+   * mentions the new name.
    */
   namesMoving(from: AnsweredName, to: AnsweredName): void {
     const following = [...this.#expiries].flatMap(([expiry, volume]) => {
@@ -208,10 +210,9 @@ export class Invalidator {
   }
 
   /**
-   * Asks for an ACL that the kernel will keep until it forgets the inode's attributes, whatever becomes
-   * of it elsewhere. Where that may be wrong it is told to forget before it is answered: then it uses
-   * the answer, and keeps nothing. Nothing holds such a notice up: it takes no locks, and who waits for the
-   * answer holds the inode.
+   * Reads an ACL. The kernel caches it until it forgets the inode's attributes, whatever other hosts do. If no delegation
+   * protects the ACL, the attributes are invalidated before the reply, so that the kernel uses it once and does not cache it.
+   * That notification never blocks: it takes no locks, and the waiting caller holds the inode.
    */
   async askingAcl<T>(node: NodeReference, ask: () => Promise<T>): Promise<T> {
     if (node.volume >= SNAPSHOT_NUMBERS_FROM) return ask();
@@ -249,8 +250,8 @@ export class Invalidator {
   }
 
   /**
-   * A thread holds what it has found only once it has woken up. A FORGET before that is for older answers, such as those of
-   * a listing. It would be taken for this one, and the file would be freed under the thread.
+   * A thread references the node that it has looked up only once it has woken up. A FORGET before then is for older replies,
+   * such as those of a listing. It would be mistaken for this lookup's, and the file would be freed under the thread.
    */
   async #prune(nodes: readonly NodeReference[]): Promise<void> {
     await nextTurn(); // a lookup that has just ended is answered first
@@ -291,7 +292,7 @@ export class Invalidator {
     const expiry: Expiry = { names };
     this.#expiries.set(expiry, volume);
     try {
-      // First, because a caller that takes its answer in may sleep on the same pages, and would seem to have gone on.
+      // Pages go first: a caller that is processing its reply may sleep on the same pages, and would seem to have moved on.
       await this.#channel.notifyAll(messages);
       await Promise.all([...callers].map(([pid, atMs]) => takenIn(pid, atMs, this.#watch)));
       await this.#expire(expiry, validMs);
@@ -304,7 +305,7 @@ export class Invalidator {
 
   /**
    * The kernel cannot expire a name while a program changes its directory. That change may wait for another host, whose own
-   * change waits for this one. So it is enough when the names have run out by themselves.
+   * change waits for this one. So it is enough to wait until the names have timed out.
    */
   async #expire(expiry: Expiry, validMs: number): Promise<void> {
     const { names } = expiry;
@@ -342,7 +343,7 @@ function keyOf({ volume, ino }: NodeReference, name: string): string {
   return `${volume}/${ino}/${name}`;
 }
 
-/** Whether something is cached that may come to be wrong. */
+/** Whether the kernel caches a reply that can become stale. */
 function canChange({ node, validMs }: NodeAnswer): boolean {
   return validMs > 0 && node.volume < SNAPSHOT_NUMBERS_FROM;
 }
