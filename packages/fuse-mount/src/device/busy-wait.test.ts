@@ -1,7 +1,7 @@
 import { beforeEach, expect, it } from 'vitest';
 import { BusyWait } from './busy-wait.ts';
 
-/** What a look for a request takes, directly or by a turn of the loop. */
+/** What a poll for a request takes, directly or by a turn of the loop. */
 const LOOK_MS = 0.01;
 let nowMs: number;
 /** When the next request comes; undefined once it is read. */

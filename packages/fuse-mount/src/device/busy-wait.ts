@@ -1,4 +1,4 @@
-/** Looks for requests for a moment after a reply, instead of sleeping: most programs send their next request at once. */
+/** Polls for requests for a moment after a reply, instead of sleeping: most programs send their next request at once. */
 
 /** Milliseconds for a program to wake up and send its next request. */
 const AWAKE_MS = 0.08;
@@ -6,7 +6,7 @@ const AWAKE_MS = 0.08;
 const WITHOUT_TURN_MS = 0.5;
 /** The most reads between two turns, counting those that find nothing. It ends the wait even if the clock stands still. */
 const READS_MAX = 1_000;
-/** Replies after which it is tried again at the latest, when requests do not come in time. */
+/** The longest backoff, in replies, when requests do not arrive in time. */
 const SKIPPED_MAX = 64;
 
 /** What {@link BusyWait} works with. */
@@ -20,8 +20,8 @@ export interface BusyWaitOptions {
 }
 
 /**
- * Sleeping and being woken costs as much processor time as this wait, and more delay. After each wait in vain it is left out
- * twice as often: the program may be slow, or need the very processor that the wait takes.
+ * Sleeping and waking up costs as much CPU time as this wait, and adds more latency. The backoff doubles after each wait that
+ * finds nothing: the program may be slow, or may need the very CPU that the wait occupies.
  */
 export class BusyWait {
   readonly #options: BusyWaitOptions;

@@ -1,10 +1,10 @@
-/** Who has made a request, as procfs tells it: proc_pid_status(5), user_namespaces(7), proc_pid_mountinfo(5). */
+/** Reads the credentials of a request's caller from procfs: proc_pid_status(5), user_namespaces(7), proc_pid_mountinfo(5). */
 import { readFileSync, readlinkSync } from 'node:fs';
 
 /** FUSE_INVALID_UIDGID of fuse.h: with FUSE_ALLOW_IDMAP, only requests that make an inode name their user. */
 const NO_USER = 2 ** 32 - 1;
 
-/** Processes above a caller whose mounts are looked at. */
+/** Ancestors of a caller that are searched for mounts. */
 const ANCESTORS_MAX = 16;
 
 /** Bits of capabilities(7). */
@@ -29,12 +29,12 @@ export interface Caller {
   readonly mayBeMapped: () => boolean;
 }
 
-/** Undefined: the thread is not visible from here. */
+/** The credentials of a thread, or undefined if it is not visible from here. */
 export function callerOf(pid: number): Caller | undefined {
   // Only at '\n': a thread chooses its own name, which may hold '\r' and whatever looks like a field.
   const lines = procText(pid, 'status').split('\n');
   const field = (name: string): string => lines.find((line) => line.startsWith(`${name}:`)) ?? '';
-  // The last of the four is the one for file systems.
+  // The last of the four ids is the file system id.
   const uid = numbersIn(field('Uid')).at(-1);
   const gid = numbersIn(field('Gid')).at(-1);
   if (uid === undefined || gid === undefined) return undefined;
@@ -71,7 +71,7 @@ export function hasMappedMount(mountinfo: string, ofDaemon: string): boolean {
   );
 }
 
-/** False too when the kernel does not say, and the thread is not visible from here. */
+/** Whether the caller is root. False if the request names no user and the thread is not visible from here. */
 export function callerIsRoot({
   uid,
   pid,
@@ -104,7 +104,7 @@ function mountNamespaceOf(pid: number): string | undefined {
 
 function knows(pid: number, file: 'uid_map' | 'gid_map', id: number): boolean {
   const map = procText(pid, file);
-  // In the daemon's own namespace the file tells the ids of the namespace above.
+  // In the daemon's own namespace the file lists the ids of the parent namespace.
   if (map === procText('self', file)) return true;
   const ranges = map.split('\n').map(numbersIn);
   return ranges.some(([, first = 0, count = 0]) => id >= first && id < first + count);
@@ -117,7 +117,7 @@ function numbersIn(line: string): number[] {
 /** A file of a thread in /proc; empty when it cannot be read. */
 export function procText(pid: number | 'self', name: string): string {
   try {
-    // procfs, never the own mount.
+    // A synchronous read is safe: this is procfs, not our own mount.
     return readFileSync(`/proc/${pid}/${name}`, 'latin1');
   } catch {
     return '';

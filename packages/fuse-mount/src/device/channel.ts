@@ -18,7 +18,7 @@ const DRAIN_MAX = 32;
 /** Buffers that writev(2) takes. Node.js would make several calls of more, and the kernel wants a reply in one. */
 const IOV_MAX = 1024;
 
-/** A reply: encoded bytes with room for the header in front, or file data to follow a header. */
+/** A reply: encoded bytes with space for the header in front, or file data to follow a header. */
 export type Reply = Buffer | { readonly data: readonly Uint8Array[] };
 
 /** A request's identity, all that a reply needs of it. */
@@ -26,7 +26,7 @@ type RequestId = Pick<RequestHeader, 'requestId' | 'isResent'>;
 
 /** What the channel calls. */
 export interface ChannelListener {
-  /** One request; the bytes are the channel's and change after the call. Must not throw. */
+  /** Receives one request. The channel reuses the bytes after the call. Must not throw. */
   onRequest(bytes: Buffer): void;
   /** A notification is sent that may have to wait for requests which were not read yet. */
   onNotifying?(): void;
@@ -35,9 +35,9 @@ export interface ChannelListener {
 }
 
 /**
- * The open /dev/fuse of one connection. Reads drain the queue and replies are written on the same
- * thread and at once, which is what makes this cheap; notifications never are, because the kernel
- * may hold them up until we have answered something else (an unkillable deadlock otherwise).
+ * The open /dev/fuse of one connection. Requests are read and replies are written synchronously on the main thread, which makes
+ * them cheap. Notifications that can block are sent from other threads: the kernel may hold them up until we have answered
+ * another request, which would be an unkillable deadlock.
  */
 export class Channel {
   readonly #descriptor: number;
@@ -60,10 +60,10 @@ export class Channel {
   #notifying = 0;
   /** Whether the last {@link readNext} found nothing. */
   #wasEmpty = false;
-  /** Told when a read finds nothing. */
+  /** Callbacks to run when a read finds the queue empty. */
   #waitingForEnd: (() => void)[] = [];
 
-  /** Takes over a descriptor of /dev/fuse that is, or will be, mounted. `readiness` is for tests of the second way. */
+  /** Takes over a descriptor of /dev/fuse that is, or will be, mounted. `readiness` lets tests choose PollReadiness. */
   constructor(descriptor: number, readiness: typeof watch = watch) {
     this.#descriptor = descriptor;
     this.#threads = new NotifierThreads(descriptor);
@@ -82,7 +82,7 @@ export class Channel {
     this.#readiness.useBuffer?.(journal.buffer);
   }
 
-  /** Begins to read. What the journal has of earlier daemons comes first, as if the kernel had sent it again. */
+  /** Starts to read. Requests that earlier daemons left in the journal come first, as if the kernel had resent them. */
   start(listener: ChannelListener): void {
     this.#listener = listener;
     this.#readiness.start((length) => this.#drain(length));
@@ -105,7 +105,7 @@ export class Channel {
     }
   }
 
-  /** The id by which the kernel knows a request: it has not marked those that came from the journal. */
+  /** The id by which the kernel knows a request. Those that came from the journal do not have its resend bit. */
   idOf(request: RequestId): RequestId {
     if (this.#journal === undefined || !request.isResent) return request;
     return { requestId: request.requestId, isResent: false };
@@ -203,7 +203,7 @@ export class Channel {
   /**
    * Sends a notification; resolves when the kernel has done it, which may need replies from us, so
    * it must never be awaited before a reply. Never rejects: what the kernel does not know needs no
-   * notice (ENOENT), and a connection that ended has no caches.
+   * notification (ENOENT), and a connection that ended has no caches.
    */
   notify(message: Buffer): Promise<void> {
     return this.#counted(this.#pool.send(message));
@@ -226,7 +226,7 @@ export class Channel {
     this.#notifying -= 1;
   }
 
-  /** Sends a notification that cannot wait for us, at once: RESEND. False when the kernel does not know it. */
+  /** Synchronously sends a notification that never waits for this daemon, such as RESEND. False when the kernel refuses it. */
   notifyNow(message: Buffer): boolean {
     try {
       writeSync(this.#descriptor, message);

@@ -11,7 +11,7 @@ export function hasFatalSignal(pid: number): boolean {
   if (pid === 0) return false;
   let status: string;
   try {
-    // procfs, never the own mount; a few microseconds, and only on an interrupt.
+    // A synchronous read is safe: this is procfs, not our own mount. It takes a few microseconds, and only on an interrupt.
     status = readFileSync(`/proc/${pid}/status`, 'latin1');
   } catch {
     return false;

@@ -3,13 +3,13 @@ import { isAboutName } from '../kernel/notify.ts';
 import { NOTIFICATIONS_MAX } from './notification-pool.ts';
 import type { NotificationQueue } from './notifier-threads.ts';
 
-/** Notifications from which on starting a thread for them is faster than waking one of the pool for each. */
+/** Number of notifications from which starting a thread is faster than waking a pool thread for each. */
 export const MANY_NOTIFICATIONS = 4_096;
 /** Milliseconds after which the pool has taken about as long as the start of a thread. */
 export const SLOW_MS = 50;
 /** Milliseconds that one notification counts for at most. It may have waited in the kernel, where a thread would wait too. */
 const TURN_MS_MAX = 10;
-/** Notifications that have to be left then for a thread to be worth it. */
+/** Notifications that must remain at that point for a thread to be worth starting. */
 export const LEFT_MIN = 16;
 /** Threads at a time that make up for a slow pool: many volumes may be recalled at once, and each thread takes memory. */
 export const THREADS_MAX = 4;
@@ -18,10 +18,10 @@ export const HELD_UP_MS = 50;
 /** How many help at most: the recalls of other volumes need the pool too. */
 export const HELPERS_MAX = 4;
 
-/** The ways to the kernel. None rejects. */
+/** The ways to send notifications. None of them rejects. */
 export interface NotificationWays {
   readonly byPool: (message: Buffer) => Promise<void>;
-  /** False: there was no thread to be had. */
+  /** Resolves to false when no thread could be started. */
   readonly byThread: (queue: NotificationQueue) => Promise<boolean>;
   /** Whether `byThread` would not have to start one. */
   readonly hasSpareThread: () => boolean;
@@ -52,7 +52,7 @@ export class ManyNotifications {
       if (taken === takenBefore && helpers.length < HELPERS_MAX) helpers.push(this.#byPool(queue));
       takenBefore = taken;
     };
-    // One slow file must not keep the pages of others stale. Names run out by themselves.
+    // One slow file must not keep the pages of others stale. Names time out by themselves.
     const timer = messages.every(isAboutName) ? undefined : setInterval(helpIfHeldUp, HELD_UP_MS);
     await this.#byFastestWay(queue);
     clearInterval(timer);

@@ -6,7 +6,7 @@ import { MOUNT_FLAG, mount, UMOUNT_FLAG, umount } from './native.ts';
 const EBUSY = 16;
 
 /**
- * Opens /dev/fuse and mounts it; returns the descriptor, with whose last copy the mount dies. Throws
+ * Opens /dev/fuse and mounts it; returns the descriptor. The mount dies when its last copy is closed. Throws
  * NOT_FOUND without /dev/fuse, FORBIDDEN without the right to mount.
  */
 export function mountDevice(mountpoint: string): number {

@@ -91,7 +91,7 @@ export function pollReadable(descriptor: number, timeoutMs: number): Promise<num
   });
 }
 
-/** The first `length` bytes of a file as memory, for the life of this process. Their room is reserved. Throws when that fails. */
+/** The first `length` bytes of a file as memory, for the life of this process. Their disk space is allocated. Throws when that fails. */
 export function mapShared(descriptor: number, length: number): Buffer {
   if (cFallocate(descriptor, 0, 0, length) === 0) {
     const address: unknown = cMmap(null, length, PROT_READ_WRITE, MAP_SHARED, descriptor, 0);

@@ -24,8 +24,8 @@ class Lane {
 }
 
 /**
- * Notifications about names have threads of their own. They can be held up for seconds, and names run out by themselves
- * meanwhile. ACLs and pages do not, so what drops them must not wait behind.
+ * Notifications about names have threads of their own, because they can block for seconds. Names time out by themselves
+ * meanwhile, but ACLs and pages do not, so their notifications must not queue behind those about names.
  */
 export class NotificationPool {
   readonly #write: (message: Buffer) => Promise<void>;
@@ -38,7 +38,10 @@ export class NotificationPool {
     this.#write = write;
   }
 
-  /** Resolves when the kernel has done it. An equal one that has not begun yet serves for both, which bounds the queue. */
+  /**
+   * Resolves when the kernel has processed the notification. It is coalesced with an equal one that is still queued, which
+   * bounds the queue.
+   */
   send(message: Buffer): Promise<void> {
     const lane = isAboutName(message) ? this.#names : this.#others;
     if (lane.free > 0) {

@@ -27,7 +27,7 @@ export class NotifierThreads {
     return this.#spare !== undefined;
   }
 
-  /** Resolves when the kernel has done all that no other thread took. False: there was no thread or memory to be had. */
+  /** Resolves when the kernel has done all that no other thread took. False when no thread or memory was available. */
   async send({ messages, taken }: NotificationQueue): Promise<boolean> {
     try {
       const bytes = Buffer.concat(messages);

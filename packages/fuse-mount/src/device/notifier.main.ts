@@ -13,7 +13,7 @@ parentPort?.on('message', ({ bytes, taken }: { bytes: Uint8Array; taken: Int32Ar
     try {
       writeSync(descriptor, bytes, at, length);
     } catch {
-      // What the kernel does not know needs no notice, and a connection that ended has no caches.
+      // An entry that the kernel does not know needs no notification, and a connection that has ended has no caches.
     }
     next = Atomics.add(taken, 0, 1);
   }

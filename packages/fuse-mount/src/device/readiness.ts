@@ -1,7 +1,7 @@
 /** Waits until /dev/fuse has a request. */
 import { duplicate, pollReadable } from './native.ts';
 
-/** Told about a device that can be read; implemented twice because one way rests on Node's internals. */
+/** Watches a device for requests. There are two implementations, because the faster one relies on Node's internals. */
 export interface Readiness {
   /**
    * From now on `onReady` is called while the device has requests. Its argument is the length of a
@@ -119,7 +119,7 @@ export class PollReadiness implements Readiness {
   }
 }
 
-/** The best way to watch a device that this Node has. */
+/** Watches a device in the fastest way that this version of Node supports. */
 export function watch(descriptor: number, buffer: Uint8Array): Readiness {
   try {
     return new PipeReadiness(descriptor, buffer);

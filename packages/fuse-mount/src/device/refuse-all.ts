@@ -6,7 +6,7 @@ import { Channel } from './channel.ts';
 
 /**
  * Answers ENOTCONN from now on, as the kernel does when the device is closed. But a notification keeps the device open, and
- * may be waiting for one of these requests. `unanswered` are those that were read before. `onEnd` is told of the unmount.
+ * may be waiting for one of these requests. `unanswered` are those that were read before. `onEnd` is called at the unmount.
  */
 export function refuseAll(
   descriptor: number,
@@ -18,7 +18,7 @@ export function refuseAll(
   for (const request of unanswered) channel.replyError(request, ENOTCONN);
   channel.start({
     onRequest: (bytes) => {
-      // The kernel ignores an answer to what wants none.
+      // The kernel ignores a reply to a request that expects none.
       const header = decodeRequest(bytes)?.header;
       if (header !== undefined) channel.replyError(header, ENOTCONN);
     },

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 
-/** Places of `utime` and `stime` among the fields that follow the program's name: proc_pid_stat(5). */
+/** Positions of `utime` and `stime` among the fields that follow the program's name: proc_pid_stat(5). */
 const USER_TIME_AT = 11;
 const SYSTEM_TIME_AT = 12;
 

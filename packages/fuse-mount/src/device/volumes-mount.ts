@@ -1,8 +1,8 @@
 /**
- * What a container does stays in the container. At the mountpoint of the host set-user-ID programs give
- * no rights and device nodes cannot be opened: any root of any container may have made them. Containers
- * need both, so they get their volumes from a second mount of the same file system, below a directory that
- * only root can enter; so does Docker with its local volumes.
+ * Makes the second mount, from which containers get their volumes. At the host's mountpoint, set-user-ID programs give no
+ * rights and device nodes cannot be opened, because root in any container may have made them. Containers need both, so they use
+ * a second mount of the same file system, below a directory that only root can enter. Docker does the same for its local
+ * volumes.
  */
 import { chmodSync, mkdirSync, readFileSync, rmdirSync } from 'node:fs';
 import { dirname } from 'node:path';
@@ -15,7 +15,7 @@ import { MOUNT_FLAG, mount, UMOUNT_FLAG, umount } from './native.ts';
  * system, so its own daemon may call it. Throws FORBIDDEN without the right to mount.
  */
 export function showVolumes(mountpoint: string, path: string, stage: string): void {
-  while (umount(stage, UMOUNT_FLAG.detach) === 0); // of a daemon that was killed right here
+  while (umount(stage, UMOUNT_FLAG.detach) === 0); // left by a daemon that was killed in this function
   if (typesAt(path).length > 0) return;
   mkdirSync(path, { recursive: true, mode: 0o700 });
   chmodSync(dirname(path), 0o700); // Docker makes the source of a bind for everyone
@@ -34,7 +34,7 @@ export function showVolumes(mountpoint: string, path: string, stage: string): vo
     umount(path, UMOUNT_FLAG.detach);
 }
 
-/** Of the file systems that are mounted at a path. */
+/** The types of the file systems that are mounted at a path. */
 function typesAt(path: string): string[] {
   const shown = path.replaceAll('\\', String.raw`\134`).replaceAll(' ', String.raw`\040`);
   const lines = readFileSync('/proc/self/mounts', 'utf8').split('\n');
