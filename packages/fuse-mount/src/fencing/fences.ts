@@ -1,6 +1,6 @@
 /**
- * Keeps containers out of a volume that their host lost while it was cut off. Their open files are void, but they could open
- * them again and write what they remember over the work of another host. So the mount raises a fence, which is a file beside
+ * Keeps containers out of a volume that their host lost while it was cut off. Their open files are stale, but they could open
+ * them again and write their outdated state over the work of another host. So the mount raises a fence, which is a file beside
  * the mount. The volume driver ends the containers, and then removes the file.
  */
 import { existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
@@ -8,7 +8,7 @@ import { join, resolve } from 'node:path';
 import { HoldfastError, type VolumeNumber } from '@holdfast/protocol';
 import type { RequestName } from '../kernel/requests.ts';
 
-/** Requests that open or change something and need no handle: those with a handle are void already. */
+/** Requests that open or change something and need no handle: those with a handle are stale already. */
 const REFUSED: ReadonlySet<RequestName> = new Set<RequestName>([
   'create',
   'link',
@@ -29,7 +29,7 @@ const REFUSED: ReadonlySet<RequestName> = new Set<RequestName>([
 /** The fences of one mount. Its daemon and the volume driver each have such an object. */
 export class VolumeFences {
   readonly #directory: string;
-  /** Those that this process has raised, or found at its start. Only for these do requests look at the directory. */
+  /** The fences that this process has raised, or found at its start. Requests check the directory only for these. */
   readonly #known: Set<VolumeNumber>;
 
   /** `volumesPath`: where the volumes are mounted for containers. */
@@ -44,19 +44,19 @@ export class VolumeFences {
     return readdirSync(this.#directory).map((name) => Number(name) as VolumeNumber);
   }
 
-  /** On return, the successor of a killed daemon knows it, too. */
+  /** Fences a volume. The fence survives a kill of the daemon. */
   raise(volume: VolumeNumber): void {
     mkdirSync(this.#directory, { recursive: true });
     writeFileSync(this.#path(volume), '');
     this.#known.add(volume);
   }
 
-  /** To be called when no container of before is left. */
+  /** Removes a fence. Call it when no container from before the fence is left. */
   lift(volume: VolumeNumber): void {
     rmSync(this.#path(volume), { force: true });
   }
 
-  /** ESTALE for a request that opens or changes something in a fenced volume. */
+  /** Throws ESTALE for a request that opens or changes something in a fenced volume. */
   refuse(op: RequestName, volume: VolumeNumber): void {
     if (!this.#known.has(volume) || !REFUSED.has(op)) return;
     if (existsSync(this.#path(volume)))

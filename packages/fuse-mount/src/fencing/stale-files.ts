@@ -1,16 +1,16 @@
-/** Tells other processes of this host which volumes have open files that are void. */
+/** Lets other processes on this host find out which volumes have stale open files. */
 import { readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { VolumeNumber } from '@holdfast/protocol';
 import { STATE_FILE } from '../restart/restart.ts';
 
 interface Content {
-  /** Of the host that mounts: several may share a machine. */
+  /** Identifies the host that mounts, because several may share a machine. */
   readonly dataDirectory: string;
   readonly volumes: Readonly<Record<string, number>>;
 }
 
-/** Writes down how many void files programs have open of each volume; the file is there while there are any. */
+/** Records how many stale files are open in each volume. The file exists only while there are any. */
 export function noteVoidFiles(
   stateDirectory: string,
   dataDirectory: string,
@@ -27,8 +27,8 @@ export function noteVoidFiles(
 }
 
 /**
- * How many void files of a volume programs have open through the mounts of a host, whose states lie in
- * `mountsDirectory`. 0 also for who may not look.
+ * How many stale files of a volume are open through a host's mounts, whose state is in `mountsDirectory`. Also 0 if the caller
+ * may not read that.
  */
 export function voidFilesOf(
   mountsDirectory: string,
@@ -55,7 +55,7 @@ function unlessMissing<T, U>(read: () => T, otherwise: U): T | U {
   }
 }
 
-/** For people: what became void, why, and what to do. */
+/** The message for operators: how many files are stale, why, and what to do. */
 export function voidFilesText(files: number): string {
   const what = files === 1 ? '1 open file is' : `${files} open files are`;
   return `${what} void on this host, which was cut off from the cluster, or the volume was rolled back or given to another host: restart the containers that use it here`;
