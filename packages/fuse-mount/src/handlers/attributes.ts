@@ -15,7 +15,7 @@ export const ATTRIBUTE_HANDLERS: HandlerTable<'getattr' | 'setattr'> = {
     const file = handle === undefined ? undefined : handles.get(handle);
     if (file?.isBuffered)
       return attributesReply(await forCheckOfPages(request, state), state, encode);
-    // It is about to answer a read by itself, the first one since the file has changed.
+    // The kernel is about to serve a read from its cache, the first one since the file changed.
     if (file?.isPaged === true) fileSystem.accessed(request.node);
     return attributesReply(await fileSystem.getAttributes(request.node, request), state, encode);
   },
@@ -44,7 +44,7 @@ export const ATTRIBUTE_HANDLERS: HandlerTable<'getattr' | 'setattr'> = {
 
 /**
  * Before a buffered read, the kernel asks for the modification time, and drops its pages if that has changed. It can miss a
- * change: a program may have set the time back, or the answer to a chmod may have brought the new time already. So after a
+ * change: a program may have set the time back, or the reply to a chmod may have brought the new time already. So after a
  * change it gets a made-up time. stat(2) asks by itself, and shows the real one.
  */
 async function forCheckOfPages(request: PendingRequest, state: MountState): Promise<NodeAnswer> {
@@ -60,8 +60,8 @@ async function forCheckOfPages(request: PendingRequest, state: MountState): Prom
 }
 
 /**
- * A time that is set stays: what was stored through a mapping before counts as written before. Not beside
- * a new size, with which the kernel has done so, and holds write-backs up until the answer.
+ * Writes back mapped pages before a time is set, so that earlier stores do not change that time later. This is skipped when the
+ * size is set too: the kernel has then written the pages back itself, and blocks write-backs until the reply.
  */
 async function storedBefore(
   { atime, mtime, size }: SetAttributesRequest,
@@ -72,7 +72,7 @@ async function storedBefore(
   await mappedPages.drop(node, WHOLE_FILE);
 }
 
-/** Whoever may write to a file may cut it, and set its times to now. */
+/** Whether only the owner may make a change. Write permission is enough to truncate a file, or to set its times to now. */
 function isForOwners({ mode, uid, gid, size, atime, mtime }: AttributeChange): boolean {
   if (size !== undefined) return false;
   return [mode, uid, gid, atime, mtime].some((value) => value !== undefined && value !== 'now');

@@ -17,8 +17,9 @@ const READ = 4;
 const WRITE = 2;
 
 /**
- * The kernel checks no permissions of a file that it takes for new. So a file that was there already is handed out only when
- * the caller clearly may open it. Otherwise this throws ESTALE, at which the kernel looks the name up once more and judges itself.
+ * The kernel checks no permissions on a file that it believes to be new. So an existing file is returned only when the caller
+ * clearly may open it. Otherwise this throws ESTALE, on which the kernel looks the name up again and checks the permissions
+ * itself.
  */
 export async function createOrFind(
   { name, openFlags }: { readonly name: string; readonly openFlags: number },
@@ -49,10 +50,10 @@ function wantedBy(openFlags: number): number {
   return (openFlags & OPEN_FLAG.truncate) === 0 ? access : access | WRITE;
 }
 
-/** In the lowest three bits, as path_resolution(7) has them. */
+/** The rights that the caller certainly has, in the lowest three bits, by the rules of path_resolution(7). */
 function sureRights(file: Attributes, { uid, gid, pid }: PendingRequest): number {
   const thread = callerOf(pid);
-  // Through a mount with mapped ids, its groups stand for others.
+  // On an id-mapped mount the thread's groups stand for other ids, and cannot be used.
   const caller = thread?.uid === uid ? thread : undefined;
   if (caller?.isCapable(CAPABILITY.dacOverride, file.uid) === true) return READ | WRITE;
   if (file.uid === uid) return file.mode >> 6;

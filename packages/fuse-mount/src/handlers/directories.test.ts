@@ -12,7 +12,7 @@ it('ends a listing at the names that were there when it began, or was rewound', 
     return withoutNewNames(page as never, { handle: 2, offset }, state).map(({ cookie }) => cookie);
   };
   expect(listed(0n, [1, 2])).toEqual([1, 2]);
-  // The caller had room for one only.
+  // The caller had space for one only.
   expect(listed(3n, [2, 3])).toEqual([2]);
   expect(listed(0n, [1, 2, 3], 6)).toEqual([1, 2, 3]);
   expect(listed(5n, [4, 5, 6])).toEqual([4, 5]);

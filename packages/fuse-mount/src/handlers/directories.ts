@@ -20,7 +20,7 @@ type Directories = 'opendir' | 'readdir' | 'readdirplus' | 'releasedir' | 'fsync
 export const DIRECTORY_HANDLERS: HandlerTable<Directories> = {
   // The kernel has looked the directory up a moment ago and may not keep its listing.
   opendir: (_body, { node, requestId }, { fileSystem, handles }) => {
-    // It may be sent again after it was journalled, but before its answer left.
+    // The request may be a resend of one that was journalled, but never answered.
     if (handles.directory(requestId) === undefined) {
       fileSystem.openDirectory(node);
       handles.directoryOpened(requestId, node);
@@ -62,7 +62,7 @@ async function list(
   const count = entriesThatFit(body.length, plus, listedNameBytes.get(body.handle));
   // The program may only want names. If it wants more, the kernel looks the entry up.
   request.leavesHolds = true;
-  // The page may wait for the parent, and in the list of volumes one entry for the others.
+  // The page may wait for the lookup of the parent, and in the list of volumes one entry may wait for the others.
   const unlessDropped = invalidator.watchDrops();
   const [parent, page] = await Promise.all([
     body.offset < OFFSET_PARENT ? fileSystem.parentOf(request.node, request) : undefined,

@@ -43,7 +43,7 @@ it('leaves nothing open when an open fails because stored pages cannot be writte
   expect(release).toHaveBeenCalledOnce();
 });
 
-/** Begins an open during which the volume becomes void. */
+/** Begins an open during which the volume becomes stale. */
 function openWhileVoided(op: 'open' | 'create', openFlags: number) {
   const handles = new OpenHandles();
   const mappedPages = new MappedPages({ inodes: handles.inodes } as never);
@@ -73,7 +73,7 @@ function openWhileVoided(op: 'open' | 'create', openFlags: number) {
 }
 
 it.each(['open', 'create'] as const)(
-  'refuses %s during which the volume becomes void, so that the kernel tries again',
+  'refuses %s during which the volume becomes stale, so that the kernel tries again',
   async (op) => {
     const { reply, handles, release } = openWhileVoided(op, 0);
     await expect(reply).rejects.toMatchObject({ code: 'ESTALE' });
@@ -82,7 +82,7 @@ it.each(['open', 'create'] as const)(
   },
 );
 
-it('tells a program that it has made a file with O_EXCL, though the volume became void meanwhile', async () => {
+it('tells a program that it has made a file with O_EXCL, though the volume became stale meanwhile', async () => {
   const { reply, handles, openedForPages } = openWhileVoided('create', OPEN_FLAG.exclusive);
   await expect(reply).resolves.toBeDefined();
   expect(handles.isVoid(2)).toBe(true);

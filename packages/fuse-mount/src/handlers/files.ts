@@ -37,7 +37,7 @@ export const FILE_HANDLERS: HandlerTable<Files> = {
   open: async ({ openFlags, killPrivileges }, request, state) => {
     const { handles, mappedPages } = state;
     const handle = request.requestId;
-    // Sent again after the open was done and journalled, but before its answer left.
+    // The request may be a resend of an open that was executed and journalled, but never answered.
     if (handles.get(handle) === undefined) {
       const write = isForWriting(openFlags);
       const truncate = (openFlags & OPEN_FLAG.truncate) !== 0;
@@ -129,7 +129,7 @@ export const FILE_HANDLERS: HandlerTable<Files> = {
     if (!(room > 0)) return EMPTY;
     if (isForCache && isForWriting(openFlags)) state.handles.refuseUnknown(handle);
     if (!isForCache) state.slowDrops.called(request.node);
-    // Of pages that may be mapped, the bytes are kept to compare with.
+    // The buffers of a direct read can be reused after the reply. Those of mapped pages are kept for comparison.
     if (!isForCache) request.doneReading = request.answered();
     const read = () => fileSystem.read(request.node, offset, room, request);
     const inOrder = () =>
@@ -169,7 +169,7 @@ export const FILE_HANDLERS: HandlerTable<Files> = {
         (start) => ({ start, end: start + bytes.length }),
       );
     if (killPrivileges) invalidator.privilegesDropped(request.node);
-    // Bypassing the page cache the kernel sends no FSYNC for O_SYNC and O_DSYNC.
+    // For writes that bypass the page cache, the kernel sends no FSYNC for O_SYNC and O_DSYNC.
     if ((openFlags & OPEN_FLAG.dataSync) !== 0) {
       const dataOnly = (openFlags & OPEN_FLAG.fileSync) === 0;
       await fileSystem.sync(request.node, { dataOnly }, request.secondStep());
@@ -184,7 +184,7 @@ export const FILE_HANDLERS: HandlerTable<Files> = {
       await lockOwners.release(node, owner, () =>
         endedLocks.giveUp({ node, family: 'posix', owner }),
       );
-    // Lost writes are told once: a reader must not take that from the writer.
+    // Lost writes are reported only once, so a reader's close must not consume the writer's error.
     if (handles.get(handle)?.write !== false) await fileSystem.flush(node, request);
     return done();
   },
@@ -192,7 +192,7 @@ export const FILE_HANDLERS: HandlerTable<Files> = {
   fsync: async ({ dataOnly }, request, { fileSystem, mappedPages, slowDrops }) => {
     slowDrops.called(request.node);
     await fileSystem.sync(request.node, { dataOnly }, request);
-    // For msync(2): its own pages have been written back before.
+    // This is for msync(2), whose own pages the kernel has already written back.
     await mappedPages.refresh(request.node);
     return done();
   },
@@ -204,7 +204,7 @@ export const FILE_HANDLERS: HandlerTable<Files> = {
     if ((releaseFlags & RELEASE_FLOCK_UNLOCK) !== 0 || lockOwners.mayHoldFlock(handle)) {
       await endedLocks.giveUp({ node, family: 'flock', owner: String(handle) });
     }
-    // Locks of the open file itself; and of a process whose FLUSH the kernel has left out, as it does
+    // Release the locks of the open file itself, and those of a process whose FLUSH the kernel has skipped, as it does
     // when close(2) reports that pages of a mapping could not be written.
     for (const owner of lockOwners.endingWith(handle)) {
       await lockOwners.release(node, owner, () =>
@@ -224,7 +224,7 @@ export const FILE_HANDLERS: HandlerTable<Files> = {
     }
     if (offset > LIMITS.fileBytesMax) throw new HoldfastError('ENXIO');
     const { node } = request;
-    // Else what was stored into a hole of a mapping would be skipped.
+    // Otherwise the seek would skip bytes that were stored into a hole of a mapping.
     const inode = handles.inodes.get(node);
     if (inode?.mayHavePages && inode.isWritten) await mappedPages.writeBack(node);
     const kind = whence === SEEK.data ? 'data' : 'hole';
@@ -281,22 +281,23 @@ export function forgetOpen(handle: number, { handles, mappedPages }: MountState)
   if (dropped !== undefined) mappedPages.closed(dropped);
 }
 
-/** The file became void while it was being opened. At ESTALE the kernel looks the name up again, and opens what it finds. */
+/** Fails an open whose handle became stale meanwhile. On ESTALE the kernel looks the name up again, and opens what it finds. */
 async function refuseVoidOpen(handle: number, state: MountState): Promise<never> {
   await close(handle, state);
   throw new HoldfastError('ESTALE', 'the file has to be opened again');
 }
 
 /**
- * Files that are read past the kernel's pages though nobody else changes them: O_DIRECT asks for that, and O_NOATIME
- * reads once and leaves no trace.
+ * Open flags that bypass the page cache even if no other host changes the file: O_DIRECT asks for that, and programs that use
+ * O_NOATIME read once and want to leave no trace.
  */
 const PAST_PAGES = OPEN_FLAG.direct | OPEN_FLAG.noAccessTime;
 
 /**
- * Past the kernel's pages, io_uring does not move a file's position. So programs that are known to count on that go through them,
- * unless they ask not to, or append: the kernel would cut an append at a page's end, and another host's could come in between.
- * Before Linux 6.6, every file that could be mapped goes through them: mmap(2) would fail otherwise.
+ * Decides whether an open file is buffered. With direct I/O, io_uring does not advance the file position. So programs that are
+ * known to rely on that use the page cache, unless they ask for O_DIRECT or append: the kernel would split an append at a page
+ * boundary, and another host's could come in between. Before Linux 6.6, every file that could be mapped is buffered, because
+ * mmap(2) would fail otherwise.
  */
 function wayOf(
   isPaged: boolean,
@@ -310,7 +311,7 @@ function wayOf(
   return ringPollers.has(pid) ? { isPaged, isBuffered: true } : { isPaged };
 }
 
-/** How the kernel is told to read and write an open file. */
+/** The flags of the open reply, which decide whether the kernel uses its page cache for the file. */
 function replyFlagsOf(handle: number, { handles, mappedPages }: MountState): number {
   if (handles.isVoid(handle)) return OPEN_REPLY.directIo;
   const file = handles.get(handle);
@@ -319,7 +320,7 @@ function replyFlagsOf(handle: number, { handles, mappedPages }: MountState): num
   return mappedPages.openedForPages(file.node) ? OPEN_REPLY.keepCache : 0;
 }
 
-/** Pages of mapped files: they have their place already, and whoever stored the bytes has moved on. */
+/** Writes back pages of a mapped file. Their offset is fixed, and the program that stored the bytes is not waiting. */
 async function writeBack(
   { handle, offset, bytes }: BodyOf<'write'>,
   request: PendingRequest,
@@ -341,7 +342,7 @@ async function writeBack(
   return encodeLength(bytes.length);
 }
 
-/** What O_TRUNC or a hole changed behind the back of the page cache. Before Linux 6.6, dropping those pages is left to the kernel. */
+/** The range to drop from the page cache after O_TRUNC or a punched hole. Before Linux 6.6, that is left to the kernel. */
 export function passingTheCache(range: ByteSpan, state: MountState): ByteSpan {
   return state.hasDirectIo ? range : NO_BYTES;
 }

@@ -49,7 +49,7 @@ export interface MountState {
   readonly linksTriedAgain: Set<number>;
   /** Files that bypass the page cache can still be mapped (Linux 6.6). */
   readonly hasDirectIo: boolean;
-  /** The kernel judges by ACLs; else they are not served. */
+  /** The kernel enforces ACLs. Otherwise they are not served. */
   readonly hasAcls: boolean;
 }
 
@@ -69,12 +69,12 @@ export type Handler<Op extends RequestName> = (
 /** Handlers of a family of operations. */
 export type HandlerTable<Op extends RequestName> = { readonly [Name in Op]: Handler<Name> };
 
-/** Success with nothing to say. Made anew for each request, because the header is written into it. */
+/** An empty success reply. Each request needs a new buffer, because the header is written into it. */
 export function done(): Reply {
   return emptyReply(0);
 }
 
-/** An answer as the kernel gets it. Its owner is noted. It must not be cached while the file's pages may be stale or void. */
+/** Prepares attributes for the kernel: records their owner, and makes them uncacheable while the file's pages may be stale. */
 export function kept<Answer extends NodeAnswer>(
   answer: Answer,
   { handles, invalidator, mappedPages, ownerRights, writeOrder }: MountState,
@@ -84,7 +84,7 @@ export function kept<Answer extends NodeAnswer>(
   const inode = handles.inodes.get(node);
   if (inode === undefined) return answer;
   const { isBuffered } = inode;
-  // The cached last page has zeros behind the old end. Until a direct write has dropped it, the kernel must not learn the new size.
+  // The cached last page has zeros past the old end. Until a direct write has dropped it, the kernel must not learn the new size.
   if (isBuffered && inode.isUnbuffered && writeOrder.isWriting(node))
     invalidator.dropAttributes(node);
   const mayBeStale = isBuffered && mappedPages.isSuspect(node);
@@ -113,7 +113,7 @@ export function attributesReply(
   return encode(kept(answer, state));
 }
 
-/** The mode of what is made, with the umask and without. */
+/** The mode of a new file, with and without the umask applied. */
 export function modesOf(
   mode: number,
   umask: number,

@@ -38,7 +38,7 @@ async function setLock(
   };
   await (isPosixLock ? state.endedLocks.locking(request.node, lock.owner, set) : set());
   inodes.ensure(request.node).writeLocks.changed(handle, lock);
-  // Who has the lock sees what its last owner left, in a mapping too.
+  // The new holder must see what the previous one wrote, in mappings too.
   if (isLocking)
     await state.mappedPages.locked(request.node, state.fileSystem.holdOf(request.node, true));
   return done();

@@ -116,7 +116,7 @@ export const NAME_HANDLERS: HandlerTable<Names> = {
     const flag = renameFlag(flags);
     refuseMark(newParent, newName);
     if (flag === 'exchange') refuseMark(request.node, name);
-    // Before: while it is under way the kernel holds back who wants to drop these names.
+    // Record the names first: during the rename, the kernel blocks notifications about them.
     invalidator.namesMoving(from, to);
     if (flag === 'exchange') invalidator.namesMoving(to, from);
     await state.unlockedStores.beforeNamesChange(newParent.volume);
@@ -148,8 +148,8 @@ function absentForMs(error: unknown): number {
 }
 
 /**
- * Whether a link failed because the file lost its name after the kernel had found it. Another one may
- * have the name now: at ESTALE the kernel looks for it again, once; the caller is told what comes then.
+ * Whether a link failed because the file lost its name after the kernel had looked it up. Another file may have the name now.
+ * On ESTALE the kernel repeats the lookup once, and the caller gets the outcome of that second try.
  */
 function worthAnotherTry(
   error: unknown,
@@ -162,7 +162,7 @@ function worthAnotherTry(
   return true;
 }
 
-/** Several flags at once are refused: renameat2(2) knows but RENAME_WHITEOUT with RENAME_NOREPLACE. */
+/** Refuses combinations of flags. The only one that renameat2(2) allows is RENAME_WHITEOUT with RENAME_NOREPLACE. */
 function renameFlag(flags: number): RenameFlag {
   if (flags === 0) return 'replace';
   if (flags === RENAME_FLAG.noReplace) return 'noreplace';

@@ -1,4 +1,4 @@
-/** Space of a volume, and space reserved or given back within a file. */
+/** Reports the free space of a volume, and allocates or frees space within a file. */
 import { HoldfastError } from '@holdfast/protocol';
 import { callerIsRoot } from '../device/caller.ts';
 import { encodeSpace } from '../kernel/encode.ts';

@@ -16,7 +16,7 @@ export const HANDLERS: HandlerTable<HandledOperation> = {
   ...XATTR_HANDLERS,
   ...LOCK_HANDLERS,
   ...SPACE_HANDLERS,
-  // It is asked of the root, whose sync is that of all volumes.
+  // The kernel sends it for the root, and an fsync of the root covers all volumes.
   syncfs: async (_body, request, { fileSystem }) => {
     await fileSystem.sync(request.node, { dataOnly: false }, request);
     return done();

@@ -75,14 +75,17 @@ function change(
   return aclBitOf(name) === 0 ? act(request) : ownerRights.change(request, act);
 }
 
-/** Only who has CAP_SYS_ADMIN can read `trusted.` attributes: `cp -a` of anybody else would stumble over their names. */
+/** Hides `trusted.` attributes from callers without CAP_SYS_ADMIN, who cannot read them: `cp -a` would fail on their names. */
 function visibleTo({ pid }: PendingRequest, names: readonly string[]): readonly string[] {
   const others = names.filter((name) => !name.startsWith('trusted.'));
   if (others.length === names.length) return names;
   return callerOf(pid)?.isCapable(CAPABILITY.sysAdmin, 0) === false ? others : names;
 }
 
-/** `system.` holds what a file system gives meaning to: storing without obeying it would deceive. */
+/**
+ * Refuses `system.` attributes other than ACLs. They have a meaning to the file system, so storing one without obeying it would
+ * mislead.
+ */
 function requireServed(name: string, { hasAcls }: MountState): void {
   if (name.startsWith('system.') && !(hasAcls && aclBitOf(name) !== 0)) {
     throw new HoldfastError('ENOTSUP', `extended attribute ${name} has no meaning here`);
