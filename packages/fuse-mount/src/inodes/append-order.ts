@@ -1,6 +1,6 @@
 /**
  * Keeps the pieces of one append in order. The kernel sends those of a large asynchronous write all at once, and each goes
- * to what is the end of the file by then: a short last piece would overtake the others.
+ * to the end of the file as it is at that time: a short last piece would overtake the others.
  */
 export class AppendOrder {
   /** The newest append that is under way, by handle. */

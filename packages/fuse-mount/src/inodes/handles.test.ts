@@ -24,7 +24,7 @@ describe('OpenHandles', () => {
     age,
   });
 
-  it('tells the next daemon of files that become void while this one hands over', () => {
+  it('tells the next daemon of files that become stale while this one hands over', () => {
     const first = new OpenHandles(path);
     first.opened(4, file(7, true));
     first.close();
@@ -67,7 +67,7 @@ describe('OpenHandles', () => {
     second.close();
   });
 
-  it('knows after a restart what has become void, and what was opened since', () => {
+  it('knows after a restart what has become stale, and what was opened since', () => {
     let told = 0;
     const first = new OpenHandles(path, () => {
       told += 1;
@@ -124,7 +124,7 @@ describe('OpenHandles', () => {
   });
 
   it.each([{ isPaged: true }, { isBuffered: true }] as const)(
-    'knows which files the kernel would read by itself although they are void: %o',
+    'knows which files the kernel would read by itself although they are stale: %o',
     (way) => {
       const paged = { ...file(7, true), ...way };
       const first = new OpenHandles(path);

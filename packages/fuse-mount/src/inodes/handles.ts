@@ -13,7 +13,7 @@ import {
 import { LineJournal } from '../restart/line-journal.ts';
 import { type OpenInode, OpenInodes } from './open-inode.ts';
 
-/** What an open file is, beyond its position, which the kernel keeps. */
+/** An open file. Its position is kept by the kernel. */
 export interface OpenFile {
   readonly node: NodeReference;
   readonly write: boolean;
@@ -21,15 +21,15 @@ export interface OpenFile {
   readonly isPaged: boolean;
   /** Reads and writes go through the kernel's pages though others may change the file: docs/decisions/0023-older-kernels.md. */
   readonly isBuffered?: true;
-  /** {@link OpenHandles.age} of the volume when it was opened; another one now: all that is left is to close it. */
+  /** The volume's {@link OpenHandles.age} at the open. Once that has changed, the handle is stale and can only be closed. */
   readonly age: number;
 }
 
-/** What an open directory is: a listing goes on from its offset alone. */
+/** An open directory. A listing needs no more state, because it continues from its offset. */
 export type OpenDirectory = Pick<OpenFile, 'node' | 'age'>;
 
 /**
- * The open files and directories of one connection. What is open in a volume becomes void when the volume is rolled back
+ * The open files and directories of one connection. What is open in a volume becomes stale when the volume is rolled back
  * or the session with its shard has ended.
  */
 export class OpenHandles {
@@ -44,9 +44,8 @@ export class OpenHandles {
   readonly #onVoid: () => void;
 
   /**
-   * Reads the journal at `path`, if there is one, and goes on in it; without a path the table is
-   * lost with the process. Throws CORRUPT for a file that is no journal. `onVoid` is told when
-   * {@link voidFiles} changes.
+   * Loads the journal at `path`, if there is one, and appends to it. Without a path the table is lost with the process. Throws
+   * CORRUPT for a file that is not a journal. `onVoid` is called when {@link voidFiles} changes.
    */
   constructor(path?: string, onVoid: () => void = () => {}) {
     this.#onVoid = onVoid;
@@ -72,23 +71,23 @@ export class OpenHandles {
     return this.#files.entries();
   }
 
-  /** How often what was open in a volume has become void: to be taken before a file is opened. */
+  /** How often the handles of a volume have become stale. Read it before a file is opened. */
   age(volume: VolumeNumber): number {
     return this.#ages.get(volume) ?? 0;
   }
 
-  /** Whether a handle was opened before its volume last became void; handles of directories too. */
+  /** Whether the handle of a file or directory is stale. */
   isVoid(handle: number): boolean {
     const open = this.#files.get(handle) ?? this.#directories.get(handle);
     return open !== undefined && open.age !== this.age(open.node.volume);
   }
 
-  /** ESTALE when a handle {@link isVoid}. To be called again by who has waited before he changes something. */
+  /** Throws ESTALE when a handle {@link isVoid}. A caller that has waited must call it again before it changes anything. */
   refuseVoid(handle: number): void {
     if (this.isVoid(handle)) throw new HoldfastError('ESTALE', 'the file has to be opened again');
   }
 
-  /** ESTALE for a file that an earlier daemon had no room to write down: nothing is known of its mapped pages. */
+  /** Throws ESTALE for a handle that an earlier daemon had no space to journal: nothing is known of its mapped pages. */
   refuseUnknown(handle: number): void {
     if (!this.#files.has(handle))
       throw new HoldfastError('ESTALE', 'the file has to be opened again');
@@ -99,7 +98,7 @@ export class OpenHandles {
     return this.#directories.get(handle);
   }
 
-  /** All open directories, as often as each is. */
+  /** The open directories, once for each handle. */
   get directories(): readonly NodeReference[] {
     return [...this.#directories.values()].map(({ node }) => node);
   }
@@ -111,7 +110,7 @@ export class OpenHandles {
     this.#journal?.append(directoryLine(handle, directory));
   }
 
-  /** Remembers an open; on return a killed daemon's successor will know it. */
+  /** Records and journals an open, so that the next daemon knows it even if this one is killed. */
   opened(handle: number, file: OpenFile): void {
     this.#files.set(handle, file);
     this.inodes.ensure(file.node).opened(file);
@@ -119,8 +118,8 @@ export class OpenHandles {
   }
 
   /**
-   * All that is open in a volume becomes void; on return a killed daemon's successor will know it. Also after {@link close}: a
-   * daemon that hands over still talks to the shards, and they tell of a session's end or a rollback only once.
+   * Makes all handles of a volume stale, and journals that. It works after {@link close} too: a daemon that is handing over
+   * still talks to the shards, and they report a session's end or a rollback only once.
    */
   voidAll(volume: VolumeNumber, why: WhyVoid): void {
     const age = this.age(volume);
@@ -139,7 +138,7 @@ export class OpenHandles {
     if (open.length > 0) this.#onVoid();
   }
 
-  /** How many files programs still have open of each volume that have become void. */
+  /** For each volume, how many stale files programs still have open. */
   get voidFiles(): ReadonlyMap<VolumeNumber, number> {
     const counts = new Map<VolumeNumber, number>();
     for (const { node, age } of this.#files.values()) {
@@ -150,9 +149,8 @@ export class OpenHandles {
   }
 
   /**
-   * The generation that the kernel is told of a node. When a session ended while the file was open it is
-   * another one: the kernel then gives who opens the file anew an inode and pages of their own, and whoever
-   * still has the old ones, in a mapping perhaps, gets EIO.
+   * The generation of a node, as reported to the kernel. It changes when a session ends while the file is open. The kernel then
+   * gives later opens an inode and pages of their own, and users of the old ones, such as a mapping, get EIO.
    */
   generation(node: NodeReference): number {
     return this.#generations.size === 0 ? 0 : (this.#generations.get(keyOf(node)) ?? 0);

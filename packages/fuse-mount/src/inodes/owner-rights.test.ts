@@ -88,7 +88,7 @@ it.each<[string, Caller['isCapable']]>([
   await expect(rights.change(request(), change)).rejects.toMatchObject({ code: 'EPERM' });
 });
 
-it("takes the kernel's word for the times of a directory whose owner it was told", async () => {
+it("trusts the kernel's check of the times of a directory whose owner it was told", async () => {
   const { rights, change } = begin();
   rights.told(ownedBy(2000));
   expect(await rights.change(request(), change, { mtime: 1n })).toBe(2);

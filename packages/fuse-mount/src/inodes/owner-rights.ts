@@ -1,4 +1,4 @@
-/** Has the cluster confirm what the kernel allows only to the owner of a file. */
+/** Makes the cluster confirm operations that the kernel allows only to the owner of a file. */
 import {
   type AttributeChange,
   type CreateOptions,
@@ -13,7 +13,7 @@ import {
 import { CAPABILITY, type Caller, callerOf } from '../device/caller.ts';
 import type { PendingRequest } from '../server/pending-request.ts';
 
-/** Inodes that are remembered; twice as many at most. For others the caller is looked up, which takes 30 to 70 us. */
+/** Inodes remembered in each of two generations. For any other inode the caller is looked up, which takes 30 to 70 us. */
 export const TOLD_MAX = 16_384;
 
 /** The highest user id. In practice only a user namespace with all users has it. */
@@ -22,12 +22,12 @@ const LAST_USER = 2 ** 32 - 2;
 /** The mode bits of a program that runs with its file's group. */
 const RUNS_AS_GROUP = SET_GROUP_ID | 0o010;
 
-/** What the kernel has been told of an inode. */
+/** The attributes of an inode that were reported to the kernel. */
 interface Told {
-  /** Undefined: it has heard of several, and may have judged by any of them. */
+  /** Undefined when the kernel has seen several values, and may have checked against any of them. */
   readonly uid: number | undefined;
   readonly gid: number | undefined;
-  /** False: the kernel may still go by an owner that it heard of before this entry was made. */
+  /** False when the kernel may still use an owner that it saw before this entry was made. */
   readonly isComplete: boolean;
   readonly isSticky: boolean;
 }
@@ -36,13 +36,14 @@ interface Told {
 type Change<T> = (context: RequestContext, ifGroup?: number) => Promise<T>;
 
 /**
- * The kernel judges chmod(2) and its like by the owner that it last heard of, however long ago. And it judges a removal from a
- * sticky directory by the file that had the name a moment before. Another host may have changed both. So such a change names
- * the user whose rights it needs, and is refused when that is not the owner. A change that was judged by the file's group names that too.
+ * The kernel checks chmod(2) and similar calls against the owner that it last saw, however long ago. It checks a removal from a
+ * sticky directory against the file that had the name a moment before. Another host may have changed both. So such a change
+ * names the user whose rights it needs, and the cluster refuses it when that is not the owner. A change that was checked
+ * against the file's group names the group too.
  */
 export class OwnerRights {
   readonly #callerOf: typeof callerOf;
-  /** By volume and inode: making a text of both for each entry slows listings down. */
+  /** By volume and inode, because building a string key for every entry slows listings down. */
   #told = new Map<number, Map<number, Told>>();
   #toldBefore = new Map<number, Map<number, Told>>();
   #count = 0;
@@ -51,14 +52,20 @@ export class OwnerRights {
     this.#callerOf = findCaller;
   }
 
-  /** To be called with all attributes that the kernel gets. It may ignore them, or have judged a request before it takes them. */
+  /**
+   * Must be called with all attributes that the kernel gets. It may ignore them, or may have checked a request before it
+   * applies them.
+   */
   told(answer: NodeAnswer): void {
     const before = this.#find(answer.node);
     if (before !== undefined) this.#note(answer, before, before.isComplete);
     else if (answer.attributes.kind === 'directory') this.#note(answer, answer.attributes, false);
   }
 
-  /** The request has made the inode, or holds its lock for SETATTR: from now on the kernel goes by nothing older than this answer. */
+  /**
+   * Call this when the request has created the inode, or holds its lock for SETATTR: from now on the kernel uses nothing older
+   * than this reply.
+   */
   settled(answer: NodeAnswer, { isResent }: PendingRequest): void {
     if (!isResent) this.#note(answer, answer.attributes, true);
   }
@@ -125,7 +132,7 @@ export class OwnerRights {
     }
   }
 
-  /** Undefined for root with its usual rights, and for whoever is not visible: then the kernel's word counts. */
+  /** Undefined for root with its usual rights, and for a caller that is not visible: then the kernel's check is trusted. */
   #callerToCheck({ pid }: PendingRequest, capability: number): Caller | undefined {
     const caller = this.#callerOf(pid);
     const isRoot = caller?.uid === 0 && caller.isCapable(capability, LAST_USER);
@@ -161,7 +168,7 @@ function isOnlyTimes({ mode, uid, gid, atime, mtime }: AttributeChange): boolean
   return (mode ?? uid ?? gid) === undefined && (atime ?? mtime) !== undefined;
 }
 
-/** What lets a caller make the change to a file of somebody else. */
+/** The capability that lets a caller make the change to another user's file. */
 function capabilityFor({ uid, gid }: AttributeChange): number {
   return (uid ?? gid) === undefined ? CAPABILITY.fowner : CAPABILITY.chown;
 }
