@@ -86,14 +86,14 @@ export const ENTRY_BYTES = 40 + ATTRIBUTES_BYTES;
 /** Bytes of `fuse_dirent` before the name; the record is padded to 8 bytes. */
 export const DIRENT_HEADER_BYTES = 24;
 
-/** Bytes of the buffer that a request is read into: the largest write and room for any header (E2BIG otherwise). */
+/** Bytes of the buffer that a request is read into: the largest write plus any header (E2BIG otherwise). */
 export const REQUEST_BYTES_MAX = 1024 * 1024 + 64 * 1024;
 
 /** Bytes of one READ or WRITE, and the pages they need. */
 export const WRITE_BYTES_MAX = 1024 * 1024;
 export const PAGES_MAX = 256;
 
-/** Operations that the kernel wants no answer to. */
+/** Operations that the kernel expects no reply to. */
 export const SILENT_OPCODES: ReadonlySet<number> = new Set([
   OPCODE.forget,
   OPCODE.batchForget,

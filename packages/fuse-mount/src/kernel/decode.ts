@@ -221,7 +221,7 @@ function decodeMknod(reader: RequestReader): RequestBody {
   return { op: 'mknod', mode, umask, rdev, name: reader.text() };
 }
 
-/** The kernel has applied it already unless `dontMask` was agreed: twice does no harm. */
+/** Unless `dontMask` was agreed, the kernel has already applied the umask. Applying it twice does no harm. */
 function decodeUmask(reader: RequestReader): number {
   return reader.u32() & 0o777;
 }
@@ -255,7 +255,7 @@ function decodeRead(reader: RequestReader): RequestBody {
   const handle = reader.safe();
   const offset = reader.clamped();
   const length = reader.u32();
-  // The owner of locks is only named by programs that read past the page cache.
+  // Only reads that bypass the page cache name a lock owner.
   const isForCache = (reader.u32() & READ_FLAG.lockOwner) === 0;
   reader.skip(8); // lock owner
   const openFlags = reader.u32();

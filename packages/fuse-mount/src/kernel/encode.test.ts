@@ -69,7 +69,7 @@ describe('replies', () => {
     expect(body(encode.encodeEntry(ANSWER, 0))).toBe(ENTRY_HEX);
   });
 
-  it('let only the name of an uncached inode be cached', () => {
+  it('let only the name of an inode in a no-cache subtree be cached', () => {
     const attributes = { ...ANSWER.attributes, isUncached: true } as const;
     const entry = Buffer.from(body(encode.encodeEntry({ ...ANSWER, attributes }, 0)), 'hex');
     // entry_valid, attr_valid, and the nanoseconds of both.

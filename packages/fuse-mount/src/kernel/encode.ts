@@ -31,7 +31,7 @@ const STATFS_BYTES = 80;
 const STATX_BYTES = 256;
 /** STATX_BASIC_STATS and STATX_BTIME of statx(2). */
 const STATX_MASK = { basic: 0x7ff, birthTime: 0x800 } as const;
-/** Longest time that the kernel may cache an answer; a mount lost to its cluster is stale for no longer. */
+/** Milliseconds for which the kernel may cache a reply. A mount that has lost its cluster is stale for no longer than that. */
 export const VALID_MS_MAX = LIMITS.sessionTrustMs;
 /** The same for nodes of snapshots, which never change: how long a removed one may still be shown. */
 const SNAPSHOT_VALID_MS_MAX = 60_000;
@@ -59,7 +59,7 @@ export function kindOf(mode: number): FileKind | undefined {
   return found?.[0] as FileKind | undefined;
 }
 
-/** A reply with room for the header and `bytes` zero bytes of body. */
+/** A reply with space for the header and `bytes` zero bytes of body. */
 export function emptyReply(bytes: number): Buffer {
   // From Node's pool: memory of its own for each reply costs several times as much.
   return Buffer.allocUnsafe(REPLY_HEADER_BYTES + bytes).fill(0);
@@ -196,7 +196,7 @@ export function encodeSpace(space: SpaceAnswer): Buffer {
   return reply;
 }
 
-/** Reply to GETLK: the lock in the way, or F_UNLCK. */
+/** Reply to GETLK: the conflicting lock, or F_UNLCK. */
 export function encodeLock(conflict: LockRequest | undefined): Buffer {
   const reply = emptyReply(24);
   const at = REPLY_HEADER_BYTES;

@@ -6,7 +6,7 @@ export const INIT_FLAG = {
   posixLocks: 1n << 1n,
   atomicTruncate: 1n << 3n,
   bigWrites: 1n << 5n,
-  /** The daemon applies the umask: where a directory has a default ACL nobody does. */
+  /** The daemon applies the umask, and skips it in a directory that has a default ACL. */
   dontMask: 1n << 6n,
   flockLocks: 1n << 10n,
   autoInvalidateData: 1n << 12n,
@@ -14,7 +14,7 @@ export const INIT_FLAG = {
   readdirplusAuto: 1n << 14n,
   asyncDirectIo: 1n << 15n,
   parallelDirectoryOperations: 1n << 18n,
-  /** The kernel judges by ACLs that it asks the daemon for. */
+  /** The kernel enforces ACLs, which it asks the daemon for. */
   posixAcls: 1n << 20n,
   maxPages: 1n << 22n,
   /** Linux 5.11 */
@@ -29,7 +29,7 @@ export const INIT_FLAG = {
   resend: 1n << 39n,
   /** Linux 6.12: the kernel maps user and group ids for mounts that have others. */
   allowIdMaps: 1n << 40n,
-  /** FUSE 7.47: sync(2) and syncfs(2) are passed on. Offered only to who may administer the whole host. */
+  /** FUSE 7.47: sync(2) and syncfs(2) are passed on. Offered only to a daemon that may administer the whole host. */
   syncfs: 1n << 44n,
 } as const;
 

@@ -60,7 +60,7 @@ export class Listing {
   readonly #isPlus: boolean;
   #at = REPLY_HEADER_BYTES;
 
-  /** `length`: bytes that the kernel has room for. `entries`: how many are added at most, beside the dots. */
+  /** `length`: the size of the kernel's buffer in bytes. `entries`: how many are added at most, beside the dots. */
   constructor(length: number, options: { readonly plus: boolean; readonly entries?: number }) {
     const { entries = Infinity } = options;
     this.#reply = emptyReply(Math.min(length, (entries + 2) * RECORD_BYTES_MAX));
@@ -92,12 +92,12 @@ export class Listing {
     return true;
   }
 
-  /** The reply, its header still to be written; empty of entries it says that the directory ends. */
+  /** The reply, with its header still to be written. A reply without entries marks the end of the directory. */
   finish(): Buffer {
     return this.#reply.subarray(0, this.#at);
   }
 
-  /** Takes room for one record; returns where its `fuse_dirent` begins. */
+  /** Reserves space for one record; returns where its `fuse_dirent` begins. */
   #reserve(nameBytes: number): number | undefined {
     const entryBytes = this.#isPlus ? ENTRY_BYTES : 0;
     const bytes = entryBytes + DIRENT_HEADER_BYTES + padded(nameBytes);

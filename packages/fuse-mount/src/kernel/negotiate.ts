@@ -1,6 +1,6 @@
 /**
  * INIT: what this connection will speak, decided from the bits that the kernel offers and never
- * from its version, as distributions carry features back.
+ * from its version, because distributions backport features.
  */
 import { HoldfastError } from '@holdfast/protocol';
 import {
@@ -106,7 +106,7 @@ export function hasDirectIo(agreement: Agreement): boolean {
   return (agreement.flags & INIT_FLAG.directIoAllowMmap) !== 0n;
 }
 
-/** Whether the kernel judges by ACLs (Linux 5.14). */
+/** Whether the kernel enforces ACLs (Linux 5.14). */
 export function hasAcls(agreement: Agreement): boolean {
   return (agreement.flags & ACLS) === ACLS;
 }
@@ -116,7 +116,7 @@ export function hasExtendedXattrs(agreement: Agreement): boolean {
   return (agreement.flags & INIT_FLAG.setxattrExtended) !== 0n;
 }
 
-/** Whether the kernel can be asked to forget unused inodes (Linux 6.18). No flag tells, only the protocol's version. */
+/** Whether the kernel can be asked to forget unused inodes (Linux 6.18). No flag shows that, only the protocol version. */
 export function hasPrune(agreement: Agreement): boolean {
   return agreement.minor >= 45;
 }

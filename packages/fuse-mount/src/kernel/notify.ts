@@ -17,17 +17,17 @@ export function encodeInvalidateInode(node: NodeReference, offset: number, lengt
   return message;
 }
 
-/** FUSE_EXPIRE_ONLY, Linux 6.2; older ones pass it over. Without it the kernel unmounts what is mounted on the name, or below it. */
+/** FUSE_EXPIRE_ONLY, Linux 6.2; older kernels ignore it. Without it the kernel unmounts what is mounted on the name, or below it. */
 const EXPIRE_ONLY = 1;
 
-/** Has the kernel ask again for one name, a latin1 text, before it uses it. */
+/** Makes the kernel revalidate one name (latin1 text) before it uses it. */
 export function encodeInvalidateEntry(parent: NodeReference, name: string): Buffer {
   const message = encodeDropEntry(parent, name);
   message.writeUInt32LE(EXPIRE_ONLY, REPLY_HEADER_BYTES + 12);
   return message;
 }
 
-/** Has the kernel forget a name and all below it, and unmount what is mounted there. */
+/** Makes the kernel forget a name and all below it, and unmount what is mounted there. */
 export function encodeDropEntry(parent: NodeReference, name: string): Buffer {
   const message = notification(NOTIFY.invalidateEntry, 16 + name.length + 1);
   writeNode(message, REPLY_HEADER_BYTES, parent);
@@ -42,7 +42,7 @@ export function isAboutName(message: Buffer): boolean {
   return message.readInt32LE(4) === NOTIFY.invalidateEntry;
 }
 
-/** Has the kernel send FORGET for those of the nodes that no program uses. */
+/** Makes the kernel send FORGET for those of the nodes that no program uses. */
 export function encodePrune(nodes: readonly NodeReference[]): Buffer {
   const message = notification(NOTIFY.prune, 16 + 8 * nodes.length);
   message.writeUInt32LE(nodes.length, REPLY_HEADER_BYTES);

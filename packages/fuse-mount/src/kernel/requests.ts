@@ -12,7 +12,7 @@ export interface RequestHeader {
   readonly isResent: boolean;
   readonly node: NodeReference;
   /**
-   * The caller, as the mount that it uses maps its ids. Linux 6.12 and later tell it only with what makes
+   * The caller, as the mount that it uses maps its ids. Linux 6.12 and later send it only with requests that create
    * an inode; else both are 2^32 - 1.
    */
   readonly uid: number;
@@ -55,7 +55,7 @@ export interface WriteRequest {
   readonly openFlags: number;
 }
 
-/** A node that the kernel has dropped, and how many answers had told it of the node. */
+/** A node that the kernel has dropped, and how many replies had referenced it. */
 export interface ForgottenNode {
   readonly node: NodeReference;
   readonly times: number;
