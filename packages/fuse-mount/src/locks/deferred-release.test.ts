@@ -130,7 +130,7 @@ describe('DeferredRelease', () => {
     locks.close();
   });
 
-  it('tells again when the release was stuck behind changes that had no room', async () => {
+  it('tells again when the release was stuck behind changes that had no free space', async () => {
     const releaseLocks = vi.fn<typeof fileSystem.releaseLocks>(fileSystem.releaseLocks);
     releaseLocks.mockRejectedValueOnce(new HoldfastError('ENOSPC'));
     const locks = new DeferredRelease({ releaseLocks });

@@ -7,7 +7,7 @@ import {
 } from '@holdfast/protocol';
 import { LineJournal } from '../restart/line-journal.ts';
 
-/** Milliseconds between tries to tell the cluster. */
+/** Milliseconds between retries of a release. */
 const AGAIN_MS = 5_000;
 
 /** All locks of one family that an owner had on a file. */
@@ -18,21 +18,20 @@ interface LocksOfOwner {
 }
 
 /**
- * Gives up locks whose holders are gone. The kernel tells of a close once only, and a lock that stays
- * is in everybody's way for as long as this mount lives. So what the cluster could not be told of in an
- * outage is kept, in a journal for the next daemon too, and told later.
+ * Releases locks whose holders are gone. The kernel reports a close only once, and a leftover lock blocks everybody for as long
+ * as this mount lives. So a release that fails in an outage is deferred, journalled for the next daemon, and retried.
  */
 export class DeferredRelease {
   readonly #fileSystem: Pick<FileSystem, 'releaseLocks'>;
   readonly #left = new Map<string, LocksOfOwner>();
-  readonly #telling = new Map<string, Promise<void>>();
+  readonly #sending = new Map<string, Promise<void>>();
   readonly #journal: LineJournal | undefined;
   #timer: NodeJS.Timeout | undefined;
   #isClosed = false;
-  /** How many releases were put off. */
-  #putOff = 0;
+  /** How many releases were deferred. */
+  #deferrals = 0;
 
-  /** As for OpenHandles. */
+  /** Loads and continues the journal at `path`, like OpenHandles. */
   constructor(fileSystem: Pick<FileSystem, 'releaseLocks'>, path?: string) {
     this.#fileSystem = fileSystem;
     if (path === undefined) return;
@@ -42,14 +41,14 @@ export class DeferredRelease {
     this.#tryLater();
   }
 
-  /** Resolves when the cluster knows, or when it will be told later. */
+  /** Releases an owner's locks. Resolves when the cluster has the release, or when it has been deferred. */
   async giveUp(ended: LocksOfOwner): Promise<void> {
     try {
-      await this.#tell(ended);
+      await this.#send(ended);
     } catch (error) {
       if (!(error instanceof HoldfastError)) throw error;
       const key = keyOf(ended);
-      this.#putOff += 1;
+      this.#deferrals += 1;
       this.#left.set(key, ended);
       this.#journal?.append(`+${key}`);
       this.#tryLater();
@@ -57,8 +56,8 @@ export class DeferredRelease {
   }
 
   /**
-   * To be called before an owner locks again, or the new locks would end with the old ones. The kernel may also have
-   * given its name to another process or open file. Throws the outage that keeps them.
+   * Sends an owner's deferred release. Must be called before it locks again, or the release would end the new locks too. The
+   * kernel may also have reused the owner's id for another process or open file. Throws while the outage lasts.
    */
   async settled(node: NodeReference, owner: string): Promise<void> {
     if (this.#left.size === 0) return;
@@ -67,32 +66,32 @@ export class DeferredRelease {
   }
 
   /**
-   * Runs `lock` after {@link settled}. A release that is put off meanwhile would end the new lock later. So then both
+   * Runs `lock` after {@link settled}. A release that is deferred meanwhile would end the new lock later. So then both
    * steps are repeated.
    */
   async locking(node: NodeReference, owner: string, lock: () => Promise<void>): Promise<void> {
-    for (let seen = -1; seen !== this.#putOff; ) {
-      seen = this.#putOff;
+    for (let seen = -1; seen !== this.#deferrals; ) {
+      seen = this.#deferrals;
       await this.settled(node, owner);
       await lock();
     }
   }
 
-  /** Resolves when the cluster has all releases of this file's locks that were put off. Throws in an outage. */
+  /** Resolves when the cluster has all releases of this file's locks that were deferred. Throws in an outage. */
   async allSettled({ volume, ino }: NodeReference): Promise<void> {
     for (const ended of this.#left.values())
       if (ended.node.volume === volume && ended.node.ino === ino) await this.#finish(ended);
   }
 
-  /** Ends the tries; what is left is the next daemon's. */
+  /** Stops the retries. The next daemon takes over the remaining releases. */
   close(): void {
     this.#isClosed = true;
     clearTimeout(this.#timer);
     this.#journal?.close();
   }
 
-  /** The session, the file or its volume may have ended, and the locks with them: then all is well, too. */
-  async #tell({ node, family, owner }: LocksOfOwner): Promise<void> {
+  /** A refusal counts as success: the session, the file or its volume has ended, and the locks with it. */
+  async #send({ node, family, owner }: LocksOfOwner): Promise<void> {
     try {
       await this.#fileSystem.releaseLocks(node, family, owner);
     } catch (error) {
@@ -103,16 +102,16 @@ export class DeferredRelease {
     }
   }
 
-  /** One try at a time: a second one could arrive after the owner has locked again. */
+  /** Sends one attempt at a time, because a second one could arrive after the owner has locked again. */
   #finish(ended: LocksOfOwner): Promise<void> {
     const key = keyOf(ended);
-    const tell = async (): Promise<void> => {
-      await this.#tell(ended);
+    const send = async (): Promise<void> => {
+      await this.#send(ended);
       if (this.#left.delete(key)) this.#journal?.retract(`-${key}`);
     };
-    const telling = this.#telling.get(key) ?? tell().finally(() => this.#telling.delete(key));
-    this.#telling.set(key, telling);
-    return telling;
+    const sending = this.#sending.get(key) ?? send().finally(() => this.#sending.delete(key));
+    this.#sending.set(key, sending);
+    return sending;
   }
 
   #tryLater(): void {
@@ -131,7 +130,7 @@ export class DeferredRelease {
     await Promise.all([...volumes].map((volume) => this.#tryVolume(volume)));
   }
 
-  /** One after the other: in an outage the first tells of all. */
+  /** Sends the releases one by one: if the first meets an outage, the others would too. */
   async #tryVolume(volume: NodeReference['volume']): Promise<void> {
     try {
       for (const ended of this.#left.values())

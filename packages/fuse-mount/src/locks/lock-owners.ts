@@ -3,16 +3,15 @@ import { HoldfastError, type NodeReference } from '@holdfast/protocol';
 import { LineJournal } from '../restart/line-journal.ts';
 
 /**
- * Who may hold fcntl(2) locks, and through which open files they were taken. An owner is one of two
- * things that look the same here: a process, whose locks on a file end when it closes any descriptor of
- * it (FLUSH names the process), or an open file (F_OFD_SETLK), whose locks end with its last close
- * (RELEASE, which names nobody). Nearly no close has a lock to end, and only a true one is worth a
- * command of the cluster. Kept in a journal, as locks outlive the daemon.
+ * Tracks which owners may hold fcntl(2) locks, and through which handles they took them. Two kinds of owner look the same here.
+ * A process loses its locks on a file when it closes any descriptor of it (FLUSH names the process). An open file (F_OFD_SETLK)
+ * loses them at its last close (RELEASE names no owner). Almost no close has a lock to release, and only those that do are
+ * worth a command to the cluster. The state is journalled, because locks outlive the daemon.
  */
 export class LockOwners {
-  /** Of each owner, by {@link keyOf}, the handles through which it has locked. */
+  /** For each owner, by {@link keyOf}, the handles through which it has locked. */
   readonly #handles = new Map<string, Set<number>>();
-  /** Of each handle the owners, the other way round. */
+  /** The reverse index: the owners of each handle. */
   readonly #owners = new Map<number, Set<string>>();
   /** Releases under way, by {@link keyOf}, unless the owner has locked since they began. */
   readonly #releasing = new Map<string, symbol>();
@@ -22,7 +21,7 @@ export class LockOwners {
   readonly #keeping = new Set<number>();
   readonly #journal: LineJournal | undefined;
 
-  /** As for OpenHandles. */
+  /** Loads and continues the journal at `path`, like OpenHandles. */
   constructor(path?: string) {
     if (path === undefined) return;
     this.#journal = new LineJournal(path, () => this.#lines());
@@ -31,8 +30,8 @@ export class LockOwners {
   }
 
   /**
-   * To be called before a lock is asked for: a daemon that is killed in between must not forget it. And again when it is
-   * granted: another thread may have closed the file meanwhile.
+   * Must be called before a lock is requested, so that a kill of the daemon does not lose it. Call it again when the lock is
+   * granted, because another thread may have closed the file meanwhile.
    */
   locking(node: NodeReference, owner: string, handle: number): void {
     const key = keyOf(node, owner);
@@ -43,7 +42,7 @@ export class LockOwners {
   }
 
   /**
-   * To be called before a flock(2) is asked for. At the last close, newer kernels tell only of calls that succeeded. But one
+   * Must be called before a flock(2) is requested. At the last close, newer kernels report only calls that succeeded, but one
    * that failed in an outage may have been granted.
    */
   flocking(handle: number): void {
@@ -57,7 +56,7 @@ export class LockOwners {
     return this.#flocked.has(handle);
   }
 
-  /** To be called before a lock of the family 'open' is asked for. */
+  /** Must be called before a lock of the family 'open' is requested. */
   keeping(handle: number): void {
     this.#keeping.add(handle);
     this.#journal?.append(`*${handle}`);
@@ -73,7 +72,7 @@ export class LockOwners {
     return this.#handles.has(keyOf(node, owner));
   }
 
-  /** Has `giveUp` end the owner's locks on the node, and then forgets the owner, unless it has locked again meanwhile. */
+  /** Runs `giveUp` to release the owner's locks on the node. Then forgets the owner, unless it has locked again meanwhile. */
   async release(node: NodeReference, owner: string, giveUp: () => Promise<void>): Promise<void> {
     const key = keyOf(node, owner);
     const own = Symbol();
@@ -94,7 +93,7 @@ export class LockOwners {
 
   /**
    * Owners that have locked through this handle and no other that is still open: when it is closed for
-   * the last time, nobody is left who could give up their locks.
+   * the last time, nobody is left who could release their locks.
    */
   endingWith(handle: number): string[] {
     const ending = [...(this.#owners.get(handle) ?? [])].filter(
@@ -103,7 +102,7 @@ export class LockOwners {
     return ending.map((key) => key.slice(key.lastIndexOf(' ') + 1));
   }
 
-  /** The handle has been closed for the last time. */
+  /** Forgets a handle at its last close. */
   closed(handle: number): void {
     if (!this.#owners.has(handle) && !this.#flocked.has(handle) && !this.#keeping.has(handle))
       return;
